@@ -19,6 +19,7 @@ export {
   ImageInventory,
   type ImageSummary,
   type InventoryImage,
+  keptIdsOf,
   repositoryOf,
 } from './images/image-inventory.ts';
 export {

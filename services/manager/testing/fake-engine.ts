@@ -81,7 +81,8 @@ export class FakeEngine {
       const usage = ({ Name, sizeBytes = 0 }: any) => ({ Size: sizeBytes, RefCount: this.usersOf(Name).length });
       return [200, { Volumes: [...this.volumes.values()].map((one) => ({ ...one, UsageData: usage(one) })) }];
     }
-    const [, method, kind, name = '', action = ''] = /^(\w+) \/(\w+)\/?([^/]*)\/?(.*)$/.exec(route) ?? [];
+    const ofImage = /^(\w+) \/(images)\/(.+?)(?:\/(json|tag|get|push|history))?$/.exec(route);
+    const [, method, kind, name = '', action = ''] = ofImage ?? /^(\w+) \/(\w+)\/?([^/]*)\/?(.*)$/.exec(route) ?? [];
     const found =
       kind === 'containers'
         ? this.aboutContainers(`${method} ${action}`, name, query, body)

@@ -12,6 +12,7 @@ import { createVolume } from '../src/engine-operations/volumes/volume-changes.ts
 import { scanVolume } from '../src/engine-operations/volumes/volume-scan.ts';
 import { EngineObserver } from '../src/pool/engine-observer.ts';
 import { EnginePool } from '../src/pool/engine-pool.ts';
+import { neededImageIds } from '../src/pool/image-retention.ts';
 import { ImageSupply } from '../src/pool/image-supply.ts';
 import { aCall, controlFixture, operatorApiOf } from './control-fixture.ts';
 import { FakeEngine } from './fake-engine.ts';
@@ -55,7 +56,7 @@ export function fakePool() {
   const observer = new EngineObserver(pool);
   const api = operatorApiOf(dependencies, { audit, guard, pool, engines: observer });
   const listNames = async (names: readonly string[]) => (await api.Images.listImageNames({ names }, aCall())).names;
-  const images = new ImageSupply({ pool, clock, logger, listNames });
+  const images = new ImageSupply({ pool, clock, logger, listNames, neededIds: () => neededImageIds(store.view) });
   const cluster = { nodeId, api, pool, images, guard, audit, store, ownPorts: [4_000] };
   const stopped = new AbortController();
   onTestFinished(() => {

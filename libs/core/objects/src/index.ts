@@ -235,7 +235,16 @@ export {
   volumeTags,
 } from './backups/volume-snapshots.ts';
 export { blockingFaultOf, isShuttingDown } from './node-condition.ts';
-export { buildTagOf, imageIdentityOf, isBuildName, rolledBackImagesOf, withImageId } from './service-images.ts';
+export {
+  buildTagOf,
+  imageIdentityOf,
+  isBuildName,
+  isKeepName,
+  keepNameOf,
+  keptIdOf,
+  rolledBackImagesOf,
+  withImageId,
+} from './service-images.ts';
 export { parsePasswordFile } from './password-file.ts';
 export {
   drainTimeoutOf,

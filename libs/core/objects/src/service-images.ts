@@ -4,6 +4,26 @@ import { formerVersions } from './former-versions.ts';
 const ROLLED_BACK_IMAGES_MAX = 20;
 const BUILD_TAG_DIGITS = 12;
 const BUILD_NAME = new RegExp(`:build-[0-9a-f]{${BUILD_TAG_DIGITS}}$`);
+/** No registry can have this name, because the domain is reserved (RFC 2606). */
+const KEEP_REPOSITORY = 'skep.invalid/keep';
+
+/**
+ * The name that keeps a needed image on an engine when a build takes its other names. It contains the image's ID in the
+ * cluster, so it also finds a copy to which another kind of image store gave another ID.
+ */
+export function keepNameOf(imageId: string): string {
+  return `${KEEP_REPOSITORY}:${imageId.replace(/^sha256:/, '')}`;
+}
+
+/** The reverse of `keepNameOf`. Undefined for any other name. */
+export function keptIdOf(name: string): string | undefined {
+  return name.startsWith(`${KEEP_REPOSITORY}:`) ? `sha256:${name.slice(KEEP_REPOSITORY.length + 1)}` : undefined;
+}
+
+/** Also true for the digest that the containerd image store derives from a keep name. */
+export function isKeepName(name: string): boolean {
+  return keptIdOf(name) !== undefined || name.startsWith(`${KEEP_REPOSITORY}@`);
+}
 
 /** The second tag that `stack deploy --build` gives an image. It contains the ID, so it never moves. */
 export function buildTagOf(imageId: string): string {

@@ -1,5 +1,5 @@
 import type { ImageName } from '@skep/contracts';
-import { listedImageName } from '@skep/objects';
+import { isKeepName, keptIdOf, listedImageName } from '@skep/objects';
 import { DockerError } from '../docker-error.ts';
 
 /** An entry of an engine's /images/json. Fields that are not named here are passed on. */
@@ -26,6 +26,8 @@ export interface ImageCopy {
   readonly nodeId: string;
   /** The engine's own, which may mean other images in the cluster. */
   readonly tags: readonly string[];
+  /** The IDs in its keep names, which are not among `tags`. */
+  readonly keptIds: readonly string[];
   readonly summary: ImageSummary;
 }
 
@@ -88,6 +90,13 @@ export class ImageInventory {
     throw new DockerError(400, `"${reference}" is a prefix of several image IDs. Give more digits.`);
   }
 
+  /** The image with this ID, and its copies that have another ID because their engines have another image store. */
+  equivalentsOf(imageId: string): readonly InventoryImage[] {
+    return this.images.filter(
+      ({ id, copies }) => id === imageId || copies.some(({ keptIds }) => keptIds.includes(imageId)),
+    );
+  }
+
   /** The reference as engines list it, if it is a name in the cluster. */
   nameIn(reference: string): string | undefined {
     const name = listedImageName(reference);
@@ -125,12 +134,16 @@ function isDigest(name: string): boolean {
 
 /** Older API versions list an image without names as `<none>:<none>` and `<none>@<none>`. */
 function namesIn(listed: readonly string[] | null | undefined): readonly string[] {
-  return (listed ?? []).flatMap((name) => listedImageName(name) ?? []);
+  return (listed ?? []).flatMap((name) => listedImageName(name) ?? []).filter((name) => !isKeepName(name));
+}
+
+export function keptIdsOf({ RepoTags }: ImageSummary): readonly string[] {
+  return (RepoTags ?? []).flatMap((name) => keptIdOf(name) ?? []);
 }
 
 function groupCopies(nodes: readonly NodeImages[]): readonly InventoryImage['copies'][] {
   const copies = nodes.flatMap(({ nodeId, images }) =>
-    images.map((summary) => ({ nodeId, summary, tags: namesIn(summary.RepoTags) })),
+    images.map((summary) => ({ nodeId, summary, tags: namesIn(summary.RepoTags), keptIds: keptIdsOf(summary) })),
   );
   const isBuiltThere = ({ summary }: ImageCopy): number => Number(Boolean(summary.ParentId));
   copies.sort(

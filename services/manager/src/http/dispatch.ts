@@ -72,7 +72,7 @@ async function proxyToOwnEngine(backend: Backend, call: DockerCall): Promise<voi
   call.objectName = `${call.method} ${call.path}`;
   if (call.method !== 'GET' && call.method !== 'HEAD')
     auditCall(backend, call, { action: 'engine.write', audit: 'all' });
-  const engine = call.cluster.pool.engine(call.cluster.nodeId);
+  const engine = await call.cluster.pool.reach(call.cluster.nodeId, call.signal);
   const response = await forward(call, engine);
   return PROGRESS_PATH.test(call.path) ? relayProgress(call, engine, response, {}) : relay(call, response);
 }

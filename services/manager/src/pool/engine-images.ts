@@ -1,6 +1,7 @@
 import type { Readable } from 'node:stream';
 import { LineSplitter } from '@skep/base';
-import { DockerError, repositoryOf } from '@skep/docker-api';
+import { DockerError, type ImageSummary, keptIdsOf, repositoryOf } from '@skep/docker-api';
+import { keepNameOf } from '@skep/objects';
 import type { EngineRequest, NodeEngine } from './node-engine.ts';
 
 /** A longer line is passed on in pieces, and not parsed. */
@@ -43,6 +44,20 @@ export function inspectImage(
   return engine.find({ path: imagePath(reference, '/json'), signal });
 }
 
+/** As `inspectImage`. For an ID, it also finds a copy to which the engine's image store gave another. */
+export async function inspectCopy(
+  engine: NodeEngine,
+  reference: string,
+  signal: AbortSignal,
+): Promise<ImageInspection | undefined> {
+  const found = await inspectImage(engine, reference, signal);
+  return found ?? (isImageId(reference) ? inspectImage(engine, keepNameOf(reference), signal) : undefined);
+}
+
+export function isImageId(reference: string): boolean {
+  return /^sha256:[0-9a-f]{64}$/.test(reference);
+}
+
 /** `name` is in its listed form. */
 export async function tagImage(engine: NodeEngine, id: string, name: string, signal: AbortSignal): Promise<void> {
   const repo = repositoryOf(name);
@@ -59,6 +74,31 @@ export async function deleteImage(
 ): Promise<readonly RemovedItem[]> {
   const query = { force: String(force), noprune: String(noprune) };
   return (await engine.find({ method: 'DELETE', path: imagePath(reference), query, signal })) ?? [];
+}
+
+export async function unlessInUse(removal: Promise<readonly RemovedItem[]>): Promise<readonly RemovedItem[]> {
+  try {
+    return await removal;
+  } catch (error) {
+    if (error instanceof DockerError && error.status === 409) return [];
+    throw error;
+  }
+}
+
+/** Gives each needed image that the engine has its keep name. Returns the engine's images as they were before. */
+export async function keepImages(
+  engine: NodeEngine,
+  neededIds: ReadonlySet<string>,
+  signal: AbortSignal,
+): Promise<readonly ImageSummary[]> {
+  const images = await engine.json<ImageSummary[]>({ path: '/images/json', query: { all: '1' }, signal });
+  for (const { Id } of images.filter((image) => neededIds.has(image.Id) && !keptIdsOf(image).includes(image.Id))) {
+    await tagImage(engine, Id, keepNameOf(Id), signal).catch((error: unknown) => {
+      // It was removed since the list was made.
+      if (!(error instanceof DockerError) || error.status !== 404) throw error;
+    });
+  }
+  return images;
 }
 
 /** Sends a request that is answered with progress, and returns its text. Rejects with an error in the stream too. */

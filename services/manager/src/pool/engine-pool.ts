@@ -3,6 +3,7 @@ import { evictOldest } from '@skep/base';
 import type { Node, TunnelTarget } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api';
 import { hostnameOf } from '@skep/objects';
+import type { NodeArrivals } from './node-arrivals.ts';
 import { NodeEngine } from './node-engine.ts';
 
 /** How long a request to all nodes waits for each one that the leader still counts as ready. */
@@ -16,6 +17,8 @@ export interface EnginePoolDependencies {
   readonly selfNodeId: string;
   /** The nodes in this manager's replica of the store. */
   readonly nodes: () => readonly Node[];
+  /** Without it, `nodes` is taken to be current. */
+  readonly arrivals?: Pick<NodeArrivals, 'catchUp'>;
   readonly dial: (target: TunnelTarget, signal: AbortSignal) => Promise<Duplex>;
 }
 
@@ -51,7 +54,7 @@ export class EnginePool {
 
   /** The engines that can be asked: this manager's own first, then by node id. */
   engines(): readonly NodeEngine[] {
-    const nodes = this.workers().filter((node) => whyUnreachable(node) === undefined);
+    const nodes = this.workers().filter(isReachable);
     const usable = new Set(nodes.map(({ id }) => id));
     for (const [nodeId, client] of this.clients) {
       // Streams that are open to a node whose session was lost may still work.
@@ -75,8 +78,16 @@ export class EnginePool {
     return this.clientOf(node);
   }
 
+  /** As `engine`, for a node that the caller names, and may have seen as ready before this manager has. */
+  async reach(nodeId: string, signal: AbortSignal): Promise<NodeEngine> {
+    const isUsable = (): boolean => this.workers().some((node) => node.id === nodeId && isReachable(node));
+    if (!isUsable()) await this.dependencies.arrivals?.catchUp(isUsable, signal);
+    return this.engine(nodeId);
+  }
+
   /** This manager's own engine if it has one, else any. Throws DockerError when there is none. */
-  anyEngine(): NodeEngine {
+  async anyEngine(signal: AbortSignal): Promise<NodeEngine> {
+    await this.catchUp(signal);
     const [first] = this.engines();
     if (first !== undefined) return first;
     throw new DockerError(503, 'No node has a usable Docker Engine. Run "swarmctl node ls" to see their state.');
@@ -91,6 +102,7 @@ export class EnginePool {
     signal: AbortSignal,
     deadlineMs = ANSWER_DEADLINE_MS,
   ): Promise<PoolAnswers<T>> {
+    await this.catchUp(signal);
     const silent = this.workers().flatMap((node) => {
       const warning = whyUnreachable(node);
       return warning === undefined ? [] : [{ node, warning }];
@@ -121,14 +133,18 @@ export class EnginePool {
     return { engine, id };
   }
 
-  recall(id: string): Located | undefined {
+  async recall(id: string, signal: AbortSignal): Promise<Located | undefined> {
     const nodeId = this.locations.get(id);
-    return nodeId === undefined ? undefined : { engine: this.engine(nodeId), id };
+    return nodeId === undefined ? undefined : { engine: await this.reach(nodeId, signal), id };
   }
 
   close(): void {
     for (const client of this.clients.values()) client.close();
     this.clients.clear();
+  }
+
+  private async catchUp(signal: AbortSignal): Promise<void> {
+    await this.dependencies.arrivals?.catchUp(() => this.workers().some(isReachable), signal);
   }
 
   /** A manager without a worker has no engine, and is not missed. */
@@ -148,6 +164,10 @@ export class EnginePool {
     this.clients.set(node.id, client);
     return client;
   }
+}
+
+function isReachable(node: Node): boolean {
+  return whyUnreachable(node) === undefined;
 }
 
 /** After a change of leader every node is `unknown` for a moment, and is still asked. */

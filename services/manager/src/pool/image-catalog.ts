@@ -1,7 +1,7 @@
 import type { ImageName } from '@skep/contracts';
 import { ImageInventory, type ImageSummary } from '@skep/docker-api';
 import { listedImageName } from '@skep/objects';
-import { type ImageInspection, inspectImage } from './engine-images.ts';
+import { type ImageInspection, inspectCopy } from './engine-images.ts';
 import type { EnginePool, PoolAnswers } from './engine-pool.ts';
 
 export interface ImageCatalogDependencies {
@@ -47,7 +47,7 @@ export class ImageCatalog {
   async lookUp(reference: string, signal: AbortSignal): Promise<ImageScan> {
     const record = await this.recordOf(reference, signal);
     const lists = await this.dependencies.pool.askAll(async (engine, within) => {
-      const found = await inspectImage(engine, record?.imageId || reference, within);
+      const found = await inspectCopy(engine, record?.imageId || reference, within);
       return found === undefined ? [] : [summaryOf(found)];
     }, signal);
     return scanOf(lists, record === undefined ? [] : [record]);

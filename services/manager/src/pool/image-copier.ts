@@ -2,8 +2,9 @@ import { once } from 'node:events';
 import { Transform } from 'node:stream';
 import { Permits } from '@skep/adapter-system';
 import { DockerError } from '@skep/docker-api';
+import { keepNameOf } from '@skep/objects';
 import type { Clock, Logger } from '@skep/ports';
-import { completeOperation, imagePath, inspectImage } from './engine-images.ts';
+import { completeOperation, imagePath, inspectCopy, tagImage } from './engine-images.ts';
 import type { EnginePool } from './engine-pool.ts';
 import type { NodeEngine } from './node-engine.ts';
 
@@ -18,6 +19,8 @@ const FAILED_PINGS_MAX = 2;
 
 export interface ImageCopierDependencies {
   readonly pool: Pick<EnginePool, 'askAll'>;
+  /** The IDs of the images that get a keep name. */
+  readonly neededIds: () => ReadonlySet<string>;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -49,7 +52,7 @@ export class ImageCopier {
   }
 
   /**
-   * Gives the target the image, without names. Concurrent calls share one copy, which ends when all have given up.
+   * Gives the target the image, with at most its keep name. Concurrent calls share one copy until all have given up.
    * Resolves with the image's id on the target, which differs if its engine has another kind of image store.
    */
   async copy(imageId: string, target: NodeEngine, options: CopyOptions): Promise<string> {
@@ -85,11 +88,13 @@ export class ImageCopier {
   }
 
   private async copyFromAny(imageId: string, target: NodeEngine, options: CopyOptions): Promise<string> {
-    const { pool, logger } = this.dependencies;
+    const { pool, neededIds, logger } = this.dependencies;
     // Asked only now: nodes that received the image while this copy waited are sources too.
-    const { answers } = await pool.askAll((engine, within) => inspectImage(engine, imageId, within), options.signal);
+    const { answers } = await pool.askAll((engine, within) => inspectCopy(engine, imageId, within), options.signal);
     const holders = answers.filter(({ value }) => value !== undefined).map(({ engine }) => engine);
-    if (holders.some(({ nodeId }) => nodeId === target.nodeId)) return imageId;
+    const localIds = new Map(answers.map(({ engine, value }) => [engine.nodeId, value?.Id]));
+    const presentId = localIds.get(target.nodeId);
+    if (presentId !== undefined) return presentId;
     const loadOf = (engine: NodeEngine): number => this.senders.filter((sender) => sender === engine).length;
     let problem = 'no node that has it answers';
     // In the containerd store an image has one ID on all architectures, but a node has only the layers of its own.
@@ -99,7 +104,9 @@ export class ImageCopier {
       const fields = { imageId, source: source.name, target: target.name };
       this.senders.push(source);
       try {
-        const { loadedId, sizeBytes } = await this.transfer(imageId, source, target, options);
+        const sourceId = localIds.get(source.nodeId) ?? imageId;
+        const { loadedId, sizeBytes } = await this.transfer(sourceId, source, target, options);
+        if (neededIds().has(imageId)) await tagImage(target, loadedId, keepNameOf(imageId), options.signal);
         logger.info('image-copied', { ...fields, sizeBytes });
         return loadedId;
       } catch (error) {

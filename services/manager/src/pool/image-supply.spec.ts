@@ -59,7 +59,13 @@ async function poolOf(...engines: Engine[]) {
     for (const server of servers) server.close().closeAllConnections();
   });
   const clock = new VirtualClock();
-  const images = new ImageSupply({ pool, clock, logger: silent, listNames: async () => [] });
+  const images = new ImageSupply({
+    pool,
+    clock,
+    logger: silent,
+    neededIds: () => new Set(),
+    listNames: async () => [],
+  });
   const target = pool.engine(String(engines.length - 1));
   const ensure = (signal = NEVER, isForTask = false) => images.ensure(target, 'app', { signal, isForTask });
   return { journal, clock, pool, images, ensure };

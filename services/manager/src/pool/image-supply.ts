@@ -1,7 +1,7 @@
 import type { ImageName } from '@skep/contracts';
 import { DockerError, type InventoryImage, repositoryOf } from '@skep/docker-api';
 import { listedImageName, parseImageReference } from '@skep/objects';
-import { completeOperation, inspectImage, tagImage } from './engine-images.ts';
+import { completeOperation, inspectImage, keepImages, tagImage } from './engine-images.ts';
 import type { EnginePool } from './engine-pool.ts';
 import { ImageCatalog, type ImageCatalogDependencies, type ImageScan } from './image-catalog.ts';
 import {
@@ -29,12 +29,20 @@ export class ImageSupply {
   readonly catalog: ImageCatalog;
   private readonly pool: EnginePool;
   private readonly copier: ImageCopier;
+  private readonly neededIds: ImageCopierDependencies['neededIds'];
   private readonly lookUps = new Map<string, Promise<ImageScan>>();
 
   constructor(dependencies: ImageCatalogDependencies & Omit<ImageCopierDependencies, 'pool'>) {
     this.pool = dependencies.pool;
     this.catalog = new ImageCatalog(dependencies);
     this.copier = new ImageCopier(dependencies);
+    this.neededIds = dependencies.neededIds;
+  }
+
+  /** In the containerd image store, a build deletes the image whose last name it takes. Throws DockerError. */
+  async prepareForBuild(engine: NodeEngine, signal: AbortSignal): Promise<void> {
+    const neededIds = this.neededIds();
+    if (neededIds.size > 0) await keepImages(engine, neededIds, signal);
   }
 
   /**
@@ -51,7 +59,7 @@ export class ImageSupply {
     if (local !== undefined && (isDigest || local.Id === (record?.imageId ?? reference))) return true;
     const isLastResort = options.isForTask === true && record === undefined;
     const scan = await (isLastResort ? this.sharedLookUp(reference) : this.catalog.lookUp(reference, signal));
-    const image = scan.inventory.find(reference);
+    const image = scan.inventory.find(reference) ?? scan.inventory.equivalentsOf(record?.imageId ?? '')[0];
     if (image === undefined) {
       refuseLost(reference, scan);
       return false;
@@ -67,7 +75,7 @@ export class ImageSupply {
     if (isDigest || (isInRegistry && isForeign)) return options.isForTask !== true && pull(engine, name ?? '', signal);
     if (options.isForTask === true && !isRecorded && mayBePrivate(image, name)) return false;
     const isThere = image.copies.some(({ nodeId }) => nodeId === engine.nodeId);
-    const localId = isThere ? image.id : await this.copier.copy(image.id, engine, options);
+    const localId = isThere ? image.id : await this.copier.copy(record?.imageId || image.id, engine, options);
     if (name === undefined) return true;
     // A rebuild during the copy wins.
     const current = await this.catalog.recordOf(name, signal);
@@ -90,7 +98,7 @@ export class ImageSupply {
     const known = await this.catalog.recordOf(reference, signal);
     if (known?.imageId === imageId && known.inRegistry) return undefined;
     const { inventory, silent } = await this.sharedLookUp(imageId);
-    if (inventory.find(imageId) === undefined) {
+    if (inventory.equivalentsOf(imageId).length === 0) {
       const subject = `image ${reference} (${shortId(imageId)}) was built or loaded in the cluster`;
       throw lostImage(subject, silent, 'Build or load it again, and then deploy again or update with --force');
     }

@@ -1,6 +1,5 @@
 import type { ImageName } from '@skep/contracts';
-import { repositoryOf } from '@skep/docker-api';
-import { buildTagOf } from '@skep/objects';
+import { keepNameOf } from '@skep/objects';
 import type { Clock, Logger, Runnable } from '@skep/ports';
 import type { StoreAction } from '@skep/store';
 import { PROPOSAL_DEADLINE_MS } from '../reconcile/propose-changes.ts';
@@ -70,7 +69,7 @@ export class StaleNameSweeper implements Runnable {
     if (other !== undefined) await tagImage(engine, image.Id, other.id, signal);
     else if (imageReferencesOf(store.view.list('service'), store.view.list('revision')).has(image.Id)) {
       // An engine deletes an image with its last name, and a service is pinned to this one.
-      await tagImage(engine, image.Id, `${repositoryOf(record.id)}:${buildTagOf(image.Id)}`, signal);
+      await tagImage(engine, image.Id, keepNameOf(image.Id), signal);
     }
     await deleteImage(engine, record.id, { force: true }, signal);
   }

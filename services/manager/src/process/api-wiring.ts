@@ -39,7 +39,9 @@ import { listEngineVolumes } from '../pool/engine-access.ts';
 import { EngineObserver } from '../pool/engine-observer.ts';
 import { EnginePool } from '../pool/engine-pool.ts';
 import { imageFetchHandlers } from '../pool/image-fetch-handlers.ts';
+import { neededImageIds } from '../pool/image-retention.ts';
 import { ImageSupply } from '../pool/image-supply.ts';
+import { NodeArrivals } from '../pool/node-arrivals.ts';
 import type { GrpcRaftTransport } from '../raft-node/grpc-transport.ts';
 import { membershipHandlers, removeMember } from '../raft-node/membership.ts';
 import type { RaftNode } from '../raft-node/raft-node.ts';
@@ -102,15 +104,19 @@ export class ApiWiring {
     const { archives } = this;
     this.history = new History({ ...options, store, archives, selfNodeId: this.nodeId, observer: options.metrics });
     this.guard = new AccessGuard({ store, clock, audit: this.audit });
+    const arrivals = new NodeArrivals(store, clock);
     // A tunnel is this manager's own; whoever uses it was authorised before.
     const tunnels = new TunnelBroker({
       random,
+      clock,
+      isExpected: (nodeId) => arrivals.isExpected(nodeId),
       requestTunnel: (request, signal) => this.api.Engines.requestTunnel(request, ownCall(signal)),
       authorised: (...call) => dialAsCaller(this, ...call),
     });
     this.pool = new EnginePool({
       selfNodeId: this.nodeId,
       nodes: () => store.view.list('node'),
+      arrivals,
       dial: (target, signal) => tunnels.dial(target, signal),
     });
     this.ports = createTlsPorts(options, store);
@@ -196,6 +202,7 @@ export class ApiWiring {
       pool,
       clock,
       logger,
+      neededIds: () => neededImageIds(this.store.view),
       listNames: async (names, signal) => (await this.api.Images.listImageNames({ names }, ownCall(signal))).names,
     });
     const access = new StoreAccess(this.store, clock);

@@ -13,6 +13,7 @@ import { Notifier } from '../notifications/notifier.ts';
 import { sendRequest } from '../notifications/send-request.ts';
 import { BuildTagCollector } from '../pool/build-tag-collector.ts';
 import { EngineObserver } from '../pool/engine-observer.ts';
+import { ImageKeeper } from '../pool/image-keeper.ts';
 import { StaleNameSweeper } from '../pool/stale-name-sweeper.ts';
 import { SteadyClock } from '../reconcile/steady-clock.ts';
 import { TimeRepairer } from '../reconcile/time-repairer.ts';
@@ -46,6 +47,7 @@ export function createLeaderComponents(options: ClusterRuntimeOptions, wiring: A
     new CertificateController({ ...steady, signer, observer, loadAcme: () => import('@skep/adapter-acme') }),
     new Notifier({ ...steady, send: sendRequest }),
     new BuildTagCollector(dependencies),
+    new ImageKeeper({ ...dependencies, pool }),
     new StaleNameSweeper({ ...dependencies, pool }),
     leading.dispatcher.hold(dispatcher),
     leading.logBroker.hold(new LogBroker(dependencies)),

@@ -49,5 +49,6 @@ async function findDenial(
   if (id === undefined || !/^[0-9a-f]{64}$/.test(id)) {
     return roleDenial(principal, 'admin', "A tunnel to anything but a container's full ID");
   }
-  return findContainerDenial(store.view, principal, { engine: pool.engine(nodeId), id, enters: true }, context.signal);
+  const engine = await pool.reach(nodeId, context.signal);
+  return findContainerDenial(store.view, principal, { engine, id, enters: true }, context.signal);
 }

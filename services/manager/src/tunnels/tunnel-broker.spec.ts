@@ -21,6 +21,8 @@ function brokerWith(attachingNode: string) {
   const ids: string[] = [];
   const broker = new TunnelBroker({
     authorised: (_target, _context, dial) => dial(),
+    clock: controlFixture().dependencies.clock,
+    isExpected: () => false,
     random: controlFixture().dependencies.random,
     requestTunnel: ({ tunnelId }) => {
       ids.push(tunnelId);

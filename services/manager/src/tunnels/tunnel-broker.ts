@@ -3,13 +3,19 @@ import type { Duplex } from 'node:stream';
 import { ByteStream, NO_BYTES, splice } from '@skep/adapter-grpc';
 import { Permits } from '@skep/adapter-system';
 import type { EnginesMethods, RequestTunnelRequest, TunnelsMethods, TunnelTarget } from '@skep/contracts';
-import { type CallContext, type Random, RpcError, type RpcHandlers } from '@skep/ports';
+import { type CallContext, type Clock, type Random, RpcError, type RpcHandlers } from '@skep/ports';
 
 /** A node takes 16 requests of the leader at a time, from all managers together. */
 const DIALS_PER_NODE_MAX = 4;
+/** Longer than an election, and than the nodes take to find its winner. */
+const REDIAL_WINDOW_MS = 4_000;
+const REDIAL_PERIOD_MS = 200;
 
 export interface TunnelBrokerDependencies {
   readonly random: Random;
+  readonly clock: Clock;
+  /** NodeArrivals.isExpected. */
+  readonly isExpected: (nodeId: string) => boolean;
   /** Engines.RequestTunnel, on the leader. Resolves after the node has attached the tunnel. */
   readonly requestTunnel: (request: RequestTunnelRequest, signal: AbortSignal) => Promise<unknown>;
   /** Calls `dial`, or rejects with RpcError when the caller of DialNode may not reach the target. */
@@ -33,6 +39,22 @@ export class TunnelBroker {
 
   /** Opens a connection to the target. `signal` bounds the set-up only. Rejects with RpcError. */
   async dial(target: TunnelTarget, signal: AbortSignal): Promise<Duplex> {
+    const { clock, isExpected } = this.dependencies;
+    const endsAtMs = clock.monotonicMs() + REDIAL_WINDOW_MS;
+    for (;;) {
+      try {
+        return await this.dialOnce(target, signal);
+      } catch (error) {
+        // A container that refuses a connection gives the same code, and its caller must hear that at once.
+        const mayPass = error instanceof RpcError && error.code === 'unavailable' && target.containerId === undefined;
+        if (!mayPass || !isExpected(target.nodeId) || clock.monotonicMs() >= endsAtMs) throw error;
+        await clock.sleep(REDIAL_PERIOD_MS, signal);
+        if (signal.aborted) throw error;
+      }
+    }
+  }
+
+  private async dialOnce(target: TunnelTarget, signal: AbortSignal): Promise<Duplex> {
     const { nodeId } = target;
     const tunnelId = this.dependencies.random.objectId();
     const tunnel: PendingTunnel = { nodeId };

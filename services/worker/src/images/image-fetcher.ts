@@ -21,7 +21,7 @@ export class ImageFetcher {
   private readonly dependencies: ImageFetcherDependencies;
   /** By name: an image that stands for the cluster's here, because this engine has another platform or image store. */
   private readonly substitutes = new Map<string, { readonly imageId: string; readonly localId: string }>();
-  /** By pinned ID: the ID of its copy, if this engine's image store computes another. */
+  /** By pinned ID: its copy's ID, if this image store computes another. An older leader gives it no keep name. */
   private readonly localIds = new Map<string, string>();
   private managerAddress: string | undefined;
 

@@ -1,6 +1,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { Permits } from '@skep/adapter-system';
+import { keepNameOf } from '@skep/objects';
 import { EngineError, RpcError } from '@skep/ports';
 import { expect, it, onTestFinished } from 'vitest';
 import { ImageFetcher } from '../images/image-fetcher.ts';
@@ -13,7 +14,7 @@ const PULLED = { ...OWN, inRegistry: true };
 
 /** `local`, `registry` and `pool` are the ids that each has for the name; an error is the manager's answer. */
 function aNode(
-  has: { local?: string; registry?: string; pool?: string | RpcError; ran?: string },
+  has: { local?: string; registry?: string; pool?: string | RpcError; ran?: string; kept?: string },
   record = new ImageRecord(''),
 ) {
   const asked: string[] = [];
@@ -27,7 +28,7 @@ function aNode(
   const fetcher = new ImageFetcher({ record, connect: () => ({ client: { fetchImage }, close: () => undefined }) });
   fetcher.followLeader('manager:2377');
   const engine = {
-    findImage: async () => has.local,
+    findImage: async (reference) => (reference === keepNameOf('new') ? has.kept : has.local),
     pullImage: async () => {
       asked.push('registry');
       if (has.registry === undefined) throw new EngineError('image-not-found', 'not in the registry', 'terminal');
@@ -59,6 +60,14 @@ it.each([
     has: { local: 'old', registry: 'r', pool: 'new' },
     asked: ['pool'],
     runs: 'new',
+    removable: 0,
+  },
+  {
+    what: 'copied before a restart',
+    meant: [OWN],
+    has: { local: 'alias', kept: 'alias' },
+    asked: [],
+    runs: 'alias',
     removable: 0,
   },
   { what: 'with another id here', meant: [OWN], has: { pool: 'alias' }, asked: ['pool'], runs: 'alias', removable: 0 },
@@ -117,6 +126,7 @@ it.each(['app', `app@sha256:${'b'.repeat(64)}`])(
 it.each([
   { what: 'the name, if that means it', here: { app: 'pin', pin: 'pin' }, want: 'app', fetches: 0 },
   { what: 'its ID, if the name has moved', here: { app: 'new', pin: 'pin' }, want: 'pin', fetches: 0 },
+  { what: 'a copy from before a restart', here: { [keepNameOf('pin')]: 'alias' }, want: 'alias', fetches: 0 },
   { what: 'a copy, which is fetched once', here: { app: 'new' }, want: 'alias', fetches: 1 },
 ])('runs a pinned image by $what', async ({ here, want, fetches }) => {
   const requests = [];

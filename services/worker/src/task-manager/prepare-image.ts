@@ -1,6 +1,7 @@
 import { type ContainerEngine, EngineError, type PullProgress } from '@skep/ports';
 import type { Permits } from '@skep/adapter-system';
 import type { Task } from '@skep/contracts';
+import { keepNameOf } from '@skep/objects';
 import type { ImageCopy, ImageFetcher } from '../images/image-fetcher.ts';
 import type { ImageRecord } from '../images/image-record.ts';
 import type { OnPull, PullTraffic } from '../images/pull-traffic.ts';
@@ -60,7 +61,9 @@ export async function prepareImage(
   const isHere = async (): Promise<boolean> => {
     const id = await engine.findImage(image, signal);
     const meant = fetcher?.meaningOf(image);
-    return id !== undefined && (meant === undefined || fetcher?.isCurrent(meant, id) === true);
+    if (id === undefined) return false;
+    if (meant === undefined || fetcher?.isCurrent(meant, id) === true) return true;
+    return id === (await engine.findImage(keepNameOf(meant.imageId), signal));
   };
   const obtain = async (onProgress: PullProgress): Promise<string> => {
     // Another task may have pulled it while this one waited its turn.
@@ -89,7 +92,9 @@ async function preparePinned(
   onPull: OnPull,
 ): Promise<string | undefined> {
   const { engine, fetcher } = parts;
-  const find = (): Promise<string | undefined> => engine.findImage(fetcher?.localIdOf(imageId) ?? imageId, signal);
+  const find = async (): Promise<string | undefined> =>
+    (await engine.findImage(fetcher?.localIdOf(imageId) ?? imageId, signal)) ??
+    engine.findImage(keepNameOf(imageId), signal);
   const fetch = async (onProgress: PullProgress): Promise<string | undefined> =>
     (await fetcher?.fetch({ taskId, image, pinnedId: imageId }, signal, onProgress))?.unnamedId;
   const obtain = async (onProgress: PullProgress): Promise<string | undefined> => (await find()) ?? fetch(onProgress);

@@ -1,5 +1,5 @@
 import type { Service } from '@skep/contracts';
-import { asksForApiSocket, formerVersions, listedImageName, STACK_LABEL } from '@skep/objects';
+import { asksForApiSocket, formerVersions, isKeepName, listedImageName, STACK_LABEL } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { hasRole, isInScope, type Principal } from '../principal.ts';
 import { rootAccessOf } from '../root-access.ts';
@@ -15,6 +15,8 @@ export function protectedImageNames(view: StoreView, principal: Principal): Read
 
 /** Why the caller may not set or remove one of these image names; undefined when it may. */
 export function imageNameDenial(view: StoreView, principal: Principal, names: readonly string[]): string | undefined {
+  const reserved = hasRole(principal, 'admin') ? undefined : names.map(tagOf).find(isKeepName);
+  if (reserved !== undefined) return `The image name "${reserved}" is reserved for the cluster. Use another name.`;
   const protectedNames = protectedImageNames(view, principal);
   const name = names.map(tagOf).find((one) => protectedNames.has(one));
   if (name === undefined) return undefined;

@@ -18,9 +18,9 @@ export async function findContainer(
   // Lists and inspections give names with a slash, and clients pass them back.
   const reference = given.replace(/^\//, '');
   if (nodeHint !== undefined && /^[0-9a-f]{64}$/.test(reference))
-    return { engine: pool.engine(nodeHint), id: reference };
+    return { engine: await pool.reach(nodeHint, call.signal), id: reference };
   const path = `/containers/${encodeURIComponent(reference)}/json`;
-  const known = (await findRecorded(call, reference, path)) ?? pool.recall(reference);
+  const known = (await findRecorded(call, reference, path)) ?? (await pool.recall(reference, call.signal));
   if (known !== undefined) return known;
   const { answers, silent } = await pool.askAll(
     (engine, signal) => engine.find<{ Id: string; Name: string }>({ path, signal }),
@@ -40,7 +40,7 @@ export async function findContainer(
 /** An exec instance that another manager created is searched for. Throws DockerError. */
 export async function findExec(call: OperationCall, id: string): Promise<Located> {
   const { pool } = call.cluster;
-  const known = pool.recall(id);
+  const known = await pool.recall(id, call.signal);
   if (known !== undefined) return known;
   const path = `/exec/${encodeURIComponent(id)}/json`;
   const { answers, silent } = await pool.askAll((engine, signal) => engine.find({ path, signal }), call.signal);
@@ -61,7 +61,7 @@ async function findRecorded(
     records.find(({ containerId }) => reference.length >= SHORT_ID_LENGTH && containerId.startsWith(reference));
   if (record === undefined) return undefined;
   try {
-    const engine = call.cluster.pool.engine(record.nodeId);
+    const engine = await call.cluster.pool.reach(record.nodeId, call.signal);
     const found = await withDeadline(call, ANSWER_DEADLINE_MS, (signal) =>
       engine.find<{ Id: string }>({ path, signal }),
     );

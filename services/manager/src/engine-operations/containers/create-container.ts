@@ -56,13 +56,11 @@ export async function draftContainer(call: OperationCall, givenName: string, bod
 export async function createContainer(call: OperationCall, wanted: NewContainer): Promise<Created> {
   const { name, request, findings } = wanted;
   const neighbours = await neighbourNames(call, wanted);
-  const placed = await place(call, wanted, neighbours).catch((error: unknown) => {
-    throw withNeighbourRemedy(error, neighbours);
-  });
+  const placed = await place(call, wanted, neighbours);
   const record = placed.container;
   const brought = new Set<string>();
   const created = await withRenewals(call, record, async () => {
-    const engine = call.cluster.pool.engine(record.nodeId);
+    const engine = await call.cluster.pool.reach(record.nodeId, call.signal);
     for await (const volume of bringVolumes(call, engine, placed, findings)) brought.add(volume);
     for (const image of [request.image, ...request.mountedImages]) {
       if (!(await ensureImage(call, engine, image))) throw noSuchImage(image);
@@ -107,6 +105,7 @@ async function place(
   const withNeighbours = wanted.neighbours.map(({ engine }, index) => ({
     nodeIds: [engine.nodeId],
     reason: `have container "${neighbours[index]}", which is on ${engine.name}`,
+    remedy: `Containers do not move. Create "${neighbours[index]}" again with the variable constraint:node==NODE.`,
   }));
   const demands = {
     name,
@@ -131,14 +130,6 @@ async function place(
     const unused = volumes.filter(({ id, unused }) => unused && spec.volumes.includes(id)).map(({ id }) => id);
     return attempt(await findings.emptyVolumes(unused, call.signal));
   }
-}
-
-function withNeighbourRemedy(error: unknown, neighbours: readonly string[]): unknown {
-  if (!(error instanceof RpcError) || error.code !== 'failed-precondition') return error;
-  const neighbour = neighbours.find((name) => error.message.includes(`have container "${name}"`));
-  if (neighbour === undefined) return error;
-  const remedy = `Containers do not move. Create "${neighbour}" again with the variable constraint:node==NODE.`;
-  return new RpcError(error.code, `${error.message.replace(/\.$/, '')}. ${remedy}`);
 }
 
 async function exposedPorts({ cluster, signal }: OperationCall, { id, copies }: InventoryImage): Promise<string[]> {

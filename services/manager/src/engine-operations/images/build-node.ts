@@ -34,7 +34,7 @@ export class BuildNode {
   private async choose(call: OperationCall): Promise<NodeEngine> {
     const { pool } = call.cluster;
     const problems: string[] = [];
-    for (const engine of new Set([pool.anyEngine(), ...pool.engines().slice(0, CANDIDATES_MAX)])) {
+    for (const engine of new Set([await pool.anyEngine(call.signal), ...pool.engines().slice(0, CANDIDATES_MAX)])) {
       try {
         await ping(call, engine);
         return engine;

@@ -1,5 +1,5 @@
-import { DockerError, type ImageCopy, type InventoryImage } from '@skep/docker-api';
-import { deleteImage, inspectImage, type RemovedItem } from '../../pool/engine-images.ts';
+import type { ImageCopy, InventoryImage } from '@skep/docker-api';
+import { deleteImage, inspectImage, type RemovedItem, unlessInUse } from '../../pool/engine-images.ts';
 import type { ImageScan } from '../../pool/image-catalog.ts';
 import type { NodeEngine } from '../../pool/node-engine.ts';
 
@@ -78,13 +78,4 @@ async function removeUnused(
 async function layerBytes(engine: NodeEngine, signal: AbortSignal): Promise<number> {
   const request = { path: '/system/df', query: { type: 'image' }, apiMinor: 47, signal };
   return (await engine.json<{ LayersSize?: number }>(request)).LayersSize ?? 0;
-}
-
-export async function unlessInUse(removal: Promise<readonly RemovedItem[]>): Promise<readonly RemovedItem[]> {
-  try {
-    return await removal;
-  } catch (error) {
-    if (error instanceof DockerError && error.status === 409) return [];
-    throw error;
-  }
 }

@@ -30,7 +30,7 @@ it('records a name that an engine has set although the client has gone', async (
   const { callOf, cluster, names } = fixture();
   const call = callOf();
   call.leave();
-  await recordNames(call, cluster.pool.anyEngine(), { names: [IMAGE] });
+  await recordNames(call, await cluster.pool.anyEngine(call.signal), { names: [IMAGE] });
   expect(names()).toMatchObject([{ id: IMAGE, imageId: IMAGE_ID }]);
 });
 

@@ -10,15 +10,15 @@ import {
   isLastName,
   refuseDeletion,
 } from '@skep/docker-api';
-import { listedImageName, STACK_LABEL } from '@skep/objects';
-import { deleteImage, imagePath, type RemovedItem, tagImage } from '../../pool/engine-images.ts';
+import { keepNameOf, listedImageName, STACK_LABEL } from '@skep/objects';
+import { deleteImage, imagePath, type RemovedItem, tagImage, unlessInUse } from '../../pool/engine-images.ts';
 import type { ImageScan } from '../../pool/image-catalog.ts';
 import { computeRetainedImages, imageReferencesOf } from '../../pool/image-retention.ts';
 import type { NodeEngine } from '../../pool/node-engine.ts';
 import { askLiveEngines } from '../ask-engines.ts';
 import { listServices } from '../lists.ts';
 import type { OperationCall } from '../operation-call.ts';
-import { imagesOn, pruneEngine, type PruneOrder, type PruneReport, unlessInUse } from './engine-prune.ts';
+import { imagesOn, pruneEngine, type PruneOrder, type PruneReport } from './engine-prune.ts';
 import { noSuchImage, scanImages } from './image-locator.ts';
 import { forgetName } from './image-names.ts';
 
@@ -146,10 +146,12 @@ async function deleteCopies(
   image: InventoryImage,
   options: Parameters<typeof deleteImage>[2],
 ): Promise<readonly RemovedItem[]> {
-  const lists = image.copies.map(async ({ nodeId, tags }) => {
+  const lists = image.copies.map(async ({ nodeId, tags, keptIds }) => {
     const engine = call.cluster.pool.engine(nodeId);
     const items: RemovedItem[] = [];
-    for (const tag of tags) items.push(...(await deleteImage(engine, tag, options, call.signal)));
+    for (const tag of [...keptIds.map(keepNameOf), ...tags]) {
+      items.push(...(await deleteImage(engine, tag, options, call.signal)));
+    }
     return [...items, ...(await unlessInUse(deleteImage(engine, image.id, options, call.signal)))];
   });
   return deletedIn((await Promise.all(lists)).flat());
@@ -192,7 +194,7 @@ async function keepNamed(
   await tagImage(engine, image.id, name, signal);
 }
 
-/** Makes the engine agree with the cluster about what is dangling, and deletes what only an outdated tag kept there. */
+/** Makes the engine agree with the cluster about what is dangling, and deletes what only an outdated name kept there. */
 async function pruneSuperseded(
   engine: NodeEngine,
   { scan, retained, isSelected }: PruneOrder,
@@ -206,13 +208,15 @@ async function pruneSuperseded(
   const items: RemovedItem[] = [];
   let sizeBytes = 0;
   for (const { image, copy } of here) {
+    if (retained.has(image.id) || !isSelected(image)) continue;
     const isSuperseded = image.tags.length === 0 && copy.tags.length > 0 && !inventory.isParent(image);
-    if (!isSuperseded || !copy.tags.every((tag) => recorded.has(tag)) || !isSelected(image)) continue;
-    if (retained.has(image.id)) continue;
     // By id: the tag may have moved since the scan.
-    const removed = await unlessInUse(deleteImage(engine, image.id, {}, signal));
-    items.push(...removed);
-    if (removed.length > 0) sizeBytes += copy.summary.Size ?? 0;
+    const outdated = isSuperseded && copy.tags.every((tag) => recorded.has(tag)) ? [image.id] : [];
+    for (const reference of [...copy.keptIds.map(keepNameOf), ...outdated]) {
+      const removed = await unlessInUse(deleteImage(engine, reference, {}, signal));
+      items.push(...removed);
+      if (deletedIn(removed).length > 0) sizeBytes += copy.summary.Size ?? 0;
+    }
   }
   return { ImagesDeleted: items, SpaceReclaimed: sizeBytes };
 }

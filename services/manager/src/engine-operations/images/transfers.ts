@@ -13,7 +13,7 @@ import { recordNames } from './image-names.ts';
 export async function engineToPull({ cluster, signal }: OperationCall, name: string | undefined): Promise<NodeEngine> {
   const { images, pool } = cluster;
   const known = name === undefined ? undefined : (await images.catalog.lookUp(name, signal)).inventory.find(name);
-  const own = pool.anyEngine();
+  const own = await pool.anyEngine(signal);
   return withArchitectureOf(own, known?.copies.map(({ nodeId }) => pool.engine(nodeId)) ?? [])[0] ?? own;
 }
 
@@ -50,7 +50,7 @@ export async function preparePush(
     .filter((name) => scan.inventory.nameIn(name) !== undefined)
     .map((name) => ({ name, ...locateImage(call, scan, name) }));
   // Without the image, the engine words the refusal.
-  const engine = located[0]?.engine ?? call.cluster.pool.anyEngine();
+  const engine = located[0]?.engine ?? (await call.cluster.pool.anyEngine(call.signal));
   for (const { name } of located) await ensureImage(call, engine, name);
   const onSuccess = async (): Promise<void> => {
     for (const { name, image } of located) {
@@ -80,7 +80,7 @@ export async function prepareSave(
   const sizeOn = ({ nodeId }: NodeEngine): number =>
     (copiesByNode.get(nodeId) ?? []).reduce((sum, { summary }) => sum + (summary.Size ?? 0), 0);
   const [best] = [...new Set(located.map(({ engine }) => engine))].sort((a, b) => sizeOn(b) - sizeOn(a));
-  const engine = best ?? call.cluster.pool.anyEngine();
+  const engine = best ?? (await call.cluster.pool.anyEngine(call.signal));
   for (const reference of references) {
     if (!(await ensureImage(call, engine, reference))) throw noSuchImage(reference);
   }

@@ -13,7 +13,8 @@ export class ArchiveController {
   @Post('load')
   async load(@Call() call: DockerCall): Promise<void> {
     const { pool } = call.cluster;
-    const engine = call.nodeHint === undefined ? pool.anyEngine() : pool.engine(call.nodeHint);
+    const { nodeHint, signal } = call;
+    const engine = await (nodeHint === undefined ? pool.anyEngine(signal) : pool.reach(nodeHint, signal));
     await relayProgress(call, engine, await sendArchive(call, engine), {
       onMessage: async ({ stream = '' }) => {
         const name = /^Loaded image: ([^\s@]+)\s*$/.exec(stream)?.[1];

@@ -56,6 +56,7 @@ export class BuildController {
   async build(@Call() call: DockerCall): Promise<void> {
     const { query } = call;
     const engine = await this.builder.engineFor(call);
+    await call.cluster.images.prepareForBuild(engine, call.signal);
     const inputs = { buildArgs: buildArgsOf(query.get('buildargs')), contexts: new Map(), pulls: call.flag('pull') };
     const sessionId = query.get('session');
     if (sessionId) Object.assign(this.openBuild(query.get('buildid') ?? sessionId, call), { sessionId, inputs });
@@ -114,6 +115,7 @@ export class BuildController {
   @Post('grpc')
   async control(@Call() call: DockerCall): Promise<void> {
     const engine = await this.builder.engineFor(call);
+    await call.cluster.images.prepareForBuild(engine, call.signal);
     const ends = await upgrade(call, engine);
     if (ends !== undefined) await relayGrpc(ends.client, ends.engine, (head) => this.controlHooks(head, engine, call));
   }

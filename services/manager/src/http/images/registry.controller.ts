@@ -11,13 +11,13 @@ import { relayProgress } from './progress-relay.ts';
 @Controller()
 export class RegistryController {
   @Post('auth')
-  login(@Call() call: DockerCall): Promise<void> {
-    return proxy(call, call.cluster.pool.anyEngine());
+  async login(@Call() call: DockerCall): Promise<void> {
+    return proxy(call, await call.cluster.pool.anyEngine(call.signal));
   }
 
   @Get('images/search')
-  search(@Call() call: DockerCall): Promise<void> {
-    return proxy(call, call.cluster.pool.anyEngine());
+  async search(@Call() call: DockerCall): Promise<void> {
+    return proxy(call, await call.cluster.pool.anyEngine(call.signal));
   }
 
   @Post('images/create')
@@ -56,7 +56,7 @@ async function pull(call: DockerCall): Promise<void> {
 
 async function importImage(call: DockerCall): Promise<void> {
   const name = call.target('imageName');
-  const engine = call.cluster.pool.anyEngine();
+  const engine = await call.cluster.pool.anyEngine(call.signal);
   await relayProgress(call, engine, await forward(call, engine), {
     onMessage: async ({ status = '' }) => {
       if (name === undefined || !/^sha256:[0-9a-f]{64}$/.test(status)) return;

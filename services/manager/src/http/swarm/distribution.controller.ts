@@ -17,10 +17,11 @@ export class DistributionController {
     if (isOwnName(await images.catalog.recordOf(name, call.signal))) {
       throw new DockerError(404, `image ${name} was built or loaded in the cluster, and has no digest in a registry`);
     }
+    const fallback = await pool.anyEngine(call.signal);
     const manager = pool.engines().find(({ node }) => node.role === 'manager');
     const auth = call.headers['x-registry-auth'];
     const headers = manager === undefined || auth === undefined ? {} : { 'x-registry-auth': auth };
     const signal = AbortSignal.any([call.signal, AbortSignal.timeout(DEADLINE_MS)]);
-    call.reply(200, await (manager ?? pool.anyEngine()).json({ path: call.path, headers, signal }));
+    call.reply(200, await (manager ?? fallback).json({ path: call.path, headers, signal }));
   }
 }
