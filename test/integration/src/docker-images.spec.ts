@@ -6,7 +6,7 @@ import { request } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { dirname } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { condaForgeProgram, eventually, runCommand } from '@skep/testing';
+import { chosenEngine, condaForgeProgram, eventually, runCommand } from '@skep/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { containerOf, SETTLE_TIMEOUT_MS } from './cluster-fixture.ts';
 import { DOCKER, poolForFile } from './docker-pool.ts';
@@ -133,7 +133,8 @@ describe.skipIf(DOCKER === undefined || BUILDX === undefined)('images in the poo
     await must(['service', 'rm', 'staged']);
   });
 
-  it('finds an image that was loaded into one engine, and copies it once for several tasks', async () => {
+  it('finds an image that was loaded into one engine, and copies it once for several tasks', async ({ skip }) => {
+    skip(chosenEngine() === 'containerd', 'In that store, every image whose name has a slash counts as pulled.');
     const name = `${registry.open}/by-hand:1`;
     const id = await build(name, 'by hand', { engine: 'w2' });
     await createService('hand', name, '--replicas', '3', '--constraint', 'node.hostname==w3');
