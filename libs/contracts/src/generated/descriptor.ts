@@ -6900,6 +6900,16 @@ export const descriptor = {
          "oneof": [
           "prepulledAtMs"
          ]
+        },
+        "_failureReason": {
+         "oneof": [
+          "failureReason"
+         ]
+        },
+        "_holdReason": {
+         "oneof": [
+          "holdReason"
+         ]
         }
        },
        "fields": {
@@ -6946,6 +6956,20 @@ export const descriptor = {
         "prepulledAtMs": {
          "type": "int64",
          "id": 8,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "failureReason": {
+         "type": "string",
+         "id": 740,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "holdReason": {
+         "type": "string",
+         "id": 741,
          "options": {
           "proto3_optional": true
          }
@@ -9949,6 +9973,13 @@ export const descriptor = {
        }
       },
       "NodeRequirement": {
+       "oneofs": {
+        "_remedy": {
+         "oneof": [
+          "remedy"
+         ]
+        }
+       },
        "fields": {
         "nodeIds": {
          "rule": "repeated",
@@ -9958,6 +9989,13 @@ export const descriptor = {
         "reason": {
          "type": "string",
          "id": 2
+        },
+        "remedy": {
+         "type": "string",
+         "id": 740,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -13897,6 +13935,19 @@ export const descriptor = {
          "rule": "repeated",
          "type": "string",
          "id": 3
+        },
+        "missingContainers": {
+         "type": "MissingContainers",
+         "id": 740
+        }
+       }
+      },
+      "MissingContainers": {
+       "fields": {
+        "taskIds": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 1
         }
        }
       },

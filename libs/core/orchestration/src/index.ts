@@ -49,4 +49,4 @@ export { retiringInTheWay, whyRemovedFirst } from './retirement.ts';
 export { completedReplicas, hasCompleted, hasFailed, isOneShot } from './completion.ts';
 export { withResumedWait, withRetry } from './retry.ts';
 export { withSkippedRun } from './skip-run.ts';
-export { updateFailureOf } from './update-status.ts';
+export { updateFailureOf, updateHoldOf } from './update-reasons.ts';

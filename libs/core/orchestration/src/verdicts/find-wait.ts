@@ -4,6 +4,7 @@ import { findUnmetDependency } from '../dependency.ts';
 import { hasHoldCode } from '../hold.ts';
 import { servingSinceMs } from '../serving.ts';
 import { isRunning } from '../task-condition.ts';
+import { updateHoldOf } from '../update-reasons.ts';
 import { pinsOf } from '../volumes/pinned-volumes.ts';
 import { type Census, createdAtMs, lastOf } from './census.ts';
 import { errorOf, isOnDownNode, type SlotStanding } from './slot-standing.ts';
@@ -33,7 +34,8 @@ function findVolumeWait(census: Census): ServiceWait | undefined {
   const { view, service } = census.rules.context;
   const update = service.updateStatus;
   const stuck = stuckTasks(census).find(({ status }) => status.explanation?.reasons[0]?.code === 'local-volume');
-  const isHeld = isUpdating(update) && hasHoldCode('volume', update?.message);
+  const hold = update && isUpdating(update) ? updateHoldOf(update) : undefined;
+  const isHeld = hasHoldCode('volume', hold);
   const pins = neededPins(census);
   for (const { id, nodeId, operation } of pins) {
     if (operation === undefined || view.get('node', nodeId)?.status.state === 'down') continue;
@@ -43,7 +45,7 @@ function findVolumeWait(census: Census): ServiceWait | undefined {
   }
   if (stuck === undefined && !isHeld) return undefined;
   const [pin] = stuck === undefined ? pins : pinsOf(view, stuck);
-  const text = stuck?.status.error ?? update?.message ?? '';
+  const text = stuck?.status.error ?? hold ?? '';
   return { ...waitOf(census, 'volume', text, stuck), ...(pin && { nodeId: pin.nodeId }) };
 }
 

@@ -2,7 +2,7 @@ import type { Release, ReleasedService, Service, ServiceState, Verdict } from '@
 import { isJob, resolveReplicas } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { historyOf } from '../service-versions.ts';
-import { updateFailureOf } from '../update-status.ts';
+import { updateFailureOf } from '../update-reasons.ts';
 import { judgeChanges } from './judge-service.ts';
 
 export interface ReleaseVerdict {
