@@ -106,7 +106,7 @@ const CHANGE_VOLUME = { ...CREATE, object: 'pin', scope: inHandler } as const;
 export const OPERATOR_METHODS: MethodTable = {
   Control: {
     createService: { ...CREATE, object: 'service', specsOf: ({ spec }) => [spec] },
-    getService: { ...VIEW, object: 'service', filter: filters.one('service') },
+    getService: { ...VIEW, object: 'service', filter: filters.serviceWithFailure },
     listServices: { ...VIEW, object: 'service', filter: filters.serviceList },
     updateService: { ...CHANGE, object: 'service', specsOf: ({ spec }) => [spec] },
     rollBackService: { ...CHANGE, object: 'service' },

@@ -273,7 +273,7 @@ it("shows a viewer only its stacks' problems, without hidden values", async () =
       },
     });
   const spec = { annotations: { name: 'ann', labels: {} }, role: 'viewer', stacks: ['shop'] };
-  const { dependencies } = world([
+  const { dependencies, store } = world([
     ...[
       down(),
       inStack('s1', 'shop'),
@@ -294,7 +294,10 @@ it("shows a viewer only its stacks' problems, without hidden values", async () =
   const judge = (serviceId) =>
     Control.judgeServices({ changes: [{ serviceId, specVersion: 1 }], timeoutMs: 0 }, aCall({ caller }));
   const listing = { references: [], labels: {}, pageSize: 0, pageToken: '', withStates: true };
-  for (const answer of [await judge('s1'), await Control.listServices(listing, aCall({ caller }))]) {
+  const updateStatus = { state: 'paused', startedAtMs: 0, message: '', failureReason: 'bad value hunter2' };
+  store.seed({ action: 'update', kind: 'service', object: { ...store.view.get('service', 's1'), updateStatus } });
+  const inspected = await Control.getService({ reference: 's1' }, aCall({ caller }));
+  for (const answer of [inspected, await judge('s1'), await Control.listServices(listing, aCall({ caller }))]) {
     expect(JSON.stringify(answer)).toMatch(/^(?!.*hunter2).*bad value/);
   }
   await expect(judge('s2')).rejects.toMatchObject({ code: 'permission-denied' });

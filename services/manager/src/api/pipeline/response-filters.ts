@@ -17,6 +17,7 @@ import type {
   AnyObject,
   ExplainTaskResponse,
   GetNetworkResponse,
+  GetServiceResponse,
   JudgeServicesResponse,
   ListContainersResponse,
   ListProblemsResponse,
@@ -70,6 +71,16 @@ export function list<K extends Kind>(kind: K) {
     audience: Audience,
   ): Response => ({ ...response, [key]: visibleOf(kind, response[key], audience) });
 }
+
+export const serviceWithFailure: Filter<GetServiceResponse> = (response, audience) => {
+  const visible = one('service')(response, audience);
+  const { updateFailure: text, service } = visible;
+  if (text === undefined) return visible;
+  return {
+    ...visible,
+    updateFailure: visibleServiceTexts(audience.view, audience.principal, service.id, { text }).text,
+  };
+};
 
 export const serviceList: Filter<ListServicesResponse> = (response, audience) => {
   const services = visibleOf('service', response.services, audience);
