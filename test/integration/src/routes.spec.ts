@@ -1,3 +1,4 @@
+import { writeFileSync } from 'node:fs';
 import { eventually, type Load } from '@skep/testing';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { clusterForFile, containerOf, SETTLE_TIMEOUT_MS } from './cluster-fixture.ts';
@@ -43,10 +44,10 @@ async function everyNodeReaches(host: string, taskCount: number): Promise<void> 
   }
 }
 
-async function mustLoseNothing(work: () => Promise<void>): Promise<void> {
+async function mustLoseNothing(work: () => Promise<void>, host = 'web.test'): Promise<void> {
   const loads: Load[] = [];
   for (const { name } of fixture.cluster.workers) {
-    const options = { ...PACE, headers: { host: 'web.test' } };
+    const options = { ...PACE, headers: { host } };
     loads.push(await fixture.cluster.client.probe().startLoad(urlOf(name, '/health'), options));
   }
   try {
@@ -118,6 +119,42 @@ describe('a route', () => {
       await update(...routeTo(82), '--env-add', 'WEB_PORT=82', 'web');
     });
     await everyNodeReaches('web.test', 3);
+  });
+
+  it('stays with a renamed service until its successor answers, and fails a release on the wrong port', async () => {
+    const file = `${fixture.cluster.client.directory}/blog.json`;
+    const deploy = (name, port, ...flags) => {
+      const service = {
+        image: 'skep/web:1',
+        environment: { WEB_PORT: port },
+        deploy: { update_config: { monitor: '1s' } },
+        'x-routes': ['blog.test:80,tls=off'],
+      };
+      writeFileSync(file, JSON.stringify({ services: { [name]: service } }));
+      return fixture.cluster.swarmctl([
+        'stack',
+        'deploy',
+        '--no-resolve-image',
+        '--prune',
+        '-c',
+        file,
+        ...flags,
+        'blog',
+      ]);
+    };
+    expect(await deploy('web', '80')).toMatchObject({ code: 0 });
+    await everyNodeReaches('blog.test', 1);
+    await mustLoseNothing(async () => {
+      expect(await deploy('site', '127.0.0.1:80', '--rollback-on-failure', '--timeout', '12s')).toMatchObject({
+        code: 3,
+        stderr: expect.stringMatching(
+          /blog_site has not converged.*listens on 127\.0\.0\.1:80[^]*was rolled back.*\n$/,
+        ),
+      });
+      expect(await deploy('site', '80')).toMatchObject({ code: 0 });
+      expect(await swarmctl('service', 'ls')).not.toContain('blog_web');
+    }, 'blog.test');
+    await swarmctl('stack', 'rm', 'blog');
   });
 
   it('loses no request to rolling updates or a drained node', async () => {

@@ -81,7 +81,7 @@ function summarise(progress: ServiceProgress): string {
   const stages = [...Map.groupBy(lacking, stageOf)].map(([stage, { length }]) => `${length} ${stage}`);
   const replaced = lacking.filter(({ previousState }) => previousState !== undefined).length;
   const parts = [
-    `${settledCount} of ${desiredCount} tasks ${isCompleting ? 'completed' : 'running'}`,
+    `${settledCount} of ${desiredCount} tasks ${isCompleting ? 'completed' : wait?.cause === 'closed-port' ? 'ready' : 'running'}`,
     ...(lacking.length === desiredCount - settledCount ? stages.sort() : []),
     ...(surplusCount > replaced ? [`${surplusCount - replaced} to stop`] : []),
   ];
@@ -90,9 +90,8 @@ function summarise(progress: ServiceProgress): string {
 }
 
 /** A task passes through its first states within milliseconds, so they count as one. */
-function stageOf({ state, previousState, error }: SlotProgress): string {
+function stageOf({ state, previousState }: SlotProgress): string {
   if (previousState !== undefined) return 'to update';
   if (TASK_STATE_RANK[state] < TASK_STATE_RANK.preparing) return 'pending';
-  if (state === 'running' && error !== '') return 'not ready';
   return state === 'ready' ? 'preparing' : state;
 }

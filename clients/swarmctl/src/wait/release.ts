@@ -38,9 +38,9 @@ export async function waitForRelease(
       if (revision.state === 'applying') return undefined;
       if (waiting.detach || revision.state === 'failed' || revision.state === 'superseded') return revision;
       if (!waiting.quiet) {
-        shown ??= (await listServices(connection.control)).filter(
-          ({ service }) => stackOf(service) === stack && !service.retiring,
-        );
+        shown ??= (await listServices(connection.control))
+          .filter(({ service }) => stackOf(service) === stack && !service.retiring)
+          .map(({ service }) => ({ service, unchanged: true }));
         watch ??= new ServiceWatch(connection, shown, { quiet: false, summarises: true }, terminal);
         await watch.look(shown, 0, createdAtMs);
       }

@@ -28,13 +28,13 @@ class Site extends ServiceWorld {
     this.apply([{ action: 'update', kind: 'cluster', object: { ...this.store.cluster(), ...fields } }]);
   }
 
-  release(appPort, routePort) {
+  release(appPort, routePort, ticks = 400) {
     this.updateService(this.id, (spec) => ({
       ...spec,
       routes: routesTo(routePort),
       task: { ...spec.task, container: { ...spec.task.container, image: `web:${appPort}` } },
     }));
-    this.run(400);
+    this.run(ticks);
   }
 
   tick() {
@@ -72,6 +72,26 @@ describe.each([
     expect(site.outcome).toEqual(['completed', [81, 81], kept]);
     const openedAtMs = Math.max(...site.running(site.id).map(servingSinceMs));
     expect(site.service(site.id).updateStatus.completedAtMs).toBe(openedAtMs + 5_000);
+  });
+
+  it('restarts an old replica with its own version while the new one has not opened its port', () => {
+    const site = new Site(order);
+    site.release(81, 80, 30);
+    const old = site.running(site.id).filter((task) => portOf(task) === 80);
+    const slots = site
+      .running(site.id)
+      .filter((task) => portOf(task) === 81)
+      .map(({ slot }) => slot);
+    const task = old.find(({ slot }) => !slots.includes(slot));
+    site.apply([{ action: 'update', kind: 'task', object: { ...task, status: { ...task.status, state: 'failed' } } }]);
+    site.run(30);
+    expect(site.outcome[0]).toBe('updating');
+    expect(
+      site
+        .running(site.id)
+        .filter(({ slot }) => slot === task.slot)
+        .map(portOf),
+    ).toEqual([80]);
   });
 
   describe.each([80, 82])('whose new version does not open port %i', (routePort) => {

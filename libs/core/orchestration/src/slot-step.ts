@@ -109,7 +109,7 @@ function isFirstStart(newest: Task | undefined): boolean {
  * the predecessor's spec, or for an empty slot the spec of the slots that have not been updated.
  */
 function specToKeep(context: ServiceContext, known: readonly Task[]): NewTaskOptions['spec'] {
-  if (!context.holdsSpecBack) return undefined;
+  if (!context.holdsSpecBack && (known.length === 0 || !context.isSpecInDoubt)) return undefined;
   if (context.awaitsDependency) return specBeforeDependency(context, known);
   const [predecessor] = known;
   if (predecessor === undefined) return context.startHold === undefined ? context.specBefore : undefined;

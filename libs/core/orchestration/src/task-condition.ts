@@ -94,6 +94,7 @@ export class ServiceContext {
   readonly newId: () => string;
   /** The hold reason if the first start and updates must wait for other services. Otherwise undefined. */
   readonly dependencyHold: string | undefined;
+  private inDoubt: boolean | undefined;
   private wakeMs: number | undefined;
   private readiness: RouteReadiness | undefined;
   private healthyAtMs: number | undefined;
@@ -191,6 +192,18 @@ export class ServiceContext {
    */
   get holdsSpecBack(): boolean {
     return this.awaitsUser || this.awaitsDependency;
+  }
+
+  /** Whether an update has yet to get its image, or runs only new tasks that have not opened their ports. */
+  get isSpecInDoubt(): boolean {
+    const { id, updateStatus: status } = this.service;
+    if (status?.state !== 'updating') return false;
+    if (this.inDoubt === undefined) {
+      const updated = this.view.tasksOfService(id).filter((task) => isRunning(task) && !this.isOutdated(task));
+      this.inDoubt =
+        status.prepulling === true || (updated.length > 0 && !updated.some((task) => this.isServing(task)));
+    }
+    return this.inDoubt;
   }
 
   /** Whether a dependency holds an update, which may not have begun yet. It never holds a rollback. */
