@@ -12,6 +12,7 @@ import { present } from './values/parsed.ts';
 import type { AmountsDocument, ChangeConfigDocument, ServiceDocument } from './service-document.ts';
 import { parseBytes, parseCpus } from './values/size.ts';
 import type {
+  Annotations,
   Dependencies,
   GenericResources,
   NodeDownPolicy,
@@ -23,7 +24,7 @@ import type {
   ServiceSpec,
   UpdateConfig,
 } from '@skep/contracts';
-import { validateServiceSpec } from '@skep/objects';
+import { REACH_STARTING_KEY, REACH_STARTING_LABEL, validateServiceSpec, withReachStarting } from '@skep/objects';
 
 /** The spec that a document describes, and everything that is wrong with it; empty when it may be used. */
 export function toServiceSpec(
@@ -40,7 +41,7 @@ export function toServiceSpec(
   const rollback = toChangeConfig(deploy.rollback_config, ['deploy', 'rollback_config'], trace);
   const endpoint = toEndpoint(document, trace);
   const spec: ServiceSpec = {
-    annotations: { name: document.name, labels: toMap(deploy.labels, ['deploy', 'labels'], trace) },
+    annotations: { name: document.name, labels: toLabels(document, trace) },
     task: {
       container: toContainerSpec(document, trace, environment),
       ...present('resources', resources),
@@ -68,6 +69,15 @@ export function toServiceSpec(
   };
   for (const found of validateServiceSpec(spec)) trace.addSpecProblem(found);
   return { spec, problems: trace.problems };
+}
+
+function toLabels(document: ServiceDocument, trace: DocumentTrace): Annotations['labels'] {
+  const labels = toMap(document.deploy?.labels, ['deploy', 'labels'], trace);
+  const [key, label] = [document[REACH_STARTING_KEY], labels[REACH_STARTING_LABEL]];
+  if (key !== undefined && label !== undefined && label !== String(key)) {
+    trace.add([REACH_STARTING_KEY], `it contradicts the label ${REACH_STARTING_LABEL}. Remove one of them.`);
+  }
+  return withReachStarting(labels, key);
 }
 
 function toNodeDown({ deploy }: ServiceDocument, trace: DocumentTrace): NodeDownPolicy | undefined {

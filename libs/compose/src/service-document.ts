@@ -28,6 +28,7 @@ export interface ServiceDocument {
   readonly environment?: Pairs;
   readonly labels?: Pairs;
   readonly ports?: readonly (PortDocument | string | number)[];
+  readonly 'x-reach-starting'?: boolean;
   readonly 'x-routes'?: readonly (RouteDocument | string)[];
   readonly networks?: readonly string[] | Readonly<Record<string, { readonly aliases?: readonly string[] } | null>>;
   readonly network_mode?: PredefinedNetwork;

@@ -3,6 +3,7 @@ import { MOUNT_PROPAGATIONS } from './values/mount.ts';
 import { REBALANCE_MODES } from './values/rebalance.ts';
 import { CONDITION_WORDS } from './values/dependency.ts';
 import { choice, fileMode, flag, integer, type Keys, list, mapping, scalars, type Schema, text } from './schema.ts';
+import { REACH_STARTING_KEY } from '@skep/objects';
 import { ROUTES_KEY, routeSchema } from './route-document.ts';
 
 const duration = text('a duration such as 10s or 1m30s');
@@ -318,6 +319,7 @@ export const serviceSchema: Schema = mapping(
     environment: ['Environment variables', pairs()],
     labels: ['Container labels', pairs()],
     ports: ['Published ports', list('a list of ports', port)],
+    [REACH_STARTING_KEY]: ["Let the service's name reach tasks that are not healthy yet", flag],
     [ROUTES_KEY]: ['Domain names that lead to the service', list('a list of routes', routeSchema)],
     networks: [
       'Networks to join',

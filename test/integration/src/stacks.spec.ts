@@ -39,6 +39,21 @@ async function deploy(name: string, ...flags: string[]): Promise<string> {
   return stdout;
 }
 
+it('starts members that are healthy only once they reach each other', async () => {
+  const member = (peer) =>
+    `image: skep/web:1, ${QUICK}, healthcheck: { test: "wget -qO- http://${peer}/health", interval: 1s, retries: 60 }`;
+  write({
+    'peers.yml': `
+services:
+  one: { ${member('two')}, x-reach-starting: true, deploy: { ${UPDATES} } }
+  two: { ${member('one')}, deploy: { ${UPDATES}, endpoint_mode: dnsrr, labels: [com.skep.reach-starting=true] } }
+`,
+  });
+  await deploy('peers');
+  expect([...(await taskIds('peers_one')), ...(await taskIds('peers_two'))]).toHaveLength(2);
+  await must('stack', 'rm', 'peers');
+});
+
 describe('a stack with a secret and a config', () => {
   const compose = (deployKeys = 'replicas: 2') => `
 services:

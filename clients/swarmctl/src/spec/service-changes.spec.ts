@@ -295,3 +295,9 @@ describe('routes', () => {
     expect(() => updated(labelled, { routeRm: ['a.test'] })).toThrow('come from its label');
   });
 });
+
+it('keeps --reach-starting until it is turned off', () => {
+  const spec = updated(created({ reachStarting: true }), { labelAdd: ['a=b'] });
+  expect(spec.annotations.labels).toEqual({ 'com.skep.reach-starting': 'true', a: 'b' });
+  expect(updated(spec, { reachStarting: false }).annotations.labels).toEqual({ a: 'b' });
+});

@@ -26,7 +26,7 @@ import type {
   TaskSpec,
   UpdateConfig,
 } from '@skep/contracts';
-import { deepEqual, describeProblems, emptyPlacement, validateServiceSpec } from '@skep/objects';
+import { deepEqual, describeProblems, emptyPlacement, validateServiceSpec, withReachStarting } from '@skep/objects';
 import { CliError } from '../cli/cli-error.ts';
 import { changeAutoscale } from './autoscale.ts';
 import { changeContainer } from './container-changes.ts';
@@ -66,7 +66,10 @@ export function applyServiceFlags(spec: ServiceSpec, flags: FlagReader, outside:
   return {
     annotations: {
       name: spec.annotations.name,
-      labels: changeMap(spec.annotations.labels, flags.parseAdded('label', parsePair), flags.removed('label')),
+      labels: withReachStarting(
+        changeMap(spec.annotations.labels, flags.parseAdded('label', parsePair), flags.removed('label')),
+        flags.switch('reach-starting'),
+      ),
     },
     task: changeTask(spec.task, flags, outside),
     mode,

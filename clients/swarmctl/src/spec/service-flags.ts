@@ -129,6 +129,7 @@ const JOB_FLAGS: readonly ScalarFlag[] = [
 
 const ENDPOINT_FLAGS: readonly ScalarFlag[] = [
   ['--endpoint-mode <mode>', 'Endpoint mode: vip or dnsrr (default vip)'],
+  ['--reach-starting', "Let the service's name reach tasks that are not healthy yet"],
   [
     '--session-affinity <how>',
     'Session affinity: none, or client-address to keep a client on one replica (default none)',

@@ -17,6 +17,7 @@ import {
   resolvePort,
   resolveNetworkOptions,
   isShuttingDown,
+  reachesStarting,
   reservedPorts,
   takesPorts,
 } from '@skep/objects';
@@ -56,7 +57,7 @@ export interface NetworkMembers {
 
 interface NetworkDraft {
   readonly network: Network;
-  /** Running tasks by service. */
+  /** By service, the tasks that its name reaches. */
   readonly backends: ReadonlyMap<string, readonly DraftBackend[]>;
   /** Services with a task in the network. */
   readonly members: ReadonlySet<string>;
@@ -73,7 +74,8 @@ export function buildNetwork(
   const backends = new Map<string, DraftBackend[]>();
   const members = new Set<string>();
   for (const task of tasks) {
-    const { virtualIps: isBackend, ports } = reachOf(view, task, exposures);
+    const { virtualIps, ports } = reachOf(view, task, exposures);
+    const isBackend = virtualIps || isReachedWhileStarting(view, task);
     // Without its address in the network, clients that are still connected to it are told that it is gone.
     if (ports === 'lost') continue;
     for (const attachment of task.networks) {
@@ -106,6 +108,14 @@ export function buildNetwork(
     ...(resolveNetworkOptions(network.spec).isEncrypted ? { encrypted: true } : {}),
     ...present('ipv6', network.ipv6),
   };
+}
+
+/** This is no part of `reachOf`, because routes and published ports always wait for a task to be healthy. */
+function isReachedWhileStarting(view: StoreView, task: Task): boolean {
+  if (task.status.state !== 'starting' || task.desiredState !== 'running') return false;
+  const [service, node] = [view.get('service', task.serviceId), view.get('node', task.nodeId)];
+  if (service === undefined || node === undefined) return false;
+  return reachesStarting(service.spec) && node.status.state !== 'down' && !isShuttingDown(node);
 }
 
 function namesOfNetwork({ id, spec }: Network): Pick<NodeNetwork, 'name' | 'dottedName'> {

@@ -1,6 +1,6 @@
 import { compareText } from '@skep/base';
 import type { Network, NetworkContainer, NetworkPeer, Node, NodeNetwork, PublishedPort, Task } from '@skep/contracts';
-import { DEFAULT_VXLAN_PORT, deepEqual, STACK_LABEL, takesPorts } from '@skep/objects';
+import { DEFAULT_VXLAN_PORT, deepEqual, reachesStarting, STACK_LABEL, takesPorts } from '@skep/objects';
 import type { ChangeEvent, StoreView } from '@skep/store';
 import { isAttachedTo, peerOf } from './reported-addresses.ts';
 
@@ -9,7 +9,7 @@ const SHORT_ID_LENGTH = 12;
 /**
  * Everything that nodes are told about networks, computed once and shared by all of them. A task is an endpoint from
  * its assignment until it has ended or is lost with its node, so that its peers have a route to it before it starts. It
- * is a backend only while it runs and is meant to, on a node that is alive.
+ * is a backend only while it runs and is meant to, on a node that is alive. A service can include its starting tasks.
  */
 export interface NetworkModel {
   readonly vxlanPort: number;
@@ -66,6 +66,7 @@ export function affectsNetworkModel(event: ChangeEvent): boolean {
   return !(
     after.spec.annotations.name === before.spec.annotations.name &&
     after.spec.annotations.labels[STACK_LABEL] === before.spec.annotations.labels[STACK_LABEL] &&
+    reachesStarting(after.spec) === reachesStarting(before.spec) &&
     takesPorts(after.spec) === takesPorts(before.spec) &&
     (after.specVersion === before.specVersion || after.spec.endpoint?.canaryPercent === undefined) &&
     deepEqual(after.endpoint, before.endpoint) &&

@@ -1,5 +1,5 @@
 import type { Network, Node, Service, Task } from '@skep/contracts';
-import { TAKE_PORTS_LABEL } from '@skep/objects';
+import { REACH_STARTING_LABEL, TAKE_PORTS_LABEL } from '@skep/objects';
 import {
   aNodeNetwork,
   aCluster,
@@ -15,6 +15,7 @@ import { describe, expect, it } from 'vitest';
 import { computeNetworkModel, computeNetworkState } from '../testing/reference-model.ts';
 import { portsOf } from './network-builders.ts';
 import { affectsNetworkModel } from './network-model.ts';
+import { isEquivalentInModel } from './task-relevance.ts';
 import { type UnversionedNetworkState } from './network-state.ts';
 
 const WEB = anId('web');
@@ -289,6 +290,32 @@ describe('the network state of a node', () => {
   });
 });
 
+describe('a service that reaches its starting tasks', () => {
+  const starting = { status: { state: 'starting' }, desiredState: 'running' };
+
+  it.each([
+    ['true', ['10.64.0.10']],
+    ['false', []],
+  ])('with the value %s has %j behind its name, and none behind its ports', (value, backends) => {
+    const { networks, ports } = stateOf('n1', {
+      service: { spec: { annotations: { labels: { [REACH_STARTING_LABEL]: value } } } },
+      nodes: { n1: {}, n2: { status: { state: 'down' } } },
+      tasks: {
+        starting,
+        stopped: { ...starting, ...at('10.64.0.11'), desiredState: 'shutdown' },
+        lost: { ...starting, ...at('10.64.0.12'), nodeId: anId('n2') },
+        pulling: { ...at('10.64.0.13'), status: { state: 'preparing' } },
+      },
+    });
+    expect([networks[0].services[0].backends, ports[0].backends]).toEqual([backends, []]);
+  });
+
+  it('is looked at again when such a task is told to stop', () => {
+    const task = aTask({ ...starting, nodeId: anId('n1') });
+    expect(isEquivalentInModel(task, { ...task, desiredState: 'shutdown' })).toBe(false);
+  });
+});
+
 describe('a service that takes ports', () => {
   it.each([
     ['true', [8080]],
@@ -317,6 +344,7 @@ describe('affectsNetworkModel', () => {
     ['nothing', {}, false],
     ['labels', { spec: { ...spec, annotations: { ...spec?.annotations, labels: { tier: 'front' } } } }, false],
     ['taking ports', { spec: { annotations: { labels: { [TAKE_PORTS_LABEL]: 'true' } } } }, true],
+    ['reaching starting tasks', { spec: { annotations: { labels: { [REACH_STARTING_LABEL]: 'true' } } } }, true],
     ['the image', { spec: { ...spec, task: { ...spec?.task, container: { image: 'other:2' } } } }, false],
     ['the name', { spec: { ...spec, annotations: { name: 'other' } } }, true],
     ['the endpoint mode', { spec: { ...spec, endpoint: { mode: 'dnsrr' } } }, true],

@@ -17,7 +17,7 @@ export function isEquivalentInModel(before: Task, after: Task): boolean {
     before.nodeId === after.nodeId &&
     before.serviceId === after.serviceId &&
     ranBefore === runs &&
-    (!runs || before.desiredState === after.desiredState) &&
+    (!hasStarted(after) || before.desiredState === after.desiredState) &&
     hasStarted(before) === hasStarted(after) &&
     shortContainerIdOf(before) === shortContainerIdOf(after) &&
     deepEqual(before.networks, after.networks)

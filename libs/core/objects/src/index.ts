@@ -174,6 +174,7 @@ export { watchOf } from './watch-request.ts';
 export { groupOfMount, usesSecret, validateVolumeSpec } from './validation/volume-spec-check.ts';
 export { STARTUP_DOMAIN, withoutStartupDns, withStartupDns } from './startup-dns.ts';
 export { reservedPorts, TAKE_PORTS_LABEL, takesPorts } from './node-ports.ts';
+export { REACH_STARTING_KEY, REACH_STARTING_LABEL, reachesStarting, withReachStarting } from './reach-starting.ts';
 export { API_SOCKET_LABEL, asksForApiSocket, withApiSocket } from './api-socket.ts';
 export {
   DEFAULT_REDIS_RETENTION,

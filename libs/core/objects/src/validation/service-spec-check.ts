@@ -5,6 +5,7 @@ import { checkContainer } from './container-check.ts';
 import { checkDependencies } from './dependencies-check.ts';
 import { checkEndpoint } from './endpoint-check.ts';
 import { TAKE_PORTS_LABEL } from '../node-ports.ts';
+import { REACH_STARTING_LABEL } from '../reach-starting.ts';
 import { checkNodeLoss } from '../node-loss.ts';
 import { checkServiceRebalance } from '../rebalance.ts';
 import { checkPlacement } from './placement-check.ts';
@@ -26,9 +27,11 @@ export function validateServiceSpec(spec: ServiceSpec): readonly SpecProblem[] {
   const list = new ProblemList();
   checkName(list, 'annotations.name', spec.annotations.name);
   checkLabels(list, 'annotations.labels', spec.annotations.labels);
-  const takePorts = spec.annotations.labels[TAKE_PORTS_LABEL] ?? 'false';
-  const expected = `"true" or "false" as the value of ${TAKE_PORTS_LABEL}`;
-  list.check(takePorts === 'true' || takePorts === 'false', 'annotations.labels', takePorts, expected);
+  for (const label of [TAKE_PORTS_LABEL, REACH_STARTING_LABEL]) {
+    const given = spec.annotations.labels[label] ?? 'false';
+    const expected = `"true" or "false" as the value of ${label}`;
+    list.check(given === 'true' || given === 'false', 'annotations.labels', given, expected);
+  }
   checkTask(list, spec.task);
   checkPredefinedNetwork(list, spec);
   if (spec.mode.kind === 'replicated' && spec.mode.replicas !== undefined) {

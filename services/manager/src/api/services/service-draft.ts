@@ -6,6 +6,7 @@ import {
   isBackupSecret,
   normaliseServiceSpec,
   predefinedNetworkOf,
+  reachesStarting,
   resolveAutoscale,
   type ResolvedPort,
   resolvePort,
@@ -15,7 +16,13 @@ import {
   withStoredSpelling,
 } from '@skep/objects';
 import { RpcError } from '@skep/ports';
-import { LEVEL_OF_API_SOCKETS, LEVEL_OF_SHARED_ENGINES, LEVEL_OF_TASK_PINS, type StoreView } from '@skep/store';
+import {
+  LEVEL_OF_API_SOCKETS,
+  LEVEL_OF_SHARED_ENGINES,
+  LEVEL_OF_STARTING_PEERS,
+  LEVEL_OF_TASK_PINS,
+  type StoreView,
+} from '@skep/store';
 import { refuseGoneFiles, withKnownFiles } from '../files/container-files.ts';
 import { refuseBelowLevel, refuseProblems } from '../base/errors.ts';
 import { resolveNetwork } from '../base/references.ts';
@@ -57,6 +64,7 @@ export function prepareSpec(
   refusePrivileged(view, spec);
   if (asksForApiSocket(spec.task.container)) refuseBelowLevel(view, LEVEL_OF_API_SOCKETS, 'give tasks an API socket');
   if (takesPorts(spec)) refuseBelowLevel(view, LEVEL_OF_SHARED_ENGINES, 'take ports from other programs');
+  if (reachesStarting(spec)) refuseBelowLevel(view, LEVEL_OF_STARTING_PEERS, 'let a name reach starting tasks');
   if (spec.backups !== undefined) refuseBelowLevel(view, LEVEL_OF_TASK_PINS, 'use a backup policy');
   refuseBackupSecrets(view, spec);
   if (!isRestored)
