@@ -14,6 +14,14 @@ export function nearestWord(word: string, known: readonly string[]): string | un
   return nearest;
 }
 
+/** Whether the words differ by at most one letter, or by two neighbouring letters that changed places. */
+export function isSlipOf(word: string, known: string): boolean {
+  if (Math.abs(word.length - known.length) > 1) return false;
+  const swapped = (at: number): string =>
+    word.slice(0, at) + word.charAt(at + 1) + word.charAt(at) + word.slice(at + 2);
+  return editDistance(word, known) <= 1 || [...word].some((_, at) => swapped(at) === known);
+}
+
 /** Levenshtein: how many letters must be added, taken away or replaced. */
 function editDistance(a: string, b: string): number {
   let previous = Array.from({ length: b.length + 1 }, (_, index) => index);

@@ -27,7 +27,7 @@ const ajv = new Ajv({
   verbose: true,
   allowUnionTypes: true,
   strictRequired: false,
-  keywords: ['expected', 'support', 'isFileMode', 'hasExtensions'],
+  keywords: ['expected', 'support', 'isFileMode', 'hasExtensions', 'holdsAnchors'],
 });
 
 /** The document with the types of its schema, or everything that is wrong with its shape. */

@@ -1,4 +1,5 @@
 import type { DocumentPath, PathProblem } from './document-path.ts';
+import { adviceForExtension } from './near-misses.ts';
 import { propertiesOf, type Schema } from './schema.ts';
 import type { MappingNode, ScalarNode, SourceNode } from './source/source-node.ts';
 import { isNull } from './source/tree.ts';
@@ -48,7 +49,10 @@ class Coercion {
     const entries: [string, unknown][] = [];
     for (const [key, { value }] of node.entries) {
       const known = Object.hasOwn(properties, key) ? properties[key] : undefined;
-      if (known === undefined && hasExtensions && key.startsWith('x-')) continue;
+      if (known === undefined && hasExtensions && key.startsWith('x-')) {
+        this.noteExtension(key, value, schema, path);
+        continue;
+      }
       // An optional key without a value is the same as no key.
       if (known !== undefined && isNull(value) && !required.includes(key)) continue;
       const at = [...path, key];
@@ -56,6 +60,12 @@ class Coercion {
       entries.push([key, this.convert(value, known ?? (typeof others === 'object' ? (others as Schema) : {}), at)]);
     }
     return Object.fromEntries(entries);
+  }
+
+  private noteExtension(key: string, value: SourceNode, schema: Schema, path: DocumentPath): void {
+    const advice = adviceForExtension(key, Object.keys(propertiesOf(schema)));
+    if (advice === undefined || (schema['holdsAnchors'] === true && hasAnchor(value))) return;
+    this.warnings.push({ path: [...path, key], text: `is ignored. ${advice}` });
   }
 
   private noteSupport({ support, description }: Schema, path: DocumentPath): void {
@@ -108,4 +118,10 @@ class Coercion {
     }
     return octal;
   }
+}
+
+function hasAnchor(node: SourceNode): boolean {
+  if (node.isAnchored === true) return true;
+  if (node.kind === 'mapping') return [...node.entries.values()].some(({ value }) => hasAnchor(value));
+  return node.kind === 'sequence' && node.items.some(hasAnchor);
 }

@@ -36,6 +36,7 @@ describe('a good file', () => {
     const result = read('name: web\nimage: nginx\n');
     expect(result).toEqual({
       kind: 'services',
+      warnings: [],
       services: [{ spec: emptyServiceSpec('web', 'nginx'), modePlace: 'web.yaml:1:1' }],
       networks: [],
       volumes: [],

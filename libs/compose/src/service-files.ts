@@ -3,6 +3,7 @@ import type { PathProblem } from './document-path.ts';
 import { toServiceSpec } from './document-to-spec.ts';
 import { toDesiredFile, type DesiredFile } from './file-document.ts';
 import { findingLines, formatPlace, shapeProblems, valueProblems } from './file-problems.ts';
+import { findLabelMisses } from './near-misses.ts';
 import { toNetworkSpec } from './network-document.ts';
 import {
   type CheckedShape,
@@ -35,6 +36,7 @@ export type ReadServices =
       readonly networks: readonly NetworkSpec[];
       readonly volumes: readonly VolumeSpec[];
       readonly files: readonly DesiredFile[];
+      readonly warnings: readonly string[];
     }
   | { readonly kind: 'problems'; readonly lines: readonly string[] };
 
@@ -45,7 +47,7 @@ export function readServiceFiles(files: readonly SourceBytes[], environment: Env
   if (reading.lines.length > 0) return { kind: 'problems', lines: reading.lines };
   const { services, networks, volumes, files: expected } = reading;
   if (services.length + networks.length + volumes.length + expected.length > 0) {
-    return { kind: 'services', services, networks, volumes, files: expected };
+    return { kind: 'services', services, networks, volumes, files: expected, warnings: findingLines(reading.warnings) };
   }
   return {
     kind: 'problems',
@@ -84,6 +86,7 @@ class Reading {
   readonly volumes: VolumeSpec[] = [];
   readonly files: DesiredFile[] = [];
   readonly lines: string[] = [];
+  readonly warnings: Finding[] = [];
   private readonly environment: Environment;
   private readonly budget = new Budget();
   /** By kind and name. Names are unique without regard to case, as in the cluster. */
@@ -145,6 +148,7 @@ class Reading {
     if ('problems' in shape) return shapeProblems(yaml, shape.problems);
     const { spec, problems } = toServiceSpec(shape.document, this.environment);
     const found = [...valueProblems(yaml, problems), ...this.takeName(yaml, 'service', spec.annotations.name)];
+    for (const miss of findLabelMisses(yaml, 'services')) this.warnings.push(miss);
     const modePlace = formatPlace(placeOf(yaml, ['deploy', 'mode']));
     if (found.length === 0) this.services.push({ spec, modePlace });
     return found;

@@ -43,4 +43,5 @@ export interface MappingNode {
 export type SourceNode = (ScalarNode | SequenceNode | MappingNode) & {
   /** How the value merges with that of an earlier file. */
   readonly tag?: 'reset' | 'override';
+  readonly isAnchored?: true;
 };

@@ -31,8 +31,10 @@ export class TreeBuilder {
     this.budget.spend('values', 1, place);
     if (node.anchor !== undefined) this.anchors.set(node.anchor, 'open');
     const built = withTag(this.content(node, depth, place), node.tag);
-    if (node.anchor !== undefined) this.anchors.set(node.anchor, built);
-    return built;
+    if (node.anchor === undefined) return built;
+    const anchored = { ...built, isAnchored: true } as const;
+    this.anchors.set(node.anchor, anchored);
+    return anchored;
   }
 
   private content(node: Exclude<ParsedNode, Alias.Parsed>, depth: number, place: Place): SourceNode {

@@ -4,6 +4,7 @@ import type { DesiredFile } from '../file-document.ts';
 import { findingLines, formatPlace } from '../file-problems.ts';
 import { toProjectName } from '../load/find-project.ts';
 import { type LoadOptions, loadProject } from '../load/load-project.ts';
+import { findLabelMisses } from '../near-misses.ts';
 import type { SourceBytes } from '../source/decode.ts';
 import { shapeCheck } from '../schema-check.ts';
 import type { DesiredService, ReadServices } from '../service-files.ts';
@@ -31,7 +32,7 @@ export interface StackOptions extends LoadOptions {
   readonly sendFiles?: InspectPath | undefined;
 }
 
-type StackObjects = Extract<ReadServices, { kind: 'services' }> & {
+type StackObjects = Omit<Extract<ReadServices, { kind: 'services' }>, 'warnings'> & {
   /** The merged and normalised model, as a Compose file that gives the same stack. */
   readonly config: ComposeModel;
   readonly builds: readonly StackBuild[];
@@ -53,7 +54,7 @@ interface ResourceEntry {
   readonly report: Report;
 }
 
-const checkTopLevel = shapeCheck<object>(stackSchema, 'compose');
+const checkTopLevel = shapeCheck<object>({ ...stackSchema, holdsAnchors: true }, 'compose');
 const checkService = shapeCheck<ComposeService>(SECTION_SCHEMAS.services, 'compose');
 const RESOURCE_CHECKS = {
   networks: shapeCheck<ComposeResource>(SECTION_SCHEMAS.networks, 'compose'),
@@ -92,6 +93,7 @@ class StackReading {
   read(): StackObjects {
     const { stack, inputs } = this;
     this.checkTopLevel();
+    this.checkLabels();
     const networks = this.readResources('networks');
     const volumes = this.readResources('volumes');
     const secrets = this.readResources('secrets');
@@ -158,6 +160,13 @@ class StackReading {
       place: report.place(['services'], 'key'),
       text: 'no services are defined. Expected a Compose file with "services: { NAME: { image: … } }".',
     });
+  }
+
+  private checkLabels(): void {
+    for (const section of Object.keys(SECTION_SCHEMAS) as Section[]) {
+      const misses = this.definitions(section).flatMap(([, node]) => findLabelMisses(node, section));
+      for (const miss of misses) this.findings.warnings.push(miss);
+    }
   }
 
   /** A name without a value is an empty definition. */

@@ -2,6 +2,7 @@ import type { ReadServices, SourceBytes, DesiredFile } from '@skep/compose';
 import { applyDesiredState, type DesiredState } from '@skep/deploy';
 import type { Command } from 'commander';
 import { CliError } from '../../cli/cli-error.ts';
+import { warn } from '../../cli/warning.ts';
 import { withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { readSource } from '../../client/source-files.ts';
@@ -113,7 +114,9 @@ export async function readDesiredState(
   for (const path of paths) files.push(await readSource(path, terminal, verb));
   // What reads documents takes a while to load, and other commands do without.
   const { readServiceFiles } = await import('@skep/compose');
-  return toDesiredState(readServiceFiles(files, terminal.environment), verb);
+  const read = readServiceFiles(files, terminal.environment);
+  if (read.kind === 'services') warn(terminal, ...read.warnings);
+  return toDesiredState(read, verb);
 }
 
 /** Sorts the services by dependency. Throws CliError `usage` listing every problem. */
