@@ -32,7 +32,7 @@ export function addStatus(program: Command, terminal: Terminal): void {
     const endpoint = { ...addressFor(command, terminal), onStaleRead: () => undefined };
     const [{ problems }, managers, { nodes }, services] = await withConnection(endpoint, ({ control, problems }) =>
       Promise.all([
-        problems.listProblems({}, READ),
+        problems.listProblems({ newerKinds: true }, READ),
         control.getManagerStatus({}, READ),
         listNodes(control),
         listServices(control),

@@ -640,6 +640,8 @@ export interface PlannedService {
   readonly restartCount?: number;
   /** Set if the service has failed, and would be tried again. */
   readonly retried?: boolean;
+  /** Set if the update would leave the service's routes without a task. It says how to avoid that. */
+  readonly warning?: string;
 }
 
 /** A network, node, secret or config that would be created or updated. */

@@ -1638,6 +1638,11 @@ export const descriptor = {
          "oneof": [
           "retried"
          ]
+        },
+        "_warning": {
+         "oneof": [
+          "warning"
+         ]
         }
        },
        "fields": {
@@ -1677,6 +1682,13 @@ export const descriptor = {
         "retried": {
          "type": "bool",
          "id": 500,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "warning": {
+         "type": "string",
+         "id": 750,
          "options": {
           "proto3_optional": true
          }
@@ -14044,6 +14056,13 @@ export const descriptor = {
        }
       },
       "DeliveryAttempt": {
+       "oneofs": {
+        "_failureCount": {
+         "oneof": [
+          "failureCount"
+         ]
+        }
+       },
        "fields": {
         "atMs": {
          "type": "int64",
@@ -14052,6 +14071,13 @@ export const descriptor = {
         "error": {
          "type": "string",
          "id": 2
+        },
+        "failureCount": {
+         "type": "uint32",
+         "id": 750,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -14182,7 +14208,22 @@ export const descriptor = {
        }
       },
       "ListProblemsRequest": {
-       "fields": {}
+       "oneofs": {
+        "_newerKinds": {
+         "oneof": [
+          "newerKinds"
+         ]
+        }
+       },
+       "fields": {
+        "newerKinds": {
+         "type": "bool",
+         "id": 750,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
       },
       "ListProblemsResponse": {
        "fields": {
@@ -14207,7 +14248,8 @@ export const descriptor = {
         "PROBLEM_KIND_UPDATE": 9,
         "PROBLEM_KIND_JOB": 10,
         "PROBLEM_KIND_BACKUP": 11,
-        "PROBLEM_KIND_CERTIFICATE": 12
+        "PROBLEM_KIND_CERTIFICATE": 12,
+        "PROBLEM_KIND_RECEIVER": 13
        }
       },
       "ProblemSeverity": {

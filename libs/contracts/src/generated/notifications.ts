@@ -75,6 +75,8 @@ export interface DeliveryAttempt {
   readonly atMs: number;
   /** Empty after a success. */
   readonly error: string;
+  /** The failures in a row, counted up to 3. A dropped message counts as 3. Unset after a success. */
+  readonly failureCount?: number;
 }
 
 /** A receiver as it is stored, with all that a new leader needs to continue. */

@@ -7,7 +7,10 @@ export interface ProblemsMethods {
   readonly listProblems: Rpc<'one-one', ListProblemsRequest, ListProblemsResponse>;
 }
 
-export type ListProblemsRequest = Readonly<Record<never, never>>;
+export interface ListProblemsRequest {
+  /** The caller knows the kinds after CERTIFICATE. Otherwise such problems are listed under an earlier kind. */
+  readonly newerKinds?: boolean;
+}
 
 export interface ListProblemsResponse {
   readonly problems: readonly Problem[];
@@ -28,7 +31,9 @@ export type ProblemKind =
   | 'update'
   | 'job'
   | 'backup'
-  | 'certificate';
+  | 'certificate'
+  /** A receiver of notifications keeps failing. */
+  | 'receiver';
 
 export type ProblemSeverity =
   /** Something does not work. */

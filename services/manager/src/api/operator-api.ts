@@ -2,6 +2,7 @@ import { mustExist } from '@skep/base';
 import type { RpcHandlers } from '@skep/ports';
 import { auditHandlers } from './audit/audit-handlers.ts';
 import type { AuditLog } from '../audit/audit-log.ts';
+import { withEarlierKind } from '../problems/problem.ts';
 import { problemsOf } from '../problems/problems.ts';
 import { backupHandlers } from './backups/backup-handlers.ts';
 import type { ControlDependencies } from './base/control-dependencies.ts';
@@ -64,7 +65,10 @@ export function createOperatorApi(dependencies: OperatorApiDependencies): Operat
     Proxy: proxyHandlers(access, dependencies),
     Notifications: notificationHandlers(access, dependencies),
     Problems: {
-      listProblems: async () => ({ problems: problemsOf(dependencies.store, dependencies.clock.wallTimeMs()) }),
+      listProblems: async ({ newerKinds }) => {
+        const problems = problemsOf(dependencies.store, dependencies.clock.wallTimeMs());
+        return { problems: newerKinds === true ? problems : problems.map(withEarlierKind) };
+      },
     },
     Usage: { watchUsage: dependencies.watchUsage },
     ArchiveSettings: archiveSettingsHandlers(access, dependencies),

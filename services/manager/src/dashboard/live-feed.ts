@@ -20,7 +20,7 @@ async function sendHeartbeats({ api, context, clock, send }: LiveCall): Promise<
   let sent: readonly Problem[] | undefined;
   while (!context.signal.aborted) {
     const status = await api.Control.getManagerStatus({}, context);
-    const { problems } = await api.Problems.listProblems({}, context);
+    const { problems } = await api.Problems.listProblems({ newerKinds: true }, context);
     await send(deepEqual(problems, sent) ? { status } : { status, problems });
     sent = problems;
     await clock.sleep(HEARTBEAT_PERIOD_MS, context.signal);

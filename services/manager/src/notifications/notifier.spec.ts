@@ -3,6 +3,7 @@ import { aCluster, SimRandom, VirtualClock } from '@skep/testing';
 import { afterEach, expect, it } from 'vitest';
 import { MemoryReplicatedStore } from '../../testing/memory-replicated-store.ts';
 import { silentLogger } from '../../testing/silent-logger.ts';
+import { receiverProblems } from '../problems/receiver-problems.ts';
 import { ReplicationError } from '../replicated-store.ts';
 import { Notifier } from './notifier.ts';
 import { withReport } from './outbox.ts';
@@ -69,9 +70,46 @@ it('gives a message up after 30 attempts, or at once if it is refused', async ()
   add('b');
   setNode('down');
   await pass(5 * 3_600);
-  expect(['a', 'b'].map((id) => sent.filter(({ url }) => url === id).length)).toEqual([30, 1]);
-  for (const id of ['a', 'b']) expect(stored(id)).toMatchObject({ outbox: [], droppedCount: 1 });
+  const attempts = sent.filter(({ problems }) => problems[0].kind === 'node-down');
+  expect(['a', 'b'].map((id) => attempts.filter(({ url }) => url === id).length)).toEqual([30, 1]);
+  // The second message of each is about the other receiver.
+  expect(stored('a')).toMatchObject({ outbox: [{ problems: [{ kind: 'receiver' }] }], droppedCount: 1 });
+  expect(stored('b')).toMatchObject({ outbox: [], droppedCount: 2 });
 }, 60_000);
+
+it('tells only the others of a receiver that keeps failing, until a delivery succeeds', async () => {
+  const { store, add, setNode, pass, sent, answers } = setUp();
+  answers.a = { error: 'HTTP 410' };
+  add('a');
+  add('b');
+  setNode('down');
+  await pass(36);
+  expect([sent.length, receiverProblems(store.view)]).toEqual([2, []]);
+  await pass(60);
+  expect(receiverProblems(store.view)).toHaveLength(1);
+  delete answers.a;
+  await pass(200);
+  expect(receiverProblems(store.view)).toEqual([]);
+  expect(sent.filter(({ text }) => text.includes('receiver a'))).toMatchObject([
+    { url: 'b', event: 'problem' },
+    { url: 'b', event: 'resolved' },
+  ]);
+});
+
+it('counts failed heartbeats across errors and leaders, and then stops writing', async () => {
+  const { store, add, pass, answers, changeLeader } = setUp();
+  answers.beat = { error: 'HTTP 502' };
+  add('beat', { format: 'heartbeat', periodMs: 60_000 });
+  await pass(90);
+  expect(receiverProblems(store.view)).toEqual([]);
+  answers.beat = { error: 'HTTP 503' };
+  await changeLeader();
+  await pass(10);
+  expect(receiverProblems(store.view)).toMatchObject([{ title: 'Heartbeats do not reach the receiver beat' }]);
+  const { versionIndex } = store.view;
+  await pass(300);
+  expect(store.view.versionIndex).toBe(versionIndex);
+});
 
 it('serves other receivers while one hangs, and forgets a removed one', async () => {
   const { store, add, setNode, pass, sent, answers } = setUp();

@@ -4,6 +4,7 @@ import { deepEqual } from '@skep/objects';
 import type { Clock, Logger, Random, Runnable } from '@skep/ports';
 import type { Change } from '@skep/store';
 import { problemsOf } from '../problems/problems.ts';
+import { isAboutReceiver } from '../problems/receiver-problems.ts';
 import { ALL_KEYS, DirtyKeys } from '../reconcile/dirty-keys.ts';
 import { PROPOSAL_DEADLINE_MS, proposeUntilApplied } from '../reconcile/propose-changes.ts';
 import { type ReplicatedStore, ReplicationError } from '../replicated-store.ts';
@@ -63,7 +64,9 @@ export class Notifier implements Runnable {
     let known: Facts | undefined;
     for (const { id, format } of store.view.list('receiver')) {
       if (format !== 'heartbeat') {
-        const facts = (known ??= this.readFacts());
+        known ??= this.readFacts();
+        // News of its own failure could only arrive when it is no longer true.
+        const facts = { ...known, problems: known.problems.filter((problem) => !isAboutReceiver(problem, id)) };
         await this.update(id, signal, (receiver) => {
           const sightings = computeSightings(this.sightings.get(id) ?? NO_SIGHTINGS, receiver, facts);
           this.sightings.set(id, sightings);

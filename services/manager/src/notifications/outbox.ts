@@ -8,6 +8,8 @@ const TEXT_LENGTH_MAX = 400;
 const ATTEMPTS_MAX = 30;
 const RETRY_FIRST_MS = 5_000;
 const RETRY_MAX_MS = 10 * 60_000;
+/** This many failures in a row are a problem. Counting ends there, so that a dead heartbeat causes no more writes. */
+const FAILURES_COUNTED_MAX = 3;
 
 export interface Outcome {
   /** Empty after a success. Never contains the URL. */
@@ -45,8 +47,10 @@ export function withReport(receiver: Receiver, report: Report, id: string, nowMs
 
 /** Records an attempt to deliver the message with this ID. Heartbeats and tests are not in the outbox. */
 export function withOutcome(receiver: Receiver, id: string, { error, isFinal }: Outcome, nowMs: number): Receiver {
-  if (receiver.format === 'heartbeat' && receiver.lastAttempt?.error === error) return receiver;
-  const attempted = { ...receiver, lastAttempt: { atMs: nowMs, error } };
+  const last = receiver.lastAttempt;
+  const atMs = receiver.format === 'heartbeat' && last?.error === error ? last.atMs : nowMs;
+  const inRow = Math.min((last?.failureCount ?? 0) + 1, FAILURES_COUNTED_MAX);
+  const attempted = { ...receiver, lastAttempt: { atMs, error, ...(error !== '' && { failureCount: inRow }) } };
   const [first, ...rest] = receiver.outbox;
   if (first?.id !== id) return attempted;
   if (error === '') return { ...attempted, outbox: rest };
@@ -54,7 +58,16 @@ export function withOutcome(receiver: Receiver, id: string, { error, isFinal }: 
   if (isFinal !== true && failureCount < ATTEMPTS_MAX) {
     return { ...attempted, outbox: [{ ...first, failureCount }, ...rest] };
   }
-  return { ...attempted, outbox: rest, droppedCount: receiver.droppedCount + 1 };
+  const lastAttempt = { atMs, error, failureCount: FAILURES_COUNTED_MAX };
+  return { ...receiver, lastAttempt, outbox: rest, droppedCount: receiver.droppedCount + 1 };
+}
+
+/** Whether several attempts in a row have failed, or the last one lost a message. */
+export function keepsFailing({ lastAttempt, outbox, droppedCount }: Receiver): boolean {
+  if (lastAttempt === undefined || lastAttempt.error === '') return false;
+  // A leader of an earlier release does not count them.
+  const estimate = outbox[0]?.failureCount ?? (droppedCount > 0 ? FAILURES_COUNTED_MAX : 0);
+  return (lastAttempt.failureCount ?? estimate) >= FAILURES_COUNTED_MAX;
 }
 
 /** The pause before the next attempt to deliver a message. */

@@ -5,6 +5,7 @@ import type { ReplicatedStore } from '../replicated-store.ts';
 import { backupProblems, certificateProblems } from './data-problems.ts';
 import { nodeProblems, type Quorum, quorumProblems } from './node-problems.ts';
 import { toProblem } from './problem.ts';
+import { receiverProblems } from './receiver-problems.ts';
 import { ROLLBACK_SHOWN_MS, serviceProblems } from './service-problems.ts';
 
 /**
@@ -21,6 +22,7 @@ export function computeProblems(view: StoreView, quorum: Quorum, nowMs: number):
     ...stackProblems(view, nowMs),
     ...backupProblems(view, nowMs),
     ...certificateProblems(view, nowMs),
+    ...receiverProblems(view),
   ];
   const ids = new Set(problems.map(({ id }) => id));
   const rank = ({ severity, causeId, subject }: Problem): number =>
