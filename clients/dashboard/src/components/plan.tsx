@@ -34,6 +34,14 @@ export function Plan({ plan, nothing }: { readonly plan: PlanChangesResponse; re
     <>
       {plan.waitingTasks > 0 && <Notice tone="warn">{countOf(plan.waitingTasks, 'task')} would find no node.</Notice>}
       {plan.incomplete && <Notice tone="warn">The dry run was cut short, so more tasks may be affected.</Notice>}
+      {plan.services.map(
+        ({ name, warning }) =>
+          warning !== undefined && (
+            <Notice key={name} tone="warn">
+              {name}: {warning}
+            </Notice>
+          ),
+      )}
       <ul class="card entries">
         {objects.map(({ kind, name, deed, fields, tasks, taskCount, restartCount = 0, retried }) => (
           <li key={kind + name}>

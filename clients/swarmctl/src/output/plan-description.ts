@@ -82,6 +82,7 @@ function describeService(service: PlannedService, nameOf: (nodeId: string) => st
     ...describeFields(service.fields),
     renderColumns(rows),
     more,
+    service.warning === undefined ? '' : `    warning: ${escapeLine(service.warning)}\n`,
   ].join('');
 }
 

@@ -4,6 +4,7 @@ export type { QueryAnswer } from './autoscaling/measure.ts';
 export type { UsageSample } from './autoscaling/replica-usage.ts';
 export { computeOrphansInSteps, findLostOwners } from './compute-orphans.ts';
 export { computeServiceInSteps } from './compute-service.ts';
+export { downtimeWarning } from './downtime.ts';
 export { isStepOfFirstStart } from './first-start.ts';
 export { hasHoldCode } from './hold.ts';
 export { nextRunAtMs } from './jobs/due-run.ts';
@@ -18,6 +19,7 @@ export {
   withRollback,
   withSpec,
 } from './service-versions.ts';
+export { startingPeersHint } from './starting-peers.ts';
 export { steerUpdate } from './steering.ts';
 export { computeTimeRepairs } from './time-repair/compute-time-repairs.ts';
 export { servicesLosingVolume } from './volumes/lost-volume.ts';

@@ -3,7 +3,6 @@ import { hasHostPorts, isTerminal, resolvePort } from '@skep/objects';
 import { VolumeChooser, VolumeNeeds, VolumeUses } from '@skep/scheduling';
 import { hasRoomFor } from './node-room.ts';
 import type { Slot } from './slot.ts';
-import type { SlotCondition } from './slot-step.ts';
 import { isOrderedToStop, isRunning, type ServiceContext } from './task-condition.ts';
 
 /**
@@ -36,7 +35,7 @@ export class OverlapRoom {
     }
   }
 
-  canOverlap({ slot, outdated }: SlotCondition): boolean {
+  canOverlap({ slot, outdated }: { readonly slot: Pick<Slot, 'nodeId'>; readonly outdated: readonly Task[] }): boolean {
     // If the old or the new task binds host ports, the old one might block the new one.
     if (hasHostPorts(this.context.service.spec) || outdated.some(bindsPorts)) return false;
     if (outdated.some((task) => this.lacksRoomAtVolumes(task))) return false;
@@ -52,7 +51,7 @@ export class OverlapRoom {
     return nodes?.some((node) => this.isOn(node) && hasRoomFor(view, node, spec)) === false;
   }
 
-  private isIn({ nodeId }: Slot): boolean {
+  private isIn({ nodeId }: Pick<Slot, 'nodeId'>): boolean {
     const { view } = this.context;
     if (nodeId === '') return (this.anywhere ??= view.list('node').some((node) => this.isOn(node)));
     const node = view.get('node', nodeId);

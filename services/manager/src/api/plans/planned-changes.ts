@@ -24,7 +24,7 @@ import {
   TASK_STATE_RANK,
   withRouteSecrets,
 } from '@skep/objects';
-import { hasFailed, hasHoldCode } from '@skep/orchestration';
+import { downtimeWarning, hasFailed, hasHoldCode } from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
 import type { DryRun } from './dry-run.ts';
 
@@ -84,7 +84,9 @@ export function* plannedServices(
     const slots = yield* plannedTasks(before.tasksOfService(id), after.tasksOfService(id), reasons);
     const [was, is] = [before.get('service', id), after.get('service', id)];
     const service = plannedService(was, is, { slots, isWritten: changedIds.has(id) }, named);
-    if (service !== undefined) planned.push(isRetried(before, was, is) ? { ...service, retried: true } : service);
+    const warning = is && downtimeWarning(before, is);
+    const notes = { ...(isRetried(before, was, is) && { retried: true }), ...(warning !== undefined && { warning }) };
+    if (service !== undefined) planned.push({ ...service, ...notes });
     yield;
   }
   return inOrder(planned);

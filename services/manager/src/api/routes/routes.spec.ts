@@ -1,7 +1,7 @@
 import { formatRoute, parseRoute } from '@skep/compose/values';
 import { deployStack } from '@skep/deploy';
-import { emptyServiceSpec, ROUTES_LABEL, STACK_LABEL } from '@skep/objects';
-import { aNode } from '@skep/objects/testing';
+import { emptyPlacement, emptyServiceSpec, ROUTES_LABEL, STACK_LABEL } from '@skep/objects';
+import { aNode, aTask } from '@skep/objects/testing';
 import { FEATURE_LEVEL_SUPPORTED } from '@skep/store';
 import { describe, expect, it } from 'vitest';
 import { aCall, controlFixture, operatorApiOf } from '../../../testing/control-fixture.ts';
@@ -199,4 +199,69 @@ describe('the proxy', () => {
       { problem: expect.stringContaining('too old') },
     ]);
   });
+});
+
+describe('an update of a routed service', () => {
+  const { task } = specOf('web');
+  const updating = (config) => ({ update: { maxFailureRatio: 0, ...config } });
+  const replicas = (count, config) => ({ mode: { kind: 'replicated', replicas: count }, ...updating(config) });
+  const volume = (readOnly) => {
+    const mounts = [{ type: 'volume', source: 'data', target: '/data', readOnly, tmpfsSizeBytes: 0 }];
+    return { task: { ...task, container: { ...task.container, mounts } } };
+  };
+  const placed = (rules) => ({ task: { ...task, placement: { ...emptyPlacement(), ...rules } } });
+  const START_FIRST = updating({ order: 'start-first' });
+
+  /** The warning of the plan, which must also be that of the write. */
+  async function warningOf(given, change = {}, state = 'running') {
+    const { store, control, create, update, stored, enable } = cluster();
+    const fields = { task, ...routes('a.test'), ...given };
+    await enable();
+    await create('web', fields);
+    const { id: serviceId, spec } = stored('web');
+    store.seed({ action: 'create', kind: 'node', object: aNode({ id: 'n1', meshIndex: 9 }) });
+    for (let slot = 1; slot <= (spec.mode.replicas ?? 1); slot += 1) {
+      const one = aTask({ id: `t${slot}`, serviceId, slot, nodeId: 'n1', desiredState: 'running', status: { state } });
+      store.seed({ action: 'create', kind: 'task', object: { ...one, spec: spec.task } });
+    }
+    const container = { ...fields.task.container, env: ['A=1'] };
+    const next = { ...fields, task: { ...fields.task, container }, ...change };
+    const { services } = await control.planChanges({ changes: [{ kind: 'service', spec: specOf('web', next) }] });
+    const { warnings } = await update('web', next);
+    expect(warnings?.items[0]).toBe(services[0].warning);
+    return services[0].warning;
+  }
+
+  it.each([
+    ['one replica', {}, {}, /its only task first, so a.test will be down.*"update_config: { order: start-first }"/],
+    ['a read-only volume', volume(true), {}, /order: start-first/],
+    ['scaling down to one', replicas(3), replicas(1), /order: start-first/],
+    ['no limit on parallelism', replicas(3, { parallelism: 0 }), {}, /all 3 tasks.*parallelism: 1/],
+    ['a parallelism of all replicas', replicas(2, { parallelism: 2 }), {}, /all 2 tasks.*parallelism: 1/],
+    ['a writable volume', volume(false), {}, /no remedy.*write to \/data/],
+    ['a host port', { ...ports(81, 'host'), ...START_FIRST }, {}, /no remedy.*host port/],
+    ['no room', { ...placed({ maxReplicasPerNode: 1, constraints: ['node.id==n1'] }), ...START_FIRST }, {}, /no node/],
+  ])('warns of downtime with %s', async (_, given, change, warning) => {
+    expect(await warningOf(given, change)).toMatch(warning);
+  });
+
+  it.each([
+    ['start-first', {}, START_FIRST],
+    ['two replicas', replicas(2)],
+    ['a canary', replicas(2, { parallelism: 0, canary: 1 })],
+    ['a change that keeps the task', {}, { task, labels: { a: 'b' } }],
+    ['a constraint that its node meets', {}, placed({ constraints: ['node.id==n1'] })],
+    ['scaling to zero', {}, replicas(0)],
+    ['its first route', routes(), routes('a.test')],
+    ['only a redirect', routes('a.test,redirect=b.test')],
+    ['no running task', {}, {}, 'starting'],
+  ])('does not warn with %s', async (_, ...parts) => {
+    expect(await warningOf(...parts)).toBeUndefined();
+  });
+});
+
+it('lets a name reach starting tasks from feature level 10', async () => {
+  const fields = { labels: { 'com.skep.reach-starting': 'true' } };
+  await expect(cluster(9).create('shop_kv', fields)).rejects.toThrow('level 10 is required');
+  await expect(cluster(10).create('shop_kv', fields, 'ci')).resolves.toBeDefined();
 });

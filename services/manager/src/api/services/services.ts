@@ -17,6 +17,7 @@ import {
   withKeptSavedMounts,
 } from '@skep/objects';
 import {
+  downtimeWarning,
   isRolledOut,
   withRestoredSpec,
   withResumedWait,
@@ -180,6 +181,7 @@ export function planUpdate(
       ? withSpec(before, spec, { now, isRolledOut: isRolledOut(view, before) })
       : withRestoredSpec(before, spec, now);
   const after = finished(withCredentials(view, withRolledBackImages(view, changed), given));
+  const downtime = downtimeWarning(view, after);
   return {
     kind: 'change',
     change: {
@@ -188,7 +190,7 @@ export function planUpdate(
     },
     result: (commit) => ({
       service: withoutFormer(redactService(objectIn(commit, 'service', serviceId))),
-      ...warningsOf(view, spec),
+      ...warningsOf(view, spec, downtime),
     }),
   };
 }
@@ -197,11 +199,12 @@ function refuseEarlyRestore(view: StoreView, restore: ServiceRestore | undefined
   if (restore !== undefined) refuseBelowLevel(view, LEVEL_OF_REVISIONS, 'restore a service');
 }
 
-function warningsOf(view: StoreView, spec: ServiceSpec): { readonly warnings?: ServiceWarnings } {
+function warningsOf(view: StoreView, spec: ServiceSpec, downtime?: string): { readonly warnings?: ServiceWarnings } {
   const unsaved = view.cluster()?.backups === undefined ? (spec.backups?.items ?? []) : [];
   const items = [
     ...unsaved.map(({ volume }) => `The volume "${volume}" cannot be backed up. ${NO_BACKUP_REPOSITORY}`),
     ...routeWarnings(view, spec),
+    ...(downtime === undefined ? [] : [downtime]),
   ];
   return items.length === 0 ? {} : { warnings: { items } };
 }
