@@ -2,6 +2,7 @@
 export { computeLevelRaise } from '../controllers/feature-level.ts';
 export { ArchiveFeeds } from '../history/archive-feeds.ts';
 export { ArchiveHolder } from '../history/archive-holder.ts';
+export { parseEvents } from '../history/event-entries.ts';
 export { ReplicationError } from '../replicated-store.ts';
 export { AppliedState } from '../raft-node/applied-state.ts';
 export { GrpcRaftTransport } from '../raft-node/grpc-transport.ts';

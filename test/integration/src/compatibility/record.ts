@@ -4,6 +4,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { ensureDebianPackages, eventually, mustRunCommand, TEST_PACKAGES } from '@skep/testing';
 import { ADDRESSES, createRecordedCluster, type RecordedCluster } from './recorded-cluster.ts';
+import { createStack, describeStack, REPOSITORY, STACK_LEVEL } from './recorded-stack.ts';
 import { buildRelease, recordingsOf, RELEASES } from './releases.ts';
 import { readSurface } from './surface.ts';
 import { createWorkload, describeNodes, describeWorkload, EARLY_SNAPSHOTS, TIMEOUT_MS } from './workload.ts';
@@ -13,6 +14,7 @@ const YEAR_MS = 365 * 24 * 60 * 60_000;
 const release = RELEASES.find(({ name }) => name === process.argv[2]);
 if (release === undefined) throw new Error(`Name one of the releases ${RELEASES.map(({ name }) => name).join(', ')}.`);
 const RECORDED = recordingsOf(release);
+const hasStack = release.featureLevel >= STACK_LEVEL;
 
 function clockBehindBy(years: number): Record<string, string> {
   return { NODE_OPTIONS: `--import=data:text/javascript,(now=>Date.now=()=>now()-${years * YEAR_MS})(Date.now)` };
@@ -42,14 +44,20 @@ async function recordState(cluster: RecordedCluster): Promise<void> {
   const { manager, worker } = cluster;
   const swarmctl = cluster.swarmctlOn(manager);
   await formCluster(cluster);
+  if (hasStack) await createStack(cluster);
   await createWorkload(swarmctl, manager);
   await swarmctl('cluster', 'backup', `${RECORDED}/cluster.backup`);
-  const expected = { workload: await describeWorkload(swarmctl), nodes: await describeNodes(swarmctl) };
+  const expected = {
+    workload: await describeWorkload(swarmctl),
+    nodes: await describeNodes(swarmctl),
+    ...(hasStack && { stack: await describeStack(swarmctl) }),
+  };
   writeFileSync(`${RECORDED}/expected.json`, `${JSON.stringify(expected, undefined, 2)}\n`);
   for (const node of [manager, worker]) {
     await node.stop();
     await mustRunCommand(['tar', '-czf', `${RECORDED}/${node.kind}-state.tar.gz`, '-C', node.stateDirectory, '.']);
   }
+  if (hasStack) await mustRunCommand(['tar', '-czf', `${RECORDED}/repository.tar.gz`, '-C', REPOSITORY, '.']);
 }
 
 await ensureDebianPackages(TEST_PACKAGES);
@@ -59,7 +67,7 @@ try {
   rmSync(RECORDED, { recursive: true, force: true });
   mkdirSync(RECORDED, { recursive: true });
   writeFileSync(`${RECORDED}/surface.txt`, `${(await readSurface(checkout)).join('\n')}\n`);
-  const cluster = await createRecordedCluster('record', programs);
+  const cluster = await createRecordedCluster(programs);
   await recordState(cluster).finally(() => cluster.lab.destroy());
   process.stdout.write(`Recorded ${RECORDED}.\n`);
 } finally {

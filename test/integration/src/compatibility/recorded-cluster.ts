@@ -5,6 +5,10 @@ import { BACKUP_ENVIRONMENT, type Swarmctl, TIMEOUT_MS } from './workload.ts';
 /** State directories contain addresses, and a lab's subnet varies, so each host gets a fixed second address. */
 export const ADDRESSES = { m1: '192.0.2.1', w1: '192.0.2.2' } as const;
 
+/** They also contain paths, so the lab has the same name when it is recorded and when it is tested. */
+const LAB_NAME = 'it-recorded';
+export const LAB_DIRECTORY = `/run/skep-lab/${LAB_NAME}`;
+
 /** The machines on which the state directories are recorded and opened again. No process runs yet. */
 export interface RecordedCluster {
   readonly lab: Lab;
@@ -13,14 +17,14 @@ export interface RecordedCluster {
   readonly swarmctlOn: (node: ClusterNode) => Swarmctl;
 }
 
-export async function createRecordedCluster(name: string, release: string): Promise<RecordedCluster> {
+export async function createRecordedCluster(release: string): Promise<RecordedCluster> {
   const images = await Promise.all([buildTestImage(), buildTestImage({ version: '2' })]);
   const hosts = [{ name: 'm1' }, { name: 'w1', engine: true }];
-  const lab = await Lab.create({ name, hosts, clients: ['client'], images });
+  const lab = await Lab.create({ name: LAB_NAME, hosts, clients: ['client'], images });
   for (const [host, address] of Object.entries(ADDRESSES)) {
     await mustRunCommand([...lab.host(host).enterCommand, 'ip', 'address', 'add', `${address}/24`, 'dev', 'eth0']);
   }
-  const sockets = `/run/skep-lab/${name}/sockets`;
+  const sockets = `${LAB_DIRECTORY}/sockets`;
   mkdirSync(sockets, { recursive: true });
   const manager = new ClusterNode(lab.host('m1'), 'manager', sockets);
   const worker = new ClusterNode(lab.host('w1'), 'worker', sockets);

@@ -1,7 +1,17 @@
 import { mkdirSync, readFileSync, rmSync } from 'node:fs';
-import { type ClusterNode, CURRENT_RELEASE, eventually, mustRunCommand, releasedProgram } from '@skep/testing';
+import { EmbeddedArchive, KeyRing, NodeFileSystem, readDataKeys } from '@skep/adapter-log-store';
+import { parseEvents } from '@skep/manager/raft-node';
+import {
+  type ClusterNode,
+  CURRENT_RELEASE,
+  eventually,
+  mustRunCommand,
+  releasedProgram,
+  VirtualClock,
+} from '@skep/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ADDRESSES, createRecordedCluster, type RecordedCluster } from './recorded-cluster.ts';
+import { describeStack, REPOSITORY, request, ROW, STACK_LEVEL } from './recorded-stack.ts';
 import { recordingsOf, RELEASES } from './releases.ts';
 import {
   CONFIG,
@@ -41,14 +51,19 @@ describe.each(RELEASES)('release $name', (release) => {
   const expected = JSON.parse(readFileSync(`${RECORDED}/expected.json`, 'utf8')) as {
     workload: object;
     nodes: object[];
+    stack: { services: { id: string }[] };
   };
+  const hasStack = release.featureLevel >= STACK_LEVEL;
 
   beforeAll(async () => {
-    cluster = await createRecordedCluster('it-recorded', CURRENT_RELEASE);
+    cluster = await createRecordedCluster(CURRENT_RELEASE);
     for (const { kind, stateDirectory } of [cluster.manager, cluster.worker]) {
       mkdirSync(stateDirectory, { recursive: true });
       await mustRunCommand(['tar', '-xzf', `${RECORDED}/${kind}-state.tar.gz`, '-C', stateDirectory]);
     }
+    if (!hasStack) return;
+    mkdirSync(REPOSITORY, { recursive: true });
+    await mustRunCommand(['tar', '-xzf', `${RECORDED}/repository.tar.gz`, '-C', REPOSITORY]);
   });
   afterAll(() => cluster?.lab.destroy());
 
@@ -61,6 +76,29 @@ describe.each(RELEASES)('release $name', (release) => {
       expect(files).toContain('.segment');
       expect(files).toContain('.snapshot');
     });
+
+    // A manager would answer from its store, and would delete these blocks a week after the recording.
+    if (hasStack)
+      it('has blocks of archived events that can all be read', async () => {
+        const raft = `${cluster.manager.stateDirectory}/raft`;
+        const archive = new EmbeddedArchive({
+          fileSystem: new NodeFileSystem(),
+          directory: `${raft}/archive`,
+          dataKeys: async () => KeyRing.of((await readDataKeys(new NodeFileSystem(), raft))[0], []),
+          ageMsMax: Infinity,
+          sizeBytesMax: Infinity,
+          clock: new VirtualClock(),
+          logger: { warn: (event) => expect.unreachable(event) },
+        });
+        const entries = await archive.read({ kind: 'events' }, { limit: 10_000 }, AbortSignal.timeout(TIMEOUT_MS));
+        await archive.close();
+        const changes = entries.flatMap(parseEvents).flatMap(({ change, isGap }) => (isGap ? [] : [change]));
+        expect(changes.length).toBeGreaterThan(entries.length);
+        expect(changes).not.toContain(undefined);
+        for (const service of expected.stack.services) {
+          expect(changes.findLast(({ object }) => object.id === service.id).object).toMatchObject(service);
+        }
+      });
 
     it('gives a worker its tasks and its network state while no manager runs', async () => {
       const { worker } = cluster;
@@ -77,6 +115,13 @@ describe.each(RELEASES)('release $name', (release) => {
       });
     });
 
+    if (hasStack)
+      it('gives the proxy its routes while no manager runs', async () => {
+        expect(await until('the proxy answers', () => request(cluster, 'http://old.test'))).toMatch(
+          /location: .*shop\.test/i,
+        );
+      });
+
     it('gives a manager every object, from its snapshot and its log', async () => {
       await cluster.manager.start();
       await until('the manager leads', () => swarmctl('node', 'ls'));
@@ -89,6 +134,33 @@ describe.each(RELEASES)('release $name', (release) => {
       expect(await describeNodes(swarmctl)).toMatchObject(expected.nodes);
     });
   });
+
+  if (hasStack)
+    describe('a stack that the release deployed', () => {
+      const serves = (version) =>
+        until('the route', async () =>
+          expect(await request(cluster, 'https://shop.test')).toContain(`"version":"${version}"`),
+        );
+
+      it('has its revisions and its routes', async () => {
+        expect(await describeStack(swarmctl)).toMatchObject(expected.stack);
+        await serves(2);
+      });
+
+      it("waits for its pinned volume, which this engine lacks, and gets it from the release's restic snapshot", async () => {
+        await until('the loss is noticed', async () => {
+          expect(await swarmctl('service', 'ps', '--no-trunc', 'shop_db')).toContain('shop_rows');
+        });
+        await swarmctl('volume', 'restore', 'shop_rows');
+        expect(await until('db runs', () => swarmctl('exec', 'shop_db.1', 'cat', '/data/row'))).toBe(ROW);
+      });
+
+      it('can be rolled back to a recorded revision', async () => {
+        await swarmctl('stack', 'rollback', '--to', '1', 'shop');
+        await serves(1);
+        expect(await swarmctl('exec', 'shop_site.1', 'cat', '/page')).toBe('page 1');
+      });
+    });
 
   describe('a backup that the release wrote', () => {
     it('restores every object on an empty manager', async () => {

@@ -10,6 +10,7 @@ export interface Release {
   /** The abbreviated commit. */
   readonly name: string;
   readonly commit: string;
+  readonly featureLevel: number;
   /** The commands that build its programs once its dependencies are installed. */
   readonly build: readonly (readonly string[])[];
 }
@@ -19,14 +20,26 @@ export const RELEASES: readonly Release[] = [
   {
     name: '220734c',
     commit: '220734c015b8203762f94c9dd25a00d0aa99b0e0',
+    featureLevel: 6,
     build: [['node_modules/.bin/node', 'node_modules/typescript7/bin/tsc', '--build'], ['deploy/build-release.sh']],
   },
   {
     name: 'bc7ba48d',
     commit: 'bc7ba48d9c5431fd93e127561aa2a31977c8c80d',
+    featureLevel: 8,
     // Nx must not take the checkout for a part of the workspace whose tests are running.
     build: [
       ['env', '--unset=NX_WORKSPACE_ROOT', '--unset=NX_WORKSPACE_ROOT_PATH', 'NX_DAEMON=false', 'npm', 'run', 'build'],
+    ],
+  },
+  {
+    name: 'cf003ee5',
+    commit: 'cf003ee59e6cfd4bf47a072d7826c9c42ba65dc1',
+    featureLevel: 9,
+    build: [
+      ['node_modules/.bin/node', 'node_modules/typescript7/bin/tsc', '--build'],
+      ['npm', 'run', 'build', '--workspace=clients/dashboard'],
+      ['node_modules/.bin/node', 'tools/package/src/build-release.ts'],
     ],
   },
 ];

@@ -52,7 +52,7 @@ async function writeUntilSnapshot(manager: ClusterNode): Promise<void> {
   await eventually(write, { timeoutMs: TIMEOUT_MS, intervalMs: 1, what: 'a snapshot' }).finally(() => channel.close());
 }
 
-async function json<T>(swarmctl: Swarmctl, command: string): Promise<T> {
+export async function json<T>(swarmctl: Swarmctl, command: string): Promise<T> {
   return JSON.parse(await swarmctl(...command.split(' '), '--format', 'json')) as T;
 }
 
