@@ -35,7 +35,7 @@ export function addStatus(program: Command, terminal: Terminal): void {
       endpoint,
       ({ control, problems }) =>
         Promise.all([
-          problems.listProblems({}, READ),
+          problems.listProblems({ newerKinds: true }, READ),
           control.getManagerStatus({}, READ),
           listNodes(control),
           listServices(control),

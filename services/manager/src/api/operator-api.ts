@@ -3,6 +3,7 @@ import type { RpcHandlers } from '@skep/ports';
 import { auditHandlers } from './audit/audit-handlers.ts';
 import type { AuditLog } from '../audit/audit-log.ts';
 import { computeActivities } from '../problems/activities.ts';
+import { withEarlierKind } from '../problems/problem.ts';
 import { problemsOf } from '../problems/problems.ts';
 import { backupHandlers } from './backups/backup-handlers.ts';
 import type { ControlDependencies } from './base/control-dependencies.ts';
@@ -65,11 +66,11 @@ export function createOperatorApi(dependencies: OperatorApiDependencies): Operat
     Proxy: proxyHandlers(access, dependencies),
     Notifications: notificationHandlers(access, dependencies),
     Problems: {
-      listProblems: async () => {
+      listProblems: async ({ newerKinds }) => {
         const { store, clock } = dependencies;
         const problems = problemsOf(store, clock.wallTimeMs());
         const items = computeActivities(store.view, problems, clock.wallTimeMs());
-        return { problems, ...(items.length > 0 && { activities: { items } }) };
+        return { problems: newerKinds === true ? problems : problems.map(withEarlierKind), ...(items.length > 0 && { activities: { items } }) };
       },
     },
     Usage: { watchUsage: dependencies.watchUsage },

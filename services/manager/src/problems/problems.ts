@@ -5,6 +5,7 @@ import type { StoreView } from '@skep/store';
 import type { ReplicatedStore } from '../replicated-store.ts';
 import { backupProblems, certificateProblems } from './data-problems.ts';
 import { nodeProblems, type Quorum, quorumProblems } from './node-problems.ts';
+import { receiverProblems } from './receiver-problems.ts';
 import { routeProblems } from './route-problems.ts';
 import { serviceProblems } from './service-problems.ts';
 import { stackProblems } from './stack-problems.ts';
@@ -26,6 +27,7 @@ export function computeProblems(view: StoreView, quorum: Quorum, nowMs: number):
     ...stackProblems(view, ofServices, nowMs),
     ...backupProblems(view, nowMs),
     ...certificateProblems(view, nowMs),
+    ...receiverProblems(view),
   ];
   const ids = new Set(problems.map(({ id }) => id));
   const rank = ({ severity, causeId, subject }: Problem): number =>
