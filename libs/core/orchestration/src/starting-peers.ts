@@ -1,3 +1,4 @@
+import { compareText } from '@skep/base';
 import type { Service } from '@skep/contracts';
 import { deepEqual, REACH_STARTING_KEY, reachesStarting, STACK_LABEL } from '@skep/objects';
 import type { StoreView } from '@skep/store';
@@ -18,7 +19,9 @@ export function startingPeersHint(view: View, service: Service): string | undefi
     .filter((other) => (other.id === service.id ? callsItself(service) : arePeers(service, other)))
     .map(({ spec }) => spec.annotations.name);
   if (names.length === 0) return undefined;
-  const all = [...new Set(reachesStarting(service.spec) ? names : [service.spec.annotations.name, ...names])].sort();
+  const all = [...new Set(reachesStarting(service.spec) ? names : [service.spec.annotations.name, ...names])].sort(
+    compareText,
+  );
   const listed = all.slice(0, NAMED_MAX).join(', ') + (all.length > NAMED_MAX ? ' and their peers' : '');
   return (
     "a service's name reaches only healthy tasks, so if these tasks need each other to become healthy, " +
