@@ -14729,14 +14729,14 @@ export const descriptor = {
         "PROBLEM_KIND_NODE_FAULT": 4,
         "PROBLEM_KIND_DISK": 5,
         "PROBLEM_KIND_PROXY": 6,
-        "PROBLEM_KIND_ROUTE": 14,
         "PROBLEM_KIND_REPLICAS": 7,
         "PROBLEM_KIND_VOLUME_WAIT": 8,
         "PROBLEM_KIND_UPDATE": 9,
         "PROBLEM_KIND_JOB": 10,
         "PROBLEM_KIND_BACKUP": 11,
         "PROBLEM_KIND_CERTIFICATE": 12,
-        "PROBLEM_KIND_RECEIVER": 13
+        "PROBLEM_KIND_RECEIVER": 13,
+        "PROBLEM_KIND_ROUTE": 14
        }
       },
       "ProblemSeverity": {

@@ -41,8 +41,6 @@ export type ProblemKind =
   /** A disk is filling or full. */
   | 'disk'
   | 'proxy'
-  /** A route has no task or no proxy, or its port is closed. */
-  | 'route'
   /** A service is below its replicas, or its tasks keep failing. */
   | 'replicas'
   | 'volume-wait'
@@ -51,7 +49,9 @@ export type ProblemKind =
   | 'backup'
   | 'certificate'
   /** A receiver of notifications keeps failing. */
-  | 'receiver';
+  | 'receiver'
+  /** A route has no task or no proxy, or its port is closed. */
+  | 'route';
 
 export type ProblemSeverity =
   /** Something does not work. */

@@ -19,7 +19,6 @@ export {
   withRollback,
   withSpec,
 } from './service-versions.ts';
-export { startingPeersHint } from './starting-peers.ts';
 export { steerUpdate } from './steering.ts';
 export { computeTimeRepairs } from './time-repair/compute-time-repairs.ts';
 export { servicesLosingVolume } from './volumes/lost-volume.ts';
@@ -46,7 +45,7 @@ export {
   type ReleaseVerdict,
   toReleasedService,
 } from './verdicts/judge-release.ts';
-export { judgeChanges, judgeService } from './verdicts/judge-service.ts';
+export { judgeChanges, judgeService, withAdvice } from './verdicts/judge-service.ts';
 export { retiringInTheWay, whyRemovedFirst } from './retirement.ts';
 export { completedReplicas, hasCompleted, hasFailed, isOneShot } from './completion.ts';
 export { withResumedWait, withRetry } from './retry.ts';

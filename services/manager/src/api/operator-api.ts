@@ -70,7 +70,10 @@ export function createOperatorApi(dependencies: OperatorApiDependencies): Operat
         const { store, clock } = dependencies;
         const problems = problemsOf(store, clock.wallTimeMs());
         const items = computeActivities(store.view, problems, clock.wallTimeMs());
-        return { problems: newerKinds === true ? problems : problems.map(withEarlierKind), ...(items.length > 0 && { activities: { items } }) };
+        return {
+          problems: newerKinds === true ? problems : problems.map(withEarlierKind),
+          ...(items.length > 0 && { activities: { items } }),
+        };
       },
     },
     Usage: { watchUsage: dependencies.watchUsage },

@@ -19,7 +19,7 @@ export function nodeDownId(nodeId: string): string {
   return `node/${nodeId}/node-down`;
 }
 
-const EARLIER_KINDS: Partial<Record<ProblemKind, ProblemKind>> = { receiver: 'node-fault' };
+const EARLIER_KINDS: Partial<Record<ProblemKind, ProblemKind>> = { receiver: 'node-fault', route: 'replicas' };
 
 /** For a client of an earlier release, which rejects the whole answer if it does not know one kind. */
 export function withEarlierKind(problem: Problem): Problem {

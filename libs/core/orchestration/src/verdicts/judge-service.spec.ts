@@ -245,3 +245,10 @@ describe('ten minutes into a change with a timeout of two', () => {
     expect(outcome({ service: { ...one, spec: { ...one.spec, dependsOn } }, others, tasks })).toBe(expected);
   });
 });
+
+it('names the key for starting peers when tasks that call each other time out', () => {
+  const container = { health: { test: ['CMD', 'wget', 'http://web'] } };
+  const peer = aService({ spec: { mode: one.spec.mode, task: { container } }, specVersion: 2 });
+  const tasks = [attempt(1, 'starting', 0, { status: { container: { containerId: 'c' } } })];
+  expect(verdictOn({ service: peer, tasks, timeoutMs: MINUTE }).message).toMatch(/^no progress.*x-reach-starting/);
+});

@@ -17,6 +17,7 @@ import {
 } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { durationText } from '../duration-text.ts';
+import { startingPeersHint } from '../starting-peers.ts';
 import { type Census, censusOf, latest, SLOTS_LISTED_MAX } from './census.ts';
 import { type Failure, findFailure, findSuspect, isUnstable, lastExitOf, RECENT_MS } from './find-failure.ts';
 import { describeExit, findWait, isUpdating, neededPins } from './find-wait.ts';
@@ -24,6 +25,7 @@ import { listSlots } from './slot-progress.ts';
 
 /** The least time that a changed service must stay settled, however short its monitor period is. */
 const SETTLE_MS = 1_000;
+const ADVISED_MAX = 10;
 
 const REMOVED: Omit<ServiceState, 'serviceId'> = {
   ...{ verdict: 'superseded', message: 'it was removed', unstable: false, lastError: '', warnings: [], slots: [] },
@@ -63,11 +65,20 @@ export function judgeChanges(
   const sinceMs = Math.min(sinceAtMs ?? nowMs, nowMs);
   const slotsMax = Math.floor(SLOTS_LISTED_MAX / changes.length);
   const trial = { view, nowMs, sinceMs, timeoutMs, slotsMax, dependencies: new Map() };
+  let adviceCount = 0;
   const states = changes.map((change) => {
     const service = view.get('service', change.serviceId);
-    return service === undefined ? { ...REMOVED, serviceId: change.serviceId } : judge(trial, service, change).state;
+    if (service === undefined) return { ...REMOVED, serviceId: change.serviceId };
+    const { state } = judge(trial, service, change);
+    return state.verdict === 'failed' && (adviceCount += 1) <= ADVISED_MAX ? withAdvice(view, service, state) : state;
   });
   return { states, sinceAtMs: sinceMs };
+}
+
+/** Adds a likely cause to the message. Finding one takes a pass over all services. */
+export function withAdvice(view: StoreView, service: Service, state: ServiceState): ServiceState {
+  const hint = state.wait && startingPeersHint(view, service);
+  return hint === undefined ? state : { ...state, message: `${state.message}; ${hint}` };
 }
 
 function asItIs({ id: serviceId, specVersion, spec, jobStatus }: Service): WatchedChange {

@@ -5,6 +5,7 @@ import type {
   Service,
   ServiceRestore,
   ServiceSpec,
+  ServiceState,
   ServiceWarnings,
 } from '@skep/contracts';
 import {
@@ -22,6 +23,7 @@ import {
   isSameVersion,
   judgeChanges,
   judgeService,
+  withAdvice,
   withRestoredSpec,
   withResumedWait,
   withRetry,
@@ -90,9 +92,13 @@ export function serviceHandlers(
       const hasLabels = labelFilterOf(request.labels);
       const { items, nextPageToken } = page.cut(candidates, (object) => hasLabels({ kind: 'service', object }));
       const nowMs = clock.wallTimeMs();
+      const stateOf = (service: Service): ServiceState => {
+        const state = judgeService(view, service, nowMs);
+        return wanted.length === 1 ? withAdvice(view, service, state) : state;
+      };
       const statuses = (request.withoutStatuses === true ? [] : items).map((service) => ({
         ...serviceStatus(view, service, nowMs),
-        ...(request.withStates === true && { state: judgeService(view, service, nowMs) }),
+        ...(request.withStates === true && { state: stateOf(service) }),
       }));
       return { services: items.map(redactService), statuses, nextPageToken, ...access.mark(request) };
     },
