@@ -50,4 +50,4 @@ export { retiringInTheWay, whyRemovedFirst } from './retirement.ts';
 export { completedReplicas, hasCompleted, hasFailed, isOneShot } from './completion.ts';
 export { withResumedWait, withRetry } from './retry.ts';
 export { withSkippedRun } from './skip-run.ts';
-export { updateFailureOf, updateHoldOf } from './update-reasons.ts';
+export { updateFailureOf } from './update-reasons.ts';

@@ -19,6 +19,9 @@ export function verdictOn({
     1,
     lists.flatMap(([kind, objects]) => objects.map((object) => ({ kind, object }))),
   );
-  const changes = [{ serviceId: service.id, specVersion: service.specVersion, ...change }];
+  const changes = [
+    { serviceId: service.id, specVersion: service.specVersion, ...change },
+    ...others.map(({ id, specVersion }) => ({ serviceId: id, specVersion })),
+  ];
   return judgeChanges(view, { changes, sinceAtMs: 0, timeoutMs }, nowMs).states[0];
 }

@@ -150,7 +150,7 @@ function nodeSlots(rules: SlotRules, tasks: readonly Task[]): readonly SlotStand
   });
 }
 
-/** When the task last brought its slot closer to the goal. One that repeats a failed attempt does so only by serving. */
+/** When the task last brought its slot closer to the goal. A retry does so only by serving. */
 function progressOf({ context, isCurrent }: SlotRules, slot: SlotStanding, task: Task): number {
   const { status, meta, replacesTaskId, restarts } = task;
   if (status.state === 'shutdown' || (slot.isCompleted && task === slot.ended)) return changedAtMs(task);

@@ -1,13 +1,14 @@
 import type { ServiceWait, Task, UpdateStatus, VolumePin, WaitCause } from '@skep/contracts';
-import { hostnameIn } from '@skep/objects';
+import { hostnameIn, isLocalVolume } from '@skep/objects';
+import type { StoreView } from '@skep/store';
 import { findUnmetDependency } from '../dependency.ts';
 import { hasHoldCode } from '../hold.ts';
 import { servingSinceMs } from '../serving.ts';
 import { isRunning } from '../task-condition.ts';
 import { updateHoldOf } from '../update-reasons.ts';
 import { pinsOf } from '../volumes/pinned-volumes.ts';
-import { type Census, createdAtMs, lastOf } from './census.ts';
-import { errorOf, isOnDownNode, type SlotStanding } from './slot-standing.ts';
+import { type Census, createdAtMs, lastOf, latest } from './census.ts';
+import { errorOf, isOnDownNode, isWanted, type SlotStanding } from './slot-standing.ts';
 
 export function isUpdating(status: UpdateStatus | undefined): boolean {
   return status?.state === 'updating' || status?.state === 'rollback-started';
@@ -28,6 +29,18 @@ export function findWait(census: Census): ServiceWait | undefined {
 export function neededPins({ unsettled, rules: { context } }: Census): readonly VolumePin[] {
   if (context.view.count('pin') === 0) return [];
   return unsettled.flatMap(({ tasks: [newest] }) => (newest === undefined ? [] : pinsOf(context.view, newest)));
+}
+
+/** Until when a move, backup or restore last kept one of the service's tasks from starting. */
+export function stoppedUntilMs(view: StoreView, serviceId: string, nowMs: number): number {
+  if (!view.get('service', serviceId)?.spec.task.container.mounts.some(isLocalVolume)) return 0;
+  return latest(view.tasksOfService(serviceId).filter(isWanted), (task) =>
+    latest(pinsOf(view, task), ({ operation, history }) => {
+      const { startedAtMs = 0, endedAtMs = 0 } = history?.items[0] ?? {};
+      const wasHeld = startedAtMs <= task.meta.createdAtMs && task.meta.createdAtMs <= endedAtMs;
+      return operation?.stopsUsers === true ? nowMs : wasHeld ? endedAtMs : 0;
+    }),
+  );
 }
 
 function findVolumeWait(census: Census): ServiceWait | undefined {

@@ -229,6 +229,11 @@ describe('ten minutes into a change with a timeout of two', () => {
     const status = { error: 'busy', explanation: { reasons: [{ code: 'local-volume' }] } };
     const pins = [{ id: 'rows', nodeId: 'n1', ...pin }];
     expect(outcome({ tasks: [attempt(1, 'pending', 0, { spec, status })], pins })).toBe(expected);
+
+    // It stops the clock of the release's other services too.
+    const others = [aService({ id: 'db', spec: { annotations: { name: 'db' }, task: spec }, specVersion: 2 })];
+    const tasks = [attempt(1, 'starting', 0), attempt(9, 'pending', 0, { serviceId: 'db', spec, status })];
+    expect(outcome({ others, tasks, pins })).toBe(`${expected.split(' ')[0]} starting`);
   });
 
   it.each([

@@ -1,4 +1,4 @@
-// The one judge of services. It reads only the store and the time, so every caller and every leader gets the same answer.
+// The one judge of services. It reads only the store and the time, so every caller gets the same answer.
 import type {
   JobRun,
   JudgeServicesRequest,
@@ -20,7 +20,7 @@ import { durationText } from '../duration-text.ts';
 import { startingPeersHint } from '../starting-peers.ts';
 import { type Census, censusOf, latest, SLOTS_LISTED_MAX } from './census.ts';
 import { type Failure, findFailure, findSuspect, isUnstable, lastExitOf, RECENT_MS } from './find-failure.ts';
-import { describeExit, findWait, isUpdating, neededPins } from './find-wait.ts';
+import { describeExit, findWait, isUpdating, neededPins, stoppedUntilMs } from './find-wait.ts';
 import { listSlots } from './slot-progress.ts';
 
 /** The least time that a changed service must stay settled, however short its monitor period is. */
@@ -40,6 +40,8 @@ interface Trial {
   /** Earlier exits do not count, and the timeout runs from here. */
   readonly sinceMs: number;
   readonly timeoutMs: number;
+  /** Until when one of the watched services was stopped for its volume. The others may need it, declared or not. */
+  readonly heldUntilMs?: number;
   readonly slotsMax: number;
   /** By service ID. An entry is undefined while it is being judged, which ends a cycle of dependencies. */
   readonly dependencies: Map<string, Judgement | undefined>;
@@ -64,7 +66,8 @@ export function judgeChanges(
 ): JudgeServicesResponse {
   const sinceMs = Math.min(sinceAtMs ?? nowMs, nowMs);
   const slotsMax = Math.floor(SLOTS_LISTED_MAX / changes.length);
-  const trial = { view, nowMs, sinceMs, timeoutMs, slotsMax, dependencies: new Map() };
+  const heldUntilMs = latest(changes, ({ serviceId }) => stoppedUntilMs(view, serviceId, nowMs));
+  const trial = { view, nowMs, sinceMs, timeoutMs, heldUntilMs, slotsMax, dependencies: new Map() };
   let adviceCount = 0;
   const states = changes.map((change) => {
     const service = view.get('service', change.serviceId);
@@ -184,6 +187,7 @@ function lastProgressMs(trial: Trial, census: Census, wait: ServiceWait | undefi
   const awaited = wait !== undefined && (isUnstarted || wait.cause === 'dependency') ? resolveDependencies(spec) : [];
   return Math.max(
     trial.sinceMs,
+    trial.heldUntilMs ?? 0,
     census.progressAtMs,
     update?.startedAtMs ?? 0,
     update?.resumedAtMs ?? 0,
