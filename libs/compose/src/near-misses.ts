@@ -1,4 +1,5 @@
-// Unknown extensions and labels are valid, so one of Skep's own that is misspelt or misplaced would do nothing in silence.
+// Unknown extensions and labels are valid, so one of Skep's own that is misspelt or misplaced would do nothing in
+// silence.
 import {
   API_SOCKET_LABEL,
   REACH_STARTING_KEY,

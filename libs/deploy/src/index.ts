@@ -1,5 +1,5 @@
 export { type AppliedService, applyDesiredState } from './apply.ts';
-export type { DesiredService, DesiredState, ImageResolver } from './desired-state.ts';
+export type { DesiredState, ImageResolver } from './desired-state.ts';
 export { asUpdateOf } from './as-update.ts';
 export { stackOf } from './members.ts';
 export { DeployError, type Problem } from './problems.ts';

@@ -1,15 +1,16 @@
 import type { PlanChangesResponse, PlannedObject, StackRevision } from '@skep/contracts';
-import { type FileKind, routesOf } from '@skep/objects';
-import { toReleasedService, whyRemovedFirst } from '@skep/orchestration';
+import type { FileKind } from '@skep/objects';
+import { toReleasedService } from '@skep/orchestration';
 import { type AppliedService, applyDesiredState } from './apply.ts';
-import { type Control, READ } from './control/control.ts';
+import type { Control } from './control/control.ts';
 import { failedWith } from './control/failed-call.ts';
 import { fileMethods } from './control/file-objects.ts';
 import { DeployLease, listRetainedFiles, type RevisionOptions, type Stacks } from './deploy-lease.ts';
 import { findUnused, type StoredVersion, versionOf } from './file-versions.ts';
 import { readInventory } from './inventory.ts';
-import { keyOf, nameOf } from './members.ts';
-import { type CheckedStack, checkStack, type StackRequest } from './stack-check.ts';
+import { nameOf } from './members.ts';
+import { prune, withPruneWarnings } from './prune.ts';
+import { checkStack, type StackRequest } from './stack-check.ts';
 import type { OnStep } from './steps.ts';
 
 export type { StackRequest };
@@ -33,7 +34,8 @@ export async function planStack(
   request: StackRequest,
   stacks?: Stacks,
 ): Promise<PlanChangesResponse> {
-  const { desired, superseded, inventory, dryRun } = await checkStack(control, request, false);
+  const checked = await checkStack(control, request, false);
+  const { desired, superseded, inventory, dryRun } = checked;
   const unused = await findUnused(control, await withoutRetained(superseded, stacks, request.stack), inventory);
   const { refusals: _, ...plan } = dryRun;
   const filesOf = (kind: FileKind): readonly PlannedObject[] => [
@@ -47,7 +49,12 @@ export async function planStack(
       .filter((version) => version.kind === kind)
       .map(({ file }): PlannedObject => ({ id: file.id, name: nameOf(file), deed: 'remove', fields: [] })),
   ];
-  return { ...plan, secrets: filesOf('secret'), configs: filesOf('config') };
+  return {
+    ...plan,
+    services: withPruneWarnings(plan.services, checked),
+    secrets: filesOf('secret'),
+    configs: filesOf('config'),
+  };
 }
 
 /** Checks everything, then applies it. Throws DeployError with all problems before its first write. */
@@ -100,36 +107,6 @@ export async function deployStack(control: Control, request: StackRequest, optio
     await lease?.end(endOf(error), firstLineOf(error));
     throw error;
   }
-}
-
-/** Removes the services that must go first. Returns the names of the others, which the leader removes on success. */
-async function prune(
-  control: Control,
-  { pruned, desired, inventory }: CheckedStack,
-  onStep: OnStep,
-): Promise<readonly string[]> {
-  const successors = desired.services.map((one) => ({
-    spec: one.spec,
-    current: inventory.services.get(keyOf(one))?.spec,
-  }));
-  const names: string[] = [];
-  for (const service of pruned) {
-    const name = nameOf(service);
-    const why = whyRemovedFirst(service, successors);
-    if (why !== undefined && routesOf(service.spec).length > 0) {
-      onStep({
-        kind: 'warning',
-        message: `service ${name} is removed before its successor serves its routes, because ${why}.`,
-      });
-    }
-    const { retiring = false } = await control.removeService(
-      { reference: service.id, retire: why === undefined },
-      READ,
-    );
-    onStep({ kind: 'service', name, action: retiring ? 'retiring' : 'removed' });
-    if (retiring) names.push(name);
-  }
-  return names;
 }
 
 /** What follows the first line can be the output of a task. */

@@ -1,5 +1,5 @@
-// One release goes through each client: the real swarmctl over gRPC, and the dashboard's handler. The managers' handlers
-// and controllers are real too. Workers are fakes, and time passes only while somebody waits.
+// One release goes through each client: the real swarmctl over gRPC, and the dashboard's handler. The managers'
+// handlers and controllers are real too. Workers are fakes, and time passes only while somebody waits.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { RpcServer } from '@skep/adapter-grpc';
@@ -159,4 +159,12 @@ it('refuses a missing external volume through every client', async () => {
   const refusal = expect.stringContaining('volume rows: is external, but no node has it');
   expect(await deploy(file)).toMatchObject({ code: 1, err: refusal });
   expect(await world.deployFromDashboard(file)).toMatchObject({ problems: [refusal] });
+});
+
+it('says in the plan and in the deploy when a rename must interrupt a route', async () => {
+  const file = (name) => `services: { ${name}: { image: app, ports: ["8080:80"], x-routes: ["a.test:80,tls=off"] } }`;
+  const { swarmctl, deploy } = await clusterOf({ seed: 1, before: file('web') });
+  const warning = 'It is removed first, because shop_site also publishes port 8080/tcp. a.test is down';
+  expect((await swarmctl('stack plan --no-resolve-image --prune -c - shop', file('site'))).out).toContain(warning);
+  expect((await deploy(file('site'), ' -d')).err).toContain(warning);
 });

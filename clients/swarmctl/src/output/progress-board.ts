@@ -78,10 +78,11 @@ function summarise(progress: ServiceProgress): string {
   const lacking = slots.filter(({ isSettled }) => !isSettled);
   const isCompleting =
     kind === 'job' || wait?.cause === 'working' || (settledCount > 0 && completedCount === desiredCount);
+  const goal = isCompleting ? 'completed' : wait?.cause === 'closed-port' ? 'ready' : 'running';
   const stages = [...Map.groupBy(lacking, stageOf)].map(([stage, { length }]) => `${length} ${stage}`);
   const replaced = lacking.filter(({ previousState }) => previousState !== undefined).length;
   const parts = [
-    `${settledCount} of ${desiredCount} tasks ${isCompleting ? 'completed' : wait?.cause === 'closed-port' ? 'ready' : 'running'}`,
+    `${settledCount} of ${desiredCount} tasks ${goal}`,
     ...(lacking.length === desiredCount - settledCount ? stages.sort() : []),
     ...(surplusCount > replaced ? [`${surplusCount - replaced} to stop`] : []),
   ];

@@ -32,7 +32,6 @@ export {
   LEVEL_OF_TIME_REPAIR,
   LEVEL_OF_VOLUMES,
   LEVEL_OF_VERDICTS,
-  LEVEL_OF_PORT_PROBES,
   LEVEL_OF_STARTING_PEERS,
   mustSupportLevel,
 } from './feature-level.ts';
@@ -66,4 +65,4 @@ export type {
 export { labelFilterOf, watchFilterOf } from './watch-selection.ts';
 export { isWrittenAlike } from './written-alike.ts';
 export { timeOfCommit } from './commit-time.ts';
-export { isProbed, RouteReadiness, type RouteTarget, waitsForPorts } from './route-readiness.ts';
+export { isProbed, RouteReadiness, waitsForPorts } from './route-readiness.ts';

@@ -31,7 +31,9 @@ export class NodeArrivals {
     }
   }
 
-  /** Whether a tunnel that failed to open is worth another try: the node counts as usable, or looks for a new leader. */
+  /**
+   * Whether a tunnel that failed to open is worth another try: the node counts as usable, or looks for a new leader.
+   */
   isExpected(nodeId: string): boolean {
     const node = this.store.view.get('node', nodeId);
     if (node === undefined || node.description?.engine.problem !== undefined) return false;

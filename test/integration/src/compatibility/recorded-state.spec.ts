@@ -147,7 +147,7 @@ describe.each(RELEASES)('release $name', (release) => {
         await serves(2);
       });
 
-      it("waits for its pinned volume, which this engine lacks, and gets it from the release's restic snapshot", async () => {
+      it("waits for its missing pinned volume, and gets it from the release's restic snapshot", async () => {
         await until('the loss is noticed', async () => {
           expect(await swarmctl('service', 'ps', '--no-trunc', 'shop_db')).toContain('shop_rows');
         });

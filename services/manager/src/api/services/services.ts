@@ -115,7 +115,7 @@ export function serviceHandlers(
       const { changes, timeoutMs } = request;
       const ids = new Set(changes.map(({ serviceId }) => serviceId));
       if (changes.length > Math.min(ids.size, JUDGED_CHANGES_MAX) || timeoutMs < 0) {
-        const wanted = `at most ${JUDGED_CHANGES_MAX} changes, one for each service, and a timeout that is not negative`;
+        const wanted = `at most ${JUDGED_CHANGES_MAX} changes, one for each service, and a timeout of 0 or more`;
         throw new RpcError('invalid-argument', `A verdict needs ${wanted}.`);
       }
       return judgeChanges(await access.read(context), request, clock.wallTimeMs());

@@ -194,7 +194,9 @@ async function keepNamed(
   await tagImage(engine, image.id, name, signal);
 }
 
-/** Makes the engine agree with the cluster about what is dangling, and deletes what only an outdated name kept there. */
+/**
+ * Makes the engine agree with the cluster about what is dangling, and deletes what only an outdated name kept there.
+ */
 async function pruneSuperseded(
   engine: NodeEngine,
   { scan, retained, isSelected }: PruneOrder,

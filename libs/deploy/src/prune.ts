@@ -1,0 +1,52 @@
+import type { PlannedService, Service } from '@skep/contracts';
+import { routeNameOf, routesOf } from '@skep/objects';
+import { whyRemovedFirst } from '@skep/orchestration';
+import { type Control, READ } from './control/control.ts';
+import { keyOf, nameOf } from './members.ts';
+import type { CheckedStack } from './stack-check.ts';
+import type { OnStep } from './steps.ts';
+
+interface Removal {
+  readonly service: Service;
+  readonly retire: boolean;
+  /** Set if that interrupts a route. */
+  readonly warning: string | undefined;
+}
+
+/** Removes the services that must go first. Returns the names of the others, which the leader removes on success. */
+export async function prune(control: Control, checked: CheckedStack, onStep: OnStep): Promise<readonly string[]> {
+  const names: string[] = [];
+  for (const { service, retire, warning } of removalsOf(checked)) {
+    const name = nameOf(service);
+    if (warning !== undefined) onStep({ kind: 'warning', message: `service ${name}: ${warning}` });
+    const { retiring = false } = await control.removeService({ reference: service.id, retire }, READ);
+    onStep({ kind: 'service', name, action: retiring ? 'retiring' : 'removed' });
+    if (retiring) names.push(name);
+  }
+  return names;
+}
+
+export function withPruneWarnings(
+  planned: readonly PlannedService[],
+  checked: CheckedStack,
+): readonly PlannedService[] {
+  const warnings = new Map(removalsOf(checked).map(({ service, warning }) => [service.id, warning]));
+  return planned.map((one) => {
+    const warning = warnings.get(one.serviceId);
+    return warning === undefined ? one : { ...one, warning };
+  });
+}
+
+function removalsOf({ pruned, desired, inventory }: CheckedStack): readonly Removal[] {
+  const successors = desired.services.map((one) => ({
+    spec: one.spec,
+    current: inventory.services.get(keyOf(one))?.spec,
+  }));
+  return pruned.map((service) => {
+    const why = whyRemovedFirst(service, successors);
+    const [route] = routesOf(service.spec).map(routeNameOf);
+    const warning =
+      why && route && `It is removed first, because ${why}. ${route} is down until another service answers.`;
+    return { service, retire: why === undefined, warning };
+  });
+}
