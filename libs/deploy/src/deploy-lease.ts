@@ -1,4 +1,4 @@
-import type { DeployStep, ReleasedService, StackRevision, StacksMethods } from '@skep/contracts';
+import type { DeployStep, StackRevision, StacksMethods, WrittenServices } from '@skep/contracts';
 import type { RpcClient } from '@skep/ports';
 import { READ } from './control/control.ts';
 import { failedWith } from './control/failed-call.ts';
@@ -69,8 +69,8 @@ export class DeployLease {
   }
 
   /** Returns the revision if the leader judges it from here on. An older leader expects the client's verdict. */
-  async markApplied(items: readonly ReleasedService[]): Promise<StackRevision | undefined> {
-    const newest = await repeating(['unknown', 'unavailable'], () => this.advance('applied', '', items));
+  async markApplied(written: WrittenServices): Promise<StackRevision | undefined> {
+    const newest = await repeating(['unknown', 'unavailable'], () => this.advance('applied', '', written));
     return newest?.watch?.release?.awaitsClient === false ? newest : undefined;
   }
 
@@ -83,15 +83,11 @@ export class DeployLease {
     });
   }
 
-  private async advance(
-    step: DeployStep,
-    error = '',
-    items?: readonly ReleasedService[],
-  ): Promise<StackRevision | undefined> {
+  private async advance(step: DeployStep, error = '', written?: WrittenServices): Promise<StackRevision | undefined> {
     const { stacks, token, onRevision } = this.options;
     const file = step === 'applied' || step === 'failed' ? recordedFile(this.options.file) : '';
     const { newest } = await stacks.advanceDeploy(
-      { stack: this.stack, token, step, file, error, ...(items && { written: { items } }) },
+      { stack: this.stack, token, step, file, error, ...(written && { written }) },
       READ,
     );
     if (newest !== undefined && step !== 'renew' && step !== 'unchanged') onRevision?.(newest, this.fallbackNumber);

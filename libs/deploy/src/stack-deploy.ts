@@ -94,7 +94,10 @@ export async function deployStack(control: Control, request: StackRequest, optio
     endOf = () => 'detached';
     if (!hasChanged) await lease?.end('unchanged');
     const release = hasChanged
-      ? await lease?.markApplied(applied.map(({ service }) => toReleasedService(service)))
+      ? await lease?.markApplied({
+          items: applied.map(({ service }) => toReleasedService(service)),
+          prunes: request.prune === true,
+        })
       : undefined;
     if (options.wait !== undefined) {
       if (release === undefined) endOf = (error) => (options.isInterruption?.(error) === true ? 'detached' : 'failed');

@@ -15644,6 +15644,10 @@ export const descriptor = {
         "awaitsClient": {
          "type": "bool",
          "id": 3
+        },
+        "prunes": {
+         "type": "bool",
+         "id": 4
         }
        }
       },
@@ -15699,6 +15703,10 @@ export const descriptor = {
          "rule": "repeated",
          "type": "ReleasedService",
          "id": 1
+        },
+        "prunes": {
+         "type": "bool",
+         "id": 2
         }
        }
       },

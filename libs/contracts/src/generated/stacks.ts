@@ -89,6 +89,8 @@ export interface Release {
   readonly appliedAtMs: number;
   /** The client is an older one, which expects the revision to stay open until it reports or its lease ends. */
   readonly awaitsClient: boolean;
+  /** Its success removes the stack's retiring services. */
+  readonly prunes: boolean;
 }
 
 /** Any other version or scale is somebody else's change. */
@@ -106,6 +108,8 @@ export interface ReleasedService {
 
 export interface WrittenServices {
   readonly items: readonly ReleasedService[];
+  /** They are all that the stack is to have. */
+  readonly prunes: boolean;
 }
 
 export interface BeginDeployRequest {

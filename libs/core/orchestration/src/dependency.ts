@@ -29,7 +29,7 @@ export function findUnmetDependency(
   service: Service,
 ): { readonly service: string; readonly text: string } | undefined {
   for (const dependency of resolveDependencies(service.spec)) {
-    const text = unmetReason(view, dependency);
+    const text = unmetReason(view, dependency) ?? undoneReason(view, service, dependency);
     if (text !== undefined) return { service: dependency.service, text };
   }
   return undefined;
@@ -42,6 +42,19 @@ function unmetReason(view: StoreView, { service: name, condition }: ResolvedDepe
   const halted = HALTED_UPDATE_TEXTS[other.updateStatus?.state ?? 'completed'];
   if (condition !== 'completed' && halted !== undefined) return `${wanted}, whose ${halted}`;
   return holds(view, other, condition) ? undefined : wanted;
+}
+
+/** A migration that is rolled back by itself completes its old version, which is not the one that an update awaits. */
+function undoneReason(
+  view: StoreView,
+  { updateStatus: update }: Service,
+  { service: name, condition }: ResolvedDependency,
+): string | undefined {
+  if (condition !== 'completed' || (update?.state !== 'updating' && update?.state !== 'paused')) return undefined;
+  const other = view.byName('service', name);
+  if (other?.history?.rolledBackTo === undefined || isSkipped(other)) return undefined;
+  if (other.history.sinceAtMs <= update.startedAtMs) return undefined;
+  return `waiting for service ${name}, which was rolled back: deploy it again, or roll back this service too`;
 }
 
 /** Whether `other` meets the condition. Only tasks of its current spec count, since older ones will be replaced. */

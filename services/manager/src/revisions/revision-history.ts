@@ -1,5 +1,5 @@
 // The life of a revision: applying, converging, and then succeeded, failed or superseded.
-import type { DeployWatch, Release, ReleasedService, Service, StackRevision } from '@skep/contracts';
+import type { DeployWatch, Release, ReleasedService, Service, StackRevision, WrittenServices } from '@skep/contracts';
 import { EMPTY_META } from '@skep/objects';
 import {
   hasCompleted,
@@ -109,6 +109,8 @@ export class RevisionHistory {
       if (isRunning && newest?.state === 'converging' && newest.watch?.rollbackOnFailure !== true) this.succeed();
       if (!isRunning || newest?.state === 'succeeded' || newest?.state === 'converging') return;
     }
+    // Halfway through a prune, the stack is no version to return to: a rollback would remove the retiring services.
+    if (this.retiring.length > 0) return;
     const recording = recordStack(view, this.stack, '');
     if (recording.content === '') return;
     this.add({ cause: 'found', user: '', ...recording, state: 'superseded' });
@@ -121,14 +123,15 @@ export class RevisionHistory {
   }
 
   /** Records the services that the newest revision has written. Without `written`, that is all of the stack's. */
-  markApplied(file: string, written?: readonly ReleasedService[]): void {
-    const own = new Set(written?.map(({ serviceId }) => serviceId));
+  markApplied(file: string, written?: WrittenServices): void {
+    const own = new Set(written?.items.map(({ serviceId }) => serviceId));
     const others = this.services.filter(({ id }) => !own.has(id)).map(toReleasedService);
-    const services = written ? [...written, ...others.map((one) => ({ ...one, unlisted: true }))] : others;
+    const services = written ? [...written.items, ...others.map((one) => ({ ...one, unlisted: true }))] : others;
+    const prunes = written?.prunes ?? this.newest?.cause === 'rollback';
     this.change(({ watch }) => ({
       ...recordStack(this.view, this.stack, file),
       state: 'converging',
-      ...(watch && { watch: { ...watch, ...this.releaseOf(services, written === undefined) } }),
+      ...(watch && { watch: { ...watch, ...this.releaseOf(services, written === undefined, prunes) } }),
     }));
     this.closeOlder();
   }
@@ -143,7 +146,12 @@ export class RevisionHistory {
       const isUndone = newest?.cause === 'deploy' && rolledBackTo !== undefined && sinceAtMs > appliedAtMs;
       return { ...toReleasedService(service), specVersion: service.specVersion - Number(isUndone) };
     };
-    const release = newest?.watch?.release ?? { services: services.map(asWritten), appliedAtMs, awaitsClient: true };
+    const release = newest?.watch?.release ?? {
+      services: services.map(asWritten),
+      appliedAtMs,
+      awaitsClient: true,
+      prunes: false,
+    };
     return judgeRelease(view, release, services, { nowMs, timeoutMs });
   }
 
@@ -175,7 +183,7 @@ export class RevisionHistory {
 
   /** A release that has succeeded no longer needs the services that it pruned. */
   succeed(): void {
-    if (this.newest?.cause !== 'found') this.retired = this.retiring;
+    if (this.newest?.cause !== 'found' && this.newest?.watch?.release?.prunes !== false) this.retired = this.retiring;
     const completed = this.services.filter((service) => hasCompleted(this.view, service));
     this.end({ state: 'succeeded', completedServices: completed.map(({ spec }) => spec.annotations.name) });
   }
@@ -235,9 +243,13 @@ export class RevisionHistory {
     return actions.length === 0 ? undefined : { preconditions, actions };
   }
 
-  private releaseOf(services: readonly ReleasedService[], awaitsClient: boolean): { readonly release?: Release } {
+  private releaseOf(
+    services: readonly ReleasedService[],
+    awaitsClient: boolean,
+    prunes = false,
+  ): { readonly release?: Release } {
     if (featureLevelOf(this.view.cluster()) < LEVEL_OF_VERDICTS || services.length > RELEASED_SERVICES_MAX) return {};
-    return { release: { services, appliedAtMs: this.nowMs, awaitsClient } };
+    return { release: { services, appliedAtMs: this.nowMs, awaitsClient, prunes } };
   }
 
   private add(fields: Pick<StackRevision, 'cause' | 'user'> & Partial<StackRevision>): void {

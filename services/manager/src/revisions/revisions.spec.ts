@@ -75,10 +75,10 @@ function cluster(featureLevel = FEATURE_LEVEL_SUPPORTED) {
     await reconcile();
     throw new Error('web exited\nits log');
   };
-  const deploy = (services, { files = [], user, wait = succeed, detach = false, ...revision } = {}) =>
+  const deploy = (services, { files = [], user, wait = succeed, detach = false, prune = true, ...revision } = {}) =>
     deployStack(
       client('Control', user),
-      { stack: 'shop', prune: true, desired: { networks: [], volumes: [], files, services } },
+      { stack: 'shop', prune, desired: { networks: [], volumes: [], files, services } },
       {
         onStep: () => undefined,
         ...(detach ? {} : { wait }),
@@ -480,4 +480,46 @@ it('does not count the time behind a backup against a release, or against its up
   store.seed({ action: 'update', kind: 'pin', object: { ...pin, history } });
   await world.pass(30);
   expect(world.revisions[0]).toMatchObject({ state: 'succeeded', error: '' });
+});
+
+describe('the service that a failed rename has kept', () => {
+  async function afterFailedRename() {
+    const given = cluster();
+    await given.deploy([web('web:1'), service('db', 'db:1')]);
+    await given.deploy([service('site', 'site:1'), service('db', 'db:1')], { detach: true });
+    given.settle(({ annotations }) => (annotations.name === 'shop_site' ? 'failed' : 'running'));
+    given.clock.pass(120_000);
+    await given.reconcile();
+    await given.client('Control').removeService({ reference: 'shop_site' });
+    return given;
+  }
+
+  it('comes back in the rollback of the next attempt', async () => {
+    const { deploy, rollBack, images } = await afterFailedRename();
+    await deploy([service('site', 'site:2'), service('db', 'db:1')]);
+    await rollBack();
+    expect(images().toSorted()).toEqual(['db:1', 'web:1']);
+  });
+
+  it('outlasts a deploy that does not prune', async () => {
+    const { deploy, history, images } = await afterFailedRename();
+    await deploy([service('db', 'db:2')], { prune: false });
+    expect([(await history())[0], images()]).toEqual(['3 deploy succeeded', ['web:1', 'db:2']]);
+  });
+});
+
+it('holds an update whose failed migration rolls itself back, until the migration is corrected', async () => {
+  const world = new ReleaseWorld();
+  const deploy = async (migration, image) => {
+    await world.deployFromDashboard(`
+      services:
+        mig: { image: "${migration}", restart: "no", deploy: { update_config: { failure_action: rollback } } }
+        web: { image: "${image}", depends_on: { mig: { condition: service_completed_successfully } } }`);
+    await world.pass(60);
+    const running = world.store.view.list('task').filter(({ status }) => status.state === 'running');
+    return [world.revisions[0].state, ...running.map(({ spec }) => spec.container.image)];
+  };
+  await deploy('once:1', 'web:1');
+  expect(await deploy('bad:1', 'web:2')).toEqual(['failed', 'web:1']);
+  expect(await deploy('once:2', 'web:2')).toEqual(['succeeded', 'web:2']);
 });

@@ -158,7 +158,7 @@ function advance(
   const isApplying = newest.state === 'applying';
   if (step === 'superseded') return history.supersede(error);
   if (step === 'unchanged' && isApplying) return history.dropNewest();
-  if (step === 'applied' && isApplying) history.markApplied(file, written?.items);
+  if (step === 'applied' && isApplying) history.markApplied(file, written);
   const isReport = step === 'failed' || (step === 'succeeded' && !isApplying);
   history.renew(step === 'detached' || isReport ? 0 : nowMs + LEASE_MS);
   if (!isReport) return;
