@@ -125,6 +125,10 @@ export class Rollout {
   hasMonitorPeriodEnded(): boolean {
     // No slot may be due at the moment, but the next task would get the old spec, so the update has not ended.
     if (this.context.awaitsDependency && this.context.specBefore !== undefined) return false;
+    // A drain or a backup has just emptied the slot, and says nothing about its next task.
+    const isRefilled = (one: SlotCondition): boolean =>
+      one.current === undefined && one.outdated.length === 0 && !one.resting && !this.hasFailed(one);
+    if (this.filled.some(isRefilled)) return false;
     const watched = this.updatedSlots();
     if (watched.some((condition) => !serves(this.context, condition) && !this.isSkipped(condition))) return false;
     const endMs = Math.max(

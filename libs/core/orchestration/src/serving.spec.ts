@@ -74,12 +74,15 @@ describe.each([
     expect(site.service(site.id).updateStatus.completedAtMs).toBe(openedAtMs + 5_000);
   });
 
-  it('restarts an old replica with its own version while the new one has not opened its port', () => {
+  it.each([
+    ['started', 1],
+    ['opened its port', 30],
+  ])('restarts an old replica with its own version while the new one has not %s', (_, ticks) => {
     const site = new Site(order);
-    site.release(81, 80, 30);
+    site.release(81, 80, ticks);
     const old = site.running(site.id).filter((task) => portOf(task) === 80);
     const slots = site
-      .running(site.id)
+      .tasks(site.id)
       .filter((task) => portOf(task) === 81)
       .map(({ slot }) => slot);
     const task = old.find(({ slot }) => !slots.includes(slot));
@@ -140,6 +143,37 @@ describe.each([
     site.run(200);
     expect(site.outcome).toEqual([undefined, [80, 80], kept]);
     expect(site.running(site.id).filter(({ nodeId }) => drained.includes(nodeId))).toEqual([]);
+  });
+});
+
+describe.each([
+  ['is under way', 30],
+  ['is paused', 400],
+])('a start-first release on the wrong port that %s', (_, ticks) => {
+  const endings = {
+    exit: (site, task) =>
+      site.apply([
+        { action: 'update', kind: 'task', object: { ...task, status: { ...task.status, state: 'failed' } } },
+      ]),
+    drain: (site, task) =>
+      site.setNode(task.nodeId, (node) => ({ ...node, spec: { ...node.spec, availability: 'drain' } })),
+  };
+
+  it.each([
+    ['exit', [80]],
+    ['exit', [80, 81]],
+    ['drain', [80]],
+    ['drain', [80, 81]],
+  ])('brings the old version back after the %s of %j, and can be corrected', (ending, ports) => {
+    const site = new Site('start-first');
+    site.release(81, 80, ticks);
+    const { slot } = site.running(site.id).find((task) => portOf(task) === 81);
+    const ended = site.running(site.id).filter((task) => task.slot === slot && ports.includes(portOf(task)));
+    for (const task of ended) endings[ending](site, task);
+    site.run(80);
+    expect(site.running(site.id).filter((task) => portOf(task) === 80)).toHaveLength(2);
+    site.release(82, 82);
+    expect(site.outcome.slice(0, 2)).toEqual(['completed', [82, 82]]);
   });
 });
 

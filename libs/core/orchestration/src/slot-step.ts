@@ -1,6 +1,7 @@
 import type { Task } from '@skep/contracts';
 import { isTerminal } from '@skep/objects';
 import { makeTask, type NewTaskOptions } from './new-task.ts';
+import { findLostOldTask } from './old-version.ts';
 import type { Slot } from './slot.ts';
 import { ChangeDraft } from './plan.ts';
 import { hasHoldCode } from './hold.ts';
@@ -59,18 +60,29 @@ export function stepSlot(context: ServiceContext, slot: Slot): SlotCondition {
   const live = known
     .filter((task) => context.isLive(task))
     .sort((a, b) => context.worthOf(b) - context.worthOf(a) || compareByProgress(a, b));
+  const lost = slot.purpose === 'fill' ? findLostOldTask(context, known, live) : undefined;
+  if (lost !== undefined) {
+    const history = known.slice(known.indexOf(lost)).filter(({ specVersion }) => specVersion === lost.specVersion);
+    const restarted = refill(context, slot, history, specOf(lost));
+    if (!restarted.resting) return { ...restarted, current: live[0] };
+  }
   if (live.length > 0) return reconcileTasks(context, slot, live, draft);
   if (slot.purpose === 'keep') return none;
 
-  return refill(context, slot, known, draft);
+  return refill(context, slot, known, specToKeep(context, known));
 }
 
-/** Creates a task for a slot that has no live one, unless the restart policy forbids it. */
-function refill(context: ServiceContext, slot: Slot, known: readonly Task[], draft: ChangeDraft): SlotCondition {
+/** Creates the task that follows the `known` ones, unless the restart policy forbids it. */
+function refill(
+  context: ServiceContext,
+  slot: Slot,
+  known: readonly Task[],
+  spec: NewTaskOptions['spec'],
+): SlotCondition {
   const { service, now } = context;
+  const draft = new ChangeDraft();
   const none = { slot, current: undefined, outdated: [], resting: false, draft };
   const [newest] = known;
-  const spec = specToKeep(context, known);
   const verdict = computeRestart(context, known, spec?.version ?? service.specVersion);
   if (verdict.kind === 'rest') {
     retireGone(context, slot.tasks, draft, verdict.holdReason);
@@ -109,9 +121,11 @@ function isFirstStart(newest: Task | undefined): boolean {
  * the predecessor's spec, or for an empty slot the spec of the slots that have not been updated.
  */
 function specToKeep(context: ServiceContext, known: readonly Task[]): NewTaskOptions['spec'] {
-  if (!context.holdsSpecBack && (known.length === 0 || !context.isSpecInDoubt)) return undefined;
-  if (context.awaitsDependency) return specBeforeDependency(context, known);
   const [predecessor] = known;
+  // A version whose task was rejected is no safer than the new one.
+  const isUsable = predecessor !== undefined && predecessor.status.state !== 'rejected';
+  if (!context.holdsSpecBack && !(isUsable && context.isSpecInDoubt)) return undefined;
+  if (context.awaitsDependency) return specBeforeDependency(context, known);
   if (predecessor === undefined) return context.startHold === undefined ? context.specBefore : undefined;
   if (isFirstStart(predecessor)) return undefined;
   return context.isOutdated(predecessor) ? specOf(predecessor) : undefined;

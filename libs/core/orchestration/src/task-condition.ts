@@ -15,7 +15,7 @@ import {
   resolveStopGracePeriodMs,
   routesOf,
 } from '@skep/objects';
-import { RouteReadiness, type StoreView } from '@skep/store';
+import { featureLevelOf, LEVEL_OF_VERDICTS, RouteReadiness, type StoreView } from '@skep/store';
 import { hasHoldCode } from './hold.ts';
 import { fenceHorizonMs, leavesAtShutdown, replacementDueAtMs, SHUTTING_DOWN } from './lost-node.ts';
 import { isPlacedSinceLastChange, tasksWithoutRoom } from './node-room.ts';
@@ -194,15 +194,15 @@ export class ServiceContext {
     return this.awaitsUser || this.awaitsDependency;
   }
 
-  /** Whether an update has yet to get its image, or runs only new tasks that have not opened their ports. */
+  /** Whether an update has yet to get its image, or has no new task that serves or has completed. */
   get isSpecInDoubt(): boolean {
     const { id, updateStatus: status } = this.service;
     if (status?.state !== 'updating') return false;
-    if (this.inDoubt === undefined) {
-      const updated = this.view.tasksOfService(id).filter((task) => isRunning(task) && !this.isOutdated(task));
-      this.inDoubt =
-        status.prepulling === true || (updated.length > 0 && !updated.some((task) => this.isServing(task)));
-    }
+    const works = (task: Task): boolean =>
+      !this.isOutdated(task) && (this.isServing(task) || task.status.state === 'complete');
+    this.inDoubt ??=
+      status.prepulling === true ||
+      (featureLevelOf(this.view.cluster()) >= LEVEL_OF_VERDICTS && !this.view.tasksOfService(id).some(works));
     return this.inDoubt;
   }
 

@@ -1,5 +1,6 @@
 import { inSteps, pauseAfter, type Steps } from '@skep/base';
 import { makeTask } from './new-task.ts';
+import { isReturning } from './old-version.ts';
 import { OverlapRoom } from './overlap-room.ts';
 import type { SlotCondition } from './slot-step.ts';
 import type { ChangeDraft, PlanBuilder } from './plan.ts';
@@ -15,6 +16,7 @@ import {
   startPrepull,
   startUpdate,
 } from './update-status.ts';
+import { pinsOf } from './volumes/pinned-volumes.ts';
 
 /**
  * One step of a rolling update. All its state is in the store (see Rollout), so it resumes after a leader change. It
@@ -101,12 +103,13 @@ function inUpdateOrder(context: ServiceContext, due: readonly SlotCondition[]): 
 
 /** Replaces a slot's outdated tasks. With `mayOverlap`, the new task may start before the old one stops. */
 function replace(context: ServiceContext, { slot, outdated, draft }: SlotCondition, mayOverlap: boolean): void {
-  const { service } = context;
-  const overlaps = mayOverlap && outdated.some(isRunning);
-  for (const task of outdated) {
-    if (overlaps && isRunning(task)) continue;
-    draft.stop(task, 'the service was updated');
-  }
+  const { service, view } = context;
+  const returning = outdated.filter((task) => isReturning(context, task, slot.tasks));
+  // Whether the volume's node has room for both is known only after its move or backup.
+  if (returning.some((task) => pinsOf(view, task).some(({ operation }) => operation?.stopsUsers))) return;
+  const staying = mayOverlap ? [...outdated.filter(isRunning), ...returning] : [];
+  const overlaps = staying.length > 0;
+  for (const task of outdated) if (!staying.includes(task)) draft.stop(task, 'the service was updated');
   const [newest] = slot.tasks;
   const isBlocked =
     (!overlaps && outdated.some((task) => !isUnassigned(task))) || slot.tasks.some((task) => context.isStopping(task));
