@@ -44,7 +44,10 @@ export class Prepuller {
     const { clock, logger, onStatus } = this.parts;
     let status: PrepullStatus = { orderedAtMs: order.orderedAtMs, done: false, pulledBytes: 0, error: '' };
     let reportedAtMs = clock.monotonicMs();
-    const error = await this.pull(order, signal, (pulledBytes, aheadBytes) => {
+    // Only the first is reported, because each report counts as progress.
+    const onFirstFailure = (error: string): void =>
+      onStatus(order.taskId, { ...status, error: error.slice(0, ERROR_LENGTH_MAX) });
+    const error = await this.pull(order, signal, onFirstFailure, (pulledBytes, aheadBytes) => {
       const hasMoved = aheadBytes > 0 || pulledBytes > status.pulledBytes;
       if (!hasMoved || clock.monotonicMs() < reportedAtMs + PULL_NEWS_PERIOD_MS) return;
       reportedAtMs = clock.monotonicMs();
@@ -57,7 +60,12 @@ export class Prepuller {
   }
 
   /** Returns why the image cannot be pulled. Empty on success, and for a failure that says nothing about the image. */
-  private async pull(order: PrepullOrder, signal: AbortSignal, onPull: OnPull): Promise<string> {
+  private async pull(
+    order: PrepullOrder,
+    signal: AbortSignal,
+    onFirstFailure: (error: string) => void,
+    onPull: OnPull,
+  ): Promise<string> {
     for (let attempt = 1; !signal.aborted; attempt += 1) {
       try {
         await prepareImage(this.parts, order, signal, onPull);
@@ -68,6 +76,7 @@ export class Prepuller {
         if (error.retry === 'terminal') return error.message;
         if (error.code === 'unavailable') return '';
         if (attempt === PULL_ATTEMPTS_MAX) return `${error.message} (gave up after ${attempt} attempts)`;
+        if (attempt === 1 && !signal.aborted) onFirstFailure(error.message);
       }
       await this.parts.clock.sleep(retryDelayMs(attempt), signal);
     }

@@ -166,7 +166,7 @@ describe("an order to pull a service's next image", () => {
     });
     await order({ orderedAtMs: 5 });
     await world.clock.advance(30_000);
-    expect(report()).toBeUndefined();
+    expect(report()).toMatchObject({ done: false, error: 'no route' });
     await world.clock.advance(1_000);
     expect(report()).toMatchObject({ done: true, error: 'no route (gave up after 6 attempts)' });
   });

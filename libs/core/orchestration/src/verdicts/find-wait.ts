@@ -1,5 +1,5 @@
 import type { ServiceWait, Task, UpdateStatus, VolumePin, WaitCause } from '@skep/contracts';
-import { hostnameIn, isLocalVolume } from '@skep/objects';
+import { attemptStartedAtMs, hostnameIn, isLocalVolume } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { findUnmetDependency } from '../dependency.ts';
 import { hasHoldCode } from '../hold.ts';
@@ -105,7 +105,15 @@ function findTaskWait(census: Census): ServiceWait {
   }
   if (counts.surplusCount === 0) return waitOf(census, 'starting', 'its tasks are being created');
   const isPulling = context.service.updateStatus?.prepulling === true;
-  return waitOf(census, 'updating', isPulling ? 'pulling the new image' : 'old tasks are still to be stopped');
+  return waitOf(census, 'updating', isPulling ? describePull(census) : 'old tasks are still to be stopped');
+}
+
+function describePull({ unsettled, rules }: Census): string {
+  const orderedAtMs = attemptStartedAtMs(rules.context.service.updateStatus);
+  const failed = unsettled
+    .map(({ previous }) => previous?.status.prepull)
+    .find((pull) => pull?.orderedAtMs === orderedAtMs && pull.error !== '');
+  return `pulling the new image${failed === undefined ? '' : `, which has failed so far: ${failed.error}`}`;
 }
 
 function isRestarting({ current, previous, ended, exits }: SlotStanding): boolean {

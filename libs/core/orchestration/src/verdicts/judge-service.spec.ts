@@ -213,6 +213,16 @@ describe('ten minutes into a change with a timeout of two', () => {
     expect(outcome({ service: { ...one, updateStatus }, tasks })).toBe(expected);
   });
 
+  it("a pull that is being retried, with the registry's error", () => {
+    const updateStatus = { state: 'updating', startedAtMs: 5, message: '', prepulling: true };
+    const tasks = [
+      attempt(1, 'running', MINUTE, { ...older, status: { prepull: { orderedAtMs: 5, error: 'no route' } } }),
+    ];
+    expect(verdictOn({ service: { ...one, updateStatus }, tasks }).message).toBe(
+      'pulling the new image, which has failed so far: no route',
+    );
+  });
+
   it("the update's own delay", () => {
     const updateStatus = { state: 'updating', startedAtMs: 5, message: '' };
     const slow = { ...service, spec: { ...service.spec, update: { delayMs: 15 * MINUTE } }, updateStatus };
