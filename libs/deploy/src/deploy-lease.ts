@@ -24,8 +24,8 @@ export interface RevisionOptions {
   readonly timeoutMs: number;
   /** Resolves early when the signal aborts. */
   readonly sleep: (durationMs: number, signal: AbortSignal) => Promise<void>;
-  /** Called each time that another deploy makes this one wait. Throw to give up. */
-  readonly onBusy: (other: StackRevision) => void;
+  /** Called each time that another deploy, or its migration, makes this one wait. Throw to give up. */
+  readonly onBusy: (other: StackRevision, migration?: string) => void;
   /** Gets the stack's newest revision after each step, and the one to which a rollback would return. */
   readonly onRevision?: (newest: StackRevision, fallbackNumber: number | undefined) => void;
 }
@@ -51,9 +51,11 @@ export class DeployLease {
     try {
       for (;;) {
         const request = { stack, token, rollbackOnFailure, timeoutMs };
-        const { busyWith, fallbackNumber } = await repeating(['unknown'], () => stacks.beginDeploy(request, READ));
+        const { busyWith, fallbackNumber, migration } = await repeating(['unknown'], () =>
+          stacks.beginDeploy(request, READ),
+        );
         if (busyWith === undefined) return new DeployLease(stack, options, fallbackNumber);
-        options.onBusy(busyWith);
+        options.onBusy(busyWith, migration);
         await options.sleep(BUSY_PAUSE_MS, new AbortController().signal);
       }
     } catch (error) {

@@ -9,7 +9,7 @@ import type { OnStep } from './steps.ts';
 interface Removal {
   readonly service: Service;
   readonly retire: boolean;
-  /** Set if that interrupts a route. */
+  /** Set if that interrupts a route or a published port. */
   readonly warning: string | undefined;
 }
 
@@ -44,9 +44,10 @@ function removalsOf({ pruned, desired, inventory }: CheckedStack): readonly Remo
   }));
   return pruned.map((service) => {
     const why = whyRemovedFirst(service, successors);
-    const [route] = routesOf(service.spec).map(routeNameOf);
+    const ports = service.endpoint.ports.map(({ publishedPort }) => `Port ${publishedPort}`);
+    const [address] = [...routesOf(service.spec).map(routeNameOf), ...ports];
     const warning =
-      why && route && `It is removed first, because ${why}. ${route} is down until another service answers.`;
+      why && address && `It is removed first, because ${why}. ${address} is down until another service answers.`;
     return { service, retire: why === undefined, warning };
   });
 }

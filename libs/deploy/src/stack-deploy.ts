@@ -93,6 +93,9 @@ export async function deployStack(control: Control, request: StackRequest, optio
     if (lease !== undefined) await cleanUp();
     endOf = () => 'detached';
     if (!hasChanged) await lease?.end('unchanged');
+    if (!hasChanged && revision?.rollbackOnFailure === true && lease?.fallbackNumber !== undefined) {
+      options.onStep({ kind: 'warning', message: 'This deploy changes nothing, so it will not start a rollback.' });
+    }
     const release = hasChanged
       ? await lease?.markApplied({
           items: applied.map(({ service }) => toReleasedService(service)),

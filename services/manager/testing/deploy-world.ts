@@ -130,7 +130,7 @@ export class DeployWorld {
     return isBusy;
   }
 
-  private nextState({ status: { state }, desiredState, spec }: Task): TaskState | undefined {
+  protected nextState({ status: { state }, desiredState, spec }: Task): TaskState | undefined {
     if (isTerminal(state) || state === 'new' || state === 'pending') return undefined;
     if (desiredState === 'shutdown' || desiredState === 'remove') return 'shutdown';
     if (state === 'assigned') return 'ready';

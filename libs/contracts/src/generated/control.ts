@@ -343,6 +343,7 @@ export interface RollBackServiceRequest {
 
 export interface RollBackServiceResponse {
   readonly service: Service;
+  readonly warnings?: ServiceWarnings;
 }
 
 export type UpdateSteering =
@@ -362,6 +363,7 @@ export interface SteerUpdateRequest {
 
 export interface SteerUpdateResponse {
   readonly service: Service;
+  readonly warnings?: ServiceWarnings;
 }
 
 export interface RemoveServiceRequest {

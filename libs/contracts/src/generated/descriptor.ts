@@ -955,6 +955,10 @@ export const descriptor = {
          "type": "Service",
          "id": 1,
          "options": {}
+        },
+        "warnings": {
+         "type": "ServiceWarnings",
+         "id": 2
         }
        }
       },
@@ -985,6 +989,10 @@ export const descriptor = {
          "type": "Service",
          "id": 1,
          "options": {}
+        },
+        "warnings": {
+         "type": "ServiceWarnings",
+         "id": 2
         }
        }
       },
@@ -15736,6 +15744,11 @@ export const descriptor = {
          "oneof": [
           "fallbackNumber"
          ]
+        },
+        "_migration": {
+         "oneof": [
+          "migration"
+         ]
         }
        },
        "fields": {
@@ -15746,6 +15759,13 @@ export const descriptor = {
         "fallbackNumber": {
          "type": "uint64",
          "id": 2,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "migration": {
+         "type": "string",
+         "id": 3,
          "options": {
           "proto3_optional": true
          }
@@ -15843,6 +15863,10 @@ export const descriptor = {
         "busyWith": {
          "type": "StackRevision",
          "id": 2
+        },
+        "warnings": {
+         "type": "ServiceWarnings",
+         "id": 3
         }
        }
       },

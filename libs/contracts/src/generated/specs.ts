@@ -246,7 +246,7 @@ export interface ServiceSpec {
   /** Default: replicated, one replica. */
   readonly mode: ServiceMode;
   readonly update?: UpdateConfig;
-  /** Default: the defaults of UpdateConfig, not the values of `update`. */
+  /** Default: the defaults of UpdateConfig, not the values of `update`. A service with routes takes that one's order. */
   readonly rollback?: UpdateConfig;
   readonly endpoint?: EndpointSpec;
   /** Jobs only. If unset, the job runs once for each version of its task spec. */

@@ -1,7 +1,7 @@
 // Generated from proto/ by `npm run contracts`. Do not edit.
 
 import type { Rpc } from '../rpc.ts';
-import type { PlannedDeed, PlannedField } from './control.ts';
+import type { PlannedDeed, PlannedField, ServiceWarnings } from './control.ts';
 import type { Meta } from './types.ts';
 
 export interface StacksMethods {
@@ -125,6 +125,8 @@ export interface BeginDeployResponse {
   readonly busyWith?: StackRevision;
   /** The revision to which a failure would roll back. */
   readonly fallbackNumber?: number;
+  /** With `busy_with`: the service whose running migration is waited for, even if nobody has the lease. */
+  readonly migration?: string;
 }
 
 export type DeployStep =
@@ -172,6 +174,8 @@ export interface RollBackStackResponse {
   readonly revision?: StackRevision;
   /** That deploy. Call again. */
   readonly busyWith?: StackRevision;
+  /** What the rollback interrupts. Each names its service. */
+  readonly warnings?: ServiceWarnings;
 }
 
 export interface ListRevisionsRequest {

@@ -139,7 +139,7 @@ export interface PrepullStatus {
   readonly done: boolean;
   /** The sum of downloaded and unpacked bytes, reported at most every 30 s. */
   readonly pulledBytes: number;
-  /** Why the image could not be pulled. Empty if nothing is wrong. */
+  /** Why the image could not be pulled. Until `done`, the node tries again. Empty if nothing is wrong. */
   readonly error: string;
   /** Bytes that the node's other pulls received while this one waited for them. Unset if it has not waited. */
   readonly aheadBytes?: number;

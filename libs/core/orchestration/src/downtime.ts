@@ -1,17 +1,19 @@
 import type { Mount, Service, Task } from '@skep/contracts';
 import { hasHostPorts, isLocalVolume, resolveReplicas, resolveUpdateConfig, routesOf } from '@skep/objects';
 import type { StoreView } from '@skep/store';
+import { MIGRATION_STOPPED, runningMigrationOf } from './migrations.ts';
 import { OverlapRoom } from './overlap-room.ts';
 import { updatedTasks } from './rolled-out.ts';
 import { ServiceContext } from './task-condition.ts';
 
 /**
- * Warns if writing `after` starts an update that stops all tasks behind its routes at once, and says how to avoid that.
- * `view` is from before the write.
+ * Warns if writing `after` stops a running migration, or all tasks behind its routes at once. `view` is from before the
+ * write.
  */
 export function downtimeWarning(view: StoreView, after: Service): string | undefined {
   const before = view.get('service', after.id);
   if (before === undefined || before.specVersion === after.specVersion) return undefined;
+  if (runningMigrationOf(view, before) !== undefined) return MIGRATION_STOPPED;
   const served = hostsOf(before);
   const hosts = hostsOf(after).filter((host) => served.includes(host));
   if (hosts.length === 0 || view.cluster()?.proxy?.enabled !== true) return undefined;

@@ -48,6 +48,7 @@ export {
 export { judgeChanges, judgeService, withAdvice } from './verdicts/judge-service.ts';
 export { retiringInTheWay, whyRemovedFirst } from './retirement.ts';
 export { completedReplicas, hasCompleted, hasFailed, isOneShot } from './completion.ts';
-export { withResumedWait, withRetry } from './retry.ts';
+export { withResumedRollback, withResumedWait, withRetry } from './retry.ts';
 export { withSkippedRun } from './skip-run.ts';
 export { updateFailureOf } from './update-reasons.ts';
+export { MIGRATION_STOPPED, runningMigrationOf } from './migrations.ts';

@@ -16,6 +16,15 @@ export function withRetry(view: StoreView, service: Service, spec: ServiceSpec):
 export function withResumedWait(service: Service, now: number): Service {
   const status = service.updateStatus;
   if (status?.state !== 'paused' || !hasHoldCode('dependency', updateHoldOf(status))) return service;
+  return resumed(service, now);
+}
+
+/** Tries a rollback again that has failed. */
+export function withResumedRollback(service: Service, now: number): Service {
+  return service.updateStatus?.state === 'rollback-paused' ? resumed(service, now) : service;
+}
+
+function resumed(service: Service, now: number): Service {
   const verdict = steerUpdate(service, 'resume', now);
   return verdict.kind === 'steered' ? verdict.service : service;
 }

@@ -35,8 +35,11 @@ export const deploy: PageHandler<'deployStack'> = (request, call) =>
         ...{ stacks: clientOf(call, 'Stacks'), token: randomUUID(), file, rollbackOnFailure: false },
         timeoutMs: DEPLOY_TIMEOUT_MS,
         sleep: (durationMs, signal) => call.clock.sleep(durationMs, signal),
-        onBusy: ({ user }) => {
-          const message = `${user || 'The leader'} is deploying this stack. Try again when that has ended.`;
+        onBusy: ({ user }, migration) => {
+          const work = migration
+            ? `The migration ${migration} is running`
+            : `${user || 'The leader'} is deploying this stack`;
+          const message = `${work}. Try again when that has ended.`;
           throw new DeployError([{ kind: 'refused', message }]);
         },
       },

@@ -33,12 +33,13 @@ export function serviceProblems(
   if (findings.length === 0) return [];
   const nodeId = findDownNode(view, state);
   const about = { subject: 'service', subjectId: service.id, stack: labels[STACK_LABEL] ?? '' } as const;
-  // A failed update explains the tasks that it left missing.
+  // A failed update explains the tasks that it left missing, and is as severe as that.
   const isUpdateCause = update && service.updateStatus?.state !== 'rollback-completed';
   const otherId = isUpdateCause ? `service/${service.id}/update` : '';
   return findings.map((finding) => {
     const causeId = finding === update ? '' : nodeId === undefined ? otherId : nodeDownId(nodeId);
-    return toProblem({ ...about, ...finding, command: `swarmctl why ${name}`, causeId });
+    const { severity } = isUpdateCause ? (own ?? finding) : finding;
+    return toProblem({ ...about, ...finding, severity, command: `swarmctl why ${name}`, causeId });
   });
 }
 

@@ -1,6 +1,12 @@
 import type { Service, ServiceSpec, StackRevision } from '@skep/contracts';
 import { deepEqual, isJob, resolveDependencies } from '@skep/objects';
-import { hasCompleted } from '@skep/orchestration';
+import {
+  downtimeWarning,
+  hasCompleted,
+  MIGRATION_STOPPED,
+  runningMigrationOf,
+  withRestoredSpec,
+} from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
 import { contentOf, type RecordedService, servicesOfStack, withRestartsOf } from './revision-content.ts';
 
@@ -39,8 +45,13 @@ export function computeRestoreSteps(
     const current = kept.get(name);
     const spec = current ? withScaleOf(one.spec, current.spec, replacedSpecs.get(name)?.spec) : one.spec;
     const skipRun = spec.schedule === undefined && (isJob(spec.mode) || oneShots.has(name));
+    const isPaused = current?.updateStatus?.state === 'rollback-paused';
     const isDone =
-      current && !current.retiring && deepEqual(spec, current.spec) && (!skipRun || hasCompleted(view, current));
+      current &&
+      !current.retiring &&
+      !isPaused &&
+      deepEqual(spec, current.spec) &&
+      (!skipRun || hasCompleted(view, current));
     return isDone ? [] : [{ ...one, spec, skipRun }];
   });
   // A migration that counts as completed releases the updates that wait for it, so those are rolled back first.
@@ -49,6 +60,23 @@ export function computeRestoreSteps(
     removed: present.filter((service) => !isKept(service)),
     restored: [...restored.filter((one) => !last.includes(one)), ...last],
   };
+}
+
+/** The migrations and routes that the steps interrupt. */
+export function restoreWarnings(
+  view: StoreView,
+  { removed, restored }: RestoreSteps,
+  nowMs: number,
+): readonly string[] {
+  const specs = byName([...removed, ...restored]);
+  return [...specs].flatMap(([name, { spec }]) => {
+    const current = view.byName('service', name);
+    if (current === undefined) return [];
+    const warning = runningMigrationOf(view, current)
+      ? MIGRATION_STOPPED
+      : downtimeWarning(view, withRestoredSpec(current, spec, nowMs));
+    return warning === undefined ? [] : `service ${name}: ${warning}`;
+  });
 }
 
 /** The replica count goes back only if a later revision changed it. Scaling by hand or by the autoscaler stays. */

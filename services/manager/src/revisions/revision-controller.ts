@@ -1,6 +1,6 @@
 import { messageOf } from '@skep/base';
 import type { ControlMethods, ServiceSpec, StackRevision } from '@skep/contracts';
-import { STACK_LABEL } from '@skep/objects';
+import { resolveDependencies, STACK_LABEL } from '@skep/objects';
 import { isChangedByOthers, retiringInTheWay, whyRemovedFirst } from '@skep/orchestration';
 import { type Clock, type Logger, ownCall, RpcError, type RpcHandlers, type Runnable } from '@skep/ports';
 import { DirtyKeys } from '../reconcile/dirty-keys.ts';
@@ -13,6 +13,9 @@ import { isLeased, RevisionHistory } from './revision-history.ts';
 const CHECK_PERIOD_MS = 250;
 /** A later attempt, perhaps by the next leader, can succeed. */
 const PASSING_FAILURES = ['unavailable', 'unknown', 'aborted', 'deadline-exceeded', 'resource-exhausted', 'cancelled'];
+
+/** What keeps a rollback from being applied. */
+type Obstacle = { readonly kind: 'changed'; readonly name: string } | { readonly kind: 'migration' };
 
 export interface RevisionControllerDependencies {
   readonly store: ReplicatedStore;
@@ -79,7 +82,8 @@ export class RevisionController implements Runnable {
       if (history.newest !== newest) return;
       if (obstacle === undefined) history.markApplied((target && contentOf(target)?.file) ?? '');
       else if (obstacle instanceof RpcError) history.fail(messageOf(obstacle));
-      else history.supersede(`Service ${obstacle} was changed or removed meanwhile.`);
+      else if (obstacle.kind === 'changed')
+        history.supersede(`Service ${obstacle.name} was changed or removed meanwhile.`);
     } else if (newest.state === 'applying') history.abandon();
     else if (history.isRemoved) history.recordPresent();
     else if (watch !== undefined) {
@@ -103,13 +107,13 @@ export class RevisionController implements Runnable {
 
   /**
    * Whoever started the rollback was checked then. Each step can be repeated. It stops at a service that somebody has
-   * changed since, and returns its name.
+   * changed since. An automatic rollback leaves a running migration and its dependencies for later.
    */
   private async restore(
     target: StackRevision,
-    { revisions: [rollback, replaced] }: RevisionHistory,
+    { revisions: [rollback, replaced], protectedMigrations }: RevisionHistory,
     signal: AbortSignal,
-  ): Promise<string | undefined> {
+  ): Promise<Obstacle | undefined> {
     const { store, control } = this.dependencies;
     const context = ownCall(signal);
     const { removed, restored } = computeRestoreSteps(store.view, target, replaced);
@@ -126,19 +130,33 @@ export class RevisionController implements Runnable {
       return before !== undefined && keepsMode && !isOwnStep && isChangedByOthers(store.view, before);
     };
     const overtaken = [...removed, ...restored].find(isOvertaken);
-    if (overtaken !== undefined) return overtaken.spec.annotations.name;
+    if (overtaken !== undefined) return { kind: 'changed', name: overtaken.spec.annotations.name };
+    const postponed = new Set(
+      (rollback?.user === '' ? protectedMigrations : []).flatMap(({ spec }) => [
+        spec.annotations.name,
+        ...resolveDependencies(spec).map(({ service }) => service),
+      ]),
+    );
     const successors = restored.map(({ spec }) => {
       const current = store.view.byName('service', spec.annotations.name);
       return { spec, current: current && !removed.includes(current) ? current.spec : undefined };
     });
-    for (const service of removed) {
-      const retire = whyRemovedFirst(service, successors) === undefined;
-      await control.removeService({ reference: service.id, retire }, context);
+    const removals = removed.map((service) => ({
+      service,
+      retire: whyRemovedFirst(service, successors) === undefined,
+    }));
+    if (removals.some(({ service, retire }) => !retire && postponed.has(service.spec.annotations.name))) {
+      return { kind: 'migration' };
+    }
+    for (const { service, retire } of removals) {
+      if (!retire || !service.retiring) await control.removeService({ reference: service.id, retire }, context);
     }
     for (const { skipRun, ...recorded } of restored) {
-      if (isOvertaken(recorded)) return recorded.spec.annotations.name;
+      const { name } = recorded.spec.annotations;
+      if (isOvertaken(recorded)) return { kind: 'changed', name };
+      if (postponed.has(name)) continue;
       const request = { ...recorded, restore: { skipRun } };
-      const current = store.view.byName('service', recorded.spec.annotations.name);
+      const current = store.view.byName('service', name);
       if (current?.spec.annotations.labels[STACK_LABEL] !== target.stack) await control.createService(request, context);
       else {
         // The service keeps the credentials of its former versions, and may have newer ones.
@@ -147,7 +165,7 @@ export class RevisionController implements Runnable {
         await control.updateService({ ...update, serviceId, versionIndex: meta.versionIndex }, context);
       }
     }
-    return undefined;
+    return postponed.size === 0 ? undefined : { kind: 'migration' };
   }
 }
 

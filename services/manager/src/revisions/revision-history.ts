@@ -1,12 +1,13 @@
 // The life of a revision: applying, converging, and then succeeded, failed or superseded.
 import type { DeployWatch, Release, ReleasedService, Service, StackRevision, WrittenServices } from '@skep/contracts';
-import { EMPTY_META } from '@skep/objects';
+import { EMPTY_META, resolveUpdateConfig } from '@skep/objects';
 import {
   hasCompleted,
   historyOf,
   judgeChanges,
   judgeRelease,
   type ReleaseVerdict,
+  runningMigrationOf,
   toReleasedService,
 } from '@skep/orchestration';
 import { type Change, featureLevelOf, LEVEL_OF_VERDICTS, type StoreAction, type StoreView } from '@skep/store';
@@ -28,6 +29,8 @@ export const REVISIONS_MAX = 10;
 const ROLLBACK_TIMEOUT_MS = 2 * 60_000;
 /** A client that is alive renews its lease twice within this time. */
 const SILENCE_MS = 10_000;
+/** A migration that has run for longer may hang, and must not block its own correction. */
+const MIGRATION_PROTECTED_MS = 10 * 60_000;
 /** More would not fit in a revision beside its content. */
 const RELEASED_SERVICES_MAX = 2_000;
 const ERROR_LENGTH_MAX = 2_000;
@@ -76,6 +79,16 @@ export class RevisionHistory {
     return servicesOfStack(this.view, this.stack).length === 0;
   }
 
+  /** The running migrations, which a deploy and an automatic rollback wait for. */
+  get protectedMigrations(): readonly Service[] {
+    const { view, nowMs } = this;
+    if (featureLevelOf(view.cluster()) < LEVEL_OF_VERDICTS) return [];
+    return servicesOfStack(view, this.stack).filter((service) => {
+      const status = runningMigrationOf(view, service)?.status;
+      return status !== undefined && nowMs - (status.appliedAtMs ?? status.timestampMs) < MIGRATION_PROTECTED_MS;
+    });
+  }
+
   /** Starts a deploy's revision. What the stack runs now is recorded first, unless the history has it. */
   beginDeploy(user: string, watch: Omit<DeployWatch, 'leasedUntilMs'>): void {
     this.recordPresent();
@@ -98,12 +111,20 @@ export class RevisionHistory {
     // The stack was removed, with the secrets and networks that its revisions need.
     if (this.isRemoved) return void (this.revisions = []);
     const { states } = judgeChanges(view, { changes: services.map(toReleasedService), timeoutMs: 0 }, nowMs);
+    const canaries = services.filter(awaitsPromotion);
     // The next change cuts a monitor period short.
-    const isRunning = states.every(
-      ({ verdict, wait, unstable }) =>
-        verdict === 'succeeded' || (verdict === 'progressing' && wait?.cause === 'monitoring' && !unstable),
-    );
+    const isRunning =
+      canaries.length === 0 &&
+      states.every(
+        ({ verdict, wait, unstable }) =>
+          verdict === 'succeeded' || (verdict === 'progressing' && wait?.cause === 'monitoring' && !unstable),
+      );
     const recorded = newest && contentOf(newest)?.services;
+    // A rollback to this revision would give all replicas a version that nobody has promoted.
+    const canary = canaries.find((service) => recorded?.some((one) => areSameServices([one], [service])));
+    if (canary !== undefined && newest?.state === 'succeeded') {
+      this.supersede(`The canary of ${nameOf(canary)} had not been promoted.`);
+    }
     if (recorded !== undefined && areSameServices(recorded, services)) {
       // A deploy that turns out to change nothing must not take away a rollback on failure.
       if (isRunning && newest?.state === 'converging' && newest.watch?.rollbackOnFailure !== true) this.succeed();
@@ -152,6 +173,8 @@ export class RevisionHistory {
       awaitsClient: true,
       prunes: false,
     };
+    const fixed = this.retiring.find((service) => historyOf(service).sinceAtMs > release.appliedAtMs);
+    if (fixed !== undefined) return { verdict: 'superseded', error: `Service ${nameOf(fixed)} was changed meanwhile.` };
     return judgeRelease(view, release, services, { nowMs, timeoutMs });
   }
 
@@ -223,7 +246,7 @@ export class RevisionHistory {
     if (!areSameServices(recorded.filter(isKept), services.filter(isKept))) return this.lastGood();
     let position = newest?.number;
     for (const { number, restoredNumber } of revisions) if (number === position) position = restoredNumber ?? number;
-    return this.lastGood(position) ?? (hasChanged ? this.lastGood() : undefined);
+    return this.lastGood(position) ?? (hasChanged || newest?.state === 'failed' ? this.lastGood() : undefined);
   }
 
   /** Undefined if nothing has changed. A concurrent change of the stack's revisions makes it conflict. */
@@ -278,6 +301,11 @@ export class RevisionHistory {
   private end(fields: Partial<StackRevision>): void {
     this.revisions = this.revisions.map((one, index) => (index === 0 ? { ...withoutWatch(one), ...fields } : one));
   }
+}
+
+function awaitsPromotion({ spec, updateStatus: status }: Service): boolean {
+  const hasHalted = status?.state === 'canary' || status?.state === 'paused';
+  return hasHalted && status.promoted !== true && resolveUpdateConfig(spec.update).canary > 0;
 }
 
 function shortened(error: string): string {

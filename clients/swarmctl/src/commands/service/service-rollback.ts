@@ -1,5 +1,7 @@
+import { serviceWarningsOf } from '@skep/deploy/control';
 import type { Command } from 'commander';
 import { CliError } from '../../cli/cli-error.ts';
+import { warn } from '../../cli/warning.ts';
 import { withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { READ } from '../../client/listing.ts';
@@ -26,7 +28,9 @@ export function addServiceRollback(parent: Command, terminal: Terminal): void {
     const toVersion = flags.to === undefined ? undefined : parseVersion(flags.to);
     await withConnection(addressFor(command, terminal), async (connection) => {
       const request = { reference, ...(toVersion === undefined ? {} : { toVersion }) };
-      const { service } = await connection.control.rollBackService(request, READ);
+      const response = await connection.control.rollBackService(request, READ);
+      const { service } = response;
+      warn(terminal, ...serviceWarningsOf(response));
       printLine(
         terminal.out,
         `${service.spec.annotations.name}: rolling back to version ${service.history?.rolledBackTo ?? ''}`,

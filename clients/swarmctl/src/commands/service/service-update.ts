@@ -42,7 +42,7 @@ export function addServiceUpdate(parent: Command, terminal: Terminal): void {
       const awaited =
         steering === undefined
           ? await update(connection, reference, { reader, images: flags }, terminal)
-          : { service: await steer(connection, reference, steering) };
+          : { service: await steer(connection, reference, steering, terminal) };
       printLine(terminal.out, awaited.service.spec.annotations.name);
       // A paused update has nothing to wait for.
       if (steering !== 'pause') await waitForAll(connection, [awaited], waiting, terminal);

@@ -1,6 +1,9 @@
 import type { Service, UpdateSteering } from '@skep/contracts';
+import { serviceWarningsOf } from '@skep/deploy/control';
 import type { Command } from 'commander';
 import { CliError } from '../../cli/cli-error.ts';
+import type { Terminal } from '../../cli/terminal.ts';
+import { warn } from '../../cli/warning.ts';
 import type { Connection } from '../../client/connection.ts';
 import { READ } from '../../client/listing.ts';
 
@@ -41,7 +44,15 @@ export function readSteering(command: Command): Steering | undefined {
   throw new CliError('usage', `--${steering} cannot be combined with --${surplus}. Specify only one of them.`);
 }
 
-export async function steer({ control }: Connection, reference: string, steering: Steering): Promise<Service> {
-  if (steering === 'rollback') return (await control.rollBackService({ reference }, READ)).service;
-  return (await control.steerUpdate({ reference, steering }, READ)).service;
+export async function steer(
+  { control }: Connection,
+  reference: string,
+  steering: Steering,
+  terminal: Terminal,
+): Promise<Service> {
+  const response = await (steering === 'rollback'
+    ? control.rollBackService({ reference }, READ)
+    : control.steerUpdate({ reference, steering }, READ));
+  warn(terminal, ...serviceWarningsOf(response));
+  return response.service;
 }

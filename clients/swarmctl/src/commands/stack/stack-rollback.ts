@@ -3,6 +3,7 @@ import { present } from '@skep/compose/values';
 import type { StackRevision } from '@skep/contracts';
 import type { Command } from 'commander';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
+import { warn } from '../../cli/warning.ts';
 import { withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { READ } from '../../client/listing.ts';
@@ -41,7 +42,7 @@ export function addStackRollback(parent: Command, terminal: Terminal): void {
     await withConnection(addressFor(command, terminal), async (connection) => {
       const onBusy = busyNotice(terminal);
       for (;;) {
-        const { revision, busyWith } = await connection.stacks.rollBackStack(
+        const { revision, busyWith, warnings } = await connection.stacks.rollBackStack(
           { stack, timeoutMs: waiting.stallMs, ...toNumber },
           READ,
         );
@@ -50,6 +51,7 @@ export function addStackRollback(parent: Command, terminal: Terminal): void {
           const { number, restoredNumber = '' } = revision;
           printLine(terminal.out, `Rolling back ${stack} to revision ${restoredNumber}, as revision ${number}.`);
           printLine(terminal.out, DATA_NOTE);
+          warn(terminal, ...(warnings?.items ?? []));
           return waitForRelease(connection, revision, waiting, terminal);
         }
         await sleep(POLL_PERIOD_MS);
@@ -58,12 +60,16 @@ export function addStackRollback(parent: Command, terminal: Terminal): void {
   });
 }
 
-/** Says once for each other deploy that the command waits for it. */
-export function busyNotice(terminal: Terminal): (other: StackRevision) => void {
+/** Says once for each other deploy, and each of its migrations, that the command waits for it. */
+export function busyNotice(terminal: Terminal): (other: StackRevision, migration?: string) => void {
   let announced = '';
-  return ({ id, cause, user, stack }) => {
-    if (id === announced) return;
-    announced = id;
-    printLine(terminal.err, `Waiting for the ${cause} of ${stack}${user === '' ? '' : ` by ${user}`} to end.`);
+  return ({ id, cause, user, stack }, migration) => {
+    if ((migration ?? id) === announced) return;
+    announced = migration ?? id;
+    const notice =
+      migration === undefined
+        ? `Waiting for the ${cause} of ${stack}${user === '' ? '' : ` by ${user}`} to end.`
+        : `Waiting for the migration ${migration} to end. If it hangs, run "swarmctl service rm ${migration}".`;
+    printLine(terminal.err, notice);
   };
 }

@@ -4,7 +4,6 @@ import {
   attemptStartedAtMs,
   isJob,
   isTerminal,
-  resolveDependencies,
   resolveReplicas,
   resolveReplicatedJob,
   resolveRestartPolicy,
@@ -13,6 +12,7 @@ import type { StoreView } from '@skep/store';
 import { STABLE_RUN_MS } from '../back-off.ts';
 import { contextOf } from '../completion.ts';
 import { purposeOf } from '../global.ts';
+import { isAwaitedToComplete } from '../migrations.ts';
 import { servingSinceMs } from '../serving.ts';
 import {
   compareNewestFirst,
@@ -44,7 +44,6 @@ export interface Census {
 
 /** The store gives the same list of objects until one of them changes. */
 const CENSUSES = new WeakMap<Service, { readonly inputs: readonly unknown[]; readonly census: Census }>();
-const AWAITED_NAMES = new WeakMap<readonly Service[], ReadonlySet<string>>();
 
 /** For a job, only the tasks of `run` count. */
 export function censusOf(view: StoreView, service: Service, run: JobRun | undefined): Census {
@@ -55,18 +54,6 @@ export function censusOf(view: StoreView, service: Service, run: JobRun | undefi
   const census = takeCensus(rulesOf(contextOf(view, service), isAwaited), run);
   CENSUSES.set(service, { inputs, census });
   return census;
-}
-
-function isAwaitedToComplete(view: StoreView, { spec }: Service): boolean {
-  if (resolveRestartPolicy(spec.task).condition === 'any') return false;
-  const services = view.list('service');
-  let names = AWAITED_NAMES.get(services);
-  if (names === undefined) {
-    const dependencies = services.flatMap((one) => resolveDependencies(one.spec));
-    names = new Set(dependencies.filter(({ condition }) => condition === 'completed').map(({ service }) => service));
-    AWAITED_NAMES.set(services, names);
-  }
-  return names.has(spec.annotations.name);
 }
 
 function rulesOf(context: ServiceContext, isAwaited: boolean): SlotRules {

@@ -1,6 +1,6 @@
 // A service's routes, from what a client sent to what is stored.
 import { parseRouteList } from '@skep/compose/values';
-import type { Route, RouteSecret, Secret, ServiceSpec } from '@skep/contracts';
+import type { Route, RouteSecret, Secret, Service, ServiceSpec } from '@skep/contracts';
 import {
   deepEqual,
   hasSameTls,
@@ -113,6 +113,8 @@ export function refuseTakenRoutes(view: StoreView, spec: ServiceSpec, serviceId:
   const refusal = (text: string): RpcError => new RpcError('failed-precondition', text);
   const hosts = new Set(routes.map(({ host }) => host));
   const names = new Set(routes.map(routeNameOf));
+  const own = view.get('service', serviceId);
+  if (own?.retiring === true) for (const route of routesOf(own.spec)) names.delete(routeNameOf(route));
   const dashboardHost = view.cluster()?.proxy?.dashboard?.host ?? '';
   if (hosts.has(dashboardHost)) throw refusal(`The host ${dashboardHost} is the dashboard's. Choose another host.`);
   let count = routes.length;
@@ -133,6 +135,14 @@ export function refuseTakenRoutes(view: StoreView, spec: ServiceSpec, serviceId:
   }
   if (count <= ROUTES_PER_CLUSTER_MAX) return;
   throw refusal(`A cluster can have ${ROUTES_PER_CLUSTER_MAX} routes. Remove some, or use a wildcard host.`);
+}
+
+/** The service that has taken over one of a retiring service's routes. */
+export function findSuccessor(view: StoreView, spec: ServiceSpec): Service | undefined {
+  const names = new Set(routesOf(spec).map(routeNameOf));
+  return view
+    .list('service')
+    .find((other) => !other.retiring && routesOf(other.spec).some((route) => names.has(routeNameOf(route))));
 }
 
 /** What will keep the routes of a stored spec from working as their author expects. */

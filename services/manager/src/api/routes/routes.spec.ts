@@ -144,7 +144,8 @@ describe("a service's routes", () => {
     await create('shop_next', routes('a.test,tls=internal'));
     expect(await list()).toMatchObject([{ serviceName: 'shop_next' }]);
     expect(routesByHost(store.view).get('a.test').tls).toBe('internal');
-    await expect(update('shop_web', routes('a.test:81'))).rejects.toThrow('already leads to service "shop_next"');
+    expect((await update('shop_web', routes('a.test:81'))).service.retiring).toBe(true);
+    expect(await list()).toMatchObject([{ serviceName: 'shop_next' }]);
   });
 
   it('are listed for those who see the service', async () => {

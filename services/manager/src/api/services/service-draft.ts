@@ -17,10 +17,12 @@ import {
 } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import {
+  featureLevelOf,
   LEVEL_OF_API_SOCKETS,
   LEVEL_OF_SHARED_ENGINES,
   LEVEL_OF_STARTING_PEERS,
   LEVEL_OF_TASK_PINS,
+  LEVEL_OF_VERDICTS,
   type StoreView,
 } from '@skep/store';
 import { refuseGoneFiles, withKnownFiles } from '../files/container-files.ts';
@@ -80,7 +82,17 @@ export function prepareSpec(
   const prepared = isRestored || stored === undefined ? resolved : withStoredSpelling(resolved, stored);
   const pinned = isRestored ? withRestoredImage(view, prepared) : withPinnedImage(view, prepared, before);
   refuseOversizedService(view, pinned, serviceId);
-  return pinned;
+  // This default alone is no reason to update a service that an earlier release has stored.
+  return given.rollback?.order !== undefined || deepEqual(pinned, stored) ? pinned : withUpdateOrder(view, pinned);
+}
+
+/** A site that stays up during its updates is to stay up during their rollbacks. */
+function withUpdateOrder(view: StoreView, spec: ServiceSpec): ServiceSpec {
+  const { update, rollback } = spec;
+  if (update?.order !== 'start-first' || rollback === undefined || routesOf(spec).length === 0) return spec;
+  return featureLevelOf(view.cluster()) < LEVEL_OF_VERDICTS
+    ? spec
+    : { ...spec, rollback: { ...rollback, order: update.order } };
 }
 
 /** A stored DNS setting that is invalid today does not block other changes: workers cut it at its line break. */

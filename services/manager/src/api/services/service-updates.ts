@@ -1,6 +1,6 @@
 import type { ControlMethods, Service } from '@skep/contracts';
 import { formerVersions } from '@skep/objects';
-import { historyOf, rollbackTarget, steerUpdate, withRollback } from '@skep/orchestration';
+import { downtimeWarning, historyOf, rollbackTarget, steerUpdate, withRollback } from '@skep/orchestration';
 import { RpcError, type RpcHandlers } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import { redactService } from '../../presentation.ts';
@@ -57,6 +57,7 @@ function planRollback(
 
 function planWrite(view: StoreView, before: Service, after: Service): WritePlan<{ service: Service }> {
   const { id } = before;
+  const downtime = downtimeWarning(view, after);
   return {
     kind: 'change',
     change: {
@@ -66,6 +67,9 @@ function planWrite(view: StoreView, before: Service, after: Service): WritePlan<
       ],
       actions: [{ action: 'update', kind: 'service', object: after }],
     },
-    result: (commit) => ({ service: redactService(objectIn(commit, 'service', id)) }),
+    result: (commit) => ({
+      service: redactService(objectIn(commit, 'service', id)),
+      ...(downtime !== undefined && { warnings: { items: [downtime] } }),
+    }),
   };
 }

@@ -25,6 +25,7 @@ import {
   judgeService,
   withAdvice,
   withRestoredSpec,
+  withResumedRollback,
   withResumedWait,
   withRetry,
   withSkippedRun,
@@ -44,7 +45,7 @@ import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { refuseBelowLevel, versionMismatch } from '../base/errors.ts';
 import { mergeById } from '../base/paging.ts';
 import { resolveService } from '../base/references.ts';
-import { routeWarnings } from '../routes/route-draft.ts';
+import { findSuccessor, routeWarnings } from '../routes/route-draft.ts';
 import { rollbackOffer } from './rollback-offer.ts';
 import { prepareSpec } from './service-draft.ts';
 import { withRolledBackImages } from './service-image.ts';
@@ -201,9 +202,15 @@ export function planUpdate(
   const spec = retries ? withRetry(view, before, wanted) : wanted;
   const given = request.registryCredentials;
   const onlyScales = !isDeploy && restore === undefined && before.retiring === true && isSameVersion(spec, before.spec);
+  const successor = before.retiring === true ? findSuccessor(view, spec)?.spec.annotations.name : undefined;
+  if (successor !== undefined && (retry === 'always' || restore !== undefined)) {
+    const remedy = 'Deploy with --prune, or remove the route there first';
+    throw new RpcError('failed-precondition', `One of its routes already leads to service "${successor}". ${remedy}.`);
+  }
   const finished = (updated: Service): Service => {
-    const service = onlyScales ? updated : withoutRetirement(updated);
+    const service = onlyScales || successor !== undefined ? updated : withoutRetirement(updated);
     if (restore?.skipRun === true) return withSkippedRun(view, service, now);
+    if (restore !== undefined) return withResumedRollback(service, now);
     const resumed = retries ? withResumedWait(service, now) : service;
     return request.clearFinishedUpdate ? withoutFinishedUpdate(resumed) : resumed;
   };

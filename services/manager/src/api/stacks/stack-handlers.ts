@@ -10,7 +10,7 @@ import type {
 import { isStackName, STACK_LABEL } from '@skep/objects';
 import { type CallContext, type Clock, RpcError, type RpcHandlers } from '@skep/ports';
 import { LEVEL_OF_REVISIONS, type StoreView } from '@skep/store';
-import { computeRestoreSteps } from '../../revisions/restore-steps.ts';
+import { computeRestoreSteps, type RestoreSteps, restoreWarnings } from '../../revisions/restore-steps.ts';
 import { changesOfRevision, changesOfRollback } from '../../revisions/revision-changes.ts';
 import { contentOf } from '../../revisions/revision-content.ts';
 import { isLeased, LEASE_MS, RevisionHistory, revisionsOf } from '../../revisions/revision-history.ts';
@@ -36,7 +36,7 @@ export function stackHandlers(access: StoreAccess, dependencies: StackDependenci
   };
 
   /** The leader restores with all rights, so the caller's are checked first, with everything else that could fail. */
-  const checkRestore = async (view: StoreView, target: StackRevision, context: CallContext): Promise<void> => {
+  const checkRestore = async (view: StoreView, target: StackRevision, context: CallContext): Promise<RestoreSteps> => {
     const { removed, restored } = computeRestoreSteps(view, target, revisionsOf(view, target.stack)[0]);
     const changes = [
       ...removed.map(({ id }) => ({ kind: 'service-removal', reference: id }) as const),
@@ -47,6 +47,7 @@ export function stackHandlers(access: StoreAccess, dependencies: StackDependenci
       const message = `Cannot restore revision ${target.number} of stack "${target.stack}": ${error.message}`;
       throw new RpcError(error.code === 'permission-denied' ? error.code : 'invalid-argument', message);
     });
+    return { removed, restored };
   };
 
   return {
@@ -59,7 +60,12 @@ export function stackHandlers(access: StoreAccess, dependencies: StackDependenci
         const history = historyIn(view, stack);
         const { newest } = history;
         if (newest?.watch?.token === watch.token) return { history };
-        if (newest && (newest.state === 'applying' || isLeased(newest, clock.wallTimeMs()))) {
+        if (
+          newest &&
+          (newest.state === 'applying' ||
+            isLeased(newest, clock.wallTimeMs()) ||
+            history.protectedMigrations.length > 0)
+        ) {
           return { history, busyWith: newest };
         }
         history.beginDeploy(callerNameOf(view, context.caller), watch);
@@ -75,7 +81,10 @@ export function stackHandlers(access: StoreAccess, dependencies: StackDependenci
       }
       return access.write<BeginDeployResponse>(context, (view) => {
         const { history, busyWith } = draft(view);
-        if (busyWith !== undefined) return { kind: 'unchanged', result: { busyWith: present(busyWith) } };
+        if (busyWith !== undefined) {
+          const migration = history.protectedMigrations[0]?.spec.annotations.name;
+          return { kind: 'unchanged', result: { busyWith: present(busyWith), ...(migration && { migration }) } };
+        }
         const fallbackNumber = history.lastGood()?.number;
         // The history moved on during the check. The caller tries again, as after any other deploy.
         const [previous] = revisionsOf(view, stack);
@@ -98,17 +107,20 @@ export function stackHandlers(access: StoreAccess, dependencies: StackDependenci
       if ((timeoutMs ?? 0) < 0) throw new RpcError('invalid-argument', 'timeout_ms: must not be negative.');
       const before = await access.read(context);
       const checked = historyIn(before, stack);
-      if (checked.newest?.state === 'applying') return { busyWith: present(checked.newest) };
+      if (checked.newest && holdsUpRollback(checked)) return { busyWith: present(checked.newest) };
       const target = chooseTarget(checked, stack, toNumber);
-      await checkRestore(before, target, context);
+      const items = restoreWarnings(before, await checkRestore(before, target, context), clock.wallTimeMs());
       return access.write(context, (view) => {
         const history = historyIn(view, stack);
-        if (history.newest?.state === 'applying' || history.newest?.number !== checked.revisions[0]?.number) {
+        if (holdsUpRollback(history) || history.newest?.number !== checked.revisions[0]?.number) {
           throw new RpcError('aborted', `Stack "${stack}" was deployed meanwhile. Check its history, and try again.`);
         }
         history.recordPresent();
         history.beginRollback(callerNameOf(view, context.caller), target, timeoutMs);
-        return planOf(history, history.newest === undefined ? {} : { revision: present(history.newest) });
+        return planOf(
+          history,
+          history.newest === undefined ? {} : { revision: present(history.newest), warnings: { items } },
+        );
       });
     },
 
@@ -134,6 +146,11 @@ export function stackHandlers(access: StoreAccess, dependencies: StackDependenci
       throw new RpcError('failed-precondition', `${problem}: it was not deployed from one, or that was too large.`);
     },
   };
+}
+
+/** A user may take over from an automatic rollback that waits for a migration. */
+function holdsUpRollback({ newest, protectedMigrations }: RevisionHistory): boolean {
+  return newest?.state === 'applying' && !(newest.user === '' && protectedMigrations.length > 0);
 }
 
 /** The verdict would tell the caller how another stack's service stands. */

@@ -138,8 +138,9 @@ export class ServicesController {
     const previous = previousVersion(service);
     if (previous === undefined) throw new DockerError(400, `service ${service.id} does not have a previous spec`);
     const request = { reference: service.id, toVersion: previous.version };
-    await about('service', service.id, call.api.Control.rollBackService(request, call.context));
-    return [];
+    return serviceWarningsOf(
+      await about('service', service.id, call.api.Control.rollBackService(request, call.context)),
+    );
   }
 
   /** Gives a write that failed on a missing network or a taken port the error that Swarm has for it. */
