@@ -1,5 +1,11 @@
 import type { DependencyCondition, Service, Task, UpdateState } from '@skep/contracts';
-import { isJob, type ResolvedDependency, resolveDependencies, sameApartFromPlacement } from '@skep/objects';
+import {
+  formerVersions,
+  isJob,
+  type ResolvedDependency,
+  resolveDependencies,
+  sameApartFromPlacement,
+} from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { haveSlotsCompleted } from './completion.ts';
 import { holdReason } from './hold.ts';
@@ -52,8 +58,17 @@ function undoneReason(
 ): string | undefined {
   if (condition !== 'completed' || (update?.state !== 'updating' && update?.state !== 'paused')) return undefined;
   const other = view.byName('service', name);
-  if (other?.history?.rolledBackTo === undefined || isSkipped(other)) return undefined;
-  if (other.history.sinceAtMs <= update.startedAtMs) return undefined;
+  if (other?.history === undefined || other.history.sinceAtMs <= update.startedAtMs || isSkipped(other))
+    return undefined;
+  const { task } = other.spec;
+  // A new label or a forced restart since then has not corrected it.
+  const isUndone = [{ ...other.history, spec: other.spec }, ...formerVersions(other)].some(
+    ({ rolledBackTo, sinceAtMs, spec }) =>
+      rolledBackTo !== undefined &&
+      sinceAtMs > update.startedAtMs &&
+      sameApartFromPlacement({ ...spec.task, forceUpdate: task.forceUpdate }, task),
+  );
+  if (!isUndone) return undefined;
   return `waiting for service ${name}, which was rolled back: deploy it again, or roll back this service too`;
 }
 

@@ -254,9 +254,16 @@ function ruleOnProgress(census: Census, change: WatchedChange, wait: ServiceWait
   };
 }
 
-function describeCounts({ counts: { settledCount, desiredCount, servingCount }, rules, unsettled }: Census): string {
+function describeCounts({
+  counts: { settledCount, desiredCount, servingCount },
+  rules,
+  unsettled,
+  slots,
+}: Census): string {
   if (rules.mustComplete) return `${settledCount} of ${desiredCount} tasks completed`;
   const goal = unsettled.some(({ closedPorts }) => closedPorts.length > 0) ? 'ready' : 'running';
   const old = servingCount > settledCount ? `, and ${servingCount - settledCount} serving the previous version` : '';
-  return `${settledCount} of ${desiredCount} tasks ${goal}${old}`;
+  // While an update is paused, old tasks count as settled.
+  const isMixed = slots.some(({ current, isSettled }) => isSettled && current && rules.context.isOutdated(current));
+  return `${settledCount} of ${desiredCount} tasks ${goal}${isMixed ? ', counting the previous version' : ''}${old}`;
 }
