@@ -2,6 +2,7 @@ import type { PlannedService, Service } from '@skep/contracts';
 import { routeNameOf, routesOf } from '@skep/objects';
 import { whyRemovedFirst } from '@skep/orchestration';
 import { type Control, READ } from './control/control.ts';
+import { listServices } from './control/listing.ts';
 import { keyOf, nameOf } from './members.ts';
 import type { CheckedStack } from './stack-check.ts';
 import type { OnStep } from './steps.ts';
@@ -24,6 +25,18 @@ export async function prune(control: Control, checked: CheckedStack, onStep: OnS
     if (retiring) names.push(name);
   }
   return names;
+}
+
+/** Says what has become of the retiring services after the release has succeeded. A failed read cannot change that. */
+export async function reportRetired(control: Control, names: readonly string[], onStep: OnStep): Promise<void> {
+  const listed = names.length === 0 ? undefined : await listServices(control).catch(() => undefined);
+  if (listed === undefined) return;
+  const left = new Set(listed.filter(({ service }) => service.retiring).map(({ service }) => nameOf(service)));
+  for (const name of names) {
+    if (left.has(name))
+      onStep({ kind: 'warning', message: `service ${name}: It runs until the canaries are promoted.` });
+    else onStep({ kind: 'service', name, action: 'removed' });
+  }
 }
 
 export function withPruneWarnings(

@@ -9,7 +9,7 @@ import { DeployLease, listRetainedFiles, type RevisionOptions, type Stacks } fro
 import { findUnused, type StoredVersion, versionOf } from './file-versions.ts';
 import { readInventory } from './inventory.ts';
 import { nameOf } from './members.ts';
-import { prune, withPruneWarnings } from './prune.ts';
+import { prune, reportRetired, withPruneWarnings } from './prune.ts';
 import { checkStack, type StackRequest } from './stack-check.ts';
 import type { OnStep } from './steps.ts';
 
@@ -106,7 +106,7 @@ export async function deployStack(control: Control, request: StackRequest, optio
       if (release === undefined) endOf = (error) => (options.isInterruption?.(error) === true ? 'detached' : 'failed');
       await options.wait(applied, release);
       if (release === undefined) await lease?.end('succeeded');
-      for (const name of retiring) options.onStep({ kind: 'service', name, action: 'removed' });
+      await reportRetired(control, retiring, options.onStep);
     }
     await (lease === undefined ? cleanUp() : lease.end('detached'));
   } catch (error) {

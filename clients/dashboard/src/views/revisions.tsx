@@ -106,7 +106,8 @@ function Changes({ services, known, unknown }: GetRevisionChangesResponse & { re
 }
 
 function describeCause({ cause, user, restoredNumber }: StackRevision): string {
-  if (cause === 'found') return 'changed outside a deploy';
+  if (cause === 'found')
+    return restoredNumber ? `revision ${restoredNumber} converged later` : 'changed outside a deploy';
   if (cause === 'deploy') return `deployed by ${user}`;
   return user === ''
     ? `automatic rollback to revision ${restoredNumber}`

@@ -15611,6 +15611,39 @@ export const descriptor = {
          "options": {
           "proto3_optional": true
          }
+        },
+        "unpromoted": {
+         "type": "Release",
+         "id": 17
+        },
+        "scalings": {
+         "type": "Scalings",
+         "id": 18
+        }
+       }
+      },
+      "Scalings": {
+       "fields": {
+        "items": {
+         "rule": "repeated",
+         "type": "Scaling",
+         "id": 1
+        }
+       }
+      },
+      "Scaling": {
+       "fields": {
+        "service": {
+         "type": "string",
+         "id": 1
+        },
+        "fromReplicas": {
+         "type": "uint32",
+         "id": 2
+        },
+        "toReplicas": {
+         "type": "uint32",
+         "id": 3
         }
        }
       },

@@ -54,7 +54,7 @@ export interface StackRevision {
   readonly state: RevisionState;
   /** Why it failed or was superseded. Empty for viewers. */
   readonly error: string;
-  /** For a rollback, the revision that it restores. */
+  /** For a rollback, the revision that it restores. For what a deploy found, the one that converged after its verdict. */
   readonly restoredNumber?: number;
   /** A rollback has replaced it, so only a rollback that names it returns to it. */
   readonly rolledBack: boolean;
@@ -70,6 +70,23 @@ export interface StackRevision {
   readonly watch?: DeployWatch;
   /** The task whose log best explains its failure. */
   readonly suspectTaskId?: string;
+  /**
+   * The services that succeeded only as canaries. Until they are promoted and updated, the revision prunes nothing and
+   * is no default target of a rollback. Needs feature level 10.
+   */
+  readonly unpromoted?: Release;
+  /** How services were scaled between the previous revision and this one. Needs feature level 10. */
+  readonly scalings?: Scalings;
+}
+
+export interface Scalings {
+  readonly items: readonly Scaling[];
+}
+
+export interface Scaling {
+  readonly service: string;
+  readonly fromReplicas: number;
+  readonly toReplicas: number;
 }
 
 export interface DeployWatch {

@@ -668,6 +668,8 @@ export type {
   RevisionState,
   RollBackStackRequest,
   RollBackStackResponse,
+  Scaling,
+  Scalings,
   ServiceDifference,
   StackRevision,
   StacksMethods,

@@ -12,7 +12,7 @@ export function stackProblems(view: StoreView, known: readonly Problem[], nowMs:
     view.list('service').filter((service) => service.retiring === true),
     ({ spec }) => spec.annotations.labels[STACK_LABEL],
   );
-  return newestRevisions(view).flatMap(({ stack, number, cause, state, user, meta, watch }) => {
+  return newestRevisions(view).flatMap(({ stack, number, cause, state, user, meta, watch, unpromoted }) => {
     const report = (title: string, reason: string): Problem => {
       const about = { subject: 'stack', subjectId: stack, stack, command: `swarmctl stack history ${stack}` } as const;
       return toProblem({ ...about, kind: 'update', severity: 'warning', title, reason });
@@ -32,7 +32,7 @@ export function stackProblems(view: StoreView, known: readonly Problem[], nowMs:
       return report(`The deploy of ${stack} failed, and ${sequel}`, `Revision ${number - 1} failed.`);
     }
     const names = retiring.get(stack)?.map(({ spec }) => spec.annotations.name);
-    if (names === undefined || watch !== undefined) return [];
+    if (names === undefined || (watch ?? unpromoted) !== undefined) return [];
     const remedy = 'Deploy again with --prune, or roll back.';
     return report(
       `${stack} still runs pruned services`,

@@ -8,7 +8,15 @@ import {
   withRestoredSpec,
 } from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
-import { contentOf, type RecordedService, servicesOfStack, withRestartsOf } from './revision-content.ts';
+import {
+  areSameServices,
+  contentOf,
+  type RecordedService,
+  servicesOfStack,
+  withRestartsOf,
+} from './revision-content.ts';
+import { revisionsOf } from './revision-history.ts';
+import { withScalings } from './scalings.ts';
 
 interface RestoredService extends RecordedService {
   /** It ran to completion, as a migration does, and must not run again. */
@@ -40,10 +48,17 @@ export function computeRestoreSteps(
     ...target.completedServices,
     ...awaited.flatMap(({ service, condition }) => (condition === 'completed' ? [service] : [])),
   ]);
+  const revisions = revisionsOf(view, target.stack);
+  const later = revisions.filter(({ number }) => number > target.number);
+  // A failed deploy has not changed a service that it was pruning, so its rollback leaves a hotfix there.
+  const isAutomatic = later[0]?.state === 'applying' && later[0].user === '';
+  const wasPruned = ({ spec }: Service): boolean => replacedSpecs.size > 0 && !replacedSpecs.has(spec.annotations.name);
+  const hotfixed = unrecordedAmong(isAutomatic ? present.filter(wasPruned) : [], revisions);
   const restored = recorded.flatMap((one) => {
     const { name } = one.spec.annotations;
     const current = kept.get(name);
-    const spec = current ? withScaleOf(one.spec, current.spec, replacedSpecs.get(name)?.spec) : one.spec;
+    const wanted = current && hotfixed.includes(current) ? current.spec : withScalings(one.spec, later);
+    const spec = current ? withScaleOf(wanted, current, replacedSpecs.get(name)?.spec) : wanted;
     const skipRun = spec.schedule === undefined && (isJob(spec.mode) || oneShots.has(name));
     const isPaused = current?.updateStatus?.state === 'rollback-paused';
     const isDone =
@@ -62,14 +77,24 @@ export function computeRestoreSteps(
   };
 }
 
-/** The migrations and routes that the steps interrupt. */
+/** The services whose spec no revision has. */
+function unrecordedAmong(services: readonly Service[], revisions: readonly StackRevision[]): readonly Service[] {
+  const recorded = services.length === 0 ? [] : revisions.flatMap((revision) => contentOf(revision)?.services ?? []);
+  const versions = Map.groupBy(recorded, ({ spec }) => spec.annotations.name);
+  return services.filter(
+    (service) => !versions.get(service.spec.annotations.name)?.some((one) => areSameServices([one], [service])),
+  );
+}
+
+/** The migrations and routes that the steps interrupt, and the migrations that they skip without proof. */
 export function restoreWarnings(
   view: StoreView,
+  target: StackRevision,
   { removed, restored }: RestoreSteps,
   nowMs: number,
 ): readonly string[] {
   const specs = byName([...removed, ...restored]);
-  return [...specs].flatMap(([name, { spec }]) => {
+  const interrupted = [...specs].flatMap(([name, { spec }]) => {
     const current = view.byName('service', name);
     if (current === undefined) return [];
     const warning = runningMigrationOf(view, current)
@@ -77,15 +102,29 @@ export function restoreWarnings(
       : downtimeWarning(view, withRestoredSpec(current, spec, nowMs));
     return warning === undefined ? [] : `service ${name}: ${warning}`;
   });
+  const skipped = restored
+    .filter(({ skipRun }) => skipRun && target.state !== 'succeeded')
+    .map(({ spec }) => spec.annotations.name)
+    .filter((name) => !target.completedServices.includes(name))
+    .map(
+      (name) =>
+        `service ${name}: It will count as completed, but revision ${target.number} did not succeed. ` +
+        `If it has not run to its end, run "swarmctl service update --force ${name}".`,
+    );
+  return [...interrupted, ...skipped];
 }
 
 /** The replica count goes back only if a later revision changed it. Scaling by hand or by the autoscaler stays. */
-function withScaleOf(recorded: ServiceSpec, current: ServiceSpec, replaced: ServiceSpec | undefined): ServiceSpec {
+function withScaleOf(
+  recorded: ServiceSpec,
+  { spec: current, retiring }: Service,
+  replaced: ServiceSpec | undefined,
+): ServiceSpec {
   const spec = withRestartsOf(recorded, current);
   if (spec.autoscale !== undefined && !deepEqual(spec.autoscale, current.autoscale)) {
     return { ...spec, mode: { kind: 'replicated' } };
   }
-  const keepsScale = spec.autoscale !== undefined || deepEqual(spec.mode, replaced?.mode);
+  const keepsScale = spec.autoscale !== undefined || retiring === true || deepEqual(spec.mode, replaced?.mode);
   return keepsScale ? { ...spec, mode: current.mode } : spec;
 }
 

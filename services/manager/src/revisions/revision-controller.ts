@@ -11,6 +11,8 @@ import { contentOf } from './revision-content.ts';
 import { isLeased, RevisionHistory } from './revision-history.ts';
 
 const CHECK_PERIOD_MS = 250;
+/** A check that comes this much later shows that the leader itself has stood still. */
+const STALL_MS = 5_000;
 /** A later attempt, perhaps by the next leader, can succeed. */
 const PASSING_FAILURES = ['unavailable', 'unknown', 'aborted', 'deadline-exceeded', 'resource-exhausted', 'cancelled'];
 
@@ -28,7 +30,7 @@ export interface RevisionControllerDependencies {
 export class RevisionController implements Runnable {
   readonly name = 'revision-controller';
   private readonly dependencies: RevisionControllerDependencies;
-  /** A new leader gives the nodes a whole timeout to report progress. */
+  /** A leader that is new, or has been stalled, gives the nodes a whole timeout to report progress. */
   private startedAtMs = 0;
 
   constructor(dependencies: RevisionControllerDependencies) {
@@ -47,8 +49,10 @@ export class RevisionController implements Runnable {
     try {
       while (!signal.aborted) {
         dirty.take();
+        const checkedAtMs = clock.monotonicMs();
         const isBusy = await this.reconcile(signal);
         await dirty.wait(isBusy ? { clock, durationMs: CHECK_PERIOD_MS } : undefined, signal);
+        if (isBusy && clock.monotonicMs() - checkedAtMs > STALL_MS) this.startedAtMs = clock.wallTimeMs();
       }
     } finally {
       unsubscribe();
@@ -61,7 +65,9 @@ export class RevisionController implements Runnable {
     const revisions = view.list('revision');
     if (revisions.length === 0) return false;
     const deployed = new Set(view.list('service').map(({ spec }) => spec.annotations.labels[STACK_LABEL]));
-    const open = revisions.filter(({ stack, watch }) => watch !== undefined || !deployed.has(stack));
+    const open = revisions.filter(
+      ({ stack, watch, unpromoted }) => (watch ?? unpromoted) !== undefined || !deployed.has(stack),
+    );
     for (const stack of new Set(open.map((revision) => revision.stack))) await this.reconcileStack(stack, signal);
     return open.length > 0;
   }
@@ -86,6 +92,7 @@ export class RevisionController implements Runnable {
         history.supersede(`Service ${obstacle.name} was changed or removed meanwhile.`);
     } else if (newest.state === 'applying') history.abandon();
     else if (history.isRemoved) history.recordPresent();
+    else if (newest.unpromoted !== undefined) history.followCanaries();
     else if (watch !== undefined) {
       const verdict = history.judge(clock.wallTimeMs() - this.startedAtMs < watch.timeoutMs ? 0 : watch.timeoutMs);
       if (verdict.verdict === 'progressing') return this.makeRoom(history, signal);

@@ -1,6 +1,6 @@
 // The life of a revision: applying, converging, and then succeeded, failed or superseded.
 import type { DeployWatch, Release, ReleasedService, Service, StackRevision, WrittenServices } from '@skep/contracts';
-import { EMPTY_META, resolveUpdateConfig } from '@skep/objects';
+import { EMPTY_META } from '@skep/objects';
 import {
   hasCompleted,
   historyOf,
@@ -20,6 +20,7 @@ import {
   servicesOfStack,
   stayingServices,
 } from './revision-content.ts';
+import { scalingsSince } from './scalings.ts';
 
 /** Clients renew a lease well within this time. A client that crashes holds up other deploys for at most this long. */
 export const LEASE_MS = 30_000;
@@ -111,30 +112,28 @@ export class RevisionHistory {
     // The stack was removed, with the secrets and networks that its revisions need.
     if (this.isRemoved) return void (this.revisions = []);
     const { states } = judgeChanges(view, { changes: services.map(toReleasedService), timeoutMs: 0 }, nowMs);
-    const canaries = services.filter(awaitsPromotion);
     // The next change cuts a monitor period short.
     const isRunning =
-      canaries.length === 0 &&
+      !services.some(isCanary) &&
       states.every(
         ({ verdict, wait, unstable }) =>
           verdict === 'succeeded' || (verdict === 'progressing' && wait?.cause === 'monitoring' && !unstable),
       );
-    const recorded = newest && contentOf(newest)?.services;
-    // A rollback to this revision would give all replicas a version that nobody has promoted.
-    const canary = canaries.find((service) => recorded?.some((one) => areSameServices([one], [service])));
-    if (canary !== undefined && newest?.state === 'succeeded') {
-      this.supersede(`The canary of ${nameOf(canary)} had not been promoted.`);
-    }
-    if (recorded !== undefined && areSameServices(recorded, services)) {
+    const recorded = newest && contentOf(newest);
+    const isRecorded = recorded !== undefined && areSameServices(recorded.services, services);
+    if (isRecorded) {
       // A deploy that turns out to change nothing must not take away a rollback on failure.
-      if (isRunning && newest?.state === 'converging' && newest.watch?.rollbackOnFailure !== true) this.succeed();
+      const isOpen =
+        newest?.state === 'converging' ? newest.watch?.rollbackOnFailure !== true : newest?.unpromoted !== undefined;
+      if (isRunning && isOpen) this.succeed();
       if (!isRunning || newest?.state === 'succeeded' || newest?.state === 'converging') return;
     }
     // Halfway through a prune, the stack is no version to return to: a rollback would remove the retiring services.
-    if (this.retiring.length > 0) return;
+    if (this.retiring.length > 0 && !isRecorded) return;
     const recording = recordStack(view, this.stack, '');
     if (recording.content === '') return;
-    this.add({ cause: 'found', user: '', ...recording, state: 'superseded' });
+    const late = isRecorded && newest !== undefined && newest.cause !== 'found' && { restoredNumber: newest.number };
+    this.add({ cause: 'found', user: '', ...recording, ...late, state: 'superseded' });
     this.closeOlder();
     if (isRunning) this.succeed();
   }
@@ -204,11 +203,25 @@ export class RevisionHistory {
     this.revisions = this.revisions.slice(1);
   }
 
-  /** A release that has succeeded no longer needs the services that it pruned. */
+  /** A release that has succeeded no longer needs the services that it pruned, unless old replicas await a canary. */
   succeed(): void {
-    if (this.newest?.cause !== 'found' && this.newest?.watch?.release?.prunes !== false) this.retired = this.retiring;
-    const completed = this.services.filter((service) => hasCompleted(this.view, service));
-    this.end({ state: 'succeeded', completedServices: completed.map(({ spec }) => spec.annotations.name) });
+    const { newest, services } = this;
+    const release = newest?.watch?.release ?? newest?.unpromoted;
+    const canaries = services.filter(isCanary).map(toReleasedService);
+    const unpromoted = release && canaries.length > 0 ? { ...release, services: canaries } : undefined;
+    if (newest?.cause !== 'found' && release?.prunes !== false && !unpromoted) this.retired = this.retiring;
+    const completedServices = services.filter((service) => hasCompleted(this.view, service)).map(nameOf);
+    this.end({ state: 'succeeded', completedServices, ...(unpromoted && { unpromoted }) });
+  }
+
+  /** Settles the newest revision once its canaries have been rolled out, aborted or replaced. */
+  followCanaries(): void {
+    const canaries = this.newest?.unpromoted?.services ?? [];
+    const serviceOf = ({ serviceId }: ReleasedService): Service | undefined => this.view.get('service', serviceId);
+    const replaced = canaries.find((canary) => serviceOf(canary)?.specVersion !== canary.specVersion);
+    if (replaced !== undefined) this.supersede(`The canary of ${replaced.name} was not rolled out.`);
+    else if (canaries.every((canary) => (serviceOf(canary)?.updateStatus?.state ?? 'completed') === 'completed'))
+      this.succeed();
   }
 
   /** Starts the rollback in the same change, if the deploy asked for one, so that no other deploy comes between. */
@@ -228,8 +241,8 @@ export class RevisionHistory {
   /** The newest revision that a rollback may return to by itself. */
   lastGood(beforeNumber = Infinity): StackRevision | undefined {
     return this.revisions.find(
-      ({ number, state, rolledBack, content }) =>
-        number < beforeNumber && state === 'succeeded' && !rolledBack && content !== '',
+      ({ number, state, rolledBack, content, unpromoted }) =>
+        number < beforeNumber && state === 'succeeded' && !rolledBack && !unpromoted && content !== '',
     );
   }
 
@@ -276,11 +289,16 @@ export class RevisionHistory {
   }
 
   private add(fields: Pick<StackRevision, 'cause' | 'user'> & Partial<StackRevision>): void {
-    const { stack } = this;
-    const number = (this.newest?.number ?? 0) + 1;
+    const { stack, newest, view } = this;
+    const number = (newest?.number ?? 0) + 1;
+    const items =
+      newest && featureLevelOf(view.cluster()) >= LEVEL_OF_VERDICTS
+        ? scalingsSince(newest, this.services).slice(0, RELEASED_SERVICES_MAX)
+        : [];
     const revision: StackRevision = {
       ...{ id: `${stack}/${number}`, meta: EMPTY_META, stack, number, state: 'applying', error: '' },
       ...{ rolledBack: false, completedServices: [], ...NOTHING_RECORDED },
+      ...(items.length > 0 && { scalings: { items } }),
       ...fields,
     };
     this.revisions = [revision, ...this.revisions];
@@ -303,9 +321,8 @@ export class RevisionHistory {
   }
 }
 
-function awaitsPromotion({ spec, updateStatus: status }: Service): boolean {
-  const hasHalted = status?.state === 'canary' || status?.state === 'paused';
-  return hasHalted && status.promoted !== true && resolveUpdateConfig(spec.update).canary > 0;
+function isCanary({ updateStatus }: Service): boolean {
+  return updateStatus?.state === 'canary';
 }
 
 function shortened(error: string): string {
@@ -317,6 +334,6 @@ function nameOf({ spec }: RecordedService): string {
 }
 
 function withoutWatch(revision: StackRevision): StackRevision {
-  const { watch, ...rest } = revision;
-  return watch === undefined ? revision : { ...rest, state: 'superseded' };
+  const { watch, unpromoted, ...rest } = revision;
+  return watch === undefined && unpromoted === undefined ? revision : { ...rest, state: 'superseded' };
 }

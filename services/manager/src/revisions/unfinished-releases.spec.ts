@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { aCall } from '../../testing/control-fixture.ts';
 import { ReleaseWorld } from '../../testing/release-world.ts';
 import { computeProblems } from '../problems/problems.ts';
+import { RevisionController } from './revision-controller.ts';
 
 class Shop extends ReleaseWorld {
   async release(services, seconds = 30) {
@@ -11,10 +12,26 @@ class Shop extends ReleaseWorld {
     return outcome;
   }
 
-  async rollBack() {
-    const { warnings } = await this.api.Stacks.rollBackStack({ stack: 'shop' }, aCall());
+  async rollBack(request = {}) {
+    const { warnings } = await this.api.Stacks.rollBackStack({ stack: 'shop', ...request }, aCall());
     await this.pass(30);
     return warnings.items;
+  }
+
+  async update(name, change) {
+    const { id: serviceId, meta, spec } = this.service(name);
+    await this.control.updateService({
+      serviceId,
+      versionIndex: meta.versionIndex,
+      spec: { ...spec, ...change(spec) },
+    });
+    await this.pass(30);
+  }
+
+  /** The dashboard has no such option. */
+  askForRollback() {
+    const [newest] = this.revisions;
+    this.set('revision', newest, { watch: { ...newest.watch, rollbackOnFailure: true } });
   }
 
   set(kind, object, fields) {
@@ -87,8 +104,7 @@ describe('a running migration', () => {
 
   async function rollingBack() {
     const shop = await migrating();
-    const [newest] = shop.revisions;
-    shop.set('revision', newest, { watch: { ...newest.watch, rollbackOnFailure: true } });
+    shop.askForRollback();
     shop.set('service', shop.service('shop_api'), {
       updateStatus: { state: 'paused', startedAtMs: 0, message: '', failureReason: 'due to a test' },
     });
@@ -111,6 +127,12 @@ describe('a running migration', () => {
     await shop.pass(30);
     expect([shop.revisions[0].state, ...shop.running]).toEqual(['succeeded', 'api:1', 'db:1', 'web:1']);
     expect(shop.stopped.map(({ serviceName }) => serviceName)).not.toContain('shop_mig');
+  });
+
+  it('is named by a rollback to its own revision, which skips it', async () => {
+    const shop = await migrating();
+    await shop.rollBack();
+    expect(await shop.rollBack({ toNumber: 2 })).toEqual([expect.stringContaining('update --force shop_mig')]);
   });
 
   it.each([migrating, rollingBack])("is stopped with a warning by a user's rollback (%#)", async (start) => {
@@ -186,6 +208,10 @@ it('lets a hotfix reach the service that still answers during a rename, which it
   await shop.control.updateService(request);
   await shop.pass(30);
   expect([shop.revisions[0].state, ...shop.running]).toEqual(['superseded', 'web:fix']);
+  await shop.release({ site: routed('sick:2') }, 0);
+  shop.askForRollback();
+  await shop.pass(200);
+  expect([shop.revisions[0].cause, ...shop.running]).toEqual(['rollback', 'web:fix']);
   await shop.release({ site: routed('site:2') });
   expect(shop.running).toEqual(['site:2']);
 });
@@ -198,4 +224,83 @@ it.each([
   for (const image of ['web:1', 'sick:1']) await shop.release({ web: { image, deploy } });
   const problems = computeProblems(shop.store.view, { hasLeader: true, members: [] }, shop.fixture.clock.nowMs);
   expect(problems.find(({ kind }) => kind === 'update')).toMatchObject({ severity });
+});
+
+it.each([
+  ['promote', 'succeeded', ['new:1', 'web:2', 'web:2']],
+  ['abort', 'superseded', ['new:1', 'old:1', 'web:1', 'web:1']],
+])('keeps a pruned service for the old replicas beside a canary, until "%s"', async (steering, state, running) => {
+  const shop = new Shop();
+  const deploy = { replicas: 2, update_config: { canary: 1 } };
+  await shop.release({ web: { image: 'web:1', deploy }, old: { image: 'old:1' } });
+  await shop.release({ web: { image: 'web:2', deploy }, new: { image: 'new:1' } });
+  expect([shop.revisions[0].state, shop.running]).toEqual(['succeeded', ['new:1', 'old:1', 'web:1', 'web:2']]);
+  await shop.control.steerUpdate({ reference: 'shop_web', steering });
+  await shop.pass(30);
+  expect([shop.revisions[0].state, shop.running]).toEqual([state, running]);
+});
+
+it.each([
+  ['kept it', { web: { image: 'web:3' } }],
+  ['changed it', { web: { image: 'web:3', deploy: { replicas: 2 } } }],
+  ['renamed its service', { site: { image: 'web:3' } }],
+])('returns to a replica count that was set by hand, after a release that %s', async (_, services) => {
+  const shop = new Shop();
+  for (const image of ['web:1', 'web:2']) await shop.release({ web: { image } });
+  await shop.update('shop_web', () => ({ mode: { kind: 'replicated', replicas: 3 } }));
+  await shop.release(services);
+  for (const image of ['web:2', 'web:1']) {
+    await shop.rollBack();
+    expect(shop.running).toEqual([image, image, image]);
+  }
+});
+
+it.each([
+  ['a label', ({ annotations }) => ({ annotations: { ...annotations, labels: { ...annotations.labels, a: 'b' } } })],
+  ['a forced update', ({ task }) => ({ task: { ...task, forceUpdate: 7 } })],
+])('does not take %s for the correction of a migration that was rolled back', async (_, change) => {
+  const shop = new Shop();
+  const file = (migration, image) => ({
+    mig: { image: migration, restart: 'no' },
+    web: { image, depends_on: { mig: { condition: 'service_completed_successfully' } } },
+  });
+  await shop.release(file('once:1', 'web:1'));
+  await shop.release(file('bad:1', 'web:2'));
+  await shop.control.rollBackService({ reference: 'shop_mig' });
+  await shop.update('shop_mig', change);
+  expect(shop.running).toEqual(['web:1']);
+});
+
+it('returns to a rename that converged after its verdict', async () => {
+  const shop = new Shop();
+  await shop.release({ web: routed('web:1') });
+  shop.outcome = 'failed';
+  await shop.release({ site: routed('once:1') }, 130);
+  shop.outcome = 'running';
+  await shop.pass(300);
+  await shop.release({ site: routed('sick:1') });
+  expect(shop.revisions.slice(1, 3)).toMatchObject([{ cause: 'found', restoredNumber: 2 }, { state: 'failed' }]);
+  await shop.rollBack();
+  expect(shop.running).toEqual(['once:1']);
+});
+
+it("does not count the leader's own stall against a release", async () => {
+  const shop = new Shop();
+  const { clock } = shop.fixture;
+  await shop.release({ web: { image: 'web:1' } }, 0);
+  const stop = new AbortController();
+  const run = new RevisionController({ ...shop.fixture, logger: shop.logger, control: shop.api.Control }).run(
+    stop.signal,
+  );
+  const stateAfter = async (stepsMs) => {
+    for (const stepMs of stepsMs) {
+      clock.pass(stepMs);
+      await new Promise(setImmediate);
+    }
+    return shop.revisions[0].state;
+  };
+  expect(await stateAfter([0, 200_000, 1_000])).toBe('converging');
+  expect(await stateAfter(Array(120).fill(1_000))).toBe('failed');
+  stop.abort();
+  await run;
 });

@@ -84,7 +84,7 @@ function describeChange(revision: StackRevision, before: StackRevision | undefin
   const change = {
     deploy: images.join(', ') || (revision.state === 'applying' ? '' : 'same images'),
     rollback: `rollback to ${restoredNumber ?? ''}`,
-    found: ['changed outside a deploy', ...images].join(', '),
+    found: restoredNumber ? `${restoredNumber} converged later` : ['changed outside a deploy', ...images].join(', '),
   }[cause];
   return error === '' ? change : `${change}; ${error}`;
 }

@@ -8,6 +8,7 @@ import { withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { READ } from '../../client/listing.ts';
 import { addProgressFlags } from '../../spec/service-flags.ts';
+import { NotConverged } from '../../wait/not-converged.ts';
 import { waitForRelease } from '../../wait/release.ts';
 import { type ProgressFlags, readProgressFlags } from '../../wait/wait.ts';
 import { parseRevisionNumber } from './stack-history.ts';
@@ -52,7 +53,12 @@ export function addStackRollback(parent: Command, terminal: Terminal): void {
           printLine(terminal.out, `Rolling back ${stack} to revision ${restoredNumber}, as revision ${number}.`);
           printLine(terminal.out, DATA_NOTE);
           warn(terminal, ...(warnings?.items ?? []));
-          return waitForRelease(connection, revision, waiting, terminal);
+          return waitForRelease(connection, revision, waiting, terminal).catch((error: unknown) => {
+            if (error instanceof NotConverged && error.verdict === 'failed') {
+              error.message += `\nTo try again, run "swarmctl stack rollback --to ${restoredNumber} ${stack}".`;
+            }
+            throw error;
+          });
         }
         await sleep(POLL_PERIOD_MS);
       }

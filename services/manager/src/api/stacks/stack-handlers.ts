@@ -109,7 +109,7 @@ export function stackHandlers(access: StoreAccess, dependencies: StackDependenci
       const checked = historyIn(before, stack);
       if (checked.newest && holdsUpRollback(checked)) return { busyWith: present(checked.newest) };
       const target = chooseTarget(checked, stack, toNumber);
-      const items = restoreWarnings(before, await checkRestore(before, target, context), clock.wallTimeMs());
+      const items = restoreWarnings(before, target, await checkRestore(before, target, context), clock.wallTimeMs());
       return access.write(context, (view) => {
         const history = historyIn(view, stack);
         if (holdsUpRollback(history) || history.newest?.number !== checked.revisions[0]?.number) {
