@@ -75,7 +75,7 @@ export interface StackRevision {
    * is no default target of a rollback. Needs feature level 10.
    */
   readonly unpromoted?: Release;
-  /** How services were scaled between the previous revision and this one. Needs feature level 10. */
+  /** How services were scaled since the previous revision, unless this one overrode it. Needs feature level 10. */
   readonly scalings?: Scalings;
 }
 

@@ -58,7 +58,7 @@ export function computeRestoreSteps(
     const { name } = one.spec.annotations;
     const current = kept.get(name);
     const wanted = current && hotfixed.includes(current) ? current.spec : withScalings(one.spec, later);
-    const spec = current ? withScaleOf(wanted, current, replacedSpecs.get(name)?.spec) : wanted;
+    const spec = current ? withScaleOf(wanted, current.spec, replacedSpecs.get(name)?.spec) : wanted;
     const skipRun = spec.schedule === undefined && (isJob(spec.mode) || oneShots.has(name));
     const isPaused = current?.updateStatus?.state === 'rollback-paused';
     const isDone =
@@ -115,16 +115,12 @@ export function restoreWarnings(
 }
 
 /** The replica count goes back only if a later revision changed it. Scaling by hand or by the autoscaler stays. */
-function withScaleOf(
-  recorded: ServiceSpec,
-  { spec: current, retiring }: Service,
-  replaced: ServiceSpec | undefined,
-): ServiceSpec {
+function withScaleOf(recorded: ServiceSpec, current: ServiceSpec, replaced: ServiceSpec | undefined): ServiceSpec {
   const spec = withRestartsOf(recorded, current);
   if (spec.autoscale !== undefined && !deepEqual(spec.autoscale, current.autoscale)) {
     return { ...spec, mode: { kind: 'replicated' } };
   }
-  const keepsScale = spec.autoscale !== undefined || retiring === true || deepEqual(spec.mode, replaced?.mode);
+  const keepsScale = spec.autoscale !== undefined || replaced === undefined || deepEqual(spec.mode, replaced.mode);
   return keepsScale ? { ...spec, mode: current.mode } : spec;
 }
 

@@ -20,7 +20,7 @@ import {
   servicesOfStack,
   stayingServices,
 } from './revision-content.ts';
-import { scalingsSince } from './scalings.ts';
+import { isInForce, scalingsSince } from './scalings.ts';
 
 /** Clients renew a lease well within this time. A client that crashes holds up other deploys for at most this long. */
 export const LEASE_MS = 30_000;
@@ -148,8 +148,9 @@ export class RevisionHistory {
     const others = this.services.filter(({ id }) => !own.has(id)).map(toReleasedService);
     const services = written ? [...written.items, ...others.map((one) => ({ ...one, unlisted: true }))] : others;
     const prunes = written?.prunes ?? this.newest?.cause === 'rollback';
-    this.change(({ watch }) => ({
+    this.change(({ watch, scalings }) => ({
       ...recordStack(this.view, this.stack, file),
+      ...(scalings && { scalings: { items: scalings.items.filter((one) => isInForce(this.view, one)) } }),
       state: 'converging',
       ...(watch && { watch: { ...watch, ...this.releaseOf(services, written === undefined, prunes) } }),
     }));

@@ -1,6 +1,7 @@
 // A deploy keeps a replica count that was set by hand, and records it. A rollback must not take that for its change.
 import type { Scaling, Service, ServiceSpec, StackRevision } from '@skep/contracts';
 import { resolveReplicas } from '@skep/objects';
+import type { StoreView } from '@skep/store';
 import { contentOf } from './revision-content.ts';
 
 export function scalingsSince(revision: StackRevision, services: readonly Service[]): readonly Scaling[] {
@@ -12,6 +13,12 @@ export function scalingsSince(revision: StackRevision, services: readonly Servic
     if (autoscale || fromReplicas === undefined || toReplicas === undefined || fromReplicas === toReplicas) return [];
     return { service: annotations.name, fromReplicas, toReplicas };
   });
+}
+
+/** False once a deploy has set its own count, as after a service was scaled to 0 for maintenance. */
+export function isInForce(view: StoreView, { service, toReplicas }: Scaling): boolean {
+  const mode = view.byName('service', service)?.spec.mode;
+  return mode === undefined || resolveReplicas(mode) === toReplicas;
 }
 
 /** A recorded spec with what users have since made of its replica count. `later` are newest first. */

@@ -242,7 +242,6 @@ it.each([
 
 it.each([
   ['kept it', { web: { image: 'web:3' } }],
-  ['changed it', { web: { image: 'web:3', deploy: { replicas: 2 } } }],
   ['renamed its service', { site: { image: 'web:3' } }],
 ])('returns to a replica count that was set by hand, after a release that %s', async (_, services) => {
   const shop = new Shop();
@@ -253,6 +252,15 @@ it.each([
     await shop.rollBack();
     expect(shop.running).toEqual([image, image, image]);
   }
+});
+
+it('does not return to a count of 0 that a deploy has overridden', async () => {
+  const shop = new Shop();
+  await shop.release({ web: { image: 'web:1', deploy: { replicas: 1 } } });
+  await shop.update('shop_web', () => ({ mode: { kind: 'replicated', replicas: 0 } }));
+  await shop.release({ web: { image: 'web:2', deploy: { replicas: 1 } } });
+  await shop.rollBack();
+  expect(shop.running).toEqual(['web:1']);
 });
 
 it.each([
