@@ -171,7 +171,10 @@ const deploy = mapping({
       canary: ['Number of canary tasks to update before waiting for promotion (default 0)', integer()],
     }),
   ],
-  rollback_config: ['How rollbacks are rolled out', changeConfig(['pause', 'continue'])],
+  rollback_config: [
+    'How rollbacks are rolled out. With routes, the order defaults to that of updates',
+    changeConfig(['pause', 'continue']),
+  ],
 });
 
 const schedule = mapping(

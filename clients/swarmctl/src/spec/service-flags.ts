@@ -103,13 +103,14 @@ const GROUPS: Readonly<Record<string, readonly ScalarFlag[]>> = {
 };
 
 function changeFlags(name: 'update' | 'rollback', actions: string): readonly ScalarFlag[] {
+  const order = name === 'update' ? 'stop-first' : 'stop-first; the update order if created with routes';
   return [
     [`--${name}-parallelism <n>`, `Maximum tasks changed at the same time per ${name}; 0 for all (default 1)`],
     [`--${name}-delay <duration>`, `Delay between ${name} batches (default 0s)`],
     [`--${name}-monitor <duration>`, 'Time to monitor each new task for failure (default 5s)'],
     [`--${name}-failure-action <action>`, `Action on ${name} failure: ${actions} (default pause)`],
     [`--${name}-max-failure-ratio <ratio>`, 'Failure ratio to tolerate, from 0 to 1 (default 0)'],
-    [`--${name}-order <order>`, `Order of the ${name}: stop-first or start-first (default stop-first)`],
+    [`--${name}-order <order>`, `Order of the ${name}: stop-first or start-first (default ${order})`],
     [
       `--${name}-progress-deadline <duration>`,
       `Fail the ${name} after this long without progress; 0 to disable (default 10m)`,
