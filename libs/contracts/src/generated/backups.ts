@@ -11,8 +11,12 @@ export interface BackupsMethods {
   readonly backUpVolume: Rpc<'one-one', BackUpVolumeRequest, BackUpVolumeResponse>;
   /** Lists a volume's snapshots in the repository. */
   readonly listVolumeBackups: Rpc<'one-one', ListVolumeBackupsRequest, ListVolumeBackupsResponse>;
-  /** Starts to restore a volume. */
+  /** Starts to restore a volume, and the volumes that were saved together with it. */
   readonly restoreVolume: Rpc<'one-one', RestoreVolumeRequest, RestoreVolumeResponse>;
+  /** Starts to swap back the data that the latest restore replaced. Needs feature level 10. */
+  readonly undoVolumeRestore: Rpc<'one-one', UndoVolumeRestoreRequest, UndoVolumeRestoreResponse>;
+  /** Starts to restore a backup into scratch volumes, and to run a copy of the service on them. Needs feature level 10. */
+  readonly verifyVolume: Rpc<'one-one', VerifyVolumeRequest, VerifyVolumeResponse>;
 }
 
 /** Stored beside the cluster's spec, because a client that does not know a field drops it when it writes the spec back. */
@@ -28,6 +32,8 @@ export interface BackupSettings {
   readonly prunedAtMs: number;
   /** Why that failed. Empty if it succeeded. */
   readonly pruneError: string;
+  /** When a user last named the repository. If it lacks the backups that were taken since, it has vanished. */
+  readonly setAtMs?: number;
 }
 
 /** Scheduled backups of the cluster's state. */
@@ -104,6 +110,15 @@ export interface VolumeBackupPolicy {
   readonly dumpCommand: readonly string[];
   /** Loads a dump from its standard input, in a task that has started on an empty volume. Empty for none. */
   readonly restoreCommand: readonly string[];
+  /** Unset if there is neither a schedule nor a check. Needs feature level 10. */
+  readonly verification?: VerificationPolicy;
+}
+
+export interface VerificationPolicy {
+  /** Unset if backups are only verified on request. */
+  readonly schedule?: BackupSchedule;
+  /** Runs in a copy of the service that has the restored data, and must exit with 0. Empty for none. */
+  readonly checkCommand: readonly string[];
 }
 
 export interface VolumeBackupStatus {
@@ -115,6 +130,34 @@ export interface VolumeBackupStatus {
   readonly schedule?: BackupScheduleStatus;
   /** Unset if the volume has never been restored in this cluster. */
   readonly restoredAtMs?: number;
+  /** The node that took the latest successful backup. */
+  readonly nodeId?: string;
+  /** The repository was in use when a backup ended, so the leader has yet to tag its snapshots. */
+  readonly untidy?: boolean;
+  /** Retention has yet to be applied for the same reason. */
+  readonly retentionDue?: boolean;
+  readonly verification?: VerificationStatus;
+}
+
+export interface VerificationStatus {
+  /** The newest backup that has passed. Retention keeps it. */
+  readonly verified?: VerifiedBackup;
+  /** Why the latest verification failed. Unset if it succeeded. */
+  readonly error?: string;
+  /** Unset without a schedule. */
+  readonly schedule?: BackupScheduleStatus;
+  /** Unset before the first successful verification. */
+  readonly succeededAtMs?: number;
+}
+
+export interface VerifiedBackup {
+  readonly snapshotId: string;
+  readonly takenAtMs: number;
+  readonly verifiedAtMs: number;
+  /** A copy of the service passed its health check on the restored data. */
+  readonly passedHealthCheck: boolean;
+  /** The policy's check command succeeded in that copy. */
+  readonly passedCheckCommand: boolean;
 }
 
 /** A complete backup of a volume. */
@@ -132,6 +175,17 @@ export interface VolumeSnapshot {
   readonly stack?: string;
   /** The volume's labels. */
   readonly labels: Readonly<Record<string, string>>;
+  /** Those of the copy that it was taken of. Unset for a volume whose backups began before feature level 10. */
+  readonly identity?: string;
+  readonly generation?: number;
+  /** The same in the snapshots of volumes that were saved in one stop. */
+  readonly setId?: string;
+  /** The ID that it had before it was tagged as good. It is accepted wherever `id` is. */
+  readonly formerId?: string;
+  /** The disk space that the files took, which is less than their size if they are sparse. */
+  readonly allocatedBytes?: number;
+  /** It is the volume's newest verified backup. */
+  readonly verified?: boolean;
 }
 
 /** Unset fields keep their values. Secrets are given by name or ID. */
@@ -180,7 +234,10 @@ export interface ListVolumeBackupsResponse {
 
 export interface RestoreVolumeRequest {
   readonly name: string;
-  /** An ID or its start. Default: the newest that this cluster took, or else the newest. */
+  /**
+   * An ID, its start, or "latest". Default: the newest that this cluster took, or else the newest of the only cluster
+   * that has any. The default is refused if the volume's node is lost and another node has newer data.
+   */
   readonly snapshot: string;
   /** Where the volume will be. Default: its node if that is available, or else one that suits its services. */
   readonly node: string;
@@ -192,4 +249,25 @@ export interface RestoreVolumeResponse {
   readonly operation: VolumeOperation;
   readonly snapshot: VolumeSnapshot;
   readonly warnings: readonly string[];
+}
+
+export interface UndoVolumeRestoreRequest {
+  readonly name: string;
+}
+
+export interface UndoVolumeRestoreResponse {
+  /** Its kind is RESTORE. */
+  readonly operation: VolumeOperation;
+}
+
+export interface VerifyVolumeRequest {
+  readonly name: string;
+  /** As in RestoreVolumeRequest. */
+  readonly snapshot: string;
+}
+
+export interface VerifyVolumeResponse {
+  /** When it has succeeded, its notes say what it proved. */
+  readonly operation: VolumeOperation;
+  readonly snapshot: VolumeSnapshot;
 }

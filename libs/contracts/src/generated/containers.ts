@@ -126,6 +126,42 @@ export interface VolumePin {
    * and other services keep to the copy that they last used.
    */
   readonly perNode?: boolean;
+  /** Unset until the volume is first moved, backed up, restored, adopted or released. Needs feature level 10. */
+  readonly copies?: VolumeCopyRecords;
+  /** Set after the cluster's state was restored, until the nodes' stamps confirm the pin. No task starts meanwhile. */
+  readonly doubt?: PinDoubt;
+}
+
+/** The current copy, if there is one, and the latest ones that it has replaced. */
+export interface VolumeCopyRecords {
+  readonly items: readonly VolumeCopyRecord[];
+}
+
+/** What a copy is. The leader writes the same into a stamp, which is a file beside the copy's data directory. */
+export interface VolumeCopyRecord {
+  readonly nodeId: string;
+  /** Its name on the engine. */
+  readonly name: string;
+  /**
+   * Stays with the data through moves and restores. A volume that is created again gets another. Empty for a volume
+   * whose backups began before feature level 10.
+   */
+  readonly identity: string;
+  /** Grows whenever another copy becomes the current one. It is never less than the time of that change. */
+  readonly generation: number;
+  /** When it stopped being the current copy. Unset while it is. */
+  readonly retiredAtMs?: number;
+  /** The ID of the restore that replaced it. */
+  readonly replacedBy?: string;
+  /** Its stamp has been written. */
+  readonly stamped: boolean;
+}
+
+export interface PinDoubt {
+  /** When the restored state was saved. */
+  readonly sinceMs: number;
+  /** What the stamps say against the pin, with the remedy. Empty while the nodes are being asked. */
+  readonly conflict: string;
 }
 
 /** Limits a container to some nodes. */

@@ -4567,10 +4567,25 @@ export const descriptor = {
         "RestoreVolume": {
          "requestType": "RestoreVolumeRequest",
          "responseType": "RestoreVolumeResponse"
+        },
+        "UndoVolumeRestore": {
+         "requestType": "UndoVolumeRestoreRequest",
+         "responseType": "UndoVolumeRestoreResponse"
+        },
+        "VerifyVolume": {
+         "requestType": "VerifyVolumeRequest",
+         "responseType": "VerifyVolumeResponse"
         }
        }
       },
       "BackupSettings": {
+       "oneofs": {
+        "_setAtMs": {
+         "oneof": [
+          "setAtMs"
+         ]
+        }
+       },
        "fields": {
         "repository": {
          "type": "string",
@@ -4595,6 +4610,13 @@ export const descriptor = {
         "pruneError": {
          "type": "string",
          "id": 6
+        },
+        "setAtMs": {
+         "type": "int64",
+         "id": 7,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -4758,6 +4780,23 @@ export const descriptor = {
          "rule": "repeated",
          "type": "string",
          "id": 6
+        },
+        "verification": {
+         "type": "VerificationPolicy",
+         "id": 7
+        }
+       }
+      },
+      "VerificationPolicy": {
+       "fields": {
+        "schedule": {
+         "type": "BackupSchedule",
+         "id": 1
+        },
+        "checkCommand": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 2
         }
        }
       },
@@ -4776,6 +4815,21 @@ export const descriptor = {
         "_restoredAtMs": {
          "oneof": [
           "restoredAtMs"
+         ]
+        },
+        "_nodeId": {
+         "oneof": [
+          "nodeId"
+         ]
+        },
+        "_untidy": {
+         "oneof": [
+          "untidy"
+         ]
+        },
+        "_retentionDue": {
+         "oneof": [
+          "retentionDue"
          ]
         }
        },
@@ -4804,6 +4858,93 @@ export const descriptor = {
          "options": {
           "proto3_optional": true
          }
+        },
+        "nodeId": {
+         "type": "string",
+         "id": 5,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "untidy": {
+         "type": "bool",
+         "id": 6,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "retentionDue": {
+         "type": "bool",
+         "id": 7,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "verification": {
+         "type": "VerificationStatus",
+         "id": 8
+        }
+       }
+      },
+      "VerificationStatus": {
+       "oneofs": {
+        "_error": {
+         "oneof": [
+          "error"
+         ]
+        },
+        "_succeededAtMs": {
+         "oneof": [
+          "succeededAtMs"
+         ]
+        }
+       },
+       "fields": {
+        "verified": {
+         "type": "VerifiedBackup",
+         "id": 1
+        },
+        "error": {
+         "type": "string",
+         "id": 2,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "schedule": {
+         "type": "BackupScheduleStatus",
+         "id": 3
+        },
+        "succeededAtMs": {
+         "type": "int64",
+         "id": 4,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "VerifiedBackup": {
+       "fields": {
+        "snapshotId": {
+         "type": "string",
+         "id": 1
+        },
+        "takenAtMs": {
+         "type": "int64",
+         "id": 2
+        },
+        "verifiedAtMs": {
+         "type": "int64",
+         "id": 3
+        },
+        "passedHealthCheck": {
+         "type": "bool",
+         "id": 4
+        },
+        "passedCheckCommand": {
+         "type": "bool",
+         "id": 5
         }
        }
       },
@@ -4812,6 +4953,36 @@ export const descriptor = {
         "_stack": {
          "oneof": [
           "stack"
+         ]
+        },
+        "_identity": {
+         "oneof": [
+          "identity"
+         ]
+        },
+        "_generation": {
+         "oneof": [
+          "generation"
+         ]
+        },
+        "_setId": {
+         "oneof": [
+          "setId"
+         ]
+        },
+        "_formerId": {
+         "oneof": [
+          "formerId"
+         ]
+        },
+        "_allocatedBytes": {
+         "oneof": [
+          "allocatedBytes"
+         ]
+        },
+        "_verified": {
+         "oneof": [
+          "verified"
          ]
         }
        },
@@ -4855,6 +5026,48 @@ export const descriptor = {
          "keyType": "string",
          "type": "string",
          "id": 9
+        },
+        "identity": {
+         "type": "string",
+         "id": 10,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "generation": {
+         "type": "int64",
+         "id": 11,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "setId": {
+         "type": "string",
+         "id": 12,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "formerId": {
+         "type": "string",
+         "id": 13,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "allocatedBytes": {
+         "type": "int64",
+         "id": 14,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "verified": {
+         "type": "bool",
+         "id": 15,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -5050,6 +5263,49 @@ export const descriptor = {
         }
        }
       },
+      "UndoVolumeRestoreRequest": {
+       "fields": {
+        "name": {
+         "type": "string",
+         "id": 1
+        }
+       }
+      },
+      "UndoVolumeRestoreResponse": {
+       "fields": {
+        "operation": {
+         "type": "VolumeOperation",
+         "id": 1,
+         "options": {}
+        }
+       }
+      },
+      "VerifyVolumeRequest": {
+       "fields": {
+        "name": {
+         "type": "string",
+         "id": 1
+        },
+        "snapshot": {
+         "type": "string",
+         "id": 2
+        }
+       }
+      },
+      "VerifyVolumeResponse": {
+       "fields": {
+        "operation": {
+         "type": "VolumeOperation",
+         "id": 1,
+         "options": {}
+        },
+        "snapshot": {
+         "type": "VolumeSnapshot",
+         "id": 2,
+         "options": {}
+        }
+       }
+      },
       "VolumeOperations": {
        "methods": {
         "MoveVolume": {
@@ -5085,6 +5341,28 @@ export const descriptor = {
        }
       },
       "VolumeOperation": {
+       "oneofs": {
+        "_verifies": {
+         "oneof": [
+          "verifies"
+         ]
+        },
+        "_stoppedAtMs": {
+         "oneof": [
+          "stoppedAtMs"
+         ]
+        },
+        "_resumedAtMs": {
+         "oneof": [
+          "resumedAtMs"
+         ]
+        },
+        "_unhealthy": {
+         "oneof": [
+          "unhealthy"
+         ]
+        }
+       },
        "fields": {
         "id": {
          "type": "string",
@@ -5153,6 +5431,34 @@ export const descriptor = {
         "needsCleanup": {
          "type": "bool",
          "id": 16
+        },
+        "verifies": {
+         "type": "bool",
+         "id": 17,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "stoppedAtMs": {
+         "type": "int64",
+         "id": 18,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "resumedAtMs": {
+         "type": "int64",
+         "id": 19,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "unhealthy": {
+         "type": "string",
+         "id": 20,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -5199,6 +5505,13 @@ export const descriptor = {
        }
       },
       "WatchVolumeOperationResponse": {
+       "oneofs": {
+        "_awaited": {
+         "oneof": [
+          "awaited"
+         ]
+        }
+       },
        "fields": {
         "operation": {
          "type": "VolumeOperation",
@@ -5216,6 +5529,13 @@ export const descriptor = {
         "awaitedNode": {
          "type": "string",
          "id": 4
+        },
+        "awaited": {
+         "type": "string",
+         "id": 5,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -9989,6 +10309,85 @@ export const descriptor = {
          "options": {
           "proto3_optional": true
          }
+        },
+        "copies": {
+         "type": "VolumeCopyRecords",
+         "id": 15
+        },
+        "doubt": {
+         "type": "PinDoubt",
+         "id": 16
+        }
+       }
+      },
+      "VolumeCopyRecords": {
+       "fields": {
+        "items": {
+         "rule": "repeated",
+         "type": "VolumeCopyRecord",
+         "id": 1
+        }
+       }
+      },
+      "VolumeCopyRecord": {
+       "oneofs": {
+        "_retiredAtMs": {
+         "oneof": [
+          "retiredAtMs"
+         ]
+        },
+        "_replacedBy": {
+         "oneof": [
+          "replacedBy"
+         ]
+        }
+       },
+       "fields": {
+        "nodeId": {
+         "type": "string",
+         "id": 1
+        },
+        "name": {
+         "type": "string",
+         "id": 2
+        },
+        "identity": {
+         "type": "string",
+         "id": 3
+        },
+        "generation": {
+         "type": "int64",
+         "id": 4
+        },
+        "retiredAtMs": {
+         "type": "int64",
+         "id": 5,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "replacedBy": {
+         "type": "string",
+         "id": 6,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "stamped": {
+         "type": "bool",
+         "id": 7
+        }
+       }
+      },
+      "PinDoubt": {
+       "fields": {
+        "sinceMs": {
+         "type": "int64",
+         "id": 1
+        },
+        "conflict": {
+         "type": "string",
+         "id": 2
         }
        }
       },
@@ -16300,6 +16699,16 @@ export const descriptor = {
          "oneof": [
           "backedUpAtMs"
          ]
+        },
+        "_verifying": {
+         "oneof": [
+          "verifying"
+         ]
+        },
+        "_doubt": {
+         "oneof": [
+          "doubt"
+         ]
         }
        },
        "fields": {
@@ -16362,6 +16771,32 @@ export const descriptor = {
         "remedy": {
          "type": "string",
          "id": 13
+        },
+        "backupSchedule": {
+         "type": "BackupSchedule",
+         "id": 14
+        },
+        "verifySchedule": {
+         "type": "BackupSchedule",
+         "id": 15
+        },
+        "verified": {
+         "type": "VerifiedBackup",
+         "id": 16
+        },
+        "verifying": {
+         "type": "bool",
+         "id": 17,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "doubt": {
+         "type": "string",
+         "id": 18,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -16375,6 +16810,16 @@ export const descriptor = {
         "_createdAtMs": {
          "oneof": [
           "createdAtMs"
+         ]
+        },
+        "_currentUntilMs": {
+         "oneof": [
+          "currentUntilMs"
+         ]
+        },
+        "_newer": {
+         "oneof": [
+          "newer"
          ]
         }
        },
@@ -16409,6 +16854,20 @@ export const descriptor = {
         "createdAtMs": {
          "type": "int64",
          "id": 7,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "currentUntilMs": {
+         "type": "int64",
+         "id": 8,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "newer": {
+         "type": "bool",
+         "id": 9,
          "options": {
           "proto3_optional": true
          }

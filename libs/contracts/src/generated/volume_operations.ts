@@ -23,7 +23,7 @@ export type VolumeOperationState =
   | 'failed'
   | 'cancelled';
 
-/** A move, backup or restore. Each of its volumes has the same record in its pin. */
+/** A move, backup, restore or verification. Each of its volumes has the same record in its pin. */
 export interface VolumeOperation {
   readonly id: string;
   readonly kind: VolumeOperationKind;
@@ -34,7 +34,8 @@ export interface VolumeOperation {
   readonly state: VolumeOperationState;
   /**
    * The current step, or the last one. It starts as "waiting". A move continues with "copying", possibly
-   * "catching-up", "stopping", "final-copy", "verifying", "installing" and "starting".
+   * "catching-up", "stopping", "final-copy", "verifying", "installing" and "starting". A move or restore that is
+   * taken back ends with "reverting" and "reverted".
    */
   readonly phase: string;
   /** Names of the volumes, sorted. */
@@ -55,6 +56,13 @@ export interface VolumeOperation {
   readonly stoppedContainerIds: readonly string[];
   /** It has ended, but may have left helper containers or staging volumes on a node. The leader removes them. */
   readonly needsCleanup: boolean;
+  /** It is a verification. Its kind is BACKUP, because earlier clients reject a kind that they do not know. */
+  readonly verifies?: boolean;
+  /** When it last stopped or paused the volumes' users, and when it let them run again. The second is unset until then. */
+  readonly stoppedAtMs?: number;
+  readonly resumedAtMs?: number;
+  /** Set if it has done its work on the data, but a service is not healthy: which one, and why. */
+  readonly unhealthy?: string;
 }
 
 /** Operations that have ended, newest first. */
@@ -86,6 +94,8 @@ export interface WatchVolumeOperationResponse {
   readonly totalBytes: number;
   /** The host name of the node that the operation is waiting for. Empty if none. */
   readonly awaitedNode: string;
+  /** Anything else that it is waiting for, as the end of the sentence "waiting for …". */
+  readonly awaited?: string;
 }
 
 export interface CancelVolumeOperationRequest {

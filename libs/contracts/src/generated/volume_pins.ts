@@ -1,6 +1,7 @@
 // Generated from proto/ by `npm run contracts`. Do not edit.
 
 import type { Rpc } from '../rpc.ts';
+import type { BackupSchedule, VerifiedBackup } from './backups.ts';
 
 /** Callers: operators. */
 export interface VolumePinsMethods {
@@ -52,6 +53,15 @@ export interface LocalVolume {
   readonly backedUpAtMs?: number;
   /** What to do about its state. Empty if nothing is needed. */
   readonly remedy: string;
+  /** Unset without a schedule. */
+  readonly backupSchedule?: BackupSchedule;
+  readonly verifySchedule?: BackupSchedule;
+  /** The newest backup that has passed a verification. */
+  readonly verified?: VerifiedBackup;
+  /** A verification is in progress. It does not change the state. */
+  readonly verifying?: boolean;
+  /** Why it is not known whether the pinned copy is the newest. No task starts with the volume until then. */
+  readonly doubt?: string;
 }
 
 export interface LocalVolumeCopy {
@@ -67,6 +77,10 @@ export interface LocalVolumeCopy {
   readonly sizeBytes?: number;
   /** Unset if unknown. */
   readonly createdAtMs?: number;
+  /** For a stale copy, until when it held the volume's current data. Unset if unknown. */
+  readonly currentUntilMs?: number;
+  /** It is stale, but may have newer data than the pinned copy, or than the last backup while that copy is out of reach. */
+  readonly newer?: boolean;
 }
 
 export interface ListLocalVolumesRequest {

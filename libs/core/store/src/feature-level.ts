@@ -22,7 +22,8 @@ import type { Cluster } from '@skep/contracts';
  *    Nodes set up the default network in advance.
  *    Names of networks may have dots. Events are archived in blocks, as differences.
  * 10. The leader alone judges releases, and removes pruned services once their release has succeeded. A task serves a
- *    route once the route's port is open. A service's name can reach its starting tasks.
+ *    route once the route's port is open. A service's name can reach its starting tasks. Copies and snapshots of
+ *    volumes have an identity. A service's volumes are saved and restored together. Backups can be verified.
  */
 export const FEATURE_LEVEL_SUPPORTED = 10;
 
@@ -117,6 +118,12 @@ export const LEVEL_OF_PORT_PROBES = 10;
 
 /** From this level on a service's name can reach its starting tasks. */
 export const LEVEL_OF_STARTING_PEERS = 10;
+
+/**
+ * From this level on copies of volumes have an identity, an operation can cover several volumes or be taken back, a
+ * snapshot can count before it is tagged, and backups can be verified.
+ */
+export const LEVEL_OF_VOLUME_COPIES = 10;
 
 /** The level assumed for a member that reports none. Managers at level 1 did not report their level. */
 export const FEATURE_LEVEL_UNSAID = 1;

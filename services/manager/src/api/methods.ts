@@ -219,6 +219,8 @@ export const OPERATOR_METHODS: MethodTable = {
     backUpVolume: CHANGE_VOLUME,
     listVolumeBackups: { ...VIEW, ...LEADER_READ, object: 'pin', scope: inHandler, filter: filters.backupList },
     restoreVolume: CHANGE_VOLUME,
+    undoVolumeRestore: CHANGE_VOLUME,
+    verifyVolume: CHANGE_VOLUME,
   },
   Proxy: {
     updateProxy: { ...WRITE, ...ADMIN, object: 'cluster' },

@@ -232,6 +232,9 @@ export const SERVICE_FIELDS: Rows<ServiceSpec> = {
           retention: { fields: open('last', 'hourly', 'daily', 'weekly', 'monthly', 'yearly') },
           dumpCommand: { redact: redactCommand },
           restoreCommand: { redact: redactCommand },
+          verification: {
+            fields: { schedule: { fields: open('cron', 'timeZone') }, checkCommand: { redact: redactCommand } },
+          },
         },
       },
     },

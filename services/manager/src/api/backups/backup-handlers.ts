@@ -71,6 +71,9 @@ export function backupHandlers(
       };
     }),
 
+    undoVolumeRestore: () => Promise.reject(new RpcError('unimplemented', 'A restore cannot be undone yet.')),
+    verifyVolume: () => Promise.reject(new RpcError('unimplemented', 'A backup cannot be verified yet.')),
+
     restoreVolume: handle(async (request, context, view) => {
       const { name, node, source } = request;
       const targetsIn = (now: StoreView, wanted: Node | undefined): readonly Node[] => {
