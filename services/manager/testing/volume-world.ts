@@ -1,22 +1,32 @@
-import type { VolumeOperation, VolumePin } from '@skep/contracts';
+import type { Service, Task, VolumeOperation, VolumePin } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api';
-import { EMPTY_META } from '@skep/objects';
-import { anId, aNode, VirtualClock } from '@skep/testing';
+import { EMPTY_META, isTerminal, localVolumesOf, TASK_ID_LABEL } from '@skep/objects';
+import { aCluster, anId, aNode, aService, aTask, SimRandom, VirtualClock } from '@skep/testing';
 import type { EnginePool } from '../src/pool/engine-pool.ts';
 import type { EngineRequest } from '../src/pool/node-engine.ts';
+import { CopyController } from '../src/volume-data/copies/copy-controller.ts';
+import type { HelperSpec } from '../src/volume-data/helper-containers/helper-spec.ts';
 import { OperationProgress } from '../src/volume-data/operation-progress.ts';
 import { OperationController } from '../src/volume-data/operations/operation-controller.ts';
-import { operationsOf, startOperation } from '../src/volume-data/operations/operation-records.ts';
+import {
+  type OperationRequest,
+  operationsOf,
+  startOperation,
+} from '../src/volume-data/operations/operation-records.ts';
 import { OperationRun, type OperationRunner } from '../src/volume-data/operations/operation-run.ts';
 import type { VolumeDataContext } from '../src/volume-data/volume-data-context.ts';
 import { MemoryReplicatedStore } from './memory-replicated-store.ts';
 import { silentLogger } from './silent-logger.ts';
 
+const TICK_MS = 200;
+
 interface FakeContainer {
   readonly Id: string;
   readonly volume: string;
   readonly Labels: Readonly<Record<string, string>>;
+  readonly Mounts?: readonly object[];
   isRunning: boolean;
+  isPaused?: boolean;
 }
 
 /** An engine whose volumes each hold one text. Undefined stands for a volume whose data directory was renamed. */
@@ -24,7 +34,11 @@ class FakeVolumeEngine {
   readonly name: string;
   readonly nodeId: string;
   readonly volumes = new Map<string, string | undefined>();
+  readonly stamps = new Map<string, string>();
   readonly containers: FakeContainer[] = [];
+  /** The volumes that were written after the last swap. */
+  readonly written = new Set<string>();
+  roomBytes = 1e9;
   isUp = true;
   private readonly world: VolumeWorld;
 
@@ -48,19 +62,61 @@ class FakeVolumeEngine {
     return answer;
   }
 
+  /** What the helpers' scripts do. Those that rename have their own test. */
+  async runHelper({ role, command, volumes = [] }: Omit<HelperSpec, 'operationId'>, signal: AbortSignal) {
+    if (role === 'room-guard') await this.world.clock.sleep(Number.MAX_SAFE_INTEGER, signal);
+    await this.step(signal);
+    const names = command.slice(role.endsWith('stamps') ? 4 : 5);
+    const lines: unknown[] = [];
+    if (role === 'room') lines.push(this.roomBytes);
+    if (role === 'measure') lines.push(...volumes.map(() => 1));
+    if (role === 'find-anonymous') lines.push(...volumes.map(({ target }) => target));
+    if (role === 'find-changes') lines.push(...this.written);
+    if (role === 'read-stamps') lines.push(...names.map((name) => this.stamps.get(name) ?? ''));
+    while (role === 'write-stamps' && names.length > 0) this.stamps.set(names.shift() ?? '', names.shift() ?? '');
+    while (role.endsWith('install') && names.length > 0) {
+      const [real = '', staging = '', aside = ''] = names.splice(0, 3);
+      const renames = role === 'install' ? this.swap(real, staging, aside) : this.unswap(real, staging, aside);
+      for (const [from, to] of renames) await this.rename(from, to, signal);
+      if (role === 'uninstall' && this.volumes.has(real)) this.volumes.set(real, this.volumes.get(real) ?? '');
+      if (this.volumes.get(aside)) lines.push(aside);
+    }
+    await this.step(signal);
+    return { exitCode: 0, stdout: lines.join('\n'), stderr: '' };
+  }
+
+  private *swap(real: string, staging: string, aside: string): Iterable<readonly [string, string]> {
+    if (this.volumes.get(staging) === undefined) return;
+    if (this.volumes.get(real)) yield [real, aside];
+    yield [staging, real];
+  }
+
+  private *unswap(real: string, staging: string, aside: string): Iterable<readonly [string, string]> {
+    if (this.volumes.has(staging) && this.volumes.get(staging) === undefined) yield [real, staging];
+    if (this.volumes.get(aside)) yield [aside, real];
+  }
+
+  private async rename(from: string, to: string, signal: AbortSignal): Promise<void> {
+    await this.step(signal);
+    if (this.volumes.get(to) || !this.volumes.has(to)) throw new Error(`cannot rename ${from} to ${to}`);
+    this.volumes.set(to, this.volumes.get(from)).set(from, undefined);
+  }
+
   private answer({ method = 'GET', path, query, json }: EngineRequest): unknown {
     const [, kind, id = '', verb] = path.split('/');
+    const describe = (Name: string) => ({ Name, Driver: 'local', Mountpoint: `/volumes/${Name}/_data` });
     if (path === '/volumes/create') return this.volumes.set((json as { Name: string }).Name, '');
-    if (kind === 'volumes' && method === 'DELETE') return this.volumes.delete(id);
-    if (kind === 'volumes')
-      return this.volumes.has(id) ? { Driver: 'local', Mountpoint: `/volumes/${id}/_data` } : undefined;
+    if (path === '/volumes') return { Volumes: [...this.volumes.keys()].map(describe) };
+    if (kind === 'volumes' && method === 'DELETE') return this.volumes.delete(id) && this.stamps.delete(id);
+    if (kind === 'volumes') return this.volumes.has(id) ? describe(id) : undefined;
     if (path === '/containers/json') {
       const { volume = [] } = JSON.parse((query as { filters: string }).filters) as { volume?: string[] };
       return this.containers.filter((one) => one.isRunning && volume.includes(one.volume));
     }
     const container = this.containers.find(({ Id }) => Id === id);
-    if (container !== undefined && verb !== 'json') container.isRunning = verb === 'start';
-    return { HostConfig: {} };
+    if (container !== undefined && verb?.endsWith('pause')) container.isPaused = verb === 'pause';
+    else if (container !== undefined && verb !== 'json') container.isRunning = verb === 'start';
+    return { HostConfig: {}, State: { Running: container?.isRunning, Paused: container?.isPaused, Health: {} } };
   }
 }
 
@@ -71,28 +127,22 @@ export class VolumeWorld {
   readonly source: FakeVolumeEngine = new FakeVolumeEngine(this, 'source');
   readonly target: FakeVolumeEngine = new FakeVolumeEngine(this, 'target');
   onStep = (): void => undefined;
-  private readonly runner: OperationRunner;
+  /** Whether a task comes up on a node with this data in its first volume. */
+  worksWith = (_data: string | undefined, _node: string): boolean => true;
+  private readonly runners: readonly OperationRunner[];
+  private readonly random = new SimRandom(1);
   private readonly leaders: Promise<void>[] = [];
+  private readonly ended = new AbortController();
   private leading = new AbortController();
+  private ticking: Promise<void> | undefined;
 
-  constructor(runner: OperationRunner) {
-    this.runner = runner;
-    const meta = EMPTY_META;
+  constructor(...runners: OperationRunner[]) {
+    this.runners = runners;
+    this.put('cluster', aCluster({ featureLevel: 10 }));
     for (const { name, nodeId } of [this.source, this.target]) {
-      this.store.seed({
-        action: 'create',
-        kind: 'node',
-        object: aNode({ id: nodeId, description: { hostname: name } }),
-      });
+      this.put('node', aNode({ id: nodeId, description: { hostname: name }, status: { state: 'ready' } }));
     }
-    for (const id of ['data', 'wal']) {
-      this.source.volumes.set(id, `${id} 1`);
-      this.store.seed({
-        action: 'create',
-        kind: 'pin',
-        object: { id, meta, nodeId: this.source.nodeId, unused: false },
-      });
-    }
+    for (const id of ['data', 'wal']) this.addVolume(id);
   }
 
   get pins(): readonly VolumePin[] {
@@ -100,57 +150,162 @@ export class VolumeWorld {
   }
 
   get operation(): VolumeOperation | undefined {
-    return operationsOf(this.pins[0])[0];
+    return operationsOf(this.store.view.get('pin', 'data'))[0];
   }
 
-  start(): void {
-    const request = { id: anId('op'), kind: this.runner.kind, nowMs: 0, targetNodeId: this.target.nodeId };
-    this.store.seed(...startOperation(this.pins, request).change.actions);
-    this.changeLeader();
+  /** The tasks that run. */
+  get running(): readonly Task[] {
+    return this.store.view.list('task').filter(({ status }) => status.state === 'running');
+  }
+
+  put(kind: 'cluster' | 'node' | 'pin' | 'secret' | 'service' | 'task', object: { readonly id: string }): void {
+    const action = this.store.view.get(kind, object.id) === undefined ? 'create' : 'update';
+    this.store.seed({ action, kind, object } as never);
+  }
+
+  addVolume(id: string): void {
+    this.source.volumes.set(id, `${id} 1`);
+    const place = { nodeId: this.source.nodeId, hostname: 'source' };
+    this.put('pin', { id, meta: EMPTY_META, ...place, unused: false, created: true } as VolumePin);
+  }
+
+  /** Adds a service with these volumes, and a stand-in for the orchestrator and the workers. */
+  addService(name: string, volumes: readonly string[], spec: object = {}): void {
+    const mounts = volumes.map((source) => ({ type: 'volume', source, target: `/${source}`, readOnly: false }));
+    const service = aService({
+      id: anId(name),
+      spec: { annotations: { name }, task: { container: { mounts } }, ...spec },
+    } as never);
+    this.put('service', service);
+    this.reconcile(service);
+    this.ticking ??= this.tick();
+  }
+
+  /** Starts an operation on the pins, by default a move of all of them or what the first runner does. */
+  start(request: Partial<OperationRequest> = {}, pins = this.pins): void {
+    const defaults = {
+      id: this.random.objectId(),
+      kind: this.runners[0]?.kind ?? 'move',
+      nowMs: this.clock.wallTimeMs(),
+    };
+    this.store.seed(
+      ...startOperation(pins, { ...defaults, targetNodeId: this.target.nodeId, ...request }).change.actions,
+    );
+    if (this.leaders.length === 0) this.changeLeader();
   }
 
   changeLeader(): void {
     this.leading.abort();
     this.leading = new AbortController();
-    const engines = [this.source, this.target];
     const pool = {
-      engines: () => engines.filter(({ isUp }) => isUp),
-      engine: (id: string) => engines.find(({ nodeId }) => nodeId === id),
+      engines: () => [this.source, this.target].filter(({ isUp }) => isUp),
+      engine: (id: string) => this.engine(id),
+      askAll: () => Promise.resolve({ answers: [] }),
     } as unknown as EnginePool;
-    const { store, clock } = this;
-    const context = { store, clock, pool, logger: silentLogger(), progress: new OperationProgress() } as unknown;
-    const controller = new OperationController(context as VolumeDataContext, this.runner, (operation, signal) => {
-      const run = new OperationRun(context as VolumeDataContext, operation, signal);
-      run.runHelper = (_nodeId, { command }) => this.swap(command.slice(5), signal);
+    const { store, clock, random } = this;
+    const images = { ensure: () => Promise.resolve(true) };
+    const parts = { store, clock, random, pool, images, logger: silentLogger(), progress: new OperationProgress() };
+    const context = parts as unknown as VolumeDataContext;
+    const createRun = (operation: VolumeOperation, signal: AbortSignal): OperationRun => {
+      const run = new OperationRun(context, operation, signal);
+      run.runHelper = (nodeId, spec, options) =>
+        this.engine(nodeId).runHelper(spec, AbortSignal.any([run.signal, options?.signal ?? run.signal]));
+      run.startHelper = () => Promise.resolve(undefined as never);
       return run;
-    });
-    this.leaders.push(controller.run(this.leading.signal));
+    };
+    const controllers = [
+      ...this.runners.map((runner) => new OperationController(context, runner, createRun)),
+      new CopyController(
+        context,
+        ({ nodeId }, signal) =>
+          (spec) =>
+            this.engine(nodeId).runHelper(spec, signal),
+      ),
+    ];
+    this.leaders.push(...controllers.map((controller) => controller.run(this.leading.signal)));
   }
 
-  /** Rejects if a leader has failed. */
+  /** Lets time pass until no operation is running, or for so long. */
+  async settle(limitMs = 300_000): Promise<void> {
+    for (let waitedMs = 0; this.pins.some(({ operation }) => operation) && waitedMs < limitMs; waitedMs += 2_000) {
+      await this.clock.advance(2_000);
+    }
+  }
+
+  /** Lets the operations end, brings all nodes back, and stops. Rejects if a leader has failed. */
+  async finish(): Promise<void> {
+    await this.settle();
+    this.source.isUp = true;
+    this.target.isUp = true;
+    await this.settle();
+    await this.clock.advance(6_000);
+    await this.stop();
+  }
+
   async stop(): Promise<void> {
     this.leading.abort();
-    await Promise.all(this.leaders);
+    this.ended.abort();
+    await Promise.all([...this.leaders, this.ticking]);
   }
 
-  /** The renames of SWAP_SCRIPT, which has its own test. */
-  private async swap(names: string[], signal: AbortSignal): ReturnType<OperationRun['runHelper']> {
-    const { volumes } = this.target;
-    const rename = async (from: string, to: string): Promise<void> => {
-      await this.target.step(signal);
-      if (volumes.get(to) || !volumes.has(to)) throw new Error(`cannot rename ${from} to ${to}`);
-      volumes.set(to, volumes.get(from)).set(from, undefined);
-    };
-    let stdout = '';
-    while (names.length > 0) {
-      const [real = '', staging = '', aside = ''] = names.splice(0, 3);
-      if (volumes.get(staging) !== undefined) {
-        if (volumes.get(real)) await rename(real, aside);
-        await rename(staging, real);
+  private engine(nodeId: string): FakeVolumeEngine {
+    return nodeId === this.source.nodeId ? this.source : this.target;
+  }
+
+  private async tick(): Promise<void> {
+    const { view } = this.store;
+    while (!this.ended.signal.aborted) {
+      await this.clock.sleep(TICK_MS, this.ended.signal);
+      for (const service of view.list('service')) this.reconcile(service);
+      for (const task of view.list('task').filter(({ serviceId }) => view.get('service', serviceId) === undefined)) {
+        this.engine(task.nodeId).containers.find(({ Id }) => Id === task.id)!.isRunning = false;
+        this.store.seed({ action: 'remove', kind: 'task', id: task.id });
       }
-      if (volumes.get(aside)) stdout += `${aside}\n`;
     }
-    await this.target.step(signal);
-    return { exitCode: 0, stdout, stderr: '' };
+  }
+
+  private reconcile({ id: serviceId, spec }: Service): void {
+    const { view } = this.store;
+    const nowMs = this.clock.wallTimeMs();
+    const tasks = view.tasksOfService(serviceId);
+    const named = { id: this.random.objectId(), serviceId, serviceName: spec.annotations.name, slot: 1 };
+    const task = { ...aTask(named), spec: spec.task };
+    const names = localVolumesOf(task).map(({ name }) => name);
+    const pins = names.flatMap((name) => view.get('pin', name) ?? []);
+    const isHeld = pins.some(({ operation }) => operation?.stopsUsers);
+    const live = tasks.find(({ status }) => !isTerminal(status.state));
+    const engine = this.engine(live?.nodeId ?? pins[0]?.nodeId ?? this.operation?.targetNodeId ?? '');
+    if (!engine.isUp) return;
+    if (live !== undefined && isHeld) {
+      engine.containers.find(({ Id }) => Id === live.id)!.isRunning = false;
+      this.put('task', { ...live, desiredState: 'shutdown', status: { ...live.status, state: 'shutdown' } } as Task);
+    }
+    const mayRestart = spec.task.restart?.condition !== 'none' || tasks.length === 0;
+    const isBackingOff = tasks.some(({ status }) => status.state === 'failed' && nowMs - status.timestampMs < 5_000);
+    if (live !== undefined || isHeld || !mayRestart || isBackingOff) return;
+    const [volume = ''] = names;
+    const isRunning = this.worksWith(engine.volumes.get(volume), engine.name);
+    engine.containers.push({ Id: task.id, volume, Labels: { [TASK_ID_LABEL]: task.id }, isRunning });
+    const outcome = isRunning ? { state: 'running' } : { state: 'failed', error: 'it crashed' };
+    const status = { ...task.status, ...outcome, timestampMs: nowMs, container: { containerId: task.id } };
+    this.put('task', { ...task, nodeId: engine.nodeId, desiredState: 'running', status } as Task);
+  }
+}
+
+/** Runs one operation for each step, with a failure at that step. Returns the states in which they ended. */
+export async function failAtEveryStep(
+  start: () => VolumeWorld | Promise<VolumeWorld>,
+  fail: (world: VolumeWorld) => void,
+  check: (world: VolumeWorld) => void,
+): Promise<readonly string[]> {
+  const states = new Set<string>();
+  for (let failing = 1; ; failing += 1) {
+    const world = await start();
+    let steps = 0;
+    world.onStep = () => void ((steps += 1) === failing && fail(world));
+    await world.finish();
+    if (steps < failing) return [...states].sort();
+    check(world);
+    states.add(world.operation?.state ?? 'none');
   }
 }

@@ -8,7 +8,7 @@ const SEPARATORS = /\{\{[^{}]*\}\}|[\s,;&"'\\]/;
 /** The engine's error for a failed mount quotes the volume's options, which no spec has if the volume existed. */
 const MOUNT_OPTIONS = /(?<=\bmount\b.{0,4096}, data: ).*?(?=: [^:]*$|$)/s;
 /** The fields of statuses and answers that hold sentences. */
-const TEXT_FIELD = /^(summary|text|problem|remedy|notes|message|warnings?|\w*([eE]rror|[rR]eason))$/;
+const TEXT_FIELD = /^(summary|text|problem|remedy|notes|message|unhealthy|failure|warnings?|\w*([eE]rror|[rR]eason))$/;
 
 type TextMap = Readonly<Record<string, string>>;
 

@@ -225,15 +225,43 @@ export {
   repositoryDirectoryOf,
 } from './backups/backup-settings.ts';
 export {
+  findDebris,
+  findExpired,
+  findExpiredBackups,
+  findUntagged,
+  type RetentionRule,
+} from './backups/snapshot-tidying.ts';
+export {
+  ADOPTION,
+  copiesNewerThan,
+  copyRecordsOf,
+  type CopyStamp,
+  currentCopyOf,
+  formatStamp,
+  formerCopiesOf,
+  minuteOf,
+  parseStamp,
+  replacedCopyOf,
+  retiredRecords,
+  succeededRecords,
+  withCopyRecords,
+  withIdentifiedCopy,
+} from './volume-copies.ts';
+export {
   chooseSnapshot,
+  confirmationTag,
   findTakeoverProblem,
   GOOD_TAG,
+  isSnapshot,
   latestSnapshot,
+  RECEIPT_TAG,
   type RepositorySnapshot,
-  seriesTags,
+  setOf,
+  shortSnapshotId,
   snapshotTag,
   toVolumeSnapshots,
   volumeTags,
+  withConfirmedTags,
 } from './backups/volume-snapshots.ts';
 export { blockingFaultOf, isShuttingDown } from './node-condition.ts';
 export {

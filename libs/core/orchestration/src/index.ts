@@ -52,3 +52,4 @@ export { withResumedRollback, withResumedWait, withRetry } from './retry.ts';
 export { withSkippedRun } from './skip-run.ts';
 export { updateFailureOf } from './update-reasons.ts';
 export { MIGRATION_STOPPED, runningMigrationOf } from './migrations.ts';
+export { findAbsentPeer, judgeMember, type Member, type MemberVerdict, membersOf } from './volumes/volume-members.ts';

@@ -19,3 +19,5 @@ export { holdersOf, lastUserOf, siteOf } from './local-volumes/volume-site.ts';
 export { firstPinAt, pinAt, pinRemoval, pinWrite, placeOfPin } from './local-volumes/pin-changes.ts';
 export { servicesMounting, tasksMounting, volumesBoundTogether } from './local-volumes/volume-users.ts';
 export { findUnmetConstraint } from './node-constraints.ts';
+export { type FoundCopy, resolveDoubt, withDoubt } from './local-volumes/pin-doubts.ts';
+export { findNewerCopy, newerCopyOffer } from './local-volumes/newer-copy.ts';

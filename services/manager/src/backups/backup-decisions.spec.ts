@@ -8,8 +8,8 @@ import { restoreTargets } from '../api/backups/restore-target.ts';
 import { computeSettings } from '../api/backups/settings-plan.ts';
 import { prepareSpec } from '../api/services/service-draft.ts';
 import { backupSchedules } from './backup-schedules.ts';
-import { loadingSpecOf } from './loading-service.ts';
 import { repositoryOf } from './restic/repository.ts';
+import { scratchSpecOf } from './scratch-service.ts';
 import { volumesWithPolicies } from './volume-policies.ts';
 
 const HOUR_MS = 3_600_000;
@@ -139,17 +139,13 @@ describe('a restore', () => {
   });
 
   it("loads a dump in a copy of the service that cannot reach the original's data", () => {
-    const { service } = setUp({ mounts: [mount('shop_db'), mount('wal'), mount('/srv', { type: 'bind' })] });
-    const spec = loadingSpecOf(service, {
-      operationId: 'op',
-      nodeId: anId('b'),
-      volume: 'shop_db',
-      staging: 'staging',
-    });
+    const binds = ['/srv', '/run/docker.sock'].map((path) => mount(path, { type: 'bind' }));
+    const { view, service } = setUp({ mounts: [mount('shop_db'), mount('wal'), ...binds] });
+    const spec = scratchSpecOf(view, service, { id: 'op', targetNodeId: anId('b'), volumes: ['shop_db'] });
     expect(validateServiceSpec(spec)).toEqual([]);
     expect(spec.task).toMatchObject({
       networks: [{ target: 'none' }],
-      container: { mounts: [{ source: 'staging' }, { source: '' }, { source: '/srv', readOnly: true }] },
+      container: { mounts: [{ source: 'skep-staging-op-0' }, { source: '' }, { source: '/srv', readOnly: true }] },
     });
   });
 });

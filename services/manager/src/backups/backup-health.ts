@@ -24,6 +24,18 @@ export function volumeBackupHealth(view: StoreView, nowMs: number): readonly Bac
   });
 }
 
+/** The same about verifications, for each volume that has a schedule for them or whose last one failed. */
+export function verificationHealth(view: StoreView, nowMs: number): readonly BackupHealth[] {
+  return view.list('pin').flatMap(({ id: name, backup }) => {
+    const { error, succeededAtMs, schedule: status } = backup?.verification ?? {};
+    if (error === undefined && status === undefined) return [];
+    // Without a backup, that is the problem.
+    const schedule = backup?.succeededAtMs === undefined ? undefined : status?.schedule;
+    const sinceMs = Math.max(status?.sinceMs ?? 0, succeededAtMs === undefined ? (backup?.succeededAtMs ?? 0) : 0);
+    return [{ name, error, succeededAtMs, isOverdue: isLate(schedule, [succeededAtMs, sinceMs], nowMs) }];
+  });
+}
+
 /** Empty unless the state has a schedule. */
 export function stateBackupHealth(view: StoreView, nowMs: number): readonly BackupHealth[] {
   const cluster = view.cluster();

@@ -1,13 +1,20 @@
 import { mustExist } from '@skep/base';
-import type { BackupSchedule, BackupScheduleStatus, VolumeBackupPolicy, VolumePin } from '@skep/contracts';
+import type { BackupScheduleStatus, VerificationStatus, VolumeBackupPolicy, VolumePin } from '@skep/contracts';
 import { computeScheduleStep, NO_BACKUP_REPOSITORY, volumeRemedy } from '@skep/objects';
-import { pinWrite, placeOfPin } from '@skep/scheduling';
+import { placeOfPin } from '@skep/scheduling';
 import type { ChangeEvent, StoreView } from '@skep/store';
 import type { KeyedDecision, KeyedPlan } from '../reconcile/keyed-controller.ts';
 import { isAway } from '../volume-data/moves/move-refusals.ts';
-import { startOperation, withEndedOperation } from '../volume-data/operations/operation-records.ts';
+import {
+  busyRefusal,
+  startOperation,
+  withEndedOperation,
+  writePins,
+} from '../volume-data/operations/operation-records.ts';
+import { kindOf } from '../volume-data/operations/phases.ts';
 import { withBackupResult } from './backup-runner.ts';
-import { fromBackupParameters } from './operation-parameters.ts';
+import { backupSetOf, methodOfSet, verifiedSetOf } from './backup-sets.ts';
+import { type BackupParameters, fromBackupParameters } from './operation-parameters.ts';
 import { volumesWithPolicies } from './volume-policies.ts';
 
 const ALL = ['schedules'];
@@ -20,7 +27,18 @@ interface Occasion {
   readonly newId: () => string;
 }
 
-/** Starts the backups of volumes that are due, and records those that cannot start as failures. */
+/** One pass over the pins. `latest` gives a pin with the changes so far. */
+interface Pass extends Occasion {
+  readonly latest: (pin: VolumePin) => VolumePin;
+}
+
+/** The pins that change, and when to look again. */
+interface Step {
+  readonly pins?: readonly VolumePin[];
+  readonly untilMs?: number;
+}
+
+/** Starts the backups and verifications that are due, and records the backups that cannot start as failures. */
 export function backupSchedules(newId: () => string): KeyedDecision {
   return {
     name: 'backup-schedules',
@@ -52,53 +70,85 @@ function concerns(event: ChangeEvent): boolean {
 function computeSchedules(occasion: Occasion): KeyedPlan {
   const { view, nowMs } = occasion;
   const policies = volumesWithPolicies(view);
-  const changed: VolumePin[] = [];
+  const changed = new Map<string, VolumePin>();
+  const latest = (pin: VolumePin): VolumePin => changed.get(pin.id) ?? pin;
   let requeueAtMs: number | undefined;
-  for (const pin of view.list('pin')) {
-    const policy = policies.get(pin.id)?.policy;
-    if (policy?.schedule === undefined) {
-      if (pin.backup?.schedule !== undefined) changed.push(withoutSchedule(pin));
-      continue;
+  // A backup goes before a verification that is due at the same time.
+  for (const compute of [computeBackup, computeVerification]) {
+    for (const pin of view.list('pin')) {
+      const { pins = [], untilMs } = compute({ ...occasion, latest }, latest(pin), policies.get(pin.id)?.policy);
+      for (const after of pins) changed.set(after.id, after);
+      if (untilMs !== undefined) requeueAtMs = Math.min(requeueAtMs ?? nowMs + SLEEP_MS_MAX, untilMs);
     }
-    const { after, untilMs = Number.POSITIVE_INFINITY } = computePin(occasion, pin, policy, policy.schedule);
-    if (after !== pin) changed.push(after);
-    requeueAtMs = Math.min(requeueAtMs ?? nowMs + SLEEP_MS_MAX, untilMs);
   }
-  return { changes: changed.map(pinWrite), ...(requeueAtMs !== undefined && { requeueAtMs }) };
+  // The pins of one operation change together.
+  const groups = Map.groupBy(changed.values(), ({ id, operation }) => operation?.id ?? id);
+  return { changes: [...groups.values()].map(writePins), ...(requeueAtMs !== undefined && { requeueAtMs }) };
 }
 
-function computePin(
-  occasion: Occasion,
-  pin: VolumePin,
-  policy: VolumeBackupPolicy,
-  schedule: BackupSchedule,
-): { readonly after: VolumePin; readonly untilMs?: number | undefined } {
-  const step = computeScheduleStep(schedule, pin.backup?.schedule, occasion.nowMs);
-  const obstacle = backupObstacleOf(occasion.view, pin);
+function computeBackup(pass: Pass, pin: VolumePin, policy: VolumeBackupPolicy | undefined): Step {
+  if (policy?.schedule === undefined) return pin.backup?.schedule === undefined ? {} : { pins: [withoutSchedule(pin)] };
+  const { view, nowMs, newId } = pass;
+  const step = computeScheduleStep(policy.schedule, pin.backup?.schedule, nowMs);
+  const obstacle = backupObstacleOf(view, pin);
+  const request = { volume: pin.id, method: policy.method, isScheduled: true, allowsEmpty: false };
   const failed = (error: string): VolumePin =>
-    pin.operation !== undefined || pin.backup?.error === error ? pin : withFailure(occasion, pin, policy, error);
+    pin.operation !== undefined || pin.backup?.error === error ? pin : withFailure(pass, pin, request, error);
+  const later = (...pins: readonly VolumePin[]): Step => ({
+    pins: pins.filter((one) => one !== pin),
+    untilMs: nowMs + SLEEP_MS_MAX,
+  });
   if (step.kind === 'wait') {
-    // A missing repository is reported at once, not at night.
-    if (obstacle === NO_BACKUP_REPOSITORY) return { after: failed(obstacle), untilMs: step.untilMs };
     const { error, ...backup } = pin.backup ?? {};
-    return { after: error === NO_BACKUP_REPOSITORY ? { ...pin, backup } : pin, untilMs: step.untilMs };
+    const cleared = error === NO_BACKUP_REPOSITORY ? { ...pin, backup } : pin;
+    // A missing repository is reported at once, not at night.
+    const after = obstacle === NO_BACKUP_REPOSITORY ? failed(obstacle) : cleared;
+    return { ...later(after), untilMs: step.untilMs ?? nowMs + SLEEP_MS_MAX };
   }
-  if (step.kind === 'begin' || pin.operation?.kind === 'backup') return { after: withStatus(pin, step.status) };
-  if (pin.operation !== undefined) return { after: pin };
-  if (step.kind === 'miss') return { after: withStatus(failed(obstacle ?? step.error), step.status) };
+  const set = backupSetOf(view, pin, policy.method).map((one) => (one.id === pin.id ? pin : pass.latest(one)));
+  const { operation: running } = pin;
+  const isCovered = running && kindOf(running) === 'backup' && set.every(({ id }) => running.volumes.includes(id));
+  if (step.kind === 'begin' || isCovered === true) return later(withStatus(pin, step.status));
+  if (set.some(({ operation, doubt }) => operation !== undefined || doubt?.conflict === '')) return later();
+  if (step.kind === 'miss') return later(withStatus(failed(obstacle ?? step.error), step.status));
   // It stays due, and starts if the obstacle goes in time.
-  if (obstacle !== undefined) return { after: failed(obstacle) };
-  return { after: withStatus(withBackup(occasion, pin, policy), step.status) };
+  const refusal = obstacle ?? set.map(busyRefusal).find((one) => one !== undefined);
+  if (refusal !== undefined) return later(failed(refusal));
+  const parameters = fromBackupParameters({ ...request, method: methodOfSet(view, set, policy.method) });
+  const { operation } = startOperation(set, { id: newId(), kind: 'backup', nowMs, parameters });
+  return later(...set.map((one) => ({ ...(one === pin ? withStatus(pin, step.status) : one), operation })));
 }
 
-function withBackup({ nowMs, newId }: Occasion, pin: VolumePin, { method }: VolumeBackupPolicy): VolumePin {
-  const parameters = fromBackupParameters({ method, isScheduled: true, allowsEmpty: false });
-  return { ...pin, operation: startOperation([pin], { id: newId(), kind: 'backup', nowMs, parameters }).operation };
+/** A verification stops nothing, so it runs however late it is. */
+function computeVerification(pass: Pass, pin: VolumePin, policy: VolumeBackupPolicy | undefined): Step {
+  const { view, nowMs, newId } = pass;
+  const { schedule: before, error: _, ...results } = pin.backup?.verification ?? {};
+  const withVerification = (verification: VerificationStatus): VolumePin => ({
+    ...pin,
+    backup: { ...pin.backup, verification },
+  });
+  const schedule = policy?.verification?.schedule;
+  if (policy === undefined || schedule === undefined)
+    return before === undefined ? {} : { pins: [withVerification(results)] };
+  const step = computeScheduleStep(schedule, before, nowMs);
+  const untilMs = nowMs + SLEEP_MS_MAX;
+  if (step.kind === 'wait') return { untilMs: step.untilMs ?? untilMs };
+  const handled = withVerification({ ...pin.backup?.verification, schedule: step.status });
+  const isCovered = pin.operation?.verifies === true;
+  if (step.kind === 'begin' || isCovered || pin.backup?.succeededAtMs === undefined)
+    return { pins: [handled], untilMs };
+  const set = verifiedSetOf(view, pin, policy.method).map((one) => (one.id === pin.id ? handled : pass.latest(one)));
+  if (backupObstacleOf(view, pin) !== undefined || set.some((one) => busyRefusal(one) !== undefined))
+    return { untilMs };
+  const request = { id: newId(), kind: 'verification', nowMs, targetNodeId: pin.nodeId } as const;
+  const { operation } = startOperation(set, { ...request, parameters: { volume: pin.id } });
+  return { pins: set.map((one) => ({ ...one, operation })), untilMs };
 }
 
-function withFailure(occasion: Occasion, pin: VolumePin, policy: VolumeBackupPolicy, error: string): VolumePin {
-  const result = { state: 'failed', error, needsCleanup: false } as const;
-  const ended = withEndedOperation(withBackup(occasion, pin, policy), result, occasion.nowMs);
+function withFailure({ nowMs, newId }: Occasion, pin: VolumePin, request: BackupParameters, error: string): VolumePin {
+  const parameters = fromBackupParameters(request);
+  const { operation } = startOperation([pin], { id: newId(), kind: 'backup', nowMs, parameters });
+  const ended = withEndedOperation({ ...pin, operation }, { state: 'failed', error, needsCleanup: false }, nowMs);
   return withBackupResult(ended, mustExist(ended.history?.items[0], 'the failed backup'));
 }
 

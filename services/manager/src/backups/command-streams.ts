@@ -2,8 +2,13 @@ import { randomBytes } from 'node:crypto';
 import type { Writable } from 'node:stream';
 
 const EXIT_CODE_DIGITS = 3;
-/** Arguments: the marker, then the command. The shell stays until its input is closed. */
-const TRAILER_SCRIPT = 'marker=$1; shift; "$@" </dev/null; printf "%s%03d" "$marker" $?; read -r _';
+/**
+ * Arguments: the marker, then the command. The shell stays until its input is closed, and then ends its process group,
+ * so that a command which hangs does not outlast its reader.
+ */
+const TRAILER_SCRIPT =
+  'marker=$1; shift; { "$@" </dev/null; printf "%s%03d" "$marker" $?; } & read -r _; ' +
+  'trap "" TERM; kill -TERM -$$ 2>/dev/null; exit 0';
 
 /**
  * A command whose output is known to be complete. When a process exits while its reader is slow, the engine drops the

@@ -1,28 +1,26 @@
-import type { Task } from '@skep/contracts';
+import type { Task, VolumeSnapshot } from '@skep/contracts';
 import { Interruption, OperationFailure } from '../volume-data/operation-errors.ts';
 import type { OperationRun } from '../volume-data/operations/operation-run.ts';
 import { TrailedCommand, writeChunk } from './command-streams.ts';
-import { toRestoreParameters } from './operation-parameters.ts';
 import type { Restic } from './restic/restic.ts';
-import { DUMP_FILE } from './restic/snapshot-series.ts';
+import { DUMP_FILE } from './restic/snapshot-writer.ts';
 import { execInContainer, type TaskExec } from './task-exec.ts';
 
 const LOAD_DEADLINE_MS = 48 * 3_600_000;
 const EXIT_WAIT_MS_MAX = 30_000;
 
-/** Feeds the operation's dump to a restore command. Resolves if all of it was sent and the command succeeded. */
+/** Feeds a dump to a restore command. Resolves if all of it was sent and the command succeeded. */
 export async function loadDump(
   run: OperationRun,
   restic: Restic,
-  task: Task,
-  command: readonly string[],
+  { dump, task, command }: { readonly dump: VolumeSnapshot; readonly task: Task; readonly command: readonly string[] },
 ): Promise<void> {
   const over = new AbortController();
   const signal = AbortSignal.any([run.signal, over.signal, AbortSignal.timeout(LOAD_DEADLINE_MS)]);
   try {
     const exec = await execInContainer(restic.engine, task.status.container?.containerId ?? '', command, signal);
     exec.stdout.resume();
-    const isComplete = await sendDump(run, restic, exec, signal);
+    const isComplete = await sendDump(run, restic, { dump, exec }, signal);
     exec.stdin.end();
     const loss = await exec.ended;
     signal.throwIfAborted();
@@ -43,9 +41,15 @@ export async function loadDump(
 }
 
 /** False if the command stopped reading. */
-async function sendDump(run: OperationRun, restic: Restic, exec: TaskExec, signal: AbortSignal): Promise<boolean> {
-  const { snapshotId, sizeBytes } = toRestoreParameters(run.operation);
-  const trailed = new TrailedCommand(['restic', 'dump', '--no-lock', snapshotId, `/${DUMP_FILE}`]);
+async function sendDump(
+  run: OperationRun,
+  restic: Restic,
+  { dump, exec }: { readonly dump: VolumeSnapshot; readonly exec: TaskExec },
+  signal: AbortSignal,
+): Promise<boolean> {
+  const { id: snapshotId, sizeBytes } = dump;
+  const flags = ['--no-lock', ...(run.operation.verifies === true ? ['--no-cache'] : [])];
+  const trailed = new TrailedCommand(['restic', 'dump', ...flags, snapshotId, `/${DUMP_FILE}`]);
   const call = { purpose: 'read the dump', command: trailed.command };
   const helper = await restic.start(call, { signal });
   const exited = new AbortController();

@@ -47,6 +47,7 @@ export async function* dumpOutput(
   try {
     for await (const chunk of trailed.output(exec.stdout.iterator({ destroyOnReturn: false }))) {
       sizeBytes += chunk.length;
+      run.reportActivity();
       yield chunk;
     }
     // The shell now exits, after the last of the error output.

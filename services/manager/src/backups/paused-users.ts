@@ -1,15 +1,17 @@
 import type { NodeEngine } from '../pool/node-engine.ts';
 import { Interruption } from '../volume-data/operation-errors.ts';
 import type { OperationRun } from '../volume-data/operations/operation-run.ts';
+import { takeStopTurn } from '../volume-data/operations/stop-turn.ts';
 
 const ANSWER_DEADLINE_MS = 30_000;
 
-/** Does the work while every container with the operation's volume is paused. */
+/** Does the work while every container with the operation's volumes is paused. */
 export async function whilePaused<T>(run: OperationRun, work: () => Promise<T>): Promise<T> {
   const { sourceNodeId, volumes } = run.operation;
   const engine = run.context.pool.engine(sourceNodeId);
   const users = async (): Promise<string[]> =>
     (await run.node(sourceNodeId).usersOf(volumes)).map(({ id }) => id).sort();
+  await takeStopTurn(run, 'pause');
   const before = await users();
   // One that somebody else has paused stays paused.
   const paused = await Promise.all(before.map((id) => isPaused(engine, id)));

@@ -1,9 +1,32 @@
 import { Permits } from '@skep/adapter-system';
 
-/** Orders the leader's use of the repository, because restic fails on a lock instead of waiting for it. */
+/** Orders the leader's use of the repository as restic's locks do, because restic fails on a lock instead of waiting. */
 export class RepositoryTurns {
-  /** Backups and prunes. Tagging a snapshot needs the exclusive lock, so no two backups can overlap. */
-  readonly writing = new Permits(1);
-  /** Held during a prune. A restore takes no lock, and passes through here before it reads. */
-  readonly pruning = new Permits(1);
+  /** Held from reading the locks until the abandoned ones are removed. */
+  readonly unlocking = new Permits(1);
+  private readonly gate = new Permits(1);
+  private sharerCount = 0;
+  private isTaken = false;
+
+  /** For backups and restores, which can overlap. */
+  async share<T>(signal: AbortSignal, work: () => Promise<T>): Promise<T> {
+    this.sharerCount += 1;
+    try {
+      await this.gate.hold(signal, () => Promise.resolve());
+      return await work();
+    } finally {
+      this.sharerCount -= 1;
+    }
+  }
+
+  /** For tagging, forgetting and pruning. Resolves with undefined at once if the repository is in use. */
+  async tryAlone<T>(signal: AbortSignal, work: () => Promise<T>): Promise<T | undefined> {
+    if (this.sharerCount > 0 || this.isTaken) return undefined;
+    this.isTaken = true;
+    try {
+      return await this.gate.hold(signal, work);
+    } finally {
+      this.isTaken = false;
+    }
+  }
 }

@@ -1,8 +1,9 @@
 import { sealBackup } from '@skep/adapter-manager-state/backup';
 import { messageOf, mustExist } from '@skep/base';
-import type { BackupScheduleStatus, BackupSettings, StateBackupRun, StateBackups } from '@skep/contracts';
-import { computeScheduleStep, snapshotTag } from '@skep/objects';
+import type { BackupScheduleStatus, BackupSettings, StateBackupRun, StateBackups, VolumePin } from '@skep/contracts';
+import { computeScheduleStep, repositoryDirectoryOf, snapshotTag } from '@skep/objects';
 import type { Runnable } from '@skep/ports';
+import { pinWrite } from '@skep/scheduling';
 import type { ControlDependencies } from '../api/base/control-dependencies.ts';
 import type { NodeEngine } from '../pool/node-engine.ts';
 import { DirtyKeys } from '../reconcile/dirty-keys.ts';
@@ -12,10 +13,12 @@ import { Interruption } from '../volume-data/operation-errors.ts';
 import type { VolumeDataContext } from '../volume-data/volume-data-context.ts';
 import type { RepositoryTurns } from './repository-turns.ts';
 import { onAnyNode, ResticUnavailable } from './restic/any-node.ts';
+import { openRepository } from './restic/opening.ts';
 import { readPassword, repositoryOf } from './restic/repository.ts';
-import { UPKEEP_ID, withLockRetries } from './restic/repository-locks.ts';
+import { type LockContext, UPKEEP_ID, unlessLocked } from './restic/repository-locks.ts';
 import { Restic, ResticFailure } from './restic/restic.ts';
-import { SnapshotSeries } from './restic/snapshot-series.ts';
+import { SnapshotWriter } from './restic/snapshot-writer.ts';
+import { type Tidying, tidyRepository } from './restic/tidying.ts';
 import { stateMessages } from './state-messages.ts';
 
 const STATE_FILE = 'cluster.backup';
@@ -23,34 +26,51 @@ const STATE_RUNS_MAX = 10;
 const ERROR_LENGTH_MAX = 2_000;
 const PRUNE_PERIOD_MS = 7 * 24 * 3_600_000;
 const SLEEP_MS_MAX = 60_000;
+/** After the repository was found locked or in use. */
+const TIDY_RETRY_MS = 20_000;
+const PRUNE_RETRY_MS = 10 * 60_000;
+/** A stalled storage must not hold up the backups that wait for a prune, or the next backup of the state. */
+const PRUNE_DEADLINE_MS = 5 * 3_600_000;
+const STATE_DEADLINE_MS = 3_600_000;
+const STATE_ID = 'state';
 const WRITE_ATTEMPTS_MAX = 20;
 const BARRIER_DEADLINE_MS = 10_000;
 
 export type UpkeepContext = VolumeDataContext & Pick<ControlDependencies['raft'], 'captureState'>;
 
-/** Runs on the leader. Backs up the cluster's state on its schedule, and prunes the repository once a week. */
+/**
+ * Runs on the leader. Backs up the cluster's state on its schedule, tidies the repository after backups that could not,
+ * and prunes it once a week.
+ */
 export class RepositoryUpkeep implements Runnable {
   readonly name = 'backup-repository';
-  private readonly context: UpkeepContext;
-  private readonly turns: RepositoryTurns;
+  private readonly context: UpkeepContext & LockContext;
+  private readonly notBeforeMs = { tidy: 0, prune: 0 };
+  /** The node whose backup of the state is not tagged yet. */
+  private untidyNodeId: string | undefined;
 
   constructor(context: UpkeepContext, turns: RepositoryTurns) {
-    this.context = context;
-    this.turns = turns;
+    this.context = { ...context, turns };
   }
 
   async run(signal: AbortSignal): Promise<void> {
     const { store, clock } = this.context;
     const dirty = new DirtyKeys();
     const unsubscribe = store.subscribe(({ events }) => {
-      if (events.some(({ kind }) => kind === 'cluster')) dirty.mark('cluster');
+      if (events.some((one) => one.kind === 'cluster' || (one.kind === 'pin' && isUntidy(one.object))))
+        dirty.mark('due');
     });
     try {
       while (!signal.aborted) {
         dirty.take();
+        await this.maybeTidy(signal);
         await this.maybePrune(signal);
         const untilMs = (await this.reconcileState(signal)) ?? Number.POSITIVE_INFINITY;
-        const durationMs = Math.max(0, Math.min(untilMs - clock.wallTimeMs(), SLEEP_MS_MAX));
+        const isUntidyLeft = this.untidyNodeId !== undefined || store.view.list('pin').some(isUntidy);
+        const durationMs = Math.max(
+          0,
+          Math.min(untilMs - clock.wallTimeMs(), isUntidyLeft ? TIDY_RETRY_MS : SLEEP_MS_MAX),
+        );
         await dirty.wait(store.view.cluster()?.backups && { clock, durationMs }, signal);
       }
     } catch (error) {
@@ -69,12 +89,10 @@ export class RepositoryUpkeep implements Runnable {
     if (step.kind === 'wait') return step.untilMs;
     let result = step.kind === 'miss' ? { snapshotId: '', error: step.error } : undefined;
     if (step.kind === 'run') {
-      result = await this.turns.writing
-        .hold(signal, () => this.backUpState(state, signal))
-        .then(
-          (snapshotId) => ({ snapshotId, error: '' }),
-          (error: unknown) => ({ snapshotId: '', error: messageOf(error).slice(0, ERROR_LENGTH_MAX) }),
-        );
+      result = await this.backUpState(state, AbortSignal.any([signal, AbortSignal.timeout(STATE_DEADLINE_MS)])).then(
+        (snapshotId) => ({ snapshotId, error: '' }),
+        (error: unknown) => ({ snapshotId: '', error: messageOf(error).slice(0, ERROR_LENGTH_MAX) }),
+      );
     }
     signal.throwIfAborted();
     if (result !== undefined) logger[result.error === '' ? 'info' : 'warn']('state-backup-ended', result);
@@ -84,8 +102,8 @@ export class RepositoryUpkeep implements Runnable {
     return undefined;
   }
 
-  private backUpState({ passphraseSecretId, retention }: StateBackups, signal: AbortSignal): Promise<string> {
-    const { store, clock, pool, logger } = this.context;
+  private async backUpState({ passphraseSecretId }: StateBackups, signal: AbortSignal): Promise<string> {
+    const { store, clock, pool, turns } = this.context;
     const cluster = mustExist(store.view.cluster(), 'the cluster');
     const passphrase = readPassword(store.view, passphraseSecretId);
     const nodeId = store.members().find(({ raftId }) => raftId === store.leadership().leaderRaftId)?.nodeId ?? '';
@@ -95,57 +113,98 @@ export class RepositoryUpkeep implements Runnable {
     };
     const tags = ['state', snapshotTag('cluster', cluster.id)];
     return onAnyNode(pool.engines(), async (engine) => {
-      const restic = this.resticOn(engine, signal);
-      const series = new SnapshotSeries(this.context, restic, tags);
-      const untidy = await series.forgetUnfinished((await restic.open(tags)) ?? []);
-      const snapshotId = await series.commit(await series.saveStream(STATE_FILE, produce, { tags }));
-      const error = (await series.retain(retention)) ?? untidy;
-      if (error !== undefined) logger.warn('state-backups-not-removed', { error });
-      return snapshotId;
+      const restic = this.resticOn(engine, signal, STATE_ID);
+      const writer = new SnapshotWriter(this.context, restic);
+      const { snapshotId } = await turns.share(signal, async () => {
+        await openRepository(store.view, restic);
+        const draft = await writer.saveStream(STATE_FILE, produce, { tags });
+        await writer.commit(cluster.id, [draft]);
+        return draft;
+      });
+      const { isComplete, snapshots } = await this.tidy(engine, [], signal);
+      this.untidyNodeId = isComplete ? undefined : engine.nodeId;
+      return snapshots.find(({ formerId }) => formerId?.startsWith(snapshotId))?.id ?? snapshotId;
     });
   }
 
-  /** Waits for a moment without backups and restores. */
+  private async maybeTidy(signal: AbortSignal): Promise<void> {
+    const { store, pool, clock, logger } = this.context;
+    if (clock.monotonicMs() < this.notBeforeMs.tidy || store.view.cluster()?.backups === undefined) return;
+    const byNode = Map.groupBy(store.view.list('pin').filter(isUntidy), (pin) => pin.backup?.nodeId);
+    for (const nodeId of new Set([...byNode.keys(), ...(this.untidyNodeId === undefined ? [] : [this.untidyNodeId])])) {
+      const pins = byNode.get(nodeId) ?? [];
+      const isOwn = repositoryDirectoryOf(store.view.cluster()?.backups?.repository ?? '') !== undefined;
+      const engine = pool.engines().find((one) => one.nodeId === nodeId) ?? (isOwn ? undefined : pool.engines()[0]);
+      const due = pins.filter(({ backup }) => backup?.retentionDue === true).map(({ id }) => id);
+      if (engine === undefined || !(await this.tidy(engine, due, signal)).isComplete) {
+        this.notBeforeMs.tidy = clock.monotonicMs() + TIDY_RETRY_MS;
+        continue;
+      }
+      if (nodeId === this.untidyNodeId) this.untidyNodeId = undefined;
+      const tidied = pins.map(({ backup: { untidy: _, retentionDue: __, ...backup } = {}, ...pin }) => ({
+        ...pin,
+        backup,
+      }));
+      await proposeChanges(store, tidied.map(pinWrite), logger);
+    }
+  }
+
+  /** The backups count either way, so a failure is only logged. */
+  private async tidy(engine: NodeEngine, due: readonly string[], signal: AbortSignal): Promise<Tidying> {
+    try {
+      return await tidyRepository(this.context, this.resticOn(engine, signal), due);
+    } catch (error) {
+      signal.throwIfAborted();
+      this.context.logger.warn('backup-repository-not-tidied', { error });
+      return { isComplete: false, snapshots: [] };
+    }
+  }
+
+  /** Waits for a moment without backups, restores and other programs' locks. */
   private async maybePrune(signal: AbortSignal): Promise<void> {
-    const { store, clock, logger } = this.context;
-    const isDue = (): boolean =>
-      (store.view.cluster()?.backups?.prunedAtMs ?? Number.POSITIVE_INFINITY) + PRUNE_PERIOD_MS <= clock.wallTimeMs() &&
-      !store.view.list('pin').some(({ operation }) => operation?.kind === 'restore');
-    if (!isDue()) return;
-    const { writing, pruning } = this.turns;
-    const pruneError = await writing.hold(signal, () =>
-      pruning.hold(signal, async () => (isDue() ? this.prune(signal).then(() => '', messageOf) : undefined)),
-    );
+    const { store, clock, logger, turns } = this.context;
+    const dueAtMs = (store.view.cluster()?.backups?.prunedAtMs ?? Number.POSITIVE_INFINITY) + PRUNE_PERIOD_MS;
+    if (dueAtMs > clock.wallTimeMs() || clock.monotonicMs() < this.notBeforeMs.prune) return;
+    const pruneError = await turns.tryAlone(signal, async () => {
+      this.notBeforeMs.prune = clock.monotonicMs() + PRUNE_RETRY_MS;
+      const pruning = this.prune(AbortSignal.any([signal, AbortSignal.timeout(PRUNE_DEADLINE_MS)]));
+      return pruning.then((isDone) => (isDone ? '' : undefined), messageOf);
+    });
     signal.throwIfAborted();
     if (pruneError === undefined) return;
     logger[pruneError === '' ? 'info' : 'warn']('backup-repository-pruned', { error: pruneError });
     await this.update((now) => ({ ...now, prunedAtMs: clock.wallTimeMs(), pruneError }));
   }
 
-  private async prune(signal: AbortSignal): Promise<void> {
+  /** False if the repository was locked. */
+  private async prune(signal: AbortSignal): Promise<boolean> {
     const { pool, store } = this.context;
-    const pruneOn = (engine: NodeEngine): Promise<unknown> => {
+    const pruneOn = (engine: NodeEngine): Promise<boolean> => {
       const restic = this.resticOn(engine, signal);
       const call = { purpose: 'delete unused data', command: ['restic', 'prune', '--quiet'] };
-      return withLockRetries(this.context, restic, () => restic.run(call), { trustsHostnames: false });
+      return unlessLocked(this.context, restic, () => restic.run(call), 'prune');
     };
-    if (!repositoryOf(store.view).isDirectory) return void (await onAnyNode(pool.engines(), pruneOn));
+    if (!repositoryOf(store.view).isDirectory) return onAnyNode(pool.engines(), pruneOn);
+    let isDone = true;
     for (const engine of pool.engines()) {
-      await onAnyNode([engine], pruneOn).catch((error: unknown) => {
+      const isPruned = await onAnyNode([engine], pruneOn).catch((error: unknown) => {
         const hasNone =
           error instanceof ResticUnavailable || (error instanceof ResticFailure && error.mayLackRepository);
         if (!hasNone) throw error;
+        return true;
       });
+      isDone &&= isPruned;
     }
+    return isDone;
   }
 
-  private resticOn(engine: NodeEngine, signal: AbortSignal): Restic {
+  private resticOn(engine: NodeEngine, signal: AbortSignal, operationId = UPKEEP_ID): Restic {
     const { store } = this.context;
     const confirm = async (): Promise<void> => {
       await store.readBarrier({ deadlineMs: BARRIER_DEADLINE_MS });
       if (!store.leadership().isReadyLeader) throw new Interruption('the leader changed');
     };
-    return new Restic(engine, repositoryOf(store.view), UPKEEP_ID, { signal, confirm });
+    return new Restic(engine, repositoryOf(store.view), operationId, { signal, confirm });
   }
 
   private async update(change: (settings: BackupSettings) => BackupSettings): Promise<void> {
@@ -159,6 +218,10 @@ export class RepositoryUpkeep implements Runnable {
       if (await proposeChanges(store, [{ preconditions, actions }], logger)) return;
     }
   }
+}
+
+function isUntidy({ backup }: VolumePin): boolean {
+  return backup?.untidy === true;
 }
 
 function withRun(state: StateBackups, status: BackupScheduleStatus, run: StateBackupRun | undefined): StateBackups {

@@ -1,78 +1,93 @@
-import { mustExist } from '@skep/base';
-import { mountsVolume } from '@skep/objects';
-import { WRITE_CAPABILITIES } from '../volume-data/helper-containers/helper-spec.ts';
+import { findAnonymousData } from '../volume-data/checks/anonymous-volumes.ts';
+import { secureImages } from '../volume-data/checks/service-images.ts';
+import { identifyCopies } from '../volume-data/copies/identify.ts';
 import { OperationFailure } from '../volume-data/operation-errors.ts';
-import { INSTALLING, STARTING } from '../volume-data/operations/operation-records.ts';
+import { completeInstallation, type StagedVolume } from '../volume-data/operations/installation.ts';
 import type { OperationRun, OperationRunner } from '../volume-data/operations/operation-run.ts';
-import { createStaging, installStaging, stagingNameOf } from '../volume-data/operations/staging.ts';
-import { stopUsers } from '../volume-data/operations/volume-users.ts';
-import { resticOf } from './backup-runner.ts';
-import { loadDump } from './dump-loading.ts';
-import { removeLoadingService, startLoadingService, stopLoadingService } from './loading-service.ts';
-import { toRestoreParameters } from './operation-parameters.ts';
+import { isInPhase } from '../volume-data/operations/phases.ts';
+import { stagedNameOf } from '../volume-data/operations/staging.ts';
+import { takeStopTurn } from '../volume-data/operations/stop-turn.ts';
+import { awaitStopped, checkStoppable } from '../volume-data/operations/volume-users.ts';
+import { restoredLabels, toRestoreParameters } from './operation-parameters.ts';
 import type { RepositoryTurns } from './repository-turns.ts';
-import { DATA_PATH, DUMP_FILE } from './restic/snapshot-series.ts';
+import { removeScratchService } from './scratch-service.ts';
+import { fillStaging } from './staged-data.ts';
 
-const TARGET = '/restore';
-/** The staging volume is complete. */
-const STOPPING = 'stopping';
-/** restic 0.15 added --sparse. */
-const RESTORE_SCRIPT =
-  'case $(restic restore --help) in *--sparse*) set -- --sparse "$@" ;; esac; exec restic restore "$@"';
-
-/** Fills a staging volume while the present data stays in service, and then swaps the two. */
+/** Fills staging volumes while the present data stays in service, and then swaps the two. An undo only swaps. */
 export function restoreRunner(turns: RepositoryTurns): OperationRunner {
   return {
     kind: 'restore',
-    nodesNeeded: ({ phase, targetNodeId }) => (phase === STARTING ? [] : [targetNodeId]),
     run: async (run) => {
-      if (![STOPPING, INSTALLING, STARTING].includes(run.operation.phase)) {
-        await turns.pruning.hold(run.signal, () => Promise.resolve());
-        await fillStaging(run);
-        await run.save({ phase: STOPPING });
-      }
-      if (run.operation.phase === STOPPING) await stopUsers(run, 'stop');
-      if (run.operation.phase === STARTING) return;
-      await installStaging(run, () => toRestoreParameters(run.operation).labels);
-      await run.switchPins();
+      if (isInPhase(run.operation, 'waiting', 'preparing', 'copying', 'loading')) await prepare(run, turns);
+      if (isInPhase(run.operation, 'stopping')) await stop(run);
+      const { staged, isUndo } = toRestoreParameters(run.operation);
+      await completeInstallation(run, (volume) => staged[run.operation.volumes.indexOf(volume)] ?? { labels: {} });
+      if (isUndo) await removeEmptiedCopies(run);
     },
-    cleanUp: removeLoadingService,
+    cleanUp: removeScratchService,
     conclude: (pin, { state, endedAtMs }) =>
       state === 'succeeded' ? { ...pin, backup: { ...pin.backup, restoredAtMs: endedAtMs } } : pin,
   };
 }
 
-async function fillStaging(run: OperationRun): Promise<void> {
+async function prepare(run: OperationRun, turns: RepositoryTurns): Promise<void> {
+  const { view, operation } = run;
+  const { isUndo, volume: named, staged: planned } = toRestoreParameters(operation);
+  await refuseLosses(run);
+  await identifyCopies(run);
+  if (isUndo) {
+    await mustHaveCopies(run);
+    return run.save({ phase: 'stopping' });
+  }
+  const snapshots = await fillStaging(run, turns);
+  const staged = operation.volumes.map((name, index): StagedVolume => {
+    const snapshot = snapshots.get(name);
+    if (snapshot === undefined) {
+      throw new OperationFailure(`The backup of the volume "${name}" has left the repository. Choose another backup.`);
+    }
+    const isOwn = snapshot.volume === name;
+    const labels = name === named ? planned[index]?.labels : restoredLabels(view.get('pin', name), snapshot);
+    // A backup of another volume starts a new history. A dump continues that of each volume which it fills.
+    const identity = isOwn ? (snapshot.identity ?? '') : name === named ? operation.id : undefined;
+    return { labels: labels ?? {}, identity };
+  });
+  await run.save({ phase: 'stopping', parameters: { staged: JSON.stringify(staged) } });
+}
+
+async function stop(run: OperationRun): Promise<void> {
+  if (!run.operation.stopsUsers) {
+    await secureImages(run, run.operation.targetNodeId);
+    await refuseLosses(run);
+    await takeStopTurn(run, 'stop');
+  }
+  await awaitStopped(run, 'stop');
+}
+
+async function refuseLosses(run: OperationRun): Promise<void> {
+  await checkStoppable(run, 'stop');
+  const loss = await findAnonymousData(run);
+  if (loss !== undefined) throw new OperationFailure(`${loss} To restore anyway, scale the service to 0 first.`);
+}
+
+async function mustHaveCopies(run: OperationRun): Promise<void> {
   const { operation } = run;
-  const { snapshotId, serviceId, isDump } = toRestoreParameters(operation);
-  const volume = mustExist(operation.volumes[0], "the restore's volume");
-  const { id: operationId, targetNodeId: nodeId } = operation;
-  const loading = { operationId, nodeId, volume, staging: stagingNameOf(operation, volume) };
-  const restic = resticOf(run, nodeId);
-  await run.save({ phase: 'preparing' });
-  // An earlier attempt may have left a part of the data.
-  await stopLoadingService(run, loading);
-  await run.node(nodeId).remove(loading.staging);
-  await createStaging(run);
-  if (serviceId === '') {
-    await run.save({ phase: 'copying', notes: isDump ? [`The dump is the file "${DUMP_FILE}" in the volume.`] : [] });
-    await restic.run({
-      purpose: 'restore the snapshot',
-      command: ['sh', '-c', RESTORE_SCRIPT, 'sh', '--json', '--no-lock', '--verify', '--target', TARGET, snapshotId],
-      volumes: [{ name: loading.staging, target: isDump ? TARGET : `${TARGET}${DATA_PATH}`, readOnly: false }],
-      capabilities: WRITE_CAPABILITIES,
-      onProgress: run.report.bind(run),
-    });
-    return;
+  const node = run.node(operation.targetNodeId);
+  const names = operation.volumes.map((name) => stagedNameOf(operation, name));
+  for (const name of names) {
+    if ((await node.inspect(name)) !== undefined) continue;
+    throw new OperationFailure(
+      `Node ${node.name} no longer has the replaced data, "${name}". Restore a backup instead.`,
+    );
   }
-  const service = run.view.get('service', serviceId);
-  const sources = service?.spec.task.container.mounts.filter((mount) => mountsVolume(service, mount, volume)) ?? [];
-  const policy = service?.spec.backups?.items.find((one) => sources.some(({ source }) => source === one.volume));
-  if (service === undefined || policy === undefined || policy.restoreCommand.length === 0) {
-    throw new OperationFailure("The volume's restore command has been removed. Deploy it, and try again.");
+  const [user] = await node.usersOf(names.filter((name) => !operation.volumes.includes(name)));
+  if (user === undefined) return;
+  throw new OperationFailure(`The container ${user.name} uses the replaced data. Remove it, and try again.`);
+}
+
+async function removeEmptiedCopies(run: OperationRun): Promise<void> {
+  const { operation } = run;
+  for (const name of operation.volumes) {
+    const copy = stagedNameOf(operation, name);
+    if (copy !== name) await run.node(operation.targetNodeId).removeIfUnused(copy);
   }
-  const task = await startLoadingService(run, service, loading);
-  await run.save({ phase: 'loading' });
-  await loadDump(run, restic, task, policy.restoreCommand);
-  await stopLoadingService(run, loading);
 }

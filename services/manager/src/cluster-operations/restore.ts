@@ -49,7 +49,7 @@ export async function restoreCluster(
   const { privateKeyPem, requestPem } = await signer.createRequest();
   const certificatePem = await certify(signer, cluster, { requestPem, subject, nowMs });
   const index = nextIndex(header.backup.appliedIndex);
-  const formerManagerIds = adoptBackup(store, { node, index, atMs: nowMs });
+  const formerManagerIds = adoptBackup(store, { node, index, atMs: nowMs, savedAtMs: header.backup.takenAtMs });
   const state: NodeState = {
     settings: { ...subject, managerAddresses: [addresses.advertiseAddress], ...addresses, ...reserved },
     certificates: { rootCertificatePem: serverRootsOf(cluster), certificatePem, privateKeyPem },

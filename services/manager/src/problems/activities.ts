@@ -2,6 +2,7 @@ import type { Activity, Problem } from '@skep/contracts';
 import { STACK_LABEL } from '@skep/objects';
 import { judgeService } from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
+import { kindOf } from '../volume-data/operations/phases.ts';
 import { newestRevisions } from './stack-problems.ts';
 
 const ACTIVITIES_MAX = 1_000;
@@ -15,7 +16,8 @@ export function computeActivities(view: StoreView, problems: readonly Problem[],
   });
   const operations = view.list('pin').flatMap(({ id, stack = '', operation }): Activity[] => {
     if (operation === undefined) return [];
-    const { kind, phase, startedAtMs: sinceAtMs } = operation;
+    const kind = kindOf(operation);
+    const { phase, startedAtMs: sinceAtMs } = operation;
     return [
       { subject: 'volume', subjectId: id, stack, title: `The ${kind} of volume ${id}`, reason: phase, sinceAtMs },
     ];

@@ -32,7 +32,7 @@ export function createLeaderComponents(options: ClusterRuntimeOptions, wiring: A
   const steady = { ...dependencies, clock: new SteadyClock(dependencies) };
   const usages = new UsageBoard(dependencies);
   const dispatcher = new Dispatcher({ ...dependencies, usages, ownPorts: wiring.ownPorts });
-  const volumeData = { ...dependencies, pool, progress: wiring.volumeProgress };
+  const volumeData = { ...dependencies, pool, images: wiring.images, progress: wiring.volumeProgress };
   return [
     ...createControllers(steady),
     new TimeRepairer(steady),

@@ -5,9 +5,11 @@ export interface Progress {
   readonly totalBytes: number;
   /** The host name of a node that must return first; empty if none. */
   readonly awaitedNode: string;
+  /** Anything else that it waits for; empty if nothing. */
+  readonly awaited: string;
 }
 
-const UNKNOWN: Progress = { doneBytes: 0, totalBytes: 0, awaitedNode: '' };
+const UNKNOWN: Progress = { doneBytes: 0, totalBytes: 0, awaitedNode: '', awaited: '' };
 
 /** How far the operations on volumes have come. Only the leader knows. */
 export class OperationProgress {

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { toBackupRetention, validateBackupPolicy } from './backup-policy.ts';
 import { computeScheduleStep, isBackupOverdue } from './backup-schedule.ts';
 import { findRepositoryProblem, parseBackupCredentials, parseBackupPassword } from './backup-settings.ts';
+import { findExpired } from './snapshot-tidying.ts';
 import { chooseSnapshot, findTakeoverProblem, GOOD_TAG, toVolumeSnapshots, volumeTags } from './volume-snapshots.ts';
 
 const at = (time) => Date.parse(`2026-03-${time}Z`);
@@ -109,7 +110,8 @@ describe('the snapshots of a volume', () => {
 
   it('hold back a schedule only while all of them are from another cluster', () => {
     const foreign = snapshot('b', 2, { clusterId: 'c2' });
-    const problemWith = (...snapshots) => findTakeoverProblem(toVolumeSnapshots(snapshots), 'c1');
+    const problemWith = (...snapshots) =>
+      findTakeoverProblem(toVolumeSnapshots(snapshots), { volume: 'db', clusterId: 'c1' });
     expect(problemWith(foreign)).toContain('swarmctl volume restore db');
     expect([problemWith(), problemWith(snapshot('a', 1), foreign)]).toEqual([undefined, undefined]);
   });
@@ -117,8 +119,29 @@ describe('the snapshots of a volume', () => {
   it("default to the cluster's own newest, and are chosen by an unambiguous ID", () => {
     const all = toVolumeSnapshots([snapshot('ac', 3, { clusterId: 'c2' }), snapshot('ab', 2), snapshot('ba', 1)]);
     const choose = (reference, clusterId = 'c1') => chooseSnapshot(all, { volume: 'db', reference, clusterId });
-    expect([choose('').id, choose('', 'new').id, choose('b').id]).toEqual(['ab', 'ac', 'ba']);
+    expect([choose('').id, choose('b').id]).toEqual(['ab', 'ba']);
+    expect(choose('', 'new').problem).toMatch(/ab of cluster c1.*ac of cluster c2.*--snapshot/);
+    expect(chooseSnapshot(all.slice(-1), { volume: 'db', reference: '', clusterId: 'new' }).id).toBe('ac');
     expect(choose('a').problem).toContain('several backups');
     expect(choose('f').problem).toContain('no backup');
+  });
+});
+
+describe('a retention', () => {
+  // The 1st is a Sunday.
+  const series = ['01T03:00', '02T03:00', '08T03:00', '08T04:10', '08T04:20', '20T03:00'].map((id) => ({
+    id,
+    takenAtMs: at(id),
+  }));
+
+  it.each([
+    [{ last: 2 }, ['08T04:20', '20T03:00']],
+    [{ hourly: 3 }, ['08T03:00', '08T04:20', '20T03:00']],
+    [{ daily: 3 }, ['02T03:00', '08T04:20', '20T03:00']],
+    [{ weekly: 3 }, ['01T03:00', '08T04:20', '20T03:00']],
+    [{ monthly: 6, yearly: 2 }, ['20T03:00']],
+  ])('of %j keeps %j', (counts, kept) => {
+    const expired = findExpired(series, toBackupRetention(counts));
+    expect(series.map(({ id }) => id).filter((id) => !expired.includes(id))).toEqual(kept);
   });
 });

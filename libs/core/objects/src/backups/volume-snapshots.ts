@@ -1,14 +1,29 @@
 import type { BackupMethod, VolumeSnapshot } from '@skep/contracts';
+import { minuteOf } from '../volume-copies.ts';
 import { BACKUP_METHODS } from './backup-policy.ts';
 
-/** Added to a snapshot once its backup has succeeded. Snapshots without it are never listed, restored or retained. */
+/** Added to a snapshot once its backup has succeeded. Until then, it counts only if a receipt confirms it. */
 export const GOOD_TAG = 'good';
+/** On a small snapshot that confirms others. Writing it needs no exclusive lock, unlike tagging them. */
+export const RECEIPT_TAG = 'receipt';
+
+const SHORT_ID_LENGTH = 8;
 
 /** What the repository says about any snapshot. */
 export interface RepositorySnapshot {
   readonly id: string;
+  /** Its ID before it was first tagged. */
+  readonly formerId?: string;
   readonly takenAtMs: number;
   readonly tags: readonly string[];
+}
+
+/** Which volume a snapshot is wanted of, and by whom. */
+export interface SnapshotQuery {
+  readonly volume: string;
+  readonly clusterId: string;
+  /** Of the volume's current copy, if that is known. */
+  readonly identity?: string | undefined;
 }
 
 /** restic splits tags at commas, so values are percent-encoded. */
@@ -16,34 +31,59 @@ export function snapshotTag(name: string, value: string | number): string {
   return `${name}=${encodeURIComponent(value)}`;
 }
 
-/** The tags that select the snapshots which one retention rule counts. */
-export function seriesTags(facts: Pick<VolumeSnapshot, 'volume' | 'clusterId' | 'stack'>): readonly string[] {
-  const { volume, clusterId, stack = '' } = facts;
-  return [snapshotTag('volume', volume), snapshotTag('cluster', clusterId), snapshotTag('stack', stack)];
-}
-
 /** The tags that a volume's snapshot has from the start. */
 export function volumeTags(
-  facts: Pick<VolumeSnapshot, 'volume' | 'clusterId' | 'method' | 'stack' | 'labels'>,
+  facts: Omit<VolumeSnapshot, 'id' | 'takenAtMs' | 'sizeBytes' | 'fileCount'>,
 ): readonly string[] {
+  const { volume, clusterId: cluster, stack = '', method, identity, generation, setId: set } = facts;
+  const values = { volume, cluster, stack, method, identity, generation, set, allocated: facts.allocatedBytes };
   return [
-    ...seriesTags(facts),
-    snapshotTag('method', facts.method),
+    ...Object.entries(values).flatMap(([name, value]) => (value === undefined ? [] : [snapshotTag(name, value)])),
     ...Object.entries(facts.labels).map(([key, value]) => snapshotTag(`label:${encodeURIComponent(key)}`, value)),
   ];
 }
 
-/** The complete backups of volumes, oldest first. */
-export function toVolumeSnapshots(snapshots: readonly RepositorySnapshot[]): readonly VolumeSnapshot[] {
-  return snapshots.flatMap((one) => toVolumeSnapshot(one) ?? []).sort((a, b) => a.takenAtMs - b.takenAtMs);
+/** The tag that identifies a snapshot whatever its ID becomes. Empty if Skep did not write it. */
+export function runTagOf({ tags }: RepositorySnapshot): string {
+  return tags.find((tag) => tag.startsWith('run=')) ?? '';
 }
 
-function toVolumeSnapshot({ id, takenAtMs, tags }: RepositorySnapshot): VolumeSnapshot | undefined {
+/** A receipt's tag for one snapshot. */
+export function confirmationTag(runId: string, sizeBytes: number, fileCount: number): string {
+  return `confirms=${runId}:${sizeBytes}:${fileCount}`;
+}
+
+/** By run tag, the tags that the receipts among the snapshots confirm. */
+export function confirmationsIn(snapshots: readonly RepositorySnapshot[]): ReadonlyMap<string, readonly string[]> {
+  const tags = snapshots.flatMap((one) => (one.tags.includes(RECEIPT_TAG) ? one.tags : []));
+  return new Map(
+    tags.flatMap((tag) => {
+      const [, run, size, files] = /^confirms=(\w+):(\d+):(\d+)$/.exec(tag) ?? [];
+      return run === undefined ? [] : [[`run=${run}`, [GOOD_TAG, `size=${size}`, `files=${files}`]] as const];
+    }),
+  );
+}
+
+/** The snapshots as they will be once they are tagged. */
+export function withConfirmedTags(snapshots: readonly RepositorySnapshot[]): readonly RepositorySnapshot[] {
+  const confirmations = confirmationsIn(snapshots);
+  return snapshots.map((one) => ({ ...one, tags: [...one.tags, ...(confirmations.get(runTagOf(one)) ?? [])] }));
+}
+
+/** The complete backups of volumes, oldest first. */
+export function toVolumeSnapshots(snapshots: readonly RepositorySnapshot[]): readonly VolumeSnapshot[] {
+  return withConfirmedTags(snapshots)
+    .flatMap((one) => toVolumeSnapshot(one) ?? [])
+    .sort((a, b) => a.takenAtMs - b.takenAtMs);
+}
+
+function toVolumeSnapshot({ id, formerId, takenAtMs, tags }: RepositorySnapshot): VolumeSnapshot | undefined {
   const values = new Map(tags.flatMap(parseTag));
   const [volume, stack = ''] = [values.get('volume'), values.get('stack')];
   const method: BackupMethod | undefined = BACKUP_METHODS.find((one) => one === values.get('method'));
   if (!tags.includes(GOOD_TAG) || volume === undefined || method === undefined) return undefined;
   const count = (name: string): number => Number(/^\d{1,15}$/.exec(values.get(name) ?? '')?.[0] ?? 0);
+  const [identity, setId] = [values.get('identity'), values.get('set')];
   const labels = [...values].filter(([name]) => name.startsWith('label:'));
   return {
     id,
@@ -55,6 +95,11 @@ function toVolumeSnapshot({ id, takenAtMs, tags }: RepositorySnapshot): VolumeSn
     clusterId: values.get('cluster') ?? '',
     ...(stack === '' ? {} : { stack }),
     labels: Object.fromEntries(labels.map(([name, value]) => [name.slice('label:'.length), value])),
+    ...(identity !== undefined && identity !== '' && { identity }),
+    ...(values.has('generation') && { generation: count('generation') }),
+    ...(setId !== undefined && { setId }),
+    ...(formerId !== undefined && { formerId }),
+    ...(values.has('allocated') && { allocatedBytes: count('allocated') }),
   };
 }
 
@@ -68,35 +113,65 @@ function parseTag(tag: string): readonly (readonly [string, string])[] {
   }
 }
 
+/** Whether the snapshot has this ID, or had it before it was tagged. */
+export function isSnapshot(
+  { id, formerId }: Pick<VolumeSnapshot, 'id' | 'formerId'>,
+  wanted: string | undefined,
+): boolean {
+  return wanted !== undefined && (id === wanted || formerId === wanted);
+}
+
+/** The snapshot and those that were taken in the same stop. */
+export function setOf(snapshots: readonly VolumeSnapshot[], snapshot: VolumeSnapshot): readonly VolumeSnapshot[] {
+  const { setId } = snapshot;
+  return [snapshot, ...snapshots.filter((one) => setId !== undefined && one.setId === setId && one.id !== snapshot.id)];
+}
+
+/** Whether a snapshot was taken of the same volume, and not of another with its name. */
+function isOfCopy(snapshot: VolumeSnapshot, { clusterId, identity = '' }: SnapshotQuery): boolean {
+  return (snapshot.identity ?? '') === identity && (identity !== '' || snapshot.clusterId === clusterId);
+}
+
 /** A cluster prefers its own backups, because another that shares the repository may have a volume of the same name. */
-export function latestSnapshot(snapshots: readonly VolumeSnapshot[], clusterId: string): VolumeSnapshot | undefined {
-  return snapshots.findLast((one) => one.clusterId === clusterId) ?? snapshots.at(-1);
+export function latestSnapshot(snapshots: readonly VolumeSnapshot[], query: SnapshotQuery): VolumeSnapshot | undefined {
+  const own = snapshots.filter(({ clusterId }) => clusterId === query.clusterId);
+  return own.findLast((one) => query.identity !== undefined && isOfCopy(one, query)) ?? own.at(-1) ?? snapshots.at(-1);
 }
 
 /**
- * On a new cluster, a scheduled backup of a freshly initialised volume would become the one that a restore picks.
- * `snapshots` are those of the volume.
+ * A scheduled backup of a freshly initialised volume would become the one that a restore picks. `snapshots` are those
+ * with the volume's name.
  */
-export function findTakeoverProblem(snapshots: readonly VolumeSnapshot[], clusterId: string): string | undefined {
-  const latest = latestSnapshot(snapshots, clusterId);
-  if (latest === undefined || latest.clusterId === clusterId) return undefined;
+export function findTakeoverProblem(snapshots: readonly VolumeSnapshot[], query: SnapshotQuery): string | undefined {
+  const latest = latestSnapshot(snapshots, query);
+  if (latest === undefined || snapshots.some((one) => isOfCopy(one, query))) return undefined;
+  const problem =
+    latest.clusterId === query.clusterId
+      ? `The volume "${query.volume}" was created again after its last backup, and has not been restored.`
+      : `The repository has backups of the volume "${query.volume}" from another cluster, and none has been restored here.`;
   return (
-    'The repository has backups of this volume from another cluster, and none has been restored here. ' +
-    `Run "swarmctl volume restore ${latest.volume}". ` +
-    `If the present data is right, run "swarmctl volume backup ${latest.volume}" once.`
+    `${problem} Run "swarmctl volume restore ${query.volume}". ` +
+    `If the present data is right, run "swarmctl volume backup ${query.volume}" once.`
   );
 }
 
 /** The snapshot to restore, among those of one volume. `reference` is the start of an ID, or empty for the latest. */
 export function chooseSnapshot(
   snapshots: readonly VolumeSnapshot[],
-  { volume, reference, clusterId }: { readonly volume: string; readonly reference: string; readonly clusterId: string },
-): VolumeSnapshot | { readonly problem: string } {
+  query: SnapshotQuery & { readonly reference: string },
+): VolumeSnapshot | { readonly problem: string; readonly isAmbiguous?: boolean } {
+  const { volume, reference, clusterId } = query;
   if (reference === '' || reference === 'latest') {
+    const clusters = Map.groupBy(snapshots, (one) => one.clusterId);
+    if (clusters.size > 1 && !clusters.has(clusterId)) {
+      return { problem: describeClusters(volume, [...clusters.values()]), isAmbiguous: true };
+    }
     const problem = `There is no backup of the volume "${volume}". Run "swarmctl volume backups" to list all.`;
-    return latestSnapshot(snapshots, clusterId) ?? { problem };
+    return latestSnapshot(snapshots, query) ?? { problem };
   }
-  const [first, second] = snapshots.filter(({ id }) => id.startsWith(reference));
+  const [first, second] = snapshots.filter(
+    ({ id, formerId = id }) => id.startsWith(reference) || formerId.startsWith(reference),
+  );
   if (first !== undefined && second === undefined) return first;
   const amount = first === undefined ? 'no backup' : 'several backups';
   return {
@@ -104,4 +179,18 @@ export function chooseSnapshot(
       `The volume "${volume}" has ${amount} whose ID starts with "${reference}". ` +
       `Run "swarmctl volume backups ${volume}" to list them.`,
   };
+}
+
+export function shortSnapshotId(id: string): string {
+  return id.slice(0, SHORT_ID_LENGTH);
+}
+
+function describeClusters(volume: string, clusters: readonly (readonly VolumeSnapshot[])[]): string {
+  const latest = clusters
+    .flatMap((own) => own.slice(-1))
+    .map(({ id, clusterId, takenAtMs }) => `${shortSnapshotId(id)} of cluster ${clusterId} (${minuteOf(takenAtMs)})`);
+  return (
+    `${clusters.length} other clusters have backups of a volume "${volume}". Their latest are ${latest.join(', ')}. ` +
+    'Choose one with --snapshot ID.'
+  );
 }

@@ -38,7 +38,7 @@ export function stoppedUntilMs(view: StoreView, serviceId: string, nowMs: number
     latest(pinsOf(view, task), ({ operation, history }) => {
       const { startedAtMs = 0, endedAtMs = 0 } = history?.items[0] ?? {};
       const wasHeld = startedAtMs <= task.meta.createdAtMs && task.meta.createdAtMs <= endedAtMs;
-      return operation?.stopsUsers === true ? nowMs : wasHeld ? endedAtMs : 0;
+      return operation?.stopsUsers === true ? nowMs : Math.max(operation?.resumedAtMs ?? 0, wasHeld ? endedAtMs : 0);
     }),
   );
 }

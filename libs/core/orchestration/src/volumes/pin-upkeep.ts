@@ -16,7 +16,7 @@ export function reconcilePins(
   present: EngineVolumes,
   nowMs: number,
 ): Change[] {
-  const idle = pins.filter(({ operation }) => operation === undefined);
+  const idle = pins.filter(({ operation, doubt }) => operation === undefined && doubt === undefined);
   const gone = idle.filter(
     ({ id, unused, meta }) => !present.has(id) && !(unused && nowMs < meta.updatedAtMs + PIN_GRACE_MS),
   );

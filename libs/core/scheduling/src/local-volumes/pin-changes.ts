@@ -16,7 +16,7 @@ export interface PinFacts {
 /** A volume's pin, new or changed, on a node. An empty `nodeId` releases it. Needs LEVEL_OF_TASK_PINS. */
 export function pinAt(view: StoreView, name: string, nodeId: string, facts: PinFacts): VolumePin {
   const before = view.get('pin', name) ?? { id: name, meta: NO_META, nodeId: '', unused: false };
-  const { created: _, missing: __, formerNodeId: earlier, ...kept } = before;
+  const { created: _, missing: __, doubt: ___, formerNodeId: earlier, ...kept } = before;
   const former = before.nodeId === '' || before.nodeId === nodeId ? earlier : before.nodeId;
   const stack = before.stack ?? facts.stack;
   return {

@@ -132,6 +132,7 @@ function allows(site: VolumeSite, nodeId: string): boolean {
     case 'ambiguous':
     case 'busy':
     case 'missing':
+    case 'doubted':
       return false;
   }
 }

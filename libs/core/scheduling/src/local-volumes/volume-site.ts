@@ -20,13 +20,13 @@ import { nodesOfReplicas, servicesMounting, tasksWithVolume, type VolumeTask } f
  * - except: on any other node.
  * - new: nowhere yet. The volume is created on a node other than these, which have stale copies.
  * - ambiguous: these nodes have copies, and nothing says which is current.
- * - busy, missing: nowhere for now.
+ * - busy, missing, doubted: nowhere for now.
  */
 export type VolumeSite =
   | { readonly kind: 'free' }
   | { readonly kind: 'only'; readonly nodeIds: readonly string[]; readonly pins: boolean }
   | { readonly kind: 'except' | 'new' | 'ambiguous'; readonly nodeIds: readonly string[] }
-  | { readonly kind: 'busy' | 'missing'; readonly pin: VolumePin };
+  | { readonly kind: 'busy' | 'missing' | 'doubted'; readonly pin: VolumePin };
 
 const FREE: VolumeSite = { kind: 'free' };
 
@@ -58,6 +58,7 @@ function siteAtRest(view: StoreView, spec: ServiceSpec, use: LocalVolumeUse, pin
     return { kind: 'only', nodeIds: [ownCopy], pins: false };
   }
   if (pin.nodeId === '') return { kind: 'new', nodeIds: holdersOf(view, name).map(({ id }) => id) };
+  if (pin.doubt !== undefined) return { kind: 'doubted', pin };
   return pin.missing === true ? { kind: 'missing', pin } : { kind: 'only', nodeIds: [pin.nodeId], pins: true };
 }
 

@@ -2,6 +2,7 @@ import { compareText } from '@skep/base';
 import type { Node, VolumeOperationKind } from '@skep/contracts';
 import { hostnameIn, volumeRemedy, volumeRemedyWhenVanished } from '@skep/objects';
 import type { StoreView } from '@skep/store';
+import { newerCopyOffer } from './newer-copy.ts';
 import { placeOfPin } from './pin-changes.ts';
 import type { VolumeNeed, VolumeNeeds } from './volume-needs.ts';
 
@@ -26,6 +27,8 @@ export function describeNeed(view: StoreView, { name, site }: VolumeNeed): strin
       return `volume "${name}" has copies on ${nodeNames(view, name, site.nodeIds)}`;
     case 'missing':
       return `volume "${name}" has vanished from node ${placeOfPin(view, site.pin)}`;
+    case 'doubted':
+      return `volume "${name}" may have changed its node since the cluster's state was saved`;
     case 'except':
     case 'busy': {
       const pin = view.get('pin', name);
@@ -59,9 +62,11 @@ export function describeVolumeWait(
   }
   const node = view.get('node', nodeId);
   const place = `volume "${first.name}" is on ${nodeNames(view, first.name, [nodeId])}`;
-  if (node === undefined) return `${place}, which has left the cluster. ${volumeRemedy(first.name, 'removed')}`;
+  const offer = newerCopyOffer(view, view.get('pin', first.name));
+  if (node === undefined) return `${place}, which has left the cluster. ${offer}${volumeRemedy(first.name, 'removed')}`;
   const { status, spec } = node;
-  if (status.state !== 'ready') return `${place}, which is ${status.state}. ${volumeRemedy(first.name, 'unreachable')}`;
+  if (status.state !== 'ready')
+    return `${place}, which is ${status.state}. ${offer}${volumeRemedy(first.name, 'unreachable')}`;
   if (spec.availability !== 'active') {
     const state = spec.availability === 'drain' ? 'drained' : 'paused';
     return `${place}, which is ${state}. ${volumeRemedy(first.name, 'reachable')}`;
@@ -91,7 +96,9 @@ function remedyOf(
     case 'ambiguous':
       return `Choose the one with the current data (${adopt}), or start empty ("swarmctl volume release ${name}").`;
     case 'missing':
-      return volumeRemedyWhenVanished(name);
+      return `${newerCopyOffer(view, site.pin)}${volumeRemedyWhenVanished(name)}`;
+    case 'doubted':
+      return site.pin.doubt?.conflict || 'The task starts when the nodes have reported their copies.';
     case 'busy':
       return 'The task starts when that has ended.';
     case 'except':

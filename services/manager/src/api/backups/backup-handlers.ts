@@ -1,21 +1,26 @@
 import { isInScope, volumeScopeDenial } from '@skep/access';
-import type { BackupSettings, BackupsMethods, Node, VolumeOperation } from '@skep/contracts';
-import { repositoryDirectoryOf } from '@skep/objects';
+import type { BackupSettings, BackupsMethods, Node, VolumeOperation, VolumePin, VolumeSnapshot } from '@skep/contracts';
+import { isSnapshot, repositoryDirectoryOf } from '@skep/objects';
 import { type CallContext, RpcError, type RpcHandlers } from '@skep/ports';
-import { LEVEL_OF_TASK_PINS, type StoreView } from '@skep/store';
+import { LEVEL_OF_TASK_PINS, LEVEL_OF_VOLUME_COPIES, type StoreView } from '@skep/store';
 import { volumesWithPolicies } from '../../backups/volume-policies.ts';
+import type { NodeEngine } from '../../pool/node-engine.ts';
 import { OperationFailure } from '../../volume-data/operation-errors.ts';
+import { kindOf } from '../../volume-data/operations/phases.ts';
 import { VolumeNode } from '../../volume-data/volume-node.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { deny, refuseBelowLevel } from '../base/errors.ts';
 import { resolveNode } from '../base/references.ts';
 import type { StoreAccess } from '../base/store-access.ts';
 import type { VolumeDataDependencies } from '../base/volume-data-dependencies.ts';
+import { resolvePin } from '../volume-operations/resolve-pin.ts';
 import { planBackup } from './backup-plan.ts';
 import { RepositoryQueries } from './repository-queries.ts';
-import { checkRestoredVolume, planRestore, resolveSnapshot } from './restore-plan.ts';
+import { checkRestoredVolume, planRestore, refuseOlderBackup, resolveSnapshot } from './restore-plan.ts';
 import { restoreTargets } from './restore-target.ts';
 import { computeSettings, hasSameAccess, planSettings } from './settings-plan.ts';
+import { planUndo } from './undo-plan.ts';
+import { planVerification } from './verification-plan.ts';
 
 export function backupHandlers(
   access: StoreAccess,
@@ -23,6 +28,9 @@ export function backupHandlers(
 ): RpcHandlers<BackupsMethods> {
   const { store, clock, random, guard, pool, selfNodeId } = dependencies;
   const queries = new RepositoryQueries(dependencies);
+  /** The volume's own node first. */
+  const enginesFor = (pin: VolumePin | undefined): readonly NodeEngine[] =>
+    pool.engines().toSorted((a, b) => Number(b.nodeId === pin?.nodeId) - Number(a.nodeId === pin?.nodeId));
   /** Restic's failures and malformed secrets become errors of the call. */
   const handle =
     <Request, Response>(run: (request: Request, context: CallContext, view: StoreView) => Promise<Response>) =>
@@ -58,24 +66,46 @@ export function backupHandlers(
 
     listVolumeBackups: handle(async ({ name }, context, view) => {
       const pin = view.get('pin', name);
-      const engines = pool
-        .engines()
-        .toSorted((a, b) => Number(b.nodeId === pin?.nodeId) - Number(a.nodeId === pin?.nodeId));
-      const { snapshots } = await queries.list(name, engines, context.signal);
+      const { snapshots } = await queries.list(name, enginesFor(pin), context.signal);
       const principal = guard.principalOf(context);
-      const isFailure = ({ kind, state, endedAtMs }: VolumeOperation): boolean =>
-        kind === 'backup' && state === 'failed' && endedAtMs > (pin?.backup?.succeededAtMs ?? 0);
+      const isFailure = (one: VolumeOperation): boolean =>
+        kindOf(one) === 'backup' && one.state === 'failed' && one.endedAtMs > (pin?.backup?.succeededAtMs ?? 0);
+      const isVerified = (one: VolumeSnapshot): boolean =>
+        isSnapshot(one, view.get('pin', one.volume)?.backup?.verification?.verified?.snapshotId);
       return {
-        snapshots: snapshots.filter(({ stack }) => isInScope(principal, stack)),
+        snapshots: snapshots
+          .filter(({ stack }) => isInScope(principal, stack))
+          .map((one) => (isVerified(one) ? { ...one, verified: true } : one)),
         failures: isInScope(principal, pin?.stack) ? (pin?.history?.items ?? []).filter(isFailure) : [],
       };
     }),
 
-    undoVolumeRestore: () => Promise.reject(new RpcError('unimplemented', 'A restore cannot be undone yet.')),
-    verifyVolume: () => Promise.reject(new RpcError('unimplemented', 'A backup cannot be verified yet.')),
+    undoVolumeRestore: handle(({ name }, context) => {
+      const facts = { principal: guard.principalOf(context), id: random.objectId(), nowMs: clock.wallTimeMs() };
+      return access.write(context, (view) => planUndo(view, name, facts));
+    }),
+
+    verifyVolume: handle(async ({ name, snapshot: reference }, context, view) => {
+      refuseBelowLevel(view, LEVEL_OF_VOLUME_COPIES, 'verify a backup');
+      const principal = guard.principalOf(context);
+      const engines = enginesFor(resolvePin(view, principal, name)).filter(
+        ({ node }) => node.spec.availability === 'active',
+      );
+      const { snapshots, engine } = await queries.list(name, engines, context.signal);
+      const facts = { principal, id: random.objectId(), nowMs: clock.wallTimeMs() };
+      return access.write(context, (now) => {
+        const snapshot = resolveSnapshot(
+          now,
+          principal,
+          { name, snapshot: reference, node: '', source: '' },
+          snapshots,
+        );
+        return planVerification(now, { snapshot, targetNodeId: engine.nodeId }, facts);
+      });
+    }),
 
     restoreVolume: handle(async (request, context, view) => {
-      const { name, node, source } = request;
+      const { name, node } = request;
       const targetsIn = (now: StoreView, wanted: Node | undefined): readonly Node[] => {
         checkRestoredVolume(now, guard.principalOf(context), name);
         return restoreTargets(
@@ -88,7 +118,7 @@ export function backupHandlers(
       const targets = targetsIn(view, node === '' ? undefined : resolveNode(view, node, selfNodeId));
       const engines = targets.map(({ id }) => pool.engine(id));
       // The node that could read the repository is the one that restores.
-      const { snapshots, engine } = await queries.list(source || name, engines, context.signal);
+      const { snapshots, engine } = await queries.list('', engines, context.signal);
       const existing = await new VolumeNode(engine, context.signal).inspect(name);
       const id = random.objectId();
       return access.write(context, (now) => {
@@ -97,11 +127,9 @@ export function backupHandlers(
         if (existing !== undefined && now.get('pin', name) === undefined) {
           deny(volumeScopeDenial(now, principal, { Name: name, Labels: existing.labels }));
         }
-        const choice = {
-          name,
-          snapshot: resolveSnapshot(now, principal, request, snapshots),
-          targetNodeId: engine.nodeId,
-        };
+        const snapshot = resolveSnapshot(now, principal, request, snapshots);
+        refuseOlderBackup(now, request, snapshot);
+        const choice = { name, snapshot, snapshots, targetNodeId: engine.nodeId };
         return planRestore(now, choice, { principal, id, nowMs: clock.wallTimeMs() });
       });
     }),

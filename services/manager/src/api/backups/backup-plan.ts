@@ -3,6 +3,7 @@ import type { BackUpVolumeRequest, BackUpVolumeResponse, VolumePin } from '@skep
 import { RpcError } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import { backupObstacleOf } from '../../backups/backup-schedules.ts';
+import { backupSetOf, methodOfSet } from '../../backups/backup-sets.ts';
 import { fromBackupParameters } from '../../backups/operation-parameters.ts';
 import { policyOf } from '../../backups/volume-policies.ts';
 import { busyRefusal, startOperation } from '../../volume-data/operations/operation-records.ts';
@@ -36,10 +37,16 @@ export function planBackup(
       `The volume "${pin.id}" has no dump command. Add one to its x-backup, or choose another method.`,
     );
   }
-  const refusal = backupObstacleOf(view, pin) ?? busyRefusal(pin);
+  const set = backupSetOf(view, pin, method);
+  const refusal = backupObstacleOf(view, pin) ?? set.map(busyRefusal).find((one) => one !== undefined);
   if (refusal !== undefined) throw new RpcError('failed-precondition', refusal);
-  const parameters = fromBackupParameters({ method, isScheduled: false, allowsEmpty: request.allowEmpty });
-  const { operation, change } = startOperation([pin], { id, kind: 'backup', nowMs, parameters });
+  const parameters = fromBackupParameters({
+    volume: pin.id,
+    method: request.method ?? methodOfSet(view, set, method),
+    isScheduled: false,
+    allowsEmpty: request.allowEmpty,
+  });
+  const { operation, change } = startOperation(set, { id, kind: 'backup', nowMs, parameters });
   const isRisky = method === 'live' && policy?.method !== 'live';
   const warnings = isRisky ? ['A live copy of a database may not be usable. For one, use stop, pause or dump.'] : [];
   return { kind: 'change', change, result: () => ({ operation, warnings }) };

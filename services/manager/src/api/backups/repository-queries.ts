@@ -1,6 +1,6 @@
 import { Permits } from '@skep/adapter-system';
 import type { BackupSettings, VolumeSnapshot } from '@skep/contracts';
-import { GOOD_TAG, snapshotTag, toVolumeSnapshots } from '@skep/objects';
+import { toVolumeSnapshots } from '@skep/objects';
 import { onAnyNode, ResticUnavailable } from '../../backups/restic/any-node.ts';
 import { repositoryOf } from '../../backups/restic/repository.ts';
 import { Restic, ResticFailure } from '../../backups/restic/restic.ts';
@@ -25,10 +25,10 @@ export class RepositoryQueries {
     engines: readonly NodeEngine[],
     signal: AbortSignal,
   ): Promise<{ readonly snapshots: readonly VolumeSnapshot[]; readonly engine: NodeEngine }> {
-    const tags = [GOOD_TAG, ...(volume === '' ? [] : [snapshotTag('volume', volume)])];
     return this.ask(undefined, engines, signal, async (restic) => {
       try {
-        return { snapshots: toVolumeSnapshots(await restic.snapshots(tags)), engine: restic.engine };
+        const all = toVolumeSnapshots(await restic.snapshots());
+        return { snapshots: all.filter((one) => volume === '' || one.volume === volume), engine: restic.engine };
       } catch (error) {
         const isElsewhere = restic.repository.isDirectory && error instanceof ResticFailure && error.mayLackRepository;
         throw isElsewhere ? new ResticUnavailable(error.message) : error;
@@ -43,7 +43,7 @@ export class RepositoryQueries {
     signal: AbortSignal,
   ): Promise<readonly string[]> {
     try {
-      const found = await this.ask(settings, engines, signal, (restic) => restic.open(['state']));
+      const found = await this.ask(settings, engines, signal, (restic) => restic.open());
       if (found !== undefined) return [];
       return [
         `Created a new repository at ${settings.repository}. ` +

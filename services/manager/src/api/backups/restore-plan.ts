@@ -1,12 +1,14 @@
 import { isInScope, objectDenial, type Principal, serviceCommandDenial, volumeNameDenial } from '@skep/access';
-import type { RestoreVolumeRequest, RestoreVolumeResponse, VolumePin, VolumeSnapshot } from '@skep/contracts';
-import { chooseSnapshot, EMPTY_META, mountsVolume, STACK_LABEL, VOLUME_COPY_OF_LABEL } from '@skep/objects';
+import type { RestoreVolumeRequest, RestoreVolumeResponse, Service, VolumePin, VolumeSnapshot } from '@skep/contracts';
+import { chooseSnapshot, currentCopyOf, EMPTY_META, mountsVolume, STACK_LABEL, setOf } from '@skep/objects';
 import { RpcError } from '@skep/ports';
-import { servicesMounting } from '@skep/scheduling';
+import { newerCopyOffer, servicesMounting } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
+import { backupSetOf, companionsOf, dumpCompanionsOf, hasSets, isPlain } from '../../backups/backup-sets.ts';
 import { fromRestoreParameters } from '../../backups/operation-parameters.ts';
 import { policyOf } from '../../backups/volume-policies.ts';
-import { startOperation } from '../../volume-data/operations/operation-records.ts';
+import { isAway } from '../../volume-data/moves/move-refusals.ts';
+import { busyRefusal, startOperation } from '../../volume-data/operations/operation-records.ts';
 import { deny } from '../base/errors.ts';
 import type { WritePlan } from '../base/store-access.ts';
 import { resolvePin } from '../volume-operations/resolve-pin.ts';
@@ -38,7 +40,7 @@ export function resolveSnapshot(
   snapshots: readonly VolumeSnapshot[],
 ): VolumeSnapshot {
   const volume = request.source || request.name;
-  const visible = snapshots.filter(({ stack }) => isInScope(principal, stack));
+  const visible = snapshots.filter((one) => one.volume === volume && isInScope(principal, one.stack));
   // Another stack may once have had a volume of this name.
   const own = visible.filter(({ stack }) => stack === view.get('pin', volume)?.stack);
   const candidates = request.snapshot === '' && own.length > 0 ? own : visible;
@@ -46,35 +48,101 @@ export function resolveSnapshot(
     volume,
     reference: request.snapshot,
     clusterId: view.cluster()?.id ?? '',
+    identity: currentCopyOf(view.get('pin', volume))?.identity,
   });
-  if ('problem' in chosen) throw new RpcError('not-found', chosen.problem);
-  return chosen;
+  if (!('problem' in chosen)) return chosen;
+  throw new RpcError(chosen.isAmbiguous === true ? 'failed-precondition' : 'not-found', chosen.problem);
+}
+
+/** Throws RpcError if a restore of the default backup would pass over a copy with newer data. */
+export function refuseOlderBackup(
+  view: StoreView,
+  { name, source, snapshot: reference }: RestoreVolumeRequest,
+  { takenAtMs }: VolumeSnapshot,
+): void {
+  const pin = view.get('pin', name);
+  if (pin === undefined || source !== '' || reference !== '') return;
+  const node = view.get('node', pin.nodeId);
+  const isLost = node === undefined || isAway(node) || pin.missing === true;
+  const offer = pin.doubt?.conflict ? `${pin.doubt.conflict} ` : isLost ? newerCopyOffer(view, pin, takenAtMs) : '';
+  if (offer === '') return;
+  const remedy = `To restore the backup all the same, run "swarmctl volume restore --snapshot latest ${name}".`;
+  throw new RpcError('failed-precondition', `The volume "${name}" has newer data than its backup. ${offer}${remedy}`);
+}
+
+export interface RestoreChoice {
+  readonly name: string;
+  readonly snapshot: VolumeSnapshot;
+  /** All backups in the repository. */
+  readonly snapshots: readonly VolumeSnapshot[];
+  readonly targetNodeId: string;
 }
 
 /** The change that starts a restore. Throws RpcError if it cannot start. */
 export function planRestore(
   view: StoreView,
-  {
-    name,
-    snapshot,
-    targetNodeId,
-  }: { readonly name: string; readonly snapshot: VolumeSnapshot; readonly targetNodeId: string },
+  choice: RestoreChoice,
   { principal, id, nowMs }: OperationFacts,
 ): WritePlan<RestoreVolumeResponse> {
-  const pin = view.get('pin', name) ?? provisionalPin(name, targetNodeId, stackFor(view, principal, name, snapshot));
-  const isDump = snapshot.method === 'dump';
-  const { serviceId, warnings } = isDump ? loaderOf(view, principal, name, snapshot) : { serviceId: '', warnings: [] };
-  const { [STACK_LABEL]: labelled, [VOLUME_COPY_OF_LABEL]: _, ...labels } = pin.definition?.labels ?? snapshot.labels;
-  const parameters = fromRestoreParameters({
-    snapshotId: snapshot.id,
-    sizeBytes: snapshot.sizeBytes,
-    serviceId,
-    isDump,
-    labels: labelled === undefined || pin.stack === undefined ? labels : { ...labels, [STACK_LABEL]: pin.stack },
+  const { name, snapshot, targetNodeId } = choice;
+  const pinOf = (volume: string, of: VolumeSnapshot): VolumePin =>
+    view.get('pin', volume) ?? provisionalPin(volume, targetNodeId, stackFor(view, principal, volume, of));
+  const pin = pinOf(name, snapshot);
+  const loader = snapshot.method === 'dump' ? loaderOf(view, principal, name, snapshot) : undefined;
+  const others = restoredWith(view, choice, loader !== undefined)
+    .map((other) => pinOf(other, { ...snapshot, volume: other }))
+    .filter((other) => isPlain(view, other) && other.stack === pin.stack)
+    .filter(({ nodeId }) => [pin.nodeId, targetNodeId, ''].includes(nodeId));
+  for (const other of others) {
+    checkRestoredVolume(view, principal, other.id);
+    const refusal = other.operation && busyRefusal(other);
+    if (refusal !== undefined) throw new RpcError('failed-precondition', refusal);
+  }
+  const parameters = fromRestoreParameters(pin, snapshot, loader?.id ?? '');
+  const { operation, change } = startOperation([pin, ...others], {
+    id,
+    kind: 'restore',
+    nowMs,
+    targetNodeId,
+    parameters,
   });
-  const { operation, change } = startOperation([pin], { id, kind: 'restore', nowMs, targetNodeId, parameters });
-  const response = { operation, snapshot, warnings: [...warnings, ...separationWarnings(view, name, targetNodeId)] };
-  return { kind: 'change', change, result: () => response };
+  const warnings = [
+    ...others.map((other) => `The volume "${other.id}" belongs to the same service, and is restored too.`),
+    ...(loader === undefined ? setWarnings(view, pin, operation.volumes) : loaderWarnings(loader, operation.volumes)),
+    ...separationWarnings(view, operation.volumes, targetNodeId),
+  ];
+  return { kind: 'change', change, result: () => ({ operation, snapshot, warnings }) };
+}
+
+/** A volume of the backup's set that has since gone to another service is left alone. */
+function restoredWith(
+  view: StoreView,
+  { name, snapshot, snapshots }: RestoreChoice,
+  isLoaded: boolean,
+): readonly string[] {
+  if (isLoaded) return dumpCompanionsOf(view, name);
+  if (name !== snapshot.volume || !hasSets(view)) return [];
+  const companions = companionsOf(view, name);
+  const isUnused = (volume: string): boolean => servicesMounting(view, volume).length === 0;
+  return setOf(snapshots, snapshot)
+    .map(({ volume }) => volume)
+    .filter((volume) => companions.includes(volume) || (volume !== name && isUnused(volume) && isUnused(name)));
+}
+
+function setWarnings(view: StoreView, pin: VolumePin, restored: readonly string[]): readonly string[] {
+  return backupSetOf(view, pin, 'stop')
+    .filter(({ id }) => !restored.includes(id))
+    .map(({ id }) => `The volume "${id}" belongs to the same service, but is not in this backup. It stays as it is.`);
+}
+
+function loaderWarnings(service: Service, restored: readonly string[]): readonly string[] {
+  return service.spec.task.container.mounts
+    .filter((mount) => mount.type !== 'tmpfs' && mount.source !== '' && !mount.readOnly)
+    .filter((mount) => !restored.some((name) => mountsVolume(service, mount, name)))
+    .map(
+      ({ target }) =>
+        `The restore command cannot change ${target}. If the database keeps files there, give that volume the same x-backup.`,
+    );
 }
 
 /** It only carries the operation. If the restore fails, it binds nobody. */
@@ -96,10 +164,10 @@ function loaderOf(
   principal: Principal,
   name: string,
   { id, volume }: VolumeSnapshot,
-): { readonly serviceId: string; readonly warnings: readonly string[] } {
+): Service | undefined {
   const { service, policy } = policyOf(view, name) ?? {};
   if (service === undefined || policy?.restoreCommand.length === 0) {
-    if (name !== volume && servicesMounting(view, name).length === 0) return { serviceId: '', warnings: [] };
+    if (name !== volume && servicesMounting(view, name).length === 0) return undefined;
     throw new RpcError(
       'failed-precondition',
       `The backup ${id.slice(0, 8)} is a dump, and no service has a restore command for the volume "${name}". ` +
@@ -108,11 +176,5 @@ function loaderOf(
     );
   }
   deny(serviceCommandDenial(view, principal, service));
-  const others = service.spec.task.container.mounts.filter(
-    (mount) => mount.type !== 'tmpfs' && mount.source !== '' && !mount.readOnly && !mountsVolume(service, mount, name),
-  );
-  const warnings = others.map(
-    ({ target }) => `Only this volume is restored. The restore command cannot change ${target}.`,
-  );
-  return { serviceId: service.id, warnings };
+  return service;
 }

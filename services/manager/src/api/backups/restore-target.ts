@@ -24,7 +24,7 @@ export function restoreTargets(
         `Restore into a new volume with "swarmctl volume restore --from ${name} NEW_VOLUME", and copy the files.`,
     );
   }
-  const busy = pin && busyRefusal(pin);
+  const busy = pin?.operation && busyRefusal(pin);
   if (busy !== undefined) throw refused(busy);
   const isUsable = (id: string | undefined): boolean => usable.some((node) => node.id === id);
   const refusalOf = (node: Node): string | undefined =>
@@ -42,9 +42,9 @@ export function restoreTargets(
 }
 
 /** Names the volumes that the services also need on the node. */
-export function separationWarnings(view: StoreView, name: string, nodeId: string): readonly string[] {
-  return volumesBoundTogether(view, name)
-    .flatMap((other) => (other === name ? [] : (view.get('pin', other) ?? [])))
+export function separationWarnings(view: StoreView, names: readonly string[], nodeId: string): readonly string[] {
+  return volumesBoundTogether(view, ...names)
+    .flatMap((other) => (names.includes(other) ? [] : (view.get('pin', other) ?? [])))
     .filter((pin) => pin.nodeId !== nodeId && pin.nodeId !== '')
     .map(
       (pin) =>

@@ -36,6 +36,7 @@ export function computeSettings(
   const passwordSecretId = secretIdOf(view, request.passwordSecret ?? kept?.passwordSecretId);
   if (passwordSecretId === '') throw invalid('A repository needs a password. Add --backup-password-secret NAME.');
   const state = computeState(view, request, before?.state);
+  const setAtMs = request.repository === undefined ? kept?.setAtMs : nowMs;
   const settings = {
     repository,
     passwordSecretId,
@@ -43,6 +44,7 @@ export function computeSettings(
     ...(state && { state }),
     prunedAtMs: kept?.prunedAtMs ?? nowMs,
     pruneError: kept?.pruneError ?? '',
+    ...(setAtMs !== undefined && { setAtMs }),
   };
   const { environment } = repositoryOf(view, settings);
   if (state !== undefined && readPassword(view, state.passphraseSecretId) === environment['RESTIC_PASSWORD']) {

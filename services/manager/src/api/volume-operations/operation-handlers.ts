@@ -1,7 +1,8 @@
 import type { VolumeOperationsMethods, WatchVolumeOperationResponse } from '@skep/contracts';
 import { deepEqual } from '@skep/objects';
 import { RpcError, type RpcHandlers } from '@skep/ports';
-import { isCancellable, operationsOf, pinsOf, writePins } from '../../volume-data/operations/operation-records.ts';
+import { operationsOf, pinsOf, writePins } from '../../volume-data/operations/operation-records.ts';
+import { isCancellable, mustFinish } from '../../volume-data/operations/phases.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { CurrentIndex } from '../base/current-index.ts';
 import type { StoreAccess } from '../base/store-access.ts';
@@ -10,6 +11,7 @@ import { planMove } from './move-plan.ts';
 import { resolvePin } from './resolve-pin.ts';
 
 const WATCH_PERIOD_MS = 100;
+const LOST_NODE = ' If its node is lost for good, remove that with "swarmctl node rm --force NODE".';
 
 export function volumeOperationHandlers(
   access: StoreAccess,
@@ -37,7 +39,8 @@ export function volumeOperationHandlers(
           const what = id === '' ? 'has not been moved, backed up or restored' : `has no operation ${id}`;
           throw new RpcError('not-found', `The volume "${name}" ${what}.`);
         }
-        const response = { operation, ...volumeProgress.of(operation.id) };
+        const { awaited, ...progress } = volumeProgress.of(operation.id);
+        const response = { operation, ...progress, ...(awaited !== '' && { awaited }) };
         if (!deepEqual(response, sent)) await out.write(response);
         if (operation.state !== 'running') return;
         if (store.leadership().role !== 'leader') throw new RpcError('unavailable', 'The leader changed. Try again.');
@@ -54,7 +57,7 @@ export function volumeOperationHandlers(
         }
         if (!isCancellable(running)) {
           const problem = `The ${running.kind} of volume "${name}" is almost done, and can no longer be cancelled.`;
-          throw new RpcError('failed-precondition', `${problem} Wait for it.`);
+          throw new RpcError('failed-precondition', `${problem} Wait for it.${mustFinish(running) ? LOST_NODE : ''}`);
         }
         const operation = { ...running, cancelRequested: true };
         const change = writePins(pinsOf(view, running).map((pin) => ({ ...pin, operation })));

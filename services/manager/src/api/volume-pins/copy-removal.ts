@@ -9,6 +9,7 @@ import type { EnginePool } from '../../pool/engine-pool.ts';
 import { volumePath } from '../../pool/engine-volumes.ts';
 import type { NodeEngine } from '../../pool/node-engine.ts';
 import { OPERATION_LABEL } from '../../volume-data/helper-containers/helper-spec.ts';
+import { busyRefusal } from '../../volume-data/operations/operation-records.ts';
 import { deny } from '../base/errors.ts';
 import { findCopy, mustFindCopy } from './node-copies.ts';
 import { changeablePin } from './pin-plans.ts';
@@ -58,6 +59,9 @@ export async function removeCopy(
   };
   const view = await read();
   const pin = check(view);
+  if (!force && pin?.doubt !== undefined) {
+    throw new RpcError('failed-precondition', `${busyRefusal(pin)} Use --force to delete this copy anyway.`);
+  }
   if (!force && pin?.nodeId && !(await hasPinnedCopy(pool, pin, signal))) {
     throw new RpcError(
       'failed-precondition',

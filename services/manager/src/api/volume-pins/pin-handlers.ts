@@ -16,7 +16,12 @@ import { changeablePin, planAdoption, planRelease } from './pin-plans.ts';
 /** What the engines have is not in the store, so these handlers apply the caller's rights to it themselves. */
 export function volumePinHandlers(
   access: StoreAccess,
-  { pool, guard, selfNodeId }: ControlDependencies & VolumeDataDependencies & Pick<PipelineDependencies, 'guard'>,
+  {
+    pool,
+    guard,
+    selfNodeId,
+    clock,
+  }: ControlDependencies & VolumeDataDependencies & Pick<PipelineDependencies, 'guard'>,
 ): RpcHandlers<VolumePinsMethods> {
   const exclusively = exclusiveByName();
   return {
@@ -25,7 +30,7 @@ export function volumePinHandlers(
       return listLocalVolumes({ view, pool, caller: guard.principalOf(context) }, request, context.signal);
     },
     releaseVolume: ({ name }, context) =>
-      access.write(context, (view) => planRelease(view, guard.principalOf(context), name)),
+      access.write(context, (view) => planRelease(view, guard.principalOf(context), name, clock.wallTimeMs())),
     adoptVolume: ({ name, node: reference }, context) =>
       exclusively(name, async () => {
         const action = `adopt volume "${name}"`;
@@ -37,7 +42,10 @@ export function volumePinHandlers(
         const copy = await mustFindCopy(pool, node, name, context.signal).catch(rethrowEngineError(action));
         return access.write(context, (view) => {
           deny(volumeMountDenial(view, caller, copy));
-          return planAdoption(view, caller, resolveNode(view, node.id, selfNodeId), copy);
+          return planAdoption(view, caller, resolveNode(view, node.id, selfNodeId), {
+            copy,
+            nowMs: clock.wallTimeMs(),
+          });
         });
       }),
     removeVolumeCopy: (request, context) =>

@@ -1,24 +1,40 @@
 import { objectDenial, type Principal } from '@skep/access';
-import type { AdoptVolumeResponse, Node, ReleaseVolumeResponse, Task, VolumePin } from '@skep/contracts';
+import type {
+  AdoptVolumeResponse,
+  Node,
+  ReleaseVolumeResponse,
+  Task,
+  VolumeCopyRecord,
+  VolumePin,
+} from '@skep/contracts';
 import type { VolumeJson } from '@skep/docker-api';
 import {
+  ADOPTION,
   compareTaskStates,
   fullTaskName,
   hostnameOf,
   isTerminal,
   localVolumesOf,
   pinningOf,
+  retiredRecords,
   STACK_LABEL,
+  withCopyRecords,
 } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import { holdersOf, pinAt, pinWrite, placeOfPin, servicesMounting, tasksMounting } from '@skep/scheduling';
-import { LEVEL_OF_TASK_PINS, type StoreView } from '@skep/store';
+import { featureLevelOf, LEVEL_OF_TASK_PINS, LEVEL_OF_VOLUME_COPIES, type StoreView } from '@skep/store';
+import { kindOf } from '../../volume-data/operations/phases.ts';
 import { deny, refuseBelowLevel } from '../base/errors.ts';
 import type { WritePlan } from '../base/store-access.ts';
 
 const USERS_NAMED_MAX = 3;
 
-export function planRelease(view: StoreView, caller: Principal, name: string): WritePlan<ReleaseVolumeResponse> {
+export function planRelease(
+  view: StoreView,
+  caller: Principal,
+  name: string,
+  nowMs: number,
+): WritePlan<ReleaseVolumeResponse> {
   refuseBelowLevel(view, LEVEL_OF_TASK_PINS, `release volume "${name}"`);
   const pin = changeablePin(view, caller, name);
   const holders = holdersOf(view, name).map(hostnameOf);
@@ -29,7 +45,8 @@ export function planRelease(view: StoreView, caller: Principal, name: string): W
   // Without a settled pin, the copy in use may be on any node.
   refuseUsers(view, name, 'release', (nodeId) => pin?.hostname === undefined || nodeId === pin.nodeId);
   const formerHostname = pin === undefined ? holders.sort().join(', ') : placeOfPin(view, pin);
-  const change = pinWrite(pinAt(view, name, '', { created: false, stack: stackOfUsers(view, name) }));
+  const released = pinAt(view, name, '', { created: false, stack: stackOfUsers(view, name) });
+  const change = pinWrite(pin && keepsRecords(view) ? withCopyRecords(released, retiredRecords(pin, nowMs)) : released);
   return { kind: 'change', change, result: () => ({ formerHostname }) };
 }
 
@@ -38,18 +55,42 @@ export function planAdoption(
   view: StoreView,
   caller: Principal,
   node: Node,
-  copy: VolumeJson,
+  { copy, nowMs }: { readonly copy: VolumeJson; readonly nowMs: number },
 ): WritePlan<AdoptVolumeResponse> {
   const name = copy.Name;
   const pin = changeablePin(view, caller, name);
   const result = { hostname: hostnameOf(node) };
   const isSettled = pin?.hostname !== undefined && pin.created === true && pin.missing !== true && pin.perNode !== true;
-  if (isSettled && pin.nodeId === node.id) return { kind: 'unchanged', result };
+  if (isSettled && pin.nodeId === node.id && pin.doubt === undefined) return { kind: 'unchanged', result };
   refuseUsers(view, name, 'adopt', (nodeId) => nodeId !== node.id);
   const stack = copy.Labels?.[STACK_LABEL] ?? stackOfUsers(view, name);
   // No other copy is in use, so the pin binds every user from now on.
   const { perNode: _, ...adopted } = pinAt(view, name, node.id, { created: true, stack });
-  return { kind: 'change', change: pinWrite(adopted), result: () => result };
+  const recorded = keepsRecords(view) ? withCopyRecords(adopted, passedOver(view, adopted, nowMs)) : adopted;
+  return { kind: 'change', change: pinWrite(recorded), result: () => result };
+}
+
+/** The records of the other copies. The leader adds that of the adopted one when it has read its stamp. */
+function passedOver(view: StoreView, adopted: VolumePin, nowMs: number): readonly VolumeCopyRecord[] {
+  const { id: name } = adopted;
+  const before = view.get('pin', name);
+  const known = before === undefined ? [] : retiredRecords(before, nowMs, ADOPTION);
+  const unknown = holdersOf(view, name)
+    .filter(({ id }) => !known.some((one) => one.nodeId === id && one.name === name))
+    .map(({ id }) => ({
+      nodeId: id,
+      name,
+      identity: '',
+      generation: 0,
+      retiredAtMs: nowMs,
+      replacedBy: ADOPTION,
+      stamped: false,
+    }));
+  return [...known, ...unknown].filter((one) => one.nodeId !== adopted.nodeId || one.name !== name);
+}
+
+function keepsRecords(view: StoreView): boolean {
+  return featureLevelOf(view.cluster()) >= LEVEL_OF_VOLUME_COPIES;
 }
 
 /** A volume's pin, if it has one. Throws RpcError if it is out of the caller's reach, or an operation holds it. */
@@ -60,7 +101,7 @@ export function changeablePin(view: StoreView, caller: Principal, name: string):
   if (object.operation === undefined) return object;
   throw new RpcError(
     'failed-precondition',
-    `A ${object.operation.kind} of volume "${name}" is in progress. Try again when it has ended.`,
+    `A ${kindOf(object.operation)} of volume "${name}" is in progress. Try again when it has ended.`,
   );
 }
 

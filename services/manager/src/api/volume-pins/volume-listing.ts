@@ -2,9 +2,19 @@ import { hasRole, isInScope, type Principal, redactOptions, stackOf, volumeNameD
 import { compareText } from '@skep/base';
 import type { LocalVolume, LocalVolumeCopy, LocalVolumeState, StandaloneContainer, VolumePin } from '@skep/contracts';
 import type { VolumeJson } from '@skep/docker-api';
-import { isOnNodeDisk, STACK_LABEL, VOLUME_COPY_OF_LABEL, volumeRemedy, volumeRemedyWhenVanished } from '@skep/objects';
-import { placeOfPin, servicesMounting, siteOf } from '@skep/scheduling';
+import {
+  ADOPTION,
+  formerCopiesOf,
+  isOnNodeDisk,
+  replacedCopyOf,
+  STACK_LABEL,
+  VOLUME_COPY_OF_LABEL,
+  volumeRemedy,
+  volumeRemedyWhenVanished,
+} from '@skep/objects';
+import { findNewerCopy, newerCopyOffer, placeOfPin, servicesMounting, siteOf } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
+import { policyOf } from '../../backups/volume-policies.ts';
 
 const ANONYMOUS_NAME = /^[0-9a-f]{64}$/;
 /** A node's report has no labels, so what a move or a restore leaves on a silent node is known by its name alone. */
@@ -98,6 +108,8 @@ function toLocalVolume(view: StoreView, engines: EngineVolumes, caller: Principa
   const services = servicesMounting(view, name)
     .filter(({ service }) => isInScope(caller, stackOf(view, { kind: 'service', object: service })))
     .map(({ service }) => service.spec.annotations.name);
+  const policy = policyOf(view, name)?.policy;
+  const verified = stored?.backup?.verification?.verified;
   const backedUpAtMs = stored?.backup?.succeededAtMs;
   return {
     name,
@@ -108,13 +120,21 @@ function toLocalVolume(view: StoreView, engines: EngineVolumes, caller: Principa
     driver: listed?.Driver ?? stored?.definition?.driver ?? '',
     driverOptions: hasRole(caller, 'operator') ? options : redactOptions(options),
     labels,
-    copies: copies.map((copy) => toCopy(copy, isStale(copy))),
+    copies: copies.map((copy) => ({
+      ...toCopy(copy, isStale(copy)),
+      ...(isStale(copy) && ageOf(view, stored, copy, state)),
+    })),
     services: [...new Set(services)].sort(compareText),
     containers: found.containers
       .filter((object) => isInScope(caller, stackOf(view, { kind: 'container', object })))
       .map((container) => container.name || container.id),
     ...(backedUpAtMs === undefined ? {} : { backedUpAtMs }),
-    remedy: remedyFor(name, state),
+    remedy: isLost(state) ? `${newerCopyOffer(view, stored)}${remedyFor(name, state)}` : '',
+    ...(policy?.schedule && { backupSchedule: policy.schedule }),
+    ...(policy?.verification?.schedule && { verifySchedule: policy.verification.schedule }),
+    ...(verified && { verified }),
+    ...(stored?.operation?.verifies === true && { verifying: true }),
+    ...(stored?.doubt && { doubt: stored.doubt.conflict || 'The nodes have yet to report their copies.' }),
   };
 }
 
@@ -137,7 +157,7 @@ function bindingOf(
 
 /** `exists` is undefined if the engine of the pin's node did not answer. */
 function stateOf(view: StoreView, pin: VolumePin, exists: boolean | undefined): LocalVolumeState {
-  if (pin.operation !== undefined) return OPERATION_STATES[pin.operation.kind];
+  if (pin.operation !== undefined && pin.operation.verifies !== true) return OPERATION_STATES[pin.operation.kind];
   if (pin.nodeId === '') return 'released';
   const node = view.get('node', pin.nodeId);
   if (node === undefined) return 'node-removed';
@@ -146,10 +166,31 @@ function stateOf(view: StoreView, pin: VolumePin, exists: boolean | undefined): 
   return isMissing ? 'missing' : 'pinned';
 }
 
+/** Data that a user replaced counts as the newest until the data that took its place has a backup. */
+function ageOf(
+  view: StoreView,
+  pin: VolumePin | undefined,
+  { nodeId, name }: Copy,
+  state: LocalVolumeState,
+): Pick<LocalVolumeCopy, 'currentUntilMs' | 'newer'> {
+  const record = formerCopiesOf(pin).find((one) => one.nodeId === nodeId && one.name === name);
+  if (record === undefined) return pin?.doubt === undefined ? {} : { newer: true };
+  const { retiredAtMs = 0, replacedBy } = record;
+  const isLatest = replacedBy === ADOPTION || record === replacedCopyOf(pin);
+  const newer =
+    (isLatest && retiredAtMs > (pin?.backup?.succeededAtMs ?? 0)) ||
+    (isLost(state) && record === findNewerCopy(view, pin));
+  return { ...(record.generation > 0 && { currentUntilMs: retiredAtMs }), ...(newer && { newer }) };
+}
+
+function isLost(state: LocalVolumeState): boolean {
+  return state === 'node-down' || state === 'node-removed' || state === 'missing';
+}
+
 function remedyFor(name: string, state: LocalVolumeState): string {
   if (state === 'node-down') return volumeRemedy(name, 'unreachable');
   if (state === 'node-removed') return volumeRemedy(name, 'removed');
-  return state === 'missing' ? volumeRemedyWhenVanished(name) : '';
+  return volumeRemedyWhenVanished(name);
 }
 
 function toCopy({ name, nodeId, hostname, listed }: Copy, stale: boolean): LocalVolumeCopy {

@@ -1,6 +1,7 @@
 import { DockerError } from '@skep/docker-api';
 import type { NodeEngine } from '../../pool/node-engine.ts';
 import { Interruption, OperationFailure } from '../../volume-data/operation-errors.ts';
+import { RepositoryVanished } from './opening.ts';
 import { ResticFailure } from './restic.ts';
 
 /** Each of them is sent the repository's password. */
@@ -19,7 +20,7 @@ export async function onAnyNode<T>(
     try {
       return await work(engine);
     } catch (error) {
-      if (error instanceof ResticFailure) throw error;
+      if (error instanceof ResticFailure || error instanceof RepositoryVanished) throw error;
       if (error instanceof OperationFailure) problem = error.message;
       else if (error instanceof DockerError || error instanceof Interruption) {
         problem = `Cannot run restic: ${error.message}. Try again.`;

@@ -24,10 +24,11 @@ export function parseSnapshots(line: string): readonly RepositorySnapshot[] | un
   const items = parseJson(line);
   // Older versions print null for none.
   if (!Array.isArray(items)) return items === null ? [] : undefined;
-  return items.map(fieldsOf).flatMap(({ id, time, tags }) => {
+  return items.map(fieldsOf).flatMap(({ id, time, tags, original }) => {
     const takenAtMs = Date.parse(textOf(time));
     if (!/^[\da-f]{64}$/.test(textOf(id)) || Number.isNaN(takenAtMs)) return [];
-    return [{ id: textOf(id), takenAtMs, tags: Array.isArray(tags) ? tags.map(textOf) : [] }];
+    const former = textOf(original) === '' ? {} : { formerId: textOf(original) };
+    return [{ id: textOf(id), ...former, takenAtMs, tags: Array.isArray(tags) ? tags.map(textOf) : [] }];
   });
 }
 
@@ -44,6 +45,14 @@ export function parseProgress(line: string): readonly [number, number] | undefin
   const fields = fieldsOf(parseJson(line));
   if (fields['message_type'] !== 'status') return undefined;
   return [countOf(fields['bytes_done'] ?? fields['bytes_restored']), countOf(fields['total_bytes'])];
+}
+
+/** Whether a line of a backup's error output is about a file that could not be read, and whether that has vanished. */
+export function parseUnreadFile(line: string): { readonly hasVanished: boolean } | undefined {
+  const { message_type: type, error } = fieldsOf(parseJson(line));
+  if (type !== 'error') return undefined;
+  // Older versions print Go's error as a structure, in which 2 is ENOENT.
+  return { hasVanished: /"Err":2\b|no such file or directory"/.test(JSON.stringify(error ?? '')) };
 }
 
 /** The output of `restic cat lock`, for any number of locks. */

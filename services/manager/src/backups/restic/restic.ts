@@ -6,7 +6,7 @@ import { type Helper, type HelperOptions, startHelper } from '../../volume-data/
 import type { HelperSpec } from '../../volume-data/helper-containers/helper-spec.ts';
 import { OperationFailure } from '../../volume-data/operation-errors.ts';
 import type { Repository } from './repository.ts';
-import { describeErrors, MISSING_REPOSITORY, parseProgress, parseSnapshots } from './restic-output.ts';
+import { describeErrors, MISSING_REPOSITORY, parseProgress, parseSnapshots, parseUnreadFile } from './restic-output.ts';
 
 /** restic itself retries an unreachable repository for up to a quarter of an hour. */
 const QUERY_DEADLINE_MS = 120_000;
@@ -14,6 +14,16 @@ const QUERY_DEADLINE_MS = 120_000;
 const QUERY_RETRIES_MAX = 3;
 const OUTPUT_BYTES_MAX = 32 * 1024 * 1024;
 const ERROR_LINES_MAX = 6;
+/** restic saved a snapshot without some of the files. */
+const INCOMPLETE = 3;
+/** In the engine's data directory, which is on the disk that has room for volumes. */
+const CACHE_DIRECTORY = 'skep-restic-cache';
+const CACHE_PATH = '/cache';
+/** On a disk that is nearly full, the cache stays in memory. */
+const WITH_CACHE = `
+room=$(($(stat -f -c '%a * %S' ${CACHE_PATH} || echo 0)))
+[ $room -lt ${256 * 1024 ** 2} ] || export RESTIC_CACHE_DIR=${CACHE_PATH}
+exec "$@"`;
 
 /** restic ran, and failed. */
 export class ResticFailure extends OperationFailure {
@@ -42,7 +52,8 @@ export interface ResticCall extends Pick<HelperSpec, 'volumes' | 'capabilities'>
   readonly isQuery?: boolean;
   /** Failed requests after which it gives up. Default: as many as restic allows, or few for a query. */
   readonly retriesMax?: number;
-  readonly toleratedExitCode?: number;
+  /** Which files a backup may lack. */
+  readonly tolerates?: 'vanished-files' | 'unread-files';
   /** Writes restic's input. If it rejects, restic is killed before it sees the end. */
   readonly feed?: (stdin: Writable, signal: AbortSignal) => Promise<void>;
   readonly onProgress?: (doneBytes: number, totalBytes: number) => void;
@@ -54,6 +65,7 @@ export class Restic {
   readonly repository: Repository;
   readonly options: Pick<HelperOptions, 'signal' | 'confirm'>;
   private readonly operationId: string;
+  private dataRoot: string | undefined;
 
   constructor(engine: NodeEngine, repository: Repository, operationId: string, options: Restic['options']) {
     this.engine = engine;
@@ -68,7 +80,11 @@ export class Restic {
     const recent: string[] = [];
     const giveUp = (why: string): void => abandoned.abort(this.failure(call, [...recent.slice(-1), why].join('\n')));
     let retriesLeft = call.retriesMax ?? (call.isQuery === true ? QUERY_RETRIES_MAX : Number.POSITIVE_INFINITY);
+    const unread = { vanished: 0, others: 0 };
     const onErrorLine = (line: string): boolean => {
+      const file = call.tolerates && parseUnreadFile(line);
+      if (file !== undefined) unread[file.hasVanished ? 'vanished' : 'others'] += 1;
+      if (file?.hasVanished === true) return true;
       if (!line.includes('retrying after')) return false;
       recent[0] = line.replace(/ returned error, retrying after [^:]*/, '');
       retriesLeft -= 1;
@@ -86,7 +102,8 @@ export class Restic {
       );
       const lines = await readLines(helper, call, () => giveUp('it printed too much'));
       const { exitCode, stderr } = await helper.exited;
-      if (exitCode !== 0 && exitCode !== call.toleratedExitCode) throw this.failure(call, stderr);
+      const isTolerated = call.tolerates === 'unread-files' || (unread.vanished > 0 && unread.others === 0);
+      if (exitCode !== 0 && !(exitCode === INCOMPLETE && isTolerated)) throw this.failure(call, stderr);
       await fed;
       signal.throwIfAborted();
       return lines;
@@ -96,23 +113,35 @@ export class Restic {
     }
   }
 
-  start({ command, volumes = [], capabilities = [] }: ResticCall, options: Partial<HelperOptions>): Promise<Helper> {
+  async start(
+    { command, volumes = [], capabilities = [] }: ResticCall,
+    options: Partial<HelperOptions>,
+  ): Promise<Helper> {
     const { environment, binds, isDirectory } = this.repository;
+    const signal = AbortSignal.any([this.options.signal, AbortSignal.timeout(QUERY_DEADLINE_MS)]);
+    this.dataRoot ??= (await this.engine.json<{ DockerRootDir: string }>({ path: '/info', signal })).DockerRootDir;
+    const cache = { source: `${this.dataRoot}/${CACHE_DIRECTORY}`, target: CACHE_PATH, isCreated: true };
     const spec: HelperSpec = {
       operationId: this.operationId,
       role: 'restic',
-      command,
+      command: ['sh', '-c', WITH_CACHE, 'sh', ...command],
       programs: ['restic'],
       environment,
       volumes,
-      binds,
+      binds: [...binds, cache],
       capabilities: [...new Set([...capabilities, ...(isDirectory ? ['DAC_OVERRIDE'] : [])])],
       hostNetwork: true,
     };
     return startHelper(this.engine, spec, { ...this.options, ...options });
   }
 
-  failure({ purpose }: Pick<ResticCall, 'purpose'>, stderr: string): ResticFailure {
+  failure({ purpose }: Pick<ResticCall, 'purpose'>, stderr: string): OperationFailure {
+    // Not a ResticFailure, because another node may well succeed.
+    if (stderr.includes('unsupported repository version')) {
+      return new OperationFailure(
+        `The restic of node ${this.engine.name} is too old for the format of the repository. Install restic 0.14 or later there.`,
+      );
+    }
     const reason = this.repository.redact(describeErrors(stderr.split('\n').slice(-ERROR_LINES_MAX)));
     const problem = `restic on node ${this.engine.name} could not ${purpose}: ${reason}.`;
     return new ResticFailure(
@@ -121,9 +150,9 @@ export class Restic {
     );
   }
 
-  /** The snapshots that have all of the tags. It takes no lock, so it can run at any time. */
-  async snapshots(tags: readonly string[]): Promise<readonly RepositorySnapshot[]> {
-    const command = ['restic', 'snapshots', '--json', '--no-lock', '--tag', tags.join(',')];
+  /** All snapshots, because restic reads all of them to select any. It takes no lock, so it can run at any time. */
+  async snapshots(): Promise<readonly RepositorySnapshot[]> {
+    const command = ['restic', 'snapshots', '--json', '--no-lock', '--quiet', '--cleanup-cache'];
     const call = { purpose: 'read the repository', command, isQuery: true };
     const snapshots = (await this.run(call)).map(parseSnapshots).find((one) => one !== undefined);
     if (snapshots === undefined) throw this.failure(call, 'it printed no list of snapshots');
@@ -131,9 +160,9 @@ export class Restic {
   }
 
   /** As `snapshots`. If there is no repository, it creates one and returns undefined. */
-  async open(tags: readonly string[]): Promise<readonly RepositorySnapshot[] | undefined> {
+  async open(): Promise<readonly RepositorySnapshot[] | undefined> {
     try {
-      return await this.snapshots(tags);
+      return await this.snapshots();
     } catch (error) {
       if (!(error instanceof ResticFailure && error.mayLackRepository)) throw error;
       await this.run({ purpose: 'open or create the repository', command: ['restic', 'init'], isQuery: true });

@@ -20,7 +20,7 @@ export async function createHelper(
   const name = helperNameOf(spec);
   let binds = bindsOf(spec);
   for (let retries = 0; retries <= CREATE_RETRIES_MAX; ) {
-    const json = toContainerBody(spec, await ensureHelperImage(engine, signal), binds);
+    const json = toContainerBody(spec, spec.image ?? (await ensureHelperImage(engine, signal)), binds);
     try {
       const request = { method: 'POST', path: '/containers/create', query: { name }, json, signal };
       return (await engine.json<{ Id: string }>(request)).Id;
@@ -47,7 +47,7 @@ export async function createHelper(
 export async function removeHelper(engine: NodeEngine, id: string): Promise<void> {
   const signal = AbortSignal.timeout(REMOVAL_DEADLINE_MS);
   try {
-    await engine.find({ method: 'DELETE', path: `/containers/${id}`, query: { force: '1' }, signal });
+    await engine.find({ method: 'DELETE', path: `/containers/${id}`, query: { force: '1', v: '1' }, signal });
   } catch (error) {
     // The engine is already removing it.
     if (!(error instanceof DockerError) || error.status !== 409) throw error;

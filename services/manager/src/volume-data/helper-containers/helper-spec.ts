@@ -7,6 +7,9 @@ export const OPERATION_LABEL = 'com.skep.volume-operation';
 export const READ_CAPABILITIES: readonly string[] = ['DAC_READ_SEARCH'];
 export const WRITE_CAPABILITIES: readonly string[] = ['CHOWN', 'DAC_OVERRIDE', 'FOWNER', 'FSETID', 'MKNOD', 'SETFCAP'];
 
+/** Without it, extended attributes in the `trusted` and `security` namespaces are lost. */
+export const ALL_XATTRS = 'SYS_ADMIN';
+
 /** The entry script's line on stderr when the node lacks a program. The program's name follows. */
 export const MISSING_PROGRAM = 'skep-missing-program ';
 
@@ -26,6 +29,8 @@ export interface HelperBind {
   readonly writable?: boolean;
   /** It is left out if the node does not have it. Otherwise that is an error. */
   readonly optional?: boolean;
+  /** The engine creates it as a writable directory if it is missing. */
+  readonly isCreated?: boolean;
 }
 
 /** A command that runs as root in a short-lived container, with the node's own programs. */
@@ -34,6 +39,8 @@ export interface HelperSpec {
   readonly operationId: string;
   readonly role: string;
   readonly command: readonly string[];
+  /** An image in the place of the empty one. Its contents are not trusted, so the command runs as nobody. */
+  readonly image?: string;
   /** Programs that the node must have, each named like its package. */
   readonly programs?: readonly string[];
   /** Sent over stdin, so that the engine never shows it. */
@@ -88,7 +95,7 @@ export function toContainerBody(spec: HelperSpec, imageId: string, binds: readon
     Entrypoint: ['/bin/sh', '-c', ENTRY_SCRIPT, 'skep-helper'],
     Cmd: [...programs, '--', ...spec.command],
     Env: ['PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin', 'HOME=/tmp', 'LC_ALL=C'],
-    User: '0:0',
+    User: spec.image === undefined ? '0:0' : '65534:65534',
     WorkingDir: '/',
     Labels: { [OPERATION_LABEL]: spec.operationId },
     Healthcheck: { Test: ['NONE'] },
@@ -109,14 +116,17 @@ export function toContainerBody(spec: HelperSpec, imageId: string, binds: readon
       // SELinux would deny a confined container the node's files.
       SecurityOpt: ['label=disable', 'no-new-privileges'],
       Tmpfs: { '/tmp': `size=${TMP_BYTES_MAX},mode=1777` },
+      Binds: binds.filter(({ isCreated }) => isCreated).map(({ source, target = source }) => `${source}:${target}`),
       // Unlike Binds, Mounts never creates a missing path on the node.
       Mounts: [
-        ...binds.map(({ source, target = source, writable = false }) => ({
-          Type: 'bind',
-          Source: source,
-          Target: target,
-          ReadOnly: !writable,
-        })),
+        ...binds
+          .filter(({ isCreated }) => isCreated !== true)
+          .map(({ source, target = source, writable = false }) => ({
+            Type: 'bind',
+            Source: source,
+            Target: target,
+            ReadOnly: !writable,
+          })),
         ...volumes.map(({ name, target, readOnly }) => ({
           Type: 'volume',
           Source: name,

@@ -1,9 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { VolumeWorld } from '../../../testing/volume-world.ts';
+import { failAtEveryStep as failEverywhere, VolumeWorld } from '../../../testing/volume-world.ts';
 import { Interruption } from '../operation-errors.ts';
-import { isCancellable, writePins } from '../operations/operation-records.ts';
+import { writePins } from '../operations/operation-records.ts';
+import { isCancellable } from '../operations/phases.ts';
 import { stagingNameOf } from '../operations/staging.ts';
-import { INTERRUPTIONS_MAX, NODE_AWAY_MS_MAX } from '../operations/supervision.ts';
+import { INTERRUPTIONS_MAX } from '../operations/supervision.ts';
 import { LIVE_PASSES_MAX, MoveRunner, SHORT_PASS_MS } from './move-runner.ts';
 
 const VOLUMES = ['data', 'wal'];
@@ -46,16 +47,6 @@ function aMove(around = (_pass, copy) => copy()) {
   return { world, passes };
 }
 
-async function runToEnd(world) {
-  for (let waitedMs = 0; world.operation.state === 'running' && waitedMs < 2 * NODE_AWAY_MS_MAX; waitedMs += 2_000) {
-    await world.clock.advance(2_000);
-  }
-  world.source.isUp = true;
-  world.target.isUp = true;
-  await world.clock.advance(6_000);
-  await world.stop();
-}
-
 /** Both pins are on one node, which has the last write. No other data was lost, and nothing temporary is left. */
 function expectOneCompleteCopy({ operation, pins, source, target }) {
   const holder = operation.state === 'succeeded' ? target : source;
@@ -72,19 +63,13 @@ function expectOneCompleteCopy({ operation, pins, source, target }) {
   expect([...target.volumes.keys()].filter((name) => name.includes('staging'))).toEqual([]);
 }
 
-/** Runs one move for each step, with a failure at that step. Returns the states in which they ended. */
-async function failAtEveryStep(fail) {
-  const states = new Set();
-  for (let failing = 1; ; failing += 1) {
+function failAtEveryStep(fail) {
+  const start = () => {
     const { world } = aMove();
-    let steps = 0;
-    world.onStep = () => void ((steps += 1) === failing && fail(world));
     world.start();
-    await runToEnd(world);
-    if (steps < failing) return [...states].sort();
-    expectOneCompleteCopy(world);
-    states.add(world.operation.state);
-  }
+    return world;
+  };
+  return failEverywhere(start, fail, expectOneCompleteCopy);
 }
 
 describe('at every step, a move survives', { timeout: 120_000 }, () => {
@@ -107,7 +92,7 @@ describe('at every step, a move survives', { timeout: 120_000 }, () => {
   it('a cancellation, which is never ignored', async () => {
     const cancelled = [];
     const cancel = (world) => {
-      if (!isCancellable(world.operation)) return;
+      if (world.operation.state !== 'running' || !isCancellable(world.operation)) return;
       const operation = { ...world.operation, cancelRequested: true };
       world.store.seed(...writePins(world.pins.map((pin) => ({ ...pin, operation }))).actions);
       cancelled.push(world);
@@ -120,7 +105,7 @@ describe('at every step, a move survives', { timeout: 120_000 }, () => {
 it('copies once while the users run, and then checks the contents of what has changed since', async () => {
   const { world, passes } = aMove();
   world.start();
-  await runToEnd(world);
+  await world.finish();
   expect(passes).toEqual(['tree live', 'tree final', 'tree compare', 'contents compare 101']);
   expect(world.operation.notes).toEqual([
     expect.stringContaining('had in "data" is kept there as the volume "data.before-'),
@@ -131,7 +116,7 @@ it('copies once while the users run, and then checks the contents of what has ch
 it('checks the contents of every file after an interrupted first copy', async () => {
   const { world, passes } = aMove((_pass, copy) => (passes.length === 1 ? Promise.reject(new Interruption()) : copy()));
   world.start();
-  await runToEnd(world);
+  await world.finish();
   expect(passes.slice(0, 3)).toEqual(['tree live', 'tree live', 'contents live 0']);
   expect(passes.at(-1)).toBe('contents compare 102');
 });
@@ -142,7 +127,7 @@ it('repeats a slow copy a limited number of times before it stops the users', as
     return copy();
   });
   world.start();
-  await runToEnd(world);
+  await world.finish();
   expect(passes.filter((pass) => pass === 'tree live')).toHaveLength(LIVE_PASSES_MAX);
   expect(world.operation.state).toBe('succeeded');
 });
@@ -153,7 +138,7 @@ it.each([
 ])('leaves the pins where they are when the copy %s', async (_what, around, error) => {
   const { world } = aMove(around);
   world.start();
-  await runToEnd(world);
+  await world.finish();
   expect(world.operation.error).toMatch(error);
   expectOneCompleteCopy(world);
 });
@@ -162,7 +147,7 @@ it.each(['source', 'target'])('fails without downtime if a standalone container 
   const { world } = aMove();
   world[node].containers.push({ Id: 'tool', volume: 'wal', Labels: {}, isRunning: true });
   world.start();
-  await runToEnd(world);
+  await world.finish();
   expect(world.operation.error).toContain(`The container tool on node ${node} uses the volume`);
   expect(world.source.containers.every(({ isRunning }) => isRunning)).toBe(true);
   expectOneCompleteCopy(world);
@@ -173,7 +158,7 @@ it("fails without downtime if a Swarm's task uses the volume", async () => {
   const Labels = { 'com.docker.swarm.task.id': 't', 'com.docker.swarm.node.id': 'n' };
   world.source.containers.push({ Id: 'old', volume: 'wal', Labels, isRunning: true });
   world.start();
-  await runToEnd(world);
+  await world.finish();
   expect(world.operation.error).toContain('Stop its service in Docker Swarm');
   expect(world.source.containers.every(({ isRunning }) => isRunning)).toBe(true);
 });
@@ -190,6 +175,58 @@ it('does not take the users of an unreachable source node for stopped', async ()
     void world.clock.sleep(500, new AbortController().signal).then(() => (world.source.isUp = true));
   });
   world.start();
-  await runToEnd(world);
+  await world.finish();
   expect(world.operation).toMatchObject({ state: 'succeeded', error: '' });
+});
+
+describe('a move whose service does not work on the target', () => {
+  function aFailingMove() {
+    const { world } = aMove();
+    world.addService('db', VOLUMES);
+    world.worksWith = (_data, node) => node === 'source';
+    world.start();
+    return world;
+  }
+
+  it('is taken back', async () => {
+    const world = aFailingMove();
+    await world.finish();
+    expect(world.operation.error).toMatch(/did not work on node target.*back on its node/);
+    expect([world.running.map(({ nodeId }) => nodeId), [...world.target.volumes]]).toEqual([
+      [world.source.nodeId],
+      [['data', 'stale']],
+    ]);
+  });
+
+  it('is followed by a move back if the service has written there', async () => {
+    const world = aFailingMove();
+    world.target.written.add('data');
+    await world.finish();
+    const [back, failed] = world.pins[0].history.items;
+    expect(failed.error).toContain('is being moved back');
+    expect(back).toMatchObject({
+      volumes: VOLUMES,
+      sourceNodeId: world.target.nodeId,
+      targetNodeId: world.source.nodeId,
+    });
+  });
+});
+
+it.each([
+  ['the target lacks the space', (world) => (world.target.roomBytes = 5), 'to spare'],
+  [
+    'a task has anonymous data',
+    (world) => (world.source.containers[0].Mounts = [{ Name: 'a'.repeat(64) }]),
+    'anonymous',
+  ],
+])('stops and copies nothing if %s', async (_, arrange, error) => {
+  const { world, passes } = aMove();
+  arrange(world);
+  world.start();
+  await world.finish();
+  expect([world.operation.error, world.operation.stoppedAtMs, passes]).toEqual([
+    expect.stringContaining(error),
+    undefined,
+    [],
+  ]);
 });

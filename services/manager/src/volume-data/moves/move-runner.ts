@@ -1,33 +1,29 @@
-import type { Service } from '@skep/contracts';
-import type { VolumeOperation } from '@skep/contracts';
-import { isJob, localVolumesOf } from '@skep/objects';
-import { judgeService } from '@skep/orchestration';
-import { servicesMounting } from '@skep/scheduling';
+import type { VolumeOperation, VolumePin } from '@skep/contracts';
+import { findAnonymousData } from '../checks/anonymous-volumes.ts';
+import { measureVolumes, withFreeSpace } from '../checks/free-space.ts';
+import { secureImages } from '../checks/service-images.ts';
+import { identifyCopies } from '../copies/identify.ts';
 import { Interruption, OperationFailure } from '../operation-errors.ts';
-import { INSTALLING, STARTING, WAITING } from '../operations/operation-records.ts';
+import { completeInstallation } from '../operations/installation.ts';
+import { startOperation } from '../operations/operation-records.ts';
 import type { OperationRun, OperationRunner } from '../operations/operation-run.ts';
-import { createStaging, installStaging } from '../operations/staging.ts';
-import { liveTasks, stopUsers } from '../operations/volume-users.ts';
+import { isInPhase } from '../operations/phases.ts';
+import { createStaging } from '../operations/staging.ts';
+import { takeStopTurn } from '../operations/stop-turn.ts';
+import { awaitStopped, checkStoppable } from '../operations/volume-users.ts';
 import { configuredRefusal, standaloneRefusal, targetRefusal } from './move-refusals.ts';
 import type { Pass } from './rsync-commands.ts';
 import type { PassResult } from './rsync-pass.ts';
 
-const COPYING = 'copying';
-const CATCHING_UP = 'catching-up';
-const STOPPING = 'stopping';
-const FINAL_COPY = 'final-copy';
-const VERIFYING = 'verifying';
-
 /** A live pass that took longer than this is followed by another, so that little is left for the final one. */
 export const SHORT_PASS_MS = 10_000;
 export const LIVE_PASSES_MAX = 3;
-const START_WAIT_MS_MAX = 60_000;
 
 /**
  * Moves volumes with rsync. Its parameters are:
  * - `mark`: staged files whose source has not changed since this time are correct, and on disk;
  * - `labels`: the labels of each volume, as JSON;
- * - `services`: the IDs of the services to wait for at the end.
+ * - `returnId`: the ID of the move that is to take the volumes back when this one has failed.
  */
 export class MoveRunner implements OperationRunner {
   readonly kind = 'move';
@@ -37,31 +33,43 @@ export class MoveRunner implements OperationRunner {
     this.runPass = runPass;
   }
 
-  nodesNeeded({ phase, sourceNodeId, targetNodeId }: VolumeOperation): readonly string[] {
-    if (phase === STARTING) return [];
-    return phase === INSTALLING ? [targetNodeId] : [sourceNodeId, targetNodeId];
-  }
-
   async run(run: OperationRun): Promise<void> {
-    const isIn = (...phases: string[]): boolean => phases.includes(run.operation.phase);
-    if (isIn(WAITING, COPYING, CATCHING_UP)) await this.copyLive(run);
-    if (isIn(STOPPING, FINAL_COPY, VERIFYING)) await this.copyStopped(run);
-    if (!isIn(STARTING)) {
-      const labels = JSON.parse(run.operation.parameters['labels'] ?? '[]') as Record<string, string>[];
-      await installStaging(run, (volume) => labels[run.operation.volumes.indexOf(volume)] ?? {});
-      await run.switchPins();
-    }
-    await run.save({ notes: [...(await awaitServices(run)), ...oldCopyNotes(run)] });
+    if (isInPhase(run.operation, 'waiting', 'copying', 'catching-up')) await this.prepare(run);
+    if (isInPhase(run.operation, 'stopping', 'final-copy', 'verifying')) await this.copyStopped(run);
+    const labels = JSON.parse(run.operation.parameters['labels'] ?? '[]') as Record<string, string>[];
+    await completeInstallation(run, (volume) => ({ labels: labels[run.operation.volumes.indexOf(volume)] ?? {} }));
+    await run.save({ notes: oldCopyNotes(run) });
   }
 
-  private async copyLive(run: OperationRun): Promise<void> {
-    const { clock } = run.context;
-    let isStagingEmpty = run.operation.phase === WAITING;
+  conclude(pin: VolumePin, { state, volumes, sourceNodeId, endedAtMs, parameters }: VolumeOperation): VolumePin {
+    const id = parameters['returnId'];
+    if (id === undefined || state !== 'failed') return pin;
+    const { operation } = startOperation([pin], { id, kind: 'move', nowMs: endedAtMs, targetNodeId: sourceNodeId });
+    return { ...pin, operation: { ...operation, volumes } };
+  }
+
+  /** Everything that can be checked or copied while the users run. */
+  private async prepare(run: OperationRun): Promise<void> {
+    const isStagingEmpty = isInPhase(run.operation, 'waiting');
     const labels = JSON.stringify(await readLabels(run));
+    await refuseLosses(run);
+    await identifyCopies(run);
     await createStaging(run);
-    await run.save({ phase: COPYING, parameters: { labels } });
+    await secureImages(run, run.operation.targetNodeId);
+    const sizes = isStagingEmpty ? await measureVolumes(run) : [];
+    const neededBytes = sizes.reduce((sum, size) => sum + size, 0);
+    await withFreeSpace(run, neededBytes, async () => {
+      await run.save({ phase: 'copying', parameters: { labels } });
+      await this.copyLive(run, isStagingEmpty);
+    });
+    await run.save({ phase: 'stopping' });
+  }
+
+  private async copyLive(run: OperationRun, isFirst: boolean): Promise<void> {
+    const { clock } = run.context;
+    let isStagingEmpty = isFirst;
     for (let passes = 0; passes < LIVE_PASSES_MAX; passes += 1) {
-      if (passes === 1) await run.save({ phase: CATCHING_UP });
+      if (passes === 1) await run.save({ phase: 'catching-up' });
       const startedAtMs = clock.monotonicMs();
       const { mark = 0 } = await this.runPass(run, { kind: 'tree', mode: 'live', measures: isStagingEmpty });
       // Files that were staged earlier may differ although their size and time are the same.
@@ -72,16 +80,19 @@ export class MoveRunner implements OperationRunner {
       isStagingEmpty = false;
       if (clock.monotonicMs() - startedAtMs <= SHORT_PASS_MS) break;
     }
-    await run.save({ phase: STOPPING, parameters: { services: wantedServices(run).join(' ') } });
   }
 
   private async copyStopped(run: OperationRun): Promise<void> {
     refuseChangedCluster(run);
-    await stopUsers(run, 'refuse');
+    if (!run.operation.stopsUsers) {
+      await refuseLosses(run);
+      await takeStopTurn(run, 'stop');
+    }
+    await awaitStopped(run, 'refuse');
     refuseChangedCluster(run);
-    await run.save({ phase: FINAL_COPY });
+    await run.save({ phase: 'final-copy' });
     await this.runPass(run, { kind: 'tree', mode: 'final' });
-    await run.save({ phase: VERIFYING });
+    await run.save({ phase: 'verifying' });
     if ((await this.findDifference(run)) === undefined) return;
     await this.runPass(run, { kind: 'contents', mode: 'final', since: markOf(run) });
     await this.runPass(run, { kind: 'tree', mode: 'final' });
@@ -134,43 +145,16 @@ function refuseChangedCluster(run: OperationRun): void {
   if (refusal !== undefined) throw new OperationFailure(refusal);
 }
 
-/** The services, other than jobs, that run or wait with any of the volumes. */
-function wantedServices({ view, operation: { volumes } }: OperationRun): readonly string[] {
-  const services = new Set(volumes.flatMap((name) => servicesMounting(view, name).map(({ service }) => service)));
-  const isWanted = (id: string): boolean =>
-    view
-      .tasksOfService(id)
-      .some(
-        (task) => task.desiredState === 'running' && localVolumesOf(task).some(({ name }) => volumes.includes(name)),
-      );
-  return [...services].filter(({ id, spec }) => !isJob(spec.mode) && isWanted(id)).map(({ id }) => id);
+async function refuseLosses(run: OperationRun): Promise<void> {
+  await checkStoppable(run, 'refuse');
+  const loss = await findAnonymousData(run);
+  if (loss !== undefined) throw new OperationFailure(loss);
 }
 
-/** The data has moved whether or not they start, so a service that does not is only noted. */
-async function awaitServices(run: OperationRun): Promise<readonly string[]> {
-  const { volumes, targetNodeId, parameters } = run.operation;
-  const isLate = (service: Service): boolean => {
-    const { wait, desiredCount, servingCount, completedCount } = judgeService(
-      run.view,
-      service,
-      run.context.clock.wallTimeMs(),
-    );
-    if (servingCount + completedCount >= desiredCount) return false;
-    const moved = liveTasks(run.view, volumes, targetNodeId).filter(({ serviceId }) => serviceId === service.id);
-    // Other replicas may be waiting for moves of their own.
-    return wait?.cause === 'closed-port' || !moved.some(({ status }) => status.state === 'running');
-  };
-  const late = (): readonly string[] => {
-    const services = (parameters['services'] ?? '').split(' ').flatMap((id) => run.view.get('service', id) ?? []);
-    return services.filter(isLate).map(({ spec }) => spec.annotations.name);
-  };
-  await run.waitUntil(() => late().length === 0, START_WAIT_MS_MAX);
-  return late().map((name) => `The service ${name} is not serving yet. Run "swarmctl why ${name}".`);
-}
-
-function oldCopyNotes({ view, operation: { volumes, sourceNodeId } }: OperationRun): readonly string[] {
+function oldCopyNotes({ view, operation: { volumes, sourceNodeId, unhealthy } }: OperationRun): readonly string[] {
   const node = view.get('node', sourceNodeId)?.description?.hostname;
   if (node === undefined) return [];
+  if (unhealthy !== undefined) return [`The old copy stays on node ${node}.`];
   return [
     `The old copy stays on node ${node}. Remove it with "swarmctl volume rm --node ${node} ${volumes.join(' ')}".`,
   ];

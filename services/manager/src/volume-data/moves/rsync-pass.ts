@@ -1,5 +1,10 @@
 import type { Helper, HelperExit } from '../helper-containers/helper-container.ts';
-import { type HelperVolume, READ_CAPABILITIES, WRITE_CAPABILITIES } from '../helper-containers/helper-spec.ts';
+import {
+  ALL_XATTRS,
+  type HelperVolume,
+  READ_CAPABILITIES,
+  WRITE_CAPABILITIES,
+} from '../helper-containers/helper-spec.ts';
 import { Interruption, OperationFailure } from '../operation-errors.ts';
 import type { OperationRun } from '../operations/operation-run.ts';
 import { stagingNameOf } from '../operations/staging.ts';
@@ -14,8 +19,6 @@ import {
   VOLUMES_PATH,
 } from './rsync-commands.ts';
 
-/** Without it, extended attributes in the `trusted` namespace are invisible, and would be lost silently. */
-const ALL_XATTRS = 'SYS_ADMIN';
 /** rsync's exit codes. Files that change or vanish while they are read cause the first two. */
 const PARTIAL_CODES: readonly number[] = [23, 24];
 const BROKEN_STREAM_CODES: readonly number[] = [10, 12, 20, 30];
@@ -75,6 +78,7 @@ export async function runPass(run: OperationRun, pass: Pass): Promise<PassResult
     const connected = Promise.all([sending, receiving]).then(([sender, receiver]) => {
       connect(sender, receiver);
       connect(receiver, sender);
+      for (const { stdout } of [sender, receiver]) stdout.on('data', () => run.reportActivity());
     });
     const [results] = await Promise.all([Promise.all(exits), connected]);
     return { ...seen, isComplete: judge(run, pass, results) };

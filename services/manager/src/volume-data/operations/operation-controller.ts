@@ -6,18 +6,16 @@ import { DirtyKeys } from '../../reconcile/dirty-keys.ts';
 import { OperationFailure } from '../operation-errors.ts';
 import type { VolumeDataContext } from '../volume-data-context.ts';
 import { removeLeftovers } from './leftovers.ts';
-import {
-  type OperationResult,
-  pinsOf,
-  WAITING,
-  withCleanedOperation,
-  withEndedOperation,
-} from './operation-records.ts';
+import { type OperationResult, pinsOf, withCleanedOperation, withEndedOperation } from './operation-records.ts';
 import { Cancellation, OperationRun, type OperationRunner } from './operation-run.ts';
+import { isInPhase, kindOf, rulesOf } from './phases.ts';
 import { attemptOperation, watchOperation } from './supervision.ts';
 
 /** Operations of one kind that run at the same time. The others stay in their first phase. */
 const PARALLEL_OPERATIONS_MAX = 4;
+/** An operation that has been idle for this long no longer counts, so that stuck ones hold up no other. */
+export const IDLE_TURN_MS_MAX = 30_000;
+const IDLE_POLL_MS = 1_000;
 const CLEANUP_RETRY_MS = 5_000;
 
 type RunFactory = (operation: VolumeOperation, signal: AbortSignal) => OperationRun;
@@ -59,7 +57,7 @@ export class OperationController implements Runnable {
       for (const { kind, object } of events) if (kind === 'pin') dirty.mark(object.id);
     });
     // Operations that had a turn under the last leader get one first, because their users may be stopped.
-    const isQueued = (pin: VolumePin): number => Number(pin.operation?.phase === WAITING);
+    const isQueued = ({ operation }: VolumePin): number => Number(operation && isInPhase(operation, 'waiting')) || 0;
     for (const pin of store.view.list('pin').toSorted((a, b) => isQueued(a) - isQueued(b))) start(pin);
     while (!until.aborted) {
       for (const pin of [...dirty.take()].flatMap((name) => store.view.get('pin', name) ?? [])) start(pin);
@@ -73,13 +71,14 @@ export class OperationController implements Runnable {
   /** Cleaning up waits for later operations, because it may start containers. */
   private workOf({ operation, history }: VolumePin): VolumeOperation | undefined {
     const { kind } = this.runner;
-    if (operation !== undefined) return operation.kind === kind ? operation : undefined;
-    return history?.items.find((one) => one.kind === kind && one.needsCleanup);
+    if (operation !== undefined) return kindOf(operation) === kind ? operation : undefined;
+    return history?.items.find((one) => kindOf(one) === kind && one.needsCleanup);
   }
 
   private async complete(operation: VolumeOperation, leading: AbortSignal): Promise<void> {
     const { clock, logger, progress } = this.context;
-    const { id, kind, volumes } = operation;
+    const { id, volumes } = operation;
+    const { kind } = this.runner;
     try {
       const result = await this.perform(operation, leading);
       const run = this.createRun(operation, leading);
@@ -95,22 +94,34 @@ export class OperationController implements Runnable {
   }
 
   private async perform(operation: VolumeOperation, leading: AbortSignal): Promise<OperationResult> {
-    const ended = new AbortController();
-    const run = this.createRun(operation, AbortSignal.any([leading, ended.signal]));
-    const watching = watchOperation(run, this.runner).then((reason) => ended.abort(reason));
+    const run = this.createRun(operation, leading);
+    const watching = watchOperation(run).then((reason) => reason && run.fail(reason));
     try {
-      await this.turns.hold(run.signal, () => attemptOperation(run, this.runner));
+      await this.attemptInTurn(run);
       return { state: 'succeeded', error: '', needsCleanup: !(await removeLeftovers(run, this.runner)) };
-    } catch (error) {
+    } catch (thrown) {
+      const error: unknown = run.signal.aborted ? run.signal.reason : thrown;
+      if (rulesOf(run.operation).stage === 'done') return { ...unjudged(run.operation, error), needsCleanup: true };
       if (error instanceof Cancellation) return { state: 'cancelled', error: '', needsCleanup: true };
       if (!(error instanceof OperationFailure) && !leading.aborted) {
         this.context.logger.error('volume-operation-failed', { volumes: operation.volumes, error });
       }
       return { state: 'failed', error: messageOf(error), needsCleanup: true };
     } finally {
-      ended.abort();
+      run.fail(new OperationFailure('The operation has ended.'));
       await watching;
     }
+  }
+
+  private async attemptInTurn(run: OperationRun): Promise<void> {
+    const { attempt } = await this.turns.hold(run.signal, async () => {
+      run.reportActivity();
+      const started = attemptOperation(run, this.runner);
+      const idle = run.waitUntil(() => run.idleMs >= IDLE_TURN_MS_MAX, Number.POSITIVE_INFINITY, IDLE_POLL_MS);
+      await Promise.race([started, idle]).catch(() => undefined);
+      return { attempt: started };
+    });
+    await attempt;
   }
 
   private async cleanUp(operation: VolumeOperation, leading: AbortSignal): Promise<void> {
@@ -123,4 +134,11 @@ export class OperationController implements Runnable {
         if (pins().length > 0) throw error;
       });
   }
+}
+
+/** The result of an operation that has done its work on the data, and was ended while it waited for the services. */
+function unjudged({ stoppedAtMs, parameters }: VolumeOperation, error: unknown): Omit<OperationResult, 'needsCleanup'> {
+  const isOpen = stoppedAtMs !== undefined && parameters['judged'] === undefined && !(error instanceof Cancellation);
+  const unhealthy = `It is not known whether the volume's services are healthy. ${messageOf(error)}`;
+  return { state: 'succeeded', error: '', ...(isOpen && { unhealthy }) };
 }

@@ -1,29 +1,23 @@
 import { compareText, mustExist } from '@skep/base';
-import type { VolumeOperation, VolumeOperationKind, VolumePin } from '@skep/contracts';
+import type { VolumeOperation, VolumePin } from '@skep/contracts';
 import { pinWrite } from '@skep/scheduling';
 import type { Change, StoreView } from '@skep/store';
 import { joinChanges } from '../../reconcile/propose-changes.ts';
+import { kindOf, type OperationKind, type Phase } from './phases.ts';
 
 /** Ended operations that a pin keeps. */
 export const OPERATION_HISTORY_MAX = 10;
 const ERROR_LENGTH_MAX = 2_000;
 
-/** The phase of a new operation. */
-export const WAITING = 'waiting';
-/** The data is being put under its real name. From here on an operation cannot be cancelled. */
-export const INSTALLING = 'installing';
-/** The pins have been switched. */
-export const STARTING = 'starting';
-
 export interface OperationRequest {
   readonly id: string;
-  readonly kind: VolumeOperationKind;
+  readonly kind: OperationKind;
   readonly nowMs: number;
   readonly targetNodeId?: string;
   readonly parameters?: Readonly<Record<string, string>>;
 }
 
-export type OperationResult = Pick<VolumeOperation, 'state' | 'error' | 'needsCleanup'>;
+export type OperationResult = Pick<VolumeOperation, 'state' | 'error' | 'needsCleanup' | 'unhealthy'>;
 
 /** A new operation on pins of one node, and the change that starts it. A pin of version 0 is created. */
 export function startOperation(
@@ -32,9 +26,9 @@ export function startOperation(
 ): { readonly operation: VolumeOperation; readonly change: Change } {
   const operation: VolumeOperation = {
     id,
-    kind,
+    ...(kind === 'verification' ? { kind: 'backup', verifies: true } : { kind }),
     state: 'running',
-    phase: WAITING,
+    phase: 'waiting' satisfies Phase,
     volumes: pins.map((pin) => pin.id).sort(compareText),
     sourceNodeId: mustExist(pins[0], "an operation's pin").nodeId,
     targetNodeId,
@@ -52,14 +46,14 @@ export function startOperation(
 }
 
 /** Why no operation can start on a volume now; undefined if one can. */
-export function busyRefusal({ id, operation }: VolumePin): string | undefined {
-  if (operation === undefined) return undefined;
-  const remedy = `Wait for it, or run "swarmctl volume cancel ${id}".`;
-  return `A ${operation.kind} of volume "${id}" is in progress. ${remedy}`;
-}
-
-export function isCancellable({ phase }: VolumeOperation): boolean {
-  return phase !== INSTALLING && phase !== STARTING;
+export function busyRefusal({ id, operation, doubt }: VolumePin): string | undefined {
+  if (operation !== undefined) {
+    const remedy = `Wait for it, or run "swarmctl volume cancel ${id}".`;
+    return `A ${kindOf(operation)} of volume "${id}" is in progress. ${remedy}`;
+  }
+  if (doubt === undefined) return undefined;
+  const remedy = doubt.conflict || 'Try again in a minute, when the nodes have reported their copies.';
+  return `The volume "${id}" may have changed its node since the cluster's state was saved. ${remedy}`;
 }
 
 /** The pins that have the operation in progress. */

@@ -1,13 +1,13 @@
-import type { VolumeOperation, VolumeOperationKind, VolumePin } from '@skep/contracts';
-import { pinAt } from '@skep/scheduling';
-import type { StoreView } from '@skep/store';
+import type { VolumeOperation, VolumePin } from '@skep/contracts';
+import { featureLevelOf, LEVEL_OF_VOLUME_COPIES, type StoreView } from '@skep/store';
 import { proposeChanges } from '../../reconcile/propose-changes.ts';
 import { type Helper, type HelperOptions, runHelper, startHelper } from '../helper-containers/helper-container.ts';
 import type { HelperSpec } from '../helper-containers/helper-spec.ts';
 import { Interruption, OperationFailure } from '../operation-errors.ts';
 import type { VolumeDataContext } from '../volume-data-context.ts';
 import { VolumeNode } from '../volume-node.ts';
-import { isCancellable, operationsOf, pinsOf, STARTING, writePins } from './operation-records.ts';
+import { operationsOf, pinsOf, writePins } from './operation-records.ts';
+import { type OperationKind, type Phase, rulesOf } from './phases.ts';
 
 const WRITE_ATTEMPTS_MAX = 50;
 const CONFLICT_RETRY_MS = 20;
@@ -16,9 +16,7 @@ const POLL_MS = 50;
 
 /** What one kind of operation does. */
 export interface OperationRunner {
-  readonly kind: VolumeOperationKind;
-  /** The nodes without which the operation cannot continue from its phase. */
-  nodesNeeded(operation: VolumeOperation): readonly string[];
+  readonly kind: OperationKind;
   /** Continues from the stored phase. It is called again after an interruption, and by the next leader. */
   run(run: OperationRun): Promise<void>;
   /** Undoes what must not outlast the operation, however it ends. Repeated until it resolves. */
@@ -28,9 +26,12 @@ export interface OperationRunner {
 }
 
 /** What a step can store. `parameters` and `notes` are added to the existing ones. */
-export type OperationUpdate = Partial<
-  Pick<VolumeOperation, 'phase' | 'stopsUsers' | 'parameters' | 'notes' | 'stoppedContainerIds'>
->;
+export interface OperationUpdate
+  extends Partial<Pick<VolumeOperation, 'stopsUsers' | 'parameters' | 'notes' | 'stoppedContainerIds' | 'unhealthy'>> {
+  readonly phase?: Phase;
+  /** Whether the users are stopped or paused from now on. Default: `stopsUsers`. */
+  readonly holdsUsers?: boolean;
+}
 
 /** The user has asked for the operation to end. */
 export class Cancellation extends Error {
@@ -43,14 +44,17 @@ type OwnOptions = Partial<Omit<HelperOptions, 'confirm'>>;
 /** One leader's attempt at an operation: its record, and its access to the nodes. */
 export class OperationRun {
   readonly context: VolumeDataContext;
-  /** Aborts when leadership is lost, the operation is cancelled, or a node has been away for too long. */
+  /** Aborts when leadership is lost, the operation is cancelled, or it fails in the background. */
   readonly signal: AbortSignal;
   private readonly initial: VolumeOperation;
+  private readonly failed = new AbortController();
+  private activeAtMs: number;
 
   constructor(context: VolumeDataContext, operation: VolumeOperation, signal: AbortSignal) {
     this.context = context;
     this.initial = operation;
-    this.signal = signal;
+    this.signal = AbortSignal.any([signal, this.failed.signal]);
+    this.activeAtMs = context.clock.monotonicMs();
   }
 
   get view(): StoreView {
@@ -62,6 +66,21 @@ export class OperationRun {
     const { id, volumes } = this.initial;
     const stored = volumes.flatMap((name) => operationsOf(this.view.get('pin', name)));
     return stored.find((one) => one.id === id) ?? this.initial;
+  }
+
+  /** False while an older manager may have to continue the operation. */
+  get keepsCopyRecords(): boolean {
+    return featureLevelOf(this.view.cluster()) >= LEVEL_OF_VOLUME_COPIES;
+  }
+
+  /** How long ago it last changed its phase or moved any data. */
+  get idleMs(): number {
+    return this.context.clock.monotonicMs() - this.activeAtMs;
+  }
+
+  /** Ends the operation from outside its steps. */
+  fail(reason: Error): void {
+    this.failed.abort(reason);
   }
 
   /** Throws DockerError if the node cannot be asked. */
@@ -96,21 +115,29 @@ export class OperationRun {
   }
 
   report(doneBytes: number, totalBytes: number): void {
-    this.context.progress.report(this.initial.id, { doneBytes, totalBytes });
+    const { progress } = this.context;
+    if (progress.of(this.initial.id).doneBytes !== doneBytes) this.reportActivity();
+    progress.report(this.initial.id, { doneBytes, totalBytes });
   }
 
-  /** Stores the update in all of the operation's pins. */
-  async save(update: OperationUpdate): Promise<void> {
-    if (update.phase !== undefined) this.report(0, 0);
-    await this.updatePins((pin) => ({ ...pin, operation: this.updated(update) }));
+  reportActivity(): void {
+    this.activeAtMs = this.context.clock.monotonicMs();
   }
 
-  /** In one transaction, pins the volumes to the target node and lets their users start. */
-  async switchPins(): Promise<void> {
-    await this.updatePins((pin) => ({
-      ...pinAt(this.view, pin.id, this.initial.targetNodeId, { created: true }),
-      operation: this.updated({ phase: STARTING, stopsUsers: false }),
-    }));
+  /** `awaited` ends the sentence "waiting for …". Such a wait has a deadline of its own. */
+  reportWait(awaited: string | undefined): void {
+    if (awaited === undefined) this.reportActivity();
+    this.context.progress.report(this.initial.id, { awaited: awaited ?? '' });
+  }
+
+  /** Stores the update in all of the operation's pins, in one transaction with `change`. */
+  async save(update: OperationUpdate, change = (pin: VolumePin): VolumePin => pin): Promise<void> {
+    if (update.phase !== undefined) {
+      this.report(0, 0);
+      this.reportActivity();
+    }
+    const nowMs = this.context.clock.wallTimeMs();
+    await this.updatePins((pin) => ({ ...change(pin), operation: this.updated(update, nowMs) }));
   }
 
   /** Changes the pins that have the operation in progress, or those that `select` returns, in one transaction. */
@@ -141,12 +168,17 @@ export class OperationRun {
     }
   }
 
-  private updated(update: OperationUpdate): VolumeOperation {
+  private updated({ holdsUsers: given, ...update }: OperationUpdate, nowMs: number): VolumeOperation {
     const before = this.operation;
-    // An accepted cancellation must win against the step to a phase that cannot be cancelled.
-    if (before.cancelRequested && !isCancellable({ ...before, ...update })) throw new Cancellation();
     const notes = [...new Set([...before.notes, ...(update.notes ?? [])])];
-    return { ...before, ...update, notes, parameters: { ...before.parameters, ...update.parameters } };
+    const after = { ...before, ...update, notes, parameters: { ...before.parameters, ...update.parameters } };
+    // An accepted cancellation must win against the step that changes the volume.
+    const isLeavingOpen = rulesOf(before).stage === 'open' && rulesOf(after).stage !== 'open';
+    if (before.cancelRequested && isLeavingOpen) throw new Cancellation();
+    const holdsUsers = given ?? update.stopsUsers;
+    const { resumedAtMs = nowMs, ...held } = after;
+    if (holdsUsers === true) return { ...held, stoppedAtMs: nowMs };
+    return holdsUsers === false && after.stoppedAtMs !== undefined ? { ...held, resumedAtMs } : after;
   }
 
   private fenced<T extends OwnOptions>(options: T): T & HelperOptions {

@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { SWAP_SCRIPT } from './staging.ts';
+import { SWAP_SCRIPT, UNSWAP_SCRIPT } from './staging.ts';
 
 let root;
 beforeEach(() => void (root = mkdtempSync(`${tmpdir()}/skep-swap-`)));
@@ -18,11 +18,11 @@ function create(volumes) {
 const filesOf = (name) => readdirSync(`${root}/${name}/_data`);
 
 /** The shell exits after so many renames. It does not flush this machine's disk. */
-function swap(renameCount = -1) {
+function swap(renameCount = -1, script = SWAP_SCRIPT) {
   const prelude = `left=${renameCount}; sync() { :; }
     mv() { command mv "$@"; left=$((left - 1)); [ $left != 0 ] || exit 9; }`;
   const names = ['a', 'staged-a', 'old-a', 'b', 'staged-b', 'old-b'];
-  return spawnSync('sh', ['-c', prelude + SWAP_SCRIPT, 'swap', root, ...names], { encoding: 'utf8' });
+  return spawnSync('sh', ['-c', prelude + script, 'swap', root, ...names], { encoding: 'utf8' });
 }
 
 describe.runIf(process.platform === 'linux')('the swap', () => {
@@ -32,6 +32,17 @@ describe.runIf(process.platform === 'linux')('the swap', () => {
     expect(swap()).toMatchObject({ status: 0, stdout: 'old-a\n' });
     expect(['a', 'old-a', 'b'].map(filesOf)).toEqual([['new-a'], ['.stale'], ['new-b']]);
   });
+
+  it.each([1, 2, 3].flatMap((done) => [1, 2, 3].map((undone) => [done, undone])))(
+    'is taken back after rename %i, also with a crash after rename %i of that',
+    (done, undone) => {
+      create({ a: ['.stale'], 'staged-a': ['new-a'], 'old-a': [], b: [], 'staged-b': ['new-b'] });
+      swap(done);
+      swap(undone, UNSWAP_SCRIPT);
+      expect(swap(-1, UNSWAP_SCRIPT).status).toBe(0);
+      expect(['a', 'staged-a', 'b', 'staged-b'].map(filesOf)).toEqual([['.stale'], ['new-a'], [], ['new-b']]);
+    },
+  );
 
   it('changes nothing if the staged data is gone', () => {
     create({ a: ['stale'], 'old-a': [] });

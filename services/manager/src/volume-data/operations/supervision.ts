@@ -1,12 +1,16 @@
 import { messageOf } from '@skep/base';
 import type { VolumeOperation } from '@skep/contracts';
+import { hostnameIn } from '@skep/objects';
 import { isInterruption, OperationFailure } from '../operation-errors.ts';
 import { nodesOf, removeHelpers } from './leftovers.ts';
 import { Cancellation, type OperationRun, type OperationRunner } from './operation-run.ts';
+import { holdsUsersSinceMs, mustFinish, nodesNeededBy, rulesOf } from './phases.ts';
 
 /** How long a node may be away before its operation fails, while the volume's users run and while they are stopped. */
 export const NODE_AWAY_MS_MAX = 120_000;
 const NODE_AWAY_WHILE_STOPPED_MS_MAX = 20_000;
+/** How long the users may be stopped or paused while data is copied. They then run again, and the operation fails. */
+export const STOP_MS_MAX = 30 * 60_000;
 /** Interruptions of one operation under one leader. */
 export const INTERRUPTIONS_MAX = 5;
 /** Doubles each time. Together the pauses outlast the time in which a lost node is noticed. */
@@ -16,7 +20,7 @@ const WATCH_PERIOD_MS = 250;
 /** Runs an operation until it has succeeded, and repeats it after interruptions. */
 export async function attemptOperation(run: OperationRun, runner: OperationRunner): Promise<void> {
   const { clock, logger } = run.context;
-  const isReady = (): boolean => runner.nodesNeeded(run.operation).every((id) => run.isReachable(id));
+  const isReady = (): boolean => nodesNeededBy(run.operation).every((id) => run.isReachable(id));
   for (let interruptions = 0; ; interruptions += 1) {
     // `watchOperation` limits this wait.
     await run.waitUntil(isReady, Number.POSITIVE_INFINITY, WATCH_PERIOD_MS);
@@ -27,36 +31,55 @@ export async function attemptOperation(run: OperationRun, runner: OperationRunne
     } catch (error) {
       run.signal.throwIfAborted();
       if (!isInterruption(error)) throw error;
-      if (interruptions === INTERRUPTIONS_MAX) {
+      if (interruptions >= INTERRUPTIONS_MAX && !mustFinish(run.operation)) {
         const problem = `The ${runner.kind} was interrupted ${interruptions + 1} times, last because`;
         throw new OperationFailure(`${problem} ${messageOf(error)}. Check the nodes, and try again.`);
       }
       logger.warn('volume-operation-interrupted', { volumes: run.operation.volumes, error });
-      await clock.sleep(FIRST_PAUSE_MS * 2 ** interruptions, run.signal);
+      await clock.sleep(FIRST_PAUSE_MS * 2 ** Math.min(interruptions, INTERRUPTIONS_MAX), run.signal);
     }
   }
 }
 
 /** Resolves with the reason to end an operation early, or with undefined when the run's signal aborts. */
-export async function watchOperation(run: OperationRun, runner: OperationRunner): Promise<Error | undefined> {
+export async function watchOperation(run: OperationRun): Promise<Error | undefined> {
   const { clock, progress } = run.context;
   let completeAtMs = clock.monotonicMs();
   while (!run.signal.aborted) {
     const { operation } = run;
     if (operation.cancelRequested) return new Cancellation();
-    const awayId = runner.nodesNeeded(operation).find((id) => !run.isReachable(id));
-    const away = awayId === undefined ? undefined : run.view.get('node', awayId);
-    const name = away?.description?.hostname || (awayId ?? '');
-    progress.report(operation.id, { awaitedNode: name });
+    const awayId = nodesNeededBy(operation).find((id) => !run.isReachable(id));
+    progress.report(operation.id, { awaitedNode: awayId === undefined ? '' : hostnameIn(run.view, awayId) });
     if (awayId === undefined) completeAtMs = clock.monotonicMs();
-    else if (away === undefined) return new OperationFailure(`Node ${name} has left the cluster. Choose another node.`);
-    else if (clock.monotonicMs() - completeAtMs >= awayLimitMs(operation)) {
-      const problem = `Node ${name} was unreachable for ${awayLimitMs(operation) / 1000} s`;
-      return new OperationFailure(`${problem}. Try again when "swarmctl node ls" shows it as ready.`);
-    }
+    const problem =
+      awayId === undefined ? findStall(run) : findAbsence(run, awayId, clock.monotonicMs() - completeAtMs);
+    if (problem !== undefined) return new OperationFailure(problem);
     await clock.sleep(WATCH_PERIOD_MS, run.signal);
   }
   return undefined;
+}
+
+function findAbsence({ view, operation }: OperationRun, nodeId: string, awayMs: number): string | undefined {
+  const name = hostnameIn(view, nodeId);
+  if (view.get('node', nodeId) === undefined) return `Node ${name} has left the cluster. Choose another node.`;
+  if (awayMs < awayLimitMs(operation) || mustFinish(operation)) return undefined;
+  const problem = `Node ${name} was unreachable for ${awayLimitMs(operation) / 1000} s`;
+  return `${problem}. Try again when "swarmctl node ls" shows it as ready.`;
+}
+
+function findStall({ operation, idleMs, context }: OperationRun): string | undefined {
+  const { stage, silenceMsMax = Number.POSITIVE_INFINITY } = rulesOf(operation);
+  const heldSinceMs = stage === 'open' ? holdsUsersSinceMs(operation) : undefined;
+  const outcome = heldSinceMs === undefined ? '' : ', so its services were let run again';
+  const suspects =
+    operation.kind === 'backup' ? "the backup storage, the node's disk and any dump command" : 'the nodes';
+  if (idleMs >= silenceMsMax && context.progress.of(operation.id).awaited === '') {
+    const problem = `It made no progress for ${silenceMsMax / 60_000} minutes in the phase ${operation.phase}`;
+    return `${problem}${outcome}. Check ${suspects}.`;
+  }
+  if (heldSinceMs === undefined || context.clock.wallTimeMs() - heldSinceMs < STOP_MS_MAX) return undefined;
+  const problem = `Copying the changed files took more than ${STOP_MS_MAX / 60_000} minutes${outcome}`;
+  return `${problem}. Check ${suspects}, and try again when less is being written.`;
 }
 
 function awayLimitMs({ stopsUsers }: VolumeOperation): number {

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { VolumeWorld } from '../../../testing/volume-world.ts';
 import { OperationFailure } from '../operation-errors.ts';
-import { resumeUsers, stopUsers } from './volume-users.ts';
+import { awaitStopped, resumeUsers } from './volume-users.ts';
 
 it.each(['succeeded', 'failed'])(
   'starts the containers that it stopped, whenever the leader changes: %s',
@@ -11,9 +11,9 @@ it.each(['succeeded', 'failed'])(
       const seen = new Set();
       const world = new VolumeWorld({
         kind: 'backup',
-        nodesNeeded: ({ sourceNodeId }) => [sourceNodeId],
         run: async (run) => {
-          await stopUsers(run, 'stop');
+          await run.save({ stopsUsers: true });
+          await awaitStopped(run, 'stop');
           seen.add(container.isRunning);
           if (state === 'failed') throw new OperationFailure('It failed.');
           await resumeUsers(run);

@@ -1,14 +1,12 @@
 import type { Task } from '@skep/contracts';
-import { isJob, isTerminal } from '@skep/objects';
+import { isTerminal } from '@skep/objects';
 import { tasksMounting } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 import { OperationFailure } from '../operation-errors.ts';
 import type { VolumeNode, VolumeUser } from '../volume-node.ts';
 import type { OperationRun } from './operation-run.ts';
+import { nodesNeededBy } from './phases.ts';
 
-/** How long a running job may take to finish before it is stopped like any other task. */
-const JOB_WAIT_MS_MAX = 600_000;
-const JOB_POLL_MS = 500;
 const STOP_WAIT_MS_MAX = 600_000;
 const ENGINE_POLL_MS = 200;
 
@@ -17,32 +15,22 @@ export function liveTasks(view: StoreView, volumes: readonly string[], nodeId: s
   return volumes.flatMap((name) => tasksMounting(view, name, nodeId)).filter(({ status }) => !isTerminal(status.state));
 }
 
-/**
- * Resolves when no container runs with the volumes on the operation's nodes. Standalone containers on the source node
- * are stopped, or make it fail. On any other node they always make it fail.
- */
-export async function stopUsers(run: OperationRun, standalone: 'stop' | 'refuse'): Promise<void> {
-  const { kind, volumes, sourceNodeId, targetNodeId, stopsUsers } = run.operation;
-  // A restore does not read the source's data, and must work without that node.
-  const isSkipped = (id: string): boolean => kind === 'restore' && id !== targetNodeId && !run.isReachable(id);
-  const nodeIds = (): string[] =>
-    [...new Set([sourceNodeId, targetNodeId])].filter((id) => id !== '' && !isSkipped(id));
+/** What becomes of standalone containers on the source node. On any other node they always make the operation fail. */
+export type StandalonePolicy = 'stop' | 'refuse';
+
+/** Fails if a container could not be stopped, or started again. At this point that costs no downtime. */
+export async function checkStoppable(run: OperationRun, standalone: StandalonePolicy): Promise<void> {
+  await Promise.all(nodesWithUsers(run).map((nodeId) => standaloneOn(run, nodeId, standalone)));
+}
+
+/** Resolves when no container runs with the volumes on the operation's nodes. `stopsUsers` must be set. */
+export async function awaitStopped(run: OperationRun, standalone: StandalonePolicy): Promise<void> {
+  const { volumes } = run.operation;
+  const nodeIds = (): readonly string[] => nodesWithUsers(run);
   const tasks = (): Task[] => nodeIds().flatMap((id) => liveTasks(run.view, volumes, id));
-  const standaloneOn = async (nodeId: string): Promise<readonly VolumeUser[]> => {
-    const node = run.node(nodeId);
-    const users = (await node.usersOf(volumes)).filter(({ isTask }) => !isTask);
-    for (const user of users) await mustBeStoppable(node, user, standalone === 'stop' && nodeId === sourceNodeId);
-    return users;
-  };
-  if (!stopsUsers) {
-    await run.waitUntil(() => !tasks().some((task) => isRunningJob(run.view, task)), JOB_WAIT_MS_MAX, JOB_POLL_MS);
-    // A refusal at this point costs no downtime.
-    await Promise.all(nodeIds().map(standaloneOn));
-    await run.save({ stopsUsers: true });
-  }
   const isFree = async (nodeId: string): Promise<boolean> => {
     if ((await run.node(nodeId).usersOf(volumes)).length === 0) return true;
-    await stopContainers(run, await standaloneOn(nodeId));
+    await stopContainers(run, await standaloneOn(run, nodeId, standalone));
     return false;
   };
   // The store knows of tasks that are about to start, and the engine of containers that the store has given up.
@@ -60,7 +48,7 @@ export async function stopUsers(run: OperationRun, standalone: 'stop' | 'refuse'
   );
 }
 
-/** Lets tasks start again, and starts the standalone containers that `stopUsers` stopped. */
+/** Lets tasks start again, and starts the standalone containers that were stopped. */
 export async function resumeUsers(run: OperationRun): Promise<void> {
   const notes = await startContainers(run);
   await run.save({ stopsUsers: false, stoppedContainerIds: [], notes });
@@ -78,6 +66,26 @@ export async function startContainers(run: OperationRun): Promise<readonly strin
   return notes;
 }
 
+/** A restore does not read the data that it replaces, and must work without that node. */
+function nodesWithUsers(run: OperationRun): readonly string[] {
+  const { operation } = run;
+  const isSkipped = (id: string): boolean =>
+    operation.kind === 'restore' && !nodesNeededBy(operation).includes(id) && !run.isReachable(id);
+  return [...new Set([operation.sourceNodeId, operation.targetNodeId])].filter((id) => id !== '' && !isSkipped(id));
+}
+
+async function standaloneOn(
+  run: OperationRun,
+  nodeId: string,
+  policy: StandalonePolicy,
+): Promise<readonly VolumeUser[]> {
+  const { volumes, sourceNodeId } = run.operation;
+  const node = run.node(nodeId);
+  const users = (await node.usersOf(volumes)).filter(({ isTask }) => !isTask);
+  for (const user of users) await mustBeStoppable(node, user, policy === 'stop' && nodeId === sourceNodeId);
+  return users;
+}
+
 /** They are recorded first, so that the next leader can start them. */
 async function stopContainers(run: OperationRun, users: readonly VolumeUser[]): Promise<void> {
   if (users.length === 0) return;
@@ -92,9 +100,4 @@ async function mustBeStoppable(node: VolumeNode, { id, name, isOfSwarm }: Volume
   if (!mayStop) throw new OperationFailure(`${place}. Remove the container, and try again.`);
   if (!(await node.removesItself(id))) return;
   throw new OperationFailure(`${place}, and would be removed if it were stopped (--rm). Try again when it has ended.`);
-}
-
-function isRunningJob(view: StoreView, task: Task): boolean {
-  const service = view.get('service', task.serviceId);
-  return task.status.state === 'running' && service !== undefined && isJob(service.spec.mode);
 }

@@ -1,0 +1,104 @@
+// What to change in a repository once no backup is using it.
+import type { BackupRetention, VolumeSnapshot } from '@skep/contracts';
+import { RETENTION_PERIODS } from './backup-policy.ts';
+import {
+  confirmationsIn,
+  GOOD_TAG,
+  isSnapshot,
+  RECEIPT_TAG,
+  type RepositorySnapshot,
+  runTagOf,
+  snapshotTag,
+  withConfirmedTags,
+} from './volume-snapshots.ts';
+
+const HOUR_MS = 3_600_000;
+const DAY_MS = 24 * HOUR_MS;
+/** 1970-01-01 was a Thursday, and a week starts on Monday. */
+const WEEK_OFFSET_MS = 3 * DAY_MS;
+
+type Dated = Pick<RepositorySnapshot, 'id' | 'takenAtMs'>;
+
+const PERIOD_OF: Readonly<Record<(typeof RETENTION_PERIODS)[number], (snapshot: Dated) => string | number>> = {
+  last: ({ id }) => id,
+  hourly: ({ takenAtMs }) => Math.floor(takenAtMs / HOUR_MS),
+  daily: ({ takenAtMs }) => Math.floor(takenAtMs / DAY_MS),
+  weekly: ({ takenAtMs }) => Math.floor((takenAtMs + WEEK_OFFSET_MS) / (7 * DAY_MS)),
+  monthly: ({ takenAtMs }) => new Date(takenAtMs).toISOString().slice(0, 7),
+  yearly: ({ takenAtMs }) => new Date(takenAtMs).toISOString().slice(0, 4),
+};
+
+/** What decides about the backups of a volume that has a policy. */
+export interface RetentionRule {
+  readonly retention: BackupRetention;
+  /** Of the current copy. Backups of any other never expire. Undefined if it is not known. */
+  readonly identity: string | undefined;
+  readonly stack: string | undefined;
+  readonly verifiedId: string | undefined;
+  /** Its retention is to be applied now. */
+  readonly isDue: boolean;
+}
+
+/** The cluster's snapshots that count by a receipt alone, with the tags that they are to get. */
+export function findUntagged(
+  snapshots: readonly RepositorySnapshot[],
+  clusterId: string,
+): readonly { readonly id: string; readonly tags: readonly string[] }[] {
+  const own = ownOf(snapshots, clusterId);
+  const confirmations = confirmationsIn(own);
+  return own.flatMap((one) => {
+    const tags = one.tags.includes(GOOD_TAG) ? undefined : confirmations.get(runTagOf(one));
+    return tags === undefined ? [] : [{ id: one.id, tags }];
+  });
+}
+
+/** The cluster's snapshots that never became good, and its receipts that are no longer needed. */
+export function findDebris(snapshots: readonly RepositorySnapshot[], clusterId: string): readonly string[] {
+  const own = ownOf(snapshots, clusterId);
+  const untagged = new Set(own.filter(({ tags }) => !tags.includes(GOOD_TAG)).map(runTagOf));
+  return withConfirmedTags(own)
+    .filter((one) =>
+      one.tags.includes(RECEIPT_TAG)
+        ? ![...confirmationsIn([one]).keys()].some((run) => untagged.has(run))
+        : !one.tags.includes(GOOD_TAG),
+    )
+    .map(({ id }) => id);
+}
+
+/** The snapshots of one series that a retention does not keep. As in restic, only periods with a snapshot count. */
+export function findExpired(series: readonly Dated[], retention: BackupRetention): readonly string[] {
+  const newestFirst = series.toSorted((a, b) => b.takenAtMs - a.takenAtMs);
+  const kept = RETENTION_PERIODS.flatMap((period) =>
+    [...Map.groupBy(newestFirst, PERIOD_OF[period]).values()].slice(0, retention[period]).map(([last]) => last),
+  );
+  return series.filter((one) => !kept.includes(one)).map(({ id }) => id);
+}
+
+/**
+ * The backups of volumes that have expired. Snapshots that were taken in one stop expire together, when no volume's
+ * rule keeps any of them. `snapshots` are those of one cluster.
+ */
+export function findExpiredBackups(
+  snapshots: readonly VolumeSnapshot[],
+  rules: ReadonlyMap<string, RetentionRule>,
+): readonly string[] {
+  const byVolume = Map.groupBy(snapshots, ({ volume }) => volume);
+  const expired = new Set(
+    [...rules].flatMap(([volume, { retention, identity, stack, verifiedId }]) => {
+      const series = (byVolume.get(volume) ?? []).filter(
+        (one) => (one.identity ?? '') === identity && one.stack === stack,
+      );
+      const verified = series.find((one) => isSnapshot(one, verifiedId));
+      return findExpired(series, retention).filter((id) => id !== verified?.id);
+    }),
+  );
+  return [...Map.groupBy(snapshots, ({ id, setId }) => setId ?? id).values()]
+    .filter((set) => set.some(({ volume }) => rules.get(volume)?.isDue === true))
+    .filter((set) => set.every(({ id, volume }) => expired.has(id) || !rules.has(volume)))
+    .flatMap((set) => set.map(({ id }) => id));
+}
+
+function ownOf(snapshots: readonly RepositorySnapshot[], clusterId: string): readonly RepositorySnapshot[] {
+  const tag = snapshotTag('cluster', clusterId);
+  return snapshots.filter((one) => one.tags.includes(tag) && runTagOf(one) !== '');
+}

@@ -1,0 +1,134 @@
+// What a pin knows about the copies of its volume. See decision 33.
+import type { VolumeCopyRecord, VolumePin } from '@skep/contracts';
+
+const RECORDS_MAX = 10;
+
+/** In `replacedBy`: a user chose another copy, without knowing that it was newer. */
+export const ADOPTION = 'adoption';
+
+/** What is stored beside a copy's data directory. */
+export type CopyStamp = Pick<VolumeCopyRecord, 'identity' | 'generation' | 'retiredAtMs'>;
+
+/** How a copy becomes the current one. */
+export interface Succession {
+  readonly nodeId: string;
+  readonly identity: string;
+  readonly nowMs: number;
+  /** The restore that installs it. */
+  readonly restoreId?: string | undefined;
+  /** The volume that has taken the data which the node had under the volume's name. */
+  readonly asideName?: string | undefined;
+  /** The name that the new copy had on the node before. */
+  readonly formerName?: string;
+}
+
+export function copyRecordsOf(pin: VolumePin | undefined): readonly VolumeCopyRecord[] {
+  return pin?.copies?.items ?? [];
+}
+
+export function currentCopyOf(pin: VolumePin | undefined): VolumeCopyRecord | undefined {
+  return copyRecordsOf(pin).find(({ nodeId, retiredAtMs }) => nodeId === pin?.nodeId && retiredAtMs === undefined);
+}
+
+/** The records of the copies other than the pinned one, the latest first. */
+export function formerCopiesOf(pin: VolumePin | undefined): readonly VolumeCopyRecord[] {
+  return copyRecordsOf(pin).filter(
+    ({ nodeId, name, retiredAtMs }) => retiredAtMs !== undefined && (nodeId !== pin?.nodeId || name !== pin.id),
+  );
+}
+
+/** The pin's records once its present copy is no longer the current one. */
+export function retiredRecords(pin: VolumePin, nowMs: number, replacedBy?: string): readonly VolumeCopyRecord[] {
+  if (pin.nodeId === '' || pin.missing === true || pin.unused) return formerCopiesOf(pin);
+  const present = currentCopyOf(pin) ?? { nodeId: pin.nodeId, name: pin.id, identity: '', generation: 0 };
+  const retired = { ...present, retiredAtMs: nowMs, ...(replacedBy !== undefined && { replacedBy }), stamped: false };
+  return [retired, ...formerCopiesOf(pin)];
+}
+
+/** The records after a move or a restore. `pin` is as it was before. */
+export function succeededRecords(pin: VolumePin, next: Succession): readonly VolumeCopyRecord[] {
+  const { nodeId, identity, nowMs, asideName, formerName } = next;
+  const former = retiredRecords(pin, nowMs, next.restoreId).flatMap((one) => {
+    if (one.nodeId !== nodeId) return [one];
+    if (one.name === pin.id) return asideName === undefined ? [] : [{ ...one, name: asideName, stamped: false }];
+    return one.name === formerName ? [] : [one];
+  });
+  return [{ nodeId, name: pin.id, identity, generation: nextGeneration(pin, nowMs), stamped: false }, ...former];
+}
+
+export function withCopyRecords(pin: VolumePin, items: readonly VolumeCopyRecord[]): VolumePin {
+  return { ...pin, copies: { items: items.slice(0, RECORDS_MAX) } };
+}
+
+/**
+ * The pin with a record that agrees with the stamp of its copy. A copy without a stamp is a new volume and gets
+ * `newIdentity`, unless its backups began before there were stamps.
+ */
+export function withIdentifiedCopy(
+  pin: VolumePin,
+  stamp: CopyStamp | undefined,
+  { newIdentity, nowMs }: { readonly newIdentity: string; readonly nowMs: number },
+): VolumePin {
+  const current = currentCopyOf(pin);
+  const isCurrent = stamp !== undefined && stamp.retiredAtMs === undefined;
+  if (current !== undefined && (!current.stamped || (isCurrent && stamp.identity === current.identity))) return pin;
+  const continuesSeries =
+    pin.copies === undefined && (pin.backup?.succeededAtMs ?? pin.backup?.restoredAtMs) !== undefined;
+  const record = {
+    nodeId: pin.nodeId,
+    name: pin.id,
+    identity: stamp?.identity ?? (continuesSeries ? '' : newIdentity),
+    generation: isCurrent ? stamp.generation : nextGeneration(pin, nowMs),
+    stamped: isCurrent,
+  };
+  const isNew = stamp === undefined && !continuesSeries;
+  return withCopyRecords(isNew ? withoutPastBackups(pin) : pin, [record, ...formerCopiesOf(pin)]);
+}
+
+/** What was restored or verified says nothing about a new volume of the same name. */
+function withoutPastBackups(pin: VolumePin): VolumePin {
+  if (pin.backup === undefined) return pin;
+  const { restoredAtMs: _, verification, ...backup } = pin.backup;
+  const { verified: __, ...rest } = verification ?? {};
+  return { ...pin, backup: { ...backup, ...(verification && { verification: rest }) } };
+}
+
+/** Restored state knows nothing of later generations, so a counter alone would give one out twice. */
+function nextGeneration(pin: VolumePin, nowMs: number): number {
+  return Math.max(Math.floor(nowMs), ...copyRecordsOf(pin).map(({ generation }) => generation + 1));
+}
+
+/** The copies that a move has left behind after `sinceMs`, the latest first. `volume adopt` can use them. */
+export function copiesNewerThan(pin: VolumePin | undefined, sinceMs: number): readonly VolumeCopyRecord[] {
+  const current = currentCopyOf(pin);
+  return formerCopiesOf(pin).filter(
+    ({ name, identity, replacedBy, retiredAtMs = 0 }) =>
+      name === pin?.id && identity === current?.identity && replacedBy === undefined && retiredAtMs > sinceMs,
+  );
+}
+
+/** The data that the latest restore replaced. */
+export function replacedCopyOf(pin: VolumePin | undefined): VolumeCopyRecord | undefined {
+  return formerCopiesOf(pin).find(({ replacedBy }) => replacedBy !== undefined && replacedBy !== ADOPTION);
+}
+
+export function formatStamp({ identity, generation, retiredAtMs }: CopyStamp): string {
+  return JSON.stringify({ version: 1, identity, generation, retiredAtMs });
+}
+
+/** Undefined for anything but a stamp. */
+export function parseStamp(text: string): CopyStamp | undefined {
+  const isTime = (value: unknown): value is number => Number.isSafeInteger(value);
+  try {
+    const { identity, generation, retiredAtMs } = JSON.parse(text) as Readonly<Record<string, unknown>>;
+    if (typeof identity !== 'string' || !/^\w{0,64}$/.test(identity) || !isTime(generation)) return undefined;
+    return { identity, generation, ...(isTime(retiredAtMs) && { retiredAtMs }) };
+  } catch {
+    return undefined;
+  }
+}
+
+/** A time in a message. */
+export function minuteOf(atMs: number): string {
+  return `${new Date(atMs).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
+}

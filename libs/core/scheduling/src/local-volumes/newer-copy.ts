@@ -1,0 +1,26 @@
+import type { VolumeCopyRecord, VolumePin } from '@skep/contracts';
+import { copiesNewerThan, hostnameIn, minuteOf } from '@skep/objects';
+import type { StoreView } from '@skep/store';
+import { holdersOf } from './volume-site.ts';
+
+/** The latest copy on a ready node that has newer data than a backup. By default that is the volume's last one. */
+export function findNewerCopy(
+  view: StoreView,
+  pin: VolumePin | undefined,
+  backedUpAtMs = pin?.backup?.succeededAtMs ?? 0,
+): VolumeCopyRecord | undefined {
+  return copiesNewerThan(pin, backedUpAtMs).find(({ nodeId, name }) =>
+    holdersOf(view, name).some(({ id, status }) => id === nodeId && status.state === 'ready'),
+  );
+}
+
+/** For a volume whose pinned copy is lost: sentences that offer such a copy, and a space. Empty if there is none. */
+export function newerCopyOffer(view: StoreView, pin: VolumePin | undefined, backedUpAtMs?: number): string {
+  const copy = findNewerCopy(view, pin, backedUpAtMs);
+  if (copy === undefined) return '';
+  const node = hostnameIn(view, copy.nodeId);
+  return (
+    `Node ${node} has the data as of ${minuteOf(copy.retiredAtMs ?? 0)}, which is newer than any backup. ` +
+    `To use it, run "swarmctl volume adopt ${copy.name} ${node}". `
+  );
+}

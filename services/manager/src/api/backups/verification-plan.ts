@@ -1,0 +1,28 @@
+import { serviceCommandDenial } from '@skep/access';
+import type { VerifyVolumeResponse, VolumeSnapshot } from '@skep/contracts';
+import { RpcError } from '@skep/ports';
+import type { StoreView } from '@skep/store';
+import { verifiedSetOf } from '../../backups/backup-sets.ts';
+import { verifiedServiceOf } from '../../backups/verification-runner.ts';
+import { busyRefusal, startOperation } from '../../volume-data/operations/operation-records.ts';
+import { deny } from '../base/errors.ts';
+import type { WritePlan } from '../base/store-access.ts';
+import { resolvePin } from '../volume-operations/resolve-pin.ts';
+import type { OperationFacts } from './backup-plan.ts';
+
+/** The change that starts a verification on a node. Throws RpcError if it cannot start. */
+export function planVerification(
+  view: StoreView,
+  { snapshot, targetNodeId }: { readonly snapshot: VolumeSnapshot; readonly targetNodeId: string },
+  { principal, id, nowMs }: OperationFacts,
+): WritePlan<VerifyVolumeResponse> {
+  const pin = resolvePin(view, principal, snapshot.volume);
+  const service = verifiedServiceOf(view, pin.id);
+  deny(service && serviceCommandDenial(view, principal, service));
+  const set = verifiedSetOf(view, pin, snapshot.method);
+  const refusal = set.map(busyRefusal).find((one) => one !== undefined);
+  if (refusal !== undefined) throw new RpcError('failed-precondition', refusal);
+  const parameters = { volume: pin.id, snapshot: snapshot.id };
+  const { operation, change } = startOperation(set, { id, kind: 'verification', nowMs, targetNodeId, parameters });
+  return { kind: 'change', change, result: () => ({ operation, snapshot }) };
+}

@@ -1,0 +1,79 @@
+// Tagging and forgetting need restic's exclusive lock. They are put off while anything else uses the repository.
+import {
+  currentCopyOf,
+  findDebris,
+  findExpired,
+  findExpiredBackups,
+  findUntagged,
+  GOOD_TAG,
+  type RepositorySnapshot,
+  type RetentionRule,
+  snapshotTag,
+  toVolumeSnapshots,
+} from '@skep/objects';
+import type { StoreView } from '@skep/store';
+import { volumesWithPolicies } from '../volume-policies.ts';
+import { type LockContext, unlessLocked } from './repository-locks.ts';
+import type { Restic } from './restic.ts';
+
+const CHANGES_AT_ONCE_MAX = { tagged: 20, forgotten: 500 };
+/** Arguments: pairs of tags and a snapshot. */
+const TAG_SCRIPT = 'while [ $# -gt 0 ]; do restic tag --quiet --add "$1" "$2" || exit; shift 2; done';
+
+export interface Tidying {
+  /** False if the repository was in use, or work is left. */
+  readonly isComplete: boolean;
+  /** As they were after tagging. Empty if the repository was in use. */
+  readonly snapshots: readonly RepositorySnapshot[];
+}
+
+/**
+ * Tags the cluster's confirmed snapshots as good, and removes its unfinished ones. Applies the retention of the state
+ * and of the `due` volumes. Rejects with ResticFailure for anything but a lock.
+ */
+export async function tidyRepository(context: LockContext, restic: Restic, due: readonly string[]): Promise<Tidying> {
+  const { store, turns } = context;
+  const clusterId = store.view.cluster()?.id ?? '';
+  const change = (purpose: string, command: readonly string[]): Promise<boolean> =>
+    unlessLocked(context, restic, () => restic.run({ purpose, command, isQuery: true }));
+  const tidied = await turns.tryAlone(restic.options.signal, async (): Promise<Tidying> => {
+    let snapshots = await restic.snapshots();
+    const untagged = findUntagged(snapshots, clusterId).slice(0, CHANGES_AT_ONCE_MAX.tagged);
+    if (untagged.length > 0) {
+      const pairs = untagged.flatMap(({ id, tags }) => [tags.join(','), id]);
+      if (!(await change('mark snapshots as good', ['sh', '-c', TAG_SCRIPT, 'sh', ...pairs]))) {
+        return { isComplete: false, snapshots };
+      }
+      // restic exits with 0 even if it could not change a snapshot.
+      snapshots = await restic.snapshots();
+    }
+    const unwanted = [...findDebris(snapshots, clusterId), ...expiredIn(store.view, snapshots, due)];
+    const ids = unwanted.slice(0, CHANGES_AT_ONCE_MAX.forgotten);
+    const isForgotten =
+      ids.length === 0 || (await change('remove old snapshots', ['restic', 'forget', '--quiet', ...ids]));
+    const isComplete = isForgotten && ids.length === unwanted.length && findUntagged(snapshots, clusterId).length === 0;
+    return { isComplete, snapshots };
+  });
+  return tidied ?? { isComplete: false, snapshots: [] };
+}
+
+function expiredIn(
+  view: StoreView,
+  snapshots: readonly RepositorySnapshot[],
+  due: readonly string[],
+): readonly string[] {
+  const { id: clusterId = '', backups } = view.cluster() ?? {};
+  const rules = [...volumesWithPolicies(view)].map(([name, { policy }]): readonly [string, RetentionRule] => {
+    const pin = view.get('pin', name);
+    const identity = pin !== undefined && pin.copies === undefined ? '' : currentCopyOf(pin)?.identity;
+    const verifiedId = pin?.backup?.verification?.verified?.snapshotId;
+    return [name, { retention: policy.retention, identity, stack: pin?.stack, verifiedId, isDue: due.includes(name) }];
+  });
+  const own = toVolumeSnapshots(snapshots).filter((one) => one.clusterId === clusterId);
+  const stateTags = ['state', GOOD_TAG, snapshotTag('cluster', clusterId)];
+  const states = snapshots.filter(({ tags }) => stateTags.every((tag) => tags.includes(tag)));
+  return [
+    ...findExpiredBackups(own, new Map(rules)),
+    ...(backups?.state === undefined ? [] : findExpired(states, backups.state.retention)),
+  ];
+}

@@ -1,0 +1,73 @@
+// Staged data shares its disk with the volumes that are in service, so it must not fill that disk.
+import { READ_CAPABILITIES } from '../helper-containers/helper-spec.ts';
+import { OperationFailure } from '../operation-errors.ts';
+import type { OperationRun } from '../operations/operation-run.ts';
+import { stagingNameOf } from '../operations/staging.ts';
+
+const MIB = 1024 ** 2;
+/** What is left to others: a fiftieth of the disk, or this. */
+const RESERVE_BYTES_MAX = 256 * MIB;
+
+/** Sets `room` to the bytes that are free beyond the reserve. A file system that reports no size has room. */
+const MEASURE_ROOM = `
+measure() {
+  set -- $(stat -f -c '%a %b %S' /staging) 0 0 0
+  reserve=$(($2 * $3 / 50))
+  [ $reserve -le ${RESERVE_BYTES_MAX} ] || reserve=${RESERVE_BYTES_MAX}
+  [ "$2" = 0 ] && room=${Number.MAX_SAFE_INTEGER} || room=$(($1 * $3 - reserve))
+}`;
+const PRINT_ROOM = `${MEASURE_ROOM}\nmeasure; echo $room`;
+const AWAIT_FULL = `${MEASURE_ROOM}\nwhile measure; [ $room -ge 0 ]; do sleep 0.1; done; echo full`;
+/** Arguments: directories. Prints a line for each. */
+const PRINT_USAGE = 'for path; do du -sk "$path" 2>/dev/null | cut -f 1; done';
+
+/** The disk space that each of the operation's volumes takes on the source node. */
+export async function measureVolumes(run: OperationRun): Promise<readonly number[]> {
+  const { volumes, sourceNodeId } = run.operation;
+  const mounts = volumes.map((name, index) => ({ name, target: `/volumes/${index}`, readOnly: true }));
+  const { stdout } = await run.runHelper(sourceNodeId, {
+    role: 'measure',
+    command: ['sh', '-c', PRINT_USAGE, 'measure', ...mounts.map(({ target }) => target)],
+    volumes: mounts,
+    capabilities: READ_CAPABILITIES,
+  });
+  const lines = stdout.split('\n');
+  return volumes.map((_, index) => 1024 * (Number(lines[index]) || 0));
+}
+
+/**
+ * Does work that fills the staging volumes. Fails at once if the target node lacks `neededBytes`, and ends the
+ * operation if the disk runs full all the same.
+ */
+export async function withFreeSpace<T>(run: OperationRun, neededBytes: number, work: () => Promise<T>): Promise<T> {
+  const { operation } = run;
+  const { targetNodeId, volumes } = operation;
+  const { name: node } = run.node(targetNodeId);
+  const mounts = [{ name: stagingNameOf(operation, volumes[0] ?? ''), target: '/staging', readOnly: true }];
+  const remedy = 'Free some space there, or choose another node.';
+  const { stdout } = await run.runHelper(targetNodeId, {
+    role: 'room',
+    command: ['sh', '-c', PRINT_ROOM],
+    volumes: mounts,
+  });
+  const roomBytes = Number.parseInt(stdout, 10);
+  if (roomBytes < neededBytes) {
+    const [needed, room] = [Math.ceil(neededBytes / MIB), Math.max(0, Math.floor(roomBytes / MIB))];
+    throw new OperationFailure(`The data needs ${needed} MiB, and node ${node} has ${room} MiB to spare. ${remedy}`);
+  }
+  const done = new AbortController();
+  const guard = { role: 'room-guard', command: ['sh', '-c', AWAIT_FULL], volumes: mounts };
+  const guarding = run.runHelper(targetNodeId, guard, { signal: done.signal }).then(
+    ({ stdout: said }) => {
+      if (said.includes('full')) run.fail(new OperationFailure(`The disk of node ${node} was running full. ${remedy}`));
+    },
+    // The work notices the loss of its node itself.
+    () => undefined,
+  );
+  try {
+    return await work();
+  } finally {
+    done.abort();
+    await guarding;
+  }
+}

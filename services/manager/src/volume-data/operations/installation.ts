@@ -1,0 +1,135 @@
+// The end of a move or a restore: the staged data goes into service, and stays only if the services work with it.
+import type { VolumePin } from '@skep/contracts';
+import { copyRecordsOf, currentCopyOf, hostnameIn, succeededRecords, withCopyRecords } from '@skep/objects';
+import { pinAt } from '@skep/scheduling';
+import { OperationFailure } from '../operation-errors.ts';
+import type { OperationRun } from './operation-run.ts';
+import { isInPhase, mustFinish } from './phases.ts';
+import { awaitServices } from './service-verdict.ts';
+import { asideNameOf, hasChangedSinceInstall, installStaging, stagedNameOf, uninstallStaging } from './staging.ts';
+import { awaitStopped, resumeUsers } from './volume-users.ts';
+
+/** Stamps are written in the background. This covers a node that answers. */
+const STAMP_WAIT_MS_MAX = 10_000;
+
+/** What a volume's staged data is. */
+export interface StagedVolume {
+  /** For the volume, if it has to be created. */
+  readonly labels: Readonly<Record<string, string>>;
+  /** Default: that of the data which it replaces. */
+  readonly identity?: string | undefined;
+}
+
+/** What `switchPins` changes. */
+type Placement = Pick<VolumePin, 'nodeId' | 'formerNodeId' | 'copies'>;
+
+/**
+ * Continues from the phase in which the users are stopped and the staged data is complete, or from any later one.
+ * Rejects with OperationFailure after it has put the former data back.
+ */
+export async function completeInstallation(run: OperationRun, staged: (volume: string) => StagedVolume): Promise<void> {
+  if (!isInPhase(run.operation, 'starting', 'reverting', 'reverted')) await install(run, staged);
+  if (isInPhase(run.operation, 'starting') && run.operation.parameters['judged'] === undefined) await judge(run);
+  if (isInPhase(run.operation, 'starting')) return;
+  if (isInPhase(run.operation, 'reverting')) await revert(run);
+  const { unhealthy } = await awaitServices(run, false);
+  const outcome = run.operation.kind === 'move' ? 'The volume is back on its node.' : 'The former data is back.';
+  throw new OperationFailure([run.operation.parameters['failure'], outcome, unhealthy].filter(Boolean).join(' '));
+}
+
+async function install(run: OperationRun, staged: (volume: string) => StagedVolume): Promise<void> {
+  try {
+    await switchPins(run, await installStaging(run, (volume) => staged(volume).labels), staged);
+  } catch (error) {
+    if (!(error instanceof OperationFailure && mustFinish(run.operation) && run.keepsCopyRecords)) throw error;
+    await run.save({ phase: 'reverting', parameters: { failure: error.message } });
+  }
+}
+
+/** In one transaction, pins the volumes to the target node and lets their users start. */
+async function switchPins(
+  run: OperationRun,
+  setAside: readonly string[],
+  staged: (volume: string) => StagedVolume,
+): Promise<void> {
+  const { view, operation, context } = run;
+  const { id, kind, volumes, targetNodeId: nodeId } = operation;
+  const placements = volumes.map((name): Placement => {
+    const { nodeId: from = '', formerNodeId, copies } = view.get('pin', name) ?? {};
+    return { nodeId: from, ...(formerNodeId !== undefined && { formerNodeId }), ...(copies && { copies }) };
+  });
+  const nowMs = context.clock.wallTimeMs();
+  const parameters = { before: JSON.stringify(placements), setAside: setAside.join(' ') };
+  await run.save({ phase: 'starting', stopsUsers: false, parameters }, (pin) => {
+    const switched = pinAt(view, pin.id, nodeId, { created: true });
+    if (!run.keepsCopyRecords) return switched;
+    const records = succeededRecords(pin, {
+      nodeId,
+      nowMs,
+      identity: staged(pin.id).identity ?? currentCopyOf(pin)?.identity ?? id,
+      restoreId: kind === 'restore' ? id : undefined,
+      asideName: setAside.includes(pin.id) ? asideNameOf(operation, pin.id) : undefined,
+      formerName: stagedNameOf(operation, pin.id),
+    });
+    return withCopyRecords(switched, records);
+  });
+}
+
+async function judge(run: OperationRun): Promise<void> {
+  if (run.operation.sourceNodeId === run.operation.targetNodeId) await resumeUsers(run);
+  const { unhealthy, isRegression, notes } = await awaitServices(run, true);
+  if (isRegression && run.keepsCopyRecords) {
+    const place = run.operation.kind === 'move' ? `on node ${hostOfTarget(run)}` : 'with the restored data';
+    const failure = `A service that was healthy did not work ${place}. ${unhealthy}`;
+    return run.save({ phase: 'reverting', stopsUsers: true, parameters: { failure } });
+  }
+  const { volumes, parameters } = run.operation;
+  const isStamped = (name: string): boolean =>
+    copyRecordsOf(run.view.get('pin', name)).every(({ stamped, nodeId }) => stamped || !run.isReachable(nodeId));
+  await run.waitUntil(() => volumes.every(isStamped), STAMP_WAIT_MS_MAX);
+  const kept = (parameters['setAside'] ?? '').split(' ').filter(Boolean);
+  const asideNotes = kept.map(
+    (name) =>
+      `The data that node ${hostOfTarget(run)} had in "${name}" is kept there as the volume ` +
+      `"${asideNameOf(run.operation, name)}".`,
+  );
+  await run.save({
+    notes: [...asideNotes, ...notes],
+    parameters: { judged: 'true', before: '' },
+    ...(unhealthy !== '' && { unhealthy }),
+  });
+}
+
+async function revert(run: OperationRun): Promise<void> {
+  const { view, operation } = run;
+  const { kind, volumes, targetNodeId, parameters } = operation;
+  await awaitStopped(run, 'stop');
+  if (kind === 'move' && parameters['unchanged'] === undefined) {
+    if (await hasChangedSinceInstall(run)) {
+      await run.save({ parameters: { before: '', returnId: run.context.random.objectId() } });
+      // Only another move can take the new writes back. The runner starts it.
+      throw new OperationFailure(
+        `${parameters['failure']} The volume is being moved back. Follow that with "swarmctl volume wait ${volumes[0]}".`,
+      );
+    }
+    await run.save({ parameters: { unchanged: 'true' } });
+  }
+  if (run.isReachable(targetNodeId) || targetNodeId === operation.sourceNodeId) await uninstallStaging(run);
+  const placements = JSON.parse(parameters['before'] || '[]') as Placement[];
+  await run.save({ phase: 'reverted', stopsUsers: false, parameters: { before: '' } }, (pin) => {
+    const before = placements[volumes.indexOf(pin.id)];
+    if (before === undefined) return pin;
+    const { copies: _, formerNodeId: __, ...back } = pinAt(view, pin.id, before.nodeId, { created: true });
+    const restored = { ...back, ...before, ...(before.nodeId !== targetNodeId && { formerNodeId: targetNodeId }) };
+    // The stamps were changed at the switch.
+    return withCopyRecords(
+      restored,
+      copyRecordsOf(restored).map((record) => ({ ...record, stamped: false })),
+    );
+  });
+  await resumeUsers(run);
+}
+
+function hostOfTarget({ view, operation }: OperationRun): string {
+  return hostnameIn(view, operation.targetNodeId);
+}

@@ -1,0 +1,48 @@
+import { judgeMember, type Member, type MemberVerdict } from '@skep/orchestration';
+import type { OperationRun } from './operation-run.ts';
+import { membersStoppedBy } from './stop-turn.ts';
+
+const POLL_MS = 100;
+
+/** How the services fare after an operation has let them start. */
+export interface ServiceVerdict {
+  /** Sentences about those that are not healthy. Empty if all are. */
+  readonly unhealthy: string;
+  /** One of those served before, and has not been changed since. */
+  readonly isRegression: boolean;
+  /** About those that wait for something else. */
+  readonly notes: readonly string[];
+}
+
+/** Resolves when every replica that the operation stopped is healthy, or one is broken. */
+export async function awaitServices(run: OperationRun, isMonitored: boolean): Promise<ServiceVerdict> {
+  const { clock } = run.context;
+  const members = membersStoppedBy(run.operation);
+  // After an absence of the node or the leader, the replicas get their whole time again.
+  let sinceMs = clock.wallTimeMs();
+  let verdicts: readonly (MemberVerdict & { readonly member: Member })[] = [];
+  const isDecided = (): boolean => {
+    const nowMs = clock.wallTimeMs();
+    if (run.operation.volumes.some((name) => !run.isReachable(run.view.get('pin', name)?.nodeId ?? '')))
+      sinceMs = nowMs;
+    verdicts = members.map((member) => ({ ...judgeMember(run.view, member, { sinceMs, nowMs, isMonitored }), member }));
+    return verdicts.some(({ kind }) => kind === 'broken') || verdicts.every(({ kind }) => kind !== 'pending');
+  };
+  await run.waitUntil(isDecided, Number.POSITIVE_INFINITY, POLL_MS);
+  const describe = (kind: 'broken' | 'excused', state: string): readonly string[] => [
+    ...new Set(
+      verdicts.flatMap((one) =>
+        one.kind === kind ? [`The service ${one.service} ${state}: ${one.reason.replace(/\.$/, '')}.`] : [],
+      ),
+    ),
+  ];
+  const isRegression = verdicts.some(
+    ({ kind, member: { serviceId, specVersion, wasServing } }) =>
+      kind === 'broken' && wasServing && run.view.get('service', serviceId)?.specVersion === specVersion,
+  );
+  return {
+    unhealthy: describe('broken', 'is not healthy').join(' '),
+    isRegression,
+    notes: describe('excused', 'waits'),
+  };
+}

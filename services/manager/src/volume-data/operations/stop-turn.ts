@@ -1,0 +1,122 @@
+// When an operation may stop or pause the users of its volumes.
+import { Permits } from '@skep/adapter-system';
+import type { Service, VolumeOperation } from '@skep/contracts';
+import { isJob, STACK_LABEL } from '@skep/objects';
+import { findAbsentPeer, type Member, membersOf, runningMigrationOf } from '@skep/orchestration';
+import { servicesMounting } from '@skep/scheduling';
+import type { StoreView } from '@skep/store';
+import { OperationFailure } from '../operation-errors.ts';
+import type { OperationRun } from './operation-run.ts';
+import { holdsUsersSinceMs } from './phases.ts';
+import { liveTasks } from './volume-users.ts';
+
+/** A running job is then stopped like any other task. A migration is not: the operation fails instead. */
+const JOB_WAIT_MS_MAX = 10 * 60_000;
+const MIGRATION_WAIT_MS_MAX = 60 * 60_000;
+/** For a replica that is down for a reason other than an operation. */
+const PEER_WAIT_MS_MAX = 2 * 60_000;
+const TURN_WAIT_MS_MAX = 6 * 3_600_000;
+const POLL_MS = 250;
+
+/** By store. Two operations must not both find that it is their turn. */
+const DECISIONS = new WeakMap<object, Permits>();
+
+/** Another replica of the service is down, so stopping this one could cost the service its quorum. */
+export class PeerAbsent extends OperationFailure {}
+
+interface Obstacle {
+  /** Ends the sentence "waiting for …". */
+  readonly awaited: string;
+  readonly waitMsMax: number;
+  /** Undefined if the operation goes on after that time. */
+  readonly failure?: OperationFailure;
+}
+
+/**
+ * Waits until the users may be interrupted, and then stores that with the replicas concerned. A restore is urgent,
+ * and waits only for work that would be cut. A pause ends no task, and so does not wait for replicas that are down.
+ */
+export async function takeStopTurn(run: OperationRun, how: 'stop' | 'pause'): Promise<void> {
+  const { store, clock } = run.context;
+  const decisions = DECISIONS.get(store) ?? new Permits(1);
+  DECISIONS.set(store, decisions);
+  const sinceMs = new Map<string, number>();
+  const isOver = ({ awaited, waitMsMax, failure }: Obstacle): boolean => {
+    const startedAtMs = sinceMs.get(awaited) ?? clock.monotonicMs();
+    sinceMs.set(awaited, startedAtMs);
+    if (clock.monotonicMs() - startedAtMs < waitMsMax) return false;
+    if (failure !== undefined) throw failure;
+    return true;
+  };
+  const attempt = async (): Promise<boolean> => {
+    const members = membersOf(run.view, run.operation.volumes);
+    const obstacle = findObstacles(run, members, how).find((one) => !isOver(one));
+    run.reportWait(obstacle?.awaited);
+    if (obstacle !== undefined) return false;
+    const parameters = { members: JSON.stringify(members) };
+    await run.save({ parameters, stopsUsers: how === 'stop', holdsUsers: true });
+    return true;
+  };
+  try {
+    await run.waitUntil(() => decisions.hold(run.signal, attempt), Number.POSITIVE_INFINITY, POLL_MS);
+  } finally {
+    run.reportWait(undefined);
+  }
+}
+
+/** The replicas that the operation has interrupted. */
+export function membersStoppedBy({ parameters }: VolumeOperation): readonly Member[] {
+  return JSON.parse(parameters['members'] ?? '[]') as Member[];
+}
+
+function findObstacles(run: OperationRun, members: readonly Member[], how: 'stop' | 'pause'): readonly Obstacle[] {
+  const { view, operation } = run;
+  const groups = groupsOf(view, operation.volumes);
+  const migrations = view
+    .list('service')
+    .filter((service) => groups.has(groupOf(service)) && runningMigrationOf(view, service) !== undefined)
+    .map(({ spec }) => obstacleOf(`the migration ${spec.annotations.name}`, MIGRATION_WAIT_MS_MAX));
+  const jobs = liveTasks(view, operation.volumes, operation.sourceNodeId)
+    .filter(({ status }) => status.state === 'running')
+    .flatMap(({ serviceId }) => view.get('service', serviceId) ?? [])
+    .filter(({ spec }) => isJob(spec.mode))
+    .map(({ spec }) => ({ awaited: `the job ${spec.annotations.name}`, waitMsMax: JOB_WAIT_MS_MAX }));
+  if (operation.kind === 'restore') return [...migrations, ...jobs];
+  const others = view.list('pin').flatMap(({ id, operation: other }) => {
+    if (other === undefined || other.id === operation.id || !isInterrupting(run, other)) return [];
+    const isRelated = [...groupsOf(view, other.volumes)].some((group) => groups.has(group));
+    return isRelated ? [obstacleOf(`the ${other.kind} of volume ${id}`, TURN_WAIT_MS_MAX)] : [];
+  });
+  const peer = how === 'stop' ? findAbsentPeer(view, members) : undefined;
+  return [...migrations, ...jobs, ...others, ...(peer === undefined ? [] : [peerObstacle(peer)])];
+}
+
+/** The members of a cluster are replicas of one service, or services of one stack. */
+function groupsOf(view: StoreView, volumes: readonly string[]): ReadonlySet<string> {
+  return new Set(volumes.flatMap((name) => servicesMounting(view, name)).map(({ service }) => groupOf(service)));
+}
+
+function groupOf({ id, spec }: Service): string {
+  return spec.annotations.labels[STACK_LABEL] ?? id;
+}
+
+/** Whether an operation has stopped a replica that served, and that does not serve again yet. */
+function isInterrupting(run: OperationRun, other: VolumeOperation): boolean {
+  if (other.stoppedAtMs === undefined || !run.isReachable(other.sourceNodeId)) return false;
+  const served = membersStoppedBy(other).filter(({ wasServing }) => wasServing).length;
+  if (holdsUsersSinceMs(other) !== undefined) return served > 0;
+  return membersOf(run.view, other.volumes).filter(({ wasServing }) => wasServing).length < served;
+}
+
+function obstacleOf(awaited: string, waitMsMax: number): Obstacle {
+  const problem = `It waited ${waitMsMax / 60_000} minutes for ${awaited}, and stopped nothing`;
+  return { awaited, waitMsMax, failure: new OperationFailure(`${problem}. Try again when that has ended.`) };
+}
+
+function peerObstacle(peer: string): Obstacle {
+  const failure = new PeerAbsent(
+    `The replica ${peer} is down, and stopping another could cost its service the majority. ` +
+      `Run "swarmctl why ${peer.replace(/\.\d+$/, '')}".`,
+  );
+  return { awaited: `the replica ${peer}`, waitMsMax: PEER_WAIT_MS_MAX, failure };
+}

@@ -1,0 +1,89 @@
+import type { RepositorySnapshot } from '@skep/objects';
+import { type Restic, type ResticCall, ResticFailure } from '../src/backups/restic/restic.ts';
+import { MISSING_REPOSITORY } from '../src/backups/restic/restic-output.ts';
+import type { VolumeWorld } from './volume-world.ts';
+
+interface FakeSnapshot extends RepositorySnapshot {
+  readonly data: string;
+}
+
+/** A repository in memory, and the commands that Skep runs on it. It stands in for `Restic.run`. */
+export class FakeRestic {
+  snapshots: FakeSnapshot[] = [];
+  exists = true;
+  /** Another program's. */
+  lock: 'shared' | 'exclusive' | undefined;
+  /** Such commands get no answer. */
+  stalls = (_call: ResticCall): boolean => false;
+  private readonly world: VolumeWorld;
+  private count = 0;
+
+  constructor(world: VolumeWorld) {
+    this.world = world;
+  }
+
+  async run(restic: Restic, call: ResticCall): Promise<readonly string[]> {
+    const { signal } = restic.options;
+    const engine = restic.engine as unknown as VolumeWorld['source'];
+    if (this.stalls(call)) await this.world.clock.sleep(Number.MAX_SAFE_INTEGER, signal);
+    await engine.step(signal);
+    const lines = await this.answer(engine, call, signal);
+    await engine.step(signal);
+    return lines;
+  }
+
+  private async answer(
+    engine: VolumeWorld['source'],
+    call: ResticCall,
+    signal: AbortSignal,
+  ): Promise<readonly string[]> {
+    const { command, purpose, volumes: [volume] = [] } = call;
+    const needs = (lock: 'shared' | 'exclusive'): void => {
+      if (this.lock === undefined || (this.lock === 'shared' && lock === 'shared')) return;
+      throw new ResticFailure('It is locked.', 'repository is already locked');
+    };
+    if (command.includes('init')) this.exists = true;
+    if (!this.exists) throw new ResticFailure('It has no configuration.', MISSING_REPOSITORY);
+    if (command.includes('snapshots')) {
+      const listed = this.snapshots.map((one) => ({ ...one, time: new Date(one.takenAtMs), original: one.formerId }));
+      return [JSON.stringify(listed)];
+    }
+    if (command.includes('backup')) {
+      needs('shared');
+      return [await this.save(engine, call, signal)];
+    }
+    if (purpose === 'restore the snapshot') {
+      engine.volumes.set(volume?.name ?? '', 'partial');
+      await engine.step(signal);
+      engine.volumes.set(volume?.name ?? '', this.snapshots.find(({ id }) => id === command.at(-1))?.data);
+    } else if (purpose === 'list the locks' && this.lock !== undefined) {
+      const time = new Date(this.world.clock.wallTimeMs());
+      return [JSON.stringify({ time, exclusive: this.lock === 'exclusive', hostname: 'other', pid: 7 })];
+    } else if (purpose === 'mark snapshots as good' || command.includes('forget')) {
+      needs('exclusive');
+      this.snapshots = this.snapshots.flatMap((one) => {
+        const at = command.indexOf(one.id);
+        if (at === -1) return [one];
+        const tags = [...one.tags, ...(command[at - 1] ?? '').split(',')];
+        return command.includes('forget') ? [] : [{ ...one, id: this.newId(), formerId: one.id, tags }];
+      });
+    }
+    return [];
+  }
+
+  private async save(engine: VolumeWorld['source'], call: ResticCall, signal: AbortSignal): Promise<string> {
+    const { command, feed, volumes: [volume] = [] } = call;
+    let data = engine.volumes.get(volume?.name ?? '') ?? '';
+    await feed?.({ writable: true, write: (chunk: Buffer) => Boolean((data += chunk.toString())) } as never, signal);
+    const tags = command.filter((_, index) => command[index - 1] === '--tag');
+    const id = this.newId();
+    this.snapshots.push({ id, takenAtMs: this.world.clock.wallTimeMs(), tags, data });
+    const totals = { total_bytes_processed: data.length, total_files_processed: Number(data !== '') };
+    return JSON.stringify({ message_type: 'summary', snapshot_id: id.slice(0, 8), ...totals });
+  }
+
+  private newId(): string {
+    this.count += 1;
+    return this.count.toString(16).padStart(8, '0').padEnd(64, 'f');
+  }
+}
