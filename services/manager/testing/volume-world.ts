@@ -62,6 +62,10 @@ class FakeVolumeEngine {
     return answer;
   }
 
+  stopContainer(id: string): void {
+    for (const container of this.containers) if (container.Id === id) container.isRunning = false;
+  }
+
   /** What the helpers' scripts do. Those that rename have their own test. */
   async runHelper({ role, command, volumes = [] }: Omit<HelperSpec, 'operationId'>, signal: AbortSignal) {
     if (role === 'room-guard') await this.world.clock.sleep(Number.MAX_SAFE_INTEGER, signal);
@@ -258,7 +262,7 @@ export class VolumeWorld {
       await this.clock.sleep(TICK_MS, this.ended.signal);
       for (const service of view.list('service')) this.reconcile(service);
       for (const task of view.list('task').filter(({ serviceId }) => view.get('service', serviceId) === undefined)) {
-        this.engine(task.nodeId).containers.find(({ Id }) => Id === task.id)!.isRunning = false;
+        this.engine(task.nodeId).stopContainer(task.id);
         this.store.seed({ action: 'remove', kind: 'task', id: task.id });
       }
     }
@@ -277,7 +281,7 @@ export class VolumeWorld {
     const engine = this.engine(live?.nodeId ?? pins[0]?.nodeId ?? this.operation?.targetNodeId ?? '');
     if (!engine.isUp) return;
     if (live !== undefined && isHeld) {
-      engine.containers.find(({ Id }) => Id === live.id)!.isRunning = false;
+      engine.stopContainer(live.id);
       this.put('task', { ...live, desiredState: 'shutdown', status: { ...live.status, state: 'shutdown' } } as Task);
     }
     const mayRestart = spec.task.restart?.condition !== 'none' || tasks.length === 0;

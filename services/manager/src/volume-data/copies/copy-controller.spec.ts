@@ -15,7 +15,9 @@ async function restoredWith({ source, target, down }) {
     [world.source, source],
     [world.target, target],
   ]) {
-    if (stamp !== undefined) node.volumes.set('data', 'rows') && node.stamps.set('data', formatStamp(stamp));
+    if (stamp === undefined) continue;
+    node.volumes.set('data', 'rows');
+    node.stamps.set('data', formatStamp(stamp));
   }
   if (down !== undefined) world[down].isUp = false;
   world.put('pin', withDoubt(world.pins[0], 150));
