@@ -26,6 +26,7 @@ volumes:
     x-backup:
       dump: 'cat /data/rows; [ ! -e /data/broken ] || { echo no such table >&2; exit 7; }'
       restore: 'test -s /run/secrets/key && cat > /data/rows && ! grep bad /data/rows >&2'
+      check: '! grep wrong /data/rows >&2'
 `;
 
 describe.skipIf(RCLONE === undefined)('backups', () => {
@@ -120,6 +121,8 @@ describe.skipIf(RCLONE === undefined)('backups', () => {
     expect(await inside('shop_web', 'cd /data; cat link; stat -c %u:%g:%a . a')).toBe('one\n70:71:700\n70:71:644\n');
     const kept = await docker('volume', 'inspect', '-f', '{{.Mountpoint}}', KEPT.exec(stderr)[1]);
     expect(readFileSync(`${kept.trim()}/a`, 'utf8')).toBe('two\n');
+    await must('volume', 'restore', '--undo', 'shop_files');
+    expect(await inside('shop_web', 'cat /data/a')).toBe('two\n');
   });
 
   it('pause a task without ending it, also across a crash of the leader', async () => {
@@ -176,6 +179,20 @@ describe.skipIf(RCLONE === undefined)('backups', () => {
     await must('volume', 'backup', 'shop_rows');
   });
 
+  it('are verified in a copy of the service, beside the live one', async () => {
+    const before = await taskOf('shop_db');
+    const passed = await swarmctl('volume', 'verify', 'shop_rows');
+    expect(passed).toMatchObject({ code: 0, stderr: expect.stringContaining('health check and the check command') });
+    await inside('shop_db', 'mv /data/rows /data/all; echo wrong > /data/rows');
+    await must('volume', 'backup', 'shop_rows');
+    expect(await swarmctl('volume', 'verify', 'shop_rows')).toMatchObject(failed('on the restored data: wrong'));
+    expect((await swarmctl('status')).stdout).toContain('The last verification of volume shop_rows failed');
+    await inside('shop_db', 'mv /data/all /data/rows');
+    await must('volume', 'backup', 'shop_rows');
+    expect((await taskOf('shop_db')).id).toBe(before.id);
+    await until('the cleanup', async () => expect(await docker('volume', 'ls', '-q')).not.toContain('staging'));
+  });
+
   it('obey roles and stacks, and are audited', async () => {
     for (const [name, ...flags] of [
       ['viewer', 'viewer'],
@@ -191,6 +208,8 @@ describe.skipIf(RCLONE === undefined)('backups', () => {
     expect(await as('blog', 'volume', 'backups', '-q')).toMatchObject({ code: 0, stdout: '' });
     expect(await as('blog', 'volume', 'backup', 'shop_files')).toMatchObject(failed('another stack'));
     expect(await as('blog', 'volume', 'restore', 'shop_files')).toMatchObject(failed('another stack'));
+    expect(await as('blog', 'volume', 'verify', 'shop_files')).toMatchObject(failed('another stack'));
+    expect(await as('blog', 'volume', 'restore', '--undo', 'shop_files')).toMatchObject(failed('another stack'));
     const theft = await as('blog', 'volume', 'restore', '--from', 'shop_files', '--snapshot', id, 'blog_loot');
     expect(theft).toMatchObject(failed(`has no backup whose ID starts with "${id}"`));
     const records = await fixture.cluster.swarmctlJson(['audit']);
