@@ -2,6 +2,7 @@ import { subscribe } from 'node:diagnostics_channel';
 import type { Http2Session, Http2Stream, IncomingHttpHeaders } from 'node:http2';
 import { mustExist } from '@skep/base';
 import {
+  type BackupsMethods,
   type DockerApiMethods,
   type EnginesMethods,
   type RaftMethods,
@@ -16,6 +17,7 @@ const BULK_PATHS: ReadonlySet<string> = new Set([
   pathOf<EnginesMethods>('Engines', 'dialNode'),
   pathOf<DockerApiMethods>('DockerApi', 'dialDockerApi'),
   pathOf<TaskApiMethods>('TaskApi', 'dialTaskApi'),
+  pathOf<BackupsMethods>('Backups', 'fetchBackupFiles'),
   pathOf<RaftMethods>('Raft', 'deliver'),
 ]);
 

@@ -17,6 +17,8 @@ export interface BackupsMethods {
   readonly undoVolumeRestore: Rpc<'one-one', UndoVolumeRestoreRequest, UndoVolumeRestoreResponse>;
   /** Starts to restore a backup into scratch volumes, and to run a copy of the service on them. Needs feature level 10. */
   readonly verifyVolume: Rpc<'one-one', VerifyVolumeRequest, VerifyVolumeResponse>;
+  /** Sends a file or a directory of a backup, and changes nothing. NOT_FOUND if the backup lacks the path. */
+  readonly fetchBackupFiles: Rpc<'one-stream', FetchBackupFilesRequest, FetchBackupFilesResponse>;
 }
 
 /** Stored beside the cluster's spec, because a client that does not know a field drops it when it writes the spec back. */
@@ -270,4 +272,35 @@ export interface VerifyVolumeResponse {
   /** When it has succeeded, its notes say what it proved. */
   readonly operation: VolumeOperation;
   readonly snapshot: VolumeSnapshot;
+}
+
+export interface FetchBackupFilesRequest {
+  readonly name: string;
+  /** As in RestoreVolumeRequest. */
+  readonly snapshot: string;
+  /** Relative to the volume's root, which is "/". A dump has one file, named "dump". */
+  readonly path: string;
+}
+
+export interface FetchBackupFilesResponse {
+  /** Only in the first message. */
+  readonly found?: FetchedPath;
+  /** The next part of a file's contents, or of a directory's tar archive. */
+  readonly data: Uint8Array;
+  /** Only in the last message. Without it, the data is incomplete. */
+  readonly end: boolean;
+}
+
+export interface FetchedPath {
+  readonly snapshot: VolumeSnapshot;
+  /** Its path in the snapshot, without the leading slash. The names in a directory's archive start with it. */
+  readonly path: string;
+  /** The last part of the path, or the volume's name for its root. */
+  readonly name: string;
+  readonly directory: boolean;
+  /** The permission bits. */
+  readonly mode: number;
+  readonly modifiedAtMs: number;
+  /** 0 for a directory. */
+  readonly sizeBytes: number;
 }

@@ -4575,6 +4575,11 @@ export const descriptor = {
         "VerifyVolume": {
          "requestType": "VerifyVolumeRequest",
          "responseType": "VerifyVolumeResponse"
+        },
+        "FetchBackupFiles": {
+         "requestType": "FetchBackupFilesRequest",
+         "responseType": "FetchBackupFilesResponse",
+         "responseStream": true
         }
        }
       },
@@ -5306,6 +5311,71 @@ export const descriptor = {
         }
        }
       },
+      "FetchBackupFilesRequest": {
+       "fields": {
+        "name": {
+         "type": "string",
+         "id": 1
+        },
+        "snapshot": {
+         "type": "string",
+         "id": 2
+        },
+        "path": {
+         "type": "string",
+         "id": 3
+        }
+       }
+      },
+      "FetchBackupFilesResponse": {
+       "fields": {
+        "found": {
+         "type": "FetchedPath",
+         "id": 1
+        },
+        "data": {
+         "type": "bytes",
+         "id": 2
+        },
+        "end": {
+         "type": "bool",
+         "id": 3
+        }
+       }
+      },
+      "FetchedPath": {
+       "fields": {
+        "snapshot": {
+         "type": "VolumeSnapshot",
+         "id": 1,
+         "options": {}
+        },
+        "path": {
+         "type": "string",
+         "id": 2
+        },
+        "name": {
+         "type": "string",
+         "id": 3
+        },
+        "directory": {
+         "type": "bool",
+         "id": 4
+        },
+        "mode": {
+         "type": "uint32",
+         "id": 5
+        },
+        "modifiedAtMs": {
+         "type": "int64",
+         "id": 6
+        },
+        "sizeBytes": {
+         "type": "int64",
+         "id": 7
+        }
+       }
+      },
       "VolumeOperations": {
        "methods": {
         "MoveVolume": {
@@ -5489,6 +5559,19 @@ export const descriptor = {
          "type": "VolumeOperation",
          "id": 1,
          "options": {}
+        },
+        "warnings": {
+         "type": "MoveWarnings",
+         "id": 2
+        }
+       }
+      },
+      "MoveWarnings": {
+       "fields": {
+        "items": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 1
         }
        }
       },
@@ -15078,6 +15161,13 @@ export const descriptor = {
        }
       },
       "ListProblemsResponse": {
+       "oneofs": {
+        "_unscheduledVolumeCount": {
+         "oneof": [
+          "unscheduledVolumeCount"
+         ]
+        }
+       },
        "fields": {
         "problems": {
          "rule": "repeated",
@@ -15087,6 +15177,13 @@ export const descriptor = {
         "activities": {
          "type": "Activities",
          "id": 2
+        },
+        "unscheduledVolumeCount": {
+         "type": "uint32",
+         "id": 3,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -16676,6 +16773,10 @@ export const descriptor = {
         "RemoveVolumeCopy": {
          "requestType": "RemoveVolumeCopyRequest",
          "responseType": "RemoveVolumeCopyResponse"
+        },
+        "RemoveLocalVolume": {
+         "requestType": "RemoveLocalVolumeRequest",
+         "responseType": "RemoveLocalVolumeResponse"
         }
        }
       },
@@ -16968,6 +17069,17 @@ export const descriptor = {
        }
       },
       "RemoveVolumeCopyResponse": {
+       "fields": {}
+      },
+      "RemoveLocalVolumeRequest": {
+       "fields": {
+        "name": {
+         "type": "string",
+         "id": 1
+        }
+       }
+      },
+      "RemoveLocalVolumeResponse": {
        "fields": {}
       }
      }

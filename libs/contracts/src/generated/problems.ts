@@ -16,6 +16,8 @@ export interface ListProblemsResponse {
   readonly problems: readonly Problem[];
   /** Unset if nothing is in progress. */
   readonly activities?: Activities;
+  /** How many of the caller's pinned volumes a service writes to, although they have no backup schedule. Unset for none. */
+  readonly unscheduledVolumeCount?: number;
 }
 
 export interface Activities {

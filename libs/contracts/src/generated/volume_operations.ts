@@ -79,6 +79,13 @@ export interface MoveVolumeRequest {
 
 export interface MoveVolumeResponse {
   readonly operation: VolumeOperation;
+  /** Unset if there are none. */
+  readonly warnings?: MoveWarnings;
+}
+
+/** What may surprise the user about a move that was accepted, such as two members of a service on one node. */
+export interface MoveWarnings {
+  readonly items: readonly string[];
 }
 
 export interface WatchVolumeOperationRequest {

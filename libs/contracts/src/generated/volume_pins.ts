@@ -13,6 +13,11 @@ export interface VolumePinsMethods {
   readonly adoptVolume: Rpc<'one-one', AdoptVolumeRequest, AdoptVolumeResponse>;
   /** Deletes one node's copy of a volume, and the containers of ended tasks that refer to it. Never the pinned copy. */
   readonly removeVolumeCopy: Rpc<'one-one', RemoveVolumeCopyRequest, RemoveVolumeCopyResponse>;
+  /**
+   * Deletes every copy of a volume, and its pin. Its backups stay. FAILED_PRECONDITION if a service or a container
+   * mounts it, an operation is in progress, or a node with a copy does not answer.
+   */
+  readonly removeLocalVolume: Rpc<'one-one', RemoveLocalVolumeRequest, RemoveLocalVolumeResponse>;
 }
 
 export type LocalVolumeState =
@@ -128,3 +133,9 @@ export interface RemoveVolumeCopyRequest {
 }
 
 export type RemoveVolumeCopyResponse = Readonly<Record<never, never>>;
+
+export interface RemoveLocalVolumeRequest {
+  readonly name: string;
+}
+
+export type RemoveLocalVolumeResponse = Readonly<Record<never, never>>;

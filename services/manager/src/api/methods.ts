@@ -208,6 +208,7 @@ export const OPERATOR_METHODS: MethodTable = {
     releaseVolume: CHANGE_VOLUME,
     adoptVolume: CHANGE_VOLUME,
     removeVolumeCopy: CHANGE_VOLUME,
+    removeLocalVolume: CHANGE_VOLUME,
   },
   VolumeOperations: {
     moveVolume: CHANGE_VOLUME,
@@ -221,6 +222,8 @@ export const OPERATOR_METHODS: MethodTable = {
     restoreVolume: CHANGE_VOLUME,
     undoVolumeRestore: CHANGE_VOLUME,
     verifyVolume: CHANGE_VOLUME,
+    // It shows a volume's data, so it takes the rights of a restore.
+    fetchBackupFiles: { ...CHANGE_VOLUME, effect: 'read', filter: nothingHidden },
   },
   Proxy: {
     updateProxy: { ...WRITE, ...ADMIN, object: 'cluster' },

@@ -5,6 +5,7 @@ import type { AuditLog } from '../audit/audit-log.ts';
 import { computeActivities } from '../problems/activities.ts';
 import { withEarlierKind } from '../problems/problem.ts';
 import { problemsOf } from '../problems/problems.ts';
+import { countUnscheduledVolumes } from '../problems/unscheduled-volumes.ts';
 import { backupHandlers } from './backups/backup-handlers.ts';
 import type { ControlDependencies } from './base/control-dependencies.ts';
 import { StoreAccess } from './base/store-access.ts';
@@ -66,13 +67,15 @@ export function createOperatorApi(dependencies: OperatorApiDependencies): Operat
     Proxy: proxyHandlers(access, dependencies),
     Notifications: notificationHandlers(access, dependencies),
     Problems: {
-      listProblems: async ({ newerKinds }) => {
-        const { store, clock } = dependencies;
+      listProblems: async ({ newerKinds }, context) => {
+        const { store, clock, guard } = dependencies;
+        const unscheduledVolumeCount = countUnscheduledVolumes(store.view, guard.principalOf(context));
         const problems = problemsOf(store, clock.wallTimeMs());
         const items = computeActivities(store.view, problems, clock.wallTimeMs());
         return {
           problems: newerKinds === true ? problems : problems.map(withEarlierKind),
           ...(items.length > 0 && { activities: { items } }),
+          ...(unscheduledVolumeCount > 0 && { unscheduledVolumeCount }),
         };
       },
     },

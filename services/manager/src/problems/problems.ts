@@ -4,6 +4,7 @@ import { judgeService } from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
 import type { ReplicatedStore } from '../replicated-store.ts';
 import { backupProblems, certificateProblems } from './data-problems.ts';
+import { memberProblems } from './member-problems.ts';
 import { nodeProblems, type Quorum, quorumProblems } from './node-problems.ts';
 import { receiverProblems } from './receiver-problems.ts';
 import { routeProblems } from './route-problems.ts';
@@ -25,6 +26,7 @@ export function computeProblems(view: StoreView, quorum: Quorum, nowMs: number):
     ...nodes.flatMap((node) => nodeProblems(view, node)),
     ...ofServices,
     ...stackProblems(view, ofServices, nowMs),
+    ...memberProblems(view),
     ...backupProblems(view, nowMs),
     ...certificateProblems(view, nowMs),
     ...receiverProblems(view),

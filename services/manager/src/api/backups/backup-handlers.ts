@@ -12,6 +12,7 @@ import { resolveNode } from '../base/references.ts';
 import type { StoreAccess } from '../base/store-access.ts';
 import type { VolumeDataDependencies } from '../base/volume-data-dependencies.ts';
 import { planBackup } from './backup-plan.ts';
+import { fileFetcher } from './file-fetch.ts';
 import { RepositoryQueries } from './repository-queries.ts';
 import { checkRestoredVolume, planRestore, resolveSnapshot } from './restore-plan.ts';
 import { restoreTargets } from './restore-target.ts';
@@ -36,6 +37,8 @@ export function backupHandlers(
       }
     };
   return {
+    fetchBackupFiles: fileFetcher(access, dependencies, queries),
+
     updateBackupSettings: handle(async (request, context, view) => {
       const nowMs = clock.wallTimeMs();
       const before = view.cluster()?.backups;

@@ -173,7 +173,8 @@ export const routeList: Filter<ListRoutesResponse> = (response, audience) => ({
 });
 
 /** The problems of nodes and of the cluster are everybody's. */
-export const problemList: Filter<ListProblemsResponse> = ({ problems, activities }, audience) => ({
+export const problemList: Filter<ListProblemsResponse> = ({ problems, activities, ...counts }, audience) => ({
+  ...counts,
   problems: visibleFindings(problems, audience),
   ...(activities && { activities: { items: visibleFindings(activities.items, audience) } }),
 });

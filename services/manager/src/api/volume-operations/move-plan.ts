@@ -4,6 +4,7 @@ import { RpcError } from '@skep/ports';
 import type { PlacementIndex } from '@skep/scheduling';
 import { LEVEL_OF_TASK_PINS, type StoreView } from '@skep/store';
 import { computeMove } from '../../volume-data/moves/compute-move.ts';
+import { memberWarnings } from '../../volume-data/moves/members.ts';
 import { startOperation } from '../../volume-data/operations/operation-records.ts';
 import { refuseBelowLevel } from '../base/errors.ts';
 import { resolveNode } from '../base/references.ts';
@@ -30,5 +31,6 @@ export function planMove(
   if (decision.kind === 'refused') throw new RpcError('failed-precondition', decision.problem);
   const { pins, targetNodeId } = decision;
   const { operation, change } = startOperation(pins, { id, kind: 'move', nowMs, targetNodeId });
-  return { kind: 'change', change, result: () => ({ operation }) };
+  const items = memberWarnings(view, operation.volumes, targetNodeId);
+  return { kind: 'change', change, result: () => ({ operation, ...(items.length > 0 && { warnings: { items } }) }) };
 }

@@ -12,6 +12,7 @@ import { removeCopy } from './copy-removal.ts';
 import { listLocalVolumes } from './list-local-volumes.ts';
 import { mustFindCopy, rethrowEngineError } from './node-copies.ts';
 import { changeablePin, planAdoption, planRelease } from './pin-plans.ts';
+import { removeLocalVolume } from './volume-removal.ts';
 
 /** What the engines have is not in the store, so these handlers apply the caller's rights to it themselves. */
 export function volumePinHandlers(
@@ -47,6 +48,8 @@ export function volumePinHandlers(
         await removeCopy(removal, request, context.signal).catch(rethrowEngineError(`remove "${request.name}"`));
         return {};
       }),
+    removeLocalVolume: ({ name }, context) =>
+      exclusively(name, () => removeLocalVolume({ access, pool, caller: guard.principalOf(context) }, name, context)),
   };
 }
 

@@ -2,13 +2,17 @@ import type { Node, VolumePin } from '@skep/contracts';
 import { hostnameOf, isJob, isOnNodeDisk } from '@skep/objects';
 import { placeContainer, type PlacementIndex, placeOfPin, volumesBoundTogether } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
+import { fellowMembersOf } from './members.ts';
 import { followersOf, sourceRefusal, standaloneRefusal, targetRefusal } from './move-refusals.ts';
 
 export type MoveDecision =
   | { readonly kind: 'move'; readonly pins: readonly VolumePin[]; readonly targetNodeId: string }
   | { readonly kind: 'refused'; readonly problem: string };
 
-/** Which volumes move with a pinned one, and where to. Without `wanted`, the placement strategy chooses. */
+/**
+ * Which volumes move with a pinned one, and where to. Without `wanted`, the placement strategy chooses among the nodes
+ * with the fewest other members.
+ */
 export function computeMove(
   view: StoreView,
   pin: VolumePin,
@@ -30,10 +34,15 @@ export function computeMove(
   if (refusal !== undefined) return refuse(refusal);
   const others = view.list('node').filter(({ id }) => id !== pin.nodeId);
   const suitable = wanted ? [wanted] : others.filter((node) => targetRefusal(view, volumes, node) === undefined);
-  const placement = placeFollowers(view, index, volumes, {
-    nodeIds: suitable.map(({ id }) => id),
-    reason: wanted ? 'be the one that was named' : "be another node, and meet the services' constraints",
-  });
+  const reason = wanted ? 'be the one that was named' : "be another node, and meet the services' constraints and ports";
+  const placeOn = (nodes: readonly Node[]): ReturnType<typeof placeContainer> =>
+    placeFollowers(view, index, volumes, { nodeIds: nodes.map(({ id }) => id), reason });
+  const fellows = Map.groupBy(fellowMembersOf(view, volumes), ({ nodeId }) => nodeId);
+  const placement =
+    [...Map.groupBy(suitable, ({ id }) => fellows.get(id)?.length ?? 0)]
+      .sort(([a], [b]) => a - b)
+      .map(([, nodes]) => placeOn(nodes))
+      .find(({ kind }) => kind === 'placed') ?? placeOn(suitable);
   if (placement.kind === 'placed') return { kind: 'move', pins, targetNodeId: placement.nodeId };
   const subject = wanted ? `Node ${hostnameOf(wanted)} cannot` : 'No other node can';
   const remedy = 'Make room on a node, add one, or update the services.';

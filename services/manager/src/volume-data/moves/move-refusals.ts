@@ -1,6 +1,22 @@
-import type { Node, Service, VolumePin } from '@skep/contracts';
-import { hasDriverSettings, hostnameOf, pinningOf, volumeRemedy } from '@skep/objects';
-import { findUnmetConstraint, hasAnyPlatform, placeOfPin, servicesMounting } from '@skep/scheduling';
+import type { Node, PortConfig, Service, Task, VolumePin } from '@skep/contracts';
+import {
+  hasDriverSettings,
+  hostnameOf,
+  isTerminal,
+  localVolumesOf,
+  pinningOf,
+  resolvePort,
+  resolveReplicas,
+  volumeRemedy,
+  volumeScopeOf,
+} from '@skep/objects';
+import {
+  findUnmetConstraint,
+  hasAnyPlatform,
+  placeOfPin,
+  servicesMounting,
+  volumesBoundTogether,
+} from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 import { busyRefusal } from '../operations/operation-records.ts';
 
@@ -45,7 +61,7 @@ export function standaloneRefusal(view: StoreView, volumes: readonly string[]): 
   return undefined;
 }
 
-/** Why the volumes' services could not run on a node, whatever else runs there; undefined if they could. */
+/** Why the volumes' services could not run on a node, however much room it has; undefined if they could. */
 export function targetRefusal(view: StoreView, volumes: readonly string[], node: Node): string | undefined {
   const name = hostnameOf(node);
   if (isAway(node)) return `Node ${name} is ${node.status.state}. Wait for it, or choose another node.`;
@@ -53,6 +69,12 @@ export function targetRefusal(view: StoreView, volumes: readonly string[], node:
     const remedy = `Run "swarmctl node update --availability active ${name}", or choose another node.`;
     return `Node ${name} takes no tasks, because its availability is ${node.spec.availability}. ${remedy}`;
   }
+  return suitabilityRefusal(view, volumes, node) ?? companionRefusal(view, volumes, node);
+}
+
+/** The reasons of `targetRefusal` that remain when the node is ready and active. */
+export function suitabilityRefusal(view: StoreView, volumes: readonly string[], node: Node): string | undefined {
+  const name = hostnameOf(node);
   for (const { spec } of followersOf(view, volumes)) {
     const unmet = findUnmetConstraint(spec.task, node);
     if (unmet === undefined && hasAnyPlatform(node, spec.task.placement?.platforms ?? [])) continue;
@@ -60,7 +82,75 @@ export function targetRefusal(view: StoreView, volumes: readonly string[], node:
     const remedy = 'Update the service, or choose another node.';
     return `Node ${name} does not ${demand} of service ${spec.annotations.name}. ${remedy}`;
   }
+  return portRefusal(view, volumes, node);
+}
+
+/** Restores that start at the same time must not part the volumes of one task. */
+function companionRefusal(view: StoreView, volumes: readonly string[], node: Node): string | undefined {
+  for (const name of volumesBoundTogether(view, ...volumes)) {
+    const target = view.get('node', view.get('pin', name)?.operation?.targetNodeId ?? '');
+    if (volumes.includes(name) || target === undefined || target.id === node.id) continue;
+    return (
+      `The volume "${name}" is mounted together with this one, and is on its way to node ${hostnameOf(target)}. ` +
+      `Choose that node, or run "swarmctl volume cancel ${name}".`
+    );
+  }
   return undefined;
+}
+
+function portRefusal(view: StoreView, volumes: readonly string[], node: Node): string | undefined {
+  const wanted = followersOf(view, volumes).flatMap((service) => portsOf(service).map((port) => ({ service, port })));
+  if (wanted.length === 0) return undefined;
+  const holders = portHolders(view, volumes, node);
+  const taken = wanted.find(({ port }) => holders.has(port));
+  if (taken === undefined) return undefined;
+  return (
+    `The service ${taken.service.spec.annotations.name} publishes the host port ${taken.port}, which ` +
+    `${holders.get(taken.port)} has on node ${hostnameOf(node)}. Change one of the ports, or choose another node.`
+  );
+}
+
+/** Who has each host port of a node, apart from the volumes' own tasks. */
+function portHolders(view: StoreView, volumes: readonly string[], node: Node): ReadonlyMap<string, string> {
+  const own = volumesBoundTogether(view, ...volumes);
+  const wholeServiceIds = volumes
+    .flatMap((name) => servicesMounting(view, name))
+    .flatMap(({ service, mount }) => (volumeScopeOf(mount) === 'service' ? [service.id] : []));
+  const isOwn = (task: Task): boolean =>
+    wholeServiceIds.includes(task.serviceId) || localVolumesOf(task).some(({ name }) => volumes.includes(name));
+  const ofTasks = view
+    .tasksOnNode(node.id)
+    .filter((task) => !isTerminal(task.desiredState) && !isTerminal(task.status.state) && !isOwn(task))
+    .flatMap(({ ports, serviceName }) => hostPortsIn(ports).map((port) => [port, `service ${serviceName}`] as const));
+  // An operation's services may have no task now, but need their ports when it ends.
+  const arriving = view
+    .list('pin')
+    .filter(
+      ({ id, nodeId, operation }) => operation && (operation.targetNodeId || nodeId) === node.id && !own.includes(id),
+    )
+    .map(({ id }) => id);
+  const ofOperations = followersOf(view, arriving).flatMap((service) =>
+    portsOf(service).map((port) => [port, `service ${service.spec.annotations.name}`] as const),
+  );
+  const ofContainers = view
+    .list('container')
+    .filter(({ nodeId, state }) => nodeId === node.id && state !== 'abandoned')
+    .flatMap(({ name, containerId, spec }) =>
+      spec.ports.map((port) => [`${port.publishedPort}/${port.protocol}`, `container ${name || containerId}`] as const),
+    );
+  return new Map<string, string>([...ofOperations, ...ofContainers, ...ofTasks]);
+}
+
+function portsOf({ spec }: Service): readonly string[] {
+  return resolveReplicas(spec.mode) === 0 ? [] : hostPortsIn(spec.endpoint?.ports ?? []);
+}
+
+/** Each as "5432/tcp". Ports that the engine chooses cannot collide. */
+function hostPortsIn(ports: readonly PortConfig[]): readonly string[] {
+  return ports
+    .map(resolvePort)
+    .filter(({ publishMode, publishedPort }) => publishMode === 'host' && publishedPort !== 0)
+    .map(({ publishedPort, protocol }) => `${publishedPort}/${protocol}`);
 }
 
 /** The services whose tasks go where the volumes go. */
