@@ -15,6 +15,7 @@ export interface CommandOptions {
   readonly input?: string;
   /** To what is asked, in turn; none: there is no terminal. */
   readonly answers?: readonly string[];
+  readonly onQuestion?: (question: string) => void;
   readonly isTty?: boolean;
   readonly interrupted?: AbortSignal;
   /** Called as it comes, for commands that end when somebody has seen enough. */
@@ -49,7 +50,10 @@ export async function runCommandLine(args: readonly string[], options: CommandOp
     now: () => 61_000,
     readInputBytes: async () => Buffer.from(options.input ?? ''),
     raw: () => ({ input: Readable.from([options.input ?? '']), out: streamOf('out'), err: streamOf('err') }),
-    ask: async () => answers.shift(),
+    ask: async (question) => {
+      options.onQuestion?.(question);
+      return answers.shift();
+    },
     interruptible: (running) => running(options.interrupted ?? new AbortController().signal),
   };
   return { code: await run(args, terminal), ...texts };

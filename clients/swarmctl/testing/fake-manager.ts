@@ -2,6 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import type {
+  BackupsMethods,
   ControlMethods,
   ImageName,
   ImagesMethods,
@@ -94,6 +95,7 @@ export class FakeManager {
   /** Without them it answers as a manager that predates local volumes. */
   volumePins: Partial<RpcHandlers<VolumePinsMethods>> = {};
   volumeOperations: Partial<RpcHandlers<VolumeOperationsMethods>> = {};
+  backups: Partial<RpcHandlers<BackupsMethods>> = {};
   /** Sent with each write of a service. */
   serviceWarnings: readonly string[] = [];
   /** What a subscription to logs is answered with; when it follows, it then stays open. */
@@ -142,6 +144,7 @@ export class FakeManager {
     manager.server.addService<RecoveryMethods>('Recovery', manager.recoveryHandlers(), allow);
     manager.server.addService<VolumePinsMethods>('VolumePins', manager.volumePinHandlers(), allow);
     manager.server.addService<VolumeOperationsMethods>('VolumeOperations', manager.operationHandlers(), allow);
+    manager.server.addService<BackupsMethods>('Backups', manager.backupHandlers(), allow);
     await manager.server.listenUnix(`${manager.directory}/manager.sock`);
     return manager;
   }
@@ -371,6 +374,20 @@ export class FakeManager {
       releaseVolume: (...call) => this.volumePins.releaseVolume?.(...call) ?? unused(),
       adoptVolume: (...call) => this.volumePins.adoptVolume?.(...call) ?? unused(),
       removeVolumeCopy: (...call) => this.volumePins.removeVolumeCopy?.(...call) ?? unused(),
+      removeLocalVolume: (...call) => this.volumePins.removeLocalVolume?.(...call) ?? unused(),
+    };
+  }
+
+  private backupHandlers(): RpcHandlers<BackupsMethods> {
+    const unused = () => Promise.reject(new RpcError('unimplemented', 'The test needs no such method.'));
+    return {
+      updateBackupSettings: unused,
+      backUpVolume: (...call) => this.backups.backUpVolume?.(...call) ?? unused(),
+      listVolumeBackups: (...call) => this.backups.listVolumeBackups?.(...call) ?? unused(),
+      restoreVolume: (...call) => this.backups.restoreVolume?.(...call) ?? unused(),
+      undoVolumeRestore: (...call) => this.backups.undoVolumeRestore?.(...call) ?? unused(),
+      verifyVolume: (...call) => this.backups.verifyVolume?.(...call) ?? unused(),
+      fetchBackupFiles: (...call) => this.backups.fetchBackupFiles?.(...call) ?? unused(),
     };
   }
 

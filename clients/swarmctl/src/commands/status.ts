@@ -31,7 +31,7 @@ export function addStatus(program: Command, terminal: Terminal): void {
   command.action(async (flags: StatusFlags) => {
     checkFormat(flags);
     const endpoint = { ...addressFor(command, terminal), onStaleRead: () => undefined };
-    const [{ problems, activities }, managers, { nodes }, services] = await withConnection(
+    const [{ problems, activities, unscheduledVolumeCount = 0 }, managers, { nodes }, services] = await withConnection(
       endpoint,
       ({ control, problems }) =>
         Promise.all([
@@ -45,6 +45,7 @@ export function addStatus(program: Command, terminal: Terminal): void {
       managers,
       nodes,
       services.map(({ status }) => status),
+      unscheduledVolumeCount,
     );
     const inProgress = activities?.items ?? [];
     if (flags.format === 'json') printJson(terminal.out, { problems, inProgress, ...summary });
@@ -94,12 +95,14 @@ interface Summary {
   readonly nodes: { readonly ready: number; readonly total: number };
   readonly services: { readonly total: number };
   readonly tasks: { readonly running: number; readonly desired: number };
+  readonly volumes: { readonly withoutBackupSchedule: number };
 }
 
 function summarise(
   { members, leaderRaftId }: GetManagerStatusResponse,
   nodes: readonly Node[],
   statuses: readonly ServiceStatus[],
+  withoutBackupSchedule: number,
 ): Summary {
   const leaderId = members.find(({ raftId }) => raftId === leaderRaftId)?.nodeId;
   const leader = nodes.find(({ id }) => id === leaderId);
@@ -117,14 +120,17 @@ function summarise(
       running: lasting.reduce((sum, { runningTasks }) => sum + runningTasks, 0),
       desired: lasting.reduce((sum, { desiredTasks }) => sum + desiredTasks, 0),
     },
+    volumes: { withoutBackupSchedule },
   };
 }
 
-function describeSummary({ managers, nodes, services, tasks }: Summary): string {
+function describeSummary({ managers, nodes, services, tasks, volumes }: Summary): string {
+  const count = volumes.withoutBackupSchedule;
   const leader = managers.leader === '' ? 'no leader' : `leader ${managers.leader}`;
   return renderPairs([
     ['Managers', `${managers.reachable} of ${managers.total} reachable, ${leader}`],
     ['Nodes', `${nodes.ready} of ${nodes.total} ready`],
     ['Services', `${services.total}, with ${tasks.running} of ${tasks.desired} tasks running`],
+    ['Volumes', count === 0 ? undefined : `${count} without a backup schedule; see "swarmctl volume ls"`],
   ]);
 }

@@ -1,15 +1,26 @@
 import { formatBytes } from '@skep/compose/values';
-import type { LocalVolume, LocalVolumeCopy } from '@skep/contracts';
+import type { BackupSchedule, LocalVolume, LocalVolumeCopy, VerifiedBackup } from '@skep/contracts';
 import { describeAge } from './age.ts';
 import { renderPairs, renderTable } from './table.ts';
+import { shortId } from './volume-snapshots.ts';
 
-export const LOCAL_VOLUME_HEADER = ['NAME', 'NODE', 'STATE', 'SIZE', 'USED BY', 'STALE COPIES', 'LAST BACKUP'];
-const COPY_HEADER = ['NODE', 'COPY', 'STATE', 'SIZE', 'CREATED'];
+export const LOCAL_VOLUME_HEADER = [
+  'NAME',
+  'NODE',
+  'STATE',
+  'SIZE',
+  'USED BY',
+  'STALE COPIES',
+  'LAST BACKUP',
+  'SCHEDULE',
+  'VERIFIED',
+];
+const COPY_HEADER = ['NODE', 'COPY', 'STATE', 'SIZE', 'CREATED', 'CURRENT UNTIL'];
 const NAMES_SHOWN_MAX = 3;
 
 /** The columns of LOCAL_VOLUME_HEADER. */
 export function localVolumeRow(volume: LocalVolume, nowMs: number): readonly string[] {
-  const { name, hostname, copies, services, containers } = volume;
+  const { name, hostname, copies, services, containers, verified } = volume;
   const current = copies.filter(({ stale }) => !stale);
   return [
     name,
@@ -19,6 +30,8 @@ export function localVolumeRow(volume: LocalVolume, nowMs: number): readonly str
     someOf([...services, ...containers]),
     someOf(copies.filter(({ stale }) => stale).map((copy) => placeOfCopy(volume, copy))),
     lastBackup(volume, nowMs),
+    volume.backupSchedule?.cron ?? '-',
+    verified === undefined ? 'never' : `${describeAge(verified.takenAtMs, nowMs)} (${proofOf(verified)})`,
   ];
 }
 
@@ -34,24 +47,46 @@ export function describeLocalVolume(volume: LocalVolume, nowMs: number): string 
     ['Services', volume.services.join(', ')],
     ['Containers', volume.containers.join(', ')],
     ['Last backup', lastBackup(volume, nowMs)],
+    ['Backup schedule', describeSchedule(volume.backupSchedule) ?? 'none'],
+    ['Verified backup', lastVerified(volume, nowMs)],
+    ['Verify schedule', describeSchedule(volume.verifySchedule)],
+    ['Doubt', volume.doubt],
     ['Remedy', volume.remedy],
   ]);
   const rows = volume.copies.map((copy) => [
     copy.hostname,
     copy.name,
-    `${copy.stale ? 'stale' : 'current'}${copy.confirmed ? '' : ', as last reported'}`,
+    `${copy.stale ? 'stale' : 'current'}${copy.newer === true ? ', may be newer' : ''}${copy.confirmed ? '' : ', as last reported'}`,
     totalSize([copy]),
     copy.createdAtMs === undefined ? '-' : describeAge(copy.createdAtMs, nowMs),
+    copy.currentUntilMs === undefined ? '-' : describeAge(copy.currentUntilMs, nowMs),
   ]);
   return rows.length === 0 ? pairs : [pairs, renderTable(COPY_HEADER, rows)].join('\n');
 }
 
-function placeOfCopy({ name }: LocalVolume, copy: LocalVolumeCopy): string {
-  return copy.name === name ? copy.hostname : `${copy.hostname} (${copy.name})`;
+export function placeOfCopy({ name }: LocalVolume, copy: LocalVolumeCopy): string {
+  const facts = [...(copy.name === name ? [] : [copy.name]), ...(copy.newer === true ? ['may be newer'] : [])];
+  return facts.length === 0 ? copy.hostname : `${copy.hostname} (${facts.join(', ')})`;
 }
 
-function stateOf({ state }: LocalVolume): string {
-  return state.replace('-', ' ');
+function stateOf({ state, verifying, doubt }: LocalVolume): string {
+  return `${state.replace('-', ' ')}${verifying === true ? ', verifying' : ''}${doubt === undefined ? '' : ', in doubt'}`;
+}
+
+function describeSchedule(schedule: BackupSchedule | undefined): string | undefined {
+  return schedule && `${schedule.cron} (${schedule.timeZone || 'UTC'})`;
+}
+
+function lastVerified({ verified }: LocalVolume, nowMs: number): string {
+  if (verified === undefined) return 'none';
+  const { snapshotId, takenAtMs, verifiedAtMs } = verified;
+  const times = `taken ${describeAge(takenAtMs, nowMs)}, verified ${describeAge(verifiedAtMs, nowMs)}`;
+  return `${shortId(snapshotId)}, ${times} (${proofOf(verified)})`;
+}
+
+function proofOf({ passedHealthCheck, passedCheckCommand }: VerifiedBackup): string {
+  if (passedHealthCheck) return passedCheckCommand ? 'health check and check command' : 'health check';
+  return passedCheckCommand ? 'check command' : 'no check';
 }
 
 function totalSize(copies: readonly LocalVolumeCopy[]): string {

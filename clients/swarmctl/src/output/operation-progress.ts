@@ -17,16 +17,17 @@ export class OperationDisplay {
     this.#sink = sink;
   }
 
-  show({ operation, doneBytes, totalBytes, awaitedNode }: WatchVolumeOperationResponse): void {
+  show({ operation, doneBytes, totalBytes, awaitedNode, awaited = '' }: WatchVolumeOperationResponse): void {
     const { phase, volumes } = operation;
     const share = totalBytes === 0 ? undefined : Math.min(1, doneBytes / totalBytes);
     const parts = [`${volumes.join(', ')}: ${phase.replaceAll('-', ' ')}`];
-    if (awaitedNode !== '') parts.push(`(waiting for node ${awaitedNode})`);
+    const wait = awaitedNode === '' ? awaited : `node ${awaitedNode}`;
+    if (wait !== '') parts.push(`(waiting for ${wait})`);
     else if (share !== undefined) {
       if (this.#sink.isTty) parts.push(bar(share));
       parts.push(`${Math.floor(share * 100)}% of ${formatBytes(totalBytes)}`);
     } else if (doneBytes > 0) parts.push(formatBytes(doneBytes));
-    const step = `${phase} ${awaitedNode} ${Math.floor((share ?? 0) * PLAIN_STEPS)}`;
+    const step = `${phase} ${wait} ${Math.floor((share ?? 0) * PLAIN_STEPS)}`;
     const line = parts.join(' ');
     const before = this.#shown;
     this.#shown = { phase, line, step };

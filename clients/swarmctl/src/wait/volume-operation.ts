@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { VolumeOperation } from '@skep/contracts';
 import { CliError, failedWith } from '../cli/cli-error.ts';
+import { escapeLine } from '../cli/escape.ts';
 import { printLine, type Terminal } from '../cli/terminal.ts';
 import type { Connection } from '../client/connection.ts';
 import { OperationDisplay } from '../output/operation-progress.ts';
@@ -11,8 +12,8 @@ const RETRY_MS = 500;
 const RETRIES_MAX = 120;
 
 /**
- * Follows a move, backup or restore to its end, with its progress and notes on stderr. Returns it if it succeeded, and
- * throws CliError otherwise. Ctrl-C ends only the wait.
+ * Follows an operation to its end, with its progress and notes on stderr. Returns it if it succeeded, and throws
+ * CliError otherwise. Ctrl-C ends only the wait. The caller prints its result, and then calls `mustBeHealthy`.
  */
 export async function followOperation(
   connection: Pick<Connection, 'volumeOperations'>,
@@ -25,6 +26,16 @@ export async function followOperation(
   if (ended.state === 'succeeded') return ended;
   const outcome = ended.state === 'failed' ? `failed. ${ended.error}` : 'was cancelled.';
   throw new CliError('failed', `${subjectOf(ended)} ${outcome}`);
+}
+
+/** Throws CliError if the operation has done its work on the data, but left a service unhealthy. */
+export function mustBeHealthy({ unhealthy }: VolumeOperation): void {
+  if (unhealthy !== undefined) throw new CliError('not-converged', escapeLine(unhealthy));
+}
+
+/** What users call the operation. */
+export function nounOf({ kind, verifies }: VolumeOperation): string {
+  return verifies === true ? 'verification' : kind;
 }
 
 /** Returns the operation when it has ended, in whichever way. It asks again after a change of leader. */
@@ -58,6 +69,7 @@ export function awaitOperation(
   });
 }
 
-function subjectOf({ kind, volumes }: VolumeOperation): string {
-  return `The ${kind} of volume${volumes.length === 1 ? '' : 's'} "${volumes.join('", "')}"`;
+function subjectOf(operation: VolumeOperation): string {
+  const { volumes } = operation;
+  return `The ${nounOf(operation)} of volume${volumes.length === 1 ? '' : 's'} "${volumes.join('", "')}"`;
 }

@@ -1,6 +1,7 @@
 import type { LocalVolume, Node } from '@skep/contracts';
 import { hostnameOf, isOnNodeDisk, volumeRemedy } from '@skep/objects';
 import { CliError, failedWith, isFailedCall } from '../../cli/cli-error.ts';
+import { escapeLine } from '../../cli/escape.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { warn } from '../../cli/warning.ts';
 import type { Connection } from '../../client/connection.ts';
@@ -39,18 +40,27 @@ export function warnOfStrandedVolumes(
   }
 }
 
-/** Moves the node's volumes one after the other. Throws CliError, after trying all, if any is left. */
+/**
+ * Moves the node's volumes one after the other. Throws CliError, after trying all, if any is left. A move that leaves a
+ * service unhealthy ends it at once, because the next one could stop another member.
+ */
 export async function moveVolumesAway(connection: Connection, node: Node, terminal: Terminal): Promise<void> {
   const handled = new Set<string>();
   const problems: string[] = [];
+  let isUnhealthy = false;
   for (const { name, nodeId } of await mustListPinnedVolumes(connection)) {
     if (nodeId !== node.id || handled.has(name)) continue;
     try {
-      const { operation } = await connection.volumeOperations.moveVolume({ name, node: '' }, READ);
+      const { operation, warnings } = await connection.volumeOperations.moveVolume({ name, node: '' }, READ);
       for (const volume of operation.volumes) handled.add(volume);
       const { node: target } = await connection.control.getNode({ reference: operation.targetNodeId }, READ);
       printLine(terminal.err, `Moving ${operation.volumes.join(', ')} to node ${hostnameOf(target)}`);
-      await followOperation(connection, operation, terminal);
+      warn(terminal, ...(warnings?.items ?? []));
+      const { unhealthy } = await followOperation(connection, operation, terminal);
+      if (unhealthy === undefined) continue;
+      problems.push(unhealthy, 'No further volume was moved. Run the command again when the service is healthy.');
+      isUnhealthy = true;
+      break;
     } catch (error) {
       const isAboutVolume =
         error instanceof CliError ? error.code === 'failed' : failedWith(error, 'failed-precondition');
@@ -59,6 +69,10 @@ export async function moveVolumesAway(connection: Connection, node: Node, termin
     }
   }
   if (problems.length === 0) return;
+  if (isUnhealthy) {
+    const state = `Node ${hostnameOf(node)} ${node.spec.availability === 'drain' ? 'is' : 'was not'} drained.`;
+    throw new CliError('not-converged', [...new Set(problems), state].map(escapeLine).join('\n'));
+  }
   const result =
     node.spec.availability === 'drain'
       ? `Node ${hostnameOf(node)} is drained, but these volumes are still there, and their tasks wait.`
@@ -68,7 +82,7 @@ export async function moveVolumesAway(connection: Connection, node: Node, termin
 }
 
 /** The volumes whose data is on one node. */
-async function mustListPinnedVolumes({ volumePins }: Connection): Promise<readonly LocalVolume[]> {
+export async function mustListPinnedVolumes({ volumePins }: Connection): Promise<readonly LocalVolume[]> {
   const { volumes } = await volumePins.listLocalVolumes({ names: [], withSizes: false }, READ);
   return volumes.filter(
     ({ nodeId, driver, driverOptions, labels }) =>

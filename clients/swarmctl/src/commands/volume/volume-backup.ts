@@ -1,5 +1,4 @@
-import { formatBytes, present } from '@skep/compose/values';
-import type { VolumeSnapshot } from '@skep/contracts';
+import { present } from '@skep/compose/values';
 import { BACKUP_METHODS } from '@skep/objects';
 import type { Command } from 'commander';
 import { CliError } from '../../cli/cli-error.ts';
@@ -10,29 +9,20 @@ import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { READ } from '../../client/listing.ts';
 import { REPOSITORY_CALL } from '../../client/repository-call.ts';
 import { checkListFormat, LIST_FORMATS, type ListFlags, printListing } from '../../output/format.ts';
+import { describeSnapshot, formatTime, shortId, snapshotListing } from '../../output/volume-snapshots.ts';
 import { FlagReader } from '../../spec/flag-reader.ts';
-import { followOperation } from '../../wait/volume-operation.ts';
-
-/** As restic shows it. */
-const SHORT_ID_LENGTH = 8;
-const HEADER = ['ID', 'VOLUME', 'TAKEN', 'METHOD', 'FILES', 'SIZE'];
+import { followOperation, mustBeHealthy, nounOf } from '../../wait/volume-operation.ts';
 
 interface WaitFlags {
   readonly detach?: boolean;
   readonly quiet?: boolean;
 }
 
-interface RestoreFlags extends WaitFlags {
-  readonly node?: string;
-  readonly snapshot?: string;
-  readonly from?: string;
-}
-
-/** `swarmctl volume backup|backups|restore` */
+/** `swarmctl volume backup|backups|verify` */
 export function addVolumeBackups(parent: Command, terminal: Terminal): void {
   addBackup(parent, terminal);
   addList(parent, terminal);
-  addRestore(parent, terminal);
+  addVerify(parent, terminal);
 }
 
 function addBackup(parent: Command, terminal: Terminal): void {
@@ -49,7 +39,7 @@ function addBackup(parent: Command, terminal: Terminal): void {
     'after',
     `
 The method stop copies the volume while its services run, and stops them to copy what has changed.
-The volume's node needs restic.
+The volume's node needs restic. Exits with 3 if the backup was taken, but a service is not healthy afterwards.
 
 Examples:
   swarmctl volume backup notes_db
@@ -62,8 +52,9 @@ Examples:
       const { operation, warnings } = await connection.backups.backUpVolume(request, READ);
       warn(terminal, ...warnings);
       if (flags.detach === true) return;
-      const { parameters } = await followOperation(connection, operation, terminal, flags);
-      printLine(terminal.out, shortId(parameters['snapshot'] ?? ''));
+      const ended = await followOperation(connection, operation, terminal, flags);
+      printLine(terminal.out, shortId(ended.parameters['snapshot'] ?? ''));
+      mustBeHealthy(ended);
     });
   });
 }
@@ -80,61 +71,44 @@ function addList(parent: Command, terminal: Terminal): void {
     checkListFormat(flags);
     await withConnection(addressFor(command, terminal), async ({ backups }) => {
       const { snapshots, failures } = await backups.listVolumeBackups({ name: name ?? '' }, REPOSITORY_CALL);
-      const ids = snapshots.map(({ id }) => id);
-      printListing(terminal.out, flags, { header: HEADER, rows: snapshots.map(toRow), objects: snapshots, ids });
+      printListing(terminal.out, flags, snapshotListing(snapshots));
       warn(
         terminal,
-        ...failures.map(({ endedAtMs, error }) => `The backup at ${formatTime(endedAtMs)} failed. ${error}`),
+        ...failures.map((one) => `The ${nounOf(one)} at ${formatTime(one.endedAtMs)} failed. ${one.error}`),
       );
     });
   });
 }
 
-function addRestore(parent: Command, terminal: Terminal): void {
+function addVerify(parent: Command, terminal: Terminal): void {
   const command = parent
-    .command('restore')
-    .description('Restore a volume from a backup; its present data is kept as another volume')
-    .argument('<volume>', 'Volume name; it need not exist')
-    .option('--node <node>', "Node to restore on (default: the volume's node, or another if that is unavailable)")
-    .option('--snapshot <id>', 'Backup to restore (default: the latest)')
-    .option('--from <volume>', 'Restore a backup of another volume')
-    .option('-d, --detach', 'Exit without waiting for the restore')
+    .command('verify')
+    .description('Prove a backup by starting a copy of its service from it; the live service is not touched')
+    .argument('<volume>', 'Volume name')
+    .option('--snapshot <id>', 'Backup to verify (default: the latest)')
+    .option('-d, --detach', 'Exit without waiting for the verification')
     .option('-q, --quiet', 'Do not show progress');
   addHostFlag(command);
   command.addHelpText(
     'after',
     `
-The volume's services are stopped only when the restored data is complete, and then start with it.
+The backup is restored into scratch volumes. An isolated copy of the service must then pass its health check, and the
+check command of the volume's x-backup. The result says how much that proved.
 
 Examples:
-  swarmctl volume restore notes_db
-  swarmctl volume restore --node worker-2 --snapshot 4f1c9a02 notes_db
-  swarmctl volume restore --from notes_db notes_db-check`,
+  swarmctl volume verify notes_db
+  swarmctl volume verify --snapshot 4f1c9a02 notes_db`,
   );
-  command.action(async (name: string, flags: RestoreFlags) => {
-    // An unset shell variable must not restore something else.
-    const empty = (['node', 'snapshot', 'from'] as const).find((flag) => flags[flag] === '');
-    if (empty !== undefined)
-      throw new CliError('usage', `The value of --${empty} is empty. Give one, or omit the flag.`);
-    const request = { name, node: flags.node ?? '', snapshot: flags.snapshot ?? '', source: flags.from ?? '' };
+  command.action(async (name: string, flags: WaitFlags & { readonly snapshot?: string }) => {
+    if (flags.snapshot === '')
+      throw new CliError('usage', 'The value of --snapshot is empty. Give one, or omit the flag.');
+    const request = { name, snapshot: flags.snapshot ?? '' };
     await withConnection(addressFor(command, terminal), async (connection) => {
-      const { operation, snapshot, warnings } = await connection.backups.restoreVolume(request, REPOSITORY_CALL);
-      warn(terminal, ...warnings);
-      printLine(terminal.err, `Restoring backup ${shortId(snapshot.id)}, taken ${formatTime(snapshot.takenAtMs)}.`);
-      if (flags.detach !== true) await followOperation(connection, operation, terminal, flags);
+      const { operation, snapshot } = await connection.backups.verifyVolume(request, REPOSITORY_CALL);
+      printLine(terminal.err, `Verifying ${describeSnapshot(snapshot, terminal.now())}.`);
+      const latest = flags.detach === true ? operation : await followOperation(connection, operation, terminal, flags);
       printLine(terminal.out, name);
+      mustBeHealthy(latest);
     });
   });
-}
-
-function toRow({ id, volume, takenAtMs, method, fileCount, sizeBytes }: VolumeSnapshot): readonly string[] {
-  return [shortId(id), volume, formatTime(takenAtMs), method, String(fileCount), formatBytes(sizeBytes)];
-}
-
-function shortId(id: string): string {
-  return id.slice(0, SHORT_ID_LENGTH);
-}
-
-function formatTime(atMs: number): string {
-  return new Date(atMs).toISOString().replace(/\.\d+/, '');
 }

@@ -2,10 +2,11 @@ import type { VolumeOperation } from '@skep/contracts';
 import type { Command } from 'commander';
 import { CliError } from '../../cli/cli-error.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
+import { warn } from '../../cli/warning.ts';
 import { type Connection, withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { READ } from '../../client/listing.ts';
-import { awaitOperation, followOperation } from '../../wait/volume-operation.ts';
+import { awaitOperation, followOperation, mustBeHealthy, nounOf } from '../../wait/volume-operation.ts';
 
 interface WaitFlags {
   readonly detach?: boolean;
@@ -33,6 +34,7 @@ function addMove(parent: Command, terminal: Terminal): void {
     `
 The volume is copied while its services run. They are stopped only while the last changes are copied and verified.
 Volumes that a service mounts together move together. Both nodes need rsync.
+Exits with 3 if the data has moved, but a service is not healthy.
 
 Examples:
   swarmctl volume move notes_db worker-2`,
@@ -40,9 +42,11 @@ Examples:
   command.action(async (name: string, node: string, flags: WaitFlags) => {
     if (node === '') throw new CliError('usage', 'No node was specified. Give its hostname or ID.');
     await withConnection(addressFor(command, terminal), async (connection) => {
-      const { operation } = await connection.volumeOperations.moveVolume({ name, node }, READ);
-      if (flags.detach !== true) await followOperation(connection, operation, terminal, flags);
+      const { operation, warnings } = await connection.volumeOperations.moveVolume({ name, node }, READ);
+      warn(terminal, ...(warnings?.items ?? []));
+      const latest = flags.detach === true ? operation : await followOperation(connection, operation, terminal, flags);
       for (const volume of operation.volumes) printLine(terminal.out, volume);
+      mustBeHealthy(latest);
     });
   });
 }
@@ -50,14 +54,15 @@ Examples:
 function addWait(parent: Command, terminal: Terminal): void {
   const command = parent
     .command('wait')
-    .description("Wait for a volume's latest move, backup or restore, and fail unless it succeeded")
+    .description("Wait for a volume's latest move, backup, restore or verification, and fail unless it succeeded")
     .argument('<volume>', 'Volume name')
     .option('-q, --quiet', 'Do not show progress');
   addHostFlag(command);
   command.action(async (name: string, flags: WaitFlags) => {
     await withConnection(addressFor(command, terminal), async (connection) => {
-      await followOperation(connection, await latestOperation(connection, name), terminal, flags);
+      const ended = await followOperation(connection, await latestOperation(connection, name), terminal, flags);
       printLine(terminal.out, name);
+      mustBeHealthy(ended);
     });
   });
 }
@@ -65,14 +70,16 @@ function addWait(parent: Command, terminal: Terminal): void {
 function addCancel(parent: Command, terminal: Terminal): void {
   const command = parent
     .command('cancel')
-    .description("Cancel a volume's move, backup or restore; its data stays as it was")
+    .description("Cancel a volume's move, backup, restore or verification; its data stays as it was")
     .argument('<volume>', 'Volume name');
   addHostFlag(command);
   command.action(async (name: string) => {
     await withConnection(addressFor(command, terminal), async (connection) => {
       const { operation } = await connection.volumeOperations.cancelVolumeOperation({ name }, READ);
-      const { state, kind } = await awaitOperation(connection, operation, terminal, { quiet: true });
-      if (state === 'succeeded') throw new CliError('failed', `The ${kind} of volume "${name}" had already finished.`);
+      const ended = await awaitOperation(connection, operation, terminal, { quiet: true });
+      if (ended.state === 'succeeded') {
+        throw new CliError('failed', `The ${nounOf(ended)} of volume "${name}" had already finished.`);
+      }
       printLine(terminal.out, name);
     });
   });

@@ -15,6 +15,7 @@ import { addVolumeInspect } from './volume-inspect.ts';
 import { addVolumeLs } from './volume-ls.ts';
 import { addVolumeMove } from './volume-move.ts';
 import { addVolumeAdopt, addVolumeRelease } from './volume-pins.ts';
+import { addVolumeRestore } from './volume-restore.ts';
 import { addVolumeRm } from './volume-rm.ts';
 
 const SCOPES: readonly VolumeScope[] = ['single', 'multi'];
@@ -33,6 +34,7 @@ export function addVolume(program: Command, terminal: Terminal): void {
   addVolumeAdopt(volume, terminal);
   addVolumeMove(volume, terminal);
   addVolumeBackups(volume, terminal);
+  addVolumeRestore(volume, terminal);
 }
 
 function addVolumeCreate(parent: Command, terminal: Terminal): void {

@@ -1,0 +1,117 @@
+import type { VolumeOperation } from '@skep/contracts';
+import type { Command } from 'commander';
+import { CliError } from '../../cli/cli-error.ts';
+import { printLine, type Terminal } from '../../cli/terminal.ts';
+import { warn } from '../../cli/warning.ts';
+import { type Connection, withConnection } from '../../client/connection.ts';
+import { addHostFlag, addressFor } from '../../client/host-flag.ts';
+import { REPOSITORY_CALL } from '../../client/repository-call.ts';
+import { describeSnapshot } from '../../output/volume-snapshots.ts';
+import { followOperation, mustBeHealthy } from '../../wait/volume-operation.ts';
+import { fetchFiles } from './fetch-files.ts';
+import { restoreLostNode } from './lost-node.ts';
+
+interface RestoreFlags {
+  readonly node?: string;
+  readonly snapshot?: string;
+  readonly from?: string;
+  readonly undo?: boolean;
+  readonly lostNode?: string;
+  readonly path?: string;
+  readonly output?: string;
+  readonly detach?: boolean;
+  readonly quiet?: boolean;
+}
+
+type Flag = keyof RestoreFlags;
+
+/** The flags that choose another kind of restore, each with the flags that go with it. */
+const MODES: readonly (readonly [Flag, readonly Flag[]])[] = [
+  ['undo', ['detach', 'quiet']],
+  ['lostNode', ['node', 'detach', 'quiet']],
+  ['path', ['output', 'snapshot', 'quiet']],
+];
+const FLAGS: readonly Flag[] = ['node', 'snapshot', 'from', 'undo', 'lostNode', 'path', 'output', 'detach', 'quiet'];
+
+const HELP = `
+The volume's services are stopped only when the restored data is complete, and then start with it. Volumes that were
+saved together are restored together. Exits with 3 if the data was restored, but a service is not healthy.
+
+--path changes nothing in the cluster, and overwrites nothing in the directory. The path starts at the volume's root.
+
+Examples:
+  swarmctl volume restore notes_db
+  swarmctl volume restore --node worker-2 --snapshot 4f1c9a02 notes_db
+  swarmctl volume restore --from notes_db notes_db-check
+  swarmctl volume restore --undo notes_db
+  swarmctl volume restore --path avatars/42.png --output . notes_uploads
+  swarmctl volume restore --lost-node worker-1`;
+
+/** `swarmctl volume restore` */
+export function addVolumeRestore(parent: Command, terminal: Terminal): void {
+  const command = parent
+    .command('restore')
+    .description('Restore a volume from a backup; its present data is kept as another volume')
+    .usage('[flags] VOLUME | --lost-node NODE')
+    .argument('[volume]', 'Volume name; it need not exist')
+    .option('--node <node>', "Node to restore on (default: the volume's node, or another if that is unavailable)")
+    .option('--snapshot <id>', 'Backup to restore (default: the latest)')
+    .option('--from <volume>', 'Restore a backup of another volume')
+    .option('--undo', 'Swap back the data that the latest restore replaced')
+    .option('--lost-node <node>', 'Restore every volume that is pinned to this down or removed node')
+    .option('--path <path>', 'Only fetch this file or directory of the backup to this machine')
+    .option('--output <directory>', 'Directory that receives the file or directory of --path')
+    .option('-d, --detach', 'Exit without waiting for the restore')
+    .option('-q, --quiet', 'Do not show progress');
+  addHostFlag(command);
+  command.addHelpText('after', HELP);
+  command.action(async (given: string | undefined, flags: RestoreFlags) => {
+    checkFlags(given, flags);
+    const name = given ?? '';
+    const { lostNode, path, output = '', snapshot = '' } = flags;
+    await withConnection(addressFor(command, terminal), async (connection) => {
+      if (lostNode !== undefined) return restoreLostNode(connection, lostNode, flags, terminal);
+      if (path !== undefined) return fetchFiles(connection, { name, snapshot, path }, output, terminal);
+      const operation = await start(connection, name, flags, terminal);
+      const latest = flags.detach === true ? operation : await followOperation(connection, operation, terminal, flags);
+      printLine(terminal.out, name);
+      mustBeHealthy(latest);
+    });
+  });
+}
+
+function checkFlags(name: string | undefined, flags: RestoreFlags): void {
+  const spell = (flag: Flag): string => (flag === 'lostNode' ? '--lost-node' : `--${flag}`);
+  const given = FLAGS.filter((flag) => flags[flag] !== undefined);
+  // An unset shell variable must not restore something else.
+  const empty = given.find((flag) => flags[flag] === '');
+  if (empty !== undefined)
+    throw new CliError('usage', `The value of ${spell(empty)} is empty. Give one, or omit the flag.`);
+  for (const [mode, allowed] of MODES.filter(([flag]) => given.includes(flag))) {
+    const other = given.find((flag) => flag !== mode && !allowed.includes(flag));
+    if (other === undefined) continue;
+    throw new CliError('usage', `${spell(mode)} cannot be combined with ${spell(other)}. Leave out one of them.`);
+  }
+  if ((flags.path === undefined) !== (flags.output === undefined)) {
+    throw new CliError('usage', '--path and --output go together. Give the path in the volume, and a local directory.');
+  }
+  if ((name === undefined) === (flags.lostNode === undefined)) {
+    throw new CliError('usage', 'Specify either a volume, or --lost-node NODE.');
+  }
+}
+
+async function start(
+  { backups }: Connection,
+  name: string,
+  flags: RestoreFlags,
+  terminal: Terminal,
+): Promise<VolumeOperation> {
+  if (flags.undo === true) return (await backups.undoVolumeRestore({ name }, REPOSITORY_CALL)).operation;
+  const request = { name, node: flags.node ?? '', snapshot: flags.snapshot ?? '', source: flags.from ?? '' };
+  const { operation, snapshot, warnings } = await backups.restoreVolume(request, REPOSITORY_CALL);
+  warn(terminal, ...warnings);
+  printLine(terminal.err, `Restoring ${describeSnapshot(snapshot, terminal.now())}.`);
+  const others = operation.volumes.filter((one) => one !== name);
+  if (others.length > 0) printLine(terminal.err, `Saved with it, and restored too: ${others.join(', ')}.`);
+  return operation;
+}
