@@ -18,7 +18,9 @@ interface Props {
 
 export function MoveAction({ volume: { name, nodeId }, onStarted }: Props): VNode {
   const move = (form: FormData): Promise<void> =>
-    call('moveVolume', { name, node: form.get('node') as string }).then(onStarted);
+    call('moveVolume', { name, node: form.get('node') as string }).then(({ operation, warnings }) =>
+      onStarted({ operation, warnings: warnings?.items ?? [] }),
+    );
   return (
     <Action label="Move" title={`Move ${name}`} run={move}>
       <NodeChoice fallback="Let the cluster choose" exceptId={nodeId} />

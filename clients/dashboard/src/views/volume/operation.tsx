@@ -1,13 +1,19 @@
-import type { WatchVolumeOperationResponse } from '@skep/contracts';
+import type { VolumeOperation, WatchVolumeOperationResponse } from '@skep/contracts';
 import type { VNode } from 'preact';
 import { Action } from '../../components/action.tsx';
 import { formatBytes, formatTime } from '../../components/format.ts';
+import { Notice } from '../../components/layout.tsx';
 import { Badge } from '../../components/status.tsx';
 import { cluster, hasRole } from '../../session/cluster.ts';
 import { call, type CallError, openCall } from '../../session/socket.ts';
 
-const TITLES = { move: 'Move', backup: 'Backup', restore: 'Restore' } as const;
+const TITLES = { move: 'Move', backup: 'Backup', restore: 'Restore', verification: 'Verification' } as const;
 const TONES = { running: 'busy', succeeded: 'good', failed: 'bad', cancelled: 'idle' } as const;
+
+/** What users call the operation. */
+export function nounOf({ kind, verifies }: VolumeOperation): keyof typeof TITLES {
+  return verifies === true ? 'verification' : kind;
+}
 
 /** The running operation, or else the latest. Undefined if the volume has had none. */
 export function readOperation(name: string): Promise<WatchVolumeOperationResponse | undefined> {
@@ -30,8 +36,10 @@ export function Operation({
   readonly name: string;
   readonly progress: WatchVolumeOperationResponse;
 }): VNode {
-  const { operation, doneBytes, totalBytes, awaitedNode } = progress;
-  const { kind, state, phase, volumes, targetNodeId, error, notes, cancelRequested } = operation;
+  const { operation, doneBytes, totalBytes, awaitedNode, awaited = '' } = progress;
+  const { state, phase, volumes, targetNodeId, error, notes, cancelRequested, unhealthy } = operation;
+  const kind = nounOf(operation);
+  const wait = awaitedNode === '' ? awaited : `node ${awaitedNode}`;
   const isRunning = state === 'running';
   const place = targetNodeId === '' ? '' : ` ${kind === 'move' ? 'to' : 'on'} ${cluster().nameOfNode(targetNodeId)}`;
   const amount = totalBytes > 0 ? `${formatBytes(doneBytes)} of ${formatBytes(totalBytes)}` : formatBytes(doneBytes);
@@ -49,11 +57,12 @@ export function Operation({
             <p>
               Step: {phase.replaceAll('-', ' ')}
               {doneBytes + totalBytes > 0 && `, ${amount}`}
-              {awaitedNode !== '' && `, waiting for node ${awaitedNode}`}
+              {wait !== '' && `, waiting for ${wait}`}
             </p>
           </>
         )}
         {error !== '' && <p>{error}</p>}
+        {unhealthy !== undefined && <Notice tone="bad">{unhealthy}</Notice>}
         {notes.map((note) => (
           <p key={note} class="muted">
             {note}

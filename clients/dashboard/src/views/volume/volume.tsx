@@ -10,8 +10,16 @@ import { hasRole, problemsAbout } from '../../session/cluster.ts';
 import { useCall, useLoad } from '../../session/hooks.ts';
 import { useTick } from '../../session/polling.ts';
 import { BackUpAction, MoveAction, RestoreAction, type Started } from './actions.tsx';
-import { Operation, readOperation } from './operation.tsx';
-import { describeLastBackup, LISTING_PERIOD_MS, VolumeBadge, VolumePlace, VolumeUsers } from './volumes.tsx';
+import { nounOf, Operation, readOperation } from './operation.tsx';
+import {
+  describeLastBackup,
+  describeSchedule,
+  describeVerifiedBackup,
+  LISTING_PERIOD_MS,
+  VolumeBadge,
+  VolumePlace,
+  VolumeUsers,
+} from './volumes.tsx';
 
 const PROGRESS_PERIOD_MS = 1_000;
 /** As restic shows it. */
@@ -46,6 +54,11 @@ export function VolumePage({ name }: { readonly name: string }): VNode {
       }
     >
       {problems.length > 0 && <Problems problems={problems} isLinked={false} />}
+      {volume?.doubt !== undefined && (
+        <Notice tone="bad">
+          This volume may not be pinned to its newest copy, so no task starts with it. {volume.doubt}
+        </Notice>
+      )}
       <Warnings
         texts={[
           ...(listing.value?.warnings ?? []),
@@ -69,6 +82,9 @@ export function VolumePage({ name }: { readonly name: string }): VNode {
                   ['Used by', <VolumeUsers key="users" volume={volume} />],
                   ['Driver', volume.driver],
                   ['Last backup', describeLastBackup(volume)],
+                  ['Backup schedule', describeSchedule(volume.backupSchedule)],
+                  ['Verified backup', describeVerifiedBackup(volume)],
+                  ['Verify schedule', describeSchedule(volume.verifySchedule)],
                 ]}
               />
             )}
@@ -90,7 +106,11 @@ interface BackupsProps {
 
 /** Reading the repository is slow and may cost money, so it is repeated only when the volume changes. */
 function Backups({ name, volume, onStarted }: BackupsProps): VNode {
-  const listing = useCall('listVolumeBackups', { name }, `${volume?.backedUpAtMs} ${volume?.state === 'backing-up'}`);
+  const listing = useCall(
+    'listVolumeBackups',
+    { name },
+    `${volume?.backedUpAtMs} ${volume?.state === 'backing-up'} ${volume?.verifying}`,
+  );
   return (
     <Section title="Backups">
       {listing.error !== undefined ? (
@@ -101,7 +121,7 @@ function Backups({ name, volume, onStarted }: BackupsProps): VNode {
             <>
               {failure && (
                 <Notice tone="bad">
-                  The backup at {formatTime(failure.endedAtMs)} failed. {failure.error}
+                  The {nounOf(failure)} at {formatTime(failure.endedAtMs)} failed. {failure.error}
                 </Notice>
               )}
               <Table
@@ -110,7 +130,15 @@ function Backups({ name, volume, onStarted }: BackupsProps): VNode {
                 empty={<Empty title="No backups yet" />}
                 columns={[
                   ['Taken', ({ takenAtMs }) => <time>{formatTime(takenAtMs)}</time>],
-                  ['ID', ({ id }) => <code>{id.slice(0, SHORT_ID_LENGTH)}</code>],
+                  [
+                    'ID',
+                    ({ id, verified }) => (
+                      <>
+                        <code>{id.slice(0, SHORT_ID_LENGTH)}</code>{' '}
+                        {verified === true && <Badge tone="good">verified</Badge>}
+                      </>
+                    ),
+                  ],
                   ['Method', ({ method }) => method],
                   ['Files', ({ fileCount }) => fileCount.toLocaleString()],
                   ['Size', ({ sizeBytes }) => formatBytes(sizeBytes)],
@@ -141,9 +169,10 @@ function Copies({ volume: { name, state, copies } }: { readonly volume: LocalVol
           ['Name', (copy) => copy.name],
           [
             'State',
-            ({ stale, confirmed }) => (
+            ({ stale, newer, confirmed }) => (
               <>
                 <Badge tone={stale ? 'idle' : 'good'}>{stale ? 'stale' : 'current'}</Badge>
+                {newer === true && ' may be newer'}
                 {!confirmed && ' as last reported'}
               </>
             ),

@@ -1,4 +1,4 @@
-import type { LocalVolume, LocalVolumeState, Volume } from '@skep/contracts';
+import type { BackupSchedule, LocalVolume, LocalVolumeState, Volume } from '@skep/contracts';
 import type { VNode } from 'preact';
 import { Link } from 'wouter-preact';
 import { useFilter } from '../../components/filter.tsx';
@@ -51,6 +51,8 @@ export function Volumes(): VNode {
               ['State', (volume) => <VolumeBadge volume={volume} />],
               ['Node', (volume) => <VolumePlace volume={volume} />],
               ['Last backup', describeLastBackup],
+              ['Schedule', ({ backupSchedule }) => describeSchedule(backupSchedule)],
+              ['Verified backup', describeVerifiedBackup],
               ['Used by', (volume) => <VolumeUsers volume={volume} />],
             ]}
           />
@@ -94,7 +96,9 @@ function ClusterVolumes({ volumes }: { readonly volumes: readonly Volume[] }): V
   );
 }
 
-export function VolumeBadge({ volume: { state } }: { readonly volume: LocalVolume }): VNode {
+export function VolumeBadge({ volume: { state, doubt, verifying } }: { readonly volume: LocalVolume }): VNode {
+  if (state === 'pinned' && doubt !== undefined) return <Badge tone="bad">in doubt</Badge>;
+  if (state === 'pinned' && verifying === true) return <Badge tone="busy">verifying</Badge>;
   return <Badge tone={TONES[state]}>{state.replace('-', ' ')}</Badge>;
 }
 
@@ -114,4 +118,18 @@ export function VolumeUsers({ volume: { services, containers } }: { readonly vol
 
 export function describeLastBackup({ backedUpAtMs }: LocalVolume): string {
   return backedUpAtMs === undefined ? 'never' : formatTime(backedUpAtMs);
+}
+
+export function describeSchedule(schedule: BackupSchedule | undefined): string {
+  return schedule === undefined ? 'none' : `${schedule.cron} (${schedule.timeZone || 'UTC'})`;
+}
+
+/** When the backup was taken, and how much its verification proved. */
+export function describeVerifiedBackup({ verified }: LocalVolume): string {
+  if (verified === undefined) return 'none';
+  const checks = [
+    ...(verified.passedHealthCheck ? ['health check'] : []),
+    ...(verified.passedCheckCommand ? ['check command'] : []),
+  ];
+  return `${formatTime(verified.takenAtMs)} (${checks.join(' and ') || 'no check'})`;
 }
