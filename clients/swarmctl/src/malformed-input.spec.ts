@@ -6,7 +6,9 @@ import { crc32 } from 'node:zlib';
 import { readFrames } from '@skep/docker-api/stream-frames';
 import { checkParser, inChunks, malformedBytes, malformedJson, malformedText } from '@skep/testing/malformed';
 import { afterAll, expect, it, vi } from 'vitest';
+import { tarOf } from '../testing/tar-archive.ts';
 import { readBackup, writeBackup } from './backup/backup-file.ts';
+import { readTar } from './backup/tar-reader.ts';
 import { CliError } from './cli/cli-error.ts';
 import { decodeBundle, encodeBundle } from './context/bundle.ts';
 import { parseTemplate } from './output/template.ts';
@@ -76,4 +78,9 @@ it('refuses any bundle without a valid key', () => {
   const pems = { rootCertificatePem: 'root', certificatePem: 'certificate', privateKeyPem: 'key' };
   const bundle = encodeBundle({ user: 'a', clusterId: 'c', managerAddresses: ['m:2377'], ...pems }, 'm:2376');
   return checkParser(malformedBytes(bundle), (bytes) => expect(() => decodeBundle('file', bytes)).toThrow(CliError));
+});
+
+it('refuses a damaged archive, or reads it', async () => {
+  const archive = tarOf({ name: `data/${'long'.repeat(30)}`, text: 'contents' }, { name: 'data/link', link: 'x' });
+  await checkParser(malformedBytes(archive), (bytes) => Array.fromAsync(readTar(inChunks(bytes, 300))), CliError);
 });

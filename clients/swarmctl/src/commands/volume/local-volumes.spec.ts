@@ -54,8 +54,12 @@ afterEach(() => manager.stop());
 describe('local volumes', () => {
   it('are in the table, and reach scripts only with --local', async () => {
     const { out } = await swarmctl('volume', 'ls');
-    expect(out).toMatch(/^ID +NAME.*\n.* data .*\n\nNAME +NODE +STATE +SIZE +USED BY +STALE COPIES +LAST BACKUP\n/);
-    expect(out).toMatch(/\ndb +w1 +pinned +2KiB +pg +w2 +5 seconds ago\nlost +w1 +missing +- +pg +- +never\n$/);
+    expect(out).toMatch(
+      /^ID +NAME.*\n.* data .*\n\nNAME +NODE +STATE +SIZE +USED BY +STALE COPIES +LAST BACKUP +SCHEDULE +VERIFIED\n/,
+    );
+    expect(out).toMatch(
+      /\ndb +w1 +pinned +2KiB +pg +w2 +5 seconds ago +- +never\nlost +w1 +missing +- +pg +- +never +- +never\n$/,
+    );
     expect((await swarmctl('volume', 'ls', '-q')).out).toBe(`${aVolume().id}\n`);
     expect((await swarmctl('volume', 'ls', '--format', '{{.Name}}')).out).toBe('data\n');
     expect(JSON.parse((await swarmctl('volume', 'ls', '--format', 'json')).out)).toHaveLength(1);
@@ -79,12 +83,63 @@ describe('local volumes', () => {
     expect((await swarmctl('volume', 'inspect', 'none')).code).toBe(1);
   });
 
-  it('are not removed without a node', async () => {
-    expect(await swarmctl('volume', 'rm', '-f', 'db')).toMatchObject({
-      code: 1,
-      out: '',
-      err: expect.stringContaining('swarmctl volume rm --node NODE db'),
+  it.each([
+    ['db', ['y'], {}, ''],
+    ['--yes db', [], {}, ''],
+    ['db', ['n'], {}, 'cancelled'],
+    ['db', [], {}, 'add --yes'],
+    ['--force db', ['y'], {}, 'swarmctl volume rm --node NODE db'],
+    ['--force --yes db', [], {}, 'leave out --force'],
+    ['--yes db', [], { services: ['pg'] }, 'mounted by service pg'],
+  ])('are removed only when confirmed and unused: rm %s, answering %j, %j', async (line, answers, facts, refusal) => {
+    list({ ...DB, services: [], ...facts });
+    const removed = [];
+    manager.volumePins.removeLocalVolume = async ({ name }) => (removed.push(name), {});
+    const environment = { SKEP_HOST: manager.address };
+    const { code, err } = await runCommandLine(['volume', 'rm', ...line.split(' ')], { environment, answers });
+    expect({ code, removed }).toEqual(refusal === '' ? { code: 0, removed: ['db'] } : { code: 1, removed: [] });
+    expect(err).toContain(refusal);
+  });
+
+  it('are removed after a question that names nodes, sizes and the last backup', async () => {
+    list({ ...DB, services: [] });
+    const questions = [];
+    const onQuestion = (question) => questions.push(question);
+    await runCommandLine(['volume', 'rm', 'db'], { environment: { SKEP_HOST: manager.address }, onQuestion });
+    expect(questions).toEqual([expect.stringMatching(/2KiB on node w1, 1KiB on node w2\. .* taken 5 seconds ago/)]);
+  });
+
+  it.each([
+    [true, true, 'health check and check command'],
+    [true, false, 'health check'],
+    [false, true, 'check command'],
+    [false, false, 'no check'],
+  ])('show the schedule, and how much a verification proved: %s, %s', async (health, command, proof) => {
+    const times = { snapshotId: 'abcdef0123', takenAtMs: 51_000, verifiedAtMs: 58_000 };
+    list({
+      ...DB,
+      backupSchedule: { cron: '0 3 * * *', timeZone: '' },
+      verified: { ...times, passedHealthCheck: health, passedCheckCommand: command },
+      verifying: true,
+      copies: [copy('w2', { newer: true, currentUntilMs: 41_000 })],
     });
+    const table = (await swarmctl('volume', 'ls', '--local')).out;
+    expect(table).toMatch(/pinned, verifying .* w2 \(may be newer\) .* 0 3 \* \* \* +10 seconds ago/);
+    expect(table).toContain(`(${proof})\n`);
+    const { out } = await swarmctl('volume', 'inspect', '--pretty', 'db');
+    expect(out).toContain(`abcdef01, taken 10 seconds ago, verified 3 seconds ago (${proof})\n`);
+    expect(out).toMatch(/stale, may be newer .* 20 seconds ago\n/);
+  });
+
+  it.each([
+    [{ copies: [copy('w2', { newer: true })] }, 0, 'swarmctl volume adopt db w2'],
+    [{ copies: [copy('w1', { name: 'db.before-1', newer: true })] }, 0, 'swarmctl volume restore --undo db'],
+    [{ doubt: 'Node w2 has a later generation.' }, 1, 'Node w2 has a later generation.'],
+  ])('are never offered for deletion by doctor if they may be the newest: %j', async (facts, code, text) => {
+    list({ ...DB, ...facts });
+    const outcome = await swarmctl('doctor');
+    expect(outcome).toMatchObject({ code, out: expect.stringContaining(text) });
+    expect(outcome.out).not.toContain('volume rm');
   });
 
   it('are adopted together only from earlier nodes with the same hostname', async () => {

@@ -109,6 +109,26 @@ it('moves the other volumes, but does not drain, when one cannot move', async ()
   expect(err).toMatch(/It has driver options[^]*Node w1 was not drained/);
 });
 
+it('warns of members on one node, and stops a drain at the first unhealthy service', async () => {
+  const volumes = ['db', 'db2'].map((name) => ({ ...VOLUME, ...LISTS, name }));
+  const asked = [];
+  manager.volumePins.listLocalVolumes = async () => ({ volumes, warnings: [] });
+  manager.volumeOperations.moveVolume = async ({ name }) => {
+    asked.push(name);
+    return { operation: OPERATION, warnings: { items: ['Two members.'] } };
+  };
+  answerWatches([update({ state: 'succeeded', unhealthy: 'The service pg is not healthy.' })]);
+  const { code, err } = await swarmctl('node update --availability drain --move-volumes w1');
+  expect({ code, asked, availability: availability() }).toEqual({ code: 3, asked: ['db'], availability: 'active' });
+  expect(err).toMatch(/warning: Two members\.\nThe service pg is not healthy\.[^]*Node w1 was not drained/);
+});
+
+it.each(['move db w2', 'wait db'])('exits with 3 from "volume %s" if a service is unhealthy', async (line) => {
+  const ended = [update({ state: 'succeeded', unhealthy: 'It is\u001b ill.' })];
+  answerWatches(ended, ended);
+  expect(await swarmctl(`volume ${line}`)).toEqual({ code: 3, out: 'db\n', err: 'It is\\u001b ill.\n' });
+});
+
 it('refuses --move-volumes without a drain', async () => {
   expect(await swarmctl('node update --move-volumes w1')).toMatchObject({ code: 2, out: '' });
 });

@@ -50,11 +50,13 @@ export async function removeLocalVolume(
   refuseSilentNodes(volume);
   const fail = rethrowEngineError(`remove volume "${name}"`);
   for (const copy of volume.copies) await refuseContainers(pool, copy, signal).catch(fail);
+  // The listing has checked the owner of every copy. Once the pin is gone, a copy may no longer show whose it is.
+  const owner = { ...caller, stacks: [] };
   const remove = async (copies: readonly LocalVolumeCopy[]): Promise<void> => {
     for (const copy of copies) {
       const now = await read();
       unusedPin(now, caller, name);
-      const removal = { read, pool, caller, node: resolveNode(now, copy.nodeId, '') };
+      const removal = { read, pool, caller: owner, node: resolveNode(now, copy.nodeId, '') };
       await removeCopy(removal, { name: copy.name, node: copy.nodeId, force: true }, signal).catch(fail);
     }
   };
