@@ -15,7 +15,8 @@ export function isPlainName(name: string): boolean {
 
 /**
  * Creates the directory `target` from an archive whose names start with `root.path`. Every entry is created anew, in a
- * directory that this call has created, so nothing is written through a link. Returns how many special files it left out.
+ * directory that this call has created, so nothing is written through a link. Returns the number of special files,
+ * which it leaves out.
  */
 export async function extractTree(
   archive: AsyncIterable<Uint8Array>,

@@ -56,7 +56,7 @@ export function describeLocalVolume(volume: LocalVolume, nowMs: number): string 
   const rows = volume.copies.map((copy) => [
     copy.hostname,
     copy.name,
-    `${copy.stale ? 'stale' : 'current'}${copy.newer === true ? ', may be newer' : ''}${copy.confirmed ? '' : ', as last reported'}`,
+    stateOfCopy(copy),
     totalSize([copy]),
     copy.createdAtMs === undefined ? '-' : describeAge(copy.createdAtMs, nowMs),
     copy.currentUntilMs === undefined ? '-' : describeAge(copy.currentUntilMs, nowMs),
@@ -70,7 +70,13 @@ export function placeOfCopy({ name }: LocalVolume, copy: LocalVolumeCopy): strin
 }
 
 function stateOf({ state, verifying, doubt }: LocalVolume): string {
-  return `${state.replace('-', ' ')}${verifying === true ? ', verifying' : ''}${doubt === undefined ? '' : ', in doubt'}`;
+  const remarks = `${verifying === true ? ', verifying' : ''}${doubt === undefined ? '' : ', in doubt'}`;
+  return `${state.replace('-', ' ')}${remarks}`;
+}
+
+function stateOfCopy({ stale, newer, confirmed }: LocalVolumeCopy): string {
+  const remarks = `${newer === true ? ', may be newer' : ''}${confirmed ? '' : ', as last reported'}`;
+  return `${stale ? 'stale' : 'current'}${remarks}`;
 }
 
 function describeSchedule(schedule: BackupSchedule | undefined): string | undefined {

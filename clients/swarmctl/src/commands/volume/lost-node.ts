@@ -20,7 +20,7 @@ interface LostNodeFlags {
 /** Why each volume was not restored. */
 type Failures = Map<string, string>;
 
-/** `swarmctl volume restore --lost-node`. All restores start first, because a service may need another to be healthy. */
+/** `swarmctl volume restore --lost-node`. All restores start first, because services may need each other. */
 export async function restoreLostNode(
   connection: Connection,
   reference: string,

@@ -96,10 +96,8 @@ async function confirmRemoval(volume: LocalVolume, { force, yes }: RmFlags, term
 
 function describeLoss(volume: LocalVolume, nowMs: number): string {
   const { name, copies, backedUpAtMs } = volume;
-  const places = copies.map(
-    (copy) =>
-      `${copy.sizeBytes === undefined ? 'an unknown amount' : formatBytes(copy.sizeBytes)} on node ${placeOfCopy(volume, copy)}`,
-  );
+  const amountOf = (bytes?: number): string => (bytes === undefined ? 'an unknown amount' : formatBytes(bytes));
+  const places = copies.map((copy) => `${amountOf(copy.sizeBytes)} on node ${placeOfCopy(volume, copy)}`);
   const data = places.length === 0 ? ', of which no node has a copy' : ` and its data: ${places.join(', ')}`;
   const backup =
     backedUpAtMs === undefined

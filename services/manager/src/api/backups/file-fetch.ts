@@ -151,7 +151,11 @@ async function* outputOf(restic: Reader, words: readonly string[], within: Abort
   const call = { purpose: 'read the backup', command: trailed.command };
   const over = new AbortController();
   try {
-    const helper = await restic.start(call, { signal: AbortSignal.any([within, over.signal]) });
+    within.throwIfAborted();
+    // A container whose creation is cancelled would be left on the node, so `within` applies only afterwards.
+    const helper = await restic.start(call, { signal: over.signal });
+    within.throwIfAborted();
+    within.addEventListener('abort', () => over.abort(within.reason), { signal: over.signal });
     yield* trailed.output(helper.stdout.iterator({ destroyOnReturn: false }));
     helper.stdin.end();
     const { stderr } = await helper.exited;

@@ -107,8 +107,9 @@ async function refuseContainers(pool: EnginePool, copy: LocalVolumeCopy, within:
       Labels?.[TASK_ID_LABEL] === undefined || isSwarmContainer(Labels) || !STOPPED_STATES.includes(State),
   );
   if (user === undefined) return;
+  const userName = user.Names?.[0]?.slice(1) ?? user.Id;
   throw refused(
-    `The copy "${copy.name}" on node ${copy.hostname} is in use by container ${user.Names?.[0]?.slice(1) ?? user.Id}. ` +
+    `The copy "${copy.name}" on node ${copy.hostname} is in use by container ${userName}. ` +
       'Remove that container, or wait until its task has stopped.',
   );
 }
