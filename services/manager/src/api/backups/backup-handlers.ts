@@ -15,6 +15,7 @@ import type { StoreAccess } from '../base/store-access.ts';
 import type { VolumeDataDependencies } from '../base/volume-data-dependencies.ts';
 import { resolvePin } from '../volume-operations/resolve-pin.ts';
 import { planBackup } from './backup-plan.ts';
+import { fileFetcher } from './file-fetch.ts';
 import { RepositoryQueries } from './repository-queries.ts';
 import { checkRestoredVolume, planRestore, refuseOlderBackup, resolveSnapshot } from './restore-plan.ts';
 import { restoreTargets } from './restore-target.ts';
@@ -44,6 +45,8 @@ export function backupHandlers(
       }
     };
   return {
+    fetchBackupFiles: fileFetcher(access, dependencies, queries),
+
     updateBackupSettings: handle(async (request, context, view) => {
       const nowMs = clock.wallTimeMs();
       const before = view.cluster()?.backups;
