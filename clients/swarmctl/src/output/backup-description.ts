@@ -1,4 +1,4 @@
-import type { BackupRetention, BackupSchedule, Cluster, ServiceSpec } from '@skep/contracts';
+import type { BackupRetention, BackupSchedule, Cluster, ServiceSpec, VolumeBackupPolicy } from '@skep/contracts';
 import { RETENTION_PERIODS } from '@skep/objects';
 
 type Pair = readonly [string, string | undefined];
@@ -21,14 +21,23 @@ export function describeBackupSettings({ backups }: Cluster): readonly Pair[] {
 
 export function describeBackupPolicies({ backups }: ServiceSpec): string | undefined {
   return backups?.items
-    .map((one) => `${one.volume}: ${one.method}, ${describePlan(one.schedule, one.retention)}`)
+    .map((one) => `${one.volume}: ${one.method}, ${describePlan(one.schedule, one.retention)}${describeVerification(one)}`)
     .join('; ');
 }
 
 function describePlan(schedule: BackupSchedule | undefined, retention: BackupRetention): string {
-  const when = schedule === undefined ? 'on request' : `"${schedule.cron}" (${schedule.timeZone || 'UTC'})`;
   const counts = RETENTION_PERIODS.filter((period) => retention[period] > 0).map(
     (period) => `${period}=${retention[period]}`,
   );
-  return `${when}, keeping ${counts.join(',')}`;
+  return `${describeSchedule(schedule)}, keeping ${counts.join(',')}`;
+}
+
+function describeVerification({ verification }: VolumeBackupPolicy): string {
+  if (verification === undefined) return '';
+  const check = verification.checkCommand.length > 0 ? ' with a check command' : '';
+  return `, verified ${describeSchedule(verification.schedule)}${check}`;
+}
+
+function describeSchedule(schedule: BackupSchedule | undefined): string {
+  return schedule === undefined ? 'on request' : `"${schedule.cron}" (${schedule.timeZone || 'UTC'})`;
 }

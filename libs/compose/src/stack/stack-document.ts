@@ -101,6 +101,8 @@ export interface BackupDocument {
   readonly service?: string;
   readonly dump?: string | readonly string[];
   readonly restore?: string | readonly string[];
+  readonly verify?: string;
+  readonly check?: string | readonly string[];
 }
 
 /** A network, volume, secret or config. Its schema decides which of the keys it can have. */

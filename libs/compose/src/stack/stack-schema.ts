@@ -220,12 +220,14 @@ const backupCommand = oneOrMore('a shell command, or a list of a program and its
 const backup: Schema = {
   ...mapping({
     schedule: ['When backups are taken (default: only on request)', text('a cron expression such as "0 3 * * *"')],
-    time_zone: ['Time zone of the schedule (default UTC)', text('an IANA time zone such as Europe/Berlin')],
+    time_zone: ['Time zone of the schedules (default UTC)', text('an IANA time zone such as Europe/Berlin')],
     keep: ['Backups to retain (default: last 3, daily 7, weekly 4, monthly 6)', retention],
     method: ['How a backup is taken (default: dump if there is a dump command, else stop)', choice(...BACKUP_METHODS)],
     service: ['Service that runs the commands (default: the only one that writes to the volume)', text('a service')],
     dump: ['Command that writes a dump to its standard output', backupCommand],
     restore: ['Command that loads a dump from its standard input', backupCommand],
+    verify: ['When the newest backup is verified (default: only on request)', text('a cron expression such as "0 5 * * 0"')],
+    check: ['Command that must succeed in a copy of the service that has the restored data', backupCommand],
   }),
   expected: 'a mapping such as { schedule: "0 3 * * *" }',
   hasExtensions: false,

@@ -46,7 +46,24 @@ describe('x-backup', () => {
     expect(specsOf(readText(JSON.stringify(stack.config)))).toEqual(specsOf(stack));
   });
 
+  it('verifies in the time zone of the policy, also without a schedule of backups', () => {
+    const stack = read('x-backup: { verify: "0 5 * * 0", time_zone: Asia/Tokyo, check: "test -s /data/rows" }');
+    expect(specsOf(stack)[0].backups.items[0].verification).toEqual({
+      schedule: { cron: '0 5 * * 0', timeZone: 'Asia/Tokyo' },
+      checkCommand: ['/bin/sh', '-c', 'test -s /data/rows'],
+    });
+    expect(stack.warnings).toEqual([]);
+    expect(specsOf(readText(JSON.stringify(stack.config)))).toEqual(specsOf(stack));
+    expect(specsOf(read('x-backup: {}'))[0].backups.items[0]).not.toHaveProperty('verification');
+  });
+
   it.each([
+    ['x-backup: { verfy: x }', DB, 'Did you mean "verify"?'],
+    ['x-backup: { verify: weekly }', DB, 'x-backup.verify: invalid value "weekly"'],
+    ['x-backup: { verify: true }', DB, 'a cron expression'],
+    ['x-backup: { verify: "@daily", time_zone: Mars }', DB, 'x-backup.time_zone: invalid value "Mars"'],
+    ['x-backup: { check: " " }', DB, 'x-backup.check: missing value'],
+    ['x-backup: { check: c }', `${DB}, ${DB.replace('db', 'two')}`, 'x-backup.check: several services could run it'],
     ['x-backup: { shedule: x }', DB, 'Did you mean "schedule"?'],
     ['x-backup: { schedule: nightly }', DB, 'x-backup.schedule: invalid value "nightly"'],
     ['x-backup: { schedule: "@daily", time_zone: Mars }', DB, 'x-backup.time_zone: invalid value "Mars"'],

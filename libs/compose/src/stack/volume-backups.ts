@@ -12,6 +12,9 @@ const ORIGINS: Readonly<Record<string, DocumentPath>> = {
   'schedule.timeZone': ['time_zone'],
   dumpCommand: ['dump'],
   restoreCommand: ['restore'],
+  'verification.schedule.cron': ['verify'],
+  'verification.schedule.timeZone': ['time_zone'],
+  'verification.checkCommand': ['check'],
 };
 
 interface VolumeEntry {
@@ -41,21 +44,31 @@ export function withBackupPolicies(
 }
 
 function toPolicy(volume: string, document: BackupDocument, report: Report): VolumeBackupPolicy {
-  const { schedule: cron, time_zone: timeZone, dump, restore } = document;
-  if (cron === undefined && timeZone !== undefined) report.ignore([KEY, 'time_zone'], 'There is no schedule');
-  if (typeof dump === 'string' && /[^|]\|[^|]/.test(dump) && !dump.includes('pipefail')) {
-    const problem = 'has a pipe, which hides the failure of every command but the last';
-    report.warn([KEY, 'dump'], `${problem}. Remove it, or start with "set -o pipefail;".`);
+  const { schedule, verify, time_zone: timeZone, dump, restore, check } = document;
+  if ((schedule ?? verify) === undefined && timeZone !== undefined) {
+    report.ignore([KEY, 'time_zone'], 'There is no schedule');
   }
+  for (const [key, command] of Object.entries({ dump, check })) {
+    if (typeof command !== 'string' || !/[^|]\|[^|]/.test(command) || command.includes('pipefail')) continue;
+    const problem = 'has a pipe, which hides the failure of every command but the last';
+    report.warn([KEY, key], `${problem}. Remove it, or start with "set -o pipefail;".`);
+  }
+  const scheduleOf = (cron: string | undefined): Pick<VolumeBackupPolicy, 'schedule'> =>
+    cron === undefined ? {} : { schedule: { cron, timeZone: timeZone ?? '' } };
+  const checkCommand = toCommand(check);
+  const isVerified = verify !== undefined || checkCommand.length > 0;
   const policy: VolumeBackupPolicy = {
     volume,
     method: document.method ?? (dump === undefined ? 'stop' : 'dump'),
-    ...(cron === undefined ? {} : { schedule: { cron, timeZone: timeZone ?? '' } }),
+    ...scheduleOf(schedule),
     retention: toBackupRetention(document.keep),
     dumpCommand: toCommand(dump),
     restoreCommand: toCommand(restore),
+    ...(isVerified && { verification: { ...scheduleOf(verify), checkCommand } }),
   };
   for (const { path, given, expected } of validateBackupPolicy(policy)) {
+    // Both schedules have the same time zone.
+    if (path === 'verification.schedule.timeZone' && schedule !== undefined) continue;
     const origin = ORIGINS[path] ?? ['keep', ...path.split('.').slice(1)];
     report.problem([KEY, ...origin], invalidValue(given, expected));
   }
@@ -72,7 +85,7 @@ function toCommand(given: string | readonly string[] | undefined): readonly stri
 function chooseService(
   specs: ReadonlyMap<string, ServiceSpec>,
   volume: string,
-  { service, dump }: BackupDocument,
+  { service, dump, check }: BackupDocument,
   report: Report,
 ): string | undefined {
   const refuse = (path: DocumentPath, text: string): undefined => void report.problem([KEY, ...path], text);
@@ -98,6 +111,6 @@ function chooseService(
     return refuse(['service'], invalidValue(service, `a service that mounts the volume: ${keysOf(users).join(', ')}`));
   }
   const candidates = keysOf(claimants.length > 0 ? claimants : users);
-  if (dump === undefined || candidates.length === 1) return candidates[0];
-  return refuse(['dump'], `several services could run it. Set service to one of ${candidates.join(', ')}.`);
+  if ((dump ?? check) === undefined || candidates.length === 1) return candidates[0];
+  return refuse([dump === undefined ? 'check' : 'dump'], `several services could run it. Set service to one of ${candidates.join(', ')}.`);
 }

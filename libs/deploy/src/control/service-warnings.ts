@@ -16,5 +16,10 @@ export function serviceWarningsOf(
   const dropped = (['routes', 'backups'] as const)
     .filter((field) => isSent[field] && service.spec[field] === undefined)
     .map((field) => `Its ${NEWER_FIELDS[field]} were not stored, because a manager is too old. Upgrade every manager.`);
+  const verifies = (spec: ServiceSpec | undefined): boolean =>
+    spec?.backups?.items.some(({ volume, verification }) => verification !== undefined && mounted.has(volume)) === true;
+  if (service.spec.backups !== undefined && verifies(sent) && !verifies(service.spec)) {
+    dropped.push('Its backups will not be verified, because a manager is too old. Upgrade every manager.');
+  }
   return [...(warnings?.items ?? []), ...dropped].map((text) => `service ${service.spec.annotations.name}: ${text}`);
 }

@@ -47,13 +47,17 @@ export function validateStateBackups({ schedule, retention }: StateBackups): rea
 }
 
 function checkBackupPolicy(list: ProblemList, prefix: string, policy: VolumeBackupPolicy): void {
-  const { method, schedule, retention, dumpCommand, restoreCommand } = policy;
+  const { method, schedule, retention, dumpCommand, restoreCommand, verification } = policy;
   if (schedule !== undefined) checkBackupSchedule(list, `${prefix}schedule`, schedule);
   checkBackupRetention(list, `${prefix}retention`, retention);
   const needsDump = method === 'dump' || restoreCommand.length > 0;
   list.check(!needsDump || dumpCommand.length > 0, `${prefix}dumpCommand`, '', 'a command that prints the dump');
-  for (const field of ['dumpCommand', 'restoreCommand'] as const) {
-    const isValid = policy[field][0] !== '' && !policy[field].some((word) => word.includes('\0'));
+  if (verification?.schedule !== undefined) {
+    checkBackupSchedule(list, `${prefix}verification.schedule`, verification.schedule);
+  }
+  const commands = { dumpCommand, restoreCommand, 'verification.checkCommand': verification?.checkCommand ?? [] };
+  for (const [field, words] of Object.entries(commands)) {
+    const isValid = words[0] !== '' && !words.some((word) => word.includes('\0'));
     list.check(isValid, `${prefix}${field}`, '', 'a program and its arguments, without NUL characters');
   }
 }

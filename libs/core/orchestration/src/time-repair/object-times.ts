@@ -1,4 +1,5 @@
 import type {
+  BackupScheduleStatus,
   Cluster,
   JobStatus,
   Meta,
@@ -66,8 +67,11 @@ export function repairTask(task: Task, service: Service | undefined, now: number
 }
 
 export function repairPin(pin: VolumePin, now: number): VolumePin {
+  const repair = (status: BackupScheduleStatus): BackupScheduleStatus => repairBackupSchedule(status, now);
   return withRepaired(pin.unused ? rewrittenIfInFuture(pin, now) : pin, 'backup', (backup) =>
-    withRepaired(backup, 'schedule', (status) => repairBackupSchedule(status, now)),
+    withRepaired(withRepaired(backup, 'schedule', repair), 'verification', (verification) =>
+      withRepaired(verification, 'schedule', repair),
+    ),
   );
 }
 

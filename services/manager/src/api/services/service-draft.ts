@@ -23,6 +23,7 @@ import {
   LEVEL_OF_STARTING_PEERS,
   LEVEL_OF_TASK_PINS,
   LEVEL_OF_VERDICTS,
+  LEVEL_OF_VOLUME_COPIES,
   type StoreView,
 } from '@skep/store';
 import { refuseGoneFiles, withKnownFiles } from '../files/container-files.ts';
@@ -68,6 +69,9 @@ export function prepareSpec(
   if (takesPorts(spec)) refuseBelowLevel(view, LEVEL_OF_SHARED_ENGINES, 'take ports from other programs');
   if (reachesStarting(spec)) refuseBelowLevel(view, LEVEL_OF_STARTING_PEERS, 'let a name reach starting tasks');
   if (spec.backups !== undefined) refuseBelowLevel(view, LEVEL_OF_TASK_PINS, 'use a backup policy');
+  if (spec.backups?.items.some(({ verification }) => verification !== undefined) === true) {
+    refuseBelowLevel(view, LEVEL_OF_VOLUME_COPIES, 'verify backups');
+  }
   refuseBackupSecrets(view, spec);
   if (!isRestored)
     for (const route of routesOf(spec)) refuseBadSecrets(view, route, stored?.routes?.items ?? [], nowMs);
