@@ -32,7 +32,10 @@ interface Setting {
 }
 
 const SETTINGS: readonly Setting[] = [
-  { words: ['backup', 'backups', 'backuppolicy', 'backupschedule', 'backupverify', 'backupcheck'], spellings: [['x-backup', ON_VOLUME]] },
+  {
+    words: ['backup', 'backups', 'backuppolicy', 'backupschedule', 'backupverify', 'backupcheck'],
+    spellings: [['x-backup', ON_VOLUME]],
+  },
   {
     words: ['pin', 'pins', 'pinn', 'pni', 'pinned', 'pinning'],
     spellings: [

@@ -46,7 +46,7 @@ export function withPruneWarnings(
   const warnings = new Map(removalsOf(checked).map(({ service, warning }) => [service.id, warning]));
   return planned.map((one) => {
     const warning = warnings.get(one.serviceId);
-    return warning === undefined ? one : { ...one, warning };
+    return warning === undefined ? one : { ...one, warning: [warning, one.warning ?? []].flat().join(' ') };
   });
 }
 

@@ -71,7 +71,7 @@ export async function checkStack(
     ...toChanges(versioned.desired, inventory),
   ];
   const dryRun = await control
-    .planChanges({ changes, listRefusals: true, validateOnly }, { deadlineMs: PLAN_DEADLINE_MS })
+    .planChanges({ changes, listRefusals: true, validateOnly, deployedStack: stack }, { deadlineMs: PLAN_DEADLINE_MS })
     .catch((error: unknown) => {
       // An older manager stops at the first refusal.
       if (!['invalid-argument', 'failed-precondition', 'not-found'].some((code) => failedWith(error, code)))

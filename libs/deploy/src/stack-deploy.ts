@@ -37,7 +37,7 @@ export async function planStack(
   const checked = await checkStack(control, request, false);
   const { desired, superseded, inventory, dryRun } = checked;
   const unused = await findUnused(control, await withoutRetained(superseded, stacks, request.stack), inventory);
-  const { refusals: _, ...plan } = dryRun;
+  const { refusals: _, volumeWarnings: __, ...plan } = dryRun;
   const filesOf = (kind: FileKind): readonly PlannedObject[] => [
     ...plan[`${kind}s`].map((planned) => {
       const file = desired.files.find((one) => one.kind === kind && nameOf(one) === planned.name);
@@ -78,6 +78,7 @@ export async function deployStack(control: Control, request: StackRequest, optio
     if (revision?.rollbackOnFailure === true && lease?.fallbackNumber === undefined) {
       onStep({ kind: 'warning', message: 'No revision of this stack has succeeded, so a failure is not rolled back.' });
     }
+    for (const message of checked.dryRun.volumeWarnings?.items ?? []) onStep({ kind: 'warning', message });
     const retiring = await prune(control, checked, onStep);
     const applied = await applyDesiredState(control, checked.desired, { onStep });
     const cleanUp = (): Promise<void> =>

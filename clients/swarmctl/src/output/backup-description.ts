@@ -21,7 +21,9 @@ export function describeBackupSettings({ backups }: Cluster): readonly Pair[] {
 
 export function describeBackupPolicies({ backups }: ServiceSpec): string | undefined {
   return backups?.items
-    .map((one) => `${one.volume}: ${one.method}, ${describePlan(one.schedule, one.retention)}${describeVerification(one)}`)
+    .map(
+      (one) => `${one.volume}: ${one.method}, ${describePlan(one.schedule, one.retention)}${describeVerification(one)}`,
+    )
     .join('; ');
 }
 

@@ -226,7 +226,10 @@ const backup: Schema = {
     service: ['Service that runs the commands (default: the only one that writes to the volume)', text('a service')],
     dump: ['Command that writes a dump to its standard output', backupCommand],
     restore: ['Command that loads a dump from its standard input', backupCommand],
-    verify: ['When the newest backup is verified (default: only on request)', text('a cron expression such as "0 5 * * 0"')],
+    verify: [
+      'When the newest backup is verified (default: only on request)',
+      text('a cron expression such as "0 5 * * 0"'),
+    ],
     check: ['Command that must succeed in a copy of the service that has the restored data', backupCommand],
   }),
   expected: 'a mapping such as { schedule: "0 3 * * *" }',

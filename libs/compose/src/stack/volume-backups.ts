@@ -112,5 +112,8 @@ function chooseService(
   }
   const candidates = keysOf(claimants.length > 0 ? claimants : users);
   if ((dump ?? check) === undefined || candidates.length === 1) return candidates[0];
-  return refuse([dump === undefined ? 'check' : 'dump'], `several services could run it. Set service to one of ${candidates.join(', ')}.`);
+  return refuse(
+    [dump === undefined ? 'check' : 'dump'],
+    `several services could run it. Set service to one of ${candidates.join(', ')}.`,
+  );
 }

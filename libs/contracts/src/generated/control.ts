@@ -602,6 +602,8 @@ export interface PlanChangesRequest {
   readonly listRefusals?: boolean;
   /** Validates the changes without simulating their effect on tasks. */
   readonly validateOnly?: boolean;
+  /** The changes are a deploy of this stack, and have every service of its file. Its other services have left the file. */
+  readonly deployedStack?: string;
 }
 
 /** A planned action. */
@@ -656,7 +658,10 @@ export interface PlannedService {
   readonly restartCount?: number;
   /** Set if the service has failed, and would be tried again. */
   readonly retried?: boolean;
-  /** Set if the update would leave the service's routes without a task. It says how to avoid that. */
+  /**
+   * Set if the change would leave the service's routes without a task, give it another volume, add a writer to a
+   * volume, or reduce a volume's backups.
+   */
   readonly warning?: string;
 }
 
@@ -690,6 +695,11 @@ export interface PlanChangesResponse {
   readonly volumes: readonly PlannedObject[];
   /** Set if the request had `list_refusals`. */
   readonly refusals?: PlanRefusals;
+  /**
+   * With `deployed_stack`: what the deploy as a whole does to volumes and their backups. Each names its service, whose
+   * `warning` has it too. The writes of a deploy that has its stack's lease do not repeat these.
+   */
+  readonly volumeWarnings?: ServiceWarnings;
 }
 
 export interface PlanRefusals {

@@ -1596,6 +1596,11 @@ export const descriptor = {
          "oneof": [
           "validateOnly"
          ]
+        },
+        "_deployedStack": {
+         "oneof": [
+          "deployedStack"
+         ]
         }
        },
        "fields": {
@@ -1621,6 +1626,13 @@ export const descriptor = {
         "validateOnly": {
          "type": "bool",
          "id": 161,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "deployedStack": {
+         "type": "string",
+         "id": 800,
          "options": {
           "proto3_optional": true
          }
@@ -1819,6 +1831,10 @@ export const descriptor = {
         "refusals": {
          "type": "PlanRefusals",
          "id": 160
+        },
+        "volumeWarnings": {
+         "type": "ServiceWarnings",
+         "id": 800
         }
        }
       },

@@ -3,6 +3,7 @@ import type { Service, ServiceSpec, Volume } from '@skep/contracts';
 import {
   asksForApiSocket,
   deepEqual,
+  formerVersions,
   hostsOverlap,
   isArchiveFile,
   isBackupSecret,
@@ -64,7 +65,7 @@ export function objectDenial(view: StoreView, principal: Principal, stored: Stor
   return scopeDenial(principal, stackOf(view, stored), `${stored.kind} "${nameOf(stored)}"`);
 }
 
-/** Why the caller may not run a dump or restore command in a task of the service. The rules are those of exec. */
+/** Why the caller may not run a dump, restore or check command in a task of the service. The rules are those of exec. */
 export function serviceCommandDenial(view: StoreView, principal: Principal, service: Service): string | undefined {
   if (hasRole(principal, 'admin')) return undefined;
   return (
@@ -95,7 +96,29 @@ function serviceDenial(question: Question, service: Service, before: Service | u
   // What the service already has was granted by whoever added it.
   const granted = new Set(before === undefined ? [] : grantsOf(question, before).map(({ key }) => key));
   const added = grantsOf(question, service).filter(({ key }) => !granted.has(key));
-  return privilegeDenial(question, service, 'Remove it, or ask an admin.') ?? firstOf(added, ({ denial }) => denial());
+  return (
+    privilegeDenial(question, service, 'Remove it, or ask an admin.') ??
+    firstOf(added, ({ denial }) => denial()) ??
+    (before && backupCommandDenial(question, service, before))
+  );
+}
+
+/** A rollback keeps a backup policy, so its commands can come to run in any earlier version of the service. */
+function backupCommandDenial(question: Question, service: Service, before: Service): string | undefined {
+  const commandsOf = ({ backups }: ServiceSpec): readonly string[] =>
+    (backups?.items ?? [])
+      .flatMap(({ dumpCommand, restoreCommand, verification }) => [
+        dumpCommand,
+        restoreCommand,
+        verification?.checkCommand ?? [],
+      ])
+      .flatMap((words) => (words.length === 0 ? [] : JSON.stringify(words)));
+  const known = new Set(commandsOf(before.spec));
+  if (commandsOf(service.spec).every((command) => known.has(command))) return undefined;
+  const remedy = 'That is an earlier version, in which a rollback would run the new backup command. Ask an admin.';
+  return firstOf([before, ...formerVersions(before)], ({ spec }) =>
+    privilegeDenial(question, { ...service, spec }, remedy),
+  );
 }
 
 function runsTheSame(view: StoreView, given: ServiceSpec, previous: ServiceSpec): boolean {

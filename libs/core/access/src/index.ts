@@ -17,7 +17,7 @@ export { hasRole, isInScope, type Principal, roleDenial, scopeDenial, stackOf } 
 export { REDACTED, redactOptions } from './redacted-values.ts';
 export { redactServiceSpec } from './redaction.ts';
 export { reservedPortDenial } from './reserved-ports.ts';
-export { rootAccessDenial } from './root-access.ts';
+export { rootAccessDenial, rootAccessOf } from './root-access.ts';
 export { hideOtherNames, nameDenial } from './stack-names.ts';
 export { validateUserSpec } from './user-check.ts';
 export {

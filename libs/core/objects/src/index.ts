@@ -215,6 +215,13 @@ export {
   validateStateBackups,
   withRequestedPolicies,
 } from './backups/backup-policy.ts';
+export {
+  type HeldPolicy,
+  policyAmong,
+  withCommandsOf,
+  withLatestPolicies,
+  withoutPolicies,
+} from './backups/policy-rollback.ts';
 export { computeScheduleStep, isBackupOverdue } from './backups/backup-schedule.ts';
 export {
   findRepositoryProblem,

@@ -46,6 +46,7 @@ export {
   toReleasedService,
 } from './verdicts/judge-release.ts';
 export { judgeChanges, judgeService, withAdvice } from './verdicts/judge-service.ts';
+export { computePolicyHandover } from './policy-handover.ts';
 export { retiringInTheWay, whyRemovedFirst } from './retirement.ts';
 export { completedReplicas, hasCompleted, hasFailed, isOneShot } from './completion.ts';
 export { withResumedRollback, withResumedWait, withRetry } from './retry.ts';

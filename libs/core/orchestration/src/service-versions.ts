@@ -6,6 +6,8 @@ import {
   formerVersions,
   isJob,
   sameTasksServe,
+  withLatestPolicies,
+  withoutPolicies,
   withSortedCredentials,
 } from '@skep/objects';
 import { withReasons } from './update-reasons.ts';
@@ -27,6 +29,8 @@ interface SpecChange {
   readonly rolledBackTo?: number;
   /** Every replica runs the spec that is being replaced, which makes it a rollback target. */
   readonly isRolledOut?: boolean;
+  /** It is a new version even if the spec stays the same. */
+  readonly isVersion?: boolean;
 }
 
 /** The numbered history of a service, also before its first change. */
@@ -41,7 +45,8 @@ export function historyOf(service: Service): ServiceHistory {
 export function withSpec(service: Service, spec: ServiceSpec, options: SpecChange): Service {
   const keepsTasks = sameTasksServe(service.spec, spec);
   const { updateStatus, history, autoscaleStatus, ...rest } = service;
-  const nextHistory = isSameVersion(service.spec, spec) ? history : advance(service, spec, options);
+  const nextHistory =
+    options.isVersion !== true && isSameVersion(service.spec, spec) ? history : advance(service, spec, options);
   return {
     ...rest,
     spec,
@@ -150,10 +155,13 @@ export function rollbackTarget(
   service: Service,
   options: { readonly replacesTasks: boolean } = { replacesTasks: false },
 ): FormerVersion | undefined {
+  // A rollback keeps the backup policies, so the version that it restored may still differ in them.
+  const compared = (spec: ServiceSpec): ServiceSpec =>
+    service.history?.rolledBackTo === undefined ? spec : withoutPolicies(spec);
   return formerVersions(service).find(
     ({ spec, updateStatus }) =>
       wasGood(updateStatus) &&
-      !isSameVersion(spec, service.spec) &&
+      !isSameVersion(compared(spec), compared(service.spec)) &&
       !(options.replacesTasks && sameTasksServe(spec, service.spec)),
   );
 }
@@ -164,14 +172,18 @@ function wasGood(status: UpdateStatus | undefined): boolean {
 
 /**
  * Applies the spec of a previous version as a new version, so that the rollback's tasks can be told from those before
- * the update. The replica count is kept, because the required capacity does not depend on the version.
+ * the update. The replica count is kept, because the required capacity does not depend on the version. So are the
+ * backup policies, which belong to the volumes.
  */
 export function withRollback(
   service: Service,
   target: { readonly version: number; readonly spec: ServiceSpec },
   options: { readonly now: number; readonly message: string },
 ): Service {
-  return rolledBack(service, { ...target, spec: withReplicasOf(target.spec, service.spec) }, options);
+  const states = [service, ...formerVersions(service)].map(({ spec }) => [spec]);
+  const [spec = target.spec] = withLatestPolicies([withReplicasOf(target.spec, service.spec)], states);
+  const isVersion = !isSameVersion(target.spec, service.spec);
+  return rolledBack(service, { ...target, spec }, { ...options, isVersion });
 }
 
 /**
@@ -181,7 +193,9 @@ export function withRollback(
 export function withRestoredSpec(service: Service, spec: ServiceSpec, now: number): Service {
   const former = formerVersions(service);
   const { forceUpdate } = spec.task;
-  const match = former.find((one) => isSameVersion({ ...one.spec, task: { ...one.spec.task, forceUpdate } }, spec));
+  const match = former.find((one) =>
+    isSameVersion({ ...withoutPolicies(one.spec), task: { ...one.spec.task, forceUpdate } }, withoutPolicies(spec)),
+  );
   const { version } = match ?? former[0] ?? historyOf(service);
   return rolledBack(service, { version, spec }, { now, message: 'rolled back with its stack' });
 }
@@ -189,10 +203,10 @@ export function withRestoredSpec(service: Service, spec: ServiceSpec, now: numbe
 function rolledBack(
   service: Service,
   { version, spec }: { readonly version: number; readonly spec: ServiceSpec },
-  { now, message }: { readonly now: number; readonly message: string },
+  { message, ...change }: Pick<SpecChange, 'now' | 'isVersion'> & { readonly message: string },
 ): Service {
-  const after = withSortedCredentials(withSpec(service, spec, { now, rolledBackTo: version }));
+  const after = withSortedCredentials(withSpec(service, spec, { ...change, rolledBackTo: version }));
   // Jobs have no rolling updates. Their next run uses the new spec.
   if (after.specVersion === service.specVersion || isJob(after.spec.mode)) return after;
-  return { ...after, updateStatus: { state: 'rollback-started', startedAtMs: now, message } };
+  return { ...after, updateStatus: { state: 'rollback-started', startedAtMs: change.now, message } };
 }

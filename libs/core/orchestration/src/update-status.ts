@@ -3,6 +3,7 @@ import type { Service, UpdateState, UpdateStatus } from '@skep/contracts';
 import { hasHostPorts, resolveUpdateConfig } from '@skep/objects';
 import { featureLevelOf, LEVEL_OF_VERDICTS } from '@skep/store';
 import { ChangeDraft } from './plan.ts';
+import { computePolicyHandover } from './policy-handover.ts';
 import { rollbackTarget, withRollback } from './service-versions.ts';
 import type { ServiceContext } from './task-condition.ts';
 import { type UpdateReasons, withReasons } from './update-reasons.ts';
@@ -68,10 +69,16 @@ export function failUpdate(
   const target = rollsBack ? rollbackTarget(service, { replacesTasks: true }) : undefined;
   if (target === undefined) return moveUpdate(context, 'paused', `update paused ${failureReason}`, reasons);
   const message = `update rolled back to version ${target.version} ${failureReason}`;
-  const after = withRollback(service, target, { now, message });
+  const { rolledBack: after, heirs } = computePolicyHandover(
+    context.view,
+    service,
+    withRollback(service, target, { now, message }),
+  );
   const status = mustExist(after.updateStatus, 'the status of a rollback that replaces tasks');
   const updateStatus = explained(context, status, { failureReason });
-  return new ChangeDraft().updateService(service, { ...after, updateStatus }, message);
+  const draft = new ChangeDraft().updateService(service, { ...after, updateStatus }, message);
+  for (const heir of heirs) draft.updateService(heir.before, heir.after, 'it takes over a backup policy');
+  return draft;
 }
 
 /** A rollback's last status keeps the failure that started it. */

@@ -16,6 +16,7 @@ import {
   withRestartsOf,
 } from './revision-content.ts';
 import { revisionsOf } from './revision-history.ts';
+import { withPresentPolicies } from './restored-policies.ts';
 import { withScalings } from './scalings.ts';
 
 interface RestoredService extends RecordedService {
@@ -36,7 +37,7 @@ export function computeRestoreSteps(
   target: StackRevision,
   replaced: StackRevision | undefined,
 ): RestoreSteps {
-  const recorded = inDependencyOrder(contentOf(target)?.services ?? []);
+  const recorded = inDependencyOrder(withPresentPolicies(view, target));
   const replacedSpecs = byName(replaced && contentOf(replaced)?.services);
   const targetSpecs = byName(recorded);
   const isKept = ({ spec }: Service): boolean =>

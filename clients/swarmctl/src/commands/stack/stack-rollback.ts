@@ -21,6 +21,7 @@ export const DATA_NOTE = 'Data in volumes is not rolled back, and migrations are
 const HELP = `
 Restores the services of an earlier revision, with their images, secrets and configs, and removes services that were
 added since. ${DATA_NOTE}
+Backup policies stay as they are.
 By default it returns to the newest earlier revision that succeeded and was not rolled back itself.
 
 Examples:

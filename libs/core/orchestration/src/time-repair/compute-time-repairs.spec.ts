@@ -29,7 +29,12 @@ function objectsAt(atMs, featureLevel = 9) {
     service,
     task: aTask({ serviceId: service.id, ...task }),
     container: aContainer({ leasedUntilMs: atMs }),
-    pin: { id: 'data', meta: service.meta, nodeId: 'n', backup: { schedule: status } },
+    pin: {
+      id: 'data',
+      meta: service.meta,
+      nodeId: 'n',
+      backup: { schedule: status, verification: { schedule: status } },
+    },
     certificate: {
       id: 'app.test',
       meta: service.meta,

@@ -26,6 +26,7 @@ import {
 } from '@skep/objects';
 import { downtimeWarning, hasFailed, hasHoldCode } from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
+import type { ServiceChange, VolumeWarning } from '../services/volume-changes.ts';
 import type { DryRun } from './dry-run.ts';
 
 /** Slots listed for one service; all are counted. */
@@ -90,6 +91,25 @@ export function* plannedServices(
     yield;
   }
   return inOrder(planned);
+}
+
+/** The services that differ between two stores that share their unchanged objects. */
+export function serviceChangesOf(before: StoreView, after: StoreView): readonly ServiceChange[] {
+  const ids = new Set([...before.list('service'), ...after.list('service')].map(({ id }) => id));
+  return [...ids]
+    .map((id) => ({ before: before.get('service', id), after: after.get('service', id) }))
+    .filter((change) => change.before !== change.after);
+}
+
+export function withWarnings(
+  services: readonly PlannedService[],
+  warnings: readonly VolumeWarning[],
+): readonly PlannedService[] {
+  const byName = Map.groupBy(warnings, ({ name }) => name);
+  return services.map((service) => {
+    const texts = byName.get(service.name)?.map(({ text }) => text);
+    return texts === undefined ? service : { ...service, warning: [service.warning ?? [], texts].flat().join(' ') };
+  });
 }
 
 function isRetried(view: StoreView, before: Service | undefined, after: Service | undefined): boolean {

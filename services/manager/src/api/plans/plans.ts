@@ -4,6 +4,7 @@ import type {
   ControlMethods,
   HypotheticalChange,
   NetworkSpec,
+  PlanChangesRequest,
   PlanRefusal,
   ServiceMode,
   ServiceSpec,
@@ -14,7 +15,15 @@ import { type FileKind, validateFileAnnotations } from '@skep/objects';
 import { RpcError, type RpcHandlers } from '@skep/ports';
 import { explainTask, PlacementIndex } from '@skep/scheduling';
 import type { Change } from '@skep/store';
-import { plannedFiles, plannedNetworks, plannedNodes, plannedServices, plannedVolumes } from './planned-changes.ts';
+import {
+  plannedFiles,
+  plannedNetworks,
+  plannedNodes,
+  plannedServices,
+  plannedVolumes,
+  serviceChangesOf,
+  withWarnings,
+} from './planned-changes.ts';
 import { copyOf, DryRun } from './dry-run.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { refuseProblems } from '../base/errors.ts';
@@ -25,6 +34,8 @@ import { planRebalance } from '../cluster/cluster.ts';
 import { withNodeSpec } from '../cluster/nodes.ts';
 import { resolveNode, resolveService, resolveTask } from '../base/references.ts';
 import { planCreate, planUpdate } from '../services/services.ts';
+import { computeVolumeChangeWarnings, toSentences } from '../services/volume-changes.ts';
+import type { StackFile } from '../services/volume-writers.ts';
 import {
   refuseNewerStore,
   type StoreAccess,
@@ -77,10 +88,12 @@ export function planHandlers(
       const store = await timeSliced(copies[1], limit);
       if (before === undefined || store === undefined) throw tooBusy();
       const dryRun = new DryRun(store, clock.wallTimeMs());
-      const circumstances = { selfNodeId, nowMs: clock.wallTimeMs(), listRefusals, review: context.review };
+      const file = stackFileOf(request);
+      const circumstances = { selfNodeId, nowMs: clock.wallTimeMs(), listRefusals, review: context.review, file };
       const items = await timeSliced(performAll(dryRun, changes, circumstances), limit);
       if (items === undefined) throw tooBusy();
       const refusals = listRefusals ? { refusals: { items } } : {};
+      const warnings = computeVolumeChangeWarnings(before, serviceChangesOf(before, dryRun.store), file);
       const incomplete =
         !validateOnly && items.length === 0 && (await timeSliced(dryRun.run(STEPS_MAX), limit)) !== true;
       const after = dryRun.store;
@@ -94,9 +107,21 @@ export function planHandlers(
       const nodes = plannedNodes(before, after);
       const [secrets, configs] = [plannedFiles(before, after, 'secret'), plannedFiles(before, after, 'config')];
       const objects = { networks, nodes, secrets, configs, volumes: plannedVolumes(before, after) };
-      return { versionIndex, services, waitingTasks: waiting.length, incomplete, ...objects, ...refusals };
+      return {
+        ...{ versionIndex, services: withWarnings(services, warnings), waitingTasks: waiting.length, incomplete },
+        ...objects,
+        ...refusals,
+        ...(file && { volumeWarnings: { items: toSentences(warnings) } }),
+      };
     },
   };
+}
+
+function stackFileOf({ deployedStack: stack, changes }: PlanChangesRequest): StackFile | undefined {
+  const names = changes.flatMap((change) =>
+    change.kind === 'service' ? change.spec.annotations.name.toLowerCase() : [],
+  );
+  return stack === undefined ? undefined : { stack, names: new Set(names) };
 }
 
 function tooBusy(): RpcError {
@@ -108,6 +133,7 @@ interface Circumstances {
   readonly nowMs: number;
   readonly listRefusals: boolean;
   readonly review: WriteReview | undefined;
+  readonly file: StackFile | undefined;
 }
 
 function* performAll(
@@ -156,7 +182,7 @@ function storeChange(dryRun: DryRun, change: HypotheticalChange, circumstances: 
   const { store } = dryRun;
   switch (change.kind) {
     case 'service':
-      return changeOf(wantedService(dryRun, change, circumstances.nowMs));
+      return changeOf(wantedService(dryRun, change, circumstances));
     case 'network':
       return changeOf(wantedNetwork(dryRun, change.spec));
     case 'secret':
@@ -171,7 +197,7 @@ function storeChange(dryRun: DryRun, change: HypotheticalChange, circumstances: 
     case 'service-scaling': {
       const { spec } = resolveService(store, change.reference);
       const scaled: ServiceSpec = { ...spec, mode: scaledMode(spec.mode, change.replicas) };
-      return changeOf(wantedService(dryRun, { spec: scaled }, circumstances.nowMs));
+      return changeOf(wantedService(dryRun, { spec: scaled }, circumstances));
     }
     case 'node-availability': {
       const node = resolveNode(store, change.reference, circumstances.selfNodeId);
@@ -236,11 +262,15 @@ function wantedFile(dryRun: DryRun, kind: FileKind, annotations: Annotations): W
   return planFileUpdate(store, { kind, id: before.id, versionIndex: before.meta.versionIndex, spec: named });
 }
 
-function wantedService(dryRun: DryRun, { spec, retry }: ServiceWanted, nowMs: number): WritePlan<unknown> {
+function wantedService(
+  dryRun: DryRun,
+  { spec, retry }: ServiceWanted,
+  { nowMs, file }: Circumstances,
+): WritePlan<unknown> {
   const { store } = dryRun;
   const before = store.byName('service', spec.annotations.name);
   if (before === undefined)
-    return planCreate(store, { spec, id: dryRun.newId(), registryCredentials: undefined }, nowMs);
+    return planCreate(store, { spec, id: dryRun.newId(), registryCredentials: undefined }, nowMs, file);
   // As apply does it: the name as it is, and what counts replacements by force is not the file's to say.
   const kept: ServiceSpec = {
     ...spec,
@@ -248,7 +278,7 @@ function wantedService(dryRun: DryRun, { spec, retry }: ServiceWanted, nowMs: nu
     task: { ...spec.task, forceUpdate: before.spec.task.forceUpdate },
   };
   const request = { serviceId: before.id, versionIndex: before.meta.versionIndex, spec: kept, retry };
-  return planUpdate(store, request, nowMs);
+  return planUpdate(store, request, nowMs, file);
 }
 
 function changeOf(plan: WritePlan<unknown>): Change | undefined {

@@ -1,6 +1,13 @@
 import type { ControlMethods, Service } from '@skep/contracts';
 import { formerVersions } from '@skep/objects';
-import { downtimeWarning, historyOf, rollbackTarget, steerUpdate, withRollback } from '@skep/orchestration';
+import {
+  computePolicyHandover,
+  downtimeWarning,
+  historyOf,
+  rollbackTarget,
+  steerUpdate,
+  withRollback,
+} from '@skep/orchestration';
 import { RpcError, type RpcHandlers } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import { redactService } from '../../presentation.ts';
@@ -8,6 +15,7 @@ import { filesPresent } from '../files/container-files.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { resolveService } from '../base/references.ts';
 import { checkFormerSpec } from './service-draft.ts';
+import { refuseSecondServer } from './volume-writers.ts';
 import { objectIn, type StoreAccess, type WritePlan } from '../base/store-access.ts';
 
 /** What operators do about updates: go back to former versions, pause, resume, abort and promote. */
@@ -55,17 +63,24 @@ function planRollback(
   return planWrite(view, before, withRollback(before, target, { now, message }));
 }
 
-function planWrite(view: StoreView, before: Service, after: Service): WritePlan<{ service: Service }> {
+function planWrite(view: StoreView, before: Service, wanted: Service): WritePlan<{ service: Service }> {
   const { id } = before;
+  const { rolledBack: after, heirs } = computePolicyHandover(view, before, wanted);
+  refuseSecondServer(view, after);
   const downtime = downtimeWarning(view, after);
   return {
     kind: 'change',
     change: {
       preconditions: [
         { kind: 'service', id, versionIndex: before.meta.versionIndex },
+        ...heirs.map(({ before: { id, meta } }) => ({ kind: 'service', id, versionIndex: meta.versionIndex }) as const),
         ...filesPresent(view, after.spec),
       ],
-      actions: [{ action: 'update', kind: 'service', object: after }],
+      actions: [after, ...heirs.map((heir) => heir.after)].map((object) => ({
+        action: 'update',
+        kind: 'service',
+        object,
+      })),
     },
     result: (commit) => ({
       service: redactService(objectIn(commit, 'service', id)),

@@ -50,6 +50,8 @@ import { rollbackOffer } from './rollback-offer.ts';
 import { prepareSpec } from './service-draft.ts';
 import { withRolledBackImages } from './service-image.ts';
 import { planRemoval, withoutRetirement } from './service-removal.ts';
+import { refuseVolumeHazards } from './volume-changes.ts';
+import type { StackFile } from './volume-writers.ts';
 import { serviceStatus } from '../base/service-status.ts';
 import { objectIn, refuseNewerStore, type StoreAccess, type WritePlan } from '../base/store-access.ts';
 
@@ -133,6 +135,7 @@ export function planCreate(
     readonly restore?: ServiceRestore | undefined;
   },
   now: number,
+  file?: StackFile,
 ): WritePlan<{ service: Service }> {
   const { spec: given, id, registryCredentials, restore } = request;
   refuseEarlyRestore(view, restore);
@@ -154,6 +157,7 @@ export function planCreate(
     endpoint: { ports: [], virtualIps: [] },
     ...(registryCredentials === undefined ? {} : { registryCredentials }),
   };
+  refuseVolumeHazards(view, fresh, file);
   const service = restore?.skipRun === true ? withSkippedRun(view, fresh, now) : fresh;
   return {
     kind: 'change',
@@ -182,6 +186,7 @@ export function planUpdate(
     readonly retry?: FailureRetry | undefined;
   },
   now: number,
+  file?: StackFile,
 ): WritePlan<{ service: Service }> {
   const { serviceId, versionIndex, restore, retry } = request;
   refuseEarlyRestore(view, restore);
@@ -220,6 +225,7 @@ export function planUpdate(
       ? withSpec(before, spec, { now, isRolledOut: isRolledOut(view, before) })
       : withRestoredSpec(before, spec, now);
   const after = finished(withCredentials(view, withRolledBackImages(view, changed), given));
+  refuseVolumeHazards(view, after, file);
   const downtime = downtimeWarning(view, after);
   return {
     kind: 'change',

@@ -11,12 +11,14 @@ import { isStackName, STACK_LABEL } from '@skep/objects';
 import { type CallContext, type Clock, RpcError, type RpcHandlers } from '@skep/ports';
 import { LEVEL_OF_REVISIONS, type StoreView } from '@skep/store';
 import { computeRestoreSteps, type RestoreSteps, restoreWarnings } from '../../revisions/restore-steps.ts';
+import { asService, withPresentPolicies } from '../../revisions/restored-policies.ts';
 import { changesOfRevision, changesOfRollback } from '../../revisions/revision-changes.ts';
-import { contentOf } from '../../revisions/revision-content.ts';
+import { contentOf, type RecordedService } from '../../revisions/revision-content.ts';
 import { isLeased, LEASE_MS, RevisionHistory, revisionsOf } from '../../revisions/revision-history.ts';
 import { refuseBelowLevel } from '../base/errors.ts';
 import type { StoreAccess, WritePlan } from '../base/store-access.ts';
 import { callerNameOf } from '../identity.ts';
+import { computeVolumeChangeWarnings, keptPolicyWarnings, toSentences } from '../services/volume-changes.ts';
 
 const TOKEN_LENGTH_MAX = 100;
 
@@ -109,7 +111,11 @@ export function stackHandlers(access: StoreAccess, dependencies: StackDependenci
       const checked = historyIn(before, stack);
       if (checked.newest && holdsUpRollback(checked)) return { busyWith: present(checked.newest) };
       const target = chooseTarget(checked, stack, toNumber);
-      const items = restoreWarnings(before, target, await checkRestore(before, target, context), clock.wallTimeMs());
+      const steps = await checkRestore(before, target, context);
+      const items = [
+        ...restoreWarnings(before, target, steps, clock.wallTimeMs()),
+        ...volumeWarnings(before, target, steps),
+      ];
       return access.write(context, (view) => {
         const history = historyIn(view, stack);
         if (holdsUpRollback(history) || history.newest?.number !== checked.revisions[0]?.number) {
@@ -146,6 +152,26 @@ export function stackHandlers(access: StoreAccess, dependencies: StackDependenci
       throw new RpcError('failed-precondition', `${problem}: it was not deployed from one, or that was too large.`);
     },
   };
+}
+
+function volumeWarnings(
+  view: StoreView,
+  target: StackRevision,
+  { removed, restored }: RestoreSteps,
+): readonly string[] {
+  const changes = [
+    ...removed.map((before) => ({ before, after: undefined })),
+    ...restored.map(({ spec }) => {
+      const before = view.byName('service', spec.annotations.name);
+      return { before: before && removed.includes(before) ? undefined : before, after: asService(view, spec) };
+    }),
+  ];
+  const specsOf = (services: readonly RecordedService[] = []): readonly ServiceSpec[] =>
+    services.map(({ spec }) => spec);
+  return [
+    ...toSentences(computeVolumeChangeWarnings(view, changes)),
+    ...keptPolicyWarnings(specsOf(contentOf(target)?.services), specsOf(withPresentPolicies(view, target))),
+  ];
 }
 
 /** A user may take over from an automatic rollback that waits for a migration. */

@@ -1,0 +1,92 @@
+// A backup policy is stored with one of the services that mount its volume, but it belongs to the volume. A rollback
+// therefore takes the services from the past and the policies from the present.
+import type { ServiceSpec, VolumeBackupPolicy } from '@skep/contracts';
+import { pinningOf } from '../local-volumes.ts';
+
+/** A policy, and the service that it is stored with. */
+export interface HeldPolicy {
+  readonly holder: ServiceSpec;
+  readonly policy: VolumeBackupPolicy;
+}
+
+/** The policy that some services give a mount's source. If they have several, the first with a schedule counts. */
+export function policyAmong(specs: readonly ServiceSpec[], volume: string): HeldPolicy | undefined {
+  const found = specs.flatMap((holder) =>
+    (holder.backups?.items ?? []).filter((one) => one.volume === volume).map((policy) => ({ holder, policy })),
+  );
+  return found.find(({ policy }) => policy.schedule !== undefined) ?? found[0];
+}
+
+/**
+ * The specs that a rollback restores, with the latest policy of each volume in place of the recorded one. `states` are
+ * the services as they are and were, newest first. The first state in which a volume is mounted decides.
+ */
+export function withLatestPolicies(
+  restored: readonly ServiceSpec[],
+  states: readonly (readonly ServiceSpec[])[],
+  adapt: (held: HeldPolicy, heir: ServiceSpec) => VolumeBackupPolicy | undefined = ({ policy }) => policy,
+): readonly ServiceSpec[] {
+  const all = [...states, restored];
+  const volumes = new Set(all.flat().flatMap(({ backups }) => backups?.items.map(({ volume }) => volume) ?? []));
+  const inherited = new Map<ServiceSpec, readonly VolumeBackupPolicy[]>();
+  for (const volume of volumes) {
+    const held = policyAmong(all.find((specs) => specs.some((spec) => canHold(spec, volume))) ?? [], volume);
+    const heir = held && chooseHeir(restored, held);
+    const policy = heir && adapt(held, heir);
+    if (heir !== undefined && policy !== undefined) inherited.set(heir, [...(inherited.get(heir) ?? []), policy]);
+  }
+  return restored.map((spec) => withPolicies(spec, inherited.get(spec) ?? [], states[0] ?? []));
+}
+
+/** The policy with the commands of another, or with none. Without a dump command, backups stop the service. */
+export function withCommandsOf(policy: VolumeBackupPolicy, other: VolumeBackupPolicy | undefined): VolumeBackupPolicy {
+  const { verification, method } = policy;
+  const { dumpCommand = [], restoreCommand = [] } = other ?? {};
+  const checkCommand = other?.verification?.checkCommand ?? [];
+  return {
+    ...policy,
+    method: method === 'dump' && dumpCommand.length === 0 ? 'stop' : method,
+    dumpCommand,
+    restoreCommand,
+    ...(verification && { verification: { ...verification, checkCommand } }),
+  };
+}
+
+export function withoutPolicies({ backups: _, ...spec }: ServiceSpec): ServiceSpec {
+  return spec;
+}
+
+/** Keeps the order of the present policies, so that a service whose policies stay compares as equal. */
+function withPolicies(
+  spec: ServiceSpec,
+  policies: readonly VolumeBackupPolicy[],
+  present: readonly ServiceSpec[],
+): ServiceSpec {
+  if (policies.length === 0) return withoutPolicies(spec);
+  const order = present.find(({ annotations }) => annotations.name === spec.annotations.name)?.backups?.items ?? [];
+  const rankOf = ({ volume }: VolumeBackupPolicy): number => order.findIndex((one) => one.volume === volume);
+  return { ...spec, backups: { items: policies.toSorted((a, b) => rankOf(a) - rankOf(b)) } };
+}
+
+/** The same service if possible. Otherwise the one that had the volume's policy then, or the likeliest server. */
+function chooseHeir(
+  restored: readonly ServiceSpec[],
+  { holder, policy: { volume } }: HeldPolicy,
+): ServiceSpec | undefined {
+  const users = restored.filter((spec) => canHold(spec, volume));
+  const writers = users.filter(({ task }) =>
+    task.container.mounts.some((one) => one.source === volume && !one.readOnly),
+  );
+  return (
+    users.find(({ annotations }) => annotations.name === holder.annotations.name) ??
+    policyAmong(users, volume)?.holder ??
+    writers.find(({ task }) => task.container.image === holder.task.container.image) ??
+    writers.find(({ mode }) => mode.kind === holder.mode.kind) ??
+    writers[0] ??
+    users[0]
+  );
+}
+
+function canHold(spec: ServiceSpec, volume: string): boolean {
+  return spec.task.container.mounts.some((mount) => mount.source === volume && pinningOf(spec, mount) !== 'ignores');
+}
