@@ -8,8 +8,8 @@ const STATUS_DEADLINE_MS = 2_000;
 const TAKE_UP_DEADLINE_MS = 30_000;
 /** Leadership is handed over, and calls under way may finish. */
 const LEAVE_DEADLINE_MS = 30_000;
-/** How long a process that was started may take until it listens, and how often that is checked. */
-export const LISTEN_TIMEOUT_MS = 20_000;
+/** How long a started process may take to listen. An emulated machine needs 25 s, and "init" waits 60 s in all. */
+export const LISTEN_TIMEOUT_MS = 45_000;
 const LISTEN_POLL_MS = 200;
 
 /** Resolves once the manager process answers. Rejects if it does not within `timeoutMs`. */

@@ -106,5 +106,6 @@ function refusePublishedPorts(view: StoreView, settings: ProxySettings): void {
 
 function warningsOf(view: StoreView, settings: ProxySettings): readonly string[] {
   if (!settings.enabled || listProxyNodes(view, settings).length > 0) return [];
+  if (settings.constraints.length === 0) return ['No node is ready yet. Routes are served as soon as one is.'];
   return ['No node meets the constraints, so no route is served. Label a node, or change the constraints.'];
 }
