@@ -21,8 +21,9 @@ exec 9< "$machine/ns/mnt"
 tools=/usr/lib/skep/machine-tools
 rm -rf "$tools"
 mkdir "$tools"
-# The host's systemctl tells a shutdown of the machine from a restart of the worker.
-for program in nft iptables iptables-restore ip6tables ip6tables-restore systemctl; do
+# The host's systemctl tells a shutdown of the machine from a restart of the worker. Moves and backups use the
+# host's rsync and restic, so those are the ones that doctor must check.
+for program in nft iptables iptables-restore ip6tables ip6tables-restore systemctl rsync restic; do
   cat > "$tools/$program" << END
 #!/bin/sh
 PATH='${machine_path:+$machine_path:}/usr/sbin:/usr/bin:/sbin:/bin' exec $(command -v nsenter) --mount=/proc/$$/fd/9 $program "\$@"

@@ -9172,6 +9172,11 @@ export const descriptor = {
          "oneof": [
           "haproxyProblem"
          ]
+        },
+        "_resticVersion": {
+         "oneof": [
+          "resticVersion"
+         ]
         }
        },
        "fields": {
@@ -9183,6 +9188,13 @@ export const descriptor = {
         "haproxyProblem": {
          "type": "string",
          "id": 570,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "resticVersion": {
+         "type": "string",
+         "id": 800,
          "options": {
           "proto3_optional": true
          }

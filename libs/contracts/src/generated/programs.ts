@@ -6,4 +6,6 @@ export interface OptionalPrograms {
   readonly missing: readonly string[];
   /** Why the node's HAProxy cannot serve routes: it is missing, or too old. Unset if it can. */
   readonly haproxyProblem?: string;
+  /** Such as 0.14.0. Unset if it is not known. */
+  readonly resticVersion?: string;
 }

@@ -40,7 +40,7 @@ export async function readMachineFacts(commands: CommandRunner, checks: BoundedC
   return { missingPrograms, versions: { nft, iptables, iproute2, wg, Linux: release() }, ...trials };
 }
 
-export async function isOnPath(program: string): Promise<boolean> {
+async function isOnPath(program: string): Promise<boolean> {
   const directories = (process.env['PATH'] ?? '').split(':');
   const tried = await Promise.allSettled(directories.map((one) => access(`${one}/${program}`, constants.X_OK)));
   return tried.some(({ status }) => status === 'fulfilled');

@@ -1,7 +1,8 @@
 import type { NetworkProbeReport, ProbeNetwork } from '@skep/contracts';
 import { BoundedChecks, reportLimitMs } from '../network/doctor/bounded-checks.ts';
 import type { NetworkDoctor } from '../network/doctor/network-doctor.ts';
-import { findOptionalPrograms, readSystemFacts, type SystemFactsDependencies } from './system-facts.ts';
+import { findOptionalPrograms } from './optional-programs.ts';
+import { readSystemFacts, type SystemFactsDependencies } from './system-facts.ts';
 import { summariseSystem, systemFindings } from './system-findings.ts';
 
 /** The system checks start many programs. They wait, so that the probes of all nodes begin at the same time. */

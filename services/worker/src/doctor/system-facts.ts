@@ -1,17 +1,13 @@
 import type { NodeCertificates, StateDirectory } from '@skep/adapter-state-dir';
 import { validityOf } from '@skep/adapter-x509';
 import { messageOf } from '@skep/base';
-import type { OptionalPrograms } from '@skep/contracts';
 import type { Clock, CommandRunner, ContainerEngine, DiskUsage } from '@skep/ports';
 import type { BoundedChecks } from '../network/doctor/bounded-checks.ts';
-import { findHaproxyProblem } from '../proxy/haproxy-version.ts';
-import { isOnPath, readMachineFacts } from './machine-facts.ts';
+import { readMachineFacts } from './machine-facts.ts';
 import type { SystemFacts } from './system-findings.ts';
 
 const ENGINE_TIMEOUT_MS = 4_000;
 const NO_ANSWER = 'it did not answer in time';
-
-const OPTIONAL_PROGRAMS = ['rsync', 'restic'];
 
 export interface SystemFactsDependencies {
   readonly engine: Pick<ContainerEngine, 'describe' | 'diskUsage'>;
@@ -45,15 +41,6 @@ export async function readSystemFacts(
     imageDisk,
     certificate: validityOf(certificatePem),
     rootCertificate: validityOf(rootCertificatePem),
-  };
-}
-
-export async function findOptionalPrograms(commands: CommandRunner, checks: BoundedChecks): Promise<OptionalPrograms> {
-  const installed = await Promise.all(OPTIONAL_PROGRAMS.map(isOnPath));
-  const haproxyProblem = await checks.run('haproxy', (signal) => findHaproxyProblem(commands, signal).catch(messageOf));
-  return {
-    missing: OPTIONAL_PROGRAMS.filter((_, index) => !installed[index]),
-    ...(haproxyProblem !== undefined && { haproxyProblem }),
   };
 }
 

@@ -21,3 +21,14 @@ it('reports an unusable HAProxy on proxy nodes only', () => {
     { severity: 'error', message: 'Node edge: haproxy 2.2.9 is too old, so the node serves no routes.' },
   ]);
 });
+
+it('names a node whose restic is older than 0.14, if there is a backup repository', () => {
+  const nodes = ['0.9.6', '0.14.0'].map((resticVersion, at) => ({
+    nodeId: `n${at}`,
+    optionalPrograms: { missing: [], resticVersion },
+  }));
+  const findingsOf = (hasBackups) =>
+    withProgramFindings({ nodes, paths: [], findings: [] }, hasBackups, new Set()).findings;
+  expect(findingsOf(true)).toMatchObject([{ nodeId: 'n0', remedy: 'Install restic 0.14.0 or newer.' }]);
+  expect(findingsOf(false)).toEqual([]);
+});
