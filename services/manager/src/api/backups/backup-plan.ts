@@ -53,7 +53,7 @@ export function planBackup(
 }
 
 /** A backup of a bound directory could be restored into another volume, and read there. */
-function nodeFilesDenial(
+export function nodeFilesDenial(
   view: StoreView,
   principal: Principal,
   { id, nodeId, definition }: VolumePin,

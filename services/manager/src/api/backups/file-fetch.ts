@@ -1,19 +1,20 @@
 import { posix } from 'node:path';
-import { hasRole, type Principal, rootAccessDenial, volumeOptionsReachNode } from '@skep/access';
-import type { BackupsMethods, FetchBackupFilesResponse, FetchedPath, VolumePin, VolumeSnapshot } from '@skep/contracts';
+import { hasRole } from '@skep/access';
+import type { BackupsMethods, FetchBackupFilesResponse, FetchedPath, VolumeSnapshot } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api';
 import { RpcError, type RpcHandlers, type StreamOutput } from '@skep/ports';
-import { LEVEL_OF_TASK_PINS, type StoreView } from '@skep/store';
+import { LEVEL_OF_TASK_PINS } from '@skep/store';
 import { TrailedCommand } from '../../backups/command-streams.ts';
 import { repositoryOf } from '../../backups/restic/repository.ts';
 import { Restic } from '../../backups/restic/restic.ts';
-import { DATA_PATH, DUMP_FILE } from '../../backups/restic/snapshot-series.ts';
+import { DATA_PATH, DUMP_FILE } from '../../backups/restic/snapshot-writer.ts';
 import { Interruption, OperationFailure } from '../../volume-data/operation-errors.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { deny, refuseBelowLevel } from '../base/errors.ts';
 import type { StoreAccess } from '../base/store-access.ts';
 import type { VolumeDataDependencies } from '../base/volume-data-dependencies.ts';
 import { resolvePin } from '../volume-operations/resolve-pin.ts';
+import { nodeFilesDenial } from './backup-plan.ts';
 import type { RepositoryQueries } from './repository-queries.ts';
 import { resolveSnapshot } from './restore-plan.ts';
 
@@ -74,19 +75,6 @@ export function parseVolumePath(path: string): string {
     return parts.join('/');
   }
   throw new RpcError('invalid-argument', 'Invalid path. Give a path inside the volume, without "..", or "/" for all.');
-}
-
-/** The backup of a bound directory has the node's files. */
-function nodeFilesDenial(
-  view: StoreView,
-  principal: Principal,
-  { id, nodeId, definition }: VolumePin,
-): string | undefined {
-  const reachesNode =
-    (definition !== undefined && volumeOptionsReachNode(definition.driver, definition.driverOptions)) ||
-    view.get('node', nodeId)?.description?.bindingVolumes?.names.includes(id) === true;
-  if (!reachesNode || hasRole(principal, 'admin')) return undefined;
-  return rootAccessDenial(principal, `The volume "${id}" has driver options`);
 }
 
 /** Throws RpcError unless the snapshot has a file or a directory at the path. */
@@ -151,11 +139,7 @@ async function* outputOf(restic: Reader, words: readonly string[], within: Abort
   const call = { purpose: 'read the backup', command: trailed.command };
   const over = new AbortController();
   try {
-    within.throwIfAborted();
-    // A container whose creation is cancelled would be left on the node, so `within` applies only afterwards.
-    const helper = await restic.start(call, { signal: over.signal });
-    within.throwIfAborted();
-    within.addEventListener('abort', () => over.abort(within.reason), { signal: over.signal });
+    const helper = await restic.start(call, { signal: AbortSignal.any([within, over.signal]) });
     yield* trailed.output(helper.stdout.iterator({ destroyOnReturn: false }));
     helper.stdin.end();
     const { stderr } = await helper.exited;

@@ -7,6 +7,7 @@ import type { StoreView } from '@skep/store';
 import { backupSetOf, companionsOf, dumpCompanionsOf, hasSets, isPlain } from '../../backups/backup-sets.ts';
 import { fromRestoreParameters } from '../../backups/operation-parameters.ts';
 import { policyOf } from '../../backups/volume-policies.ts';
+import { memberWarnings } from '../../volume-data/moves/members.ts';
 import { isAway } from '../../volume-data/moves/move-refusals.ts';
 import { busyRefusal, startOperation } from '../../volume-data/operations/operation-records.ts';
 import { deny } from '../base/errors.ts';
@@ -109,6 +110,7 @@ export function planRestore(
   const warnings = [
     ...others.map((other) => `The volume "${other.id}" belongs to the same service, and is restored too.`),
     ...(loader === undefined ? setWarnings(view, pin, operation.volumes) : loaderWarnings(loader, operation.volumes)),
+    ...(targetNodeId === pin.nodeId ? [] : memberWarnings(view, operation.volumes, targetNodeId)),
     ...separationWarnings(view, operation.volumes, targetNodeId),
   ];
   return { kind: 'change', change, result: () => ({ operation, snapshot, warnings }) };

@@ -3,12 +3,13 @@ import { hasDriverSettings, hostnameOf, isTerminal } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import { placeOfPin, servicesMounting, volumesBoundTogether } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
+import { fellowMembersOf } from '../../volume-data/moves/members.ts';
 import { standaloneRefusal, targetRefusal } from '../../volume-data/moves/move-refusals.ts';
-import { busyRefusal } from '../../volume-data/operations/operation-records.ts';
+import { busyRefusal, destinationOf } from '../../volume-data/operations/operation-records.ts';
 
 /**
  * The nodes that could take a restored volume, the best first: its own, that of the volumes which are mounted with it,
- * then those with the fewest tasks. `usable` are the nodes with an engine. Throws RpcError if there is none.
+ * then those with the fewest other members of its service and the fewest tasks. `usable` are the nodes with an engine. Throws RpcError if there is none.
  */
 export function restoreTargets(
   view: StoreView,
@@ -35,7 +36,10 @@ export function restoreTargets(
   // A volume leaves a node that is up only on request.
   const fixed = wanted ?? usable.find(({ id, spec }) => id === home && spec.availability === 'active');
   const load = ({ id }: Node): number => view.tasksOnNode(id).filter(({ status }) => !isTerminal(status.state)).length;
-  const candidates = fixed === undefined ? usable.toSorted((a, b) => load(a) - load(b)) : [fixed];
+  const fellows = fellowMembersOf(view, [name]);
+  const crowd = ({ id }: Node): number => fellows.filter(({ nodeId }) => nodeId === id).length;
+  const candidates =
+    fixed === undefined ? usable.toSorted((a, b) => crowd(a) - crowd(b) || load(a) - load(b)) : [fixed];
   const suitable = candidates.filter((node) => refusalOf(node) === undefined);
   if (suitable.length > 0) return suitable;
   throw refused((candidates[0] && refusalOf(candidates[0])) ?? 'No node is ready. Run "swarmctl node ls" to see why.');
@@ -45,7 +49,7 @@ export function restoreTargets(
 export function separationWarnings(view: StoreView, names: readonly string[], nodeId: string): readonly string[] {
   return volumesBoundTogether(view, ...names)
     .flatMap((other) => (names.includes(other) ? [] : (view.get('pin', other) ?? [])))
-    .filter((pin) => pin.nodeId !== nodeId && pin.nodeId !== '')
+    .filter((pin) => destinationOf(pin) !== nodeId && pin.nodeId !== '')
     .map(
       (pin) =>
         `The volume "${pin.id}" is mounted together with this one, but is on node ${placeOfPin(view, pin)}. ` +

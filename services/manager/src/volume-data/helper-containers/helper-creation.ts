@@ -7,6 +7,7 @@ import { bindsOf, type HelperSpec, helperNameOf, toContainerBody } from './helpe
 
 /** Creations that may fail because the image was pruned, or an earlier helper has the name. */
 const CREATE_RETRIES_MAX = 3;
+const CREATE_DEADLINE_MS = 30_000;
 const REMOVAL_DEADLINE_MS = 30_000;
 const MISSING_PATH = /bind source path does not exist: (.+)$/;
 
@@ -22,7 +23,9 @@ export async function createHelper(
   for (let retries = 0; retries <= CREATE_RETRIES_MAX; ) {
     const json = toContainerBody(spec, spec.image ?? (await ensureHelperImage(engine, signal)), binds);
     try {
-      const request = { method: 'POST', path: '/containers/create', query: { name }, json, signal };
+      // The engine finishes a creation that is cancelled, and nobody would know the container to remove.
+      const within = AbortSignal.timeout(CREATE_DEADLINE_MS);
+      const request = { method: 'POST', path: '/containers/create', query: { name }, json, signal: within };
       return (await engine.json<{ Id: string }>(request)).Id;
     } catch (error) {
       if (!(error instanceof DockerError)) throw error;

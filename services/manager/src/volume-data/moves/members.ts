@@ -2,6 +2,7 @@
 import type { Service, VolumePin } from '@skep/contracts';
 import { hostnameOf, isJob, isOnNodeDisk, isTerminal, pinningOf, volumeNameOf, volumeScopeOf } from '@skep/objects';
 import type { StoreView } from '@skep/store';
+import { destinationOf } from '../operations/operation-records.ts';
 import { followersOf } from './move-refusals.ts';
 
 export interface Member {
@@ -28,7 +29,7 @@ export function membersOf(view: StoreView, service: Service): readonly Member[] 
       .find(({ nodeId, definition }) => nodeId !== '' && isOnNodeDisk(definition));
     // An operation stops the member's task.
     if (pin === undefined || (!liveSlots.has(slot) && pin.operation === undefined)) return [];
-    return [{ service, pin, nodeId: pin.operation?.targetNodeId || pin.nodeId }];
+    return [{ service, pin, nodeId: destinationOf(pin) }];
   });
 }
 

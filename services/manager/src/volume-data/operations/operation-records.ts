@@ -56,6 +56,11 @@ export function busyRefusal({ id, operation, doubt }: VolumePin): string | undef
   return `The volume "${id}" may have changed its node since the cluster's state was saved. ${remedy}`;
 }
 
+/** Where the volume's data is, or is going. */
+export function destinationOf({ nodeId, operation }: VolumePin): string {
+  return (operation?.verifies === true ? '' : operation?.targetNodeId) || nodeId;
+}
+
 /** The pins that have the operation in progress. */
 export function pinsOf(view: StoreView, { id, volumes }: VolumeOperation): readonly VolumePin[] {
   return volumes.flatMap((name) => view.get('pin', name) ?? []).filter((pin) => pin.operation?.id === id);
