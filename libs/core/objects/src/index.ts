@@ -268,7 +268,6 @@ export {
   snapshotTag,
   toVolumeSnapshots,
   volumeTags,
-  withConfirmedTags,
 } from './backups/volume-snapshots.ts';
 export { blockingFaultOf, isShuttingDown } from './node-condition.ts';
 export {

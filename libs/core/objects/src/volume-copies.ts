@@ -72,8 +72,10 @@ export function withIdentifiedCopy(
   const current = currentCopyOf(pin);
   const isCurrent = stamp !== undefined && stamp.retiredAtMs === undefined;
   if (current !== undefined && (!current.stamped || (isCurrent && stamp.identity === current.identity))) return pin;
-  const continuesSeries =
-    pin.copies === undefined && (pin.backup?.succeededAtMs ?? pin.backup?.restoredAtMs) !== undefined;
+  const records = copyRecordsOf(pin);
+  const isAdopted = records.length > 0 && records.every((one) => one.replacedBy === ADOPTION && one.identity === '');
+  const hasBackups = (pin.backup?.succeededAtMs ?? pin.backup?.restoredAtMs) !== undefined;
+  const continuesSeries = hasBackups && (pin.copies === undefined || isAdopted);
   const record = {
     nodeId: pin.nodeId,
     name: pin.id,

@@ -65,7 +65,7 @@ export function verifiedServiceOf(view: StoreView, volume: string): Service | un
 }
 
 /** Notes an ended verification in the volume's status. A cancelled one changes nothing. */
-export function withVerificationResult(pin: VolumePin, operation: VolumeOperation): VolumePin {
+function withVerificationResult(pin: VolumePin, operation: VolumeOperation): VolumePin {
   const { state, error, endedAtMs, parameters } = operation;
   const { error: _, ...status } = pin.backup?.verification ?? {};
   const result = new Map(JSON.parse(parameters['verified'] ?? '[]') as [string, VerifiedBackup][]).get(pin.id);

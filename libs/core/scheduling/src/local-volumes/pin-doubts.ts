@@ -27,13 +27,13 @@ export function withDoubt(pin: VolumePin, sinceMs: number): VolumePin {
 
 /**
  * The pin after a look at the copies of the nodes that answered. `isComplete`: no further node is waited for. The pin
- * changes its node only if every other copy says that it was replaced. Two that claim to be current are for a user.
+ * changes its node only if every other copy was removed or says that it was replaced. Two that claim to be current are for a user.
  */
 export function resolveDoubt(
   view: StoreView,
   pin: VolumePin,
   copies: readonly FoundCopy[],
-  isComplete: boolean,
+  { answeredNodeIds, isComplete }: { readonly answeredNodeIds: readonly string[]; readonly isComplete: boolean },
 ): VolumePin {
   const { doubt, ...settled } = pin;
   if (doubt === undefined) return pin;
@@ -52,10 +52,12 @@ export function resolveDoubt(
   }
   if (rival === undefined)
     return isComplete && (pinned !== undefined || doubt.conflict === '') ? withStampOf(settled, pinned) : pin;
-  if (wasReplaced && rivals.length === 1 && (rival.stamp?.generation ?? 0) >= retiredAtMs) {
-    const former = { nodeId: pin.nodeId, name: pin.id, identity: '', generation: 0, ...pinned?.stamp, stamped: true };
+  const wasRemoved = pinned === undefined && answeredNodeIds.includes(pin.nodeId);
+  const successor = rivals.length === 1 ? rival.stamp : undefined;
+  if (successor !== undefined && (wasRemoved || (wasReplaced && successor.generation >= retiredAtMs))) {
+    const former = pinned?.stamp && { nodeId: pin.nodeId, name: pin.id, ...pinned.stamp, stamped: true };
     const moved = pinAt(view, pin.id, rival.nodeId, { created: true });
-    return withStampOf(withCopyRecords(moved, [former, ...formerCopiesOf(pin)]), rival);
+    return withStampOf(withCopyRecords(moved, [...(former ? [former] : []), ...formerCopiesOf(pin)]), rival);
   }
   const places = rivals.map(
     ({ nodeId, stamp, createdAtMs }) =>
@@ -69,7 +71,7 @@ export function resolveDoubt(
 
 function mayBeNewer(pin: VolumePin, { stamp, createdAtMs }: FoundCopy, sinceMs: number): boolean {
   if (stamp === undefined) return createdAtMs > sinceMs;
-  return stamp.retiredAtMs === undefined && stamp.generation >= (currentCopyOf(pin)?.generation ?? 0);
+  return stamp.retiredAtMs === undefined && stamp.generation > (currentCopyOf(pin)?.generation ?? 0);
 }
 
 /** A restore in place changes the stamp, and not the node. */

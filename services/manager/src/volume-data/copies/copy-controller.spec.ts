@@ -9,7 +9,7 @@ const RETIRED = { ...CURRENT, retiredAtMs: 200 };
 const LATER = { identity: 'a', generation: 200 };
 
 /** A restored state that has "data" on the source. The stamps are what the two nodes have now. */
-async function restoredWith({ source, target, down }) {
+async function restoredWith({ source, target, down, removed }) {
   const world = new VolumeWorld();
   for (const [node, stamp] of [
     [world.source, source],
@@ -19,6 +19,7 @@ async function restoredWith({ source, target, down }) {
     node.volumes.set('data', 'rows');
     node.stamps.set('data', formatStamp(stamp));
   }
+  if (removed !== undefined) world[removed].volumes.delete('data');
   if (down !== undefined) world[down].isUp = false;
   world.put('pin', withDoubt(world.pins[0], 150));
   world.changeLeader();
@@ -32,6 +33,7 @@ describe('after a restore of the state, a pin', () => {
     ['stays beside an older copy', { source: LATER, target: RETIRED }, 'source'],
     ['stays if only a silent node could know better', { source: CURRENT, down: 'target' }, 'source'],
     ['follows a later move', { source: RETIRED, target: LATER }, 'target'],
+    ['follows a move whose old copy was removed', { target: LATER, removed: 'source' }, 'target'],
   ])('%s', async (_, copies, node) => {
     const world = await restoredWith(copies);
     expect([world.pins[0].nodeId, world.pins[0].doubt]).toEqual([world[node].nodeId, undefined]);

@@ -81,15 +81,20 @@ export class CopyController implements Runnable {
         if (error instanceof OperationFailure) return undefined;
         throw error;
       });
-      return volumes.map(({ name, createdAtMs }): FoundCopy & { name: string } => {
+      const found = volumes.map(({ name, createdAtMs }): FoundCopy & { name: string } => {
         return { name, nodeId: engine.nodeId, createdAtMs, stamp: stamps?.get(name) };
       });
+      return { nodeId: engine.nodeId, found };
     });
     const isComplete =
       answers.length === store.view.count('node') || clock.monotonicMs() - this.startedAtMs >= SILENT_NODE_WAIT_MS;
-    const copies = Map.groupBy(answers.flat(), ({ name }) => name);
+    const copies = Map.groupBy(
+      answers.flatMap(({ found }) => found),
+      ({ name }) => name,
+    );
+    const answeredNodeIds = answers.map(({ nodeId }) => nodeId);
     const changed = pins.flatMap((pin) => {
-      const resolved = resolveDoubt(store.view, pin, copies.get(pin.id) ?? [], isComplete);
+      const resolved = resolveDoubt(store.view, pin, copies.get(pin.id) ?? [], { answeredNodeIds, isComplete });
       return deepEqual(resolved, pin) ? [] : [resolved];
     });
     await proposeChanges(store, changed.map(pinWrite), logger);

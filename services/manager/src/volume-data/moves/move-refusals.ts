@@ -88,7 +88,8 @@ export function suitabilityRefusal(view: StoreView, volumes: readonly string[], 
 /** Restores that start at the same time must not part the volumes of one task. */
 function companionRefusal(view: StoreView, volumes: readonly string[], node: Node): string | undefined {
   for (const name of volumesBoundTogether(view, ...volumes)) {
-    const target = view.get('node', view.get('pin', name)?.operation?.targetNodeId ?? '');
+    const operation = view.get('pin', name)?.operation;
+    const target = operation?.verifies === true ? undefined : view.get('node', operation?.targetNodeId ?? '');
     if (volumes.includes(name) || target === undefined || target.id === node.id) continue;
     return (
       `The volume "${name}" is mounted together with this one, and is on its way to node ${hostnameOf(target)}. ` +

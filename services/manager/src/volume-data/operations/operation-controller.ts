@@ -14,7 +14,7 @@ import { attemptOperation, watchOperation } from './supervision.ts';
 /** Operations of one kind that run at the same time. The others stay in their first phase. */
 const PARALLEL_OPERATIONS_MAX = 4;
 /** An operation that has been idle for this long no longer counts, so that stuck ones hold up no other. */
-export const IDLE_TURN_MS_MAX = 30_000;
+const IDLE_TURN_MS_MAX = 30_000;
 const IDLE_POLL_MS = 1_000;
 const CLEANUP_RETRY_MS = 5_000;
 

@@ -7,10 +7,10 @@ import { Cancellation, type OperationRun, type OperationRunner } from './operati
 import { holdsUsersSinceMs, mustFinish, nodesNeededBy, rulesOf } from './phases.ts';
 
 /** How long a node may be away before its operation fails, while the volume's users run and while they are stopped. */
-export const NODE_AWAY_MS_MAX = 120_000;
+const NODE_AWAY_MS_MAX = 120_000;
 const NODE_AWAY_WHILE_STOPPED_MS_MAX = 20_000;
 /** How long the users may be stopped or paused while data is copied. They then run again, and the operation fails. */
-export const STOP_MS_MAX = 30 * 60_000;
+const STOP_MS_MAX = 30 * 60_000;
 /** Interruptions of one operation under one leader. */
 export const INTERRUPTIONS_MAX = 5;
 /** Doubles each time. Together the pauses outlast the time in which a lost node is noticed. */
