@@ -12,7 +12,7 @@ import {
 } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 
-export interface Handover {
+interface Handover {
   readonly rolledBack: Service;
   /** The other services that must be written with it. */
   readonly heirs: readonly { readonly before: Service; readonly after: Service }[];
