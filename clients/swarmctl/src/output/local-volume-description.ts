@@ -31,7 +31,10 @@ export function localVolumeRow(volume: LocalVolume, nowMs: number): readonly str
     someOf(copies.filter(({ stale }) => stale).map((copy) => placeOfCopy(volume, copy))),
     lastBackup(volume, nowMs),
     volume.backupSchedule?.cron ?? '-',
-    verified === undefined ? 'never' : `${describeAge(verified.takenAtMs, nowMs)} (${proofOf(verified)})`,
+    withFailure(
+      volume,
+      verified === undefined ? 'never' : `${describeAge(verified.takenAtMs, nowMs)} (${proofOf(verified)})`,
+    ),
   ];
 }
 
@@ -48,7 +51,7 @@ export function describeLocalVolume(volume: LocalVolume, nowMs: number): string 
     ['Containers', volume.containers.join(', ')],
     ['Last backup', lastBackup(volume, nowMs)],
     ['Backup schedule', describeSchedule(volume.backupSchedule) ?? 'none'],
-    ['Verified backup', lastVerified(volume, nowMs)],
+    ['Verified backup', withFailure(volume, lastVerified(volume, nowMs))],
     ['Verify schedule', describeSchedule(volume.verifySchedule)],
     ['Doubt', volume.doubt],
     ['Remedy', volume.remedy],
@@ -88,6 +91,10 @@ function lastVerified({ verified }: LocalVolume, nowMs: number): string {
   const { snapshotId, takenAtMs, verifiedAtMs } = verified;
   const times = `taken ${describeAge(takenAtMs, nowMs)}, verified ${describeAge(verifiedAtMs, nowMs)}`;
   return `${shortId(snapshotId)}, ${times} (${proofOf(verified)})`;
+}
+
+function withFailure({ verificationFailed }: LocalVolume, text: string): string {
+  return verificationFailed === true ? `${text}; the last try failed` : text;
 }
 
 function proofOf({ passedHealthCheck, passedCheckCommand }: VerifiedBackup): string {

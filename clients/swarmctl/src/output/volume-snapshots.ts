@@ -17,7 +17,7 @@ export function snapshotListing(snapshots: readonly VolumeSnapshot[]): Listing {
     method,
     String(fileCount),
     formatBytes(sizeBytes),
-    verified === true ? 'yes' : '-',
+    verified === undefined ? '-' : verified ? 'yes' : 'failed',
     ...(hasClusters ? [clusterId || '-'] : []),
   ]);
   const header = hasClusters ? [...HEADER, 'CLUSTER'] : HEADER;

@@ -150,6 +150,8 @@ export interface VerificationStatus {
   readonly schedule?: BackupScheduleStatus;
   /** Unset before the first successful verification. */
   readonly succeededAtMs?: number;
+  /** The backup that the latest verification failed on. Unset if it succeeded, or found none. */
+  readonly failedSnapshotId?: string;
 }
 
 export interface VerifiedBackup {
@@ -186,7 +188,7 @@ export interface VolumeSnapshot {
   readonly formerId?: string;
   /** The disk space that the files took, which is less than their size if they are sparse. */
   readonly allocatedBytes?: number;
-  /** It is the volume's newest verified backup. */
+  /** True for the volume's newest verified backup, and false for the one that its latest verification failed on. */
   readonly verified?: boolean;
 }
 
@@ -238,7 +240,8 @@ export interface RestoreVolumeRequest {
   readonly name: string;
   /**
    * An ID, its start, or "latest". Default: the newest that this cluster took, or else the newest of the only cluster
-   * that has any. The default is refused if the volume's node is lost and another node has newer data.
+   * that has any. The default is refused if it has failed its verification, or if the volume's node is lost and
+   * another node has newer data.
    */
   readonly snapshot: string;
   /** Where the volume will be. Default: its node if that is available, or else one that suits its services. */

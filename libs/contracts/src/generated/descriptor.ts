@@ -4918,6 +4918,11 @@ export const descriptor = {
          "oneof": [
           "succeededAtMs"
          ]
+        },
+        "_failedSnapshotId": {
+         "oneof": [
+          "failedSnapshotId"
+         ]
         }
        },
        "fields": {
@@ -4939,6 +4944,13 @@ export const descriptor = {
         "succeededAtMs": {
          "type": "int64",
          "id": 4,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "failedSnapshotId": {
+         "type": "string",
+         "id": 5,
          "options": {
           "proto3_optional": true
          }
@@ -16838,6 +16850,11 @@ export const descriptor = {
          "oneof": [
           "doubt"
          ]
+        },
+        "_verificationFailed": {
+         "oneof": [
+          "verificationFailed"
+         ]
         }
        },
        "fields": {
@@ -16923,6 +16940,13 @@ export const descriptor = {
         "doubt": {
          "type": "string",
          "id": 18,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "verificationFailed": {
+         "type": "bool",
+         "id": 19,
          "options": {
           "proto3_optional": true
          }

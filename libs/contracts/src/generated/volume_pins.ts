@@ -67,6 +67,8 @@ export interface LocalVolume {
   readonly verifying?: boolean;
   /** Why it is not known whether the pinned copy is the newest. No task starts with the volume until then. */
   readonly doubt?: string;
+  /** Its latest verification failed. */
+  readonly verificationFailed?: boolean;
 }
 
 export interface LocalVolumeCopy {

@@ -65,7 +65,7 @@ export function objectDenial(view: StoreView, principal: Principal, stored: Stor
   return scopeDenial(principal, stackOf(view, stored), `${stored.kind} "${nameOf(stored)}"`);
 }
 
-/** Why the caller may not run a dump, restore or check command in a task of the service. The rules are those of exec. */
+/** Why the caller may not run a dump, restore or check command in the service. The rules are those of exec. */
 export function serviceCommandDenial(view: StoreView, principal: Principal, service: Service): string | undefined {
   if (hasRole(principal, 'admin')) return undefined;
   return (

@@ -33,6 +33,7 @@ import { policyOf } from './volume-policies.ts';
 /** While an older manager could take an untagged snapshot for an unfinished one, a backup must tag its own. */
 const TAG_WAIT_MS_MAX = 10 * 60_000;
 const TAG_RETRY_MS = 5_000;
+const UNTAGGED = 'The repository is in use, so this backup is listed under another ID later. Both IDs work.';
 
 /** One volume of a backup. */
 interface Part {
@@ -58,8 +59,9 @@ export function backupRunner(turns: RepositoryTurns): OperationRunner {
         await releaseUsers(run);
         await turns.share(run.signal, () => backUp(run, turns));
       }
-      if (!isInPhase(run.operation, 'starting') || run.operation.parameters['untidy'] === 'true')
-        await tidy(run, turns);
+      if (!isInPhase(run.operation, 'starting')) await tidy(run, turns);
+      if (run.operation.stoppedAtMs === undefined) return;
+      await run.save({ phase: 'starting' });
       const { unhealthy } = await awaitServices(run, false);
       await run.save({ parameters: { judged: 'true' }, ...(unhealthy !== '' && { unhealthy }) });
     },
@@ -112,7 +114,7 @@ async function backUp(run: OperationRun, turns: RepositoryTurns): Promise<void> 
     request.isScheduled || parts.every(({ volume }) => policyOf(view, volume)?.policy.schedule === undefined);
   const others = operation.volumes.filter((volume) => volume !== request.volume);
   await run.save({
-    ...(run.keepsCopyRecords && { phase: 'starting' }),
+    ...(run.keepsCopyRecords && { phase: 'tidying' }),
     parameters: { snapshot: snapshotId, size: String(sizeBytes), untidy: 'true', expires: String(expires) },
     notes: [...notes, ...others.map((volume) => `The volume "${volume}" was saved in the same stop.`)],
   });
@@ -251,11 +253,12 @@ async function tidy(run: OperationRun, turns: RepositoryTurns): Promise<void> {
     return own !== undefined && !findUntagged(snapshots, view.cluster()?.id ?? '').some(({ id }) => id === own.id);
   };
   if (!run.keepsCopyRecords) {
-    if (await run.waitUntil(attempt, TAG_WAIT_MS_MAX, TAG_RETRY_MS)) return run.save({ phase: 'starting' });
+    if (await run.waitUntil(attempt, TAG_WAIT_MS_MAX, TAG_RETRY_MS)) return run.save({ phase: 'tidying' });
     throw new OperationFailure('The repository stayed locked. Try again when no other program uses it.');
   }
-  await attempt().catch((error: unknown) => {
-    if (!(error instanceof ResticFailure)) throw error;
-    return run.save({ notes: [error.message] });
-  });
+  const notes = await attempt().then(
+    (isTagged) => (isTagged ? [] : [UNTAGGED]),
+    (error: unknown) => (error instanceof ResticFailure ? [error.message] : Promise.reject(error as Error)),
+  );
+  if (notes.length > 0) await run.save({ notes });
 }

@@ -122,7 +122,7 @@ function computeBackup(pass: Pass, pin: VolumePin, policy: VolumeBackupPolicy | 
 /** A verification stops nothing, so it runs however late it is. */
 function computeVerification(pass: Pass, pin: VolumePin, policy: VolumeBackupPolicy | undefined): Step {
   const { view, nowMs, newId } = pass;
-  const { schedule: before, error: _, ...results } = pin.backup?.verification ?? {};
+  const { schedule: before, error: _, failedSnapshotId: __, ...results } = pin.backup?.verification ?? {};
   const withVerification = (verification: VerificationStatus): VolumePin => ({
     ...pin,
     backup: { ...pin.backup, verification },

@@ -30,10 +30,10 @@ export async function loadDump(
     if (exitCode === 0 && isComplete && loss === undefined) return;
     if (exitCode === 0 && loss !== undefined) throw loss;
     const problem = exitCode === 0 ? 'did not read the whole dump' : `exited with code ${exitCode}`;
-    const errors = exec.errors().replace(/\.$/, '');
+    const errors = exec.errors().replace(/[.;]$/, '');
     throw new OperationFailure(
       `The restore command ${problem}${errors && `: ${errors}`}. ` +
-        'The volume has not changed. Correct the command in x-backup, and deploy.',
+        'The live data has not changed. Correct the command in x-backup, and deploy.',
     );
   } finally {
     over.abort();

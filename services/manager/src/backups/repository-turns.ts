@@ -1,6 +1,6 @@
 import { Permits } from '@skep/adapter-system';
 
-/** Orders the leader's use of the repository as restic's locks do, because restic fails on a lock instead of waiting. */
+/** Orders the leader's use of the repository, because restic fails on a lock instead of waiting for it. */
 export class RepositoryTurns {
   /** Held from reading the locks until the abandoned ones are removed. */
   readonly unlocking = new Permits(1);

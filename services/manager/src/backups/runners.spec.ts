@@ -4,7 +4,7 @@ import { afterEach, describe, expect, it, vi } from 'vitest';
 import { FakeRestic } from '../../testing/fake-restic.ts';
 import { failAtEveryStep, VolumeWorld } from '../../testing/volume-world.ts';
 import { planBackup } from '../api/backups/backup-plan.ts';
-import { planRestore } from '../api/backups/restore-plan.ts';
+import { planRestore, refuseDoubtfulDefault } from '../api/backups/restore-plan.ts';
 import { planUndo } from '../api/backups/undo-plan.ts';
 import { planVerification } from '../api/backups/verification-plan.ts';
 import { computeProblems } from '../problems/problems.ts';
@@ -347,6 +347,10 @@ it('a verification that fails is a problem until one succeeds', async () => {
   const world = Object.assign(await aBackedUpWorld(), { worksWith: (data) => data !== 'data 1' });
   await world.verify().settle();
   expect(world.problems()).toEqual(['The last verification of volume data failed']);
+  const restore = (snapshot) => () =>
+    refuseDoubtfulDefault(world.store.view, { name: 'data', source: '', snapshot }, world.backups('data')[0]);
+  expect(restore('')).toThrow('has failed its verification');
+  expect(restore('latest')).not.toThrow();
   await world.backUp().settle();
   await world.verify().finish();
   expect([world.problems(), world.operation.notes]).toEqual([[], [expect.stringContaining('passed its health check')]]);

@@ -149,12 +149,15 @@ async function startFailure(
   const [what, remedy] =
     data === 'empty'
       ? [
-          'start on an empty volume',
+          'start on an empty volume and without a network',
           `To get the dump as a file, run "swarmctl volume restore --from ${volume} NEW_VOLUME".`,
         ]
-      : ['stay healthy on the restored data', 'If it needs no other service, do not rely on this backup.'];
+      : [
+          'stay healthy on the restored data',
+          'Do not rely on this backup, unless the service only failed because the copy has no network.',
+        ];
   return new OperationFailure(
-    `A copy of the service "${spec.annotations.name}" did not ${what} and without a network: ${reason}. ` +
+    `A copy of the service "${spec.annotations.name}" did not ${what}: ${reason}. ` +
       `${log && `Its log ends with: ${log}. `}${remedy}`,
   );
 }

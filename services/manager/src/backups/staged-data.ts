@@ -39,6 +39,7 @@ export async function fillStaging(run: OperationRun, turns: RepositoryTurns): Pr
     const staged = await findSnapshots(run, restic);
     const { volume } = toRestoreParameters(operation);
     const named = mustExist(staged.get(volume), "the named volume's snapshot");
+    await run.save({ parameters: { snapshot: named.id } });
     const sizes = [...new Set(staged.values())].map(({ sizeBytes, allocatedBytes = sizeBytes }) =>
       Math.min(sizeBytes, allocatedBytes),
     );

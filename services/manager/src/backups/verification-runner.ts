@@ -67,10 +67,12 @@ export function verifiedServiceOf(view: StoreView, volume: string): Service | un
 /** Notes an ended verification in the volume's status. A cancelled one changes nothing. */
 function withVerificationResult(pin: VolumePin, operation: VolumeOperation): VolumePin {
   const { state, error, endedAtMs, parameters } = operation;
-  const { error: _, ...status } = pin.backup?.verification ?? {};
+  const { error: _, failedSnapshotId: __, ...status } = pin.backup?.verification ?? {};
   const result = new Map(JSON.parse(parameters['verified'] ?? '[]') as [string, VerifiedBackup][]).get(pin.id);
   if (state === 'failed' && toRestoreParameters(operation).volume === pin.id) {
-    return { ...pin, backup: { ...pin.backup, verification: { ...status, error } } };
+    const { snapshotId } = toRestoreParameters(operation);
+    const failure = { error, ...(snapshotId !== '' && { failedSnapshotId: snapshotId }) };
+    return { ...pin, backup: { ...pin.backup, verification: { ...status, ...failure } } };
   }
   if (state !== 'succeeded' || result === undefined) return pin;
   const verified = result.takenAtMs >= (status.verified?.takenAtMs ?? 0) ? result : status.verified;

@@ -77,7 +77,7 @@ function findingsOf(
 ): readonly Pick<Problem, 'kind' | 'severity' | 'title' | 'reason'>[] {
   if (error === undefined && !isOverdue) return [];
   const last =
-    succeededAtMs === undefined ? 'None has succeeded.' : `The last good one is from ${minuteOf(succeededAtMs)}.`;
+    succeededAtMs === undefined ? 'None has succeeded.' : `The last good one ended at ${minuteOf(succeededAtMs)}.`;
   const title = isOverdue ? `The ${what} is overdue` : `The last ${what} failed`;
   const reason = [error, last].filter(Boolean).join(' ');
   return [{ kind: 'backup', severity: isOverdue ? 'error' : 'warning', title, reason }];

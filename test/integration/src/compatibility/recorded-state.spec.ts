@@ -155,6 +155,16 @@ describe.each(RELEASES)('release $name', (release) => {
         expect(await until('db runs', () => swarmctl('exec', 'shop_db.1', 'cat', '/data/row'))).toBe(ROW);
       });
 
+      it("verifies the release's snapshot, and continues its series", async () => {
+        await swarmctl('volume', 'verify', 'shop_rows');
+        await swarmctl('volume', 'backup', 'shop_rows');
+        const backups = JSON.parse(await swarmctl('volume', 'backups', '--format', 'json', 'shop_rows'));
+        expect(backups.map(({ verified, identity }) => [verified, identity])).toEqual([
+          [true, undefined],
+          [undefined, undefined],
+        ]);
+      });
+
       it('can be rolled back to a recorded revision', async () => {
         await swarmctl('stack', 'rollback', '--to', '1', 'shop');
         await serves(1);

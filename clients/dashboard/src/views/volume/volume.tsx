@@ -136,6 +136,7 @@ function Backups({ name, volume, onStarted }: BackupsProps): VNode {
                       <>
                         <code>{id.slice(0, SHORT_ID_LENGTH)}</code>{' '}
                         {verified === true && <Badge tone="good">verified</Badge>}
+                        {verified === false && <Badge tone="bad">failed verification</Badge>}
                       </>
                     ),
                   ],

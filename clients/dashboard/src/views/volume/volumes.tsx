@@ -125,11 +125,12 @@ export function describeSchedule(schedule: BackupSchedule | undefined): string {
 }
 
 /** When the backup was taken, and how much its verification proved. */
-export function describeVerifiedBackup({ verified }: LocalVolume): string {
-  if (verified === undefined) return 'none';
+export function describeVerifiedBackup({ verified, verificationFailed }: LocalVolume): string {
+  const failure = verificationFailed === true ? '; the last try failed' : '';
+  if (verified === undefined) return `none${failure}`;
   const checks = [
     ...(verified.passedHealthCheck ? ['health check'] : []),
     ...(verified.passedCheckCommand ? ['check command'] : []),
   ];
-  return `${formatTime(verified.takenAtMs)} (${checks.join(' and ') || 'no check'})`;
+  return `${formatTime(verified.takenAtMs)} (${checks.join(' and ') || 'no check'})${failure}`;
 }

@@ -56,7 +56,7 @@ afterEach(() => manager.stop());
 it("shows the backup's age, and prints only the given name", async () => {
   const { code, out, err } = await swarmctl('restore db');
   expect({ code, out }).toEqual({ code: 0, out: 'db\n' });
-  expect(err).toMatch(/abcdef01, taken 1970-01-01T00:00:01Z \(about a minute ago\)\.\n.*restored too: wal/);
+  expect(err).toMatch(/abcdef01, taken 1970-01-01T00:00:01Z \(about a minute ago\)\./);
 });
 
 it.each([

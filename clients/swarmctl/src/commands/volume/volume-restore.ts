@@ -111,7 +111,5 @@ async function start(
   const { operation, snapshot, warnings } = await backups.restoreVolume(request, REPOSITORY_CALL);
   warn(terminal, ...warnings);
   printLine(terminal.err, `Restoring ${describeSnapshot(snapshot, terminal.now())}.`);
-  const others = operation.volumes.filter((one) => one !== name);
-  if (others.length > 0) printLine(terminal.err, `Saved with it, and restored too: ${others.join(', ')}.`);
   return operation;
 }

@@ -148,7 +148,7 @@ export function findTakeoverProblem(snapshots: readonly VolumeSnapshot[], query:
   const problem =
     latest.clusterId === query.clusterId
       ? `The volume "${query.volume}" was created again after its last backup, and has not been restored.`
-      : `The repository has backups of the volume "${query.volume}" from another cluster, and none has been restored here.`;
+      : `The repository has backups of the volume "${query.volume}" from another cluster, but none was restored here.`;
   return (
     `${problem} Run "swarmctl volume restore ${query.volume}". ` +
     `If the present data is right, run "swarmctl volume backup ${query.volume}" once.`

@@ -27,7 +27,8 @@ export function withDoubt(pin: VolumePin, sinceMs: number): VolumePin {
 
 /**
  * The pin after a look at the copies of the nodes that answered. `isComplete`: no further node is waited for. The pin
- * changes its node only if every other copy was removed or says that it was replaced. Two that claim to be current are for a user.
+ * changes its node only if every other copy was removed or says that it was replaced. Two that claim to be current are
+ * for a user.
  */
 export function resolveDoubt(
   view: StoreView,

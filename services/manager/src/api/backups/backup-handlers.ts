@@ -1,6 +1,6 @@
 import { isInScope, volumeScopeDenial } from '@skep/access';
-import type { BackupSettings, BackupsMethods, Node, VolumeOperation, VolumePin, VolumeSnapshot } from '@skep/contracts';
-import { isSnapshot, repositoryDirectoryOf } from '@skep/objects';
+import type { BackupSettings, BackupsMethods, Node, VolumeOperation, VolumePin } from '@skep/contracts';
+import { repositoryDirectoryOf } from '@skep/objects';
 import { type CallContext, RpcError, type RpcHandlers } from '@skep/ports';
 import { LEVEL_OF_TASK_PINS, LEVEL_OF_VOLUME_COPIES, type StoreView } from '@skep/store';
 import { volumesWithPolicies } from '../../backups/volume-policies.ts';
@@ -17,11 +17,11 @@ import { resolvePin } from '../volume-operations/resolve-pin.ts';
 import { planBackup } from './backup-plan.ts';
 import { fileFetcher } from './file-fetch.ts';
 import { RepositoryQueries } from './repository-queries.ts';
-import { checkRestoredVolume, planRestore, refuseOlderBackup, resolveSnapshot } from './restore-plan.ts';
+import { checkRestoredVolume, planRestore, refuseDoubtfulDefault, resolveSnapshot } from './restore-plan.ts';
 import { restoreTargets } from './restore-target.ts';
 import { computeSettings, hasSameAccess, planSettings } from './settings-plan.ts';
 import { planUndo } from './undo-plan.ts';
-import { planVerification } from './verification-plan.ts';
+import { planVerification, withVerdict } from './verification-plan.ts';
 
 export function backupHandlers(
   access: StoreAccess,
@@ -73,12 +73,8 @@ export function backupHandlers(
       const principal = guard.principalOf(context);
       const isFailure = (one: VolumeOperation): boolean =>
         kindOf(one) === 'backup' && one.state === 'failed' && one.endedAtMs > (pin?.backup?.succeededAtMs ?? 0);
-      const isVerified = (one: VolumeSnapshot): boolean =>
-        isSnapshot(one, view.get('pin', one.volume)?.backup?.verification?.verified?.snapshotId);
       return {
-        snapshots: snapshots
-          .filter(({ stack }) => isInScope(principal, stack))
-          .map((one) => (isVerified(one) ? { ...one, verified: true } : one)),
+        snapshots: snapshots.filter(({ stack }) => isInScope(principal, stack)).map((one) => withVerdict(view, one)),
         failures: isInScope(principal, pin?.stack) ? (pin?.history?.items ?? []).filter(isFailure) : [],
       };
     }),
@@ -131,7 +127,7 @@ export function backupHandlers(
           deny(volumeScopeDenial(now, principal, { Name: name, Labels: existing.labels }));
         }
         const snapshot = resolveSnapshot(now, principal, request, snapshots);
-        refuseOlderBackup(now, request, snapshot);
+        refuseDoubtfulDefault(now, request, snapshot);
         const choice = { name, snapshot, snapshots, targetNodeId: engine.nodeId };
         return planRestore(now, choice, { principal, id, nowMs: clock.wallTimeMs() });
       });

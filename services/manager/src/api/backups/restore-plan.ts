@@ -15,6 +15,7 @@ import type { WritePlan } from '../base/store-access.ts';
 import { resolvePin } from '../volume-operations/resolve-pin.ts';
 import type { OperationFacts } from './backup-plan.ts';
 import { separationWarnings } from './restore-target.ts';
+import { withVerdict } from './verification-plan.ts';
 
 /** The Docker Engine's rule. */
 const VOLUME_NAME = /^[a-zA-Z0-9][a-zA-Z0-9_.-]{1,254}$/;
@@ -55,19 +56,30 @@ export function resolveSnapshot(
   throw new RpcError(chosen.isAmbiguous === true ? 'failed-precondition' : 'not-found', chosen.problem);
 }
 
-/** Throws RpcError if a restore of the default backup would pass over a copy with newer data. */
-export function refuseOlderBackup(
+/** Throws RpcError if the default backup has failed its verification, or a copy has newer data. */
+export function refuseDoubtfulDefault(
   view: StoreView,
   { name, source, snapshot: reference }: RestoreVolumeRequest,
-  { takenAtMs }: VolumeSnapshot,
+  snapshot: VolumeSnapshot,
 ): void {
   const pin = view.get('pin', name);
   if (pin === undefined || source !== '' || reference !== '') return;
+  const remedy = `To restore the latest backup all the same, run "swarmctl volume restore --snapshot latest ${name}".`;
+  if (withVerdict(view, snapshot).verified === false) {
+    throw new RpcError(
+      'failed-precondition',
+      `The latest backup of volume "${name}" has failed its verification. Choose another from ` +
+        `"swarmctl volume backups ${name}" with --snapshot ID. ${remedy}`,
+    );
+  }
   const node = view.get('node', pin.nodeId);
   const isLost = node === undefined || isAway(node) || pin.missing === true;
-  const offer = pin.doubt?.conflict ? `${pin.doubt.conflict} ` : isLost ? newerCopyOffer(view, pin, takenAtMs) : '';
+  const offer = pin.doubt?.conflict
+    ? `${pin.doubt.conflict} `
+    : isLost
+      ? newerCopyOffer(view, pin, snapshot.takenAtMs)
+      : '';
   if (offer === '') return;
-  const remedy = `To restore the backup all the same, run "swarmctl volume restore --snapshot latest ${name}".`;
   throw new RpcError('failed-precondition', `The volume "${name}" has newer data than its backup. ${offer}${remedy}`);
 }
 
@@ -108,6 +120,7 @@ export function planRestore(
     parameters,
   });
   const warnings = [
+    ...(withVerdict(view, snapshot).verified === false ? ['This backup has failed its verification.'] : []),
     ...others.map((other) => `The volume "${other.id}" belongs to the same service, and is restored too.`),
     ...(loader === undefined ? setWarnings(view, pin, operation.volumes) : loaderWarnings(loader, operation.volumes)),
     ...(targetNodeId === pin.nodeId ? [] : memberWarnings(view, operation.volumes, targetNodeId)),
@@ -143,7 +156,8 @@ function loaderWarnings(service: Service, restored: readonly string[]): readonly
     .filter((mount) => !restored.some((name) => mountsVolume(service, mount, name)))
     .map(
       ({ target }) =>
-        `The restore command cannot change ${target}. If the database keeps files there, give that volume the same x-backup.`,
+        `The restore command cannot change ${target}. ` +
+        'If the database keeps files there, give that volume the same x-backup.',
     );
 }
 

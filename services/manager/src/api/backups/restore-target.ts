@@ -9,7 +9,8 @@ import { busyRefusal, destinationOf } from '../../volume-data/operations/operati
 
 /**
  * The nodes that could take a restored volume, the best first: its own, that of the volumes which are mounted with it,
- * then those with the fewest other members of its service and the fewest tasks. `usable` are the nodes with an engine. Throws RpcError if there is none.
+ * then those with the fewest other members of its service and the fewest tasks. `usable` are the nodes with an
+ * engine. Throws RpcError if there is none.
  */
 export function restoreTargets(
   view: StoreView,

@@ -1,5 +1,6 @@
 import { serviceCommandDenial } from '@skep/access';
 import type { VerifyVolumeResponse, VolumeSnapshot } from '@skep/contracts';
+import { isSnapshot } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import { verifiedSetOf } from '../../backups/backup-sets.ts';
@@ -25,4 +26,11 @@ export function planVerification(
   const parameters = { volume: pin.id, snapshot: snapshot.id };
   const { operation, change } = startOperation(set, { id, kind: 'verification', nowMs, targetNodeId, parameters });
   return { kind: 'change', change, result: () => ({ operation, snapshot }) };
+}
+
+/** The snapshot with what the verifications of its volume have found. */
+export function withVerdict(view: StoreView, snapshot: VolumeSnapshot): VolumeSnapshot {
+  const { verified, failedSnapshotId } = view.get('pin', snapshot.volume)?.backup?.verification ?? {};
+  if (isSnapshot(snapshot, failedSnapshotId)) return { ...snapshot, verified: false };
+  return isSnapshot(snapshot, verified?.snapshotId) ? { ...snapshot, verified: true } : snapshot;
 }

@@ -54,7 +54,7 @@ export function refuseSecondServer(view: StoreView, service: Service, file?: Sta
   }
 }
 
-/** Warns of the other writers among `services`. Without `file`, a stack's own services count only if they look alike. */
+/** Warns of other writers among `services`. Without `file`, a stack's own services count only if they look alike. */
 export function writerWarnings(
   view: StoreView,
   change: { readonly before: Service | undefined; readonly after: Service },

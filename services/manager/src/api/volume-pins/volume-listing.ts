@@ -133,6 +133,7 @@ function toLocalVolume(view: StoreView, engines: EngineVolumes, caller: Principa
     ...(policy?.schedule && { backupSchedule: policy.schedule }),
     ...(policy?.verification?.schedule && { verifySchedule: policy.verification.schedule }),
     ...(verified && { verified }),
+    ...(stored?.backup?.verification?.error !== undefined && { verificationFailed: true }),
     ...(stored?.operation?.verifies === true && { verifying: true }),
     ...(stored?.doubt && { doubt: stored.doubt.conflict || 'The nodes have yet to report their copies.' }),
   };

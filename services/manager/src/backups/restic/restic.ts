@@ -139,7 +139,8 @@ export class Restic {
     // Not a ResticFailure, because another node may well succeed.
     if (stderr.includes('unsupported repository version')) {
       return new OperationFailure(
-        `The restic of node ${this.engine.name} is too old for the format of the repository. Install restic 0.14 or later there.`,
+        `The restic of node ${this.engine.name} is too old for the format of the repository. ` +
+          'Install restic 0.14 or later there.',
       );
     }
     const reason = this.repository.redact(describeErrors(stderr.split('\n').slice(-ERROR_LINES_MAX)));

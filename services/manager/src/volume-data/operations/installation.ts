@@ -109,7 +109,8 @@ async function revert(run: OperationRun): Promise<void> {
       await run.save({ parameters: { before: '', returnId: run.context.random.objectId() } });
       // Only another move can take the new writes back. The runner starts it.
       throw new OperationFailure(
-        `${parameters['failure']} The volume is being moved back. Follow that with "swarmctl volume wait ${volumes[0]}".`,
+        `${parameters['failure']} The volume is being moved back. ` +
+          `Follow that with "swarmctl volume wait ${volumes[0]}".`,
       );
     }
     await run.save({ parameters: { unchanged: 'true' } });

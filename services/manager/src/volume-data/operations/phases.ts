@@ -46,6 +46,7 @@ const PHASES = {
     stopping: ON_SOURCE,
     'final-copy': { ...ON_SOURCE, silenceMsMax: 2 * MINUTE_MS },
     finishing: { ...ON_SOURCE, silenceMsMax: 30 * MINUTE_MS },
+    tidying: { ...ON_SOURCE, stage: 'done' },
     starting: { ...ON_SOURCE, stage: 'done' },
   },
   restore: {

@@ -53,7 +53,7 @@ while [ $# -gt 0 ]; do
   shift 3
 done`;
 
-/** With the same arguments. Prints a file that has changed since the swap, which was the staging volume's last change. */
+/** With the same arguments. Prints a file that changed after the swap, the staging volume's last change. */
 const CHANGES_SCRIPT = `
 set -e
 cd "$1"
@@ -68,7 +68,7 @@ export function stagingNameOf({ id, volumes }: VolumeOperation, volume: string):
   return `skep-staging-${id}-${volumes.indexOf(volume)}`;
 }
 
-/** The volume on the target node whose data is to be installed: a staging volume, or the copy that an undo returns to. */
+/** The target node's volume whose data is to be installed: a staging volume, or the copy that an undo returns to. */
 export function stagedNameOf(operation: VolumeOperation, volume: string): string {
   const copies = operation.parameters['copies']?.split(' ');
   return copies?.[operation.volumes.indexOf(volume)] ?? stagingNameOf(operation, volume);
