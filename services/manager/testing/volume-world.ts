@@ -286,6 +286,9 @@ export class VolumeWorld {
     }
     const mayRestart = spec.task.restart?.condition !== 'none' || tasks.length === 0;
     const isBackingOff = tasks.some(({ status }) => status.state === 'failed' && nowMs - status.timestampMs < 5_000);
+    // A new service has a slot before it can start.
+    if (isHeld && tasks.length === 0)
+      this.put('task', { ...task, desiredState: 'shutdown', status: { ...task.status, state: 'shutdown' } } as Task);
     if (live !== undefined || isHeld || !mayRestart || isBackingOff) return;
     const [volume = ''] = names;
     const isRunning = this.worksWith(engine.volumes.get(volume), engine.name);

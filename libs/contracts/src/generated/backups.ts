@@ -150,7 +150,7 @@ export interface VerificationStatus {
   readonly schedule?: BackupScheduleStatus;
   /** Unset before the first successful verification. */
   readonly succeededAtMs?: number;
-  /** The backup that the latest verification failed on. Unset if it succeeded, or found none. */
+  /** The backup that the latest verification failed on. Unset if that failed for a reason other than the data. */
   readonly failedSnapshotId?: string;
 }
 
@@ -188,7 +188,7 @@ export interface VolumeSnapshot {
   readonly formerId?: string;
   /** The disk space that the files took, which is less than their size if they are sparse. */
   readonly allocatedBytes?: number;
-  /** True for the volume's newest verified backup, and false for the one that its latest verification failed on. */
+  /** True if it has passed a verification. False if its volume's latest verification failed on it. */
   readonly verified?: boolean;
 }
 

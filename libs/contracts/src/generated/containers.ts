@@ -151,7 +151,7 @@ export interface VolumeCopyRecord {
   readonly generation: number;
   /** When it stopped being the current copy. Unset while it is. */
   readonly retiredAtMs?: number;
-  /** The ID of the restore that replaced it. */
+  /** The ID of the operation that an undo takes back by returning to it, or "adoption". */
   readonly replacedBy?: string;
   /** Its stamp has been written. */
   readonly stamped: boolean;

@@ -261,6 +261,8 @@ export {
   GOOD_TAG,
   isSnapshot,
   latestSnapshot,
+  PROOF_TAG,
+  provesTag,
   RECEIPT_TAG,
   type RepositorySnapshot,
   setOf,

@@ -3,19 +3,20 @@ import type { VolumeCopyRecord, VolumePin } from '@skep/contracts';
 
 const RECORDS_MAX = 10;
 
-/** In `replacedBy`: a user chose another copy, without knowing that it was newer. */
+/** In `replacedBy`: another copy was chosen, although this one may have writes which that lacks. */
 export const ADOPTION = 'adoption';
 
 /** What is stored beside a copy's data directory. */
-export type CopyStamp = Pick<VolumeCopyRecord, 'identity' | 'generation' | 'retiredAtMs'>;
+export type CopyStamp = Pick<VolumeCopyRecord, 'identity' | 'generation' | 'retiredAtMs' | 'replacedBy'>;
 
 /** How a copy becomes the current one. */
 export interface Succession {
   readonly nodeId: string;
   readonly identity: string;
   readonly nowMs: number;
-  /** The restore that installs it. */
-  readonly restoreId?: string | undefined;
+  /** For the record of the copy that was current, and for that of the data which is set aside. */
+  readonly replacedBy?: string | undefined;
+  readonly asideReplacedBy?: string | undefined;
   /** The volume that has taken the data which the node had under the volume's name. */
   readonly asideName?: string | undefined;
   /** The name that the new copy had on the node before. */
@@ -47,10 +48,12 @@ export function retiredRecords(pin: VolumePin, nowMs: number, replacedBy?: strin
 
 /** The records after a move or a restore. `pin` is as it was before. */
 export function succeededRecords(pin: VolumePin, next: Succession): readonly VolumeCopyRecord[] {
-  const { nodeId, identity, nowMs, asideName, formerName } = next;
-  const former = retiredRecords(pin, nowMs, next.restoreId).flatMap((one) => {
+  const { nodeId, identity, nowMs, asideName, asideReplacedBy, formerName } = next;
+  const mark = asideReplacedBy === undefined ? {} : { replacedBy: asideReplacedBy };
+  const former = retiredRecords(pin, nowMs, next.replacedBy).flatMap((one) => {
     if (one.nodeId !== nodeId) return [one];
-    if (one.name === pin.id) return asideName === undefined ? [] : [{ ...one, name: asideName, stamped: false }];
+    if (one.name === pin.id)
+      return asideName === undefined ? [] : [{ ...one, ...mark, name: asideName, stamped: false }];
     return one.name === formerName ? [] : [one];
   });
   return [{ nodeId, name: pin.id, identity, generation: nextGeneration(pin, nowMs), stamped: false }, ...former];
@@ -114,17 +117,23 @@ export function replacedCopyOf(pin: VolumePin | undefined): VolumeCopyRecord | u
   return formerCopiesOf(pin).find(({ replacedBy }) => replacedBy !== undefined && replacedBy !== ADOPTION);
 }
 
-export function formatStamp({ identity, generation, retiredAtMs }: CopyStamp): string {
-  return JSON.stringify({ version: 1, identity, generation, retiredAtMs });
+export function formatStamp({ identity, generation, retiredAtMs, replacedBy }: CopyStamp): string {
+  return JSON.stringify({ version: 1, identity, generation, retiredAtMs, replacedBy });
 }
 
 /** Undefined for anything but a stamp. */
 export function parseStamp(text: string): CopyStamp | undefined {
   const isTime = (value: unknown): value is number => Number.isSafeInteger(value);
+  const isId = (value: unknown): value is string => typeof value === 'string' && /^\w{0,64}$/.test(value);
   try {
-    const { identity, generation, retiredAtMs } = JSON.parse(text) as Readonly<Record<string, unknown>>;
-    if (typeof identity !== 'string' || !/^\w{0,64}$/.test(identity) || !isTime(generation)) return undefined;
-    return { identity, generation, ...(isTime(retiredAtMs) && { retiredAtMs }) };
+    const { identity, generation, retiredAtMs, replacedBy } = JSON.parse(text) as Readonly<Record<string, unknown>>;
+    if (!isId(identity) || !isTime(generation)) return undefined;
+    return {
+      identity,
+      generation,
+      ...(isTime(retiredAtMs) && { retiredAtMs }),
+      ...(isId(replacedBy) && { replacedBy }),
+    };
   } catch {
     return undefined;
   }

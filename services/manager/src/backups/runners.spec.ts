@@ -247,8 +247,11 @@ describe('a backup', () => {
 
   it('keeps the verified backup and those of a former volume, each with its set', async () => {
     const world = await aBackedUpWorld(policy());
-    const contents = () => world.repository.snapshots.map(({ data }) => data).sort();
+    const contents = () =>
+      world.repository.snapshots.flatMap(({ data, tags }) => (tags.includes('proof') ? [] : data)).sort();
     await world.verify().settle();
+    // As after a restore of the cluster's state.
+    for (const pin of world.pins) world.put('pin', { ...pin, backup: { ...pin.backup, verification: {} } });
     for (const number of [2, 3]) {
       world.write(number);
       await world.backUp().settle();
@@ -333,6 +336,18 @@ describe('a restore', () => {
     expect(dataOf(world.source)).toEqual(version(1));
   });
 
+  it('is judged by a service that a deploy gives the volumes during the stop', async () => {
+    const world = Object.assign(await aBackedUpWorld(), { worksWith: (data) => data !== 'data 1' });
+    world.restore();
+    world.onStep = () => {
+      if (world.operation.phase !== 'installing' || world.store.view.get('service', anId('db')) === undefined) return;
+      world.store.seed({ action: 'remove', kind: 'service', id: anId('db') });
+      world.addService('renamed', VOLUMES);
+    };
+    await world.finish();
+    expect(world.operation.unhealthy).toContain('renamed is not healthy');
+  });
+
   it('is refused before it writes, if the data does not fit', async () => {
     const world = await aBackedUpWorld();
     world.source.roomBytes = 5;
@@ -346,7 +361,7 @@ describe('a restore', () => {
 it('a verification that fails is a problem until one succeeds', async () => {
   const world = Object.assign(await aBackedUpWorld(), { worksWith: (data) => data !== 'data 1' });
   await world.verify().settle();
-  expect(world.problems()).toEqual(['The last verification of volume data failed']);
+  expect(world.problems()).toEqual(VOLUMES.map((name) => `The last verification of volume ${name} failed`));
   const restore = (snapshot) => () =>
     refuseDoubtfulDefault(world.store.view, { name: 'data', source: '', snapshot }, world.backups('data')[0]);
   expect(restore('')).toThrow('has failed its verification');
@@ -354,4 +369,15 @@ it('a verification that fails is a problem until one succeeds', async () => {
   await world.backUp().settle();
   await world.verify().finish();
   expect([world.problems(), world.operation.notes]).toEqual([[], [expect.stringContaining('passed its health check')]]);
+});
+
+it('a verification gives way when its node is down, and does not blame the backup', async () => {
+  const world = (await aBackedUpWorld()).verify();
+  await world.clock.advance(1_000);
+  world.source.isUp = false;
+  const node = world.store.view.get('node', world.source.nodeId);
+  world.put('node', { ...node, status: { ...node.status, state: 'down' } });
+  await world.clock.advance(1_000);
+  expect(world.pins[0].backup.verification).toEqual({ error: expect.stringContaining('is down') });
+  await world.stop();
 });

@@ -1,6 +1,6 @@
 // Fills an operation's staging volumes from a backup, for a restore and for a verification.
 import { mustExist } from '@skep/base';
-import type { VolumeSnapshot } from '@skep/contracts';
+import type { VolumeOperation, VolumeSnapshot } from '@skep/contracts';
 import { currentCopyOf, isSnapshot, latestSnapshot, setOf, shortSnapshotId, toVolumeSnapshots } from '@skep/objects';
 import { withFreeSpace } from '../volume-data/checks/free-space.ts';
 import { ALL_XATTRS, WRITE_CAPABILITIES } from '../volume-data/helper-containers/helper-spec.ts';
@@ -39,7 +39,8 @@ export async function fillStaging(run: OperationRun, turns: RepositoryTurns): Pr
     const staged = await findSnapshots(run, restic);
     const { volume } = toRestoreParameters(operation);
     const named = mustExist(staged.get(volume), "the named volume's snapshot");
-    await run.save({ parameters: { snapshot: named.id } });
+    const ids = operation.volumes.map((name) => (staged.get(name)?.volume === name ? staged.get(name)?.id : ''));
+    await run.save({ parameters: { snapshot: named.id, snapshots: ids.join(' ') } });
     const sizes = [...new Set(staged.values())].map(({ sizeBytes, allocatedBytes = sizeBytes }) =>
       Math.min(sizeBytes, allocatedBytes),
     );
@@ -50,6 +51,11 @@ export async function fillStaging(run: OperationRun, turns: RepositoryTurns): Pr
     );
     return staged;
   });
+}
+
+/** The volume's own backup that `fillStaging` has used. */
+export function stagedSnapshotIdOf({ volumes, parameters }: VolumeOperation, volume: string): string | undefined {
+  return parameters['snapshots']?.split(' ')[volumes.indexOf(volume)] || undefined;
 }
 
 async function findSnapshots(run: OperationRun, restic: Restic): Promise<StagedSnapshots> {

@@ -45,7 +45,8 @@ export function adoptBackup(
 /** An operation that was running has long ended. Continuing it would replace newer data with older. */
 function withoutOperation(pin: VolumePin, nowMs: number): VolumePin {
   if (pin.operation === undefined) return pin;
-  return withEndedOperation(pin, { state: 'cancelled', error: '', needsCleanup: true }, nowMs);
+  const error = "The cluster's state was saved while it ran, and has been restored since, so its outcome is unknown.";
+  return withEndedOperation(pin, { state: 'failed', error, needsCleanup: true }, nowMs);
 }
 
 /** The backup's cluster. A store without one is no backup. */

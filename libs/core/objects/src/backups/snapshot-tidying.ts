@@ -4,7 +4,8 @@ import { RETENTION_PERIODS } from './backup-policy.ts';
 import {
   confirmationsIn,
   GOOD_TAG,
-  isSnapshot,
+  PROOF_TAG,
+  provesTag,
   RECEIPT_TAG,
   type RepositorySnapshot,
   runTagOf,
@@ -34,7 +35,6 @@ export interface RetentionRule {
   /** Of the current copy. Backups of any other never expire. Undefined if it is not known. */
   readonly identity: string | undefined;
   readonly stack: string | undefined;
-  readonly verifiedId: string | undefined;
   /** Its retention is to be applied now. */
   readonly isDue: boolean;
 }
@@ -52,16 +52,18 @@ export function findUntagged(
   });
 }
 
-/** The cluster's snapshots that never became good, and its receipts that are no longer needed. */
+/** The cluster's snapshots that never became good, and its receipts and proofs that are no longer needed. */
 export function findDebris(snapshots: readonly RepositorySnapshot[], clusterId: string): readonly string[] {
   const own = ownOf(snapshots, clusterId);
   const untagged = new Set(own.filter(({ tags }) => !tags.includes(GOOD_TAG)).map(runTagOf));
+  const provable = new Set(snapshots.map(provesTag));
+  const isDebris = (one: RepositorySnapshot): boolean => {
+    if (one.tags.includes(PROOF_TAG)) return !one.tags.some((tag) => provable.has(tag));
+    if (one.tags.includes(RECEIPT_TAG)) return ![...confirmationsIn([one]).keys()].some((run) => untagged.has(run));
+    return !one.tags.includes(GOOD_TAG);
+  };
   return withConfirmedTags(own)
-    .filter((one) =>
-      one.tags.includes(RECEIPT_TAG)
-        ? ![...confirmationsIn([one]).keys()].some((run) => untagged.has(run))
-        : !one.tags.includes(GOOD_TAG),
-    )
+    .filter(isDebris)
     .map(({ id }) => id);
 }
 
@@ -76,7 +78,7 @@ export function findExpired(series: readonly Dated[], retention: BackupRetention
 
 /**
  * The backups of volumes that have expired. Snapshots that were taken in one stop expire together, when no volume's
- * rule keeps any of them. `snapshots` are those of one cluster.
+ * rule keeps any of them. `snapshots` are those of one cluster, oldest first.
  */
 export function findExpiredBackups(
   snapshots: readonly VolumeSnapshot[],
@@ -84,11 +86,11 @@ export function findExpiredBackups(
 ): readonly string[] {
   const byVolume = Map.groupBy(snapshots, ({ volume }) => volume);
   const expired = new Set(
-    [...rules].flatMap(([volume, { retention, identity, stack, verifiedId }]) => {
+    [...rules].flatMap(([volume, { retention, identity, stack }]) => {
       const series = (byVolume.get(volume) ?? []).filter(
         (one) => (one.identity ?? '') === identity && one.stack === stack,
       );
-      const verified = series.find((one) => isSnapshot(one, verifiedId));
+      const verified = series.findLast((one) => one.verified === true);
       return findExpired(series, retention).filter((id) => id !== verified?.id);
     }),
   );

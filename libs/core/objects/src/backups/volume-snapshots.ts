@@ -6,6 +6,8 @@ import { BACKUP_METHODS } from './backup-policy.ts';
 export const GOOD_TAG = 'good';
 /** On a small snapshot that confirms others. Writing it needs no exclusive lock, unlike tagging them. */
 export const RECEIPT_TAG = 'receipt';
+/** On a small snapshot that says which others have passed a verification. Restored cluster state would not know. */
+export const PROOF_TAG = 'proof';
 
 const SHORT_ID_LENGTH = 8;
 
@@ -53,6 +55,11 @@ export function confirmationTag(runId: string, sizeBytes: number, fileCount: num
   return `confirms=${runId}:${sizeBytes}:${fileCount}`;
 }
 
+/** A proof's tag for one snapshot. Tagging the snapshot does not change it. */
+export function provesTag({ id, formerId = id }: Pick<RepositorySnapshot, 'id' | 'formerId'>): string {
+  return snapshotTag('proves', formerId);
+}
+
 /** By run tag, the tags that the receipts among the snapshots confirm. */
 export function confirmationsIn(snapshots: readonly RepositorySnapshot[]): ReadonlyMap<string, readonly string[]> {
   const tags = snapshots.flatMap((one) => (one.tags.includes(RECEIPT_TAG) ? one.tags : []));
@@ -72,8 +79,10 @@ export function withConfirmedTags(snapshots: readonly RepositorySnapshot[]): rea
 
 /** The complete backups of volumes, oldest first. */
 export function toVolumeSnapshots(snapshots: readonly RepositorySnapshot[]): readonly VolumeSnapshot[] {
+  const proven = new Set(snapshots.flatMap(({ tags }) => (tags.includes(PROOF_TAG) ? tags : [])));
   return withConfirmedTags(snapshots)
     .flatMap((one) => toVolumeSnapshot(one) ?? [])
+    .map((one) => (proven.has(provesTag(one)) ? { ...one, verified: true } : one))
     .sort((a, b) => a.takenAtMs - b.takenAtMs);
 }
 

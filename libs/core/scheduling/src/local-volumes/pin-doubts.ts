@@ -1,5 +1,5 @@
 // Restored cluster state may name a copy that has been replaced since. The nodes' stamps decide.
-import type { VolumePin } from '@skep/contracts';
+import type { VolumeCopyRecord, VolumePin } from '@skep/contracts';
 import {
   type CopyStamp,
   currentCopyOf,
@@ -15,6 +15,8 @@ import { pinAt, placeOfPin } from './pin-changes.ts';
 /** A node's copy of a volume. */
 export interface FoundCopy {
   readonly nodeId: string;
+  /** Data that was set aside has a name of its own. */
+  readonly name: string;
   readonly stamp: CopyStamp | undefined;
   readonly createdAtMs: number;
 }
@@ -38,10 +40,11 @@ export function resolveDoubt(
 ): VolumePin {
   const { doubt, ...settled } = pin;
   if (doubt === undefined) return pin;
-  const pinned = copies.find(({ nodeId }) => nodeId === pin.nodeId);
+  const named = copies.filter(({ name }) => name === pin.id);
+  const pinned = named.find(({ nodeId }) => nodeId === pin.nodeId);
   const retiredAtMs = pinned?.stamp?.retiredAtMs;
   const wasReplaced = retiredAtMs !== undefined && retiredAtMs >= (currentCopyOf(pin)?.generation ?? 0);
-  const rivals = copies.filter((copy) => copy !== pinned && mayBeNewer(pin, copy, doubt.sinceMs));
+  const rivals = named.filter((copy) => copy !== pinned && mayBeNewer(pin, copy, doubt.sinceMs));
   const [rival] = rivals;
   const adopt = `"swarmctl volume adopt ${pin.id} NODE"`;
   const inConflict = (conflict: string): VolumePin => ({ ...pin, doubt: { ...doubt, conflict } });
@@ -52,13 +55,17 @@ export function resolveDoubt(
     );
   }
   if (rival === undefined)
-    return isComplete && (pinned !== undefined || doubt.conflict === '') ? withStampOf(settled, pinned) : pin;
+    return isComplete && (pinned !== undefined || doubt.conflict === '') ? withStamps(settled, copies) : pin;
   const wasRemoved = pinned === undefined && answeredNodeIds.includes(pin.nodeId);
   const successor = rivals.length === 1 ? rival.stamp : undefined;
   if (successor !== undefined && (wasRemoved || (wasReplaced && successor.generation >= retiredAtMs))) {
-    const former = pinned?.stamp && { nodeId: pin.nodeId, name: pin.id, ...pinned.stamp, stamped: true };
-    const moved = pinAt(view, pin.id, rival.nodeId, { created: true });
-    return withStampOf(withCopyRecords(moved, [...(former ? [former] : []), ...formerCopiesOf(pin)]), rival);
+    return withStamps(pinAt(view, pin.id, rival.nodeId, { created: true }), copies);
+  }
+  if (pinned === undefined && rivals.length === 1 && hostnameIn(view, rival.nodeId) === pin.hostname) {
+    return inConflict(
+      `Its node ${pin.hostname} has joined again as a new node. To use the copy there, run ` +
+        `"swarmctl volume adopt ${pin.id} ${rival.nodeId}".`,
+    );
   }
   const places = rivals.map(
     ({ nodeId, stamp, createdAtMs }) =>
@@ -75,10 +82,21 @@ function mayBeNewer(pin: VolumePin, { stamp, createdAtMs }: FoundCopy, sinceMs: 
   return stamp.retiredAtMs === undefined && stamp.generation > (currentCopyOf(pin)?.generation ?? 0);
 }
 
-/** A restore in place changes the stamp, and not the node. */
-function withStampOf(pin: VolumePin, copy: FoundCopy | undefined): VolumePin {
-  const stamp = copy?.stamp;
-  const isLater = stamp !== undefined && stamp.generation > (currentCopyOf(pin)?.generation ?? 0);
-  if (!isLater || stamp.retiredAtMs !== undefined) return pin;
-  return withCopyRecords(pin, [{ nodeId: pin.nodeId, name: pin.id, ...stamp, stamped: true }, ...formerCopiesOf(pin)]);
+/** The pin with the records that the stamps have added to, or changed since. */
+function withStamps(pin: VolumePin, copies: readonly FoundCopy[]): VolumePin {
+  const stamped = copies.flatMap(({ nodeId, name, stamp }) =>
+    stamp ? [{ nodeId, name, ...stamp, stamped: true }] : [],
+  );
+  const isPinned = ({ nodeId, name }: VolumeCopyRecord): boolean => nodeId === pin.nodeId && name === pin.id;
+  const known = currentCopyOf(pin);
+  const later = stamped.find(
+    (one) => isPinned(one) && one.retiredAtMs === undefined && one.generation > (known?.generation ?? 0),
+  );
+  const current = later ?? known;
+  const retired = stamped.filter((one) => !isPinned(one) && one.retiredAtMs !== undefined);
+  const others = formerCopiesOf(pin).filter(
+    (one) => !retired.some(({ nodeId, name }) => nodeId === one.nodeId && name === one.name),
+  );
+  const former = [...retired, ...others].sort((a, b) => (b.retiredAtMs ?? 0) - (a.retiredAtMs ?? 0));
+  return stamped.length === 0 ? pin : withCopyRecords(pin, [...(current ? [current] : []), ...former]);
 }

@@ -28,9 +28,8 @@ export function planVerification(
   return { kind: 'change', change, result: () => ({ operation, snapshot }) };
 }
 
-/** The snapshot with what the verifications of its volume have found. */
+/** The repository records only the verifications that have succeeded. */
 export function withVerdict(view: StoreView, snapshot: VolumeSnapshot): VolumeSnapshot {
-  const { verified, failedSnapshotId } = view.get('pin', snapshot.volume)?.backup?.verification ?? {};
-  if (isSnapshot(snapshot, failedSnapshotId)) return { ...snapshot, verified: false };
-  return isSnapshot(snapshot, verified?.snapshotId) ? { ...snapshot, verified: true } : snapshot;
+  const { failedSnapshotId } = view.get('pin', snapshot.volume)?.backup?.verification ?? {};
+  return isSnapshot(snapshot, failedSnapshotId) ? { ...snapshot, verified: false } : snapshot;
 }

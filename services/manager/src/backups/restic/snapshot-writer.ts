@@ -1,4 +1,5 @@
-import { confirmationTag, RECEIPT_TAG, snapshotTag } from '@skep/objects';
+import type { VolumeSnapshot } from '@skep/contracts';
+import { confirmationTag, PROOF_TAG, provesTag, RECEIPT_TAG, snapshotTag } from '@skep/objects';
 import { ALL_XATTRS, READ_CAPABILITIES } from '../../volume-data/helper-containers/helper-spec.ts';
 import { Interruption } from '../../volume-data/operation-errors.ts';
 import { writeChunk } from '../command-streams.ts';
@@ -11,7 +12,6 @@ export const DATA_PATH = '/data';
 /** Where a dump is. */
 export const DUMP_FILE = 'dump';
 const HOST = 'skep';
-const RECEIPT_FILE = 'receipt';
 /** The volume's users wait for the final pass, so it does not sit out an outage of the storage. */
 const FINAL_RETRIES_MAX = 10;
 const MARK_LINE = 'skep-mark ';
@@ -112,7 +112,14 @@ export class SnapshotWriter {
     const confirmations = drafts.map(({ runId, sizeBytes, fileCount }) => confirmationTag(runId, sizeBytes, fileCount));
     const text = Buffer.from(`${drafts.map(({ snapshotId }) => snapshotId).join('\n')}\n`);
     const tags = [RECEIPT_TAG, snapshotTag('cluster', clusterId), ...confirmations];
-    await this.saveStream(RECEIPT_FILE, () => [text], { tags });
+    await this.saveStream(RECEIPT_TAG, () => [text], { tags });
+  }
+
+  /** Records that the snapshots have passed a verification. */
+  async prove(clusterId: string, snapshots: readonly VolumeSnapshot[]): Promise<void> {
+    const text = Buffer.from(`${snapshots.map(({ id }) => id).join('\n')}\n`);
+    const tags = [PROOF_TAG, snapshotTag('cluster', clusterId), ...snapshots.map(provesTag)];
+    await this.saveStream(PROOF_TAG, () => [text], { tags });
   }
 
   /** `call.command` goes before restic's. */

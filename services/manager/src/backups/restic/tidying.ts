@@ -66,8 +66,7 @@ function expiredIn(
   const rules = [...volumesWithPolicies(view)].map(([name, { policy }]): readonly [string, RetentionRule] => {
     const pin = view.get('pin', name);
     const identity = pin !== undefined && pin.copies === undefined ? '' : currentCopyOf(pin)?.identity;
-    const verifiedId = pin?.backup?.verification?.verified?.snapshotId;
-    return [name, { retention: policy.retention, identity, stack: pin?.stack, verifiedId, isDue: due.includes(name) }];
+    return [name, { retention: policy.retention, identity, stack: pin?.stack, isDue: due.includes(name) }];
   });
   const own = toVolumeSnapshots(snapshots).filter((one) => one.clusterId === clusterId);
   const stateTags = ['state', GOOD_TAG, snapshotTag('cluster', clusterId)];

@@ -1,4 +1,4 @@
-import { formatStamp, parseStamp } from '@skep/objects';
+import { formatStamp, parseStamp, replacedCopyOf } from '@skep/objects';
 import { withDoubt } from '@skep/scheduling';
 import { describe, expect, it } from 'vitest';
 import { VolumeWorld } from '../../../testing/volume-world.ts';
@@ -46,6 +46,12 @@ describe('after a restore of the state, a pin', () => {
   ])('waits for a user if %s', async (_, copies, conflict) => {
     const world = await restoredWith(copies);
     expect(world.pins[0].doubt.conflict).toContain(conflict);
+    await world.stop();
+  });
+
+  it('learns which copy a later restore has replaced', async () => {
+    const world = await restoredWith({ source: { ...RETIRED, replacedBy: 'op' }, target: LATER });
+    expect(replacedCopyOf(world.pins[0])).toMatchObject({ nodeId: world.source.nodeId, replacedBy: 'op' });
     await world.stop();
   });
 

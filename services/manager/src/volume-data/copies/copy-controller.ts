@@ -4,6 +4,7 @@ import {
   currentCopyOf,
   deepEqual,
   formerCopiesOf,
+  VOLUME_COPY_OF_LABEL,
   withCopyRecords,
   withIdentifiedCopy,
 } from '@skep/objects';
@@ -14,9 +15,11 @@ import type { NodeEngine } from '../../pool/node-engine.ts';
 import { DirtyKeys } from '../../reconcile/dirty-keys.ts';
 import { proposeChanges } from '../../reconcile/propose-changes.ts';
 import { runHelper } from '../helper-containers/helper-container.ts';
+import { OPERATION_LABEL } from '../helper-containers/helper-spec.ts';
 import { OperationFailure } from '../operation-errors.ts';
+import { operationsOf } from '../operations/operation-records.ts';
 import type { VolumeDataContext } from '../volume-data-context.ts';
-import { VolumeNode } from '../volume-node.ts';
+import { type NodeVolume, VolumeNode } from '../volume-node.ts';
 import { directoryOfVolumes, type RunOnNode, readStamps, writeStamps } from './stamps.ts';
 
 /** How long a restored cluster waits for nodes that may have a newer copy, if no stamp speaks of one. */
@@ -24,6 +27,8 @@ export const SILENT_NODE_WAIT_MS = 30_000;
 const RETRY_MS = 2_000;
 /** While nothing is left but conflicts, failures and nodes that are away. A node's return ends the wait. */
 const SLOW_RETRY_MS = 60_000;
+/** How long the nodes of a restored cluster are searched for leftovers. Their workers first remove unknown tasks. */
+const SWEEP_MS = 5 * 60_000;
 const NODE_DEADLINE_MS = 30_000;
 const HELPER_ID = 'copies';
 
@@ -33,6 +38,7 @@ export class CopyController implements Runnable {
   private readonly context: VolumeDataContext;
   private readonly helperOn: (engine: NodeEngine, signal: AbortSignal) => RunOnNode;
   private startedAtMs = 0;
+  private sweepsUntilMs = 0;
 
   constructor(context: VolumeDataContext, helperOn?: CopyController['helperOn']) {
     this.context = context;
@@ -58,9 +64,11 @@ export class CopyController implements Runnable {
         if (dirty.take().size > 0) activeAtMs = clock.monotonicMs();
         await this.resolveDoubts(signal);
         await this.stampCopies(signal);
+        const isSweeping = clock.monotonicMs() < this.sweepsUntilMs;
+        if (isSweeping) await this.sweep(signal);
         const isRecent = clock.monotonicMs() - activeAtMs <= SILENT_NODE_WAIT_MS + RETRY_MS;
         const timeout = { clock, durationMs: isRecent ? RETRY_MS : SLOW_RETRY_MS };
-        await dirty.wait(store.view.list('pin').some(hasWork) ? timeout : undefined, signal);
+        await dirty.wait(isSweeping || store.view.list('pin').some(hasWork) ? timeout : undefined, signal);
       }
     } finally {
       unsubscribe();
@@ -73,16 +81,18 @@ export class CopyController implements Runnable {
       .list('pin')
       .filter(({ doubt, operation }) => doubt !== undefined && operation === undefined);
     if (pins.length === 0) return;
+    this.sweepsUntilMs ||= clock.monotonicMs() + SWEEP_MS;
     const names = new Set(pins.map(({ id }) => id));
     const answers = await this.onEach(pool.engines(), signal, async (engine, within) => {
-      const volumes = (await new VolumeNode(engine, within).list()).filter(({ name }) => names.has(name));
+      const volumes = (await new VolumeNode(engine, within).list()).filter((one) => names.has(originOf(one)));
       const stamps = await readStamps(this.helperOn(engine, within), volumes).catch((error: unknown) => {
         // A node that cannot run the helper has never written a stamp.
         if (error instanceof OperationFailure) return undefined;
         throw error;
       });
-      const found = volumes.map(({ name, createdAtMs }): FoundCopy & { name: string } => {
-        return { name, nodeId: engine.nodeId, createdAtMs, stamp: stamps?.get(name) };
+      const found = volumes.map((volume): FoundCopy & { readonly origin: string } => {
+        const { name, createdAtMs } = volume;
+        return { origin: originOf(volume), name, nodeId: engine.nodeId, createdAtMs, stamp: stamps?.get(name) };
       });
       return { nodeId: engine.nodeId, found };
     });
@@ -90,7 +100,7 @@ export class CopyController implements Runnable {
       answers.length === store.view.count('node') || clock.monotonicMs() - this.startedAtMs >= SILENT_NODE_WAIT_MS;
     const copies = Map.groupBy(
       answers.flatMap(({ found }) => found),
-      ({ name }) => name,
+      ({ origin }) => origin,
     );
     const answeredNodeIds = answers.map(({ nodeId }) => nodeId);
     const changed = pins.flatMap((pin) => {
@@ -98,6 +108,21 @@ export class CopyController implements Runnable {
       return deepEqual(resolved, pin) ? [] : [resolved];
     });
     await proposeChanges(store, changed.map(pinWrite), logger);
+  }
+
+  /** Removes the staging volumes and helpers of operations that a restored state has never heard of. */
+  private async sweep(signal: AbortSignal): Promise<void> {
+    const { store, pool } = this.context;
+    await this.onEach(pool.engines(), signal, async (engine, within) => {
+      const node = new VolumeNode(engine, within);
+      for (const { name, labels } of await node.list()) {
+        const id = labels[OPERATION_LABEL];
+        const isKnown = store.view.list('pin').some((pin) => operationsOf(pin).some((one) => one.id === id));
+        if (id === undefined || isKnown || !name.startsWith('skep-staging-')) continue;
+        for (const helper of await node.helpersOf(id)) await node.removeHelper(helper);
+        await node.removeIfUnused(name);
+      }
+    });
   }
 
   private async stampCopies(signal: AbortSignal): Promise<void> {
@@ -179,6 +204,10 @@ export class CopyController implements Runnable {
     );
     return results.flatMap((one) => one);
   }
+}
+
+function originOf({ name, labels }: NodeVolume): string {
+  return labels[VOLUME_COPY_OF_LABEL] ?? name;
 }
 
 function hasWork(pin: VolumePin): boolean {

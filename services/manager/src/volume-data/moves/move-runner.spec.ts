@@ -198,9 +198,24 @@ describe('a move whose service does not work on the target', () => {
     ]);
   });
 
-  it('is followed by a move back if the service has written there', async () => {
+  it("returns to the source's copy, and keeps the target's, if the service only wrote there while it failed", async () => {
     const world = aFailingMove();
     world.target.written.add('data');
+    await world.finish();
+    expect(world.running.map(({ nodeId }) => nodeId)).toEqual([world.source.nodeId]);
+    expect([world.pins[0].history.items.length, world.target.volumes.has('wal')]).toEqual([1, true]);
+  });
+
+  it('is followed by a move back if the service has served and written there', async () => {
+    const world = aFailingMove();
+    world.target.written.add('data');
+    world.store.subscribe(({ events }) => {
+      for (const { kind, object } of events) {
+        if (kind !== 'task' || object.status.state !== 'failed' || 'runningSinceMs' in object.status) continue;
+        const status = { ...object.status, runningSinceMs: object.status.timestampMs - 2_000 };
+        queueMicrotask(() => world.put('task', { ...object, status }));
+      }
+    });
     await world.finish();
     const [back, failed] = world.pins[0].history.items;
     expect(failed.error).toContain('is being moved back');

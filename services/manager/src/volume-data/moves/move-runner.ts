@@ -23,7 +23,8 @@ export const LIVE_PASSES_MAX = 3;
  * Moves volumes with rsync. Its parameters are:
  * - `mark`: staged files whose source has not changed since this time are correct, and on disk;
  * - `labels`: the labels of each volume, as JSON;
- * - `returnId`: the ID of the move that is to take the volumes back when this one has failed.
+ * - `returnId`: the ID of the move that is to take the volumes back when this one has failed;
+ * - `returns`: set in that move.
  */
 export class MoveRunner implements OperationRunner {
   readonly kind = 'move';
@@ -44,7 +45,8 @@ export class MoveRunner implements OperationRunner {
   conclude(pin: VolumePin, { state, volumes, sourceNodeId, endedAtMs, parameters }: VolumeOperation): VolumePin {
     const id = parameters['returnId'];
     if (id === undefined || state !== 'failed') return pin;
-    const { operation } = startOperation([pin], { id, kind: 'move', nowMs: endedAtMs, targetNodeId: sourceNodeId });
+    const request = { id, kind: 'move', nowMs: endedAtMs, targetNodeId: sourceNodeId } as const;
+    const { operation } = startOperation([pin], { ...request, parameters: { returns: 'true' } });
     return { ...pin, operation: { ...operation, volumes } };
   }
 
@@ -151,9 +153,15 @@ async function refuseLosses(run: OperationRun): Promise<void> {
   if (loss !== undefined) throw new OperationFailure(loss);
 }
 
-function oldCopyNotes({ view, operation: { volumes, sourceNodeId, unhealthy } }: OperationRun): readonly string[] {
+function oldCopyNotes({
+  view,
+  operation: { volumes, sourceNodeId, unhealthy, parameters },
+}: OperationRun): readonly string[] {
   const node = view.get('node', sourceNodeId)?.description?.hostname;
   if (node === undefined) return [];
+  if (unhealthy !== undefined && parameters['returns'] !== undefined) {
+    return [`To return to the data from before both moves, run "swarmctl volume restore --undo ${volumes[0]}".`];
+  }
   if (unhealthy !== undefined) return [`The old copy stays on node ${node}.`];
   return [
     `The old copy stays on node ${node}. Remove it with "swarmctl volume rm --node ${node} ${volumes.join(' ')}".`,

@@ -1,7 +1,7 @@
 // The end of a move or a restore: the staged data goes into service, and stays only if the services work with it.
-import type { VolumePin } from '@skep/contracts';
-import { copyRecordsOf, currentCopyOf, hostnameIn, succeededRecords, withCopyRecords } from '@skep/objects';
-import { pinAt } from '@skep/scheduling';
+import type { Task, VolumePin } from '@skep/contracts';
+import { ADOPTION, copyRecordsOf, currentCopyOf, hostnameIn, succeededRecords, withCopyRecords } from '@skep/objects';
+import { pinAt, tasksMounting } from '@skep/scheduling';
 import { OperationFailure } from '../operation-errors.ts';
 import type { OperationRun } from './operation-run.ts';
 import { isInPhase, mustFinish } from './phases.ts';
@@ -11,6 +11,8 @@ import { awaitStopped, resumeUsers } from './volume-users.ts';
 
 /** Stamps are written in the background. This covers a node that answers. */
 const STAMP_WAIT_MS_MAX = 10_000;
+/** A task that ended sooner never came up. */
+const SERVED_MS_MIN = 1_000;
 
 /** What a volume's staged data is. */
 export interface StagedVolume {
@@ -67,7 +69,9 @@ async function switchPins(
       nodeId,
       nowMs,
       identity: staged(pin.id).identity ?? currentCopyOf(pin)?.identity ?? id,
-      restoreId: kind === 'restore' ? id : undefined,
+      replacedBy: kind === 'restore' ? id : undefined,
+      // What a move back replaces is the last data that the service is known to work with.
+      asideReplacedBy: operation.parameters['returns'] === undefined ? undefined : id,
       asideName: setAside.includes(pin.id) ? asideNameOf(operation, pin.id) : undefined,
       formerName: stagedNameOf(operation, pin.id),
     });
@@ -105,14 +109,8 @@ async function revert(run: OperationRun): Promise<void> {
   const { kind, volumes, targetNodeId, parameters } = operation;
   await awaitStopped(run, 'stop');
   if (kind === 'move' && parameters['unchanged'] === undefined) {
-    if (await hasChangedSinceInstall(run)) {
-      await run.save({ parameters: { before: '', returnId: run.context.random.objectId() } });
-      // Only another move can take the new writes back. The runner starts it.
-      throw new OperationFailure(
-        `${parameters['failure']} The volume is being moved back. ` +
-          `Follow that with "swarmctl volume wait ${volumes[0]}".`,
-      );
-    }
+    if (await hasChangedSinceInstall(run))
+      return hasServedOnTarget(run) ? failForReturnMove(run) : leaveWrittenCopy(run);
     await run.save({ parameters: { unchanged: 'true' } });
   }
   if (run.isReachable(targetNodeId) || targetNodeId === operation.sourceNodeId) await uninstallStaging(run);
@@ -129,6 +127,39 @@ async function revert(run: OperationRun): Promise<void> {
     );
   });
   await resumeUsers(run);
+}
+
+/** Whether a client may have been told that a write was stored there. Without the tasks' history, it may. */
+function hasServedOnTarget({ view, operation: { volumes, targetNodeId, startedAtMs } }: OperationRun): boolean {
+  const tasks = volumes
+    .flatMap((name) => tasksMounting(view, name, targetNodeId))
+    .filter(({ meta }) => meta.createdAtMs >= startedAtMs);
+  const hasServed = ({ status: { runningSinceMs, timestampMs, appliedAtMs = timestampMs } }: Task): boolean =>
+    runningSinceMs !== undefined && appliedAtMs - runningSinceMs >= SERVED_MS_MIN;
+  return tasks.length === 0 || tasks.some(hasServed);
+}
+
+/** Only another move can take the new writes back. The runner starts it. */
+async function failForReturnMove(run: OperationRun): Promise<never> {
+  const { volumes, parameters } = run.operation;
+  await run.save({ parameters: { before: '', returnId: run.context.random.objectId() } });
+  throw new OperationFailure(
+    `${parameters['failure']} The volume is being moved back with what was written there. ` +
+      `Follow that with "swarmctl volume wait ${volumes[0]}".`,
+  );
+}
+
+/** A program that failed to start may have damaged the moved data, so the source's copy goes back into service. */
+async function leaveWrittenCopy(run: OperationRun): Promise<void> {
+  const { view, operation, context } = run;
+  const { id, sourceNodeId: nodeId } = operation;
+  const nowMs = context.clock.wallTimeMs();
+  const notes = [`The service did not start on node ${hostOfTarget(run)}. What it wrote there stays in a stale copy.`];
+  await run.save({ phase: 'reverted', stopsUsers: false, notes, parameters: { before: '' } }, (pin) => {
+    const identity = currentCopyOf(pin)?.identity ?? id;
+    const records = succeededRecords(pin, { nodeId, identity, nowMs, replacedBy: ADOPTION });
+    return withCopyRecords(pinAt(view, pin.id, nodeId, { created: true }), records);
+  });
 }
 
 function hostOfTarget({ view, operation }: OperationRun): string {

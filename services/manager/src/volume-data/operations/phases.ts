@@ -64,6 +64,7 @@ const PHASES = {
     copying: ON_TARGET,
     loading: ON_TARGET,
     checking: ON_TARGET,
+    finishing: ON_TARGET,
   },
 } as const satisfies Readonly<Record<OperationKind, Readonly<Record<string, PhaseRules>>>>;
 

@@ -1,4 +1,4 @@
-import { judgeMember, type Member, type MemberVerdict } from '@skep/orchestration';
+import { judgeMember, type Member, type MemberVerdict, membersOf } from '@skep/orchestration';
 import type { OperationRun } from './operation-run.ts';
 import { membersStoppedBy } from './stop-turn.ts';
 
@@ -17,7 +17,6 @@ export interface ServiceVerdict {
 /** Resolves when every replica that the operation stopped is healthy, or one is broken. */
 export async function awaitServices(run: OperationRun, isMonitored: boolean): Promise<ServiceVerdict> {
   const { clock } = run.context;
-  const members = membersStoppedBy(run.operation);
   // After an absence of the node or the leader, the replicas get their whole time again.
   let sinceMs = clock.wallTimeMs();
   let verdicts: readonly (MemberVerdict & { readonly member: Member })[] = [];
@@ -25,7 +24,10 @@ export async function awaitServices(run: OperationRun, isMonitored: boolean): Pr
     const nowMs = clock.wallTimeMs();
     if (run.operation.volumes.some((name) => !run.isReachable(run.view.get('pin', name)?.nodeId ?? '')))
       sinceMs = nowMs;
-    verdicts = members.map((member) => ({ ...judgeMember(run.view, member, { sinceMs, nowMs, isMonitored }), member }));
+    verdicts = membersNow(run).map((member) => ({
+      ...judgeMember(run.view, member, { sinceMs, nowMs, isMonitored }),
+      member,
+    }));
     return verdicts.some(({ kind }) => kind === 'broken') || verdicts.every(({ kind }) => kind !== 'pending');
   };
   await run.waitUntil(isDecided, Number.POSITIVE_INFINITY, POLL_MS);
@@ -45,4 +47,13 @@ export async function awaitServices(run: OperationRun, isMonitored: boolean): Pr
     isRegression,
     notes: describe('excused', 'waits'),
   };
+}
+
+/** A deploy during the stop may have given the volumes to another service. */
+function membersNow({ view, operation }: OperationRun): readonly Member[] {
+  const stopped = membersStoppedBy(operation);
+  const added = membersOf(view, operation.volumes).filter(
+    ({ serviceId }) => !stopped.some((one) => one.serviceId === serviceId),
+  );
+  return [...stopped, ...added.map((member) => ({ ...member, wasServing: false }))];
 }

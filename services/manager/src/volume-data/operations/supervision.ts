@@ -62,6 +62,9 @@ export async function watchOperation(run: OperationRun): Promise<Error | undefin
 function findAbsence({ view, operation }: OperationRun, nodeId: string, awayMs: number): string | undefined {
   const name = hostnameIn(view, nodeId);
   if (view.get('node', nodeId) === undefined) return `Node ${name} has left the cluster. Choose another node.`;
+  // It would keep the volume from being restored on another node.
+  const givesWay = operation.verifies === true && view.get('node', nodeId)?.status.state === 'down';
+  if (givesWay) return `Node ${name} is down, so nothing is known about the backup. Try again.`;
   if (awayMs < awayLimitMs(operation) || mustFinish(operation)) return undefined;
   const problem = `Node ${name} was unreachable for ${awayLimitMs(operation) / 1000} s`;
   return `${problem}. Try again when "swarmctl node ls" shows it as ready.`;
