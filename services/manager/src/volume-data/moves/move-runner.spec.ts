@@ -198,7 +198,7 @@ describe('a move whose service does not work on the target', () => {
     ]);
   });
 
-  it("returns to the source's copy, and keeps the target's, if the service only wrote there while it failed", async () => {
+  it("returns to the source's copy and keeps the target's, if the service wrote but never served", async () => {
     const world = aFailingMove();
     world.target.written.add('data');
     await world.finish();
