@@ -28,6 +28,7 @@ const PRUNE_PERIOD_MS = 7 * 24 * 3_600_000;
 const SLEEP_MS_MAX = 60_000;
 /** After the repository was found locked or in use. */
 const TIDY_RETRY_MS = 20_000;
+const TIDY_RETRY_MS_MAX = 10 * 60_000;
 const PRUNE_RETRY_MS = 10 * 60_000;
 /** A stalled storage must not hold up the backups that wait for a prune, or the next backup of the state. */
 const PRUNE_DEADLINE_MS = 5 * 3_600_000;
@@ -46,6 +47,7 @@ export class RepositoryUpkeep implements Runnable {
   readonly name = 'backup-repository';
   private readonly context: UpkeepContext & LockContext;
   private readonly notBeforeMs = { tidy: 0, prune: 0 };
+  private tidyPauseMs = TIDY_RETRY_MS;
   /** The node whose backup of the state is not tagged yet. */
   private untidyNodeId: string | undefined;
 
@@ -137,9 +139,11 @@ export class RepositoryUpkeep implements Runnable {
       const engine = pool.engines().find((one) => one.nodeId === nodeId) ?? (isOwn ? undefined : pool.engines()[0]);
       const due = pins.filter(({ backup }) => backup?.retentionDue === true).map(({ id }) => id);
       if (engine === undefined || !(await this.tidy(engine, due, signal)).isComplete) {
-        this.notBeforeMs.tidy = clock.monotonicMs() + TIDY_RETRY_MS;
+        this.notBeforeMs.tidy = clock.monotonicMs() + this.tidyPauseMs;
+        this.tidyPauseMs = Math.min(2 * this.tidyPauseMs, TIDY_RETRY_MS_MAX);
         continue;
       }
+      this.tidyPauseMs = TIDY_RETRY_MS;
       if (nodeId === this.untidyNodeId) this.untidyNodeId = undefined;
       const tidied = pins.map(({ backup: { untidy: _, retentionDue: __, ...backup } = {}, ...pin }) => ({
         ...pin,

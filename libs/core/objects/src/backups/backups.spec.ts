@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { toBackupRetention, validateBackupPolicy } from './backup-policy.ts';
 import { computeScheduleStep, isBackupOverdue } from './backup-schedule.ts';
 import { findRepositoryProblem, parseBackupCredentials, parseBackupPassword } from './backup-settings.ts';
-import { findExpired } from './snapshot-tidying.ts';
+import { findDebris, findExpired, findUntagged } from './snapshot-tidying.ts';
 import { chooseSnapshot, findTakeoverProblem, GOOD_TAG, toVolumeSnapshots, volumeTags } from './volume-snapshots.ts';
 
 const at = (time) => Date.parse(`2026-03-${time}Z`);
@@ -106,6 +106,20 @@ describe('the snapshots of a volume', () => {
     const found = toVolumeSnapshots([snapshot('a', 1, {}, [GOOD_TAG, 'size=5', '%=%']), snapshot('b', 2, {}, [])]);
     expect(found).toEqual([{ ...facts, id: 'a', takenAtMs: 1, sizeBytes: 5, fileCount: 0 }]);
     expect(volumeTags(facts).join()).not.toMatch(/,good/);
+  });
+
+  it('count once by a receipt, also if tagging has left the untagged one behind', () => {
+    const draft = snapshot('a', 1, {}, ['run=r']);
+    const receipt = { id: 'b', takenAtMs: 2, tags: ['receipt', 'cluster=c1', 'run=s', 'confirms=r:5:1'] };
+    const tagged = snapshot('c', 1, {}, ['run=r', GOOD_TAG]);
+    const stateOf = (...all) => [
+      toVolumeSnapshots(all).map(({ id }) => id),
+      findUntagged(all, 'c1').map(({ id }) => id),
+      findDebris(all, 'c1'),
+    ];
+    expect(stateOf(draft, receipt)).toEqual([['a'], ['a'], []]);
+    expect(stateOf(draft, receipt, tagged)).toEqual([['c'], [], ['a']]);
+    expect(stateOf(receipt, tagged)).toEqual([['c'], [], ['b']]);
   });
 
   it('hold back a schedule only while all of them are from another cluster', () => {

@@ -60,13 +60,19 @@ export function provesTag({ id, formerId = id }: Pick<RepositorySnapshot, 'id' |
   return snapshotTag('proves', formerId);
 }
 
-/** By run tag, the tags that the receipts among the snapshots confirm. */
+/**
+ * By run tag, the tags that the receipts among the snapshots confirm. restic tags a snapshot by saving another and
+ * deleting it. If only the deletion has failed, the one that is left over is not confirmed.
+ */
 export function confirmationsIn(snapshots: readonly RepositorySnapshot[]): ReadonlyMap<string, readonly string[]> {
   const tags = snapshots.flatMap((one) => (one.tags.includes(RECEIPT_TAG) ? one.tags : []));
+  const tagged = new Set(snapshots.filter((one) => one.tags.includes(GOOD_TAG)).map(runTagOf));
   return new Map(
     tags.flatMap((tag) => {
       const [, run, size, files] = /^confirms=(\w+):(\d+):(\d+)$/.exec(tag) ?? [];
-      return run === undefined ? [] : [[`run=${run}`, [GOOD_TAG, `size=${size}`, `files=${files}`]] as const];
+      return run === undefined || tagged.has(`run=${run}`)
+        ? []
+        : [[`run=${run}`, [GOOD_TAG, `size=${size}`, `files=${files}`]] as const];
     }),
   );
 }
