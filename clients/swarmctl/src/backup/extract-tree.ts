@@ -14,7 +14,7 @@ export function isPlainName(name: string): boolean {
 }
 
 /**
- * Creates the directory `target` from an archive whose names start with `root.path`. Every entry is created anew, in a
+ * Creates the directory `target` from an archive whose names start with `root.path`. Every entry is a new one, in a
  * directory that this call has created, so nothing is written through a link. Returns the number of special files,
  * which it leaves out.
  */

@@ -1,8 +1,8 @@
 import { formatBytes } from '@skep/compose/values';
 import type { BackupSchedule, LocalVolume, LocalVolumeCopy, VerifiedBackup } from '@skep/contracts';
+import { shortSnapshotId } from '@skep/objects';
 import { describeAge } from './age.ts';
 import { renderPairs, renderTable } from './table.ts';
-import { shortId } from './volume-snapshots.ts';
 
 export const LOCAL_VOLUME_HEADER = [
   'NAME',
@@ -90,7 +90,7 @@ function lastVerified({ verified }: LocalVolume, nowMs: number): string {
   if (verified === undefined) return 'none';
   const { snapshotId, takenAtMs, verifiedAtMs } = verified;
   const times = `taken ${describeAge(takenAtMs, nowMs)}, verified ${describeAge(verifiedAtMs, nowMs)}`;
-  return `${shortId(snapshotId)}, ${times} (${proofOf(verified)})`;
+  return `${shortSnapshotId(snapshotId)}, ${times} (${proofOf(verified)})`;
 }
 
 function withFailure({ verificationFailed }: LocalVolume, text: string): string {

@@ -1,17 +1,16 @@
 import { formatBytes } from '@skep/compose/values';
 import type { VolumeSnapshot } from '@skep/contracts';
+import { shortSnapshotId } from '@skep/objects';
 import { describeAge } from './age.ts';
 import type { Listing } from './format.ts';
 
-/** As restic shows it. */
-const SHORT_ID_LENGTH = 8;
 const HEADER = ['ID', 'VOLUME', 'TAKEN', 'METHOD', 'FILES', 'SIZE', 'VERIFIED'];
 
 /** The table names clusters only if the backups come from several. */
 export function snapshotListing(snapshots: readonly VolumeSnapshot[]): Listing {
   const hasClusters = new Set(snapshots.map(({ clusterId }) => clusterId)).size > 1;
   const rows = snapshots.map(({ id, volume, takenAtMs, method, fileCount, sizeBytes, verified, clusterId }) => [
-    shortId(id),
+    shortSnapshotId(id),
     volume,
     formatTime(takenAtMs),
     method,
@@ -26,11 +25,7 @@ export function snapshotListing(snapshots: readonly VolumeSnapshot[]): Listing {
 
 /** "backup 4f1c9a02, taken 2026-01-05T03:00:00Z (6 hours ago)" */
 export function describeSnapshot({ id, takenAtMs }: VolumeSnapshot, nowMs: number): string {
-  return `backup ${shortId(id)}, taken ${formatTime(takenAtMs)} (${describeAge(takenAtMs, nowMs)})`;
-}
-
-export function shortId(id: string): string {
-  return id.slice(0, SHORT_ID_LENGTH);
+  return `backup ${shortSnapshotId(id)}, taken ${formatTime(takenAtMs)} (${describeAge(takenAtMs, nowMs)})`;
 }
 
 export function formatTime(atMs: number): string {

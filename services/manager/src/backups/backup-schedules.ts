@@ -6,7 +6,7 @@ import type { ChangeEvent, StoreView } from '@skep/store';
 import type { KeyedDecision, KeyedPlan } from '../reconcile/keyed-controller.ts';
 import { isAway } from '../volume-data/moves/move-refusals.ts';
 import {
-  busyRefusal,
+  firstBusyRefusal,
   startOperation,
   withEndedOperation,
   writePins,
@@ -112,7 +112,7 @@ function computeBackup(pass: Pass, pin: VolumePin, policy: VolumeBackupPolicy | 
   if (set.some(({ operation, doubt }) => operation !== undefined || doubt?.conflict === '')) return later();
   if (step.kind === 'miss') return later(withStatus(failed(obstacle ?? step.error), step.status));
   // It stays due, and starts if the obstacle goes in time.
-  const refusal = obstacle ?? set.map(busyRefusal).find((one) => one !== undefined);
+  const refusal = obstacle ?? firstBusyRefusal(set);
   if (refusal !== undefined) return later(failed(refusal));
   const parameters = fromBackupParameters({ ...request, method: methodOfSet(view, set, policy.method) });
   const { operation } = startOperation(set, { id: newId(), kind: 'backup', nowMs, parameters });
@@ -138,8 +138,7 @@ function computeVerification(pass: Pass, pin: VolumePin, policy: VolumeBackupPol
   if (step.kind === 'begin' || isCovered || pin.backup?.succeededAtMs === undefined)
     return { pins: [handled], untilMs };
   const set = verifiedSetOf(view, pin, policy.method).map((one) => (one.id === pin.id ? handled : pass.latest(one)));
-  if (backupObstacleOf(view, pin) !== undefined || set.some((one) => busyRefusal(one) !== undefined))
-    return { untilMs };
+  if (backupObstacleOf(view, pin) !== undefined || firstBusyRefusal(set) !== undefined) return { untilMs };
   const request = { id: newId(), kind: 'verification', nowMs, targetNodeId: pin.nodeId } as const;
   const { operation } = startOperation(set, { ...request, parameters: { volume: pin.id } });
   return { pins: set.map((one) => ({ ...one, operation })), untilMs };

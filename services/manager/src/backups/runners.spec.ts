@@ -201,7 +201,7 @@ describe('a backup', () => {
     expect(world.repository.snapshots.map(({ tags }) => tags.includes('good'))).toEqual([true, true, true, true]);
   });
 
-  it('is not held up by stuck backups of other volumes', async () => {
+  it('is not blocked by stuck backups of other volumes', async () => {
     const world = aWorld();
     const stuck = ['a', 'b', 'c', 'd', 'e'];
     world.repository.stalls = ({ volumes }) => stuck.includes(volumes?.[0].name);

@@ -1,5 +1,5 @@
 import { present } from '@skep/compose/values';
-import { BACKUP_METHODS } from '@skep/objects';
+import { BACKUP_METHODS, shortSnapshotId } from '@skep/objects';
 import type { Command } from 'commander';
 import { CliError } from '../../cli/cli-error.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
@@ -9,7 +9,7 @@ import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { READ } from '../../client/listing.ts';
 import { REPOSITORY_CALL } from '../../client/repository-call.ts';
 import { checkListFormat, LIST_FORMATS, type ListFlags, printListing } from '../../output/format.ts';
-import { describeSnapshot, formatTime, shortId, snapshotListing } from '../../output/volume-snapshots.ts';
+import { describeSnapshot, formatTime, snapshotListing } from '../../output/volume-snapshots.ts';
 import { FlagReader } from '../../spec/flag-reader.ts';
 import { followOperation, mustBeHealthy, nounOf } from '../../wait/volume-operation.ts';
 
@@ -53,7 +53,7 @@ Examples:
       warn(terminal, ...warnings);
       if (flags.detach === true) return;
       const ended = await followOperation(connection, operation, terminal, flags);
-      printLine(terminal.out, shortId(ended.parameters['snapshot'] ?? ''));
+      printLine(terminal.out, shortSnapshotId(ended.parameters['snapshot'] ?? ''));
       mustBeHealthy(ended);
     });
   });

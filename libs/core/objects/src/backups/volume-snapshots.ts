@@ -20,7 +20,7 @@ export interface RepositorySnapshot {
   readonly tags: readonly string[];
 }
 
-/** Which volume a snapshot is wanted of, and by whom. */
+/** The volume whose snapshot is requested, and who requests it. */
 export interface SnapshotQuery {
   readonly volume: string;
   readonly clusterId: string;

@@ -1,10 +1,9 @@
 import { isInScope, volumeScopeDenial } from '@skep/access';
-import type { BackupSettings, BackupsMethods, Node, VolumeOperation, VolumePin } from '@skep/contracts';
+import type { BackupSettings, BackupsMethods, Node, VolumeOperation } from '@skep/contracts';
 import { repositoryDirectoryOf } from '@skep/objects';
 import { type CallContext, RpcError, type RpcHandlers } from '@skep/ports';
 import { LEVEL_OF_TASK_PINS, LEVEL_OF_VOLUME_COPIES, type StoreView } from '@skep/store';
 import { volumesWithPolicies } from '../../backups/volume-policies.ts';
-import type { NodeEngine } from '../../pool/node-engine.ts';
 import { OperationFailure } from '../../volume-data/operation-errors.ts';
 import { kindOf } from '../../volume-data/operations/phases.ts';
 import { VolumeNode } from '../../volume-data/volume-node.ts';
@@ -16,7 +15,7 @@ import type { VolumeDataDependencies } from '../base/volume-data-dependencies.ts
 import { resolvePin } from '../volume-operations/resolve-pin.ts';
 import { planBackup } from './backup-plan.ts';
 import { fileFetcher } from './file-fetch.ts';
-import { RepositoryQueries } from './repository-queries.ts';
+import { enginesFor, RepositoryQueries } from './repository-queries.ts';
 import { checkRestoredVolume, planRestore, refuseDoubtfulDefault, resolveSnapshot } from './restore-plan.ts';
 import { restoreTargets } from './restore-target.ts';
 import { computeSettings, hasSameAccess, planSettings } from './settings-plan.ts';
@@ -29,9 +28,6 @@ export function backupHandlers(
 ): RpcHandlers<BackupsMethods> {
   const { store, clock, random, guard, pool, selfNodeId } = dependencies;
   const queries = new RepositoryQueries(dependencies);
-  /** The volume's own node first. */
-  const enginesFor = (pin: VolumePin | undefined): readonly NodeEngine[] =>
-    pool.engines().toSorted((a, b) => Number(b.nodeId === pin?.nodeId) - Number(a.nodeId === pin?.nodeId));
   /** Restic's failures and malformed secrets become errors of the call. */
   const handle =
     <Request, Response>(run: (request: Request, context: CallContext, view: StoreView) => Promise<Response>) =>
@@ -69,7 +65,7 @@ export function backupHandlers(
 
     listVolumeBackups: handle(async ({ name }, context, view) => {
       const pin = view.get('pin', name);
-      const { snapshots } = await queries.list(name, enginesFor(pin), context.signal);
+      const { snapshots } = await queries.list(name, enginesFor(pool, pin), context.signal);
       const principal = guard.principalOf(context);
       const isFailure = (one: VolumeOperation): boolean =>
         kindOf(one) === 'backup' && one.state === 'failed' && one.endedAtMs > (pin?.backup?.succeededAtMs ?? 0);
@@ -87,7 +83,7 @@ export function backupHandlers(
     verifyVolume: handle(async ({ name, snapshot: reference }, context, view) => {
       refuseBelowLevel(view, LEVEL_OF_VOLUME_COPIES, 'verify a backup');
       const principal = guard.principalOf(context);
-      const engines = enginesFor(resolvePin(view, principal, name)).filter(
+      const engines = enginesFor(pool, resolvePin(view, principal, name)).filter(
         ({ node }) => node.spec.availability === 'active',
       );
       const { snapshots, engine } = await queries.list(name, engines, context.signal);

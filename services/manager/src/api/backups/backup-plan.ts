@@ -6,7 +6,7 @@ import { backupObstacleOf } from '../../backups/backup-schedules.ts';
 import { backupSetOf, methodOfSet } from '../../backups/backup-sets.ts';
 import { fromBackupParameters } from '../../backups/operation-parameters.ts';
 import { policyOf } from '../../backups/volume-policies.ts';
-import { busyRefusal, startOperation } from '../../volume-data/operations/operation-records.ts';
+import { firstBusyRefusal, startOperation } from '../../volume-data/operations/operation-records.ts';
 import { deny } from '../base/errors.ts';
 import type { WritePlan } from '../base/store-access.ts';
 import { resolvePin } from '../volume-operations/resolve-pin.ts';
@@ -38,7 +38,7 @@ export function planBackup(
     );
   }
   const set = backupSetOf(view, pin, method);
-  const refusal = backupObstacleOf(view, pin) ?? set.map(busyRefusal).find((one) => one !== undefined);
+  const refusal = backupObstacleOf(view, pin) ?? firstBusyRefusal(set);
   if (refusal !== undefined) throw new RpcError('failed-precondition', refusal);
   const parameters = fromBackupParameters({
     volume: pin.id,

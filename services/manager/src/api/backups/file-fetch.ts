@@ -2,6 +2,7 @@ import { posix } from 'node:path';
 import { hasRole } from '@skep/access';
 import type { BackupsMethods, FetchBackupFilesResponse, FetchedPath, VolumeSnapshot } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api';
+import { shortSnapshotId } from '@skep/objects';
 import { RpcError, type RpcHandlers, type StreamOutput } from '@skep/ports';
 import { LEVEL_OF_TASK_PINS } from '@skep/store';
 import { TrailedCommand } from '../../backups/command-streams.ts';
@@ -15,7 +16,7 @@ import type { StoreAccess } from '../base/store-access.ts';
 import type { VolumeDataDependencies } from '../base/volume-data-dependencies.ts';
 import { resolvePin } from '../volume-operations/resolve-pin.ts';
 import { nodeFilesDenial } from './backup-plan.ts';
-import type { RepositoryQueries } from './repository-queries.ts';
+import { enginesFor, type RepositoryQueries } from './repository-queries.ts';
 import { resolveSnapshot } from './restore-plan.ts';
 
 /** Each runs a container for as long as its client reads. Admins are not held to this. */
@@ -51,10 +52,7 @@ export function fileFetcher(
     }
     runningCount += 1;
     try {
-      const engines = pool
-        .engines()
-        .toSorted((a, b) => Number(b.nodeId === pin?.nodeId) - Number(a.nodeId === pin?.nodeId));
-      const { snapshots, engine } = await queries.list(name, engines, signal);
+      const { snapshots, engine } = await queries.list(name, enginesFor(pool, pin), signal);
       const snapshot = resolveSnapshot(view, principal, { name, snapshot: reference, node: '', source: '' }, snapshots);
       const restic = (): Restic => new Restic(engine, repositoryOf(view), random.objectId(), { signal });
       await sendContents(restic(), await findPath(restic(), snapshot, relative, signal), out, signal);
@@ -87,7 +85,7 @@ export async function findPath(
   const isDump = snapshot.method === 'dump';
   const path = isDump ? `/${relative || DUMP_FILE}` : posix.join(DATA_PATH, relative);
   const name = path === DATA_PATH ? snapshot.volume : posix.basename(path);
-  const subject = `backup ${snapshot.id.slice(0, 8)} of volume "${snapshot.volume}"`;
+  const subject = `backup ${shortSnapshotId(snapshot.id)} of volume "${snapshot.volume}"`;
   const decoder = new TextDecoder();
   let rest = '';
   // restic lists a directory before its entries, which need not be read.

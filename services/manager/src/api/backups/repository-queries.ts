@@ -1,9 +1,10 @@
 import { Permits } from '@skep/adapter-system';
-import type { BackupSettings, VolumeSnapshot } from '@skep/contracts';
+import type { BackupSettings, VolumePin, VolumeSnapshot } from '@skep/contracts';
 import { toVolumeSnapshots } from '@skep/objects';
 import { onAnyNode, ResticUnavailable } from '../../backups/restic/any-node.ts';
 import { repositoryOf } from '../../backups/restic/repository.ts';
 import { Restic, ResticFailure } from '../../backups/restic/restic.ts';
+import type { EnginePool } from '../../pool/engine-pool.ts';
 import type { NodeEngine } from '../../pool/node-engine.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 
@@ -67,4 +68,9 @@ export class RepositoryQueries {
       onAnyNode(engines, (engine) => work(new Restic(engine, repository, random.objectId(), { signal }))),
     );
   }
+}
+
+/** The engines to ask about a volume's backups: its own node first. */
+export function enginesFor(pool: EnginePool, pin: VolumePin | undefined): readonly NodeEngine[] {
+  return pool.engines().toSorted((a, b) => Number(b.nodeId === pin?.nodeId) - Number(a.nodeId === pin?.nodeId));
 }

@@ -1,6 +1,14 @@
 import { isInScope, objectDenial, type Principal, serviceCommandDenial, volumeNameDenial } from '@skep/access';
 import type { RestoreVolumeRequest, RestoreVolumeResponse, Service, VolumePin, VolumeSnapshot } from '@skep/contracts';
-import { chooseSnapshot, currentCopyOf, EMPTY_META, mountsVolume, STACK_LABEL, setOf } from '@skep/objects';
+import {
+  chooseSnapshot,
+  currentCopyOf,
+  EMPTY_META,
+  mountsVolume,
+  STACK_LABEL,
+  setOf,
+  shortSnapshotId,
+} from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import { newerCopyOffer, servicesMounting } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
@@ -186,8 +194,8 @@ function loaderOf(
     if (name !== volume && servicesMounting(view, name).length === 0) return undefined;
     throw new RpcError(
       'failed-precondition',
-      `The backup ${id.slice(0, 8)} is a dump, and no service has a restore command for the volume "${name}". ` +
-        'Deploy the stack with x-backup.restore first. ' +
+      `The backup ${shortSnapshotId(id)} is a dump, and no service has a restore command for the volume ` +
+        `"${name}". Deploy the stack with x-backup.restore first. ` +
         `To get the dump as a file, run "swarmctl volume restore --from ${volume} NEW_VOLUME".`,
     );
   }

@@ -4,7 +4,7 @@ import { RpcError } from '@skep/ports';
 import { LEVEL_OF_VOLUME_COPIES, type StoreView } from '@skep/store';
 import { restoredLabels } from '../../backups/operation-parameters.ts';
 import { standaloneRefusal, targetRefusal } from '../../volume-data/moves/move-refusals.ts';
-import { busyRefusal, startOperation } from '../../volume-data/operations/operation-records.ts';
+import { firstBusyRefusal, startOperation } from '../../volume-data/operations/operation-records.ts';
 import { refuseBelowLevel } from '../base/errors.ts';
 import type { WritePlan } from '../base/store-access.ts';
 import { resolvePin } from '../volume-operations/resolve-pin.ts';
@@ -39,7 +39,7 @@ export function planUndo(
   const volumes = pins.map((one) => one.id);
   const isMove = node.id !== pin.nodeId;
   const refusal =
-    pins.map(busyRefusal).find((one) => one !== undefined) ??
+    firstBusyRefusal(pins) ??
     (isMove ? (standaloneRefusal(view, volumes) ?? targetRefusal(view, volumes, node)) : undefined);
   if (refusal !== undefined) throw new RpcError('failed-precondition', refusal);
   const request = { id, kind: 'restore', nowMs, targetNodeId: node.id } as const;

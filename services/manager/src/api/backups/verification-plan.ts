@@ -5,7 +5,7 @@ import { RpcError } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import { verifiedSetOf } from '../../backups/backup-sets.ts';
 import { verifiedServiceOf } from '../../backups/verification-runner.ts';
-import { busyRefusal, startOperation } from '../../volume-data/operations/operation-records.ts';
+import { firstBusyRefusal, startOperation } from '../../volume-data/operations/operation-records.ts';
 import { deny } from '../base/errors.ts';
 import type { WritePlan } from '../base/store-access.ts';
 import { resolvePin } from '../volume-operations/resolve-pin.ts';
@@ -21,7 +21,7 @@ export function planVerification(
   const service = verifiedServiceOf(view, pin.id);
   deny(service && serviceCommandDenial(view, principal, service));
   const set = verifiedSetOf(view, pin, snapshot.method);
-  const refusal = set.map(busyRefusal).find((one) => one !== undefined);
+  const refusal = firstBusyRefusal(set);
   if (refusal !== undefined) throw new RpcError('failed-precondition', refusal);
   const parameters = { volume: pin.id, snapshot: snapshot.id };
   const { operation, change } = startOperation(set, { id, kind: 'verification', nowMs, targetNodeId, parameters });

@@ -117,8 +117,9 @@ export class CopyController implements Runnable {
       const node = new VolumeNode(engine, within);
       for (const { name, labels } of await node.list()) {
         const id = labels[OPERATION_LABEL];
+        if (id === undefined || !name.startsWith('skep-staging-')) continue;
         const isKnown = store.view.list('pin').some((pin) => operationsOf(pin).some((one) => one.id === id));
-        if (id === undefined || isKnown || !name.startsWith('skep-staging-')) continue;
+        if (isKnown) continue;
         for (const helper of await node.helpersOf(id)) await node.removeHelper(helper);
         await node.removeIfUnused(name);
       }

@@ -56,6 +56,11 @@ export function busyRefusal({ id, operation, doubt }: VolumePin): string | undef
   return `The volume "${id}" may have changed its node since the cluster's state was saved. ${remedy}`;
 }
 
+/** The refusal for the first busy volume of a set. */
+export function firstBusyRefusal(pins: readonly VolumePin[]): string | undefined {
+  return pins.map(busyRefusal).find((refusal) => refusal !== undefined);
+}
+
 /** Where the volume's data is, or is going. */
 export function destinationOf({ nodeId, operation }: VolumePin): string {
   return (operation?.verifies === true ? '' : operation?.targetNodeId) || nodeId;
