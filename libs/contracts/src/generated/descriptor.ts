@@ -3673,6 +3673,31 @@ export const descriptor = {
          "options": {
           "proto3_optional": true
          }
+        },
+        "stalls": {
+         "type": "NodeStalls",
+         "id": 760
+        }
+       }
+      },
+      "NodeStalls": {
+       "fields": {
+        "items": {
+         "rule": "repeated",
+         "type": "NodeStall",
+         "id": 1
+        }
+       }
+      },
+      "NodeStall": {
+       "fields": {
+        "endedAtMs": {
+         "type": "int64",
+         "id": 1
+        },
+        "downMs": {
+         "type": "int64",
+         "id": 2
         }
        }
       },
@@ -4092,6 +4117,11 @@ export const descriptor = {
          "oneof": [
           "stopReason"
          ]
+        },
+        "_standsInFor": {
+         "oneof": [
+          "standsInFor"
+         ]
         }
        },
        "fields": {
@@ -4199,6 +4229,13 @@ export const descriptor = {
         "serviceLabels": {
          "type": "ServiceLabels",
          "id": 51
+        },
+        "standsInFor": {
+         "type": "string",
+         "id": 760,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -6488,6 +6525,16 @@ export const descriptor = {
          "oneof": [
           "ipv6Address"
          ]
+        },
+        "_mayBeStalled": {
+         "oneof": [
+          "mayBeStalled"
+         ]
+        },
+        "_evictionDelayMs": {
+         "oneof": [
+          "evictionDelayMs"
+         ]
         }
        },
        "fields": {
@@ -6510,6 +6557,20 @@ export const descriptor = {
         "ipv6Address": {
          "type": "string",
          "id": 5,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "mayBeStalled": {
+         "type": "bool",
+         "id": 760,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "evictionDelayMs": {
+         "type": "int64",
+         "id": 761,
          "options": {
           "proto3_optional": true
          }

@@ -31,6 +31,21 @@ export interface Node {
   readonly usableSinceAtMs?: number;
   /** When the drain began. Unset if the node is not draining. */
   readonly drainStartedAtMs?: number;
+  /** Unset if it has never returned from a stall. Needs feature level 10. */
+  readonly stalls?: NodeStalls;
+}
+
+export interface NodeStalls {
+  /** The ten latest, oldest first. */
+  readonly items: readonly NodeStall[];
+}
+
+/** A time of at most five minutes in which a node was down without having announced it. */
+export interface NodeStall {
+  /** When the node returned. */
+  readonly endedAtMs: number;
+  /** How long it was down. It had been silent for the grace period before that. */
+  readonly downMs: number;
 }
 
 export type JobRunCause =
@@ -257,6 +272,11 @@ export interface Task {
    * them.
    */
   readonly serviceLabels?: ServiceLabels;
+  /**
+   * The task on a down node that this one was created to replace. That task is not told to stop until this one serves,
+   * and stays if its node returns first. Needs feature level 10.
+   */
+  readonly standsInFor?: string;
 }
 
 export interface ServiceLabels {

@@ -520,6 +520,8 @@ export type {
   JoinTokens,
   Network,
   Node,
+  NodeStall,
+  NodeStalls,
   Relocation,
   RestartRecord,
   RetiredRoot,

@@ -185,6 +185,16 @@ export interface NodeStatus {
    * IPv4.
    */
   readonly ipv6Address?: string;
+  /**
+   * Set during the first minute of a node that is down only because it fell silent. Its tasks stay in load balancing
+   * if their service has no others. Needs feature level 10.
+   */
+  readonly mayBeStalled?: boolean;
+  /**
+   * How long after `since_at_ms` its tasks are replaced at the earliest. Set if most nodes went down together with it.
+   * Needs feature level 10.
+   */
+  readonly evictionDelayMs?: number;
 }
 
 export interface Platform {

@@ -125,6 +125,9 @@ export const LEVEL_OF_STARTING_PEERS = 10;
  */
 export const LEVEL_OF_VOLUME_COPIES = 10;
 
+/** A task on a down node keeps its desired state until its replacement serves, and nodes record their stalls. */
+export const LEVEL_OF_STALLS = 10;
+
 /** The level assumed for a member that reports none. Managers at level 1 did not report their level. */
 export const FEATURE_LEVEL_UNSAID = 1;
 
