@@ -138,6 +138,7 @@ export function describeObject({ kind, object }: AnyObject): { readonly name: st
   }
 }
 
-function noteOf({ status, holdReason }: Task): string {
+function noteOf({ status, holdReason, stranded }: Task): string {
+  if (stranded === true) return 'its node is down';
   return (status.error || holdReason || status.warning || '').slice(0, NOTE_LENGTH_MAX);
 }

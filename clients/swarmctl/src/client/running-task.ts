@@ -36,9 +36,9 @@ export function containerOf({ nodeId, status }: Task): TaskContainer | undefined
   return containerId === '' ? undefined : { nodeId, containerId };
 }
 
-/** A container that is still waiting for its health check counts too, after the healthy ones. */
+/** A container that is still waiting for its health check counts too, after the healthy ones. A down node's is last. */
 function firstRunning(tasks: readonly Task[], reference: string, service: string): TaskContainer {
-  const rank = ({ status }: Task): number => (status.state === 'running' ? 0 : 1);
+  const rank = ({ status, stranded }: Task): number => (stranded === true ? 2 : status.state === 'running' ? 0 : 1);
   const [first] = tasks
     .filter(({ status, desiredState }) => ['running', 'starting'].includes(status.state) && desiredState === 'running')
     .sort((a, b) => rank(a) - rank(b) || a.slot - b.slot)

@@ -89,7 +89,8 @@ function slotKey(task: Task): string {
 }
 
 /** What is wrong comes before what is waited for. */
-function errorOf({ status, stopReason, holdReason }: Task): string {
+function errorOf({ status, stopReason, holdReason, stranded }: Task): string {
+  if (stranded === true) return 'its node is down';
   return (
     status.error || (stopReason ?? holdReason ?? (status.warning === undefined ? '' : `warning: ${status.warning}`))
   );

@@ -4122,6 +4122,11 @@ export const descriptor = {
          "oneof": [
           "standsInFor"
          ]
+        },
+        "_stranded": {
+         "oneof": [
+          "stranded"
+         ]
         }
        },
        "fields": {
@@ -4233,6 +4238,13 @@ export const descriptor = {
         "standsInFor": {
          "type": "string",
          "id": 760,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "stranded": {
+         "type": "bool",
+         "id": 761,
          "options": {
           "proto3_optional": true
          }

@@ -277,6 +277,11 @@ export interface Task {
    * and stays if its node returns first. Needs feature level 10.
    */
   readonly standsInFor?: string;
+  /**
+   * Set while its node is down and its replacement does not serve yet. It does not count as a replica, and its status
+   * is the last one that its node reported. Needs feature level 10.
+   */
+  readonly stranded?: boolean;
 }
 
 export interface ServiceLabels {

@@ -77,7 +77,9 @@ function holds(view: StoreView, other: Service, condition: DependencyCondition):
   if (isJob(other.spec.mode) && condition !== 'started') return hasSucceeded(other);
   const state = other.updateStatus?.state;
   if (condition !== 'completed' && (state === 'updating' || state === 'rollback-started')) return false;
-  const present = view.tasksOfService(other.id).filter((task) => isPresent(other, task));
+  const present = view
+    .tasksOfService(other.id)
+    .filter((task) => isPresent(other, task) && (task.stranded !== true || task.status.state === 'complete'));
   switch (condition) {
     case 'started':
       return isSkipped(other) || present.some((task) => task.status.state === 'complete' || isStarted(task));

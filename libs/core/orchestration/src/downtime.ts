@@ -4,7 +4,7 @@ import type { StoreView } from '@skep/store';
 import { MIGRATION_STOPPED, runningMigrationOf } from './migrations.ts';
 import { OverlapRoom } from './overlap-room.ts';
 import { updatedTasks } from './rolled-out.ts';
-import { ServiceContext } from './task-condition.ts';
+import { isUp, ServiceContext } from './task-condition.ts';
 
 /**
  * Warns if writing `after` stops a running migration, or all tasks behind its routes at once. `view` is from before the
@@ -17,9 +17,7 @@ export function downtimeWarning(view: StoreView, after: Service): string | undef
   const served = hostsOf(before);
   const hosts = hostsOf(after).filter((host) => served.includes(host));
   if (hosts.length === 0 || view.cluster()?.proxy?.enabled !== true) return undefined;
-  const running = view
-    .tasksOfService(after.id)
-    .filter(({ desiredState, status }) => desiredState === 'running' && status.state === 'running');
+  const running = view.tasksOfService(after.id).filter((task) => isUp(view, task));
   const count = Math.min(running.length, resolveReplicas(after.spec.mode) ?? Infinity);
   if (count === 0 || updatedTasks(view, after).length > 0) return undefined;
 

@@ -1,6 +1,6 @@
 import type { Node, Task } from '@skep/contracts';
 import { blockingFaultOf } from '@skep/objects';
-import { leavesAtShutdown, SHUTTING_DOWN } from './lost-node.ts';
+import { leavesAtShutdown, NODE_DOWN, SHUTTING_DOWN } from './lost-node.ts';
 import type { Slot } from './slot.ts';
 import { compareNewestFirst, type ServiceContext } from './task-condition.ts';
 
@@ -29,7 +29,7 @@ export function globalSlots(context: ServiceContext): Slot[] {
 export function purposeOf(context: ServiceContext, node: Node): Pick<Slot, 'purpose' | 'reason' | 'updatable'> {
   const stop = (reason: string) => ({ purpose: 'stop', reason, updatable: false }) as const;
   const isDown = node.status.state === 'down';
-  if (isDown && !context.keepsDownNode(node)) return stop('its node is down');
+  if (isDown && !context.keepsDownNode(node)) return stop(NODE_DOWN);
   if (leavesAtShutdown(context.service, node)) return stop(SHUTTING_DOWN);
   if (node.spec.availability === 'drain') return stop('its node is drained');
   // A node whose worker has not registered yet may still turn out to be eligible. A manager without a worker never gets

@@ -54,3 +54,5 @@ export { withSkippedRun } from './skip-run.ts';
 export { updateFailureOf } from './update-reasons.ts';
 export { MIGRATION_STOPPED, runningMigrationOf } from './migrations.ts';
 export { findAbsentPeer, judgeMember, type Member, type MemberVerdict, membersOf } from './volumes/volume-members.ts';
+export { durationText } from './duration-text.ts';
+export { isUp, ServiceContext } from './task-condition.ts';

@@ -26,7 +26,7 @@ export function* inKeepingOrder(
   const leaving: number[] = [];
   const idle: number[] = [];
   yield* inSteps(slots, ({ slot, tasks }) => {
-    const running = tasks.find((task) => context.worthOf(task) > 0);
+    const running = tasks.find((task) => task.stranded !== true && context.worthOf(task) > 0);
     const node = running === undefined ? undefined : context.nodeOf(running);
     if (running === undefined) idle.push(slot);
     else if (node === undefined || node.status.state === 'down' || context.departureOf(running) !== undefined) {

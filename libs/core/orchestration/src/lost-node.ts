@@ -27,9 +27,11 @@ export function fenceHorizonMs(task: Task): number {
 export function replacementDueAtMs(service: Service, node: Node, task?: Task): number {
   const { action, delayMs } = resolveNodeDownPolicy(service.spec);
   if (action === 'keep') return Number.POSITIVE_INFINITY;
-  return node.status.sinceAtMs + Math.max(delayMs, task === undefined ? 0 : fenceHorizonMs(task));
+  const { sinceAtMs, evictionDelayMs = 0 } = node.status;
+  return sinceAtMs + Math.max(delayMs, evictionDelayMs, task === undefined ? 0 : fenceHorizonMs(task));
 }
 
+export const NODE_DOWN = 'its node is down';
 export const SHUTTING_DOWN = 'its node is shutting down';
 
 /**

@@ -22,6 +22,7 @@ export function makeTask(context: ServiceContext, options: NewTaskOptions): Task
   const { name, labels } = service.spec.annotations;
   const spec = options.spec?.task ?? service.spec.task;
   const asksForLabels = Object.keys(labels).length > 0 && mayAskForLabels(spec.container);
+  const stranded = options.slot.tasks.find((other) => context.mayBeStranded(other));
   const task: Task = {
     id: context.newId(),
     // The store overwrites this when it applies the change.
@@ -41,6 +42,7 @@ export function makeTask(context: ServiceContext, options: NewTaskOptions): Task
   return {
     ...task,
     ...(asksForLabels ? { serviceLabels: { items: labels } } : {}),
+    ...(stranded === undefined ? {} : { standsInFor: stranded.id }),
     ...(options.startNotBeforeMs === undefined ? {} : { startNotBeforeMs: options.startNotBeforeMs }),
     ...(options.restarts === undefined ? {} : { restarts: options.restarts }),
     ...(options.holdReason === undefined ? {} : { holdReason: options.holdReason }),

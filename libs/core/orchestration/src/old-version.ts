@@ -16,7 +16,7 @@ export function findLostOldTask(
 ): Task | undefined {
   if (known.length < 2 || !keepsOldVersion(context)) return undefined;
   if (live.some((task) => context.isOutdated(task) || context.isServing(task))) return undefined;
-  const lost = known.findLast((task) => !isOrderedToStop(task) && context.isOutdated(task));
+  const lost = known.findLast((task) => !isOrderedToStop(task) && task.stranded !== true && context.isOutdated(task));
   // A rejected task would be rejected again, and a fenced one must not run twice.
   if (lost === undefined || lost.status.state === 'rejected' || lost.spec.fenceAfterMs !== undefined) return undefined;
   const wasTried = known.some(({ specVersion }) => specVersion > lost.specVersion);

@@ -2,6 +2,7 @@ import { assert } from '@skep/base';
 import type { Node, Service, Task } from '@skep/contracts';
 import { compareTaskStates } from '@skep/objects';
 import type { Change, Precondition, StoreAction } from '@skep/store';
+import { NODE_DOWN } from './lost-node.ts';
 import { isUnassigned } from './task-condition.ts';
 
 /**
@@ -9,6 +10,7 @@ import { isUnassigned } from './task-condition.ts';
  * - create: a new task is created in a slot.
  * - promote: a prepared task may start.
  * - hold: a task records why it is blocked from starting, or why its move was cancelled.
+ * - strand: a task on a down node stops counting as a replica, or counts again.
  * - stop: a task is told to stop.
  * - complete: a job's task has completed.
  * - forget: a task is told to stop, and will then be deleted.
@@ -17,7 +19,17 @@ import { isUnassigned } from './task-condition.ts';
  * - update: the service's update, or a run of a job, changes state.
  */
 export interface OrchestrationFact {
-  readonly kind: 'create' | 'promote' | 'hold' | 'stop' | 'complete' | 'forget' | 'delete' | 'orphan' | 'update';
+  readonly kind:
+    | 'create'
+    | 'promote'
+    | 'hold'
+    | 'strand'
+    | 'stop'
+    | 'complete'
+    | 'forget'
+    | 'delete'
+    | 'orphan'
+    | 'update';
   readonly serviceId: string;
   /** Empty for `update`. */
   readonly taskId: string;
@@ -100,6 +112,19 @@ export class ChangeDraft {
     return this.note('hold', task, kept.reason);
   }
 
+  /** Leaves a task on a down node as it is, but no longer counts it as a replica. */
+  strand(task: Task): this {
+    this.requireTask(task);
+    this.actions.push({ action: 'update', kind: 'task', object: { ...task, stranded: true } });
+    return this.note('strand', task, NODE_DOWN);
+  }
+
+  takeBack(task: Task): this {
+    this.requireTask(task);
+    this.actions.push({ action: 'update', kind: 'task', object: unstranded(task) });
+    return this.note('strand', task, 'its node is back');
+  }
+
   /** Sets the desired state of a job's successful task to `complete`, to match its observed state. */
   complete(task: Task, reason: string): this {
     return this.raiseDesired(task, 'complete', 'complete', reason);
@@ -172,7 +197,7 @@ export class ChangeDraft {
       `desired state of a task rises, ${task.desiredState} to ${to}`,
     );
     this.requireTask(task);
-    this.actions.push({ action: 'update', kind: 'task', object: { ...task, desiredState: to } });
+    this.actions.push({ action: 'update', kind: 'task', object: { ...unstranded(task), desiredState: to } });
     return this.note(kind, task, reason);
   }
 
@@ -185,6 +210,10 @@ export class ChangeDraft {
 function withHold(task: Task, reason: string | undefined): Task {
   const { holdReason: _, ...rest } = task;
   return reason === undefined ? rest : { ...rest, holdReason: reason };
+}
+
+function unstranded({ stranded: _, ...task }: Task): Task {
+  return task;
 }
 
 /** Collects drafts into a plan. */

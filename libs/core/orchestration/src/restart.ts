@@ -5,6 +5,9 @@ import { durationText } from './duration-text.ts';
 import { hasHoldCode, holdReason } from './hold.ts';
 import { endedByItself, type ServiceContext, stateSinceMs } from './task-condition.ts';
 
+/** How long after its return a node may take to find out that its containers are gone. */
+const REPORT_AFTER_REBOOT_MS_MAX = 60_000;
+
 /**
  * Whether a slot without a live task gets a new one.
  * - start: yes, at `notBeforeMs` or later. That time may have passed.
@@ -32,7 +35,7 @@ export type RestartVerdict =
 export function computeRestart(context: ServiceContext, history: readonly Task[], specVersion: number): RestartVerdict {
   const [newest] = history;
   if (newest === undefined) return { kind: 'start', notBeforeMs: context.now, reason: 'the slot is empty' };
-  if (!endedByItself(newest)) {
+  if (!endedByItself(newest) || endedWhileNodeWasDown(context, newest)) {
     // The task was told to stop or was lost with its node. That is not a failure, so it is not delayed or counted.
     const reason = context.evictionReason(newest) ?? 'the previous task was stopped';
     const restarts = inheritedRecord(newest, specVersion);
@@ -79,6 +82,14 @@ export function withoutBackOff(context: ServiceContext, task: Task): Task | unde
   if (healthyAtMs <= triedAtMs) return undefined;
   const dueAtMs = Math.max(healthyAtMs, meta.createdAtMs + resolveRestartPolicy(context.service.spec.task).delayMs);
   return { ...task, startNotBeforeMs: Math.min(startNotBeforeMs, dueAtMs), restarts: { ...restarts, inARow: 0 } };
+}
+
+/** A node that returns from a reboot reports its tasks as failed. They were lost with it, like those that were replaced. */
+function endedWhileNodeWasDown(context: ServiceContext, task: Task): boolean {
+  if (task.status.causedByNode !== true) return false;
+  const returnedAtMs = context.nodeOf(task)?.usableSinceAtMs ?? 0;
+  const afterMs = stateSinceMs(task, context.now) - returnedAtMs;
+  return task.meta.createdAtMs < returnedAtMs && afterMs >= 0 && afterMs < REPORT_AFTER_REBOOT_MS_MAX;
 }
 
 function isLimitReached(context: ServiceContext, history: readonly Task[], policy: ResolvedRestartPolicy): boolean {

@@ -1,5 +1,6 @@
 import type { Task } from '@skep/contracts';
 import { isTerminal } from '@skep/objects';
+import { NODE_DOWN } from './lost-node.ts';
 import { makeTask, type NewTaskOptions } from './new-task.ts';
 import { findLostOldTask } from './old-version.ts';
 import type { Slot } from './slot.ts';
@@ -7,6 +8,7 @@ import { ChangeDraft } from './plan.ts';
 import { hasHoldCode } from './hold.ts';
 import { computeRestart, withoutBackOff } from './restart.ts';
 import { rollbackTarget } from './service-versions.ts';
+import { maybeStrand, settleReturn } from './stranded.ts';
 import {
   compareByProgress,
   isOrderedToStop,
@@ -53,8 +55,13 @@ export function stepSlot(context: ServiceContext, slot: Slot): SlotCondition {
     return none;
   }
   if (isSkipped(context.service)) {
-    retireGone(context, slot.tasks, draft);
+    retireGone(context, slot, draft);
     return none;
+  }
+  const back = settleReturn(context, slot);
+  if (back !== undefined) {
+    const outdated = back.kept.filter((task) => context.isOutdated(task));
+    return { ...none, current: back.kept.find((task) => !outdated.includes(task)), outdated, draft: back.draft };
   }
   const known = context.historyAmong(slot.tasks);
   const live = known
@@ -85,16 +92,16 @@ function refill(
   const [newest] = known;
   const verdict = computeRestart(context, known, spec?.version ?? service.specVersion);
   if (verdict.kind === 'rest') {
-    retireGone(context, slot.tasks, draft, verdict.holdReason);
+    retireGone(context, slot, draft, verdict.holdReason);
     return { ...none, resting: true };
   }
   const isEarly = verdict.notBeforeMs > now;
   // A task that failed to prepare would be rejected again at once, so its replacement is not prepared in advance.
   if (newest?.status.state === 'rejected' && isEarly) {
-    retireGone(context, slot.tasks, draft, isFirstStart(newest) ? undefined : verdict.holdReason);
+    retireGone(context, slot, draft, isFirstStart(newest) ? undefined : verdict.holdReason);
     return { ...none, requeueAtMs: verdict.notBeforeMs };
   }
-  retireGone(context, slot.tasks, draft);
+  retireGone(context, slot, draft);
   const dependency = isFirstStart(newest) && spec === undefined ? context.startHold : undefined;
   // This reads the tasks as they were before the draft. Those that it stops already count as stopping.
   const waits = isEarly || dependency !== undefined || slot.tasks.some((task) => context.isStopping(task));
@@ -147,7 +154,7 @@ function specBeforeDependency(context: ServiceContext, known: readonly Task[]): 
 
 /** Reconciles a slot with live tasks. It keeps one, or two during a start-first update or a move. */
 function reconcileTasks(context: ServiceContext, slot: Slot, live: readonly Task[], draft: ChangeDraft): SlotCondition {
-  retireGone(context, slot.tasks, draft);
+  retireGone(context, slot, draft);
   const outdated = live.filter((task) => context.isOutdated(task));
   const move = moveAmong(context, live);
   // A task prepared for a move before the spec changed must not start beside the outdated task that still runs.
@@ -230,12 +237,12 @@ function maybePromote(context: ServiceContext, slot: Slot, prepared: Task, draft
 }
 
 /**
- * Sets the desired state of ended and evicted tasks to `shutdown`. If `hold` is given, ended tasks record it as the
- * reason why their replacement is blocked.
+ * Sets the desired state of ended and evicted tasks to `shutdown`, unless they are stranded. If `hold` is given, ended
+ * tasks record it as the reason why their replacement is blocked.
  */
-function retireGone(context: ServiceContext, tasks: readonly Task[], draft: ChangeDraft, hold?: string): void {
-  for (const task of tasks) {
-    if (isOrderedToStop(task) || context.isLive(task)) continue;
+function retireGone(context: ServiceContext, slot: Slot, draft: ChangeDraft, hold?: string): void {
+  for (const task of slot.tasks) {
+    if (isOrderedToStop(task) || context.isLive(task) || maybeStrand(context, slot, task, draft)) continue;
     const eviction = context.evictionReason(task);
     if (isTerminal(task.status.state) || eviction === undefined) {
       if (hold !== undefined && isTerminal(task.status.state))
@@ -250,7 +257,8 @@ function retireGone(context: ServiceContext, tasks: readonly Task[], draft: Chan
 function vacate(context: ServiceContext, slot: Slot, draft: ChangeDraft): void {
   for (const task of slot.tasks) {
     if (slot.purpose === 'stop') {
-      if (!isOrderedToStop(task)) draft.stop(task, slot.reason);
+      if (isOrderedToStop(task) || (slot.reason === NODE_DOWN && maybeStrand(context, slot, task, draft))) continue;
+      draft.stop(task, slot.reason);
     } else if (isTerminal(task.status.state) || context.hasLostNode(task)) {
       draft.delete(task, slot.reason);
     } else if (task.desiredState !== 'remove') {

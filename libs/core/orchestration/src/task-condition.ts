@@ -2,6 +2,7 @@ import { compareText } from '@skep/base';
 import type { Node, Service, Task, TaskSpec } from '@skep/contracts';
 import {
   compareTaskStates,
+  isShuttingDown,
   isTerminal,
   meetsConstraint,
   type ParsedConstraint,
@@ -15,13 +16,13 @@ import {
   resolveStopGracePeriodMs,
   routesOf,
 } from '@skep/objects';
-import { featureLevelOf, LEVEL_OF_VERDICTS, RouteReadiness, type StoreView } from '@skep/store';
+import { featureLevelOf, LEVEL_OF_STALLS, LEVEL_OF_VERDICTS, RouteReadiness, type StoreView } from '@skep/store';
 import { hasHoldCode } from './hold.ts';
-import { fenceHorizonMs, leavesAtShutdown, replacementDueAtMs, SHUTTING_DOWN } from './lost-node.ts';
+import { fenceHorizonMs, leavesAtShutdown, NODE_DOWN, replacementDueAtMs, SHUTTING_DOWN } from './lost-node.ts';
 import { isPlacedSinceLastChange, tasksWithoutRoom } from './node-room.ts';
 import { rollbackTarget } from './service-versions.ts';
 import { closedPortsOf } from './serving.ts';
-import { lostVolumeReason } from './volumes/lost-volume.ts';
+import { hasExclusiveVolume, lostVolumeReason } from './volumes/lost-volume.ts';
 import { pinnedVolumeReason } from './volumes/pinned-volumes.ts';
 
 const DRAINED = 'its node is drained';
@@ -40,6 +41,15 @@ export function isUnassigned(task: Task): boolean {
 
 export function isRunning(task: Task): boolean {
   return task.status.state === 'running' && task.desiredState === 'running';
+}
+
+/** Whether the task runs as far as anybody knows: a down node's last report says nothing. */
+export function isUp(view: StoreView, task: Task): boolean {
+  return isRunning(task) && !isOnDownNode(view, task);
+}
+
+export function isOnDownNode(view: StoreView, { nodeId }: Task): boolean {
+  return view.get('node', nodeId)?.status.state === 'down';
 }
 
 /** Whether the task exited or was rejected on its own, rather than being stopped, orphaned or given up by its node. */
@@ -155,7 +165,8 @@ export class ServiceContext {
   get dependencyHealthyAtMs(): number {
     this.healthyAtMs ??= resolveDependencies(this.service.spec).reduce((latestMs, { service, condition }) => {
       const other = condition === 'completed' ? undefined : this.view.byName('service', service);
-      const running = other === undefined ? [] : this.view.tasksOfService(other.id).filter(isRunning);
+      const running =
+        other === undefined ? [] : this.view.tasksOfService(other.id).filter((task) => isUp(this.view, task));
       const sinceMs = running.reduce((ms, { status }) => Math.min(ms, status.runningSinceMs ?? 0), this.now);
       return running.length === 0 ? latestMs : Math.max(latestMs, sinceMs);
     }, 0);
@@ -280,13 +291,38 @@ export class ServiceContext {
    * A down node keeps them for as long as the service's policy says.
    */
   evictionReason(task: Task): string | undefined {
+    const node = this.nodeOf(task);
+    const isDue = node?.status.state === 'down' && !this.keepsDownNode(node, task);
+    return isDue ? NODE_DOWN : (this.otherEvictionReason(task) ?? (task.stranded === true ? NODE_DOWN : undefined));
+  }
+
+  /**
+   * Whether nothing but its node's silence speaks against the task, so that it need not be told to stop before its
+   * replacement serves. A fenced task has stopped by the time it is replaced.
+   */
+  mayBeStranded(task: Task): boolean {
+    const node = this.nodeOf(task);
+    if (node === undefined || task.desiredState !== 'running') return false;
+    if (task.stranded !== true && (node.status.state !== 'down' || this.keepsDownNode(node))) return false;
+    if (isUnassigned(task) || isTerminal(task.status.state)) return false;
+    if (isShuttingDown(node) || node.spec.availability === 'drain') return false;
+    const isFenced = task.spec.fenceAfterMs !== undefined && task.slot !== 0;
+    return (
+      !isFenced &&
+      featureLevelOf(this.view.cluster()) >= LEVEL_OF_STALLS &&
+      !hasExclusiveVolume(this.view, task) &&
+      this.otherEvictionReason(task) === undefined
+    );
+  }
+
+  /** Why the task must be evicted even if its node is up. */
+  private otherEvictionReason(task: Task): string | undefined {
     if (this.isUpToSkipped(task)) return 'its service was rolled back';
     // It has never started, so there is nothing to roll. Left to an update, it could run its old spec first.
     if (hasHoldCode('dependency', task.holdReason) && this.isOutdated(task)) return 'the service was updated';
     if (task.nodeId === '') return undefined;
     const node = this.nodeOf(task);
     if (node === undefined) return 'its node was removed';
-    if (node.status.state === 'down' && !this.keepsDownNode(node, task)) return 'its node is down';
     if (leavesAtShutdown(this.service, node)) return SHUTTING_DOWN;
     if (node.spec.availability === 'drain' && !this.isDrainingGracefully(node)) return DRAINED;
     if (node.description !== undefined && !this.meetsAnyConstraints(task, node)) {
@@ -354,7 +390,7 @@ export class ServiceContext {
 
   /** Whether the task was told to stop or is evicted, but may still have a container on a node that is not lost. */
   isStopping(task: Task): boolean {
-    const mayStay = !isOrderedToStop(task) && this.evictionReason(task) === undefined;
+    const mayStay = !isOrderedToStop(task) && (this.evictionReason(task) === undefined || this.mayBeStranded(task));
     return !mayStay && !isUnassigned(task) && !isTerminal(task.status.state) && !this.hasLostNode(task);
   }
 
@@ -367,7 +403,7 @@ export class ServiceContext {
   }
 
   /** Whether the time has passed. If not, and it is finite, the service is requeued for that time. */
-  private hasPassed(atMs: number): boolean {
+  hasPassed(atMs: number): boolean {
     if (atMs <= this.now) return true;
     if (atMs !== Number.POSITIVE_INFINITY) this.wakeMs = Math.min(this.wakeMs ?? atMs, atMs);
     return false;

@@ -89,6 +89,7 @@ function describeAction(action: StoreAction): string {
   if (action.kind !== 'task') return `${action.kind}: ${action.action}`;
   const task = action.object;
   if (action.action === 'update') {
+    if (task.stranded === true) return `${shortName(task.id)}: stranded`;
     return `${shortName(task.id)}: ${task.status.state === 'orphaned' ? 'orphaned' : task.desiredState}`;
   }
   const label = task.slot === 0 ? shortName(task.nodeId) : `slot ${task.slot}`;

@@ -393,3 +393,16 @@ describe('the computed changes', () => {
     );
   });
 });
+
+describe('a stand-in', () => {
+  it.each([
+    { state: 'down', changeCount: 1 },
+    { state: 'ready', changeCount: 0 },
+  ] as const)('gets $changeCount nodes while the node of the stranded task is $state', ({ state, changeCount }) => {
+    const store = storeOf(
+      { n1: { status: { state } }, n2: {} },
+      { a: { on: 'n1', stranded: true }, b: { standsInFor: anId('a') } },
+    );
+    expect(computePlacements(store, NOW).changes).toHaveLength(changeCount);
+  });
+});

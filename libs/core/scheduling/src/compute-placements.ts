@@ -64,11 +64,18 @@ export function computePlacements(
   if (index.waiting.isEmpty) return { changes: [], explanations: new Map() };
   const run = new SchedulingRun({ view, now, options, index });
   for (const group of index.waiting.inOrder()) {
-    run.placeGroup(group);
+    run.placeGroup(group.filter((task) => !awaitsReturnedTask(view, task)));
     if (run.isFull) break;
   }
   run.finish();
   return { changes: run.changes, explanations: run.explanations };
+}
+
+/** A stand-in gets no node while the orchestrator decides whether the task that it replaces goes on after all. */
+function awaitsReturnedTask(view: StoreView, { standsInFor }: Task): boolean {
+  const original = standsInFor === undefined ? undefined : view.get('task', standsInFor);
+  if (original?.stranded !== true || original.desiredState !== 'running') return false;
+  return (view.get('node', original.nodeId)?.status.state ?? 'down') !== 'down';
 }
 
 class SchedulingRun {

@@ -132,7 +132,7 @@ export class Preemption {
     if (service !== undefined && limit !== undefined) {
       const wanted = this.view
         .tasksOfService(serviceId)
-        .filter((task) => isDesired(task) && !isTerminal(task.status.state));
+        .filter((task) => isDesired(task) && !isTerminal(task.status.state) && task.stranded !== true);
       const running = wanted.filter((task) => task.status.state === 'running').length;
       allowance = limit - Math.max(0, (resolveReplicas(service.spec.mode) ?? wanted.length) - running);
     }

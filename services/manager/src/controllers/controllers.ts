@@ -188,7 +188,8 @@ function stateChanged(event: EventOf<'task'>): boolean {
   return (
     event.action !== 'updated' ||
     event.object.status.state !== event.previous.status.state ||
-    event.object.desiredState !== event.previous.desiredState
+    event.object.desiredState !== event.previous.desiredState ||
+    event.object.stranded !== event.previous.stranded
   );
 }
 
@@ -198,6 +199,8 @@ function nodeMattersToTasks(event: EventOf<'node'>): boolean {
   const { object, previous } = event;
   return (
     (object.status.state === 'down') !== (previous.status.state === 'down') ||
+    object.status.mayBeStalled !== previous.status.mayBeStalled ||
+    object.status.evictionDelayMs !== previous.status.evictionDelayMs ||
     object.spec !== previous.spec ||
     object.role !== previous.role ||
     !sameForTasks(object.description, previous.description)

@@ -135,7 +135,11 @@ function containerChanged({
 }
 
 function taskMoved({ object, previous }: Extract<ChangeEvent, { kind: 'task'; action: 'updated' }>): boolean {
-  return object.status.state !== previous.status.state || object.desiredState !== previous.desiredState;
+  return (
+    object.status.state !== previous.status.state ||
+    object.desiredState !== previous.desiredState ||
+    object.stranded !== previous.stranded
+  );
 }
 
 /** False for what no placement depends on: when it was last heard of, which part it has in consensus. */

@@ -47,6 +47,7 @@ function onePerSlot(tasks: readonly Task[]): readonly Task[] {
   const slots = new Map<number, Task>();
   for (const task of tasks) {
     if (compareTaskStates(task.desiredState, 'running') > 0 || isTerminal(task.status.state)) continue;
+    if (task.stranded === true) continue;
     const other = slots.get(task.slot);
     if (other?.status.state !== 'running') slots.set(task.slot, task);
   }

@@ -4,6 +4,7 @@ import { resolveReplicatedJob } from '@skep/objects';
 import { purposeOf } from '../global.ts';
 import type { Slot } from '../slot.ts';
 import { computeRestart, type RestartVerdict } from '../restart.ts';
+import { hasReturned } from '../stranded.ts';
 import { compareByProgress, compareNewestFirst, endedByItself, type ServiceContext } from '../task-condition.ts';
 
 /**
@@ -66,7 +67,7 @@ export function* summariseRun(context: ServiceContext, run: JobRun, slotMax = In
     desiredTasks: count('completed') + count('busy') + count('open') + failed.length,
     busyTasks,
     maxConcurrent: job?.maxConcurrent ?? Number.POSITIVE_INFINITY,
-    isOver: busyTasks === 0 && count('open') === 0,
+    isOver: busyTasks === 0 && count('open') === 0 && count('busy') === 0,
     failed: failed[0],
   };
 }
@@ -109,7 +110,7 @@ function classifySlot(context: ServiceContext, slot: Slot): RunSlot {
   const [live] = known.filter((task) => context.isLive(task)).sort(compareByProgress);
   if (slot.purpose !== 'stop' && live !== undefined) return { slot, state: { kind: 'busy' }, live };
   // Check all tasks, including those marked for removal, which take just as long to stop.
-  if (slot.tasks.some((task) => mayRun(context, task))) {
+  if (slot.tasks.some((task) => mayRun(context, task) || hasReturned(context, task))) {
     return { slot, state: { kind: 'busy' }, live: undefined };
   }
   if (slot.purpose === 'stop') return { slot, state: { kind: 'idle' }, live: undefined };
@@ -125,5 +126,10 @@ function classifySlot(context: ServiceContext, slot: Slot): RunSlot {
 
 /** Whether the task has or may get a running container: it is live, or is still stopping on a reachable node. */
 export function mayRun(context: ServiceContext, task: Task): boolean {
-  return context.isLive(task) || context.isStopping(task);
+  return context.isLive(task) || context.isStopping(task) || isAwaitedOnStalledNode(context, task);
+}
+
+/** A global job's task has no stand-in, so its run would end without it. */
+function isAwaitedOnStalledNode(context: ServiceContext, task: Task): boolean {
+  return task.slot === 0 && context.nodeOf(task)?.status.mayBeStalled === true && context.mayBeStranded(task);
 }

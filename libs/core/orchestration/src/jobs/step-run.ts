@@ -1,9 +1,11 @@
 import { inSteps, type Steps } from '@skep/base';
 import type { Task } from '@skep/contracts';
 import { DEFAULT_TASK_HISTORY_LIMIT, isTerminal } from '@skep/objects';
+import { NODE_DOWN } from '../lost-node.ts';
 import { makeTask, type NewTaskOptions } from '../new-task.ts';
 import { ChangeDraft, NEW_TASKS_PER_CHANGE_MAX, type PlanBuilder } from '../plan.ts';
 import { restartHistoryNeeded } from '../restart.ts';
+import { maybeStrand, settleReturn } from '../stranded.ts';
 import { isOrderedToStop, isUnassigned, type ServiceContext } from '../task-condition.ts';
 import type { SlotState, RunSlot, RunSummary } from './run-summary.ts';
 
@@ -25,6 +27,12 @@ export function* stepRun(
 }
 
 function reconcileTasks(context: ServiceContext, { slot, state, live }: RunSlot, plan: PlanBuilder): void {
+  const back = state.kind === 'surplus' || slot.purpose === 'stop' ? undefined : settleReturn(context, slot);
+  if (back !== undefined) {
+    plan.add(back.draft.requireService(context.service));
+    return;
+  }
+  const mayStrand = state.kind !== 'completed' && (slot.purpose !== 'stop' || slot.reason === NODE_DOWN);
   const history: Task[] = [];
   for (const task of slot.tasks) {
     const draft = new ChangeDraft();
@@ -34,7 +42,7 @@ function reconcileTasks(context: ServiceContext, { slot, state, live }: RunSlot,
       if (isOrderedToStop(task)) history.push(task);
       else if (task.status.state === 'complete') draft.complete(task, 'it has completed');
       else retire(task, state, draft);
-    } else if (!isOrderedToStop(task) && task !== live) {
+    } else if (!isOrderedToStop(task) && task !== live && !(mayStrand && maybeStrand(context, slot, task, draft))) {
       const eviction = slot.purpose === 'stop' ? slot.reason : context.evictionReason(task);
       draft.requireNode(task.nodeId, context.nodeOf(task)).stop(task, eviction ?? 'another task occupies its slot');
     }

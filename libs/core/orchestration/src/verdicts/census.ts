@@ -1,5 +1,5 @@
 // Everything that a verdict needs from a service's tasks. It does not depend on the time, so it can be cached.
-import type { JobRun, Service, Task } from '@skep/contracts';
+import type { JobRun, Node, Service, Task } from '@skep/contracts';
 import {
   attemptStartedAtMs,
   isJob,
@@ -17,12 +17,13 @@ import { servingSinceMs } from '../serving.ts';
 import {
   compareNewestFirst,
   endedByItself,
+  isOnDownNode,
   isRunning,
   isSkipped,
   isUnassigned,
   type ServiceContext,
 } from '../task-condition.ts';
-import { isOnDownNode, isWanted, type SlotRules, type SlotStanding, standingOf } from './slot-standing.ts';
+import { isWanted, type SlotRules, type SlotStanding, standingOf } from './slot-standing.ts';
 
 export const SLOTS_LISTED_MAX = 1_000;
 const WARNINGS_MAX = 20;
@@ -81,13 +82,16 @@ function takeCensus(rules: SlotRules, run: JobRun | undefined): Census {
   const slots = fixedCount === undefined ? nodeSlots(rules, tasks) : numberedSlots(rules, tasks, fixedCount);
   const count = (test: (slot: SlotStanding) => boolean): number =>
     slots.reduce((sum, slot) => sum + Number(test(slot)), 0);
-  const liveCount = tasks.reduce((sum, task) => sum + Number(isWanted(task) && !isOnDownNode(context, task)), 0);
+  const liveCount = tasks.reduce((sum, task) => sum + Number(isWanted(task) && !isOnDownNode(context.view, task)), 0);
   const warnings = new Set<string>();
   let stayingCount = 0;
   for (const slot of slots) {
     const warning = (slot.current ?? slot.ended)?.status.warning;
     if (warning !== undefined && warnings.size < WARNINGS_MAX) warnings.add(warning);
-    for (const task of slot.tasks) stayingCount += Number(task === slot.current || (isWanted(task) && isCurrent(task)));
+    for (const task of slot.tasks) {
+      const stays = task === slot.current || (isWanted(task) && isCurrent(task));
+      stayingCount += Number(stays && !isOnDownNode(view, task));
+    }
   }
   const ended = run?.state === 'running' ? undefined : run;
   const desiredCount = ended?.desiredTasks ?? fixedCount ?? slots.length;
@@ -129,12 +133,20 @@ function numberedSlots(rules: SlotRules, tasks: readonly Task[], count: number):
 function nodeSlots(rules: SlotRules, tasks: readonly Task[]): readonly SlotStanding[] {
   const { context } = rules;
   const byNode = Map.groupBy(tasks, ({ nodeId }) => nodeId);
-  return context.view.list('node').flatMap((node) => {
-    const slot = standingOf(rules, node.id, byNode.get(node.id)?.sort(compareNewestFirst) ?? []);
+  const nodes = context.view.list('node');
+  const slotOn = ({ id }: Node): SlotStanding => standingOf(rules, id, byNode.get(id)?.sort(compareNewestFirst) ?? []);
+  const slots = nodes.flatMap((node) => {
+    const slot = slotOn(node);
     const { purpose } = purposeOf(context, node);
     const isKept = slot.isCompleted || (purpose !== 'stop' && slot.tasks.some(isWanted));
     return isKept || (purpose === 'fill' && node.status.state === 'ready') ? [slot] : [];
   });
+  if (slots.length > 0) return slots;
+  // Without them, a service whose nodes have all stalled would have converged on no task at all.
+  return nodes
+    .filter(({ status }) => status.mayBeStalled === true)
+    .map(slotOn)
+    .filter((slot) => slot.tasks.some(isWanted));
 }
 
 /** When the task last brought its slot closer to the goal. A retry does so only by serving. */
@@ -161,7 +173,7 @@ function servedUntilMs(context: ServiceContext, tasks: readonly Task[]): number 
     if (runningSinceMs === undefined) return 0;
     if (routePorts?.open.length === 0) return routePorts.changedAtMs ?? 0;
     if (isRunning(task))
-      return (isOnDownNode(context, task) ? context.nodeOf(task)?.status.sinceAtMs : routePorts?.changedAtMs) ?? 0;
+      return (isOnDownNode(context.view, task) ? context.nodeOf(task)?.status.sinceAtMs : routePorts?.changedAtMs) ?? 0;
     if (!isTerminal(state)) return task.meta.updatedAtMs;
     // The short runs of a crash loop do not end an outage.
     const isLooping =

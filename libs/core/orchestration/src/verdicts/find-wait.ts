@@ -4,11 +4,11 @@ import type { StoreView } from '@skep/store';
 import { findUnmetDependency } from '../dependency.ts';
 import { hasHoldCode } from '../hold.ts';
 import { servingSinceMs } from '../serving.ts';
-import { isRunning } from '../task-condition.ts';
+import { isOnDownNode, isRunning } from '../task-condition.ts';
 import { updateHoldOf } from '../update-reasons.ts';
 import { pinsOf } from '../volumes/pinned-volumes.ts';
 import { type Census, createdAtMs, lastOf, latest } from './census.ts';
-import { errorOf, isOnDownNode, isWanted, type SlotStanding } from './slot-standing.ts';
+import { errorOf, isWanted, type SlotStanding } from './slot-standing.ts';
 
 export function isUpdating(status: UpdateStatus | undefined): boolean {
   return status?.state === 'updating' || status?.state === 'rollback-started';
@@ -91,7 +91,7 @@ function findTaskWait(census: Census): ServiceWait {
   const exit = lastOf(unsettled.filter(isRestarting).flatMap(({ ended }) => ended ?? []));
   if (exit !== undefined) return waitOf(census, 'restarting', describeExit(exit), exit);
   const tasks = unsettled.map(({ current }) => current).filter((task) => task !== undefined);
-  const lost = tasks.find((task) => isOnDownNode(context, task));
+  const lost = tasks.find((task) => isOnDownNode(context.view, task));
   if (lost !== undefined) {
     const text = `a task is on node ${hostnameIn(context.view, lost.nodeId)}, which is down`;
     return { ...waitOf(census, 'node-down', text, lost), nodeId: lost.nodeId };

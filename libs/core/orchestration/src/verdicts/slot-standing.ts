@@ -2,7 +2,7 @@ import type { Task } from '@skep/contracts';
 import { isTerminal } from '@skep/objects';
 import { hasHoldCode } from '../hold.ts';
 import { closedPortsOf, describeClosedPorts } from '../serving.ts';
-import { endedByItself, isOrderedToStop, isRunning, type ServiceContext } from '../task-condition.ts';
+import { endedByItself, isOrderedToStop, isRunning, isUp, type ServiceContext } from '../task-condition.ts';
 
 const NONE: readonly never[] = [];
 
@@ -41,14 +41,6 @@ export function isWanted(task: Task): boolean {
   return !isOrderedToStop(task) && !isTerminal(task.status.state);
 }
 
-export function isOnDownNode(context: ServiceContext, task: Task): boolean {
-  return context.nodeOf(task)?.status.state === 'down';
-}
-
-function runs(context: ServiceContext, task: Task): boolean {
-  return isRunning(task) && !isOnDownNode(context, task);
-}
-
 /** Whether the task ended by itself, and should not have. */
 export function isExit({ mayComplete }: SlotRules, task: Task): boolean {
   return endedByItself(task) && !(mayComplete && task.status.state === 'complete');
@@ -64,9 +56,9 @@ export function standingOf(rules: SlotRules, key: number | string, tasks: readon
   // This runs for each of up to 100,000 slots, most of which have one live task and no history.
   for (const task of tasks) {
     if (!isWanted(task)) continue;
-    const serves = runs(context, task) && closedPortsOf(view, service, task).length === 0;
+    const serves = isUp(view, task) && closedPortsOf(view, service, task).length === 0;
     // It may still serve a route on that route's former port.
-    isServing ||= serves || (runs(context, task) && context.worthOf(task) > 0);
+    isServing ||= serves || (isUp(view, task) && context.worthOf(task) > 0);
     if (!isCurrent(task)) previous ??= task;
     else if (current === undefined || (serves && !isReady)) {
       current = task;
@@ -89,7 +81,7 @@ export function standingOf(rules: SlotRules, key: number | string, tasks: readon
     previous,
     ended,
     exits,
-    closedPorts: !isReady && current && runs(context, current) ? closedPortsOf(view, service, current) : NONE,
+    closedPorts: !isReady && current && isUp(view, current) ? closedPortsOf(view, service, current) : NONE,
     isServing,
     isCompleted,
     isSettled: isCompleted || (isReady && !mustComplete),

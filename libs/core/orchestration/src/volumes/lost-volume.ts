@@ -11,6 +11,14 @@ export function lostVolumeReason(view: StoreView, { volumes }: Task): string | u
   return undefined;
 }
 
+/** Whether the task has a cluster volume that a task on another node cannot use beside it. */
+export function hasExclusiveVolume(view: StoreView, { volumes }: Task): boolean {
+  return (volumes?.items ?? []).some(({ volumeId, readOnly }) => {
+    const spec = view.get('volume', volumeId)?.spec;
+    return spec?.scope !== 'multi' || spec.sharing === 'none' || (spec.sharing === 'onewriter' && !readOnly);
+  });
+}
+
 /**
  * The services with a task that loses a volume through this event. It scans all tasks with volumes, which is acceptable
  * because volumes are rarely drained or removed.

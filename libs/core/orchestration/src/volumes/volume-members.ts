@@ -4,7 +4,7 @@ import { isJob, isTerminal, localVolumesOf, pinningOf, resolveUpdateConfig } fro
 import { servicesMounting } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 import { closedPortsOf, servingSinceMs } from '../serving.ts';
-import { compareNewestFirst } from '../task-condition.ts';
+import { compareNewestFirst, isUp } from '../task-condition.ts';
 import { changedAtMs } from '../verdicts/census.ts';
 import { describeExit } from '../verdicts/find-wait.ts';
 import { judgeService } from '../verdicts/judge-service.ts';
@@ -105,8 +105,7 @@ function slotsOf(view: StoreView, { id }: Service): ReadonlyMap<number, readonly
 }
 
 function isServing(view: StoreView, service: Service, task: Task): boolean {
-  const isRunning = task.desiredState === 'running' && task.status.state === 'running';
-  return isRunning && closedPortsOf(view, service, task).length === 0;
+  return isUp(view, task) && closedPortsOf(view, service, task).length === 0;
 }
 
 function isExit({ status }: Task): boolean {

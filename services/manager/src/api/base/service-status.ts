@@ -1,6 +1,6 @@
-import type { Service, ServiceStatus, Task } from '@skep/contracts';
+import type { Node, Service, ServiceStatus, Task } from '@skep/contracts';
 import { isJob, resolveReplicas } from '@skep/objects';
-import { completedReplicas, hasCompleted, jobProgress, nextRunAtMs, updatedTasks } from '@skep/orchestration';
+import { completedReplicas, hasCompleted, isUp, jobProgress, nextRunAtMs, updatedTasks } from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
 
 /** How much of a service, or of a job's latest run, is there. `nowMs` is for when a job runs next. */
@@ -25,16 +25,28 @@ export function serviceStatus(view: StoreView, service: Service, nowMs: number):
   };
 }
 
-/** The store gives the same list of a service's tasks until one of them changes. */
-const COUNTS = new WeakMap<readonly Task[], { readonly desired: number; readonly running: number }>();
+interface Counts {
+  readonly desired: number;
+  readonly running: number;
+  /** The down nodes that were taken into account. */
+  readonly downKey: string;
+}
 
-/** Tasks that are to run and do. A global service wants as many as the orchestrator found nodes for. */
+/** The store gives the same list of a service's tasks, and of the nodes, until one of them changes. */
+const COUNTS = new WeakMap<readonly Task[], Counts>();
+const DOWN_KEYS = new WeakMap<readonly Node[], string>();
+
+/**
+ * Tasks that are to run and do, on a node that is not down. A global service wants as many as the orchestrator found
+ * nodes for.
+ */
 export function taskCounts(view: StoreView, service: Service): ServiceStatus {
   const tasks = view.tasksOfService(service.id);
+  const downKey = downKeyOf(view.list('node'));
   let counts = COUNTS.get(tasks);
-  if (counts === undefined) {
-    const desired = tasks.filter((task) => task.desiredState === 'running');
-    counts = { desired: desired.length, running: desired.filter((task) => task.status.state === 'running').length };
+  if (counts?.downKey !== downKey) {
+    const desired = tasks.filter((task) => task.desiredState === 'running' && task.stranded !== true);
+    counts = { desired: desired.length, running: desired.filter((task) => isUp(view, task)).length, downKey };
     COUNTS.set(tasks, counts);
   }
   return {
@@ -42,4 +54,10 @@ export function taskCounts(view: StoreView, service: Service): ServiceStatus {
     runningTasks: counts.running,
     desiredTasks: resolveReplicas(service.spec.mode) ?? counts.desired,
   };
+}
+
+function downKeyOf(nodes: readonly Node[]): string {
+  const key = DOWN_KEYS.get(nodes) ?? nodes.flatMap(({ id, status }) => (status.state === 'down' ? id : [])).join();
+  DOWN_KEYS.set(nodes, key);
+  return key;
 }

@@ -213,6 +213,7 @@ function isHeld(task: Task): boolean {
 }
 
 function isLive(task: Task): boolean {
+  if (task.stranded === true) return false;
   return !isTerminal(task.status.state) && TASK_STATE_RANK[task.desiredState] <= TASK_STATE_RANK.complete;
 }
 
