@@ -1,10 +1,12 @@
 import { formatDuration } from '@skep/compose/values';
-import type { Node, NodeEncryption } from '@skep/contracts';
+import type { Node, NodeEncryption, NodeStall } from '@skep/contracts';
 import { describeAge } from './age.ts';
 import { faultsOf } from './node-faults.ts';
 import { managerStatus, runsWorker } from './node-rows.ts';
 import { describeLabels, describeResources, isNotOpen } from './service-description.ts';
 import { renderPairs } from './table.ts';
+
+const STALLS_SHOWN = 3;
 
 /** A human-readable description of a node, with one line per known field. */
 export function describeNode(node: Node, warnings: readonly string[], nowMs: number): string {
@@ -23,6 +25,7 @@ export function describeNode(node: Node, warnings: readonly string[], nowMs: num
     ['State', worker && `${status.state}, ${describeAge(status.sinceAtMs, nowMs)}`],
     ['Message', status.message],
     ...faults.map(({ message }) => ['Fault', message] as const),
+    ['Stalls', describeStalls(node, nowMs)],
     ['Address', status.address],
     ['Manager', manager && `${managerStatus(node)} at ${manager.address}`],
     ['Platform', worker && `${worker.platform.os}/${worker.platform.architecture}`],
@@ -42,6 +45,13 @@ export function describeNode(node: Node, warnings: readonly string[], nowMs: num
     ...warnings.map((warning) => ['Warning', warning] as const),
     ...findings.filter((finding) => !isNotOpen(finding)).map(({ message }) => ['Warning', message] as const),
   ]);
+}
+
+/** The latest first. */
+function describeStalls({ stalls }: Node, nowMs: number): string | undefined {
+  const describe = ({ endedAtMs, downMs }: NodeStall): string =>
+    `${describeAge(endedAtMs, nowMs)} (down for ${formatDuration(Math.ceil(downMs / 1000) * 1000)})`;
+  return stalls?.items.toReversed().slice(0, STALLS_SHOWN).map(describe).join(', ');
 }
 
 function describeDrain({ spec, drainStartedAtMs }: Node, nowMs: number): string | undefined {

@@ -18,7 +18,11 @@ export function drainLimitOf(view: StoreView, task: Task, isHandedOver: boolean)
   const tasks = view.tasksOfService(service.id);
   const readiness = new RouteReadiness(view, service);
   const isServed = tasks.some(
-    (one) => one.desiredState === 'running' && one.status.state === 'running' && readiness.servedShare(one) > 0,
+    (one) =>
+      one.desiredState === 'running' &&
+      one.status.state === 'running' &&
+      one.stranded !== true &&
+      readiness.servedShare(one) > 0,
   );
   const isAwaited = !isServed && tasks.some(isToStart);
   return isAwaited ? Math.min(drainTimeoutOf(settings), LAST_TASK_DRAIN_MS) : drainTimeoutOf(settings);

@@ -29,8 +29,11 @@ import { namesOfTask, namingOf } from './naming.ts';
 /** Where a task gets connections from: its service's virtual addresses, and published ports of which nodes. */
 export interface Reach {
   readonly virtualIps: boolean;
-  /** `lost`: from nowhere, and those it had are over. */
-  readonly ports: 'everywhere' | 'own-node' | 'nowhere' | 'lost';
+  /**
+   * `lost`: from nowhere, and those it had are over. `last-resort`: its node may only be stalled, so it gets the
+   * connections of virtual addresses, published ports and routes that no other task takes.
+   */
+  readonly ports: 'everywhere' | 'own-node' | 'last-resort' | 'nowhere' | 'lost';
 }
 
 /** A replica behind published ports. */
@@ -72,6 +75,7 @@ export function buildNetwork(
 ): NodeNetwork {
   const endpoints: NetworkEndpoint[] = [];
   const backends = new Map<string, DraftBackend[]>();
+  const lastResorts = new Map<string, DraftBackend[]>();
   const members = new Set<string>();
   for (const task of tasks) {
     const { virtualIps, ports } = reachOf(view, task, exposures);
@@ -82,13 +86,18 @@ export function buildNetwork(
       if (attachment.networkId !== network.id) continue;
       endpoints.push(endpointOf(view, task, attachment));
       members.add(task.serviceId);
-      if (!isBackend) continue;
+      if (!isBackend && ports !== 'last-resort') continue;
       const { address } = attachment;
       const ipv6 = present('ipv6Address', attachment.ipv6Address);
-      const list = backends.get(task.serviceId);
-      if (list === undefined) backends.set(task.serviceId, [{ task, address, ...ipv6 }]);
+      const lists = isBackend ? backends : lastResorts;
+      const list = lists.get(task.serviceId);
+      if (list === undefined) lists.set(task.serviceId, [{ task, address, ...ipv6 }]);
       else list.push({ task, address, ...ipv6 });
     }
+  }
+  for (const [serviceId, list] of lastResorts) {
+    const starting = backends.get(serviceId) ?? [];
+    if (starting.every(({ task }) => task.status.state !== 'running')) backends.set(serviceId, [...starting, ...list]);
   }
   const draft = { network, backends, members };
   return {
@@ -154,7 +163,10 @@ export function isPlaced(view: StoreView, task: Task): boolean {
 export function reachOf(view: StoreView, task: Task, exposures: Exposures): Reach {
   if (task.status.state !== 'running') return { virtualIps: false, ports: 'nowhere' };
   const node = view.get('node', task.nodeId);
-  if (node?.status.state === 'down') return { virtualIps: false, ports: isOrderedToStop(task) ? 'lost' : 'nowhere' };
+  if (node?.status.state === 'down') {
+    const untilReplaced = node.status.mayBeStalled === true ? 'last-resort' : 'nowhere';
+    return { virtualIps: false, ports: isOrderedToStop(task) ? 'lost' : untilReplaced };
+  }
   // One that was told to stop leaves by stages, as on any node.
   if (node !== undefined && isShuttingDown(node) && !isOrderedToStop(task)) return reachAt(undefined, false);
   return reachAt(exposures.byTask.get(task.id)?.stage, task.desiredState === 'running');
@@ -232,9 +244,10 @@ export function portsOf(
     .map(resolvePort)
     .filter((port) => port.publishMode === 'ingress' && port.publishedPort !== 0);
   if (published.length === 0) return [];
-  const tasks = replicas
-    .filter(({ task, reach }) => reach.ports === 'everywhere' || task.nodeId === toldNodeId)
-    .map(({ task }) => task);
+  const open = replicas.filter(({ task, reach }) => reach.ports === 'everywhere' || task.nodeId === toldNodeId);
+  const tasks = (open.length > 0 ? open : replicas.filter(({ reach }) => reach.ports === 'last-resort')).map(
+    ({ task }) => task,
+  );
   const backends = tasks.map((task) => {
     const hasIpv6 = task.networks.some(({ ipv6Address }) => ipv6Address !== undefined);
     return { taskId: task.id, nodeId: task.nodeId, ...(hasIpv6 ? { hasIpv6 } : {}) };

@@ -42,6 +42,7 @@ function objectFor({ target, which, how, other }: DrawnChange): StoreAction | un
           spec: { labels: how % 3 === 0 ? { weight: '7' } : {} },
           status: {
             state: pick(['ready', 'down', 'unknown'] as const, how),
+            ...(how % 3 === 1 && other % 2 === 0 && { mayBeStalled: true }),
             address: how === 5 ? '' : `10.0.0.${which}`,
           },
           description: {

@@ -263,6 +263,17 @@ describe('the network state of a node', () => {
     expect(backendsOf(given)?.includes('10.64.0.11')).toBe(backend);
   });
 
+  it("keeps a stalled node's task behind the name and the ports only while no other task runs", () => {
+    const reached = (state, mayBeStalled) => {
+      const nodes = { n1: {}, n2: { status: { state: 'down', mayBeStalled } } };
+      const { networks, ports } = stateOf('n1', { nodes, tasks: { ...two, a: { ...two.a, status: { state } } } });
+      return [networks[0].services[0].backends, ports[0].backends.map(({ taskId }) => taskId[0])];
+    };
+    expect(reached('starting', true)).toEqual([['10.64.0.11'], ['b']]);
+    expect(reached('running', true)).toEqual([['10.64.0.10'], ['a']]);
+    expect(reached('starting', undefined)).toEqual([[], []]);
+  });
+
   it('names for each published port the nodes that are down with replicas told to stop, and no others', () => {
     const nodes = { n1: {}, n2: { status: { state: 'down' } }, n3: { status: { state: 'down' } } } as const;
     const stopped = { desiredState: 'shutdown' } as const;

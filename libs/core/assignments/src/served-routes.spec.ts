@@ -58,6 +58,27 @@ class World extends RoutingWorld {
 }
 
 describe("a route's backends", () => {
+  it("include a stalled node's task until another has opened the port, or the node is known to be lost", () => {
+    const world = new World();
+    const backends = () => {
+      world.update();
+      return world.routingOf('a').backends[0].tasks.map(({ taskId }) => taskId.slice(0, 2));
+    };
+    const replacement = (open) =>
+      world.task('t2', 'web', 'a', {
+        status: { state: 'running', routePorts: { open, closed: [], lost: [], listeners: [] } },
+      });
+    const status = { state: 'down', address: '192.168.0.1', message: '', sinceAtMs: 0 };
+    world.node('b', { status: { ...status, mayBeStalled: true } });
+    replacement([]);
+    expect(backends()).toEqual(['t1']);
+    replacement([80]);
+    expect(backends()).toEqual(['t2']);
+    replacement([]);
+    world.node('b', { status });
+    expect(backends()).toEqual([]);
+  });
+
   it('are the tasks that have its port open, or are not probed', () => {
     const world = new World([WEB, aRoute('api.test', { port: 81 })]);
     world.probed('t2', 'web', {});

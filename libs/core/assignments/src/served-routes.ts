@@ -3,7 +3,7 @@ import type { Node, Route, Service, Task } from '@skep/contracts';
 import { predefinedNetworkOf, routeNameOf } from '@skep/objects';
 import { RouteReadiness, type StoreView } from '@skep/store';
 import type { Exposures } from './exposure.ts';
-import { isPlaced, reachOf } from './network-builders.ts';
+import { isPlaced, type Reach, reachOf } from './network-builders.ts';
 
 /** Routes of a service that have the same backends. */
 export interface ServedRoutes {
@@ -56,11 +56,15 @@ export function computeServedRoutes(
 function groupsOf(view: StoreView, service: Service, exposures: Exposures): readonly ServedRoutes[] {
   const readiness = new RouteReadiness(view, service);
   if (readiness.targets.length === 0) return [];
-  const tasks = routableTasks(view, service.id).filter((task) => reachOf(view, task, exposures).virtualIps);
+  const routable = routableTasks(view, service.id).map((task) => ({ task, reach: reachOf(view, task, exposures) }));
   return readiness.targets.map((target, index) => {
-    const backends = tasks
-      .map((task) => ({ task, port: readiness.servingPort(target, task) }))
-      .filter(({ port }) => port !== undefined || target.port === undefined);
+    const serving = (counts: (reach: Reach) => boolean): ServedRoutes['backends'] =>
+      routable
+        .filter(({ reach }) => counts(reach))
+        .map(({ task }) => ({ task, port: readiness.servingPort(target, task) }))
+        .filter(({ port }) => port !== undefined || target.port === undefined);
+    const open = serving(({ virtualIps }) => virtualIps);
+    const backends = open.length > 0 ? open : serving(({ ports }) => ports === 'last-resort');
     return { service, index, routes: target.routes, port: target.port, backends };
   });
 }

@@ -40,6 +40,7 @@ export function isSameHost(before: Node, after: Node): boolean {
   const isDown = (node: Node): boolean => node.status.state === 'down';
   return (
     isDown(before) === isDown(after) &&
+    before.status.mayBeStalled === after.status.mayBeStalled &&
     isShuttingDown(before) === isShuttingDown(after) &&
     deepEqual(before.spec.labels, after.spec.labels) &&
     // Host name templates use these.

@@ -37,6 +37,11 @@ export function heartbeatStretchMs(view: StoreView): number {
   return Math.max(0, Math.min(neededMs, STRETCHED_PERIOD_MS_MAX) - settingMs(view));
 }
 
+/** The heartbeat period of a node without fenced tasks. */
+export function heartbeatPeriodMs(view: StoreView): number {
+  return settingMs(view) + heartbeatStretchMs(view);
+}
+
 /**
  * The time until a node's next heartbeat. The period is not stretched for a node with fenced tasks, because it stops
  * them when heartbeats go unanswered, and their timeouts were chosen for the configured period.

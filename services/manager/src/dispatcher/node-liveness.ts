@@ -1,6 +1,7 @@
-import type { Node, NodeState } from '@skep/contracts';
+import type { Node, NodeState, NodeStatus } from '@skep/contracts';
 import type { Change, StoreView } from '@skep/store';
-import { heartbeatStretchMs } from './heartbeat-period.ts';
+import { computeDownStatuses, isSilent, type LostNode } from './down-nodes.ts';
+import { heartbeatPeriodMs, heartbeatStretchMs } from './heartbeat-period.ts';
 
 /**
  * What this leader has observed of the nodes. Durations use monotonic time, so that a clock change cannot mark a node
@@ -43,24 +44,37 @@ export interface LivenessPlan {
 export function computeLiveness(view: StoreView, observations: LivenessObservations, graceMs: number): LivenessPlan {
   const { sessions, waiting, nowMs, wallTimeMs } = observations;
   const changes: Change[] = [];
+  const lost: LostNode[] = [];
+  /** Nodes that are not down yet, but halfway there. */
+  let fadingCount = 0;
   const expired: string[] = [];
   const missedSinceMs = new Map<string, number>();
   const silenceMaxMs = graceMs + heartbeatStretchMs(view);
+  const periodMs = heartbeatPeriodMs(view);
   for (const node of view.list('node')) {
     if (waiting.has(node.id)) continue;
     const session = sessions.get(node.id);
     if (session !== undefined) {
-      if (nowMs - session.lastHeardAtMs < silenceMaxMs) continue;
-      expired.push(node.id);
-      changes.push(changeState(node, 'down', 'no heartbeat', wallTimeMs));
+      const silentMs = nowMs - session.lastHeardAtMs;
+      if (silentMs >= silenceMaxMs) {
+        expired.push(node.id);
+        lost.push({ node, message: 'no heartbeat' });
+      } else if (silentMs >= (silenceMaxMs + periodMs) / 2) fadingCount += 1;
       continue;
     }
     const sinceMs = observations.missedSinceMs.get(node.id) ?? nowMs;
     missedSinceMs.set(node.id, sinceMs);
     const next = stateWithoutSession(node, graceMs, nowMs - sinceMs);
-    if (next !== undefined) changes.push(changeState(node, next.state, next.message, wallTimeMs));
+    if (next?.state === 'down') lost.push({ node, message: next.message });
+    else if (next !== undefined) changes.push(changeState(node, next.state, next.message, wallTimeMs));
+    else if (isSilent(node) && node.status.state !== 'down' && nowMs - sinceMs >= graceMs / 2) fadingCount += 1;
   }
-  return { changes, expired, missedSinceMs };
+  const ofDownNodes = computeDownStatuses(view, { lost, fadingCount, wallTimeMs });
+  return {
+    changes: [...changes, ...ofDownNodes.map(({ node, status }) => withStatus(node, status))],
+    expired,
+    missedSinceMs,
+  };
 }
 
 const STOP_MESSAGES = { worker: 'the worker was stopped', machine: 'the machine was shut down' } as const;
@@ -101,14 +115,12 @@ export function computeTakeover(view: StoreView, nowMs: number): readonly Change
 }
 
 function changeState(node: Node, state: NodeState, message: string, nowMs: number): Change {
+  return withStatus(node, { ...node.status, state, message, sinceAtMs: nowMs });
+}
+
+function withStatus(node: Node, status: NodeStatus): Change {
   return {
     preconditions: [{ kind: 'node', id: node.id, versionIndex: node.meta.versionIndex }],
-    actions: [
-      {
-        action: 'update',
-        kind: 'node',
-        object: { ...node, status: { ...node.status, state, message, sinceAtMs: nowMs } },
-      },
-    ],
+    actions: [{ action: 'update', kind: 'node', object: { ...node, status } }],
   };
 }

@@ -2,6 +2,7 @@ import type { ContainerAttachmentReport, DescriptionChanged, Node, Register } fr
 import { deepEqual, toReservedRanges } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import type { Change, StoreView } from '@skep/store';
+import { recordStall } from './down-nodes.ts';
 import type { NodeReport } from './node-reports.ts';
 
 /** The change that marks a node ready. Throws if it was removed, or uses a different reserved range. */
@@ -19,7 +20,7 @@ export function registrationOf(view: StoreView, nodeId: string, register: Regist
     );
   }
   const isBack = node.status.state === 'down' || node.usableSinceAtMs === undefined;
-  const comeback = isBack ? { usableSinceAtMs: nowMs } : {};
+  const comeback = isBack ? { usableSinceAtMs: nowMs, ...recordStall(view, node, nowMs) } : {};
   const status = {
     state: 'ready',
     message: register.description.engine.problem ?? '',

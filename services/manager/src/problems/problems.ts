@@ -10,6 +10,7 @@ import { receiverProblems } from './receiver-problems.ts';
 import { routeProblems } from './route-problems.ts';
 import { serviceProblems } from './service-problems.ts';
 import { stackProblems } from './stack-problems.ts';
+import { stallProblem } from './stall-problem.ts';
 
 /**
  * What is wrong with the cluster: errors first, and causes before what they explain. What is normal, such as an update
@@ -24,6 +25,7 @@ export function computeProblems(view: StoreView, quorum: Quorum, nowMs: number):
   const problems = [
     ...quorumProblems(view, quorum),
     ...nodes.flatMap((node) => nodeProblems(view, node)),
+    ...nodes.flatMap((node) => stallProblem(view, node, nowMs) ?? []),
     ...ofServices,
     ...stackProblems(view, ofServices, nowMs),
     ...memberProblems(view),
