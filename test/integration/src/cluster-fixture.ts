@@ -118,7 +118,7 @@ export class ClusterFixture {
 
   async runningTasks(service: string): Promise<readonly Task[]> {
     return (await this.tasks(service)).filter(
-      (task) => task.desiredState === 'running' && task.status.state === 'running',
+      (task) => task.desiredState === 'running' && task.status.state === 'running' && task.stranded !== true,
     );
   }
 

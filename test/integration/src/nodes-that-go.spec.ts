@@ -64,6 +64,71 @@ describe('a worker that is cut off from its managers', () => {
   });
 });
 
+describe('a node that stalls', () => {
+  const PORT = 8080;
+  const SERVICES = ['site', 'db', 'agent'];
+
+  async function runningOn(worker: ClusterNode): Promise<string[]> {
+    const containers = await worker.host.engine.list([]);
+    return containers.flatMap(({ Id, State }) => (State === 'running' ? Id : [])).sort();
+  }
+
+  it('keeps its containers and serves on, whether its worker or its link stalls, and is named if it does so often', async () => {
+    const { cluster } = fixture;
+    const [stalling, other] = [cluster.node('w1'), cluster.node('w2')];
+    await cluster.mustSwarmctl(['cluster', 'update', '--node-down-grace', '2s']);
+    await cluster.mustSwarmctl(['node', 'update', '--availability', 'pause', 'w2']);
+    // A replacement starts on the other node, but never becomes healthy there.
+    const health = ['--health-cmd', 'test "$NODE" = w1', '--health-interval', '500ms', '--health-start-period', '10m'];
+    const quickStop = ['--stop-grace-period', '1s'];
+    await create('site', '--publish', `${PORT}:80`, '--env', 'NODE={{.Node.Hostname}}', ...health, ...quickStop);
+    await create('db', '--mount', 'src=rows,dst=/rows', ...quickStop);
+    await create('agent', '--mode', 'global', '--constraint', 'node.hostname==w1', ...quickStop);
+    const before = await Promise.all(SERVICES.map(async (name) => containerOf(await onlyTask(name))));
+    await cluster.mustSwarmctl(['node', 'update', '--availability', 'active', 'w2']);
+
+    const stall = async (begin: () => unknown, end: () => unknown): Promise<void> => {
+      await begin();
+      try {
+        await inTime('a replacement that does not serve', async () => {
+          const starting = (await fixture.tasks('site')).filter(({ status }) => status.state === 'starting');
+          expect(starting).toHaveLength(1);
+        });
+        expect(await cluster.mustSwarmctl(['service', 'ls'])).toMatch(/ db .* 0\/1 /);
+      } finally {
+        await end();
+      }
+      await inTime('the replacements are gone', async () => {
+        for (const name of SERVICES) expect(await fixture.tasks(name)).toHaveLength(1);
+        for (const name of SERVICES) expect(await fixture.runningTasks(name)).toHaveLength(1);
+        expect(await runningOn(other)).toEqual([]);
+      });
+      expect(await runningOn(stalling)).toEqual(before.toSorted());
+    };
+    const stallWorker = () =>
+      stall(
+        () => stalling.process.signal('SIGSTOP'),
+        () => stalling.process.signal('SIGCONT'),
+      );
+
+    const probe = cluster.client.probe();
+    const url = `http://${other.host.address}:${PORT}/health`;
+    await inTime('the site answers', () => probe.get(url));
+    const load = await probe.startLoad(url, { concurrency: 2, intervalMs: 40 });
+    await stallWorker();
+    await stallWorker();
+    expect(await load.stop({ atLeast: 20 })).toMatchObject({ failures: [], badStatusCount: 0 });
+
+    await stall(
+      () => cluster.lab.partition('w1'),
+      () => cluster.lab.heal('w1'),
+    );
+    await probe.get(url);
+    expect((await cluster.swarmctl(['status'])).stdout).toContain('Node w1 keeps stalling');
+    await cluster.mustSwarmctl(['service', 'rm', ...SERVICES]);
+  });
+});
+
 describe('a node that is emptied and comes again', () => {
   it('loses its tasks one by one while all are served, and gets its share back when that is asked for', async () => {
     const flags = ['--replicas', '4', '--update-order', 'start-first', '--max-unavailable', '0'];
