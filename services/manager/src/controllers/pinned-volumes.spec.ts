@@ -3,7 +3,7 @@ import { isTerminal, STACK_LABEL, VOLUME_PIN_LABEL } from '@skep/objects';
 import { aCluster, aNetwork, aNode, anId, aService } from '@skep/objects/testing';
 import { withSpec } from '@skep/orchestration';
 import { pinAt } from '@skep/scheduling';
-import { LEVEL_OF_TASK_PINS, Store } from '@skep/store';
+import { LEVEL_OF_STALLS, LEVEL_OF_TASK_PINS, Store } from '@skep/store';
 import { describe, expect, it } from 'vitest';
 import { DryRun } from '../api/plans/dry-run.ts';
 
@@ -198,6 +198,30 @@ describe('a service with one replica and a named volume', () => {
     world.pin('data', (pin) => ({ ...pin, missing: true }));
     world.crash('db');
     expect(world.where('db')).toEqual([expect.stringContaining('volume "data" has vanished from node a')]);
+  });
+
+  it('is stopped by a release even if its node has not reported the volume yet', () => {
+    const world = new World();
+    world.create('db', [mount('data')]);
+    const [before] = world.live('db');
+    world.repin('data', '');
+    expect(world.live('db').map(({ id }) => id)).not.toContain(before.id);
+    expect(Object.values(world.pins())).toEqual(world.where('db'));
+  });
+
+  it.each([
+    { name: 'goes on when its node returns', node: undefined, desiredState: 'running' },
+    { name: 'is stopped if its pin moves while its node is down', node: 'b', desiredState: 'shutdown' },
+  ])('$name', ({ node, desiredState }) => {
+    const world = new World(LEVEL_OF_STALLS);
+    world.create('db', [mount('data')]);
+    const [{ id }] = world.live('db');
+    world.node('a', 'status', { state: 'down' });
+    expect(world.store.get('task', id)).toMatchObject({ stranded: true, desiredState: 'running' });
+    if (node !== undefined) world.repin('data', node);
+    world.node('a', 'status', { state: 'ready' });
+    expect(world.store.get('task', id).desiredState).toBe(desiredState);
+    expect(world.where('db')).toEqual([node ?? 'a']);
   });
 
   it('starts empty after a release, on a node without a stale copy', () => {

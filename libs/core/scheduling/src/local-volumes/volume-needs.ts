@@ -61,7 +61,9 @@ export class VolumeNeeds {
 
   /** Whether the node's copy of the volume is stale: the data is on another node, or has been released. */
   isStaleOn(name: string, nodeId: string): boolean {
-    const isElsewhere = (site: VolumeSite): boolean => site.kind !== 'except' && !allows(site, nodeId);
+    // A released volume gets its next pin when a task is placed, so one that was placed before must not create it.
+    const isElsewhere = (site: VolumeSite): boolean =>
+      site.kind === 'new' || (site.kind !== 'except' && !allows(site, nodeId));
     return this.needs.some((need) => need.name === name && isElsewhere(need.site));
   }
 
