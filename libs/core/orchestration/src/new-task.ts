@@ -22,7 +22,6 @@ export function makeTask(context: ServiceContext, options: NewTaskOptions): Task
   const { name, labels } = service.spec.annotations;
   const spec = options.spec?.task ?? service.spec.task;
   const asksForLabels = Object.keys(labels).length > 0 && mayAskForLabels(spec.container);
-  const stranded = options.slot.tasks.find((other) => context.mayBeStranded(other));
   const task: Task = {
     id: context.newId(),
     // The store overwrites this when it applies the change.
@@ -42,9 +41,15 @@ export function makeTask(context: ServiceContext, options: NewTaskOptions): Task
   return {
     ...task,
     ...(asksForLabels ? { serviceLabels: { items: labels } } : {}),
-    ...(stranded === undefined ? {} : { standsInFor: stranded.id }),
+    ...standInOf(context, options.slot),
     ...(options.startNotBeforeMs === undefined ? {} : { startNotBeforeMs: options.startNotBeforeMs }),
     ...(options.restarts === undefined ? {} : { restarts: options.restarts }),
     ...(options.holdReason === undefined ? {} : { holdReason: options.holdReason }),
   };
+}
+
+/** What marks a task that is created or promoted while its slot has a stranded one. */
+export function standInOf(context: ServiceContext, slot: Slot): Pick<Task, 'standsInFor'> {
+  const stranded = slot.tasks.find((task) => context.mayBeStranded(task));
+  return stranded === undefined ? {} : { standsInFor: stranded.id };
 }

@@ -1,7 +1,7 @@
 import type { Task } from '@skep/contracts';
 import { isTerminal } from '@skep/objects';
 import { NODE_DOWN } from './lost-node.ts';
-import { makeTask, type NewTaskOptions } from './new-task.ts';
+import { makeTask, type NewTaskOptions, standInOf } from './new-task.ts';
 import { findLostOldTask } from './old-version.ts';
 import type { Slot } from './slot.ts';
 import { ChangeDraft } from './plan.ts';
@@ -230,7 +230,7 @@ function maybePromote(context: ServiceContext, slot: Slot, prepared: Task, draft
   const waitEndMs = notBeforeMs + graceMs + PREDECESSOR_WAIT_MAX_MS;
   if (stopping.length > 0 && context.now < waitEndMs) return waitEndMs;
   draft.promote(
-    task,
+    { ...task, ...standInOf(context, slot) },
     stopping.length > 0 ? 'the previous task is taking too long to stop' : 'the previous task has stopped',
   );
   return undefined;

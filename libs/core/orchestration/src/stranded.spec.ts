@@ -33,6 +33,13 @@ describe('a task on a down node', () => {
     expect(plan.changes[0]?.actions[1]).toMatchObject({ object: { standsInFor: anId('a') } });
   });
 
+  it('has a successor that was prepared for a move as its stand-in', () => {
+    const b = { on: 'n2', desiredState: 'ready', status: { state: 'ready' }, createdAtMs: NOW - 5_000 } as const;
+    const plan = planFor({ cluster, service: replicated, nodes: down, tasks: { a: { on: 'n1' }, b } });
+    expect(summarise(plan)).toEqual(['a: stranded', 'b: running']);
+    expect(plan.changes[0]?.actions[1]).toMatchObject({ object: { standsInFor: anId('a') } });
+  });
+
   it.each<Case>([
     { name: 'stays while its stand-in waits', given: { nodes: down, tasks: { a, b: standIn('pending') } }, want: [] },
     { name: 'stays while its stand-in starts', given: { nodes: down, tasks: { a, b: standIn('starting') } }, want: [] },

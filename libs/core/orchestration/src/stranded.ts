@@ -9,6 +9,7 @@
  */
 import type { Task } from '@skep/contracts';
 import { compareTaskStates, isJob, isTerminal, resolveRestartPolicy } from '@skep/objects';
+import { isAwaitedToComplete } from './migrations.ts';
 import { ChangeDraft } from './plan.ts';
 import type { Slot } from './slot.ts';
 import { endedByItself, isOrderedToStop, isRunning, isUnassigned, type ServiceContext } from './task-condition.ts';
@@ -23,11 +24,11 @@ export function maybeStrand(context: ServiceContext, slot: Slot, task: Task, dra
   return true;
 }
 
-/** Whether `other` does, or has done, what the task did. A job's attempt does so only by completing. */
+/** Whether `other` does, or has done, what the task did. A job or a migration does so only by completing. */
 function relieves(context: ServiceContext, other: Task, task: Task): boolean {
   if (other === task || other.desiredState === 'remove') return false;
   if (other.standsInFor !== undefined && isDone(context, other)) return other.meta.createdAtMs >= task.meta.createdAtMs;
-  if (isJob(context.service.spec.mode) || !isRunning(other)) return false;
+  if (!isRunning(other) || worksToCompletion(context)) return false;
   // Of two that have returned together, the one that runs is better than the one that is starting.
   const isPresent = context.isLive(other) || (hasReturned(context, other) && !isRunning(task));
   return isPresent && context.worthOf(other) >= context.worthOf(task);
@@ -81,6 +82,10 @@ function needlessAfterEnd(context: ServiceContext, ended: Task, standIns: readon
 export function hasReturned(context: ServiceContext, task: Task): boolean {
   if (task.stranded !== true || isOrderedToStop(task)) return false;
   return (context.nodeOf(task)?.status.state ?? 'down') !== 'down';
+}
+
+function worksToCompletion({ view, service }: ServiceContext): boolean {
+  return isJob(service.spec.mode) || isAwaitedToComplete(view, service);
 }
 
 function isDone({ service: { spec } }: ServiceContext, { status }: Task): boolean {
