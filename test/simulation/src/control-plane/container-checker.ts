@@ -20,7 +20,7 @@ const SURPLUS_MS_MAX = 5_000;
  * Judges what really runs on the engines, wherever that is, against what each service allows: one container in a slot,
  * two where updates start the new one first or a task is moved to another node. A container counts until it ends, but
  * for those that the managers can only give up: of tasks that were told to stop, and whose node has been down since or
- * whose engine is stuck.
+ * whose engine is stuck. Nor do a stranded task and a stand-in that is removed again count.
  */
 export class ContainerChecker {
   private readonly findings: Findings;
@@ -161,6 +161,8 @@ export class ContainerChecker {
   }
 
   private isGivenUp(taskId: string): boolean {
+    const task = this.view().get('task', taskId);
+    if (task?.stranded === true || (task?.standsInFor !== undefined && task.desiredState === 'remove')) return true;
     const orderedAtMs = this.orderedAtMs.get(taskId);
     return orderedAtMs !== undefined && (this.lost.has(taskId) || this.nowMs() - orderedAtMs >= STUCK_MS);
   }

@@ -87,7 +87,7 @@ export class PlaneChecker {
     const copiesMax = service.spec.update?.order === 'start-first' ? 2 : 1;
     const wanted = new Map<string, number>();
     for (const task of this.view().tasksOfService(serviceId)) {
-      if (task.desiredState !== 'running' || isTerminal(task.status.state)) continue;
+      if (task.desiredState !== 'running' || isTerminal(task.status.state) || task.stranded === true) continue;
       const slot = slotOf(task);
       wanted.set(slot, (wanted.get(slot) ?? 0) + 1);
     }

@@ -1,4 +1,6 @@
+import { ServiceContext } from '@skep/orchestration';
 import { VolumeNeeds } from '@skep/scheduling';
+import { SimEngine } from '@skep/testing/simulation';
 import { TaskExecutor, TaskRunner } from '@skep/worker/agent';
 import { type Mutation, replaceMethod } from '../mutation-tools.ts';
 
@@ -51,11 +53,18 @@ export const PLANE_MUTATIONS: readonly Mutation[] = [
     install: () => {
       const restoreWorker = replaceMethod(executorClass, 'stoppingTasks', () => () => []);
       const restoreLeader = replaceMethod(VolumeNeeds.prototype, 'stillWrittenOn', () => () => undefined);
+      // No bug, but it makes this one less rare: programs use up their grace period.
+      const restoreEngine = replaceMethod(SimEngine.prototype, 'drawStopMs', () => (graceMs: number) => graceMs);
       return () => {
+        restoreEngine();
         restoreWorker();
         restoreLeader();
       };
     },
+  },
+  {
+    name: 'stops the tasks of a node as soon as it is down',
+    install: () => replaceMethod(ServiceContext.prototype, 'mayBeStranded', () => () => false),
   },
   {
     name: 'places a task without regard to its volume',

@@ -25,6 +25,7 @@ import { PlaneVolumes } from './plane-volumes.ts';
 import { ScheduleChecker } from './schedule-checker.ts';
 import { SimLog } from './sim-log.ts';
 import { type SimWorker, STOP_MS } from './sim-worker.ts';
+import { StallChecker } from './stall-checker.ts';
 import { VolumeChecker } from './volume-checker.ts';
 
 /** A run has about so many faults, however slowly they follow each other: that leaves time for hangs of minutes. */
@@ -38,10 +39,19 @@ const DOWN_MS_MAX = 10_000;
 /** The longer ones outlast every limit for nodes that are cut off, and what the managers wait beyond it. */
 const CUT_MS_MAX = [12_000, 12_000, 120_000];
 const LAST_CUT_MS = 80_000;
+const DRAIN_DOWN_PERIOD_MS = 6_000;
 const LOOK_PERIOD_MS = 500;
 const LOOK_AFTER_PERIOD_MS = 5_000;
 
+/** Every fourth seed has no faults but stalls, and no user who changes anything, so that any restart is a stall's. */
+const STALLS_ONLY_PERIOD = 4;
+const STALL_MS_MIN = 1_000;
+/** Half of the stalls end while the replacements are starting. */
+const STALL_MS_MAX = [8_000, 60_000];
+const STALLS = ['link-stall', 'link-stall', 'worker-stall', 'worker-stall', 'most-stall'] as const;
+
 const FAULTS = [
+  'worker-stall',
   'leader-killed',
   'disconnect',
   'cut-off',
@@ -100,6 +110,7 @@ class PlaneRun {
   private readonly containerChecker: ContainerChecker;
   private readonly dependencyChecker: DependencyChecker;
   private readonly scheduleChecker: ScheduleChecker;
+  private readonly stallChecker: StallChecker | undefined;
   private readonly leaders: PlaneLeaders;
   private readonly users: PlaneUsers;
   private readonly volumes: PlaneVolumes;
@@ -110,7 +121,8 @@ class PlaneRun {
     this.seed = seed;
     this.random = new SeededRandom(seed);
     this.trace = new Trace(write);
-    this.faultPeriodMs = this.random.pick([500, 2_000, 6_000]);
+    const hasOnlyStalls = seed % STALLS_ONLY_PERIOD === 0;
+    this.faultPeriodMs = this.random.pick(hasOnlyStalls ? [6_000, 15_000] : [500, 2_000, 6_000]);
     this.log = new SimLog({
       scheduler: this.scheduler,
       random: this.random,
@@ -120,6 +132,7 @@ class PlaneRun {
         this.containerChecker.committed(commit);
         this.dependencyChecker.committed(commit);
         this.scheduleChecker.committed(commit);
+        this.stallChecker?.committed(commit);
         this.trace.note(this.scheduler.nowMs, 'log', 'commit', commit.versionIndex, commit.events.length);
         this.leaders.tell(commit);
       },
@@ -163,6 +176,7 @@ class PlaneRun {
       nowMs: () => this.scheduler.nowMs,
       isWellSince: (nodeId, atMs) => this.machines.isWellSince(nodeId, atMs),
     });
+    this.stallChecker = hasOnlyStalls ? new StallChecker(this.findings, view, mark) : undefined;
     this.dependencyChecker = new DependencyChecker(this.findings, view, mark);
     const wallTimeMs = (): number => this.clock.wallTimeMs();
     this.scheduleChecker = new ScheduleChecker({ findings: this.findings, view, wallTimeMs, mark });
@@ -215,8 +229,10 @@ class PlaneRun {
     for (let at = 0; at < services; at += 1) this.users.createService();
     this.leaders.lead();
     this.plan(this.faultPeriodMs, () => this.inflict());
+    if (this.stallChecker !== undefined) return;
     this.plan(this.faultPeriodMs * random.pick([1, 3]), () => this.users.wish());
     this.plan(this.faultPeriodMs * 4, () => this.volumes.disturb());
+    this.plan(DRAIN_DOWN_PERIOD_MS, () => this.drainDownNode());
   }
 
   private isCalm = false;
@@ -231,7 +247,7 @@ class PlaneRun {
   }
 
   private inflict(): void {
-    const fault = this.random.pick(FAULTS);
+    const fault = this.random.pick(this.stallChecker === undefined ? FAULTS : STALLS);
     const worker = this.random.pick(this.machines.all);
     // The engine says itself what became of it.
     if (fault !== 'meddle') this.mark(fault, worker.nodeId);
@@ -245,6 +261,17 @@ class PlaneRun {
       case 'cut-off':
         worker.partition(this.random.nextFloat() * this.random.pick(CUT_MS_MAX));
         return;
+      case 'link-stall':
+        worker.partition(this.drawStallMs());
+        return;
+      case 'worker-stall':
+        worker.freeze(this.drawStallMs());
+        return;
+      case 'most-stall': {
+        const stallMs = this.drawStallMs();
+        for (const other of this.machines.all) if (other !== worker) other.partition(stallMs);
+        return;
+      }
       case 'crash':
         worker.crash();
         worker.startIn(this.random.nextFloat() * DOWN_MS_MAX);
@@ -278,11 +305,24 @@ class PlaneRun {
     }
   }
 
+  private drawStallMs(): number {
+    return this.random.nextInt(STALL_MS_MIN, this.random.pick(STALL_MS_MAX));
+  }
+
   /** Its user takes a machine away, and the node with it; another one comes later. */
   private replaceMachine(worker: SimWorker): void {
     this.machines.scrap(worker);
     this.log.write({ action: 'remove', kind: 'node', id: worker.nodeId });
     this.scheduler.schedule(this.random.nextFloat() * DOWN_MS_MAX, undefined, () => this.machines.add());
+  }
+
+  /** A user drains a down node and activates it again, so that it returns with tasks that it has yet to stop. */
+  private drainDownNode(): void {
+    const isDown = ({ status, spec }: Node): boolean => status.state === 'down' && spec.availability === 'active';
+    const node = this.log.store.list('node').find(isDown);
+    if (node === undefined) return;
+    this.changeAvailability(node.id, 'drain');
+    this.scheduler.schedule(LOOK_PERIOD_MS, undefined, () => this.changeAvailability(node.id, 'active'));
   }
 
   private changeAvailability(nodeId: string, availability: NodeAvailability): void {

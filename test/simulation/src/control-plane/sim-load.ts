@@ -27,7 +27,7 @@ export class SimLoad {
   measure(containerId: string, serviceId: string, sharers: number): ContainerUsage {
     const before = this.used.get(containerId) ?? { cpuNanos: 1, atMs: this.nowMs() };
     const elapsedS = (this.nowMs() - before.atMs) / 1_000;
-    const cpuNanos = before.cpuNanos + (this.workOf(serviceId) / sharers) * elapsedS;
+    const cpuNanos = before.cpuNanos + (this.workOf(serviceId) / Math.max(1, sharers)) * elapsedS;
     this.used.set(containerId, { cpuNanos, atMs: this.nowMs() });
     return { cpuNanos, memoryBytes: 1 };
   }

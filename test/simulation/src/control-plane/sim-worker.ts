@@ -101,7 +101,12 @@ export class SimWorker {
 
   /** Whether worker and engine have done their work without a break since then. */
   isWellSince(atMs: number): boolean {
-    return this.process?.isAlive === true && this.startedAtMs < atMs && !this.engine.wasTroubledSince(atMs);
+    return (
+      this.process?.isAlive === true &&
+      !this.process.isPaused &&
+      this.startedAtMs < atMs &&
+      !this.engine.wasTroubledSince(atMs)
+    );
   }
 
   /** The machine loses its power. Its files stay. */
@@ -132,7 +137,10 @@ export class SimWorker {
     const { process } = this;
     if (process === undefined) return;
     this.parts.scheduler.schedule(0, process, () => this.end.abort());
-    this.parts.scheduler.schedule(STOP_MS, process, () => this.kill());
+    // A frozen process is killed on time too.
+    this.parts.scheduler.schedule(STOP_MS, undefined, () => {
+      if (process.isAlive) this.kill();
+    });
   }
 
   restartEngine(downMs: number, isLiveRestored: boolean): void {
@@ -155,6 +163,17 @@ export class SimWorker {
   partition(durationMs: number): void {
     this.link.partition();
     this.parts.scheduler.schedule(durationMs, undefined, () => this.link.heal());
+  }
+
+  /** The worker's process gets no CPU for so long; its containers run on. */
+  freeze(durationMs: number): void {
+    const { process, parts } = this;
+    if (process?.isAlive !== true || process.isPaused) return;
+    process.pause();
+    parts.scheduler.schedule(durationMs, undefined, () => {
+      if (process.isAlive) this.startedAtMs = parts.scheduler.nowMs;
+      parts.scheduler.resume(process);
+    });
   }
 
   private async run(process: SimProcess, signal: AbortSignal): Promise<void> {
