@@ -62,6 +62,12 @@ class FakeVolumeEngine {
     return answer;
   }
 
+  /** It does not answer for so long. */
+  stall(durationMs: number): void {
+    this.isUp = false;
+    void this.world.clock.sleep(durationMs, new AbortController().signal).then(() => (this.isUp = true));
+  }
+
   stopContainer(id: string): void {
     for (const container of this.containers) if (container.Id === id) container.isRunning = false;
   }

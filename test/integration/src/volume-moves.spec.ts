@@ -157,20 +157,22 @@ it('continues when the leader is killed while the service is stopped', async () 
   await expectMoved(source, target);
 });
 
-it('starts the service where it was when the target node is lost, and cleans up when that is back', async () => {
+it('runs the service where it was while the target node is away, and goes on when that is back', async () => {
   const [source, target] = await places();
-  const stale = await describeCopy(target, 'data');
+  const [stopped] = await fixture.running('db', 1);
   const { code, stderr } = await moveDisturbed(
     target,
     ({ operation }) => operation.stopsUsers,
-    () => target.host.crash(),
+    async () => {
+      await target.host.crash();
+      const isReplaced = async () => expect((await fixture.running('db', 1))[0].id).not.toBe(stopped.id);
+      await eventually(isReplaced, { timeoutMs: SETTLE_TIMEOUT_MS, what: 'a new task' });
+      expect((await places())[0].name).toBe(source.name);
+      await reboot(target);
+    },
   );
-  expect(code).toBe(1);
-  expect(stderr).toContain(`Node ${target.name} was unreachable`);
-  expect((await places())[0].name).toBe(source.name);
-  await reboot(target);
-  await expectNoLeftovers();
-  expect(await describeCopy(target, 'data')).toBe(stale);
+  expect(code, stderr).toBe(0);
+  await expectMoved(source, target);
 });
 
 it('names the volumes that a plain drain and a removal leave behind', async () => {

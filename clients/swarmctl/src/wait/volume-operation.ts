@@ -8,8 +8,8 @@ import { OperationDisplay } from '../output/operation-progress.ts';
 import { PASSING_FAILURES } from './poll.ts';
 
 const RETRY_MS = 500;
-/** Attempts in a row without an answer, which take a minute or more. */
-const RETRIES_MAX = 120;
+/** Attempts in a row without an answer, which take two minutes or more: the manager's own node may be stalled. */
+const RETRIES_MAX = 240;
 
 /**
  * Follows an operation to its end, with its progress and notes on stderr. Returns it if it succeeded, and throws

@@ -13,12 +13,11 @@ import { isCancellable } from '../volume-data/operations/phases.ts';
 import { backupRunner } from './backup-runner.ts';
 import { backupSchedules } from './backup-schedules.ts';
 import { RepositoryTurns } from './repository-turns.ts';
-import { Restic } from './restic/restic.ts';
+import { Restic, ResticFailure } from './restic/restic.ts';
 import { restoreRunner } from './restore-runner.ts';
 import { verificationRunner } from './verification-runner.ts';
 
 const VOLUMES = ['data', 'wal'];
-const NEVER = new AbortController().signal;
 const SETTINGS = { repository: 's3:host/bucket', passwordSecretId: anId('password'), credentialsSecretId: '' };
 const policy = (others) => ({
   backups: {
@@ -108,10 +107,7 @@ function expectServing(world, number, node = world.source) {
 
 const FAILURES = {
   'a change of leader': (world) => world.changeLeader(),
-  'a restart of the node': (world) => {
-    world.source.isUp = false;
-    void world.clock.sleep(3_000, NEVER).then(() => (world.source.isUp = true));
-  },
+  'a stall of the node': (world) => world.source.stall(65_000),
   'the loss of the node': (world) => (world.source.isUp = false),
   'a cancellation': (world) => {
     if (world.operation.state !== 'running' || !isCancellable(world.operation)) return;
@@ -122,7 +118,7 @@ const FAILURES = {
 
 describe.each([
   ['a change of leader', ['succeeded']],
-  ['a restart of the node', ['succeeded']],
+  ['a stall of the node', ['succeeded']],
   ['the loss of the node', ['failed', 'succeeded']],
   ['a cancellation', ['cancelled', 'succeeded']],
 ])('with %s at any step', { timeout: 240_000 }, (failure, states) => {
@@ -188,6 +184,17 @@ describe('a backup', () => {
       expectServing(world, 1);
     },
   );
+
+  it('is repeated if restic fails after its node was away', async () => {
+    const world = aWorld();
+    vi.spyOn(Restic.prototype, 'run').mockImplementationOnce(async () => {
+      world.source.stall(8_000);
+      await world.clock.sleep(10_000, new AbortController().signal);
+      throw new ResticFailure('no route to host', '');
+    });
+    await world.backUp().finish();
+    expect(world.operation).toMatchObject({ state: 'succeeded', error: '' });
+  });
 
   it("counts beside another program's backup, and is tagged by the next one", async () => {
     const world = aWorld();
@@ -371,13 +378,16 @@ it('a verification that fails is a problem until one succeeds', async () => {
   expect([world.problems(), world.operation.notes]).toEqual([[], [expect.stringContaining('passed its health check')]]);
 });
 
-it('a verification gives way when its node is down, and does not blame the backup', async () => {
+it.each([
+  ['returns', 60_000, { succeededAtMs: expect.any(Number), verified: expect.anything() }],
+  ['stays away', 200_000, { error: expect.stringContaining('was unreachable') }],
+])('a verification whose copy fails while its node is away and %s does not blame the backup', async (_, ms, want) => {
   const world = (await aBackedUpWorld()).verify();
-  await world.clock.advance(1_000);
-  world.source.isUp = false;
-  const node = world.store.view.get('node', world.source.nodeId);
-  world.put('node', { ...node, status: { ...node.status, state: 'down' } });
-  await world.clock.advance(1_000);
-  expect(world.pins[0].backup.verification).toEqual({ error: expect.stringContaining('is down') });
-  await world.stop();
+  world.worksWith = () => {
+    world.worksWith = () => true;
+    world.source.stall(ms);
+    return false;
+  };
+  await world.finish();
+  expect(world.pins[0].backup.verification).toEqual(want);
 });

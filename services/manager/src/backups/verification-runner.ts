@@ -45,7 +45,7 @@ export function verificationRunner(turns: RepositoryTurns): OperationRunner {
         await verify(run, turns);
       } catch (error) {
         const isAboutData = error instanceof OperationFailure && !(error instanceof ResticFailure);
-        if (isAboutData && isInPhase(run.operation, 'loading', 'checking')) {
+        if (isAboutData && isInPhase(run.operation, 'loading', 'checking') && !run.hasMissedNode()) {
           await run.save({ parameters: { rejected: 'true' } });
         }
         throw error;

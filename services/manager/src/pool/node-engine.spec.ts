@@ -28,3 +28,21 @@ it('keeps a tunnel for later requests, until the engine closes it for being idle
   await once(stream, 'end');
   expect([await ask(), tunnels.length]).toEqual([1, 2]);
 });
+
+it('ends its requests when it is closed, except those that outlast a stall', async () => {
+  const asked: PassThrough[] = [];
+  const engine = new NodeEngine(aNode(), async () => {
+    const replies = new PassThrough({ objectMode: true });
+    const write = async ({ data }) => void (data.length > 0 && asked.push(replies));
+    return new ByteStream({ input: replies[Symbol.asyncIterator](), write });
+  });
+  const signal = AbortSignal.timeout(5_000);
+  const answers = [false, true].map((outlastsStall) =>
+    engine.json({ path: '/', outlastsStall, signal }).catch(({ status }) => status),
+  );
+  await expect.poll(() => asked.length).toBe(2);
+  engine.close();
+  const data = Buffer.from('HTTP/1.1 200 OK\r\nContent-Length: 1\r\n\r\n1');
+  for (const replies of asked) replies.write({ data, end: false });
+  expect(await Promise.all(answers)).toEqual([503, 1]);
+});

@@ -27,6 +27,8 @@ export interface EngineRequest {
   readonly json?: unknown;
   /** Sent as it is; a stream is sent with back-pressure. */
   readonly body?: Uint8Array | Readable;
+  /** It goes on while its tunnel holds, even if the node is marked down. */
+  readonly outlastsStall?: boolean;
   /** Ends the request and its response. */
   readonly signal: AbortSignal;
 }
@@ -48,6 +50,8 @@ export class NodeEngine {
   /** The node as it was last read from the store. */
   node: Node;
   private readonly agent = new Agent({ keepAlive: true, maxFreeSockets: IDLE_TUNNELS_MAX });
+  /** `close` leaves its requests alone, and it keeps no idle tunnel. */
+  private readonly lastingAgent = new Agent();
   private range: { readonly engineVersion: string; readonly value: ApiRange } | undefined;
 
   constructor(node: Node, dial: (signal: AbortSignal) => Promise<Duplex>) {
@@ -63,6 +67,7 @@ export class NodeEngine {
       );
       return undefined;
     };
+    this.lastingAgent.createConnection = this.agent.createConnection.bind(this.agent);
   }
 
   get nodeId(): string {
@@ -157,7 +162,8 @@ export class NodeEngine {
     };
     return new Promise((resolve, reject) => {
       if (signal.aborted) return reject(this.unanswered(signal.reason));
-      const outgoing = httpRequest({ agent: this.agent, method, path, headers });
+      const agent = request.outlastsStall === true ? this.lastingAgent : this.agent;
+      const outgoing = httpRequest({ agent, method, path, headers });
       // A request that still waits for its tunnel emits no error when it is destroyed.
       const abort = (): void => {
         reject(this.unanswered(signal.reason));

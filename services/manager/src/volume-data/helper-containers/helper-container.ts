@@ -20,6 +20,8 @@ export interface HelperOptions {
   readonly signal: AbortSignal;
   /** Called when the container runs, before its command does. If it rejects, the command never runs. */
   readonly confirm?: () => Promise<void>;
+  /** It is given up only when its tunnels break. Default: as soon as its node is marked down. */
+  readonly outlastsStall?: boolean;
   /** Default: RUN_DEADLINE_MS. */
   readonly deadlineMs?: number;
   /** Sees each line of stderr. A line for which it returns true is left out of `HelperExit.stderr`. */
@@ -45,7 +47,7 @@ export interface Helper {
 
 /** Starts a command on a node. */
 export async function startHelper(engine: NodeEngine, spec: HelperSpec, options: HelperOptions): Promise<Helper> {
-  const { confirm = () => Promise.resolve(), deadlineMs = RUN_DEADLINE_MS } = options;
+  const { confirm = () => Promise.resolve(), deadlineMs = RUN_DEADLINE_MS, outlastsStall = false } = options;
   const preamble = toPreamble(spec);
   const abandoned = new AbortController();
   const timer = setTimeout(() => {
@@ -69,7 +71,7 @@ export async function startHelper(engine: NodeEngine, spec: HelperSpec, options:
     signal.addEventListener('abort', () => socket.destroy(), { once: true });
     await engine.json({ method: 'POST', path: `/containers/${id}/start`, signal: starting });
     const wait = { method: 'POST', path: `/containers/${id}/wait`, query: { condition: 'removed' }, signal };
-    const status = json(await engine.open(wait)) as Promise<{ StatusCode: number }>;
+    const status = json(await engine.open({ ...wait, outlastsStall })) as Promise<{ StatusCode: number }>;
     status.catch(() => undefined);
     await confirm();
     signal.throwIfAborted();

@@ -77,12 +77,8 @@ describe('at every step, a move survives', { timeout: 120_000 }, () => {
     expect(await failAtEveryStep((world) => world.changeLeader())).toEqual(['succeeded']);
   });
 
-  it.each(['source', 'target'])('a restart of the %s node', async (node) => {
-    const restart = (world) => {
-      world[node].isUp = false;
-      void world.clock.sleep(3_000, new AbortController().signal).then(() => (world[node].isUp = true));
-    };
-    expect(await failAtEveryStep(restart)).toEqual(['succeeded']);
+  it.each(['source', 'target'])('a stall of the %s node', async (node) => {
+    expect(await failAtEveryStep((world) => world[node].stall(65_000))).toEqual(['succeeded']);
   });
 
   it.each(['source', 'target'])('the loss of the %s node', async (node) => {
@@ -179,6 +175,22 @@ it('does not take the users of an unreachable source node for stopped', async ()
   expect(world.operation).toMatchObject({ state: 'succeeded', error: '' });
 });
 
+it('lets the service run while the target is away, and then moves what it wrote', async () => {
+  const { world } = aMove();
+  world.addService('db', VOLUMES);
+  world.onStep = () => {
+    if (world.operation.phase !== 'verifying') return;
+    world.onStep = () => undefined;
+    world.target.stall(60_000);
+  };
+  world.start();
+  await world.settle(30_000);
+  expect(world.running.map(({ nodeId }) => nodeId)).toEqual([world.source.nodeId]);
+  world.source.volumes.set('data', 'data 3');
+  await world.finish();
+  expect([world.operation.state, world.target.volumes.get('data')]).toEqual(['succeeded', 'data 3']);
+});
+
 describe('a move whose service does not work on the target', () => {
   function aFailingMove() {
     const { world } = aMove();
@@ -196,6 +208,26 @@ describe('a move whose service does not work on the target', () => {
       [world.source.nodeId],
       [['data', 'stale']],
     ]);
+  });
+
+  it('is taken back although the service had not recovered from an earlier stop', async () => {
+    const world = aFailingMove();
+    world.onStep = () => {
+      if (world.operation.phase !== 'verifying') return;
+      world.onStep = () => undefined;
+      world.worksWith = () => false;
+      world.target.stall(60_000);
+    };
+    await world.finish();
+    expect(world.operation.error).toContain('back on its node');
+  });
+
+  it('ends if the source is lost after the volume has returned', async () => {
+    const world = aFailingMove();
+    world.store.subscribe(() => void (world.operation.phase === 'reverted' && (world.source.isUp = false)));
+    await world.settle();
+    expect(world.operation.error).toMatch(/back on its node. It is not known whether/);
+    await world.stop();
   });
 
   it("returns to the source's copy and keeps the target's, if the service wrote but never served", async () => {

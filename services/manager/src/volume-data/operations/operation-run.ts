@@ -7,7 +7,7 @@ import { Interruption, OperationFailure } from '../operation-errors.ts';
 import type { VolumeDataContext } from '../volume-data-context.ts';
 import { VolumeNode } from '../volume-node.ts';
 import { operationsOf, pinsOf, writePins } from './operation-records.ts';
-import { type OperationKind, type Phase, rulesOf } from './phases.ts';
+import { nodesNeededBy, type OperationKind, type Phase, rulesOf } from './phases.ts';
 
 const WRITE_ATTEMPTS_MAX = 50;
 const CONFLICT_RETRY_MS = 20;
@@ -49,6 +49,7 @@ export class OperationRun {
   private readonly initial: VolumeOperation;
   private readonly failed = new AbortController();
   private activeAtMs: number;
+  private wasNodeAbsent = false;
 
   constructor(context: VolumeDataContext, operation: VolumeOperation, signal: AbortSignal) {
     this.context = context;
@@ -90,6 +91,22 @@ export class OperationRun {
 
   isReachable(nodeId: string): boolean {
     return this.context.pool.engines().some((engine) => engine.nodeId === nodeId);
+  }
+
+  /** A node that the phase needs, and that is away now. `hasMissedNode` remembers that there was one. */
+  findAbsentNode(): string | undefined {
+    const nodeId = nodesNeededBy(this.operation).find((id) => !this.isReachable(id));
+    this.wasNodeAbsent ||= nodeId !== undefined;
+    return nodeId;
+  }
+
+  /** Whether a node was away at some time since `beginAttempt`. */
+  hasMissedNode(): boolean {
+    return this.findAbsentNode() !== undefined || this.wasNodeAbsent;
+  }
+
+  beginAttempt(): void {
+    this.wasNodeAbsent = false;
   }
 
   startHelper(nodeId: string, spec: OwnHelper, options: OwnOptions = {}): Promise<Helper> {
@@ -183,6 +200,6 @@ export class OperationRun {
 
   private fenced<T extends OwnOptions>(options: T): T & HelperOptions {
     const signal = options.signal === undefined ? this.signal : AbortSignal.any([this.signal, options.signal]);
-    return { ...options, signal, confirm: () => this.confirmLeadership() };
+    return { ...options, signal, outlastsStall: true, confirm: () => this.confirmLeadership() };
   }
 }

@@ -17,6 +17,8 @@ export interface PhaseRules {
 }
 
 const MINUTE_MS = 60_000;
+/** How long work waits for a node that is away. It covers a stall of a minute, and the node's way back. */
+export const NODE_AWAY_MS_MAX = 2 * MINUTE_MS;
 const ON_SOURCE: PhaseRules = { needs: ['sourceNodeId'], stage: 'open' };
 const ON_TARGET: PhaseRules = { needs: ['targetNodeId'], stage: 'open' };
 const ON_BOTH: PhaseRules = { needs: ['sourceNodeId', 'targetNodeId'], stage: 'open' };

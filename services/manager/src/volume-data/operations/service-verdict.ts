@@ -1,8 +1,10 @@
 import { judgeMember, type Member, type MemberVerdict, membersOf } from '@skep/orchestration';
 import type { OperationRun } from './operation-run.ts';
+import { NODE_AWAY_MS_MAX } from './phases.ts';
 import { membersStoppedBy } from './stop-turn.ts';
 
 const POLL_MS = 100;
+const UNKNOWN = "It is not known whether the volume's services are healthy, because its node is unreachable.";
 
 /** How the services fare after an operation has let them start. */
 export interface ServiceVerdict {
@@ -14,16 +16,20 @@ export interface ServiceVerdict {
   readonly notes: readonly string[];
 }
 
-/** Resolves when every replica that the operation stopped is healthy, or one is broken. */
+/** Resolves when every replica that the operation stopped is healthy, one is broken, or their node stays away. */
 export async function awaitServices(run: OperationRun, isMonitored: boolean): Promise<ServiceVerdict> {
   const { clock } = run.context;
   // After an absence of the node or the leader, the replicas get their whole time again.
   let sinceMs = clock.wallTimeMs();
+  let reachedAtMs = sinceMs;
+  const staysAway = (): boolean => sinceMs - reachedAtMs >= NODE_AWAY_MS_MAX;
   let verdicts: readonly (MemberVerdict & { readonly member: Member })[] = [];
   const isDecided = (): boolean => {
     const nowMs = clock.wallTimeMs();
     if (run.operation.volumes.some((name) => !run.isReachable(run.view.get('pin', name)?.nodeId ?? '')))
       sinceMs = nowMs;
+    else reachedAtMs = nowMs;
+    if (staysAway()) return true;
     verdicts = membersNow(run).map((member) => ({
       ...judgeMember(run.view, member, { sinceMs, nowMs, isMonitored }),
       member,
@@ -31,6 +37,7 @@ export async function awaitServices(run: OperationRun, isMonitored: boolean): Pr
     return verdicts.some(({ kind }) => kind === 'broken') || verdicts.every(({ kind }) => kind !== 'pending');
   };
   await run.waitUntil(isDecided, Number.POSITIVE_INFINITY, POLL_MS);
+  if (staysAway()) return { unhealthy: UNKNOWN, isRegression: false, notes: [] };
   const describe = (kind: 'broken' | 'excused', state: string): readonly string[] => [
     ...new Set(
       verdicts.flatMap((one) =>

@@ -53,7 +53,7 @@ export async function takeStopTurn(run: OperationRun, how: 'stop' | 'pause'): Pr
     const obstacle = findObstacles(run, members, how).find((one) => !isOver(one));
     run.reportWait(obstacle?.awaited);
     if (obstacle !== undefined) return false;
-    const parameters = { members: JSON.stringify(members) };
+    const parameters = { members: JSON.stringify(members.map((member) => withEarlierStop(run.operation, member))) };
     await run.save({ parameters, stopsUsers: how === 'stop', holdsUsers: true });
     return true;
   };
@@ -67,6 +67,13 @@ export async function takeStopTurn(run: OperationRun, how: 'stop' | 'pause'): Pr
 /** The replicas that the operation has interrupted. */
 export function membersStoppedBy({ parameters }: VolumeOperation): readonly Member[] {
   return JSON.parse(parameters['members'] ?? '[]') as Member[];
+}
+
+/** A replica that the operation has stopped before may still be starting. It counts as one that served. */
+function withEarlierStop(operation: VolumeOperation, member: Member): Member {
+  const { serviceId, slot, specVersion } = member;
+  const earlier = membersStoppedBy(operation).find((one) => one.serviceId === serviceId && one.slot === slot);
+  return earlier?.wasServing === true && earlier.specVersion === specVersion ? earlier : member;
 }
 
 function findObstacles(run: OperationRun, members: readonly Member[], how: 'stop' | 'pause'): readonly Obstacle[] {

@@ -1,14 +1,13 @@
 import { messageOf } from '@skep/base';
-import type { VolumeOperation } from '@skep/contracts';
 import { hostnameIn } from '@skep/objects';
 import { isInterruption, OperationFailure } from '../operation-errors.ts';
 import { nodesOf, removeHelpers } from './leftovers.ts';
 import { Cancellation, type OperationRun, type OperationRunner } from './operation-run.ts';
-import { holdsUsersSinceMs, mustFinish, nodesNeededBy, rulesOf } from './phases.ts';
+import { holdsUsersSinceMs, mustFinish, NODE_AWAY_MS_MAX, rulesOf } from './phases.ts';
+import { resumeUsers } from './volume-users.ts';
 
-/** How long a node may be away before its operation fails, while the volume's users run and while they are stopped. */
-const NODE_AWAY_MS_MAX = 120_000;
-const NODE_AWAY_WHILE_STOPPED_MS_MAX = 20_000;
+/** Users that have been stopped for this long do not wait for another node. They are stopped again when it is back. */
+const STOP_FOR_ABSENT_NODE_MS_MAX = 20_000;
 /** How long the users may be stopped or paused while data is copied. They then run again, and the operation fails. */
 const STOP_MS_MAX = 30 * 60_000;
 /** Interruptions of one operation under one leader. */
@@ -20,17 +19,16 @@ const WATCH_PERIOD_MS = 250;
 /** Runs an operation until it has succeeded, and repeats it after interruptions. */
 export async function attemptOperation(run: OperationRun, runner: OperationRunner): Promise<void> {
   const { clock, logger } = run.context;
-  const isReady = (): boolean => nodesNeededBy(run.operation).every((id) => run.isReachable(id));
   for (let interruptions = 0; ; interruptions += 1) {
-    // `watchOperation` limits this wait.
-    await run.waitUntil(isReady, Number.POSITIVE_INFINITY, WATCH_PERIOD_MS);
     try {
+      await awaitNodes(run);
+      run.beginAttempt();
       const reachable = nodesOf(run).filter((id) => run.isReachable(id));
       await Promise.all(reachable.map((id) => removeHelpers(run, id)));
       return await runner.run(run);
     } catch (error) {
       run.signal.throwIfAborted();
-      if (!isInterruption(error)) throw error;
+      if (!isInterruption(error) && !mayStemFromAbsence(run, error)) throw error;
       if (interruptions >= INTERRUPTIONS_MAX && !mustFinish(run.operation)) {
         const problem = `The ${runner.kind} was interrupted ${interruptions + 1} times, last because`;
         throw new OperationFailure(`${problem} ${messageOf(error)}. Check the nodes, and try again.`);
@@ -41,18 +39,42 @@ export async function attemptOperation(run: OperationRun, runner: OperationRunne
   }
 }
 
+/** `watchOperation` limits this wait. */
+async function awaitNodes(run: OperationRun): Promise<void> {
+  const poll = async (): Promise<boolean> => {
+    if (run.findAbsentNode() === undefined) return true;
+    const { operation, context } = run;
+    const { stopsUsers, stoppedAtMs = 0, sourceNodeId } = operation;
+    const canResume = stopsUsers && rulesOf(operation).stage === 'open' && run.isReachable(sourceNodeId);
+    if (canResume && context.clock.wallTimeMs() - stoppedAtMs >= STOP_FOR_ABSENT_NODE_MS_MAX) await resumeUsers(run);
+    return false;
+  };
+  await run.waitUntil(poll, Number.POSITIVE_INFINITY, WATCH_PERIOD_MS);
+}
+
+/**
+ * An absence also shows as a storage that cannot be reached, an image that no node has, or a wait that runs out. So
+ * while the volume is untouched, only an attempt that had its nodes throughout can fail the operation.
+ */
+function mayStemFromAbsence(run: OperationRun, error: unknown): boolean {
+  return !(error instanceof Cancellation) && rulesOf(run.operation).stage === 'open' && run.hasMissedNode();
+}
+
 /** Resolves with the reason to end an operation early, or with undefined when the run's signal aborts. */
 export async function watchOperation(run: OperationRun): Promise<Error | undefined> {
   const { clock, progress } = run.context;
   let completeAtMs = clock.monotonicMs();
+  let awayAtMs = Number.NEGATIVE_INFINITY;
   while (!run.signal.aborted) {
     const { operation } = run;
     if (operation.cancelRequested) return new Cancellation();
-    const awayId = nodesNeededBy(operation).find((id) => !run.isReachable(id));
+    const awayId = run.findAbsentNode();
     progress.report(operation.id, { awaitedNode: awayId === undefined ? '' : hostnameIn(run.view, awayId) });
-    if (awayId === undefined) completeAtMs = clock.monotonicMs();
-    const problem =
-      awayId === undefined ? findStall(run) : findAbsence(run, awayId, clock.monotonicMs() - completeAtMs);
+    const nowMs = clock.monotonicMs();
+    if (awayId === undefined) completeAtMs = nowMs;
+    else awayAtMs = nowMs;
+    const idleMs = Math.min(run.idleMs, nowMs - awayAtMs);
+    const problem = awayId === undefined ? findStall(run, idleMs) : findAbsence(run, awayId, nowMs - completeAtMs);
     if (problem !== undefined) return new OperationFailure(problem);
     await clock.sleep(WATCH_PERIOD_MS, run.signal);
   }
@@ -62,15 +84,12 @@ export async function watchOperation(run: OperationRun): Promise<Error | undefin
 function findAbsence({ view, operation }: OperationRun, nodeId: string, awayMs: number): string | undefined {
   const name = hostnameIn(view, nodeId);
   if (view.get('node', nodeId) === undefined) return `Node ${name} has left the cluster. Choose another node.`;
-  // It would keep the volume from being restored on another node.
-  const givesWay = operation.verifies === true && view.get('node', nodeId)?.status.state === 'down';
-  if (givesWay) return `Node ${name} is down, so nothing is known about the backup. Try again.`;
-  if (awayMs < awayLimitMs(operation) || mustFinish(operation)) return undefined;
-  const problem = `Node ${name} was unreachable for ${awayLimitMs(operation) / 1000} s`;
+  if (awayMs < NODE_AWAY_MS_MAX || mustFinish(operation)) return undefined;
+  const problem = `Node ${name} was unreachable for ${NODE_AWAY_MS_MAX / 1000} s`;
   return `${problem}. Try again when "swarmctl node ls" shows it as ready.`;
 }
 
-function findStall({ operation, idleMs, context }: OperationRun): string | undefined {
+function findStall({ operation, context }: OperationRun, idleMs: number): string | undefined {
   const { stage, silenceMsMax = Number.POSITIVE_INFINITY } = rulesOf(operation);
   const heldSinceMs = stage === 'open' ? holdsUsersSinceMs(operation) : undefined;
   const outcome = heldSinceMs === undefined ? '' : ', so its services were let run again';
@@ -83,8 +102,4 @@ function findStall({ operation, idleMs, context }: OperationRun): string | undef
   if (heldSinceMs === undefined || context.clock.wallTimeMs() - heldSinceMs < STOP_MS_MAX) return undefined;
   const problem = `Copying the changed files took more than ${STOP_MS_MAX / 60_000} minutes${outcome}`;
   return `${problem}. Check ${suspects}, and try again when less is being written.`;
-}
-
-function awayLimitMs({ stopsUsers }: VolumeOperation): number {
-  return stopsUsers ? NODE_AWAY_WHILE_STOPPED_MS_MAX : NODE_AWAY_MS_MAX;
 }
