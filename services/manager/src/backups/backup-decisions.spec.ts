@@ -81,6 +81,15 @@ describe('a scheduled backup', () => {
     expect(tick(3.5).operation).toMatchObject({ kind: 'backup', parameters: { method: 'dump', scheduled: 'true' } });
   });
 
+  it('records no failure while its node may only be stalled', () => {
+    const { tick, put, setNode } = setUp();
+    tick(0);
+    put('node', aNode({ id: anId('a'), status: { state: 'down', mayBeStalled: true } }));
+    expect(tick(3).backup.error).toBeUndefined();
+    setNode('a', 'ready');
+    expect(tick(3.01).operation).toMatchObject({ kind: 'backup' });
+  });
+
   it('fails at once without a repository, until one is set', () => {
     const { tick, put } = setUp({ backups: null });
     tick(0);

@@ -111,6 +111,7 @@ function computeBackup(pass: Pass, pin: VolumePin, policy: VolumeBackupPolicy | 
   if (step.kind === 'begin' || isCovered === true) return later(withStatus(pin, step.status));
   if (set.some(({ operation, doubt }) => operation !== undefined || doubt?.conflict === '')) return later();
   if (step.kind === 'miss') return later(withStatus(failed(obstacle ?? step.error), step.status));
+  if (view.get('node', pin.nodeId)?.status.mayBeStalled === true) return later();
   // It stays due, and starts if the obstacle goes in time.
   const refusal = obstacle ?? firstBusyRefusal(set);
   if (refusal !== undefined) return later(failed(refusal));

@@ -12,7 +12,7 @@ import { PRODUCT_VERSION } from '../version.ts';
 import { Interruption } from '../volume-data/operation-errors.ts';
 import type { VolumeDataContext } from '../volume-data/volume-data-context.ts';
 import type { RepositoryTurns } from './repository-turns.ts';
-import { onAnyNode, ResticUnavailable } from './restic/any-node.ts';
+import { onAnyNode, onAnyNodePatiently, ResticUnavailable } from './restic/any-node.ts';
 import { openRepository } from './restic/opening.ts';
 import { readPassword, repositoryOf } from './restic/repository.ts';
 import { type LockContext, UPKEEP_ID, unlessLocked } from './restic/repository-locks.ts';
@@ -105,7 +105,7 @@ export class RepositoryUpkeep implements Runnable {
   }
 
   private async backUpState({ passphraseSecretId }: StateBackups, signal: AbortSignal): Promise<string> {
-    const { store, clock, pool, turns } = this.context;
+    const { store, clock, turns } = this.context;
     const cluster = mustExist(store.view.cluster(), 'the cluster');
     const passphrase = readPassword(store.view, passphraseSecretId);
     const nodeId = store.members().find(({ raftId }) => raftId === store.leadership().leaderRaftId)?.nodeId ?? '';
@@ -114,7 +114,7 @@ export class RepositoryUpkeep implements Runnable {
       return sealBackup(stateMessages(cluster, this.context.captureState(), origin), passphrase);
     };
     const tags = ['state', snapshotTag('cluster', cluster.id)];
-    return onAnyNode(pool.engines(), async (engine) => {
+    const saveOn = async (engine: NodeEngine): Promise<string> => {
       const restic = this.resticOn(engine, signal, STATE_ID);
       const writer = new SnapshotWriter(this.context, restic);
       const { snapshotId } = await turns.share(signal, async () => {
@@ -126,7 +126,8 @@ export class RepositoryUpkeep implements Runnable {
       const { isComplete, snapshots } = await this.tidy(engine, [], signal);
       this.untidyNodeId = isComplete ? undefined : engine.nodeId;
       return snapshots.find(({ formerId }) => formerId?.startsWith(snapshotId))?.id ?? snapshotId;
-    });
+    };
+    return onAnyNodePatiently(this.context, saveOn, signal);
   }
 
   private async maybeTidy(signal: AbortSignal): Promise<void> {

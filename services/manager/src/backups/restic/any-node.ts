@@ -1,11 +1,15 @@
 import { DockerError } from '@skep/docker-api';
 import type { NodeEngine } from '../../pool/node-engine.ts';
+import { isAway } from '../../volume-data/moves/move-refusals.ts';
 import { Interruption, OperationFailure } from '../../volume-data/operation-errors.ts';
+import { NODE_AWAY_MS_MAX } from '../../volume-data/operations/phases.ts';
+import type { VolumeDataContext } from '../../volume-data/volume-data-context.ts';
 import { RepositoryVanished } from './opening.ts';
 import { ResticFailure } from './restic.ts';
 
 /** Each of them is sent the repository's password. */
 const NODES_TRIED_MAX = 8;
+const RETRY_MS = 5_000;
 
 /** No node could run restic, so nothing is known about the repository. */
 export class ResticUnavailable extends OperationFailure {}
@@ -28,4 +32,25 @@ export async function onAnyNode<T>(
     }
   }
   throw new ResticUnavailable(problem);
+}
+
+/** As `onAnyNode`, for work that nobody waits for. If it fails while a node is away, it is repeated for a while. */
+export async function onAnyNodePatiently<T>(
+  { store, pool, clock }: VolumeDataContext,
+  work: (engine: NodeEngine) => Promise<T>,
+  signal: AbortSignal,
+): Promise<T> {
+  let endsAtMs: number | undefined;
+  for (;;) {
+    const startedAtMs = clock.wallTimeMs();
+    try {
+      return await onAnyNode(pool.engines(), work);
+    } catch (error) {
+      const wasAway = store.view.list('node').some((node) => isAway(node) || node.status.sinceAtMs > startedAtMs);
+      endsAtMs ??= clock.monotonicMs() + NODE_AWAY_MS_MAX;
+      if (!wasAway || clock.monotonicMs() >= endsAtMs) throw error;
+      await clock.sleep(RETRY_MS, signal);
+      if (signal.aborted) throw error;
+    }
+  }
 }
