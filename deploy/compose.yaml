@@ -29,6 +29,8 @@ services:
     cap_drop: [ALL]
     security_opt: ['no-new-privileges:true']
     read_only: true
+    # More than a task's share of a busy machine. An I/O weight would keep it from starting on some kernels.
+    cpu_shares: 10240
     restart: unless-stopped
     environment:
       SKEP_STATE_DIR: ${SKEP_STATE_DIR:-/var/lib/skep}
@@ -49,6 +51,7 @@ services:
     pid: host
     cap_add: [CHOWN, NET_ADMIN, SYS_ADMIN, SYS_CHROOT, SYS_PTRACE]
     security_opt: ['apparmor:unconfined', 'no-new-privileges:true']
+    cpu_shares: 10240
     restart: unless-stopped
     environment:
       SKEP_STATE_DIR: ${SKEP_STATE_DIR:-/var/lib/skep}
