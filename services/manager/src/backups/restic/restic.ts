@@ -44,11 +44,11 @@ export class ResticFailure extends OperationFailure {
   }
 }
 
-export interface ResticCall extends Pick<HelperSpec, 'volumes' | 'capabilities'> {
+export interface ResticCall extends Pick<HelperSpec, 'volumes' | 'capabilities' | 'isUrgent'> {
   /** Completes the sentence "restic could not …". */
   readonly purpose: string;
   readonly command: readonly string[];
-  /** It transfers little, so it gets a short deadline. */
+  /** It transfers little, so it gets a short deadline, and is urgent. */
   readonly isQuery?: boolean;
   /** Failed requests after which it gives up. Default: as many as restic allows, or few for a query. */
   readonly retriesMax?: number;
@@ -114,7 +114,7 @@ export class Restic {
   }
 
   async start(
-    { command, volumes = [], capabilities = [] }: ResticCall,
+    { command, volumes = [], capabilities = [], isQuery = false, isUrgent = isQuery }: ResticCall,
     options: Partial<HelperOptions>,
   ): Promise<Helper> {
     const { environment, binds, isDirectory } = this.repository;
@@ -131,6 +131,7 @@ export class Restic {
       binds: [...binds, cache],
       capabilities: [...new Set([...capabilities, ...(isDirectory ? ['DAC_OVERRIDE'] : [])])],
       hostNetwork: true,
+      isUrgent,
     };
     return startHelper(this.engine, spec, { ...this.options, ...options });
   }

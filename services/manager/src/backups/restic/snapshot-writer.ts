@@ -79,6 +79,7 @@ export class SnapshotWriter {
       volumes: [data, { name, target: WRITABLE_PATH, readOnly: false }],
       capabilities: [...call.capabilities, 'DAC_OVERRIDE', 'FOWNER'],
       retriesMax: FINAL_RETRIES_MAX,
+      isUrgent: true,
     }).catch((error: unknown) => {
       // The users must not wait for another program.
       throw error instanceof ResticFailure && error.isLocked ? new Interruption('the repository was locked') : error;

@@ -56,7 +56,7 @@ export async function withFreeSpace<T>(run: OperationRun, neededBytes: number, w
     throw new OperationFailure(`The data needs ${needed} MiB, and node ${node} has ${room} MiB to spare. ${remedy}`);
   }
   const done = new AbortController();
-  const guard = { role: 'room-guard', command: ['sh', '-c', AWAIT_FULL], volumes: mounts };
+  const guard = { role: 'room-guard', command: ['sh', '-c', AWAIT_FULL], volumes: mounts, isUrgent: true };
   const guarding = run.runHelper(targetNodeId, guard, { signal: done.signal }).then(
     ({ stdout: said }) => {
       if (said.includes('full')) run.fail(new OperationFailure(`The disk of node ${node} was running full. ${remedy}`));

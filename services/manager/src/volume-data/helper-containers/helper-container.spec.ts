@@ -20,22 +20,24 @@ function frame(stream, data) {
 function anEngine(image = EMPTY_IMAGE) {
   const status = new PassThrough();
   const engine = { name: 'w1', requests: [], input: [], body: undefined };
-  const socket = new Duplex({
-    read() {},
-    write: (chunk, _encoding, done) => done(void engine.input.push(chunk)),
-    final(done) {
-      const [program, ...args] = [...engine.body.Entrypoint, ...engine.body.Cmd];
-      const result = spawnSync(program, args, { input: Buffer.concat(engine.input) });
-      this.push(Buffer.concat([frame(1, result.stdout), frame(2, result.stderr)]));
-      this.push(null);
-      status.end(JSON.stringify({ StatusCode: result.status ?? 137 }));
-      done();
-    },
-  });
+  const attach = () =>
+    new Duplex({
+      read() {},
+      write: (chunk, _encoding, done) => done(void engine.input.push(chunk)),
+      final(done) {
+        const [program, ...args] = [...engine.body.Entrypoint, ...engine.body.Cmd];
+        const result = spawnSync(program, args, { input: Buffer.concat(engine.input) });
+        this.push(Buffer.concat([frame(1, result.stdout), frame(2, result.stderr)]));
+        this.push(null);
+        status.end(JSON.stringify({ StatusCode: result.status ?? 137 }));
+        done();
+      },
+    });
   const answer = async ({ method = 'GET', path, json }) => {
     engine.requests.push(`${method} ${path}`);
     if (path === '/images/create') return void (image = EMPTY_IMAGE);
     if (path.startsWith('/images/')) return image;
+    if (path.endsWith('/start')) return engine.onStart?.();
     if (path !== '/containers/create') return undefined;
     if (json.HostConfig.Mounts.some(({ Source }) => Source === '/lib64')) {
       throw new DockerError(400, 'invalid mount config for type "bind": bind source path does not exist: /lib64');
@@ -43,7 +45,7 @@ function anEngine(image = EMPTY_IMAGE) {
     engine.body = json;
     return { Id: 'c' };
   };
-  const streams = { open: async () => status, send: async () => ({ upgraded: socket }) };
+  const streams = { open: async () => status, send: async () => ({ upgraded: attach() }) };
   return Object.assign(engine, streams, { json: answer, find: answer });
 }
 
@@ -57,6 +59,24 @@ it('passes any text as a variable, without showing it to the engine', async () =
     stderr: '',
   });
   expect(JSON.stringify(engine.body)).not.toContain('s3cret');
+});
+
+it.each([
+  ['has low weights', {}, false, [256, 12]],
+  ['has the usual weights if it is urgent', { isUrgent: true }, false, [undefined, undefined]],
+  ['runs on a kernel without I/O weights', {}, true, [undefined, undefined]],
+])('%s', async (_, spec, lacksWeights, want) => {
+  const engine = anEngine();
+  engine.onStart = () => {
+    if (lacksWeights && engine.body.HostConfig.BlkioWeight) throw new DockerError(400, 'io.weight: no such file');
+  };
+  expect(await runHelper(engine, { ...SPEC, ...spec }, { signal, input: 'text' })).toMatchObject({ stdout: 'text' });
+  expect([engine.body.HostConfig.CpuShares, engine.body.HostConfig.BlkioWeight]).toEqual(want);
+});
+
+it('reports a start that also fails with the usual weights', async () => {
+  const engine = Object.assign(anEngine(), { onStart: () => Promise.reject(new DockerError(500, 'no shell')) });
+  await expect(runHelper(engine, SPEC, { signal })).rejects.toThrow('no shell');
 });
 
 it('never lets the command of a deposed leader run', async () => {

@@ -65,11 +65,23 @@ export async function startHelper(engine: NodeEngine, spec: HelperSpec, options:
     if (id !== undefined) await removeHelper(engine, id).catch(() => undefined);
     throw reason;
   };
-  try {
-    id = await createHelper(engine, spec, { signal: starting, confirm });
+  const launch = async (launched: HelperSpec): Promise<Duplex> => {
+    id = await createHelper(engine, launched, { signal: starting, confirm });
     const socket = await attach(engine, id, starting);
     signal.addEventListener('abort', () => socket.destroy(), { once: true });
-    await engine.json({ method: 'POST', path: `/containers/${id}/start`, signal: starting });
+    try {
+      await engine.json({ method: 'POST', path: `/containers/${id}/start`, signal: starting });
+      return socket;
+    } catch (error) {
+      // The engine drops a weight that it knows the kernel to lack. Otherwise the runtime fails, in words of its own.
+      if (launched.isUrgent === true || !(error instanceof DockerError) || error.status === 503) throw error;
+      socket.destroy();
+      await removeHelper(engine, id);
+      return launch({ ...launched, isUrgent: true });
+    }
+  };
+  try {
+    const socket = await launch(spec);
     const wait = { method: 'POST', path: `/containers/${id}/wait`, query: { condition: 'removed' }, signal };
     const status = json(await engine.open({ ...wait, outlastsStall })) as Promise<{ StatusCode: number }>;
     status.catch(() => undefined);

@@ -52,7 +52,15 @@ export interface HelperSpec {
   readonly hostNetwork?: boolean;
   /** Under userns-remap, the helper sees the node's user IDs instead of those that containers see. */
   readonly hostUsers?: boolean;
+  /** It has the CPU and I/O weights of any other container. Default: lower ones. */
+  readonly isUrgent?: boolean;
 }
+
+/**
+ * Other containers have 1024 shares on cgroup v1, and weights of 100 on v2. There runc turns these values into a
+ * cpu.weight of 10 to 35, and an io.bfq.weight of 12 or an io.weight of 21. A BlkioWeight of 20 would raise the last.
+ */
+const LOW_WEIGHTS = { CpuShares: 256, BlkioWeight: 12 };
 
 const SYSTEM_PATHS = ['/usr', '/bin', '/sbin', '/lib', '/lib64', '/etc/ld.so.cache'];
 /** The engine itself provides resolv.conf and hosts. Go programs look up the current user. */
@@ -106,6 +114,7 @@ export function toContainerBody(spec: HelperSpec, imageId: string, binds: readon
     AttachStderr: true,
     NetworkDisabled: !hostNetwork,
     HostConfig: {
+      ...(spec.isUrgent !== true && LOW_WEIGHTS),
       AutoRemove: true,
       ReadonlyRootfs: true,
       LogConfig: { Type: 'none' },

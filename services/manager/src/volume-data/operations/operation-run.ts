@@ -7,7 +7,7 @@ import { Interruption, OperationFailure } from '../operation-errors.ts';
 import type { VolumeDataContext } from '../volume-data-context.ts';
 import { VolumeNode } from '../volume-node.ts';
 import { operationsOf, pinsOf, writePins } from './operation-records.ts';
-import { nodesNeededBy, type OperationKind, type Phase, rulesOf } from './phases.ts';
+import { holdsUsersSinceMs, nodesNeededBy, type OperationKind, type Phase, rulesOf } from './phases.ts';
 
 const WRITE_ATTEMPTS_MAX = 50;
 const CONFLICT_RETRY_MS = 20;
@@ -111,7 +111,7 @@ export class OperationRun {
 
   startHelper(nodeId: string, spec: OwnHelper, options: OwnOptions = {}): Promise<Helper> {
     const engine = this.context.pool.engine(nodeId);
-    return startHelper(engine, { ...spec, operationId: this.initial.id }, this.fenced(options));
+    return startHelper(engine, this.owned(spec), this.fenced(options));
   }
 
   runHelper(
@@ -120,7 +120,7 @@ export class OperationRun {
     options: OwnOptions & { readonly input?: string | Uint8Array } = {},
   ): ReturnType<typeof runHelper> {
     const engine = this.context.pool.engine(nodeId);
-    return runHelper(engine, { ...spec, operationId: this.initial.id }, this.fenced(options));
+    return runHelper(engine, this.owned(spec), this.fenced(options));
   }
 
   /** Rejects unless this manager still led the cluster at some moment after the call. */
@@ -196,6 +196,11 @@ export class OperationRun {
     const { resumedAtMs = nowMs, ...held } = after;
     if (holdsUsers === true) return { ...held, stoppedAtMs: nowMs };
     return holdsUsers === false && after.stoppedAtMs !== undefined ? { ...held, resumedAtMs } : after;
+  }
+
+  /** A low weight would prolong the time for which the users are stopped. */
+  private owned(spec: OwnHelper): HelperSpec {
+    return { isUrgent: holdsUsersSinceMs(this.operation) !== undefined, ...spec, operationId: this.initial.id };
   }
 
   private fenced<T extends OwnOptions>(options: T): T & HelperOptions {
