@@ -1,3 +1,4 @@
+import { DockerError } from '@skep/docker-api';
 import { currentCopyOf, toBackupRetention, toVolumeSnapshots } from '@skep/objects';
 import { aCluster, anId, aSecret } from '@skep/objects/testing';
 import { afterEach, describe, expect, it, vi } from 'vitest';
@@ -353,6 +354,18 @@ describe('a restore', () => {
     };
     await world.finish();
     expect(world.operation.unhealthy).toContain('renamed is not healthy');
+  });
+
+  it('waits for a container that still has its staging volume', async () => {
+    const world = await aBackedUpWorld();
+    const find = world.source.find.bind(world.source);
+    const freeAtMs = world.clock.monotonicMs() + 5_000;
+    world.source.find = (request) =>
+      request.method === 'DELETE' && world.clock.monotonicMs() < freeAtMs
+        ? Promise.reject(new DockerError(409, 'volume is in use'))
+        : find(request);
+    await world.restore().finish();
+    expectServing(world, 1);
   });
 
   it('is refused before it writes, if the data does not fit', async () => {

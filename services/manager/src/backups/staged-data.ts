@@ -1,10 +1,11 @@
 // Fills an operation's staging volumes from a backup, for a restore and for a verification.
 import { mustExist } from '@skep/base';
 import type { VolumeOperation, VolumeSnapshot } from '@skep/contracts';
+import { DockerError } from '@skep/docker-api';
 import { currentCopyOf, isSnapshot, latestSnapshot, setOf, shortSnapshotId, toVolumeSnapshots } from '@skep/objects';
 import { withFreeSpace } from '../volume-data/checks/free-space.ts';
 import { ALL_XATTRS, WRITE_CAPABILITIES } from '../volume-data/helper-containers/helper-spec.ts';
-import { OperationFailure } from '../volume-data/operation-errors.ts';
+import { Interruption, OperationFailure } from '../volume-data/operation-errors.ts';
 import type { OperationRun } from '../volume-data/operations/operation-run.ts';
 import { createStaging, stagingNameOf } from '../volume-data/operations/staging.ts';
 import { loadDump } from './dump-loading.ts';
@@ -16,6 +17,8 @@ import { DATA_PATH, DUMP_FILE } from './restic/snapshot-writer.ts';
 import { finishScratchTask, startScratchService, stopScratchService } from './scratch-service.ts';
 import { policyOf, type ServicePolicy } from './volume-policies.ts';
 
+const RELEASE_WAIT_MS_MAX = 15_000;
+const RELEASE_POLL_MS = 250;
 const TARGET = '/restore';
 /** restic 0.15 added --sparse, and 0.18 --exclude-xattr. Each engine labels its own volumes. */
 const RESTORE_SCRIPT = `
@@ -33,7 +36,7 @@ export async function fillStaging(run: OperationRun, turns: RepositoryTurns): Pr
   const restic = resticOf(run, operation.targetNodeId);
   await run.save({ phase: 'preparing' });
   await stopScratchService(run);
-  for (const name of operation.volumes) await run.node(operation.targetNodeId).remove(stagingNameOf(operation, name));
+  for (const name of operation.volumes) await removeStaging(run, stagingNameOf(operation, name));
   await createStaging(run);
   return turns.share(run.signal, async () => {
     const staged = await findSnapshots(run, restic);
@@ -56,6 +59,19 @@ export async function fillStaging(run: OperationRun, turns: RepositoryTurns): Pr
 /** The volume's own backup that `fillStaging` has used. */
 export function stagedSnapshotIdOf({ volumes, parameters }: VolumeOperation, volume: string): string | undefined {
   return parameters['snapshots']?.split(' ')[volumes.indexOf(volume)] || undefined;
+}
+
+/** A node that has just returned may still have the container of a task that the store no longer has. */
+async function removeStaging(run: OperationRun, name: string): Promise<void> {
+  const node = run.node(run.operation.targetNodeId);
+  const isRemoved = (): Promise<boolean> =>
+    node.remove(name).then(
+      () => true,
+      (error: unknown) =>
+        error instanceof DockerError && error.status === 409 ? false : Promise.reject(error as Error),
+    );
+  if (await run.waitUntil(isRemoved, RELEASE_WAIT_MS_MAX, RELEASE_POLL_MS)) return;
+  throw new Interruption(`a container on node ${node.name} still has the volume ${name}`);
 }
 
 async function findSnapshots(run: OperationRun, restic: Restic): Promise<StagedSnapshots> {
