@@ -4,6 +4,6 @@ import { Restic } from './restic.ts';
 
 /** A node's restic, whose helpers belong to the operation. */
 export function resticOf(run: OperationRun, nodeId: string): Restic {
-  const options = { signal: run.signal, outlastsStall: true, confirm: () => run.confirmLeadership() };
+  const options = run.helperOptions(nodeId);
   return new Restic(run.context.pool.engine(nodeId), repositoryOf(run.view), run.operation.id, options);
 }

@@ -63,7 +63,7 @@ export interface ResticCall extends Pick<HelperSpec, 'volumes' | 'capabilities' 
 export class Restic {
   readonly engine: NodeEngine;
   readonly repository: Repository;
-  readonly options: Pick<HelperOptions, 'signal' | 'confirm' | 'outlastsStall'>;
+  readonly options: Pick<HelperOptions, 'signal' | 'confirm' | 'awaitNode'>;
   private readonly operationId: string;
   private dataRoot: string | undefined;
 

@@ -79,6 +79,13 @@ it('reports a start that also fails with the usual weights', async () => {
   await expect(runHelper(engine, SPEC, { signal })).rejects.toThrow('no shell');
 });
 
+it('ends only when its node takes requests again', async () => {
+  const events = [];
+  const awaitNode = () => nextTurn().then(() => events.push('node back'));
+  await runHelper(anEngine(), SPEC, { signal, awaitNode }).then(() => events.push('ended'));
+  expect(events).toEqual(['node back', 'ended']);
+});
+
 it('never lets the command of a deposed leader run', async () => {
   const engine = anEngine();
   const confirm = () => Promise.reject(new Error('deposed'));

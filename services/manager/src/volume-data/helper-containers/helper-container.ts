@@ -20,8 +20,11 @@ export interface HelperOptions {
   readonly signal: AbortSignal;
   /** Called when the container runs, before its command does. If it rejects, the command never runs. */
   readonly confirm?: () => Promise<void>;
-  /** It is given up only when its tunnels break. Default: as soon as its node is marked down. */
-  readonly outlastsStall?: boolean;
+  /**
+   * With this, the helper is given up when its tunnels break, and not as soon as its node is marked down. It is awaited
+   * at the helper's end, because after a stall the tunnels work before the node takes new requests.
+   */
+  readonly awaitNode?: () => Promise<unknown>;
   /** Default: RUN_DEADLINE_MS. */
   readonly deadlineMs?: number;
   /** Sees each line of stderr. A line for which it returns true is left out of `HelperExit.stderr`. */
@@ -47,7 +50,7 @@ export interface Helper {
 
 /** Starts a command on a node. */
 export async function startHelper(engine: NodeEngine, spec: HelperSpec, options: HelperOptions): Promise<Helper> {
-  const { confirm = () => Promise.resolve(), deadlineMs = RUN_DEADLINE_MS, outlastsStall = false } = options;
+  const { confirm = () => Promise.resolve(), deadlineMs = RUN_DEADLINE_MS, awaitNode } = options;
   const preamble = toPreamble(spec);
   const abandoned = new AbortController();
   const timer = setTimeout(() => {
@@ -83,7 +86,9 @@ export async function startHelper(engine: NodeEngine, spec: HelperSpec, options:
   try {
     const socket = await launch(spec);
     const wait = { method: 'POST', path: `/containers/${id}/wait`, query: { condition: 'removed' }, signal };
-    const status = json(await engine.open({ ...wait, outlastsStall })) as Promise<{ StatusCode: number }>;
+    const status = json(await engine.open({ ...wait, outlastsStall: awaitNode !== undefined })) as Promise<{
+      StatusCode: number;
+    }>;
     status.catch(() => undefined);
     await confirm();
     signal.throwIfAborted();
@@ -95,7 +100,10 @@ export async function startHelper(engine: NodeEngine, spec: HelperSpec, options:
       .catch((cause: unknown) => {
         throw new Interruption(`the connection to node ${engine.name} was lost (${messageOf(cause)})`, { cause });
       })
-      .then(([{ StatusCode }]) => judge(engine, { exitCode: StatusCode, stderr: stderr.end() }))
+      .then(async ([{ StatusCode }]) => {
+        await awaitNode?.();
+        return judge(engine, { exitCode: StatusCode, stderr: stderr.end() });
+      })
       .catch(abandon)
       .finally(() => clearTimeout(timer));
     // The caller may be busy with the streams when it rejects.

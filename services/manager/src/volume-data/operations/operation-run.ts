@@ -13,6 +13,8 @@ const WRITE_ATTEMPTS_MAX = 50;
 const CONFLICT_RETRY_MS = 20;
 const BARRIER_DEADLINE_MS = 10_000;
 const POLL_MS = 50;
+/** For a node whose tunnels work to open a new session. */
+const RETURN_WAIT_MS_MAX = 15_000;
 
 /** What one kind of operation does. */
 export interface OperationRunner {
@@ -39,7 +41,7 @@ export class Cancellation extends Error {
 }
 
 type OwnHelper = Omit<HelperSpec, 'operationId'>;
-type OwnOptions = Partial<Omit<HelperOptions, 'confirm'>>;
+type OwnOptions = Partial<Omit<HelperOptions, 'confirm' | 'awaitNode'>>;
 
 /** One leader's attempt at an operation: its record, and its access to the nodes. */
 export class OperationRun {
@@ -111,7 +113,7 @@ export class OperationRun {
 
   startHelper(nodeId: string, spec: OwnHelper, options: OwnOptions = {}): Promise<Helper> {
     const engine = this.context.pool.engine(nodeId);
-    return startHelper(engine, this.owned(spec), this.fenced(options));
+    return startHelper(engine, this.owned(spec), this.fenced(nodeId, options));
   }
 
   runHelper(
@@ -120,7 +122,16 @@ export class OperationRun {
     options: OwnOptions & { readonly input?: string | Uint8Array } = {},
   ): ReturnType<typeof runHelper> {
     const engine = this.context.pool.engine(nodeId);
-    return runHelper(engine, this.owned(spec), this.fenced(options));
+    return runHelper(engine, this.owned(spec), this.fenced(nodeId, options));
+  }
+
+  /** What ties a helper on that node to this run. */
+  helperOptions(nodeId: string): HelperOptions {
+    return {
+      signal: this.signal,
+      confirm: () => this.confirmLeadership(),
+      awaitNode: () => this.waitUntil(() => this.isReachable(nodeId), RETURN_WAIT_MS_MAX),
+    };
   }
 
   /** Rejects unless this manager still led the cluster at some moment after the call. */
@@ -203,8 +214,8 @@ export class OperationRun {
     return { isUrgent: holdsUsersSinceMs(this.operation) !== undefined, ...spec, operationId: this.initial.id };
   }
 
-  private fenced<T extends OwnOptions>(options: T): T & HelperOptions {
+  private fenced<T extends OwnOptions>(nodeId: string, options: T): T & HelperOptions {
     const signal = options.signal === undefined ? this.signal : AbortSignal.any([this.signal, options.signal]);
-    return { ...options, signal, outlastsStall: true, confirm: () => this.confirmLeadership() };
+    return { ...options, ...this.helperOptions(nodeId), signal };
   }
 }
