@@ -201,6 +201,15 @@ describe("a job's task on a down node", () => {
       given: { service: job, nodes: down, tasks: { a: ofRun({ on: 'n1' }) } },
       want: ['a: stranded', 'slot 1: create running'],
     },
+    {
+      name: 'gives its place among the concurrent tasks to no other slot',
+      given: {
+        service: { ...job, spec: { mode: { ...job.spec.mode, totalCompletions: 2 } } },
+        nodes: down,
+        tasks: { a: ofRun({ on: 'n1', slot: 2 }) },
+      },
+      want: ['a: stranded', 'slot 2: create running'],
+    },
     { name: 'stays while its stand-in works', given: { service: job, nodes: down, tasks: both }, want: [] },
     {
       name: 'goes on when its node returns, since it is further ahead',

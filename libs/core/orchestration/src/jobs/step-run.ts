@@ -5,9 +5,10 @@ import { NODE_DOWN } from '../lost-node.ts';
 import { makeTask, type NewTaskOptions } from '../new-task.ts';
 import { ChangeDraft, NEW_TASKS_PER_CHANGE_MAX, type PlanBuilder } from '../plan.ts';
 import { restartHistoryNeeded } from '../restart.ts';
+import type { Slot } from '../slot.ts';
 import { maybeStrand, settleReturn } from '../stranded.ts';
 import { isOrderedToStop, isUnassigned, type ServiceContext } from '../task-condition.ts';
-import type { SlotState, RunSlot, RunSummary } from './run-summary.ts';
+import { mayRun, type RunSlot, type RunSummary, type SlotState } from './run-summary.ts';
 
 /**
  * Reconciles the tasks of an active run. It retires ended tasks, stops evicted ones, and creates tasks for open slots
@@ -23,7 +24,7 @@ export function* stepRun(
   plan: PlanBuilder,
 ): Steps<void> {
   yield* inSteps(summary.slots, (runSlot) => reconcileTasks(context, runSlot, plan));
-  yield* startOpen(context, summary, options.mayStart ? summary.maxConcurrent - summary.busyTasks : 0, plan);
+  yield* startOpen(context, summary, options.mayStart, plan);
 }
 
 function reconcileTasks(context: ServiceContext, { slot, state, live }: RunSlot, plan: PlanBuilder): void {
@@ -81,9 +82,12 @@ function reapAttempts(context: ServiceContext, history: readonly Task[], plan: P
   }
 }
 
-function* startOpen(context: ServiceContext, summary: RunSummary, free: number, plan: PlanBuilder): Steps<void> {
+function* startOpen(context: ServiceContext, summary: RunSummary, mayStart: boolean, plan: PlanBuilder): Steps<void> {
+  // A stranded task may come back, so only its own stand-in takes its place among the concurrent tasks.
+  const holdsPlace = ({ tasks }: Slot): boolean =>
+    tasks.some((task) => context.mayBeStranded(task)) && !tasks.some((task) => mayRun(context, task));
+  let free = summary.maxConcurrent - summary.busyTasks - summary.slots.filter(({ slot }) => holdsPlace(slot)).length;
   let draft = new ChangeDraft();
-  let started = 0;
   const spec = specOf(context, summary);
   yield* inSteps(summary.slots, ({ slot, state }) => {
     if (state.kind !== 'open') return;
@@ -92,7 +96,8 @@ function* startOpen(context: ServiceContext, summary: RunSummary, free: number, 
       plan.requeueAt(verdict.notBeforeMs);
       return;
     }
-    if (started >= free) return;
+    const needsPlace = !holdsPlace(slot);
+    if (!mayStart || (needsPlace && free <= 0)) return;
     const [newest] = slot.tasks;
     const options: NewTaskOptions = { slot, desiredState: 'running', spec, restarts: verdict.restarts };
     const task = makeTask(context, newest === undefined ? options : { ...options, replaces: newest });
@@ -103,7 +108,7 @@ function* startOpen(context: ServiceContext, summary: RunSummary, free: number, 
     }
     if (slot.nodeId !== '') draft.requireNode(slot.nodeId, context.view.get('node', slot.nodeId));
     draft.create({ ...task, jobIteration: summary.run.iteration }, verdict.reason);
-    started += 1;
+    if (needsPlace) free -= 1;
     if (draft.actionCount < NEW_TASKS_PER_CHANGE_MAX) return;
     plan.add(draft);
     draft = new ChangeDraft();
