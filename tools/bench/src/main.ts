@@ -13,6 +13,7 @@ import { benchIdle } from './idle.ts';
 import { benchIngress } from './ingress.ts';
 import { benchLogWrites } from './log-writes.ts';
 import { benchLostNode } from './lost-node.ts';
+import { benchStalls } from './stalls.ts';
 import { benchNetwork } from './network.ts';
 import { benchLongOutage, benchOutages } from './outages.ts';
 import { benchPlacements } from './placements.ts';
@@ -35,6 +36,7 @@ const BENCHMARKS: Readonly<Record<string, () => Promise<void>>> = {
   replicas: benchReplicas,
   'rolling-update': benchRollingUpdate,
   'lost-node': benchLostNode,
+  stalls: benchStalls,
   attachments: benchAttachments,
   cli: benchCli,
   idle: benchIdle,
