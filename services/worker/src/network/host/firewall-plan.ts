@@ -1,6 +1,6 @@
 import { commentsIn, deletionsFor, type ChainRule } from '@skep/adapter-iproute';
 import { PROXY_HTTP_PORT, PROXY_HTTPS_PORT } from '@skep/objects';
-import { BRIDGE_PREFIX, CHAIN_RULE_PREFIX, MESH_DEVICE } from '../model/data-plane-names.ts';
+import { BRIDGE_PREFIX, CHAIN_RULE_PREFIX, MESH_DEVICE, WIREGUARD_PREFIX } from '../model/data-plane-names.ts';
 import type { Gateway } from '../model/gateways.ts';
 
 /** The comment prefix of Skep's rules in INPUT and FORWARD. A diagnosis uses another prefix for its rules. */
@@ -130,7 +130,10 @@ function fallbackRules(needs: FirewallNeeds): ChainRule[] {
   return [...overlays, ...closed, ...renamed, ...egressRules];
 }
 
-/** Rules for traffic to the node itself: tunnel packets, DNS queries, and connections to relays and the proxy. */
+/**
+ * Rules for traffic to the node itself: tunnel packets, answers to its probes, DNS queries, and connections to relays
+ * and the proxy.
+ */
 function inputRules(needs: FirewallNeeds): ChainRule[] {
   const { gateways, overlayBridges, vxlanPort, wireguardPorts = [], routing, isIpv6 } = needs;
   const accept = (name: string, ...match: string[]): ChainRule => {
@@ -148,9 +151,13 @@ function inputRules(needs: FirewallNeeds): ChainRule[] {
     ['udp', 'tcp'].map((protocol) =>
       accept(`names-${protocol}-${label}`, '-i', bridge, '-p', protocol, '-m', protocol, '--dport', DNS_PORT),
     );
+  const answers = (device: string, label: string): ChainRule =>
+    accept(`answers-${label}`, '-i', device, '-p', 'icmp', '-m', 'conntrack', '--ctstate', 'RELATED');
   return [
     ...(vxlanPort === 0 ? [] : [accept('tunnels', '-p', 'udp', '-m', 'udp', '--dport', String(vxlanPort))]),
     ...wireguardPorts.map((port) => accept(`wireguard-${port}`, '-p', 'udp', '-m', 'udp', '--dport', String(port))),
+    ...(needs.hasMesh ? [answers(MESH_DEVICE, 'mesh')] : []),
+    ...(wireguardPorts.length === 0 ? [] : [answers(`${WIREGUARD_PREFIX}+`, 'encrypted')]),
     ...gateways.flatMap(({ bridge }) => names(bridge, bridge)),
     ...(overlayBridges.length === 0 ? [] : names(`${BRIDGE_PREFIX}+`, 'overlays')),
     ...relays,

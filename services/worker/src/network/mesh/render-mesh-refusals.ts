@@ -5,7 +5,10 @@ import {
   DETOUR_DEVICES,
   hex,
   MESH_DEVICE,
+  PATH_PROBE_PORT,
+  PROBE_PAYLOAD,
   PROXY_DIAL_SUBNET,
+  WIREGUARD_PREFIX,
 } from '../model/data-plane-names.ts';
 import { hasAnyBackend, hasLocalBackend, type MeshPort } from './mesh-port.ts';
 import { elements, GATEWAYS } from '../model/nft-elements.ts';
@@ -49,6 +52,7 @@ export function renderRefusals(ports: readonly MeshPort[], family: AddressFamily
     '    ct state != new accept',
     `    ${FROM_CONFINED} reject with ${family.networkUnreachable}`,
     `    ${addressed} @taken accept`,
+    ...(family === IPV6 ? [] : renderProbeAnswers(family)),
     `    ${isMidstream} tcp dport @guarded_loc iifname "${MESH_DEVICE}" reject with tcp reset`,
     ...(family === IPV6 ? [`    ${isMidstream} iifname "${DETOUR_DEVICES.back}" reject with tcp reset`] : []),
     `    ${isMidstream} tcp dport @guarded_pub ${FROM_OUTSIDE} ${local} reject with tcp reset`,
@@ -67,6 +71,15 @@ export function renderRefusals(ports: readonly MeshPort[], family: AddressFamily
     '  }',
     ...renderAstray(family),
   ];
+}
+
+/** Answers the probes of `PathWatch` before the node's own firewall, which may drop them, or a published port. */
+function renderProbeAnswers({ portUnreachable }: AddressFamily): string[] {
+  // The payload follows the 8-byte UDP header.
+  const isProbe = `udp dport ${PATH_PROBE_PORT} @th,64,32 0x${Buffer.from(PROBE_PAYLOAD).toString('hex')}`;
+  return [MESH_DEVICE, `${WIREGUARD_PREFIX}*`].map(
+    (device) => `    ${isProbe} iifname "${device}" reject with ${portUnreachable}`,
+  );
 }
 
 /**

@@ -124,6 +124,12 @@ export function wireguardPort(vxlanPort: number, slot: KeySlot): number {
   return vxlanPort + 1 + slot;
 }
 
+/** The UDP port, inside the tunnels, of the periodic probes: that of the discard service. Nothing listens on it. */
+export const PATH_PROBE_PORT = 9;
+
+/** The content of a probe's datagram. It has four bytes, so that a rule can match it as one word. */
+export const PROBE_PAYLOAD = 'skep';
+
 /** The engine's network for an overlay network. */
 export function engineNetworkName(networkId: string): string {
   return `skep-${networkId.slice(0, 12)}`;
