@@ -34,6 +34,8 @@ import { ImageRecord } from './images/image-record.ts';
 import { LocalManager } from './manager-process/local-manager.ts';
 import { ManagerControl } from './manager-process/manager-control.ts';
 import { RoleController } from './manager-process/role-controller.ts';
+import { PathWatch } from './network/doctor/path-watch.ts';
+import { findSilentTunnels } from './network/encryption/tunnel-probe.ts';
 import { KernelNetworkAgent, type KernelNetworkAgentOptions } from './network/kernel-network-agent.ts';
 import { kernelTools } from './network/kernel-tools.ts';
 import type { NetworkAgent } from './network/model/network-agent.ts';
@@ -240,6 +242,7 @@ export class WorkerNode implements Runnable {
       describeMachine: async (within) => ({
         ...(await describeMachine(within)),
         ...(health.faults.length === 0 ? {} : { faults: { items: health.faults } }),
+        ...(paths.silent.length === 0 ? {} : { silentPaths: { items: paths.silent } }),
         certificateExpiresAtMs: certificate().untilMs,
         rootDigest: renewal.rootDigest,
         ...(reservedRange === undefined ? {} : { reservedRange }),
@@ -267,6 +270,7 @@ export class WorkerNode implements Runnable {
     const { tasks, runnables } = agent;
     this.stops = agent.stops;
     const health = this.watchHealth({ address, ranges, agent, network, certificate, renewal, descriptionChanged });
+    const paths = this.watchPaths({ ranges, agent, network, descriptionChanged });
     const collector = new ImageCollector({
       engine,
       record: images,
@@ -286,7 +290,7 @@ export class WorkerNode implements Runnable {
     };
     logger.info('worker-started', { advertiseAddress, managers: managers.all });
     const parts = [health, dataPlane, ...runnables, collector, renewal, role, logs, tunnels, dockerSocket, apiSockets];
-    await new RunnableGroup('worker', [...parts, volumeWatch], logger).run(signal);
+    await new RunnableGroup('worker', [...parts, paths, volumeWatch], logger).run(signal);
   }
 
   private watchHealth(node: {
@@ -322,6 +326,26 @@ export class WorkerNode implements Runnable {
       return engineProblem === undefined ? messages : [`The engine is down: ${engineProblem}.`, ...messages];
     };
     return health;
+  }
+
+  private watchPaths(node: {
+    readonly ranges: ReservedRanges;
+    readonly agent: NodeAgent;
+    readonly network: KernelNetworkAgent;
+    readonly descriptionChanged: WakeSignal;
+  }): PathWatch {
+    const { clock, logger } = this.parts;
+    return new PathWatch({
+      nodeId: this.member.settings.nodeId,
+      ranges: node.ranges,
+      state: () => node.network.appliedState,
+      encryption: node.network.encryption,
+      hasSession: node.agent.hasSession,
+      probe: (probe, signal) => findSilentTunnels(probe, clock, signal),
+      onChange: () => node.descriptionChanged.raise(),
+      clock,
+      logger,
+    });
   }
 
   private createAddressGuard(): AddressGuard {

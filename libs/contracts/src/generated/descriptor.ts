@@ -7058,6 +7058,36 @@ export const descriptor = {
         "proxy": {
          "type": "ProxyDescription",
          "id": 560
+        },
+        "silentPaths": {
+         "type": "SilentPaths",
+         "id": 770
+        }
+       }
+      },
+      "SilentPaths": {
+       "fields": {
+        "items": {
+         "rule": "repeated",
+         "type": "SilentPath",
+         "id": 1
+        }
+       }
+      },
+      "SilentPath": {
+       "fields": {
+        "nodeId": {
+         "type": "string",
+         "id": 1
+        },
+        "udpPorts": {
+         "rule": "repeated",
+         "type": "uint32",
+         "id": 2
+        },
+        "sends": {
+         "type": "bool",
+         "id": 3
         }
        }
       },

@@ -760,6 +760,8 @@ export type {
   RoutePorts,
   SecurityConfig,
   SessionAffinity,
+  SilentPath,
+  SilentPaths,
   SystemSummary,
   TaskState,
   TaskStatus,

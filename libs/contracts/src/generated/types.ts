@@ -370,6 +370,26 @@ export interface NodeDescription {
   readonly plannedStop?: PlannedStop;
   /** Unset if the worker is too old to run a proxy. */
   readonly proxy?: ProxyDescription;
+  /** Unset if there are none or the worker is too old. */
+  readonly silentPaths?: SilentPaths;
+}
+
+export interface SilentPaths {
+  /** At most 32. */
+  readonly items: readonly SilentPath[];
+}
+
+/**
+ * A tunnel to another node that has not answered several probes in a row. That node may just be down, so the path is
+ * broken only if both ends report it.
+ */
+export interface SilentPath {
+  /** The other node. */
+  readonly nodeId: string;
+  /** The tunnel's ports: the VXLAN port, or those of WireGuard. */
+  readonly udpPorts: readonly number[];
+  /** This node has traffic for the other. If false, it only has tasks to which the other might send. */
+  readonly sends: boolean;
 }
 
 export interface ProxyDescription {

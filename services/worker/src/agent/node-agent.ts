@@ -72,6 +72,7 @@ export interface NodeAgent {
   readonly usage: Pick<UsageMeter, 'measureAll'>;
   readonly runnables: readonly Runnable[];
   readonly stops: Pick<StopAnnouncer, 'announce'>;
+  readonly hasSession: () => boolean;
   /** Why the engine could not be used when it was last asked; undefined when it could. */
   readonly engineProblem: () => string | undefined;
   /** Asks the engine, unless a session does so anyway. */
@@ -161,6 +162,7 @@ export async function createNodeAgent(parts: NodeAgentDependencies): Promise<Nod
     usage,
     stops,
     runnables: [tasks, guard, usage, session],
+    hasSession: () => session.isRegistered,
     engineProblem: () => describer.engineProblem,
     checkEngine: async (signal) => {
       if (!session.isRegistered) await describer.describe(signal);

@@ -196,6 +196,11 @@ export class KernelNetworkAgent implements NetworkAgent {
     this.resolvConfs = new ResolvConfFiles(`${this.options.directory}/resolv`);
   }
 
+  /** The state that the kernel has. Undefined until the first pass has succeeded. */
+  get appliedState(): NetworkState | undefined {
+    return this.applied;
+  }
+
   /** Published ports that are not open because a process on this node listens on them. */
   get portConflicts(): readonly PortConflict[] {
     return this.filterPlane.portConflicts;
