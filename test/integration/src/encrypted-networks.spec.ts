@@ -143,7 +143,7 @@ describe('an encrypted network', () => {
     expect((await readFile(file)).includes(MARKER)).toBe(true);
   });
 
-  it('is looked after by the doctor, which names the tunnel that a firewall has closed', async () => {
+  it('is looked after by the doctor and by status, which name the tunnel that a firewall has closed', async () => {
     const [w1, w2] = workers();
     const silentTunnels = async (): Promise<readonly string[]> => {
       const { stdout } = await fixture.cluster.swarmctl(['doctor', 'network', '--duration', '1s', '--format', 'json']);
@@ -152,11 +152,27 @@ describe('an encrypted network', () => {
       const broken = findings.filter(({ code }) => code === 'tunnel-broken');
       return broken.map(({ nodeId, peerNodeId }) => `${name(nodeId)} → ${name(peerNodeId)}`).sort();
     };
+    const untilProblems = (expected) =>
+      eventually(
+        async () => {
+          const { problems } = JSON.parse((await fixture.cluster.swarmctl(['status', '--format', 'json'])).stdout);
+          expect(problems.filter(({ subject }) => subject === 'cluster')).toMatchObject(expected);
+        },
+        { timeoutMs: SETTLE_TIMEOUT_MS, what: `${expected.length} problems of paths` },
+      );
+    // Like ufw, this drops whatever Skep does not accept. The VXLAN port works nonetheless, and must not be named.
+    const closeMesh = (flag) =>
+      Promise.all([w1, w2].map((worker) => run(worker, 'iptables', flag, 'INPUT', '-i', 'skep-ing0', '-j', 'DROP')));
+    await closeMesh('-A');
     expect(await silentTunnels()).toEqual([]);
     const rule = ['INPUT', '-p', 'udp', '--dport', '7790:7791', '-j', 'DROP'];
     await run(w2, 'iptables', '-I', ...rule);
     expect(await silentTunnels()).toEqual([`${w1.name} → ${w2.name}`, `${w2.name} → ${w1.name}`].sort());
+    const title = `Nodes ${w1.name} and ${w2.name} cannot reach each other`;
+    await untilProblems([{ title, reason: expect.stringContaining('open 7790/udp, 7791/udp between') }]);
     await run(w2, 'iptables', '-D', ...rule);
+    await untilProblems([]);
+    await closeMesh('-D');
   });
 
   it('changes its keys under load without losing a packet', async () => {
