@@ -109,7 +109,7 @@ export class PlaneMachines {
       random,
       conditions: this.conditions,
       canPull: canBePulled,
-      usageOf: ({ id, labels }) => this.usageOf(id, labels[TASK_ID_LABEL] ?? ''),
+      usageOf: ({ id, labels }) => this.usageOf(`${nodeId}/${id}`, labels[TASK_ID_LABEL] ?? ''),
       note: (fault) => mark(fault, nodeId),
     });
     engine.truth.description = description;
