@@ -4,7 +4,6 @@ import { hostnameIn, hostnameOf } from '@skep/objects';
 import { quorumSize } from '@skep/raft';
 import type { StoreView } from '@skep/store';
 import type { ManagerMember } from '../replicated-store.ts';
-import { pathProblems } from './path-problems.ts';
 import { nodeDownId, toProblem } from './problem.ts';
 
 /** What one manager knows about the others. */
@@ -82,7 +81,6 @@ export function nodeProblems(view: StoreView, node: Node): readonly Problem[] {
       command: key === 'disk' ? 'docker system df' : 'swarmctl doctor',
     });
   });
-  problems.push(...pathProblems(view, node));
   const reason = isProxyNode(view.cluster()?.proxy, node) ? (description?.proxy?.problem ?? '') : '';
   if (reason === '') return problems;
   const title = `The proxy on ${name} does not serve every route`;

@@ -13,18 +13,14 @@ interface BrokenPair {
   readonly udpPorts: readonly number[];
 }
 
-/**
- * The cluster's one problem about nodes that share traffic and cannot reach each other. It is returned for the first
- * node that begins such a pair, and for no other.
- */
-export function pathProblems(view: StoreView, node: Node): readonly Problem[] {
-  const beginsPair = (one: Node): boolean => pairsFrom(view, one).length > 0;
-  if (!beginsPair(node) || view.list('node').find(beginsPair)?.id !== node.id) return [];
+/** The cluster's one problem about nodes that share traffic and cannot reach each other. */
+export function pathProblems(view: StoreView): readonly Problem[] {
   const pairs = view
     .list('node')
     .flatMap((one) => pairsFrom(view, one))
     .sort((a, b) => compareNodes(a.nodes[0], b.nodes[0]) || compareNodes(a.nodes[1], b.nodes[1]));
-  const first = pairs[0]?.nodes ?? [];
+  const first = pairs[0]?.nodes;
+  if (first === undefined) return [];
   const who = pairs.length === 1 ? `Nodes ${first.map(hostnameOf).join(' and ')}` : `${pairs.length} pairs of nodes`;
   const remedies = pairs.slice(0, NAMED_PAIRS_MAX).map(toRemedy);
   const rest = pairs.length > NAMED_PAIRS_MAX ? `; and ${pairs.length - NAMED_PAIRS_MAX} more` : '';

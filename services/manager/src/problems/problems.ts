@@ -6,6 +6,7 @@ import type { ReplicatedStore } from '../replicated-store.ts';
 import { backupProblems, certificateProblems } from './data-problems.ts';
 import { memberProblems } from './member-problems.ts';
 import { nodeProblems, type Quorum, quorumProblems } from './node-problems.ts';
+import { pathProblems } from './path-problems.ts';
 import { receiverProblems } from './receiver-problems.ts';
 import { routeProblems } from './route-problems.ts';
 import { serviceProblems } from './service-problems.ts';
@@ -26,6 +27,7 @@ export function computeProblems(view: StoreView, quorum: Quorum, nowMs: number):
     ...quorumProblems(view, quorum),
     ...nodes.flatMap((node) => nodeProblems(view, node)),
     ...nodes.flatMap((node) => stallProblem(view, node, nowMs) ?? []),
+    ...pathProblems(view),
     ...ofServices,
     ...stackProblems(view, ofServices, nowMs),
     ...memberProblems(view),
