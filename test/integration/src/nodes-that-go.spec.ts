@@ -73,7 +73,7 @@ describe('a node that stalls', () => {
     return containers.flatMap(({ Id, State }) => (State === 'running' ? Id : [])).sort();
   }
 
-  it('keeps its containers and serves on, whether its worker or its link stalls, and is named if it does so often', async () => {
+  it('keeps its containers and serves on if its worker or link stalls, and is named after three stalls', async () => {
     const { cluster } = fixture;
     const [stalling, other] = [cluster.node('w1'), cluster.node('w2')];
     await cluster.mustSwarmctl(['cluster', 'update', '--node-down-grace', '2s']);

@@ -19,7 +19,7 @@ const SERVICES: Readonly<Record<string, readonly string[]>> = {
 /** Which tasks Skep and Docker Swarm restart after a worker has had no network for a while, with default settings. */
 export async function benchStalls(): Promise<void> {
   console.log(`
-Stalls: one of three ${chosenEngine()} engines has no network, with a task of each of ${Object.keys(SERVICES).length} services
+Stalls: one of three ${chosenEngine()} engines has no network, with a task of each service
   "confined" fits on no other node, "slow" is healthy after 10 s, and "quick" has no health check.`);
   const image = await buildTestImage();
   const options = { name: 'bench-stalls', images: [image], swarmManagerCount: 1 };

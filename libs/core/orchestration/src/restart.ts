@@ -84,7 +84,7 @@ export function withoutBackOff(context: ServiceContext, task: Task): Task | unde
   return { ...task, startNotBeforeMs: Math.min(startNotBeforeMs, dueAtMs), restarts: { ...restarts, inARow: 0 } };
 }
 
-/** A node that returns from a reboot reports its tasks as failed. They were lost with it, like those that were replaced. */
+/** A node that returns from a reboot reports its tasks as failed. They were lost with it, and did not fail. */
 function endedWhileNodeWasDown(context: ServiceContext, task: Task): boolean {
   if (task.status.causedByNode !== true) return false;
   const returnedAtMs = context.nodeOf(task)?.usableSinceAtMs ?? 0;

@@ -7,7 +7,7 @@ import { nodeDownId, toProblem } from './problem.ts';
 const STALLS_MIN = 3;
 const WINDOW_MS = 60 * 60_000;
 
-/** A warning for a node that has repeatedly been down for a short time. Each stall alone is over too soon to be seen. */
+/** A warning for a node that has repeatedly been down for a short time. Each stall alone is easily missed. */
 export function stallProblem(view: StoreView, node: Node, nowMs: number): Problem | undefined {
   const stalls = (node.stalls?.items ?? []).filter(({ endedAtMs }) => Math.abs(nowMs - endedAtMs) < WINDOW_MS);
   if (stalls.length < STALLS_MIN) return undefined;
