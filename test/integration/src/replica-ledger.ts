@@ -1,5 +1,5 @@
 import type { Task } from '@skep/contracts';
-import { isTerminal, watchOf } from '@skep/objects';
+import { isTerminal, listedDesiredState, watchOf } from '@skep/objects';
 import type { ClusterNode } from '@skep/testing';
 import type { ClusterFixture } from './cluster-fixture.ts';
 
@@ -48,7 +48,7 @@ export class ReplicaLedger {
 
   get running(): readonly Task[] {
     return [...this.#tasks.values()].filter(
-      ({ desiredState, status }) => desiredState === 'running' && status.state === 'running',
+      (task) => listedDesiredState(task) === 'running' && task.status.state === 'running',
     );
   }
 
@@ -130,7 +130,7 @@ export class ReplicaLedger {
       this.#breach(`${running} run, wanted ${this.#rule.runningMin}`);
     }
     const working = this.#countSlots((task) => this.#isWorking(task));
-    const wanted = this.#countSlots((task) => task.desiredState === 'running' && !isTerminal(task.status.state));
+    const wanted = this.#countSlots((task) => listedDesiredState(task) === 'running' && !isTerminal(task.status.state));
     this.#checkSlots(working, this.#rule.perSlotMax, 'containers');
     this.#checkSlots(wanted, this.#rule.wantedPerSlotMax, 'tasks that are to run');
   }

@@ -1,4 +1,5 @@
 import type { Task } from '@skep/contracts';
+import { listedDesiredState } from '@skep/objects';
 import type { Command } from 'commander';
 import type { Connection } from '../client/connection.ts';
 import { listNodes, nodeNamer } from '../client/listing.ts';
@@ -22,7 +23,7 @@ const FILTERS = {
   id: ({ task }, given) => task.id.startsWith(given),
   name: ({ task }, given) => beginsWith(taskName(task, { noResolve: false }), given),
   node: ({ task, nodeName }, given) => task.nodeId.startsWith(given) || nodeName === given,
-  'desired-state': ({ task }, given) => task.desiredState === given.toLowerCase(),
+  'desired-state': ({ task }, given) => listedDesiredState(task) === given.toLowerCase(),
 } satisfies Filters<ListedTask>;
 
 export function addTaskListFlags(command: Command): void {

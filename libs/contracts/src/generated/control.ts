@@ -468,7 +468,7 @@ export interface ListTasksRequest {
   /** Matches any of these references. Empty matches all. */
   readonly services: readonly string[];
   readonly nodes: readonly string[];
-  /** Matches any of these. Empty matches all. */
+  /** Matches any of these. Empty matches all. A stranded task counts as SHUTDOWN. */
   readonly desiredStates: readonly TaskState[];
   readonly pageSize: number;
   readonly pageToken: string;

@@ -154,6 +154,7 @@ export {
   canRaiseDesired,
   compareTaskStates,
   isTerminal,
+  listedDesiredState,
   TASK_STATE_RANK,
   TASK_STATES,
 } from './task-state.ts';

@@ -1,4 +1,4 @@
-import type { TaskState } from '@skep/contracts';
+import type { Task, TaskState } from '@skep/contracts';
 
 /**
  * The order of task states. The numbers are those of the wire enum: they leave room between neighbours and are never
@@ -87,4 +87,12 @@ function isDesirable(state: TaskState): state is DesiredTaskState {
 /** The desired state only rises: a task once told to stop is never told to run. False when both are the same. */
 export function canRaiseDesired(from: TaskState, to: TaskState): boolean {
   return isDesirable(to) && TASK_STATE_RANK[to] > TASK_STATE_RANK[from];
+}
+
+/**
+ * The desired state for filters and for Docker's clients. Proxies and scripts take the tasks that are to run as a
+ * service's replicas, which a stranded task is not.
+ */
+export function listedDesiredState({ desiredState, stranded }: Task): TaskState {
+  return stranded === true ? 'shutdown' : desiredState;
 }

@@ -267,3 +267,9 @@ describe('awaitsEndpoint', () => {
     expect(awaitsEndpoint(aService(given))).toBe(expected);
   });
 });
+
+it('shows a stranded task as shut down, so that proxies that list tasks send it nothing', () => {
+  const task = aTask({ stranded: true, desiredState: 'running', status: { state: 'running' } });
+  expect(json(formatTask(task, networks)).DesiredState).toBe('shutdown');
+  expect(taskFilter([task], filters({ 'desired-state': ['running'] }), { services: [], nodes: [] })(task)).toBe(false);
+});

@@ -1,5 +1,5 @@
 import type { Node, Service, Task, TaskState } from '@skep/contracts';
-import { PresentSpec, TASK_STATES } from '@skep/objects';
+import { listedDesiredState, PresentSpec, TASK_STATES } from '@skep/objects';
 import type { Filters } from '../query.ts';
 import { omitEmpty, timestamp } from './go-json.ts';
 import { checkFilterValues, formatMeta, matchesAny, matchesCommon } from './meta.ts';
@@ -57,8 +57,9 @@ function slotOf({ slot, jobIteration }: Task): number {
   return jobIteration === undefined ? slot : Math.max(0, slot - 1);
 }
 
-function desiredStateOf({ desiredState, jobIteration }: Task): TaskState {
-  return jobIteration !== undefined && desiredState === 'running' ? 'complete' : desiredState;
+function desiredStateOf(task: Task): TaskState {
+  const desiredState = listedDesiredState(task);
+  return task.jobIteration !== undefined && desiredState === 'running' ? 'complete' : desiredState;
 }
 
 /**

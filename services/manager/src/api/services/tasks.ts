@@ -1,4 +1,5 @@
 import type { ControlMethods, ListTasksRequest, Task } from '@skep/contracts';
+import { listedDesiredState } from '@skep/objects';
 import type { RpcHandlers } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
@@ -36,7 +37,7 @@ function selectTasks(
   const nodeIds = new Set(request.nodes.map((reference) => resolveNode(view, reference, selfNodeId).id));
   const states = new Set(request.desiredStates);
   const accepts = (task: Task) =>
-    (nodeIds.size === 0 || nodeIds.has(task.nodeId)) && (states.size === 0 || states.has(task.desiredState));
+    (nodeIds.size === 0 || nodeIds.has(task.nodeId)) && (states.size === 0 || states.has(listedDesiredState(task)));
   if (serviceIds.length > 0) {
     return { candidates: mergeById(serviceIds.map((id) => view.tasksOfService(id))), accepts };
   }
