@@ -150,11 +150,9 @@ describe('the dashboard', () => {
     await link('Logs').click();
     const log = page.getByRole('log');
     await see(MARKUP, log);
-    const count = await log.locator('div').count();
-    await log
-      .locator('div')
-      .nth(count + 2)
-      .waitFor();
+    // Only a limited number of lines is drawn, so new ones show in the time of the last.
+    const times = new Set<string>();
+    await eventually(async () => times.add(await log.locator('time').last().innerText()).size > 3, within('new lines'));
     await snapshot('logs');
     await page.getByLabel('Filter lines').fill('onerror');
     await page.reload();
