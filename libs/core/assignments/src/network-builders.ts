@@ -167,9 +167,18 @@ export function reachOf(view: StoreView, task: Task, exposures: Exposures): Reac
     const untilReplaced = node.status.mayBeStalled === true ? 'last-resort' : 'nowhere';
     return { virtualIps: false, ports: isOrderedToStop(task) ? 'lost' : untilReplaced };
   }
+  if (isPrematureStandIn(view, task)) return { virtualIps: false, ports: 'nowhere' };
   // One that was told to stop leaves by stages, as on any node.
   if (node !== undefined && isShuttingDown(node) && !isOrderedToStop(task)) return reachAt(undefined, false);
   return reachAt(exposures.byTask.get(task.id)?.stage, task.desiredState === 'running');
+}
+
+/** Whether the task is known not to listen yet, while the one that it stands in for may still answer. */
+function isPrematureStandIn(view: StoreView, { standsInFor, status, desiredState }: Task): boolean {
+  if (standsInFor === undefined || desiredState !== 'running' || status.routePorts?.open.length !== 0) return false;
+  const original = view.get('task', standsInFor);
+  if (original?.desiredState !== 'running' || original.status.state !== 'running') return false;
+  return view.get('node', original.nodeId)?.status.mayBeStalled === true;
 }
 
 /** The reach of a running task at a stage; undefined: it is not on its way. */

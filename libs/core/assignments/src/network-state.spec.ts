@@ -274,6 +274,16 @@ describe('the network state of a node', () => {
     expect(reached('starting', undefined)).toEqual([[], []]);
   });
 
+  it("keeps a stalled node's task behind the ports while its stand-in is known not to listen", () => {
+    const reached = (open) => {
+      const nodes = { n1: {}, n2: { status: { state: 'down', mayBeStalled: true } } };
+      const status = { state: 'running', routePorts: { open, closed: [], lost: [], listeners: [] } };
+      const { ports } = stateOf('n1', { nodes, tasks: { ...two, a: { ...two.a, standsInFor: anId('b'), status } } });
+      return ports[0].backends.map(({ taskId }) => taskId[0]);
+    };
+    expect([reached([]), reached([80])]).toEqual([['b'], ['a']]);
+  });
+
   it('names for each published port the nodes that are down with replicas told to stop, and no others', () => {
     const nodes = { n1: {}, n2: { status: { state: 'down' } }, n3: { status: { state: 'down' } } } as const;
     const stopped = { desiredState: 'shutdown' } as const;

@@ -20,6 +20,7 @@ export function isEquivalentInModel(before: Task, after: Task): boolean {
     (!hasStarted(after) || before.desiredState === after.desiredState) &&
     hasStarted(before) === hasStarted(after) &&
     shortContainerIdOf(before) === shortContainerIdOf(after) &&
+    (after.standsInFor === undefined || deepEqual(before.status.routePorts?.open, after.status.routePorts?.open)) &&
     deepEqual(before.networks, after.networks)
   );
 }

@@ -128,7 +128,7 @@ export class Rollout {
     // A drain or a backup has just emptied the slot, and says nothing about its next task.
     const isRefilled = (one: SlotCondition): boolean =>
       one.current === undefined && one.outdated.length === 0 && !one.resting && !this.hasFailed(one);
-    if (this.filled.some(isRefilled)) return false;
+    if (this.filled.some((one) => isRefilled(one) || one.isSettling === true)) return false;
     const watched = this.updatedSlots();
     if (watched.some((condition) => !serves(this.context, condition) && !this.isSkipped(condition))) return false;
     const endMs = Math.max(
@@ -173,7 +173,9 @@ export class Rollout {
   /** Whether this update created a task in the slot. An older task that already matches the spec does not count. */
   private isChanged({ slot }: SlotCondition): boolean {
     const { specVersion } = this.context.service;
-    return slot.tasks.some((task) => task.specVersion === specVersion && task.meta.createdAtMs >= this.startedAtMs);
+    return this.context
+      .historyAmong(slot.tasks)
+      .some((task) => task.specVersion === specVersion && task.meta.createdAtMs >= this.startedAtMs);
   }
 
   /** Whether the slot lets the update continue: its new task has run for `delay`, or its failure is tolerated. */

@@ -35,6 +35,8 @@ export interface SlotCondition {
   /** A live task that is to move off its node. `successor` is its replacement, once created. */
   readonly leaving?: Task | undefined;
   readonly successor?: Task | undefined;
+  /** A node has returned, and the slot's tasks are being sorted out in this run. */
+  readonly isSettling?: boolean;
   /** The slot has no live task, and the restart policy forbids a new one. */
   readonly resting: boolean;
   /** The slot's change in this run. An update may add to it only if it is empty. */
@@ -61,7 +63,8 @@ export function stepSlot(context: ServiceContext, slot: Slot): SlotCondition {
   const back = settleReturn(context, slot);
   if (back !== undefined) {
     const outdated = back.kept.filter((task) => context.isOutdated(task));
-    return { ...none, current: back.kept.find((task) => !outdated.includes(task)), outdated, draft: back.draft };
+    const current = back.kept.find((task) => !outdated.includes(task));
+    return { ...none, current, outdated, isSettling: true, draft: back.draft };
   }
   const known = context.historyAmong(slot.tasks);
   const live = known

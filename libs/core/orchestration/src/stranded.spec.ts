@@ -2,7 +2,7 @@ import { anId } from '@skep/objects/testing';
 import { LEVEL_OF_STALLS } from '@skep/store';
 import { describe, expect, it } from 'vitest';
 import { type Given, type GivenTask, NOW, planFor, summarise } from '../testing/plan-summary.ts';
-import { RETURN_REPORT_MS } from './stranded.ts';
+import { RETURN_REPORT_MS, STAND_IN_TRIAL_MS } from './stranded.ts';
 
 const cluster = { featureLevel: LEVEL_OF_STALLS };
 const replicated = { spec: { mode: { kind: 'replicated', replicas: 1 } } } as const;
@@ -19,6 +19,8 @@ const standIn = (state: 'pending' | 'starting' | 'running' | 'complete' | 'faile
   status: { state },
   createdAtMs: NOW - 900,
 });
+
+const justServing: GivenTask = { ...standIn('running'), status: { runningSinceMs: NOW - STAND_IN_TRIAL_MS + 1 } };
 
 type Case = { name: string; given: Given; want: readonly string[] };
 
@@ -43,6 +45,11 @@ describe('a task on a down node', () => {
   it.each<Case>([
     { name: 'stays while its stand-in waits', given: { nodes: down, tasks: { a, b: standIn('pending') } }, want: [] },
     { name: 'stays while its stand-in starts', given: { nodes: down, tasks: { a, b: standIn('starting') } }, want: [] },
+    {
+      name: 'stays while its stand-in may still crash',
+      given: { nodes: down, tasks: { a, b: justServing } },
+      want: [],
+    },
     {
       name: 'stays when its stand-in fails',
       given: { nodes: down, tasks: { a, b: standIn('failed') } },
@@ -131,6 +138,11 @@ describe('a stranded task whose node returns', () => {
       want: ['a: running', 'b: remove'],
     },
     {
+      name: 'waits for the trial of a stand-in that serves',
+      given: { nodes: back(), tasks: { a, b: justServing } },
+      want: [],
+    },
+    {
       name: 'gives way to a stand-in that serves',
       given: { nodes: back(), tasks: { a, b: standIn('running') } },
       want: ['a: shutdown'],
@@ -170,6 +182,38 @@ describe('a stranded task whose node returns', () => {
       name: 'of a global service goes on at once',
       given: { service: global, nodes: { n1: back(0).n1 }, tasks: { a: { ...a, slot: 0 } } },
       want: ['a: running'],
+    },
+  ])('$name', check);
+});
+
+describe('an outdated task whose node returns during an update', () => {
+  const updating = (update: object) =>
+    ({
+      specVersion: 2,
+      spec: { ...replicated.spec, task: { forceUpdate: 1 }, update: { delayMs: 0, ...update } },
+      updateStatus: { state: 'updating', startedAtMs: NOW - 2_000, message: '' },
+    }) as const;
+  const next = (state: 'pending' | 'starting'): GivenTask => ({
+    ...standIn(state),
+    specVersion: 2,
+    spec: { forceUpdate: 1 },
+  });
+
+  it.each<Case>([
+    {
+      name: 'serves beside the new task with start-first',
+      given: { service: updating({ order: 'start-first' }), nodes: back(), tasks: { a, b: next('starting') } },
+      want: ['a: running'],
+    },
+    {
+      name: 'is stopped for the new task with stop-first',
+      given: { service: updating({ order: 'stop-first' }), nodes: back(), tasks: { a, b: next('starting') } },
+      want: ['a: shutdown'],
+    },
+    {
+      name: 'does not pass for the canary that is removed in its favour',
+      given: { service: updating({ canary: 1 }), nodes: back(), tasks: { a, b: next('pending') } },
+      want: ['a: running', 'b: delete'],
     },
   ])('$name', check);
 });
@@ -215,6 +259,15 @@ describe("a job's task on a down node", () => {
       name: 'goes on when its node returns, since it is further ahead',
       given: { service: job, nodes: back(), tasks: both },
       want: ['a: running', 'b: remove'],
+    },
+    {
+      name: 'keeps its run open although its stand-in has failed for good',
+      given: {
+        service: { ...job, spec: { ...job.spec, task: oneShot.spec.task } },
+        nodes: down,
+        tasks: { ...both, b: ofRun(standIn('failed')) },
+      },
+      want: ['b: shutdown'],
     },
     {
       name: 'is not waited for once its stand-in has completed',

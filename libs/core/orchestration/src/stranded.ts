@@ -7,19 +7,26 @@
  *
  * A stranded task is not live, so the rest of the orchestrator treats it like any other evicted task.
  */
-import type { Task } from '@skep/contracts';
-import { compareTaskStates, isJob, isTerminal, resolveRestartPolicy } from '@skep/objects';
+import type { Service, Task } from '@skep/contracts';
+import { compareTaskStates, isJob, isTerminal, resolveRestartPolicy, resolveUpdateConfig } from '@skep/objects';
 import { isAwaitedToComplete } from './migrations.ts';
 import { ChangeDraft } from './plan.ts';
+import { servingSinceMs } from './serving.ts';
 import type { Slot } from './slot.ts';
 import { endedByItself, isOrderedToStop, isRunning, isUnassigned, type ServiceContext } from './task-condition.ts';
 
 /** How long a node that has returned gets to report the tasks that ended while it was away. */
 export const RETURN_REPORT_MS = 1_000;
 
+/** How long a stand-in must have served. Without a health check, one that is about to crash counts as serving too. */
+export const STAND_IN_TRIAL_MS = 5_000;
+
 /** Marks an evicted task as stranded. Returns false if it must be told to stop instead. */
 export function maybeStrand(context: ServiceContext, slot: Slot, task: Task, draft: ChangeDraft): boolean {
-  if (!context.mayBeStranded(task) || slot.tasks.some((other) => relieves(context, other, task))) return false;
+  if (!context.mayBeStranded(task)) return false;
+  const hasProvedItself = (other: Task): boolean =>
+    isTerminal(other.status.state) || context.hasPassed(servingSinceMs(other) + STAND_IN_TRIAL_MS);
+  if (slot.tasks.some((other) => relieves(context, other, task) && hasProvedItself(other))) return false;
   if (task.stranded !== true) draft.requireNode(task.nodeId, context.nodeOf(task)).strand(task);
   return true;
 }
@@ -65,11 +72,25 @@ export function settleReturn(context: ServiceContext, slot: Slot): SlotReturn | 
   if (!hasStarted(oldest) && live.some(hasStarted)) {
     return { kept: live, draft: draft.stop(oldest, 'its replacement has started first') };
   }
+  const updated = context.isOutdated(oldest) ? live.filter((task) => isUpdateUnderWay(context, task)) : [];
+  if (updated.length > 0 && !startsFirst(context.service)) {
+    return { kept: live, draft: draft.stop(oldest, 'the service was updated') };
+  }
   const kept = returned.filter((task) => !standIns.includes(task) && context.mayBeStranded(task));
   for (const task of kept) draft.takeBack(task);
   // They leave no history, since the restart policy goes by the slot's newest task.
-  for (const task of standIns) draft.forget(task, 'the task it replaces is back');
-  return { kept, draft };
+  for (const task of standIns) if (!updated.includes(task)) draft.forget(task, 'the task it replaces is back');
+  return { kept: [...kept, ...updated], draft };
+}
+
+/** Whether the stand-in is the slot's next version, and on its way. The update goes on with it. */
+function isUpdateUnderWay(context: ServiceContext, standIn: Task): boolean {
+  return !isJob(context.service.spec.mode) && !context.isOutdated(standIn) && !isUnassigned(standIn);
+}
+
+function startsFirst({ spec, updateStatus }: Service): boolean {
+  const isRollback = updateStatus?.state.startsWith('rollback') === true;
+  return resolveUpdateConfig(isRollback ? spec.rollback : spec.update).order === 'start-first';
 }
 
 /** Work that was completed is not repeated. After a failure of the task's own, the restart policy decides. */

@@ -118,6 +118,8 @@ function classifySlot(context: ServiceContext, slot: Slot): RunSlot {
   if (newest === undefined && slot.purpose === 'keep') return { slot, state: { kind: 'idle' }, live: undefined };
   const verdict = computeRestart(context, known, newest?.specVersion ?? context.service.specVersion);
   if (verdict.kind === 'rest' && newest !== undefined && endedByItself(newest)) {
+    // A stand-in may have failed only because the task that it replaces still works, and holds a lock.
+    if (known.some((task) => mayBeStalled(context, task))) return { slot, state: { kind: 'busy' }, live: undefined };
     return { slot, state: { kind: 'failed', task: newest }, live: undefined };
   }
   if (slot.purpose === 'keep' || verdict.kind === 'rest') return { slot, state: { kind: 'idle' }, live: undefined };
@@ -126,10 +128,10 @@ function classifySlot(context: ServiceContext, slot: Slot): RunSlot {
 
 /** Whether the task has or may get a running container: it is live, or is still stopping on a reachable node. */
 export function mayRun(context: ServiceContext, task: Task): boolean {
-  return context.isLive(task) || context.isStopping(task) || isAwaitedOnStalledNode(context, task);
+  // A global job's task has no stand-in, so its run would end without it.
+  return context.isLive(task) || context.isStopping(task) || (task.slot === 0 && mayBeStalled(context, task));
 }
 
-/** A global job's task has no stand-in, so its run would end without it. */
-function isAwaitedOnStalledNode(context: ServiceContext, task: Task): boolean {
-  return task.slot === 0 && context.nodeOf(task)?.status.mayBeStalled === true && context.mayBeStranded(task);
+function mayBeStalled(context: ServiceContext, task: Task): boolean {
+  return context.nodeOf(task)?.status.mayBeStalled === true && context.mayBeStranded(task);
 }

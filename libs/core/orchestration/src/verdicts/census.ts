@@ -142,9 +142,9 @@ function nodeSlots(rules: SlotRules, tasks: readonly Task[]): readonly SlotStand
     return isKept || (purpose === 'fill' && node.status.state === 'ready') ? [slot] : [];
   });
   if (slots.length > 0) return slots;
-  // Without them, a service whose nodes have all stalled would have converged on no task at all.
+  // Without them, a service whose nodes are all down would have converged on no task at all.
   return nodes
-    .filter(({ status }) => status.mayBeStalled === true)
+    .filter(({ status }) => status.state === 'down')
     .map(slotOn)
     .filter((slot) => slot.tasks.some(isWanted));
 }

@@ -45,8 +45,10 @@ export function taskCounts(view: StoreView, service: Service): ServiceStatus {
   const downKey = downKeyOf(view.list('node'));
   let counts = COUNTS.get(tasks);
   if (counts?.downKey !== downKey) {
-    const desired = tasks.filter((task) => task.desiredState === 'running' && task.stranded !== true);
-    counts = { desired: desired.length, running: desired.filter((task) => isUp(view, task)).length, downKey };
+    const desired = tasks.filter((task) => task.desiredState === 'running');
+    // Stranded tasks are missed only if there are no others.
+    const desiredCount = desired.filter(({ stranded }) => stranded !== true).length || desired.length;
+    counts = { desired: desiredCount, running: desired.filter((task) => isUp(view, task)).length, downKey };
     COUNTS.set(tasks, counts);
   }
   return {
