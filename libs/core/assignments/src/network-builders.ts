@@ -174,11 +174,12 @@ export function reachOf(view: StoreView, task: Task, exposures: Exposures): Reac
 }
 
 /** Whether the task is known not to listen yet, while the one that it stands in for may still answer. */
-function isPrematureStandIn(view: StoreView, { standsInFor, status, desiredState }: Task): boolean {
-  if (standsInFor === undefined || desiredState !== 'running' || status.routePorts?.open.length !== 0) return false;
+function isPrematureStandIn(view: StoreView, { standsInFor, status }: Task): boolean {
+  if (standsInFor === undefined || status.routePorts?.open.length !== 0) return false;
   const original = view.get('task', standsInFor);
   if (original?.desiredState !== 'running' || original.status.state !== 'running') return false;
-  return view.get('node', original.nodeId)?.status.mayBeStalled === true;
+  const node = view.get('node', original.nodeId)?.status;
+  return node !== undefined && (node.state !== 'down' || node.mayBeStalled === true);
 }
 
 /** The reach of a running task at a stage; undefined: it is not on its way. */
