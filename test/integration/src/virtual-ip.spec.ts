@@ -125,6 +125,7 @@ describe('a service of three replicas', () => {
       async () => {
         const elsewhere = (await fixture.runningTasks('web')).filter(({ nodeId }) => nodeId !== asker.nodeId);
         expect(elsewhere).toHaveLength(3);
+        expect((await fixture.tasks('web')).filter(({ stranded }) => stranded)).toEqual([]);
       },
       { timeoutMs: SETTLE_TIMEOUT_MS, what: 'three replicas elsewhere' },
     );
