@@ -1,5 +1,5 @@
 // With start-first, a slot keeps its old version until a new task serves, even if the old task itself ends.
-import type { Task } from '@skep/contracts';
+import type { Service, Task } from '@skep/contracts';
 import { resolveUpdateConfig } from '@skep/objects';
 import { featureLevelOf, LEVEL_OF_VERDICTS } from '@skep/store';
 import { hasHoldCode } from './hold.ts';
@@ -33,10 +33,15 @@ export function isReturning(context: ServiceContext, task: Task, slotTasks: read
   );
 }
 
-function keepsOldVersion({ view, service: { spec, updateStatus } }: ServiceContext): boolean {
-  const state = updateStatus?.state;
+function keepsOldVersion({ view, service }: ServiceContext): boolean {
+  const state = service.updateStatus?.state;
   const isRollback = state === 'rollback-started' || state === 'rollback-paused';
   if (!isRollback && state !== 'updating' && state !== 'paused') return false;
-  const { order } = resolveUpdateConfig(isRollback ? spec.rollback : spec.update);
-  return order === 'start-first' && featureLevelOf(view.cluster()) >= LEVEL_OF_VERDICTS;
+  return startsFirst(service) && featureLevelOf(view.cluster()) >= LEVEL_OF_VERDICTS;
+}
+
+/** Whether the service's latest update or rollback starts a new task before it stops the old one. */
+export function startsFirst({ spec, updateStatus }: Service): boolean {
+  const isRollback = updateStatus?.state.startsWith('rollback') === true;
+  return resolveUpdateConfig(isRollback ? spec.rollback : spec.update).order === 'start-first';
 }

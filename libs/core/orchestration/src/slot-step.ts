@@ -1,6 +1,5 @@
 import type { Task } from '@skep/contracts';
 import { isTerminal } from '@skep/objects';
-import { NODE_DOWN } from './lost-node.ts';
 import { makeTask, type NewTaskOptions, standInOf } from './new-task.ts';
 import { findLostOldTask } from './old-version.ts';
 import type { Slot } from './slot.ts';
@@ -260,8 +259,7 @@ function retireGone(context: ServiceContext, slot: Slot, draft: ChangeDraft, hol
 function vacate(context: ServiceContext, slot: Slot, draft: ChangeDraft): void {
   for (const task of slot.tasks) {
     if (slot.purpose === 'stop') {
-      if (isOrderedToStop(task) || (slot.reason === NODE_DOWN && maybeStrand(context, slot, task, draft))) continue;
-      draft.stop(task, slot.reason);
+      if (!isOrderedToStop(task) && !maybeStrand(context, slot, task, draft)) draft.stop(task, slot.reason);
     } else if (isTerminal(task.status.state) || context.hasLostNode(task)) {
       draft.delete(task, slot.reason);
     } else if (task.desiredState !== 'remove') {

@@ -7,13 +7,16 @@
  *
  * A stranded task is not live, so the rest of the orchestrator treats it like any other evicted task.
  */
-import type { Service, Task } from '@skep/contracts';
-import { compareTaskStates, isJob, isTerminal, resolveRestartPolicy, resolveUpdateConfig } from '@skep/objects';
+import type { Task } from '@skep/contracts';
+import { compareTaskStates, isJob, isTerminal, resolveRestartPolicy } from '@skep/objects';
+import { hasReturned } from '@skep/scheduling';
+import { NODE_DOWN } from './lost-node.ts';
 import { isAwaitedToComplete } from './migrations.ts';
+import { startsFirst } from './old-version.ts';
 import { ChangeDraft } from './plan.ts';
 import { servingSinceMs } from './serving.ts';
 import type { Slot } from './slot.ts';
-import { endedByItself, isOrderedToStop, isRunning, isUnassigned, type ServiceContext } from './task-condition.ts';
+import { endedByItself, isRunning, isUnassigned, type ServiceContext } from './task-condition.ts';
 
 /** How long a node that has returned gets to report the tasks that ended while it was away. */
 export const RETURN_REPORT_MS = 1_000;
@@ -23,7 +26,7 @@ export const STAND_IN_TRIAL_MS = 5_000;
 
 /** Marks an evicted task as stranded. Returns false if it must be told to stop instead. */
 export function maybeStrand(context: ServiceContext, slot: Slot, task: Task, draft: ChangeDraft): boolean {
-  if (!context.mayBeStranded(task)) return false;
+  if ((slot.purpose === 'stop' && slot.reason !== NODE_DOWN) || !context.mayBeStranded(task)) return false;
   const hasProvedItself = (other: Task): boolean =>
     isTerminal(other.status.state) || context.hasPassed(servingSinceMs(other) + STAND_IN_TRIAL_MS);
   if (slot.tasks.some((other) => relieves(context, other, task) && hasProvedItself(other))) return false;
@@ -37,7 +40,7 @@ function relieves(context: ServiceContext, other: Task, task: Task): boolean {
   if (other.standsInFor !== undefined && isDone(context, other)) return other.meta.createdAtMs >= task.meta.createdAtMs;
   if (!isRunning(other) || worksToCompletion(context)) return false;
   // Of two that have returned together, the one that runs is better than the one that is starting.
-  const isPresent = context.isLive(other) || (hasReturned(context, other) && !isRunning(task));
+  const isPresent = context.isLive(other) || (hasReturned(context.view, other) && !isRunning(task));
   return isPresent && context.worthOf(other) >= context.worthOf(task);
 }
 
@@ -53,7 +56,7 @@ export interface SlotReturn {
  * nothing of that kind to do now.
  */
 export function settleReturn(context: ServiceContext, slot: Slot): SlotReturn | undefined {
-  const returned = slot.tasks.filter((task) => hasReturned(context, task));
+  const returned = slot.tasks.filter((task) => hasReturned(context.view, task));
   const oldest = returned.at(-1);
   if (oldest === undefined) return undefined;
   const standIns = slot.tasks
@@ -88,21 +91,10 @@ function isUpdateUnderWay(context: ServiceContext, standIn: Task): boolean {
   return !isJob(context.service.spec.mode) && !context.isOutdated(standIn) && !isUnassigned(standIn);
 }
 
-function startsFirst({ spec, updateStatus }: Service): boolean {
-  const isRollback = updateStatus?.state.startsWith('rollback') === true;
-  return resolveUpdateConfig(isRollback ? spec.rollback : spec.update).order === 'start-first';
-}
-
 /** Work that was completed is not repeated. After a failure of the task's own, the restart policy decides. */
 function needlessAfterEnd(context: ServiceContext, ended: Task, standIns: readonly Task[]): readonly Task[] {
   if (isDone(context, ended)) return standIns.filter((task) => !isDone(context, task));
   return endedByItself(ended) && ended.status.causedByNode !== true ? standIns.filter(isUnassigned) : [];
-}
-
-/** Whether the task is stranded, and its node is back. */
-export function hasReturned(context: ServiceContext, task: Task): boolean {
-  if (task.stranded !== true || isOrderedToStop(task)) return false;
-  return (context.nodeOf(task)?.status.state ?? 'down') !== 'down';
 }
 
 function worksToCompletion({ view, service }: ServiceContext): boolean {

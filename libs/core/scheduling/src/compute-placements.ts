@@ -18,6 +18,7 @@ import { type Candidate, chooseGeneric } from './node-usage.ts';
 import { PlacementGroup } from './placement-group.ts';
 import { PlacementIndex } from './placement-index.ts';
 import { type PreemptionChoice, Preemption } from './preemption.ts';
+import { hasReturned } from './returned-task.ts';
 import { VolumeChooser } from './volume-choice.ts';
 import { priorityOf } from './waiting-tasks.ts';
 import { preferencesOf } from './preferences.ts';
@@ -74,8 +75,7 @@ export function computePlacements(
 /** A stand-in gets no node while the orchestrator decides whether the task that it replaces goes on after all. */
 function awaitsReturnedTask(view: StoreView, { standsInFor }: Task): boolean {
   const original = standsInFor === undefined ? undefined : view.get('task', standsInFor);
-  if (original?.stranded !== true || original.desiredState !== 'running') return false;
-  return (view.get('node', original.nodeId)?.status.state ?? 'down') !== 'down';
+  return original !== undefined && hasReturned(view, original);
 }
 
 class SchedulingRun {

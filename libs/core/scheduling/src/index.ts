@@ -21,3 +21,4 @@ export { servicesMounting, tasksMounting, volumesBoundTogether } from './local-v
 export { findUnmetConstraint } from './node-constraints.ts';
 export { type FoundCopy, resolveDoubt, withDoubt } from './local-volumes/pin-doubts.ts';
 export { findNewerCopy, newerCopyOffer } from './local-volumes/newer-copy.ts';
+export { hasReturned } from './returned-task.ts';

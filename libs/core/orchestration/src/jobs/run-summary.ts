@@ -1,10 +1,10 @@
 import { mapInSteps, pauseAfter, type Steps } from '@skep/base';
 import type { JobRun, Task } from '@skep/contracts';
 import { resolveReplicatedJob } from '@skep/objects';
+import { hasReturned } from '@skep/scheduling';
 import { purposeOf } from '../global.ts';
 import type { Slot } from '../slot.ts';
 import { computeRestart, type RestartVerdict } from '../restart.ts';
-import { hasReturned } from '../stranded.ts';
 import { compareByProgress, compareNewestFirst, endedByItself, type ServiceContext } from '../task-condition.ts';
 
 /**
@@ -110,7 +110,7 @@ function classifySlot(context: ServiceContext, slot: Slot): RunSlot {
   const [live] = known.filter((task) => context.isLive(task)).sort(compareByProgress);
   if (slot.purpose !== 'stop' && live !== undefined) return { slot, state: { kind: 'busy' }, live };
   // Check all tasks, including those marked for removal, which take just as long to stop.
-  if (slot.tasks.some((task) => mayRun(context, task) || hasReturned(context, task))) {
+  if (slot.tasks.some((task) => mayRun(context, task) || hasReturned(context.view, task))) {
     return { slot, state: { kind: 'busy' }, live: undefined };
   }
   if (slot.purpose === 'stop') return { slot, state: { kind: 'idle' }, live: undefined };

@@ -1,7 +1,6 @@
 import { inSteps, type Steps } from '@skep/base';
 import type { Task } from '@skep/contracts';
 import { DEFAULT_TASK_HISTORY_LIMIT, isTerminal } from '@skep/objects';
-import { NODE_DOWN } from '../lost-node.ts';
 import { makeTask, type NewTaskOptions } from '../new-task.ts';
 import { ChangeDraft, NEW_TASKS_PER_CHANGE_MAX, type PlanBuilder } from '../plan.ts';
 import { restartHistoryNeeded } from '../restart.ts';
@@ -33,7 +32,7 @@ function reconcileTasks(context: ServiceContext, { slot, state, live }: RunSlot,
     plan.add(back.draft.requireService(context.service));
     return;
   }
-  const mayStrand = state.kind !== 'completed' && (slot.purpose !== 'stop' || slot.reason === NODE_DOWN);
+  const mayStrand = state.kind !== 'completed';
   const history: Task[] = [];
   for (const task of slot.tasks) {
     const draft = new ChangeDraft();
