@@ -6010,7 +6010,8 @@ export const descriptor = {
        "values": {
         "ROUTE_PROTOCOL_UNSPECIFIED": 0,
         "ROUTE_PROTOCOL_HTTP": 1,
-        "ROUTE_PROTOCOL_H2C": 2
+        "ROUTE_PROTOCOL_H2C": 2,
+        "ROUTE_PROTOCOL_HTTPS": 3
        }
       },
       "Route": {
@@ -6048,6 +6049,16 @@ export const descriptor = {
         "_idleTimeoutMs": {
          "oneof": [
           "idleTimeoutMs"
+         ]
+        },
+        "_exact": {
+         "oneof": [
+          "exact"
+         ]
+        },
+        "_hsts": {
+         "oneof": [
+          "hsts"
          ]
         }
        },
@@ -6126,6 +6137,20 @@ export const descriptor = {
         "idleTimeoutMs": {
          "type": "int64",
          "id": 14,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "exact": {
+         "type": "bool",
+         "id": 840,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "hsts": {
+         "type": "bool",
+         "id": 841,
          "options": {
           "proto3_optional": true
          }
@@ -6209,6 +6234,19 @@ export const descriptor = {
         "dashboard": {
          "type": "Route",
          "id": 9
+        },
+        "proxyProtocolFrom": {
+         "type": "AddressRanges",
+         "id": 840
+        }
+       }
+      },
+      "AddressRanges": {
+       "fields": {
+        "items": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 1
         }
        }
       },
@@ -13591,6 +13629,11 @@ export const descriptor = {
          "oneof": [
           "acmeThumbprint"
          ]
+        },
+        "_leaving": {
+         "oneof": [
+          "leaving"
+         ]
         }
        },
        "fields": {
@@ -13613,6 +13656,17 @@ export const descriptor = {
         "dashboard": {
          "type": "DashboardRoute",
          "id": 4
+        },
+        "proxyProtocolFrom": {
+         "type": "AddressRanges",
+         "id": 840
+        },
+        "leaving": {
+         "type": "bool",
+         "id": 841,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },

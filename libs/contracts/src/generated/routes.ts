@@ -15,12 +15,14 @@ export type RouteTls =
   /** Plain HTTP. */
   | 'off';
 
-/** How the proxy talks to tasks. Neither uses TLS. */
+/** How the proxy talks to tasks. */
 export type RouteProtocol =
   /** HTTP/1.1, with WebSocket. */
   | 'http'
   /** HTTP/2, as gRPC needs. */
-  | 'h2c';
+  | 'h2c'
+  /** HTTP/1.1 over TLS. The task's certificate is not verified. Needs feature level 10. */
+  | 'https';
 
 /** Sends the requests for a host and a path to a service. An exact host wins over a wildcard, and then the longest path. */
 export interface Route {
@@ -52,6 +54,10 @@ export interface Route {
   readonly responseTimeoutMs?: number;
   /** How long a WebSocket or a gRPC stream may be silent. Default: 1 h. */
   readonly idleTimeoutMs?: number;
+  /** Matches `path` alone, or "/" if that is empty, and nothing below it. Needs feature level 10. */
+  readonly exact?: boolean;
+  /** Responses over HTTPS tell browsers to use only HTTPS for the host, for a year. Needs feature level 10. */
+  readonly hsts?: boolean;
 }
 
 export interface RouteSecret {
@@ -84,4 +90,11 @@ export interface ProxySettings {
    * leader's.
    */
   readonly dashboard?: Route;
+  /** Load balancers whose connections may start with a PROXY protocol header. Needs feature level 10. */
+  readonly proxyProtocolFrom?: AddressRanges;
+}
+
+export interface AddressRanges {
+  /** IPv4 and IPv6 addresses or CIDRs. */
+  readonly items: readonly string[];
 }

@@ -1,6 +1,6 @@
 // Generated from proto/ by `npm run contracts`. Do not edit.
 
-import type { Route } from './routes.ts';
+import type { AddressRanges, Route } from './routes.ts';
 
 /** The part of a node's network state that concerns routes. */
 export interface Routing {
@@ -49,6 +49,10 @@ export interface ProxyOptions {
   readonly acmeThumbprint?: string;
   /** Unset if the dashboard has no route. */
   readonly dashboard?: DashboardRoute;
+  /** As in ProxySettings. */
+  readonly proxyProtocolFrom?: AddressRanges;
+  /** The node drains or shuts down, so load balancers should send it no new connections. */
+  readonly leaving?: boolean;
 }
 
 export interface DashboardRoute {

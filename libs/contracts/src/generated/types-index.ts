@@ -602,6 +602,7 @@ export type {
   RouteCertificate,
 } from './route_certificates.ts';
 export type {
+  AddressRanges,
   ProxySettings,
   Route,
   RouteProtocol,

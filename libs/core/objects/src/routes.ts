@@ -27,9 +27,9 @@ export function tlsOf(route: Route): RouteTls {
   return route.tls ?? (route.certificate === undefined ? 'acme' : 'secret');
 }
 
-/** What identifies a route in the cluster, such as "app.example.com/api". */
-export function routeNameOf({ host, path }: Pick<Route, 'host' | 'path'>): string {
-  return host + path;
+/** What identifies a route in the cluster, such as "app.example.com/api". An exact path ends in "$". */
+export function routeNameOf({ host, path, exact }: Pick<Route, 'host' | 'path' | 'exact'>): string {
+  return exact === true ? `${host}${path || '/'}$` : host + path;
 }
 
 export function secretsOfRoute({ certificate, key, basicAuth }: Route): readonly RouteSecret[] {

@@ -4,6 +4,10 @@ import type { Route } from '@skep/contracts';
 export interface ProxyPlan {
   readonly routes: readonly PlannedRoute[];
   readonly trustedProxies: readonly string[];
+  /** The addresses whose connections may start with a PROXY protocol header. */
+  readonly proxyProtocolFrom?: readonly string[];
+  /** The node drains or shuts down. It still serves, but fails the health checks of load balancers. */
+  readonly isLeaving?: boolean;
   readonly hasAccessLog: boolean;
   /** Answers HTTP-01 challenges. Unset until the cluster has an ACME account key. */
   readonly acmeThumbprint?: string;

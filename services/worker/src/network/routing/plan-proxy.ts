@@ -35,10 +35,12 @@ export function planProxy(input: RoutingInput, credentials: ProxyCredentials | u
       return { route, serviceName, backends: backends ?? [] };
     });
   });
-  const { trustedProxies, accessLog, acmeThumbprint, dashboard } = routing.proxy;
+  const { trustedProxies, accessLog, acmeThumbprint, dashboard, proxyProtocolFrom, leaving } = routing.proxy;
   return {
     routes: dashboard === undefined ? routes : [...routes, planDashboard(dashboard)],
     trustedProxies,
+    ...(proxyProtocolFrom && { proxyProtocolFrom: proxyProtocolFrom.items }),
+    ...(leaving === true && { isLeaving: true }),
     hasAccessLog: accessLog,
     ...(acmeThumbprint === undefined ? {} : { acmeThumbprint }),
     ...(credentials === undefined ? {} : { credentials }),
