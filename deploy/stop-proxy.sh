@@ -7,6 +7,8 @@ socket=${socket:-/run/skep/worker.sock}
 directory=${socket%.sock}-proxy
 [ -f "$directory/haproxy.pid" ] || exit 0
 
-pid=$(cat "$directory/haproxy.pid")
-if grep -qsxzF "$directory/haproxy.cfg" "/proc/$pid/cmdline"; then kill "$pid"; fi
+for file in "$directory"/*.pid; do
+  pid=$(cat "$file")
+  if grep -qsxzF "${file%.pid}.cfg" "/proc/$pid/cmdline"; then kill "$pid"; fi
+done
 rm -rf "$directory"

@@ -7,7 +7,14 @@ export {
   rootDigest,
   SECRET_BYTES,
 } from './join-token.ts';
-export { createHostRequest, createKey, createRouteRoot, renewalIdOf, thumbprintOf } from './route-keys.ts';
+export {
+  createHostRequest,
+  createKey,
+  createRouteRoot,
+  createSelfSigned,
+  renewalIdOf,
+  thumbprintOf,
+} from './route-keys.ts';
 export { BACKDATE_MS, CertificateError, ROOT_VALIDITY_MS, splitBundle, X509Signer } from './signer.ts';
 export { type Validity, validityOf } from './validity.ts';
 export { validityProblem } from './validity-problem.ts';

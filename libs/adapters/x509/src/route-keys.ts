@@ -4,6 +4,7 @@ import { createHash, createPublicKey, generateKeyPairSync } from 'node:crypto';
 import {
   AuthorityKeyIdentifierExtension,
   BasicConstraintsExtension,
+  type Extension,
   KeyUsageFlags,
   KeyUsagesExtension,
   Pkcs10CertificateRequestGenerator,
@@ -20,19 +21,27 @@ const ROOT_BACKDATE_MS = 365 * 24 * 3_600_000;
 const COMMON_NAME_LENGTH_MAX = 64;
 
 /** The root of routes with internal TLS. Nodes do not trust it. */
-export async function createRouteRoot(clusterId: string, nowMs: number): Promise<KeyAndCertificate> {
+export function createRouteRoot(clusterId: string, nowMs: number): Promise<KeyAndCertificate> {
+  return createSelfSigned(`Skep routes ${clusterId}`, nowMs, [
+    new BasicConstraintsExtension(true, 0, true),
+    new KeyUsagesExtension(KeyUsageFlags.keyCertSign | KeyUsageFlags.cRLSign, true),
+  ]);
+}
+
+/** A certificate that lasts as long as a root. */
+export async function createSelfSigned(
+  commonName: string,
+  nowMs: number,
+  extensions: readonly Extension[] = [],
+): Promise<KeyAndCertificate> {
   const keys = await crypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']);
   const certificate = await X509CertificateGenerator.createSelfSigned({
-    name: [{ CN: [`Skep routes ${clusterId}`] }],
+    name: [{ CN: [commonName] }],
     keys,
     signingAlgorithm: ALGORITHM,
     notBefore: new Date(nowMs - ROOT_BACKDATE_MS),
     notAfter: new Date(nowMs + ROOT_VALIDITY_MS),
-    extensions: [
-      new BasicConstraintsExtension(true, 0, true),
-      new KeyUsagesExtension(KeyUsageFlags.keyCertSign | KeyUsageFlags.cRLSign, true),
-      await SubjectKeyIdentifierExtension.create(keys.publicKey),
-    ],
+    extensions: [...extensions, await SubjectKeyIdentifierExtension.create(keys.publicKey)],
   });
   return { privateKeyPem: await exportKey(keys.privateKey), certificatePem: pem(certificate.toString('pem')) };
 }

@@ -13732,6 +13732,19 @@ export const descriptor = {
          "rule": "repeated",
          "type": "RoutedTask",
          "id": 3
+        },
+        "lostTasks": {
+         "type": "LostTasks",
+         "id": 870
+        }
+       }
+      },
+      "LostTasks": {
+       "fields": {
+        "tasks": {
+         "rule": "repeated",
+         "type": "RoutedTask",
+         "id": 1
         }
        }
       },

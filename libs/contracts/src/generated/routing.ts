@@ -84,6 +84,14 @@ export interface ServiceBackends {
   readonly ports: readonly number[];
   /** The tasks that receive new requests, ordered by ID. */
   readonly tasks: readonly RoutedTask[];
+  /** Unset if there are none. */
+  readonly lostTasks?: LostTasks;
+}
+
+/** Tasks that are not listed, and whose node is down. Proxies end the requests that they have. */
+export interface LostTasks {
+  /** Each has weight 0, and the mesh ports of all its open ports. */
+  readonly tasks: readonly RoutedTask[];
 }
 
 export interface RoutedTask {

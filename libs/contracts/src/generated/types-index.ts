@@ -614,6 +614,7 @@ export type {
   DashboardBackend,
   DashboardRoute,
   HostCertificate,
+  LostTasks,
   PasswordFile,
   ProxyAcknowledgement,
   ProxyCredentialsChange,

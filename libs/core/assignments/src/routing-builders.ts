@@ -52,7 +52,19 @@ export function buildBackends(
   const tasks = serving.map(({ task, meshPorts }, index) => {
     return { taskId: task.id, nodeId: task.nodeId, weight: weights[index] ?? 1, meshPorts };
   });
-  return { serviceId: groupIdOf(group), ports: group.port === undefined ? [] : [group.port], tasks };
+  const lost = routableTasks(view, group.service.id)
+    .filter((task) => view.get('node', task.nodeId)?.status.state === 'down' && !replicas.includes(task))
+    .map((task) => {
+      const ports = task.status.routePorts?.open ?? (group.port === undefined ? [] : [group.port]);
+      const meshPorts = ports.flatMap((port) => pathOf(task, port)?.meshPort ?? []);
+      return { taskId: task.id, nodeId: task.nodeId, weight: 0, meshPorts };
+    });
+  return {
+    serviceId: groupIdOf(group),
+    ports: group.port === undefined ? [] : [group.port],
+    tasks,
+    ...(lost.length > 0 && { lostTasks: { tasks: lost } }),
+  };
 }
 
 export function buildProxyOptions(view: StoreView, cluster: Cluster): ProxyOptions {

@@ -1,13 +1,18 @@
 import { createHash } from 'node:crypto';
 import { isIP } from 'node:net';
-import type { RouteTls } from '@skep/contracts';
+import { compareText } from '@skep/base';
+import type { RouteProtocol, RouteTls } from '@skep/contracts';
 import { type IpRange, parseIpRange, parsePasswordFile, ROUTE_DEFAULTS, routeNameOf, tlsOf } from '@skep/objects';
 import type { PlannedBackend, PlannedRoute, ProxyCredentials, ProxyPlan } from './proxy-plan.ts';
 
 /** A plan whose every text is safe in HAProxy's files and commands. */
 export interface CheckedPlan {
   readonly routes: readonly CheckedRoute[];
+  /** The ADDRESS:PORT of each lost backend that no route lists. */
+  readonly lostEndpoints: readonly string[];
   readonly trustedProxies: readonly IpRange[];
+  readonly proxyProtocolFrom: readonly IpRange[];
+  readonly isLeaving: boolean;
   readonly hasAccessLog: boolean;
   readonly acmeThumbprint: string | undefined;
   /** The chain and the key in PEM, by host. */
@@ -21,12 +26,15 @@ export interface CheckedRoute {
   readonly serviceName: string;
   readonly host: string;
   readonly path: string;
+  readonly isExact: boolean;
   readonly tls: RouteTls;
+  readonly hasHsts: boolean;
   /** It has an invalid option, and serves nobody. */
   readonly isClosed: boolean;
   readonly stripsPrefix: boolean;
   readonly redirectTo: string | undefined;
   readonly allowed: readonly IpRange[];
+  readonly passwords: PasswordList | undefined;
   readonly responseTimeoutMs: number;
   readonly idleTimeoutMs: number;
   readonly kind: PoolKind;
@@ -34,11 +42,16 @@ export interface CheckedRoute {
   readonly backends: readonly PlannedBackend[];
 }
 
+export interface PasswordList {
+  /** The same for lists with the same users. */
+  readonly digest: string;
+  readonly users: readonly { readonly user: string; readonly hash: string }[];
+}
+
 /** The options of a route that HAProxy cannot change without a reload. */
 export interface PoolKind {
-  readonly isHttp2: boolean;
+  readonly protocol: RouteProtocol;
   readonly stickyCookie?: string;
-  readonly users?: readonly { readonly user: string; readonly hash: string }[];
   readonly rootsPem?: string;
 }
 
@@ -83,13 +96,38 @@ export function checkPlan(plan: ProxyPlan, credentials: ProxyCredentials): Check
     if (chain !== '' && key !== '') certificates.set(host, chain + key);
     else problems.push(`The certificate of ${host} is skipped: it needs a chain and an unencrypted key in PEM.`);
   }
-  const trustedProxies = plan.trustedProxies.flatMap((text) => parseIpRange(text) ?? []);
-  if (trustedProxies.length < plan.trustedProxies.length) {
-    problems.push('A trusted proxy is skipped: it is not an address or a CIDR. Change the settings of the proxy.');
-  }
-  const acmeThumbprint = THUMBPRINT.test(plan.acmeThumbprint ?? '') ? plan.acmeThumbprint : undefined;
-  const { hasAccessLog } = plan;
-  return { routes: [...routes.values()], trustedProxies, hasAccessLog, acmeThumbprint, certificates, problems };
+  const checkRanges = (what: string, texts: readonly string[] = []): IpRange[] => {
+    const ranges = texts.flatMap((text) => parseIpRange(text) ?? []);
+    if (ranges.length < texts.length) {
+      problems.push(`A ${what} is skipped: it is not an address or a CIDR. Change the settings of the proxy.`);
+    }
+    return ranges;
+  };
+  return {
+    routes: [...routes.values()],
+    lostEndpoints: lostEndpointsOf(plan),
+    trustedProxies: checkRanges('trusted proxy', plan.trustedProxies),
+    proxyProtocolFrom: checkRanges('source of the PROXY protocol', plan.proxyProtocolFrom),
+    isLeaving: plan.isLeaving === true,
+    hasAccessLog: plan.hasAccessLog,
+    acmeThumbprint: THUMBPRINT.test(plan.acmeThumbprint ?? '') ? plan.acmeThumbprint : undefined,
+    certificates,
+    problems,
+  };
+}
+
+function lostEndpointsOf({ lostBackends = [], routes }: ProxyPlan): string[] {
+  const endpointOf = ({ address, port }: PlannedBackend): string => `${address}:${port}`;
+  const lost = new Set(lostBackends.filter(({ address }) => isIP(address) === 4).map(endpointOf));
+  if (lost.size > 0)
+    for (const { backends } of routes) for (const backend of backends) lost.delete(endpointOf(backend));
+  return [...lost];
+}
+
+/** The password lists that routes use, each once, ordered by digest. */
+export function passwordListsOf({ routes }: CheckedPlan): readonly PasswordList[] {
+  const lists = new Map(routes.flatMap(({ passwords }) => (passwords ? [[passwords.digest, passwords]] : [])));
+  return [...lists.values()].sort((a, b) => compareText(a.digest, b.digest));
 }
 
 /** A short name for a text that may not appear in a file itself. */
@@ -103,14 +141,17 @@ function closedRoute({ route, serviceName }: PlannedRoute): CheckedRoute {
     serviceName,
     host: route.host,
     path: route.path,
+    isExact: route.exact === true,
     tls: tlsOf(route),
+    hasHsts: route.hsts === true,
     isClosed: true,
     stripsPrefix: false,
     redirectTo: undefined,
     allowed: [],
+    passwords: undefined,
     responseTimeoutMs: ROUTE_DEFAULTS.responseTimeoutMs,
     idleTimeoutMs: ROUTE_DEFAULTS.idleTimeoutMs,
-    kind: { isHttp2: false },
+    kind: { protocol: 'http' },
     backends: [],
   };
 }
@@ -126,12 +167,12 @@ function checkRoute(planned: PlannedRoute, credentials: ProxyCredentials): Check
     stripsPrefix: route.stripPrefix && route.path !== '',
     redirectTo,
     allowed: route.allowedAddresses.map((text) => parseIpRange(text) ?? invalid('list of allowed addresses')),
+    passwords: basicAuth && checkPasswords(credentials.passwordFiles.get(basicAuth.source)),
     responseTimeoutMs: checkTimeout(route.responseTimeoutMs ?? ROUTE_DEFAULTS.responseTimeoutMs),
     idleTimeoutMs: checkTimeout(route.idleTimeoutMs ?? ROUTE_DEFAULTS.idleTimeoutMs),
     kind: {
-      isHttp2: route.protocol === 'h2c',
+      protocol: route.protocol ?? 'http',
       ...(stickyCookie !== undefined && { stickyCookie }),
-      ...(basicAuth !== undefined && { users: checkUsers(credentials.passwordFiles.get(basicAuth.source)) }),
       ...(backendRootsPem !== undefined && {
         rootsPem: pemBlocks(backendRootsPem, CERTIFICATE_BLOCK) || invalid('root certificate'),
       }),
@@ -148,11 +189,11 @@ function checkTimeout(timeoutMs: number): number {
   return Number.isInteger(timeoutMs) && timeoutMs > 0 ? Math.min(timeoutMs, TIMEOUT_MAX_MS) : invalid('timeout');
 }
 
-function checkUsers(text: string | undefined): NonNullable<PoolKind['users']> {
+function checkPasswords(text: string | undefined): PasswordList {
   if (text === undefined) throw new InvalidRoute('the node has not received its password file from the managers');
   const file = parsePasswordFile(text);
   if ('problem' in file) throw new InvalidRoute(`its password file is invalid: ${file.problem}. Replace the secret`);
-  return file.entries;
+  return { digest: digestOf(JSON.stringify(file.entries)), users: file.entries };
 }
 
 function checkBackends(all: readonly PlannedBackend[]): readonly PlannedBackend[] {

@@ -84,13 +84,10 @@ export class HaproxyDriver implements NodeProxy {
     const credentials = this.credentials ?? (await this.files.loadCredentials());
     const checked = checkPlan(plan, credentials);
     this.metrics.follow(checked.routes);
-    const refused = await this.instance.serve(checked);
+    const problems = await this.instance.serve(checked);
     // After serving, so that a full disk does not stop it.
     await this.files.saveCredentials(credentials);
-    return [
-      ...checked.problems,
-      ...refused.map((host) => `HAProxy cannot load the certificate of ${host}. Replace it.`),
-    ];
+    return [...checked.problems, ...problems];
   }
 
   private async remove(): Promise<readonly string[]> {

@@ -1,17 +1,21 @@
 import { existsSync } from 'node:fs';
 import path from 'node:path';
+import { createSelfSigned } from '@skep/adapter-x509';
 import { messageOf } from '@skep/base';
 import { HAPROXY_REMEDY } from '@skep/objects';
 import { AccessLog } from './access-log.ts';
 import type { CheckedPlan } from './checked-plan.ts';
 import { findUser, HaproxyMaster } from './haproxy-master.ts';
+import { isOutdated } from './haproxy-process.ts';
 import { HaproxySession } from './haproxy-socket.ts';
-import { parseRequests, parseUnconnectedSlots } from './haproxy-tables.ts';
+import { parseBusySlots, parseRequests } from './haproxy-tables.ts';
 import { findHaproxyProblem } from './haproxy-version.ts';
+import { LoginProcesses } from './login-processes.ts';
 import type { NodeProxyOptions } from './proxy-options.ts';
 import { layOutPools, type Pool, refillPools, slotNameOf } from './pools.ts';
 import type { ProxyFiles } from './proxy-files.ts';
-import { ADMIN_SOCKET, certificateFileOf, type Machine, renderFiles, renderSetup, type Setup } from './render-files.ts';
+import { certificateFileOf, FALLBACK_HOST } from './render-certificates.ts';
+import { ADMIN_SOCKET, type Machine, renderFiles, renderSetup, type Setup } from './render-files.ts';
 import type { CountedProcess, RouteMetrics } from './route-metrics.ts';
 import { computeCommands } from './runtime-commands.ts';
 import { SlotOwners } from './slot-owners.ts';
@@ -21,7 +25,6 @@ const OLD_PROCESSES_MAX = 16;
 
 interface Running {
   readonly pid: number;
-  readonly machine: Machine;
   readonly setup: Setup;
 }
 
@@ -33,12 +36,14 @@ export class HaproxyInstance {
   private readonly master: HaproxyMaster;
   private readonly accessLog: AccessLog;
   private readonly owners: SlotOwners;
+  private readonly logins: LoginProcesses;
   private readonly counted = new Map<number, CountedProcess>();
   /** Undefined while it is unknown what HAProxy serves: in a new worker, and after a failure. */
   private running: Running | undefined;
   /** The certificates that HAProxy has loaded, and those that it has refused, by host. */
   private accepted: ReadonlyMap<string, string> = new Map();
   private readonly refused = new Map<string, string>();
+  private endedEndpoints: ReadonlySet<string> = new Set();
 
   constructor(options: NodeProxyOptions, files: ProxyFiles, metrics: RouteMetrics) {
     this.options = options;
@@ -47,10 +52,11 @@ export class HaproxyInstance {
     this.master = new HaproxyMaster(options);
     this.accessLog = new AccessLog(options);
     this.owners = new SlotOwners(options.runDirectory);
+    this.logins = new LoginProcesses(options.runDirectory);
     options.signal.addEventListener('abort', () => this.accessLog.close());
   }
 
-  /** Resolves with the hosts whose certificates HAProxy has refused. They keep their previous ones. */
+  /** Resolves with the problems of single routes. A host whose certificate is refused keeps its previous one. */
   async serve(plan: CheckedPlan): Promise<readonly string[]> {
     for (const [host, pem] of this.refused) if (plan.certificates.get(host) !== pem) this.refused.delete(host);
     const before = this.running;
@@ -60,20 +66,27 @@ export class HaproxyInstance {
     const counters = this.counted.get(running.pid)?.counters ?? new Map<string, number>();
     this.counted.set(running.pid, { pools: running.setup.pools, counters });
     await this.owners.record(running.pid, running.setup.pools);
+    await this.endRequestsTo(plan.lostEndpoints);
+    const loginProblems = await this.logins.start(plan, running.setup.machine);
+    await this.logins.stopUnwanted();
     this.running = running;
-    return [...this.refused.keys()];
+    const refusals = [...this.refused.keys()].map(
+      (host) => `HAProxy cannot load the certificate of ${host}. Replace it.`,
+    );
+    return [...refusals, ...loginProblems];
   }
 
   /** Whether the plan must be served again, because HAProxy has died, or been reloaded or upgraded by someone else. */
   async needsRepair(): Promise<boolean> {
     const processes = await this.master.processes().catch(() => undefined);
-    if (processes?.current !== this.running?.pid || (await this.master.isOutdated())) this.running = undefined;
+    if (processes?.current !== this.running?.pid || (await isOutdated(this.master.pid))) this.running = undefined;
     if (this.running !== undefined) await this.master.trimMessages();
-    return this.running === undefined;
+    return this.running === undefined || (await this.logins.needsRepair());
   }
 
   async stop(): Promise<void> {
     await this.master.stop();
+    await this.logins.stop();
     this.accessLog.close();
     this.running = undefined;
     this.accepted = new Map();
@@ -97,7 +110,7 @@ export class HaproxyInstance {
       return await HaproxySession.use(this.adminSocket, async (session) => {
         const before = { ...running.setup, pools: await freeSlots(session, running.setup.pools) };
         const pools = refillPools(before.pools, plan.routes);
-        const setup = pools && renderSetup(this.withoutRefused(plan), pools, running.machine);
+        const setup = pools && renderSetup(this.withoutRefused(plan), pools, before.machine);
         if (setup?.fixed !== before.fixed) return undefined;
         const counted = this.counted.get(running.pid);
         const isGivenUp = ({ route }: Pool, index: number): boolean => !!route && !setup.pools[index]?.route;
@@ -114,13 +127,17 @@ export class HaproxyInstance {
   }
 
   private async load(plan: CheckedPlan): Promise<Running> {
-    const { commands, logger, signal } = this.options;
+    const { clock, commands, logger, signal } = this.options;
     await this.owners.load();
     const problem = await findHaproxyProblem(commands, signal);
     if (problem !== undefined) throw new Error(`${problem}. ${HAPROXY_REMEDY}`);
     await this.files.create();
     await this.accessLog.open();
-    const machine = { hasIpv6: existsSync('/proc/net/if_inet6'), ...(await findUser()) };
+    const { certificatePem, privateKeyPem } = await createSelfSigned(FALLBACK_HOST, clock.wallTimeMs());
+    const fallbackPem = certificatePem + privateKeyPem;
+    const machine = { hasIpv6: existsSync('/proc/net/if_inet6'), fallbackPem, ...(await findUser()) };
+    // Before the reload, so that a usual list is loaded when its first login arrives.
+    await this.logins.start(plan, machine);
     const setup = await this.writeChecked(plan, machine);
     const isRunning = this.master.pid !== undefined;
     const pid = await (isRunning ? this.reload() : this.master.start(this.accessLog.pipePath));
@@ -128,7 +145,7 @@ export class HaproxyInstance {
     const { old } = await this.master.processes();
     this.keepOnly(old);
     if (old.length > OLD_PROCESSES_MAX) await this.endQuietest(old);
-    return { pid, machine, setup };
+    return { pid, setup };
   }
 
   /** Writes files that HAProxy accepts, by leaving out each certificate that it does not. */
@@ -162,6 +179,18 @@ export class HaproxyInstance {
       const pid = await this.master.reload();
       await this.metrics.sample(counted, (line) => session.ask(line)).catch(() => {});
       return pid;
+    });
+  }
+
+  /** HAProxy's own command for this gives clients no answer from version 3 on. A reset connection gives them 502. */
+  private async endRequestsTo(endpoints: readonly string[]): Promise<void> {
+    const { host, logger, signal } = this.options;
+    const added = endpoints.filter((endpoint) => !this.endedEndpoints.has(endpoint));
+    this.endedEndpoints = new Set(endpoints);
+    if (added.length === 0) return;
+    // The requests then end at their timeout.
+    await host.resetConnections(process.pid, added, signal).catch((error: unknown) => {
+      logger.warn('proxy.reset-failed', { error: messageOf(error) });
     });
   }
 
@@ -201,7 +230,7 @@ export class HaproxyInstance {
   }
 }
 
-/** Frees the retired slots that have no connection left. */
+/** Frees the retired slots that have no request left. */
 async function freeSlots(session: HaproxySession, pools: readonly Pool[]): Promise<readonly Pool[]> {
   const freed: Pool[] = [];
   for (const pool of pools) {
@@ -209,8 +238,8 @@ async function freeSlots(session: HaproxySession, pools: readonly Pool[]): Promi
       freed.push(pool);
       continue;
     }
-    const unconnected = parseUnconnectedSlots(await session.ask(`show servers conn ${pool.name}`));
-    const isFree = (index: number): boolean => unconnected.has(`${pool.name}/${slotNameOf(index)}`);
+    const busy = parseBusySlots(await session.ask(`show stat ${pool.name} 4 -1`));
+    const isFree = (index: number): boolean => !busy.includes(`${pool.name}/${slotNameOf(index)}`);
     freed.push({
       ...pool,
       slots: pool.slots.map((slot, index) => (slot?.isRetired && isFree(index) ? undefined : slot)),

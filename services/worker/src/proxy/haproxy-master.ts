@@ -1,10 +1,9 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { closeSync, constants, openSync, readFileSync, writeFileSync } from 'node:fs';
+import { closeSync, constants, openSync, readFileSync } from 'node:fs';
 import { stat, truncate } from 'node:fs/promises';
 import path from 'node:path';
 import { readIfPresent } from '@skep/adapter-state-dir';
 import { PROXY_HTTP_PORT, PROXY_HTTPS_PORT } from '@skep/objects';
+import { alertsIn, findHaproxy, startHaproxy } from './haproxy-process.ts';
 import { ask } from './haproxy-socket.ts';
 import type { NodeProxyOptions } from './proxy-options.ts';
 import { CONFIG_FILE } from './render-files.ts';
@@ -18,9 +17,8 @@ const MESSAGES_BYTES_MAX = 1024 * 1024;
 const LOAD_TIMEOUT_MS = 60_000;
 const STOP_TIMEOUT_MS = 5_000;
 const POLL_PERIOD_MS = 10;
-
-/** The master binds the ports, and confines and signals its children. They are left with no capability. */
-const CAPABILITIES = '-all,+net_bind_service,+setuid,+setgid,+sys_chroot,+kill';
+/** Version 3.4 can lose a question to a process that is still starting. */
+const FIRST_ANSWER_WAIT_MS = 300;
 
 /** The processes that carry traffic. Old ones only finish what they had at a reload. */
 export interface Processes {
@@ -39,13 +37,7 @@ export class HaproxyMaster {
 
   /** Undefined if it is not running. */
   get pid(): number | undefined {
-    try {
-      const pid = Number(readFileSync(this.pathOf(PID_FILE), 'utf8'));
-      const argv = readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0');
-      return argv.includes(this.pathOf(CONFIG_FILE)) ? pid : undefined;
-    } catch {
-      return undefined;
-    }
+    return findHaproxy(this.pathOf(PID_FILE), this.pathOf(CONFIG_FILE));
   }
 
   /** HAProxy's objections to the files, or undefined if it has none. */
@@ -63,20 +55,8 @@ export class HaproxyMaster {
     const messages = openSync(this.pathOf(MESSAGES_FILE), 'a', 0o600);
     try {
       await truncate(this.pathOf(MESSAGES_FILE));
-      const haproxy = ['haproxy', '-W', '-S', `unix@${MASTER_SOCKET},mode,600`, '-f', this.pathOf(CONFIG_FILE)];
-      const child = spawn(
-        'setpriv',
-        ['--no-new-privs', '--inh-caps=-all', `--bounding-set=${CAPABILITIES}`, ...haproxy],
-        {
-          cwd: this.options.runDirectory,
-          env: { PATH: process.env['PATH'] },
-          detached: true,
-          stdio: ['ignore', output, messages],
-        },
-      );
-      child.unref();
-      if (child.pid !== undefined) writeFileSync(this.pathOf(PID_FILE), `${child.pid}\n`);
-      await once(child, 'spawn');
+      const args = ['-W', '-S', `unix@${MASTER_SOCKET},mode,600`];
+      const child = await startHaproxy(this.pathOf(PID_FILE), this.pathOf(CONFIG_FILE), args, [output, messages]);
       return await this.awaitProcess(undefined, () => child.exitCode === null && child.signalCode === null);
     } finally {
       closeSync(output);
@@ -113,14 +93,8 @@ export class HaproxyMaster {
   }
 
   /** Sends a command to one process, which may be an old one. */
-  async ask(pid: number, line: string): Promise<string> {
-    return await ask(this.pathOf(MASTER_SOCKET), `@!${pid} ${line}`);
-  }
-
-  /** Whether an upgrade of the package has replaced the program that runs. */
-  async isOutdated(): Promise<boolean> {
-    const program = await stat(`/proc/${this.pid}/exe`).catch(() => undefined);
-    return program?.nlink === 0;
+  async ask(pid: number, line: string, timeoutMs?: number): Promise<string> {
+    return await ask(this.pathOf(MASTER_SOCKET), `@!${pid} ${line}`, timeoutMs);
   }
 
   /** HAProxy notes every change of a server. */
@@ -137,7 +111,7 @@ export class HaproxyMaster {
     if (current === undefined || current === before?.current) throw await this.failure();
     // The master lists a process before it has confined itself, which can fail.
     await this.poll(async () => {
-      const answer = await this.ask(current, 'show info').catch(() => '');
+      const answer = await this.ask(current, 'show info', FIRST_ANSWER_WAIT_MS).catch(() => '');
       return answer.includes(`Pid: ${current}\n`) || undefined;
     }, isAlive);
     return current;
@@ -204,9 +178,4 @@ export function parseProcesses(answer: string): Processes {
   if (reloadCount === undefined) throw new Error('HAProxy did not list its processes');
   const pidsIn = (part: string): number[] => [...part.matchAll(/^(\d+)\s+worker/gm)].map(([, pid]) => Number(pid));
   return { reloadCount: Number(reloadCount), current: pidsIn(head)[0], old: pidsIn(old) };
-}
-
-function alertsIn(messages: string): string {
-  const alerts = [...messages.matchAll(/^\[ALERT\][^:]*: (.*)/gm)].map(([, alert]) => alert);
-  return alerts.join(' ') || messages.trim() || 'it gave no reason.';
 }

@@ -13,11 +13,11 @@ export function parseStatistics<Column extends string>(
   });
 }
 
-/** Reads the answer to "show servers conn": each "POOL/SLOT" that has no connection, in use or idle. */
-export function parseUnconnectedSlots(answer: string): ReadonlySet<string> {
-  const [names = [], ...rows] = answer.split('\n').map((line) => line.replace(/^# /, '').split(' '));
-  const places = [names.indexOf('used_cur'), names.indexOf('idle_cur')];
-  return new Set(rows.filter((cells) => places.every((at) => cells[at] === '0')).map(([slot = '']) => slot));
+/** Reads the answer to "show stat" for servers: each "POOL/SLOT" that has requests, or can still get some. */
+export function parseBusySlots(answer: string): string[] {
+  return parseStatistics(answer, ['pxname', 'svname', 'scur', 'status'])
+    .filter(({ scur, status }) => scur !== '0' || !status.startsWith('MAINT'))
+    .map(({ pxname, svname }) => `${pxname}/${svname}`);
 }
 
 /** Reads the answer to "show table" for the table of response times. */

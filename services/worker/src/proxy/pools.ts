@@ -14,7 +14,7 @@ export interface Pool {
 /** A "server" of HAProxy. */
 export interface Slot {
   readonly backend: PlannedBackend;
-  /** It gets no new requests. It is free once it has no connections, which HAProxy would reuse for its next task. */
+  /** It gets no new requests. It is free once it has finished the others. */
   readonly isRetired: boolean;
 }
 
@@ -22,12 +22,13 @@ const SLOTS_MIN = 8;
 
 /** Pools for routes that are added or outgrow their pool, so that those need no reload. */
 const SPARES = [
-  { isHttp2: false, slotCount: SLOTS_MIN, count: 32 },
-  { isHttp2: false, slotCount: 32, count: 4 },
-  { isHttp2: false, slotCount: 128, count: 1 },
-  { isHttp2: true, slotCount: SLOTS_MIN, count: 4 },
-  { isHttp2: true, slotCount: 32, count: 1 },
-];
+  { protocol: 'http', slotCount: SLOTS_MIN, count: 32 },
+  { protocol: 'http', slotCount: 32, count: 4 },
+  { protocol: 'http', slotCount: 128, count: 1 },
+  { protocol: 'h2c', slotCount: SLOTS_MIN, count: 4 },
+  { protocol: 'h2c', slotCount: 32, count: 1 },
+  { protocol: 'https', slotCount: SLOTS_MIN, count: 2 },
+] as const;
 
 export function slotNameOf(index: number): string {
   return `s${index}`;
@@ -40,9 +41,9 @@ export function layOutPools(routes: readonly CheckedRoute[]): readonly Pool[] {
     const active = route.backends.map((backend) => ({ backend, isRetired: false }));
     return { kind: route.kind, route, slots: Array.from({ length }, (_, index) => active[index]) };
   });
-  const spare = SPARES.flatMap(({ isHttp2, slotCount, count }) =>
+  const spare = SPARES.flatMap(({ protocol, slotCount, count }) =>
     Array.from({ length: count }, () => ({
-      kind: { isHttp2 },
+      kind: { protocol },
       route: undefined,
       slots: Array.from({ length: slotCount }, () => undefined),
     })),

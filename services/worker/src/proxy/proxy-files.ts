@@ -1,9 +1,9 @@
 import { chmod, mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { readIfPresent, writeFileAtomic } from '@skep/adapter-state-dir';
+import { JAIL } from './render-common.ts';
 import type { NodeProxyOptions } from './proxy-options.ts';
 import type { ProxyCredentials } from './proxy-plan.ts';
-import { JAIL } from './render-frontend.ts';
 
 const CREDENTIALS_FILE = 'credentials.json';
 const DIRECTORY_MODE = 0o700;

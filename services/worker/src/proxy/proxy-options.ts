@@ -9,7 +9,7 @@ export interface NodeProxyOptions {
   readonly runDirectory: string;
   /** Where the access log goes. Default: the state directory. */
   readonly logDirectory?: string | undefined;
-  readonly host: Pick<IprouteHost, 'listeners' | 'ownerOf'>;
+  readonly host: Pick<IprouteHost, 'listeners' | 'ownerOf' | 'resetConnections'>;
   readonly commands: CommandRunner;
   readonly clock: Clock;
   readonly logger: Logger;

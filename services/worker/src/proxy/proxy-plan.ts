@@ -3,6 +3,8 @@ import type { Route } from '@skep/contracts';
 /** Everything that this node's proxy serves. The network agent computes it, and the proxy carries it out. */
 export interface ProxyPlan {
   readonly routes: readonly PlannedRoute[];
+  /** Backends whose node is down. Unless a route lists them, their requests are ended. */
+  readonly lostBackends?: readonly PlannedBackend[];
   readonly trustedProxies: readonly string[];
   /** The addresses whose connections may start with a PROXY protocol header. */
   readonly proxyProtocolFrom?: readonly string[];

@@ -1,6 +1,9 @@
-import { type CheckedPlan, digestOf, type PoolKind } from './checked-plan.ts';
+import { type CheckedPlan, digestOf, type PasswordList, type PoolKind } from './checked-plan.ts';
+import { DEFAULTS, fromVersion, JAIL, requestRules, section } from './render-common.ts';
 import { type Pool, type Slot, slotNameOf } from './pools.ts';
-import { CERTIFICATE_LIST, JAIL, renderFrontend, requestRules, section } from './render-frontend.ts';
+import { hostsHiddenBy, renderCertificateFiles } from './render-certificates.ts';
+import { CONNECTIONS_MAX, renderFrontends } from './render-frontend.ts';
+import { ASK_FOR_LOGIN, renderLoginProcess } from './render-logins.ts';
 import { MAP_NAMES, type Maps, renderMaps } from './render-maps.ts';
 
 export const CONFIG_FILE = 'haproxy.cfg';
@@ -9,22 +12,23 @@ export const ADMIN_SOCKET = 'admin.sock';
 /** HAProxy's buffer, which holds a request's headers or a runtime command. */
 const BUFFER_BYTES = 32_768;
 
-const CONNECTIONS_MAX = 30_000;
+/** What an upload over HTTP/2 may send in one round trip. */
+const UPLOAD_WINDOW_BYTES = 4 * 1024 * 1024;
 
 /** An old process serves its open WebSockets and streams for this long after a reload. */
 const OLD_PROCESS_LIFETIME = '7d';
-
-/** The stick table of logins that have succeeded, so that a password is not hashed for each request. */
-const LOGIN_TABLE = 'logins';
 
 export interface Machine {
   readonly hasIpv6: boolean;
   readonly uid: number;
   readonly gid: number;
+  /** A self-signed certificate with its key, for handshakes that have no other. */
+  readonly fallbackPem: string;
 }
 
 /** Everything that one HAProxy process serves. */
 export interface Setup {
+  readonly machine: Machine;
   /** The part of the configuration that only a reload can change, besides the kinds and sizes of the pools. */
   readonly fixed: string;
   readonly pools: readonly Pool[];
@@ -33,96 +37,96 @@ export interface Setup {
 }
 
 export function renderSetup(plan: CheckedPlan, pools: readonly Pool[], machine: Machine): Setup {
-  const fixed = renderCommon(machine) + renderFrontend(plan, machine.hasIpv6);
-  return { fixed, pools, maps: renderMaps(plan, pools), certificates: plan.certificates };
+  const { certificates } = plan;
+  const hidden = [...certificates.keys()].flatMap((host) => hostsHiddenBy(host, certificates)).sort();
+  const fixed = [
+    renderGlobal(machine, [...MAIN_SETTINGS, ...(plan.isLeaving ? LEAVING_SETTINGS : [])]),
+    // No command changes an entry of the list of certificates.
+    `# The exceptions of wildcard certificates: ${digestOf(hidden.join())}\n\n`,
+    renderFrontends(plan, machine.hasIpv6),
+  ].join('');
+  return { machine, fixed, pools, maps: renderMaps(plan, pools), certificates };
 }
 
 /** The content of each file, by its name in HAProxy's working directory. */
-export function renderFiles({ fixed, pools, maps, certificates }: Setup): Map<string, string> {
+export function renderFiles({ machine, fixed, pools, maps, certificates }: Setup): Map<string, string> {
   const files = new Map([[CONFIG_FILE, fixed + pools.map(renderPool).join('')]]);
   for (const name of MAP_NAMES) {
     files.set(`${name}.map`, [...maps[name]].map(([key, value]) => `${key} ${value}\n`).join(''));
   }
   for (const { kind } of pools) if (kind.rootsPem !== undefined) files.set(rootsFileOf(kind.rootsPem), kind.rootsPem);
-  for (const [host, pem] of certificates) files.set(certificateFileOf(host), pem);
-  return files.set(CERTIFICATE_LIST, [...certificates.keys()].map(certificateEntryOf).join(''));
+  return new Map([...files, ...renderCertificateFiles(certificates, machine.fallbackPem)]);
 }
 
-/** A host can be longer than a file's name. */
-export function certificateFileOf(host: string): string {
-  return `host-${digestOf(host)}.pem`;
-}
-
-/** The certificate serves this host only, whichever other names it has. */
-export function certificateEntryOf(host: string): string {
-  return `${certificateFileOf(host)} ${host}\n`;
+/** The configuration of the process that checks a list's passwords. */
+export function renderLoginConfig(list: PasswordList, machine: Machine): string {
+  return renderGlobal(machine, ['nbthread 1', 'maxconn 2000']) + DEFAULTS + renderLoginProcess(list);
 }
 
 function rootsFileOf(pem: string): string {
   return `roots-${digestOf(pem)}.pem`;
 }
 
-function renderCommon({ uid, gid }: Machine): string {
+const MAIN_SETTINGS = [
+  `stats socket unix@${ADMIN_SOCKET} mode 600 level admin expose-fd listeners`,
+  'stats timeout 2m',
+  // Otherwise HAProxy would share its ports with another server, which would get some of the connections.
+  'noreuseport',
+  // Each frontend has its own limit, so that clients cannot take the connections that their hops need.
+  `maxconn ${4 * CONNECTIONS_MAX}`,
+  ...fromVersion('3.0', [], ['set-var proc.before3 bool(1)']),
+  ...fromVersion(
+    '3.1',
+    [`tune.h2.fe.rxbuf ${2 * UPLOAD_WINDOW_BYTES}`],
+    [`tune.h2.initial-window-size ${UPLOAD_WINDOW_BYTES}`],
+  ),
+  'tune.ssl.default-dh-param 2048',
+  'ssl-load-extra-files none',
+  'ssl-default-bind-options ssl-min-ver TLSv1.2',
+  'ssl-default-bind-ciphers ECDHE+AESGCM:ECDHE+CHACHA20',
+];
+
+/** The reload itself asks the clients of open HTTP/2 connections to reconnect. This asks those of later ones. */
+const LEAVING_SETTINGS = fromVersion('3.0', ['tune.h2.fe.max-total-streams 1']);
+
+function renderGlobal({ uid, gid }: Machine, settings: readonly string[]): string {
   return [
     '# Generated by skep-worker, which overwrites any change.\n\n',
     section('global', [
       `uid ${uid}`,
       `gid ${gid}`,
       `chroot ${JAIL}`,
-      `stats socket unix@${ADMIN_SOCKET} mode 600 level admin expose-fd listeners`,
-      'stats timeout 2m',
-      // Otherwise HAProxy would share its ports with another server, which would get some of the connections.
-      'noreuseport',
-      `maxconn ${CONNECTIONS_MAX}`,
       'no strict-limits',
       `hard-stop-after ${OLD_PROCESS_LIFETIME}`,
       `tune.bufsize ${BUFFER_BYTES}`,
       'tune.maxrewrite 4096',
-      'tune.ssl.default-dh-param 2048',
-      'ssl-load-extra-files none',
-      'ssl-default-bind-options ssl-min-ver TLSv1.2',
-      'ssl-default-bind-ciphers ECDHE+AESGCM:ECDHE+CHACHA20',
+      ...settings,
     ]),
-    section('defaults', [
-      'mode http',
-      'balance roundrobin',
-      'timeout connect 2s',
-      'timeout server 1m',
-      'timeout tunnel 1h',
-      'retries 3',
-      'retry-on conn-failure',
-      'option redispatch 1',
-      'http-reuse safe',
-    ]),
-    section(`backend ${LOGIN_TABLE}`, ['stick-table type binary len 32 size 10k expire 10m']),
   ].join('');
 }
 
+/** What gRPC needs to cross a hop, which speaks HTTP/1.1. */
+const GRPC_LINES = [
+  // A cancelled call arrives as a closed connection.
+  'option abortonclose',
+  // A status in the headers counts only if the response ends with them.
+  'http-response set-header content-length 0 if { res.hdr(grpc-status) -m found } { fc_http_major 1 }',
+];
+
 function renderPool({ name, kind, slots }: Pool): string {
-  const redirect = 'redirect location %[var(txn.location)] code 308 if { var(txn.location) -m found }';
-  const users = (kind.users ?? []).map(({ user, hash }) => `user ${user} password '${hash}'`);
   const options = serverOptionsOf(kind);
-  const lines = [
+  return section(`backend ${name}`, [
+    ...(kind.protocol === 'h2c' ? GRPC_LINES : []),
     ...requestRules([
       'deny if { var(txn.denied) -m found }',
-      // No password is asked for over plain HTTP if the route has HTTPS.
-      ...(kind.users === undefined ? [] : [`${redirect} { var(txn.insecure) -m found }`, ...loginRules(name)]),
-      redirect,
+      ASK_FOR_LOGIN,
+      'redirect location %[var(txn.location)] code 308 if { var(txn.location) -m found }',
       'set-timeout server var(txn.response_ms)',
       'set-timeout tunnel var(txn.idle_ms)',
     ]),
     ...(kind.stickyCookie === undefined ? [] : stickyRules(name, kind.stickyCookie)),
     ...slots.map((slot, index) => `server ${slotNameOf(index)} ${renderSlot(slot)}${options}`),
-  ];
-  return (users.length === 0 ? '' : section(`userlist ${name}`, users)) + section(`backend ${name}`, lines);
-}
-
-function loginRules(pool: string): string[] {
-  return [
-    `set-var(txn.login) req.fhdr(authorization),concat(:${pool}),sha2(256)`,
-    `auth realm Restricted unless { var(txn.login),in_table(${LOGIN_TABLE}) -m bool } || { http_auth(${pool}) }`,
-    `track-sc1 var(txn.login) table ${LOGIN_TABLE}`,
-  ];
+  ]);
 }
 
 function stickyRules(pool: string, cookie: string): string[] {
@@ -140,9 +144,16 @@ function stickyRules(pool: string, cookie: string): string[] {
   ];
 }
 
-function serverOptionsOf({ isHttp2, rootsPem }: PoolKind): string {
-  const tls = rootsPem && ` ssl verify required ca-file ${rootsFileOf(rootsPem)} check inter 2s fall 2 rise 1`;
-  return (isHttp2 ? ' proto h2' : '') + (tls ?? '');
+function serverOptionsOf({ protocol, rootsPem }: PoolKind): string {
+  if (rootsPem !== undefined)
+    return ` ssl verify required ca-file ${rootsFileOf(rootsPem)} check inter 2s fall 2 rise 1`;
+  return {
+    http: '',
+    // Few servers take WebSockets over HTTP/2.
+    h2c: ' proto h2 ws h1 max-reuse 0',
+    // A task is known by its address, and its certificate is usually self-signed.
+    https: ' ssl verify none sni var(txn.host)',
+  }[protocol];
 }
 
 function renderSlot(slot: Slot | undefined): string {

@@ -1,11 +1,11 @@
 import { PROXY_HTTP_PORT, PROXY_HTTPS_PORT, ROUTE_DEFAULTS } from '@skep/objects';
-import type { CheckedPlan } from './checked-plan.ts';
-import { fieldOf, IS_GRPC, routingRules } from './routing-rules.ts';
-
-export const CERTIFICATE_LIST = 'certificates.list';
-
-/** The empty directory to which the processes that carry traffic are confined. */
-export const JAIL = 'jail';
+import { type CheckedPlan, passwordListsOf } from './checked-plan.ts';
+import { DEFAULTS, fromVersion, JAIL, requestRules, section } from './render-common.ts';
+import { CERTIFICATE_LIST } from './render-certificates.ts';
+import { ARRIVAL_RULES, DIRECT_HOP, HOP_RULES, HOP_SOCKET, IS_HOP, RESUMING_RULES, renderHop } from './render-hops.ts';
+import { renderLoginHops } from './render-logins.ts';
+import { fieldOf, PROXY_PROTOCOL_LIST } from './render-maps.ts';
+import { addressRules, IS_GRPC, isInList, routingRules } from './routing-rules.ts';
 
 /** The stick table that counts responses by "POOL:MILLISECONDS". */
 export const LATENCY_TABLE = 'latency';
@@ -23,75 +23,99 @@ const LOG_FORMAT = [
   '%{+Q,+E}r %ST %B %Ta %si:%sp %ts',
 ].join(' ');
 
-const HANDOVER_SOCKET = 'handover.sock';
+/** Of clients. Hops have as many again. */
+export const CONNECTIONS_MAX = 30_000;
+
+const HSTS = 'max-age=31536000';
+
+/** The first bytes of the PROXY protocol's versions 1 and 2. */
+const PROXY_SIGNATURES = '50524F585920 0D0A0D0A000D';
 
 /** The sections that take requests and choose their pool. They hold no user's text. */
-export function renderFrontend(plan: CheckedPlan, hasIpv6: boolean): string {
-  const tls = `ssl crt-list ${CERTIFICATE_LIST} strict-sni alpn h2,http/1.1`;
+export function renderFrontends(plan: CheckedPlan, hasIpv6: boolean): string {
+  const hasGates = plan.proxyProtocolFrom.length > 0;
   const addresses = (port: number): string[] => [`0.0.0.0:${port}`, ...(hasIpv6 ? [`:::${port} v6only`] : [])];
+  const bind = (port: number, options = ''): string[] =>
+    (hasGates ? [`unix@${JAIL}/port${port}.sock mode 666 accept-proxy`] : addresses(port)).map(
+      (address) => `bind ${address}${options}`,
+    );
+  const bindTls = (protocols: string): string[] =>
+    bind(PROXY_HTTPS_PORT, ` ssl crt-list ${CERTIFICATE_LIST} alpn ${protocols}`);
+  const serving = servingLines(plan);
+  return [
+    // For the pools with this option, the frontend must notice that a hop has closed. Only defaults can tell it to.
+    section('defaults', ['mode http', 'option abortonclose']),
+    section('frontend local', [
+      `bind unix@${JAIL}/${HOP_SOCKET} mode 666 accept-proxy`,
+      ...requestRules(RESUMING_RULES),
+      ...serving,
+    ]),
+    DEFAULTS,
+    ...(hasGates ? [PROXY_HTTP_PORT, PROXY_HTTPS_PORT].map((port) => renderGate(port, addresses(port))) : []),
+    section('frontend public', [
+      ...bind(PROXY_HTTP_PORT),
+      // An earlier version cannot report a cut response over HTTP/2, so only clients without a choice get that.
+      ...fromVersion('3.0', bindTls('h2,http/1.1'), bindTls('http/1.1,h2')),
+      'option clitcpka',
+      ...requestRules(ARRIVAL_RULES),
+      ...serving,
+      // A load balancer moves only new connections.
+      ...(plan.isLeaving ? ['http-after-response set-header connection close unless { status 101 }'] : []),
+    ]),
+    renderHop(DIRECT_HOP, HOP_SOCKET),
+    renderLoginHops(passwordListsOf(plan)),
+    section(`backend ${LATENCY_TABLE}`, ['stick-table type string len 24 size 200k store http_req_cnt']),
+  ].join('');
+}
+
+function servingLines(plan: CheckedPlan): string[] {
   // HAProxy 2.4 cannot set this for one request, and a silent stream must not reach it before its route's limit.
   const clientMs = plan.routes.reduce(
     (longest, route) => Math.max(longest, route.idleTimeoutMs, route.responseTimeoutMs),
     Number(ROUTE_DEFAULTS.idleTimeoutMs),
   );
-  const lines = [
-    ...addresses(PROXY_HTTP_PORT).map((address) => `bind ${address}`),
-    ...addresses(PROXY_HTTPS_PORT).map((address) => `bind ${address} ${tls}`),
-    `bind unix@${JAIL}/${HANDOVER_SOCKET} name handover mode 666 accept-proxy`,
+  return [
+    `maxconn ${CONNECTIONS_MAX}`,
     `timeout client ${clientMs}`,
     'timeout client-fin 30s',
     'timeout http-request 30s',
     'timeout http-keep-alive 2m',
-    'option clitcpka',
     'option idle-close-on-response',
     'option dontlognull',
     'log stdout len 4096 format raw local0',
     `log-format '${LOG_FORMAT}'`,
-    ...requestRules([...HANDOVER, ...routingRules(plan)]),
+    ...requestRules([...HOP_RULES, 'set-var(txn.start) date(0,ms)', ...routingRules(plan)]),
     // From version 2.8, only the client's timeout applies until a request has ended.
-    '.if version_atleast(2.9)',
-    `http-request set-timeout client var(txn.idle_ms) if ${IS_GRPC}`,
-    '.endif',
-    'use_backend %[var(txn.pool)] unless { var(txn.handover) -m found }',
-    'use_backend handover_h2 if { fc_http_major 2 } !{ req.hdr(upgrade) -m found }',
-    'default_backend handover_h1',
+    ...fromVersion('2.9', [`http-request set-timeout client var(txn.idle_ms) if ${IS_GRPC} !${IS_HOP}`]),
+    `use_backend %[var(txn.hop)] if ${IS_HOP}`,
+    'use_backend %[var(txn.pool)]',
+    `http-response allow if ${IS_HOP}`,
     ...latencyRules(),
+    `http-after-response set-header strict-transport-security ${HSTS} ` +
+      'if { var(txn.hsts) -m found } !{ res.hdr(strict-transport-security) -m found }',
   ];
-  return [
-    section('frontend public', lines),
-    handoverSection('handover_h1', ''),
-    handoverSection('handover_h2', ' proto h2'),
-    section(`backend ${LATENCY_TABLE}`, ['stick-table type string len 24 size 200k store http_req_cnt']),
-  ].join('');
 }
 
-export function section(head: string, lines: readonly string[]): string {
-  return `${head}\n${lines.map((line) => `  ${line}\n`).join('')}\n`;
-}
-
-export function requestRules(rules: readonly string[]): string[] {
-  return rules.map((rule) => `http-request ${rule}`);
-}
-
-/** After a reload, an old process passes the last request of each idle connection to the new one. */
-const HANDOVER = [
-  'set-var(txn.scheme) str(http)',
-  'set-var(txn.scheme) str(https) if { ssl_fc }',
-  'set-var(txn.scheme) req.hdr(skep-scheme) if { so_name handover }',
-  'del-header skep-scheme',
-  'set-var(txn.handover) bool(1) if { stopping }',
-  'set-log-level silent if { var(txn.handover) -m found } || !{ str(log),map(settings.map) -m found }',
-  'allow if { var(txn.handover) -m found }',
-  'set-var(txn.start) date(0,ms)',
-];
-
-function handoverSection(name: string, protocol: string): string {
-  return section(`backend ${name}`, [
-    'http-request set-header skep-scheme %[var(txn.scheme)]',
-    'http-reuse never',
-    // The new process applies the route's limits.
-    'timeout server 24d',
-    `server current unix@/${HANDOVER_SOCKET} send-proxy-v2${protocol}`,
+/**
+ * Takes a port's connections, and gives each a PROXY header unless a listed balancer has. HAProxy's own option would
+ * require the header of such a balancer, but many send their health checks without it.
+ */
+function renderGate(port: number, addresses: readonly string[]): string {
+  const isListed = isInList(PROXY_PROTOCOL_LIST, 'sess.address');
+  const hasHeader = `{ req.payload(0,6) -m bin ${PROXY_SIGNATURES} }`;
+  return section(`listen port${port}`, [
+    'mode tcp',
+    ...addresses.map((address) => `bind ${address}`),
+    `maxconn ${CONNECTIONS_MAX}`,
+    'option clitcpka',
+    ...['client', 'server', 'tunnel'].map((side) => `timeout ${side} 24d`),
+    'timeout client-fin 30s',
+    'tcp-request inspect-delay 30s',
+    ...addressRules('sess.address', 'src').map((rule) => `tcp-request content ${rule}`),
+    `tcp-request content set-var(sess.announced) bool(1) if ${isListed} ${hasHeader}`,
+    'use-server announced if { var(sess.announced) -m found }',
+    `server announced unix@/port${port}.sock weight 0`,
+    `server direct unix@/port${port}.sock send-proxy-v2`,
   ]);
 }
 

@@ -15,37 +15,52 @@ export const ROUTE_FIELDS = [
   'stripped',
   'allowlist',
   'redirect',
+  'passwords',
+  'hsts',
+  'protocol',
   'response_ms',
   'idle_ms',
   'extent',
 ] as const;
 
+/** How a rule reads a field of the request's route. */
+export function fieldOf(field: (typeof ROUTE_FIELDS)[number]): string {
+  return `var(txn.route),field(${ROUTE_FIELDS.indexOf(field) + 1},",")`;
+}
+
 /** Stands for a field that is not set. */
 export const NONE = '-';
 
 export const TRUSTED_LIST = 'trusted';
+export const PROXY_PROTOCOL_LIST = 'balancers';
+
+/** Ends the key of an exact route, and of every lookup. No path has it. */
+export const PATH_END = '?';
 
 /**
  * The tables in which HAProxy looks up each request.
  *
  *   settings  "thumbprint" and "log"
- *   ranges    LIST:ADDRESS-PREFIX, for allowlists and trusted proxies
+ *   ranges    LIST:ADDRESS-PREFIX, for allowlists, trusted proxies and the sources of the PROXY protocol
  *   sticky    POOL:COOKIE to a slot, and POOL:SLOT to a cookie
  *   guards    the keys of `routes` in lower case, for hosts that restrict some route
- *   routes    HOST/PATH/ to ROUTE_FIELDS
+ *   routes    HOST/PATH/ to ROUTE_FIELDS, with PATH_END for an exact route
  *   hosts     HOST to "HOST,TLS,guarded|open"
  */
 export function renderMaps(plan: CheckedPlan, pools: readonly Pool[]): Maps {
   const settings = new Map<string, string>();
   if (plan.acmeThumbprint !== undefined) settings.set('thumbprint', plan.acmeThumbprint);
   if (plan.hasAccessLog) settings.set('log', 'on');
-  const ranges = new Map(rangeEntries(TRUSTED_LIST, plan.trustedProxies));
+  const ranges = new Map([
+    ...rangeEntries(TRUSTED_LIST, plan.trustedProxies),
+    ...rangeEntries(PROXY_PROTOCOL_LIST, plan.proxyProtocolFrom),
+  ]);
   const guardedHosts = new Set(plan.routes.filter(isRestricted).map(({ host }) => host));
   const table = (): Map<string, string> => new Map();
   const maps = { settings, ranges, sticky: table(), guards: table(), routes: table(), hosts: table() };
   for (const { name: pool, route, slots } of pools) {
     if (route === undefined) continue;
-    const { name, host, path } = route;
+    const { name, host, path, isExact } = route;
     const allowlist = route.allowed.length === 0 ? NONE : digestOf(route.allowed.flatMap(prefixesOf).join());
     for (const [key, value] of rangeEntries(allowlist, route.allowed)) ranges.set(key, value);
     const fields: Record<(typeof ROUTE_FIELDS)[number], string | number> = {
@@ -55,13 +70,20 @@ export function renderMaps(plan: CheckedPlan, pools: readonly Pool[]): Maps {
       stripped: strippedSegmentsOf(route),
       allowlist,
       redirect: route.redirectTo ?? NONE,
+      passwords: route.passwords?.digest ?? NONE,
+      hsts: route.hasHsts ? 'on' : NONE,
+      protocol: route.kind.protocol,
       response_ms: route.responseTimeoutMs,
       idle_ms: route.idleTimeoutMs,
       extent: guardedHosts.has(host) || hasOptions(route) ? 'full' : 'plain',
     };
-    maps.routes.set(`${name}/`, ROUTE_FIELDS.map((field) => fields[field]).join());
+    const keyOf = (exactPath: string): string => (isExact ? `${host}${exactPath}/${PATH_END}` : `${name}/`);
+    maps.routes.set(keyOf(path || '/'), ROUTE_FIELDS.map((field) => fields[field]).join());
     maps.hosts.set(host, [host, route.tls, guardedHosts.has(host) ? 'guarded' : 'open'].join());
-    if (guardedHosts.has(host)) maps.guards.set(`${name.toLowerCase()}/`, name.toLowerCase());
+    // Other spellings of an open exact path belong to the route around it.
+    if (isExact ? isRestricted(route) : guardedHosts.has(host)) {
+      maps.guards.set(keyOf(path).toLowerCase(), name.toLowerCase());
+    }
     if (route.kind.stickyCookie === undefined) continue;
     for (const [index, slot] of slots.entries()) {
       if (slot === undefined || slot.isRetired) continue;
@@ -77,13 +99,13 @@ export function strippedSegmentsOf({ stripsPrefix, path }: CheckedRoute): number
   return stripsPrefix ? path.split('/').length - 1 : 0;
 }
 
-function hasOptions({ stripsPrefix, redirectTo, kind }: CheckedRoute): boolean {
-  return stripsPrefix || redirectTo !== undefined || kind.stickyCookie !== undefined;
+function hasOptions({ stripsPrefix, redirectTo, hasHsts, kind }: CheckedRoute): boolean {
+  return stripsPrefix || hasHsts || redirectTo !== undefined || kind.stickyCookie !== undefined;
 }
 
 /** A closed route may be one whose restriction is invalid. */
-function isRestricted({ allowed, kind, isClosed }: CheckedRoute): boolean {
-  return allowed.length > 0 || kind.users !== undefined || isClosed;
+function isRestricted({ allowed, passwords, isClosed }: CheckedRoute): boolean {
+  return allowed.length > 0 || passwords !== undefined || isClosed;
 }
 
 function rangeEntries(list: string, ranges: readonly IpRange[]): [string, string][] {

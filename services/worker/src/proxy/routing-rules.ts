@@ -1,6 +1,8 @@
 import { PROXY_HTTPS_PORT } from '@skep/objects';
-import type { CheckedPlan, CheckedRoute } from './checked-plan.ts';
-import { NONE, ROUTE_FIELDS, strippedSegmentsOf, TRUSTED_LIST } from './render-maps.ts';
+import { type CheckedPlan, type CheckedRoute, passwordListsOf } from './checked-plan.ts';
+import { IS_BEFORE_3, IS_HTTP2 } from './render-hops.ts';
+import { LOGIN_RULES } from './render-logins.ts';
+import { fieldOf, NONE, PATH_END, type ROUTE_FIELDS, strippedSegmentsOf, TRUSTED_LIST } from './render-maps.ts';
 
 /** The most trusted proxies in a row behind which the client is found. */
 const TRUSTED_HOPS_MAX = 4;
@@ -8,50 +10,78 @@ const TRUSTED_HOPS_MAX = 4;
 /** There are always rules to strip this many segments, so that a usual prefix needs no reload. */
 const STRIPPED_SEGMENTS_MIN = 4;
 
+const IF_HEALTH_CHECK = 'if { path /.well-known/skep/health }';
+
 const IS_PROXIED = '{ var(txn.proxied) -m found }';
 export const IS_GRPC = '{ req.hdr(content-type) -m beg application/grpc }';
 
 /** The "http-request" rules that find a request's route in the maps, and set the variables that its pool reads. */
-export function routingRules({ routes, trustedProxies }: CheckedPlan): string[] {
-  const hasProxies = trustedProxies.length > 0;
+export function routingRules(plan: CheckedPlan): string[] {
+  const hasProxies = plan.trustedProxies.length > 0;
   return [
     'set-var(txn.client) src',
     ...(hasProxies ? proxyRules() : []),
+    `set-log-level silent ${IF_HEALTH_CHECK}`,
+    plan.isLeaving
+      ? answer(503, 'The node drains or shuts down.', IF_HEALTH_CHECK)
+      : answer(200, 'OK', IF_HEALTH_CHECK),
     ...HOST,
     ...ROUTE,
+    ...ALLOWLIST,
+    ...(passwordListsOf(plan).length > 0 ? LOGIN_RULES : []),
     ...headerRules(hasProxies),
     // Every rule costs time, and most requests need no more of them.
     `allow if { var(txn.route) -m end ,plain } { var(txn.scheme) -m str https } !${IS_GRPC}`,
     ...GUARD,
     ...OPTIONS,
-    ...stripRules(routes),
+    ...stripRules(plan.routes),
   ];
 }
 
-function refuse(status: number, text: string, condition: string): string {
+function answer(status: number, text: string, condition: string): string {
   return `return status ${status} content-type text/plain string "${text}\\n" ${condition}`;
 }
 
-/** Sets txn.address to the client's address, in the form in which ranges.map has it. */
-function addressRules(condition: string): string[] {
+/** Sets a variable to the source in the form in which ranges.map has addresses. It is in no range if it is none. */
+export function addressRules(variable: string, source: string, condition = ''): string[] {
   return [
-    `set-var(txn.hex) var(txn.client),hex ${condition}`,
-    `set-var(txn.address) var(txn.hex),length,concat(:,txn.hex) ${condition}`,
+    `set-var(${variable}) str(${NONE}) ${condition}`,
+    // An IPv4 address may be written as an IPv6 one.
+    `set-var(${variable}) ${source},hex,regsub(^0{20}FFFF,) ${condition}`,
+    `set-var(${variable}) var(${variable}),length,concat(:,${variable}) ${condition}`,
   ];
 }
 
-/** The client is the last address of the chain that is not a trusted proxy. */
+export function isInList(list: string, variable: string): string {
+  return `{ str(${list}),concat(:,${variable}),map_beg(ranges.map) -m found }`;
+}
+
+const WITH_PORT = '^(?:\\[(.*)\\]|([0-9.]+))(?::[0-9]+)?$';
+const ADDRESS = '^([0-9]+([.][0-9]+){3}|[0-9a-f]*:[0-9a-f]*:[0-9a-f:.]*)$';
+
+/** The client is the last entry of the chain that is not a trusted proxy. */
 function proxyRules(): string[] {
-  const isTrusted = `{ str(${TRUSTED_LIST}),concat(:,txn.address),map_beg(ranges.map) -m found }`;
+  const isTrusted = isInList(TRUSTED_LIST, 'txn.address');
+
+  const scheme = (name: string, values: string): string =>
+    `set-var(txn.scheme) str(${name}) if ${IS_PROXIED} { req.hdr(x-forwarded-proto,1) -i ${values} }`;
   return [
-    ...addressRules(''),
+    ...addressRules('txn.address', 'src'),
     `set-var(txn.proxied) bool(1) if ${isTrusted}`,
-    ...Array.from({ length: TRUSTED_HOPS_MAX }, (_, hop) => [
-      `set-var(txn.client) req.hdr_ip(x-forwarded-for,-${hop + 1}) if ${IS_PROXIED} ${isTrusted}`,
-      ...addressRules(`if ${IS_PROXIED}`),
-    ]).flat(),
-    `set-var(txn.scheme) req.hdr(x-forwarded-proto,1),lower if ${IS_PROXIED} ` +
-      '{ req.hdr(x-forwarded-proto,1) -i http https }',
+    ...Array.from({ length: TRUSTED_HOPS_MAX }, (_, hop) => {
+      const hasHop = `if ${IS_PROXIED} ${isTrusted} { req.hdr_cnt(x-forwarded-for) gt ${hop} }`;
+      return [
+        `set-var(txn.client) str(unknown) ${hasHop}`,
+        `set-header skep-client %[req.hdr(x-forwarded-for,-${hop + 1})] ${hasHop}`,
+        `replace-header skep-client '${WITH_PORT}' '\\1\\2' ${hasHop}`,
+        // HAProxy alone would read an IPv4 address and ignore what follows it.
+        `set-var(txn.client) req.hdr_ip(skep-client) ${hasHop} { req.fhdr(skep-client) -m reg -i '${ADDRESS}' }`,
+        ...addressRules('txn.address', 'var(txn.client)', `if ${IS_PROXIED}`),
+      ];
+    }).flat(),
+    'del-header skep-client',
+    scheme('http', 'http ws'),
+    scheme('https', 'https wss'),
   ];
 }
 
@@ -61,7 +91,7 @@ const HOST = [
   "set-var(txn.host) req.fhdr(host),lower,field(1,:),rtrim('.')",
   'set-var(txn.site) var(txn.host),map(hosts.map)',
   'set-var(txn.site) \'var(txn.host),regsub("^[a-z0-9_-]+",*),map(hosts.map)\' unless { var(txn.site) -m found }',
-  refuse(404, NO_ROUTE, 'unless { var(txn.site) -m found }'),
+  answer(404, NO_ROUTE, 'unless { var(txn.site) -m found }'),
   'set-var(txn.domain) \'var(txn.site),field(1,",")\'',
   'return status 200 content-type text/plain lf-string %[path,field(4,/)].%[str(thumbprint),map(settings.map)] ' +
     "if { path_beg /.well-known/acme-challenge/ } { path_reg '^/[.]well-known/acme-challenge/[A-Za-z0-9_-]+$' } " +
@@ -69,10 +99,6 @@ const HOST = [
 ];
 
 type Field = (typeof ROUTE_FIELDS)[number];
-
-export function fieldOf(field: Field): string {
-  return `var(txn.route),field(${ROUTE_FIELDS.indexOf(field) + 1},",")`;
-}
 
 function readFields(...fields: Field[]): string[] {
   return fields.map((field) => `set-var(txn.${field}) '${fieldOf(field)}'`);
@@ -82,11 +108,21 @@ function readFields(...fields: Field[]): string[] {
 const ROUTE = [
   'set-var(txn.path) path',
   'set-var(txn.decoded) path,url_dec',
-  refuse(400, 'The path is invalid.', 'if !{ var(txn.decoded) -m beg / } || { path_sub %00 }'),
-  refuse(400, 'The path has a dot segment.', "if { var(txn.decoded) -m reg '[/\\x5c][.][.]?([/\\x5c;]|$)' }"),
-  'set-var(txn.route) var(txn.domain),concat(,txn.path,/),map_beg(routes.map)',
-  refuse(404, NO_ROUTE, 'unless { var(txn.route) -m found }'),
+  answer(400, 'The path is invalid.', 'if !{ var(txn.decoded) -m beg / } || { path_sub %00 }'),
+  answer(400, 'The path has a dot segment.', "if { var(txn.decoded) -m reg '[/\\x5c][.][.]?([/\\x5c;]|$)' }"),
+  `set-var(txn.route) var(txn.domain),concat(,txn.path,/${PATH_END}),map_beg(routes.map)`,
+  answer(404, NO_ROUTE, 'unless { var(txn.route) -m found }'),
+  // These versions end a cut response as if it were complete. gRPC notices that by the missing trailers.
+  answer(505, 'Use HTTP/1.1.', `if ${IS_HTTP2} ${IS_BEFORE_3} !${IS_GRPC} !{ '${fieldOf('protocol')}' -m str h2c }`),
   ...readFields('pool', 'response_ms', 'idle_ms'),
+];
+
+const HAS_ALLOWLIST = `!{ '${fieldOf('allowlist')}' -m str -- ${NONE} }`;
+
+const ALLOWLIST = [
+  ...addressRules('txn.address', 'var(txn.client)', `if ${HAS_ALLOWLIST}`),
+  `set-var(txn.denied) bool(1) if ${HAS_ALLOWLIST} ` +
+    `!{ '${fieldOf('allowlist')},concat(:,txn.address),map_beg(ranges.map)' -m found }`,
 ];
 
 function headerRules(hasProxies: boolean): string[] {
@@ -114,22 +150,24 @@ function headerRules(hasProxies: boolean): string[] {
   ];
 }
 
-const IS_GUARDED = '{ var(txn.site) -m end ,guarded }';
+const IS_GUARDED = `{ var(txn.site) -m end ,guarded } !{ '${fieldOf('name')}' -m end '$' }`;
+const LENIENT_PATH = 'var(txn.decoded),lower,regsub("[;?#][^/]*",,g),regsub("[/\\x5c]+",/,g),rtrim(/)';
 
-/** On a host with a restricted route, refuses a path that the most lenient reading would give to another route. */
+/**
+ * On a host with a restricted route, refuses a path that the most lenient reading would give to another route. A path
+ * that has matched an exact route is spelled as that says.
+ */
 const GUARD = [
-  `set-var(txn.lenient) 'var(txn.decoded),lower,regsub("[;?#][^/]*",,g),regsub("[/\\x5c]+",/,g)' if ${IS_GUARDED}`,
-  `set-var(txn.guard) var(txn.domain),concat(,txn.lenient,/),map_beg(guards.map) if ${IS_GUARDED}`,
-  refuse(400, 'The path is ambiguous.', `if ${IS_GUARDED} !{ '${fieldOf('name')},lower,strcmp(txn.guard)' eq 0 }`),
+  `set-var(txn.lenient) '${LENIENT_PATH}' if ${IS_GUARDED}`,
+  `set-var(txn.guard) var(txn.domain),concat(,txn.lenient,/${PATH_END}),map_beg(guards.map) if ${IS_GUARDED}`,
+  answer(400, 'The path is ambiguous.', `if ${IS_GUARDED} !{ '${fieldOf('name')},lower,strcmp(txn.guard)' eq 0 }`),
 ];
 
 /** The pool's rules deny and redirect, because there a request is counted for its route. */
 const OPTIONS = [
-  ...readFields('prefix', 'stripped', 'allowlist', 'redirect'),
-  ...addressRules(`unless { var(txn.allowlist) -m str -- ${NONE} }`),
-  `set-var(txn.denied) bool(1) if !{ var(txn.allowlist) -m str -- ${NONE} } ` +
-    '!{ var(txn.allowlist),concat(:,txn.address),map_beg(ranges.map) -m found }',
+  ...readFields('prefix', 'stripped', 'redirect'),
   'set-var(txn.insecure) bool(1) if { var(txn.scheme) -m str http } !{ var(txn.site) -m sub ,off, }',
+  `set-var(txn.hsts) bool(1) if { var(txn.scheme) -m str https } { '${fieldOf('hsts')}' -m str on }`,
   'set-var(txn.target) pathq',
   'set-var(txn.location) str(https://),concat(,txn.host),concat(,txn.target) if { var(txn.insecure) -m found }',
   'set-var(txn.location) var(txn.scheme),concat(://,txn.redirect),concat(,txn.target) ' +

@@ -1,6 +1,6 @@
 import { slotNameOf } from './pools.ts';
-import { certificateEntryOf, certificateFileOf, type Setup } from './render-files.ts';
-import { CERTIFICATE_LIST } from './render-frontend.ts';
+import { CERTIFICATE_LIST, certificateEntryOf, certificateFileOf } from './render-certificates.ts';
+import type { Setup } from './render-files.ts';
 import { MAP_NAMES } from './render-maps.ts';
 
 export interface RuntimeCommand {
@@ -37,7 +37,7 @@ function slotCommands(before: Setup, after: Setup): Changes {
       const wasActive = old?.isRetired === false;
       const server = `set server ${name}/${slotNameOf(index)}`;
       if (slot.isRetired) {
-        // Unlike "drain", this also turns sticky clients away, and closes idle connections.
+        // Unlike "drain", this also turns sticky clients away.
         if (wasActive) changes.removals.push({ line: `${server} state maint` });
         continue;
       }
@@ -62,7 +62,7 @@ function certificateCommands(before: Setup, after: Setup): Changes {
       { line: `commit ssl cert ${file}`, success: /Success!/ },
     );
     if (old !== undefined) continue;
-    const payload = certificateEntryOf(host);
+    const payload = certificateEntryOf(host, after.certificates);
     changes.additions.push({ line: `add ssl crt-list ${CERTIFICATE_LIST}`, payload, success: /Success!/ });
   }
   for (const host of before.certificates.keys()) {

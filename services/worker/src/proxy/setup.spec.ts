@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { checkPlan } from './checked-plan.ts';
+import { checkPlan, passwordListsOf } from './checked-plan.ts';
 import { layOutPools, refillPools } from './pools.ts';
-import { renderFiles, renderSetup } from './render-files.ts';
+import { renderFiles, renderLoginConfig, renderSetup } from './render-files.ts';
 import { computeCommands } from './runtime-commands.ts';
 
-const MACHINE = { hasIpv6: false, uid: 7, gid: 7 };
+const MACHINE = { hasIpv6: false, uid: 7, gid: 7, fallbackPem: '' };
 const HASH = `$2y$05$${'a'.repeat(53)}`;
 const pem = (label, body = 'AAAA') => `-----BEGIN ${label}-----\n${body}\n-----END ${label}-----\n`;
 const pair = (body) => ({ chainPem: pem('CERTIFICATE', body), keyPem: pem('PRIVATE KEY') });
@@ -59,7 +59,8 @@ describe('checking a plan', () => {
       passwords: { user: `ann${text}:${HASH}`, hash: `ann:${HASH}${text}` },
       certificates: { 'good.test': { chainPem: pem('CERTIFICATE') + text, keyPem: text + pem('PRIVATE KEY') } },
     });
-    expect([...renderFiles(setupOf(plan))].join()).not.toContain('MARK');
+    const logins = passwordListsOf(plan).map((list) => renderLoginConfig(list, MACHINE));
+    expect([...renderFiles(setupOf(plan)), ...logins].join()).not.toContain('MARK');
     expect(plan.problems).toHaveLength(9);
     expect(plan.routes.filter(({ backends }) => backends.length > 0).map(({ name }) => name)).toEqual(['good.test']);
     expect([...plan.certificates.keys()]).toEqual(['good.test']);
@@ -149,6 +150,7 @@ describe('changing a running process', () => {
     [{ allowedAddresses: ['10.0.0.0/8'] }, false],
     [{ redirectTo: 'b.test' }, false],
     [{ protocol: 'h2c', responseTimeoutMs: 5_000, idleTimeoutMs: 5_000 }, false],
+    [{ protocol: 'https', exact: true, hsts: true }, false],
     [{ path: '/a/b/c/d', stripPrefix: true }, false],
     [{ path: '/a/b/c/d/e', stripPrefix: true }, true],
     [{ idleTimeoutMs: 7_200_000 }, true],

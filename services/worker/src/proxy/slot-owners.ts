@@ -2,7 +2,7 @@ import { rename, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { readIfPresent } from '@skep/adapter-state-dir';
 import type { HaproxyMaster } from './haproxy-master.ts';
-import { parseRequests, parseStatistics } from './haproxy-tables.ts';
+import { parseBusySlots, parseRequests } from './haproxy-tables.ts';
 import { type Pool, slotNameOf } from './pools.ts';
 
 /** With more pools to look at than this, one question about all of them is faster. */
@@ -77,10 +77,7 @@ async function findBusySlots(
   const pools = new Set(slots.map(([slot]) => slot.slice(0, slot.indexOf('/'))));
   const busy = new Set<string>();
   for (const pool of pools.size > POOL_QUESTIONS_MAX ? ['-1'] : pools) {
-    const answer = await master.ask(pid, `show stat ${pool} 4 -1`);
-    for (const { pxname, svname, scur, status } of parseStatistics(answer, ['pxname', 'svname', 'scur', 'status'])) {
-      if (scur !== '0' || !status.startsWith('MAINT')) busy.add(`${pxname}/${svname}`);
-    }
+    for (const slot of parseBusySlots(await master.ask(pid, `show stat ${pool} 4 -1`))) busy.add(slot);
   }
   return busy;
 }

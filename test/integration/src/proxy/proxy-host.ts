@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { openSync, readFileSync } from 'node:fs';
 import { type IncomingMessage, request as httpRequest } from 'node:http';
-import type { Server, Socket } from 'node:net';
+import { isIP, type Server, type Socket } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { connect as connectTls, type TLSSocket } from 'node:tls';
 import { fileURLToPath } from 'node:url';
@@ -24,6 +24,7 @@ export class ProxyHost {
   readonly logFile: string;
   private readonly host: LabHost;
   private readonly waiting = new Map<number, PromiseWithResolvers<unknown>>();
+  private readonly sockets: Socket[] = [];
   private child: ChildProcess | undefined;
   private requestCount = 0;
 
@@ -85,10 +86,16 @@ export class ProxyHost {
     const { protocol: scheme, hostname } = new URL(url);
     const host = from?.includes(':') === true ? '::1' : '127.0.0.1';
     const socket = await this.ask<Socket>({ do: 'connect', host, port: scheme === 'http:' ? 80 : 443, from });
-    if (scheme === 'http:') return socket;
-    const secure = connectTls({ socket, servername: hostname, rejectUnauthorized: false, ALPNProtocols: [protocol] });
+    if (scheme === 'http:') return this.track(socket);
+    const name = isIP(hostname) === 0 && { servername: hostname };
+    const secure = connectTls({ socket, ...name, rejectUnauthorized: false, ALPNProtocols: [protocol] });
     await once(secure, 'secureConnect');
-    return secure;
+    return this.track(secure);
+  }
+
+  /** Closes the connections that are still open, each of which would keep an old process. */
+  disconnect(): void {
+    for (const socket of this.sockets.splice(0)) socket.destroy();
   }
 
   /** Resolves at the response's headers. The URL's path is sent as it is written. */
@@ -106,6 +113,11 @@ export class ProxyHost {
   async get(url: string, options?: RequestOptions): Promise<Pick<IncomingMessage, 'headers'> & Answer> {
     const response = await this.open(url, options);
     return { status: response.statusCode, headers: response.headers, body: await text(response) };
+  }
+
+  private track(socket: Socket): Socket {
+    this.sockets.push(socket);
+    return socket;
   }
 }
 

@@ -35,9 +35,14 @@ export function planProxy(input: RoutingInput, credentials: ProxyCredentials | u
       return { route, serviceName, backends: backends ?? [] };
     });
   });
+  const lostBackends = routing.backends
+    .flatMap(({ lostTasks }) => lostTasks?.tasks ?? [])
+    .filter(({ nodeId }) => meshIndexes.has(nodeId))
+    .flatMap((task) => task.meshPorts.flatMap((meshPort) => toBackend(task, meshPort)));
   const { trustedProxies, accessLog, acmeThumbprint, dashboard, proxyProtocolFrom, leaving } = routing.proxy;
   return {
     routes: dashboard === undefined ? routes : [...routes, planDashboard(dashboard)],
+    ...(lostBackends.length > 0 && { lostBackends }),
     trustedProxies,
     ...(proxyProtocolFrom && { proxyProtocolFrom: proxyProtocolFrom.items }),
     ...(leaving === true && { isLeaving: true }),

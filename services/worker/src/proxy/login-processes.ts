@@ -1,0 +1,108 @@
+import { closeSync, existsSync, openSync } from 'node:fs';
+import { readdir, rm, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { readIfPresent } from '@skep/adapter-state-dir';
+import { type CheckedPlan, passwordListsOf } from './checked-plan.ts';
+import { JAIL } from './render-common.ts';
+import { findHaproxy, isOutdated, startHaproxy } from './haproxy-process.ts';
+import { type Machine, renderLoginConfig } from './render-files.ts';
+import { loginNameOf } from './render-logins.ts';
+
+/** The processes that check passwords, one for each list. Nothing waits for them to start, except their logins. */
+export class LoginProcesses {
+  private readonly directory: string;
+  private wanted: readonly string[] = [];
+  /** The names of those that have exited with an error, and have not listened since. */
+  private readonly failed = new Set<string>();
+
+  constructor(runDirectory: string) {
+    this.directory = runDirectory;
+  }
+
+  /** Starts those that the plan needs. Resolves with the problems of its routes. */
+  async start(plan: CheckedPlan, machine: Machine): Promise<readonly string[]> {
+    const lists = passwordListsOf(plan);
+    this.wanted = lists.map(loginNameOf);
+    for (const list of lists) await this.ensure(loginNameOf(list), renderLoginConfig(list, machine));
+    return plan.routes
+      .filter(({ passwords }) => passwords && this.failed.has(loginNameOf(passwords)))
+      .map(
+        ({ name }) => `Route ${name} lets nobody log in: HAProxy cannot load its password file. Replace the secret.`,
+      );
+  }
+
+  async needsRepair(): Promise<boolean> {
+    for (const name of this.wanted) {
+      if (this.failed.has(name) || !(await this.isCurrent(name))) return true;
+    }
+    return false;
+  }
+
+  /** Lets the others finish their requests and exit. */
+  async stopUnwanted(): Promise<void> {
+    for (const name of await this.list()) {
+      if (this.wanted.includes(name)) continue;
+      this.signal(name, 'SIGUSR1');
+      this.failed.delete(name);
+      for (const file of [this.pidFileOf(name), this.configOf(name), this.socketOf(name)])
+        await rm(file, { force: true });
+    }
+  }
+
+  async stop(): Promise<void> {
+    this.wanted = [];
+    for (const name of await this.list()) this.signal(name, 'SIGTERM');
+  }
+
+  private async ensure(name: string, config: string): Promise<void> {
+    if ((await this.isCurrent(name)) && (await readIfPresent(this.configOf(name))) === config) {
+      if (existsSync(this.socketOf(name))) this.failed.delete(name);
+      return;
+    }
+    const previous = this.pidOf(name);
+    if (previous === undefined) await rm(this.socketOf(name), { force: true });
+    await writeFile(this.configOf(name), config, { mode: 0o600 });
+    // Its messages would quote hashes.
+    const nowhere = openSync('/dev/null', 'w');
+    try {
+      // The previous one serves until this one listens.
+      const args = ['-db', ...(previous === undefined ? [] : ['-sf', String(previous)])];
+      const child = await startHaproxy(this.pidFileOf(name), this.configOf(name), args, [nowhere, nowhere]);
+      child.on('exit', (code) => code === 1 && this.failed.add(name));
+    } finally {
+      closeSync(nowhere);
+    }
+  }
+
+  private async isCurrent(name: string): Promise<boolean> {
+    const pid = this.pidOf(name);
+    return pid !== undefined && !(await isOutdated(pid));
+  }
+
+  private async list(): Promise<string[]> {
+    const files = existsSync(this.directory) ? await readdir(this.directory) : [];
+    return files.flatMap((file) => /^(login-\w+)\.pid$/.exec(file)?.[1] ?? []);
+  }
+
+  private signal(name: string, signal: NodeJS.Signals): void {
+    const pid = this.pidOf(name);
+    if (pid !== undefined) process.kill(pid, signal);
+  }
+
+  private pidOf(name: string): number | undefined {
+    return findHaproxy(this.pidFileOf(name), this.configOf(name));
+  }
+
+  /** deploy/stop-proxy.sh reads it too. */
+  private pidFileOf(name: string): string {
+    return path.join(this.directory, `${name}.pid`);
+  }
+
+  private configOf(name: string): string {
+    return path.join(this.directory, `${name}.cfg`);
+  }
+
+  private socketOf(name: string): string {
+    return path.join(this.directory, JAIL, `${name}.sock`);
+  }
+}

@@ -1,0 +1,34 @@
+/** The empty directory to which the processes that carry traffic are confined. It has the sockets between them. */
+export const JAIL = 'jail';
+
+export function section(head: string, lines: readonly string[]): string {
+  return `${head}\n${lines.map((line) => `  ${line}\n`).join('')}\n`;
+}
+
+export function requestRules(rules: readonly string[]): string[] {
+  return rules.map((rule) => `http-request ${rule}`);
+}
+
+/** Lines that only HAProxy from this version on reads, and those that an earlier one reads instead. */
+export function fromVersion(version: string, lines: readonly string[], earlier: readonly string[] = []): string[] {
+  return [`.if version_atleast(${version})`, ...lines, '.else', ...earlier, '.endif'];
+}
+
+export const DEFAULTS = section('defaults', [
+  'mode http',
+  'balance roundrobin',
+  'timeout connect 2s',
+  'timeout server 1m',
+  'timeout tunnel 1h',
+  'retries 3',
+  'retry-on conn-failure',
+  'option redispatch 1',
+  // Each request has a new connection. If a reused one ends without an answer, nobody can tell whether the task
+  // closed it as idle, or died after it had acted on the request.
+  'http-reuse never',
+  'option http-server-close',
+  // Some servers would otherwise end a response only by closing, which makes a cut one look complete.
+  'option http-pretend-keepalive',
+  // From version 3.3, HAProxy would name the route's host to the managers, whose certificates do not have it.
+  ...fromVersion('3.3', ['default-server no-sni-auto']),
+]);
