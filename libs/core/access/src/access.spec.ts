@@ -17,6 +17,7 @@ import {
   redactEngineAnswer,
   validateUserSpec,
   visiblePin,
+  visibleServiceTexts,
 } from './index.ts';
 
 const admin = { name: 'root', role: 'admin', stacks: [] };
@@ -421,6 +422,7 @@ describe('a value that a viewer may not see', () => {
       'failed to mount a:b, data: key=of-an-existing-volume: no such device',
       'failed to mount a:b, data: <redacted>: no such device',
     ],
+    ['task: unhealthy container: …cret@db/x is down', 'task: unhealthy container: …<redacted> is down'],
     ['exit code 1', 'exit code 1'],
   ])("is hidden in the task's error %j", (error, expected) => {
     expect(shown(viewer, error)).toBe(expected);
@@ -439,6 +441,61 @@ describe('a value that a viewer may not see', () => {
     ];
     expect(JSON.stringify(answers)).not.toMatch(/hunter2|s3cret/);
     expect(JSON.stringify(answers).match(/(paused:|dump:|bad) <redacted>/g)).toHaveLength(3);
+  });
+
+  it("is hidden in the output of a container's health check", () => {
+    const container = { Config: { Env: ['A=hunter2'] }, State: { Health: { Log: [{ Output: 'bad hunter2' }] } } };
+    expect(redactEngineAnswer('container', container).State.Health.Log).toEqual([{ Output: 'bad <redacted>' }]);
+  });
+
+  // The wording of every release, because pins keep what those have stored.
+  it.each([
+    'The dump command in task shop_db.1.abc exited with code 1: ',
+    'The dump command in task shop_db.1.abc printed nothing: ',
+    'The restore command did not read the whole dump: ',
+    'The check command exited with code 2 on the restored data: ',
+    'A copy of the service "db" did not start on an empty volume and without a network: ',
+    'A service that was healthy did not work on node w1. The service db is not healthy: ',
+    'The container 0123456789ab was not started again: ',
+  ])('is hidden after its service has gone, in %j', (start) => {
+    const pinWith = (error) => ({
+      ...{ id: 'v', backup: { error, verification: { error } } },
+      history: { items: [{ error, unhealthy: error, notes: [error], parameters: { failure: error } }] },
+    });
+    const pin = pinWith(`${start}no user: hunter2. Try again.`);
+    expect(visiblePin(storeWith(), viewer, pin)).toEqual(pinWith(`${start}<redacted>`));
+    expect(visiblePin(storeWith(), operator, pin)).toEqual(pin);
+  });
+
+  it("does not cost a viewer the repository's error", () => {
+    const pin = { id: 'v', backup: { error: 'The service was paused. restic on node w1 could not save: disk full.' } };
+    expect(visiblePin(storeWith(), viewer, pin)).toEqual(pin);
+  });
+
+  it("is hidden after its version has left the service's history", () => {
+    const runs = [
+      { startedAtMs: 10, message: 'task t1 in slot 1: bad hunter2' },
+      { startedAtMs: 30, message: 'task t2 in slot 1: no route' },
+    ];
+    const updateStatus = { startedAtMs: 10, message: 'update paused: task t3 is starting (bad hunter2)' };
+    const history = { version: 12, sinceAtMs: 20, former: [] };
+    const object = { ...service('shop'), specVersion: 12, history, updateStatus, jobStatus: { runs } };
+    const task = { ...aTask(), serviceId: object.id, specVersion: 1, spec: hiding.spec.task, status: { error: 'x' } };
+    const store = Store.of(1, [
+      { kind: 'service', object },
+      { kind: 'task', object: task },
+    ]);
+    const seen = computeVisible(store, viewer, { kind: 'service', object }).object;
+    expect([seen.updateStatus, ...seen.jobStatus.runs].map(({ message }) => message)).toEqual([
+      'update paused: task t3 is starting <redacted>',
+      'task t1 in slot 1: <redacted>',
+      'task t2 in slot 1: no route',
+    ]);
+    const state = { message: `run 1 failed: ${runs[0].message}`, lastError: 'bad s3cret' };
+    expect(visibleServiceTexts(store, viewer, object.id, state)).toEqual({
+      message: 'run 1 failed: task t1 in slot 1: <redacted>',
+      lastError: 'bad <redacted>',
+    });
   });
 
   it("is hidden from operators too if it is in the cluster's settings", () => {

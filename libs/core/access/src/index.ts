@@ -22,7 +22,9 @@ export { hideOtherNames, nameDenial } from './stack-names.ts';
 export { validateUserSpec } from './user-check.ts';
 export {
   computeVisible,
+  isUsedInScope,
   seesContainerId,
+  visibleFindings,
   visiblePin,
   visibleServiceTexts,
   visibleTexts,

@@ -5,28 +5,44 @@ import type { StoreView } from '@skep/store';
 import { cached } from './cached.ts';
 import { type AnyRow, redactIn } from './fields/field-rules.ts';
 import { SERVICE_FIELDS, TASK_FIELDS } from './fields/spec-fields.ts';
-import { REDACTED, redactOptions, redactorOf, redactTexts } from './redacted-values.ts';
+import {
+  REDACTED,
+  redactOptions,
+  redactorOf,
+  redactTexts,
+  taskErrorRemover,
+  withoutOutput,
+} from './redacted-values.ts';
 
 type Redactor = (text: string) => string;
 
+/** An object without its hidden values, those values, and what removes them from a message. */
+interface Redacted<T> {
+  readonly shown: T;
+  readonly hidden: readonly unknown[];
+  readonly redact: Redactor;
+}
+
 /** Objects are immutable, and the tasks of a service share their spec. */
-const TASK_SPECS = new WeakMap<TaskSpec, { readonly spec: TaskSpec; readonly redact: Redactor }>();
-const SERVICES = new WeakMap<Service, { readonly service: Service; readonly redact: Redactor }>();
+const TASK_SPECS = new WeakMap<TaskSpec, Redacted<TaskSpec>>();
+const SERVICES = new WeakMap<Service, Redacted<Service>>();
 const CLUSTERS = new WeakMap<Cluster, Redactor>();
 
 export function redactTask(task: Task): Task {
-  const { spec, redact } = cached(TASK_SPECS, task.spec, () => {
-    const hidden: unknown[] = [];
-    return {
-      spec: redactIn({ fields: TASK_FIELDS }, task.spec, (one) => hidden.push(one)),
-      redact: redactorOf(hidden),
-    };
-  });
+  const { shown: spec, redact } = redactTaskSpec(task.spec);
   return { ...redactTexts(task, redact), spec };
 }
 
+function redactTaskSpec(spec: TaskSpec): Redacted<TaskSpec> {
+  return cached(TASK_SPECS, spec, () => {
+    const hidden: unknown[] = [];
+    const shown = redactIn({ fields: TASK_FIELDS }, spec, (one) => hidden.push(one));
+    return { shown, hidden, redact: redactorOf(hidden) };
+  });
+}
+
 /** Also in its former versions, which are stored as differences and are therefore computed again. */
-export function redactService(original: Service): { readonly service: Service; readonly redact: Redactor } {
+export function redactService(original: Service): Redacted<Service> {
   return cached(SERVICES, original, () => {
     const hidden: unknown[] = [];
     const row: AnyRow = { fields: SERVICE_FIELDS };
@@ -39,10 +55,29 @@ export function redactService(original: Service): { readonly service: Service; r
       newer = redacted;
       return { ...version, changes };
     });
-    const redact = redactorOf(hidden);
+    const redact = messageRedactor(original, hidden);
     const history = original.history && { ...original.history, former };
-    return { service: { ...redactTexts(original, redact), spec, ...(history && { history }) }, redact };
+    return { shown: { ...redactTexts(original, redact), spec, ...(history && { history }) }, hidden, redact };
   });
+}
+
+/** For a message that may also quote the service's tasks, which can outlive their version in its history. */
+export function serviceRedactor(view: StoreView, service: Service): Redactor {
+  const { hidden, redact } = redactService(service);
+  const specs = view
+    .tasksOfService(service.id)
+    .flatMap(({ spec, specVersion, status }) => (status.error && specVersion !== service.specVersion ? [spec] : []));
+  if (specs.length === 0) return redact;
+  return messageRedactor(service, [...hidden, ...[...new Set(specs)].flatMap((spec) => redactTaskSpec(spec).hidden)]);
+}
+
+/** The values of a version that has left the history are unknown, so the errors from its time are removed whole. */
+function messageRedactor({ history, updateStatus, jobStatus }: Service, hidden: readonly unknown[]): Redactor {
+  const { version = 1, sinceAtMs = 0 } = history?.former.at(-1) ?? history ?? {};
+  const statuses = version <= 1 ? [] : [...(updateStatus ? [updateStatus] : []), ...(jobStatus?.runs ?? [])];
+  const older = statuses.filter(({ startedAtMs }) => startedAtMs <= sinceAtMs);
+  const [withoutErrors, withoutValues] = [taskErrorRemover(older.map(({ message }) => message)), redactorOf(hidden)];
+  return (text) => withoutValues(withoutErrors(text));
 }
 
 export function redactServiceSpec(spec: ServiceSpec): ServiceSpec {
@@ -67,11 +102,12 @@ export function redactPin(view: StoreView, original: VolumePin): VolumePin {
   return { ...pin, definition: { ...definition, driverOptions: redactOptions(definition.driverOptions) } };
 }
 
-/** A failed move or backup may quote the volume's options, or the dump command and environment of its services. */
+/** A failed move or backup may quote the output of commands and tasks, and an engine's error may quote options. */
 export function volumeRedactor(view: StoreView, name: string): Redactor {
   let all: readonly Redactor[] | undefined;
   return (text) => {
     all ??= [
+      withoutOutput,
       redactorOf([view.get('pin', name)?.definition?.driverOptions]),
       ...view
         .list('service')

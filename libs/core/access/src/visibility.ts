@@ -1,5 +1,5 @@
-import type { AnyObject, LocalVolumes, Network, Node, VolumePin } from '@skep/contracts';
-import { STACK_LABEL } from '@skep/objects';
+import type { Activity, AnyObject, LocalVolumes, Node, Problem, Service, VolumePin } from '@skep/contracts';
+import { serviceFilesOf, STACK_LABEL } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { cached } from './cached.ts';
 import { hasRole, isInScope, type Principal, stackOf } from './principal.ts';
@@ -11,12 +11,18 @@ import {
   redactService,
   redactTask,
   redactVolume,
+  serviceRedactor,
   volumeRedactor,
 } from './redaction.ts';
 import { hideOtherNames } from './stack-names.ts';
 import { volumeNameDenial } from './volume-ownership.ts';
 
-const NETWORK_USES = new WeakMap<object, ReadonlySet<string>>();
+type SharedObject = Extract<AnyObject, { kind: 'network' | 'secret' | 'config' | 'volume' }>;
+type UsedKind = SharedObject['kind'] | 'local-volume';
+
+/** Whoever reads a notification is told no more than this. */
+const ANY_VIEWER: Principal = { name: '', role: 'viewer', stacks: [] };
+const USES = new WeakMap<object, ReadonlySet<string>>();
 
 /**
  * An object as the caller may see it; undefined when it may not see it at all. Nodes are visible to everyone. So are
@@ -38,13 +44,31 @@ export function visibleTexts<T>(view: StoreView, principal: Principal, answer: T
 /** An answer about a service or one of its tasks, whose messages may quote the service's spec. */
 export function visibleServiceTexts<T>(view: StoreView, principal: Principal, serviceId: string, answer: T): T {
   const service = hasRole(principal, 'operator') ? undefined : view.get('service', serviceId);
-  return visibleTexts(view, principal, service ? redactTexts(answer, redactService(service).redact) : answer);
+  return visibleTexts(view, principal, service ? redactTexts(answer, serviceRedactor(view, service)) : answer);
 }
 
 /** An answer about the moves and backups of a node's volume. */
 export function visibleVolumeTexts<T>(view: StoreView, principal: Principal, name: string, answer: T): T {
   const redacted = hasRole(principal, 'operator') ? answer : redactTexts(answer, volumeRedactor(view, name));
   return visibleTexts(view, principal, redacted);
+}
+
+/** The problems or activities that the caller may see. Those of nodes and of the cluster are everybody's. */
+export function visibleFindings<T extends Problem | Activity>(
+  view: StoreView,
+  findings: readonly T[],
+  principal: Principal = ANY_VIEWER,
+): readonly T[] {
+  return findings
+    .filter(
+      ({ subject, stack }) => subject === 'node' || subject === 'cluster' || isInScope(principal, stack || undefined),
+    )
+    .map((finding) => {
+      const { subject, subjectId, reason } = finding;
+      if (subject === 'service') return { ...finding, ...visibleServiceTexts(view, principal, subjectId, { reason }) };
+      if (subject === 'volume') return { ...finding, ...visibleVolumeTexts(view, principal, subjectId, { reason }) };
+      return { ...finding, ...visibleTexts(view, principal, { reason }) };
+    });
 }
 
 export function visiblePin(view: StoreView, principal: Principal, pin: VolumePin): VolumePin | undefined {
@@ -61,15 +85,14 @@ export function seesContainerId(view: StoreView, principal: Principal, container
 
 function visibleFields(view: StoreView, principal: Principal, any: AnyObject): AnyObject | undefined {
   if (any.kind === 'node') return { kind: 'node', object: visibleNode(view, principal, any.object) };
-  if (any.kind === 'network') return seesNetwork(view, principal, any.object) ? any : undefined;
+  if (any.kind === 'network') return seesShared(view, principal, any) ? any : undefined;
   if (any.kind === 'cluster') return { kind: 'cluster', object: redactClusterSettings(any.object) };
-  const stack = stackOf(view, any);
-  const isOwn = isInScope(principal, stack);
+  const isOwn = isInScope(principal, stackOf(view, any));
   if (isOwn && hasRole(principal, 'operator')) return any;
-  if (!isOwn && (stack !== undefined || any.kind === 'service' || any.kind === 'task')) return undefined;
+  if (!isOwn && (any.kind === 'service' || any.kind === 'task' || !seesShared(view, principal, any))) return undefined;
   switch (any.kind) {
     case 'service':
-      return { kind: 'service', object: redactService(any.object).service };
+      return { kind: 'service', object: redactService(any.object).shown };
     case 'task':
       return { kind: 'task', object: redactTask(any.object) };
     case 'config':
@@ -81,18 +104,31 @@ function visibleFields(view: StoreView, principal: Principal, any: AnyObject): A
   }
 }
 
-/** Another stack's network is visible only if an admin has attached one of the caller's services to it. */
-function seesNetwork(view: StoreView, principal: Principal, { id, spec }: Network): boolean {
-  const stack = spec.annotations.labels[STACK_LABEL];
-  if (stack === undefined || isInScope(principal, stack)) return true;
+/** Whether a service in one of the caller's stacks uses an object, which an admin may have given it. */
+export function isUsedInScope(view: StoreView, principal: Principal, kind: UsedKind, reference: string): boolean {
   const services = view.list('service');
-  const uses = cached(NETWORK_USES, services, () => {
-    const keys = services.flatMap(({ spec: { annotations, task } }) =>
-      task.networks.map(({ target }) => `${target} ${annotations.labels[STACK_LABEL] ?? ''}`),
-    );
-    return new Set(keys);
-  });
-  return principal.stacks.some((own) => uses.has(`${id} ${own}`));
+  const uses = cached(USES, services, () => new Set(services.flatMap(usesOf)));
+  return principal.stacks.some((stack) => uses.has(`${stack} ${kind} ${reference}`));
+}
+
+function usesOf(service: Service): readonly string[] {
+  const { annotations, task } = service.spec;
+  return [
+    ...task.networks.map(({ target }) => `network ${target}`),
+    ...serviceFilesOf(service.spec).map(({ kind, id }) => `${kind} ${id}`),
+    ...task.container.mounts.map(({ type, source }) => `${type === 'cluster' ? 'volume' : `local-${type}`} ${source}`),
+  ].map((use) => `${annotations.labels[STACK_LABEL] ?? ''} ${use}`);
+}
+
+/** Another stack's object is visible only if one of the caller's services uses it, whose deploys must find it. */
+function seesShared(view: StoreView, principal: Principal, { kind, object }: SharedObject): boolean {
+  const { name, labels } = object.spec.annotations;
+  const stack = labels[STACK_LABEL];
+  if (stack === undefined || isInScope(principal, stack)) return true;
+  // Only a mount can refer to its object by name.
+  return (
+    isUsedInScope(view, principal, kind, object.id) || (kind === 'volume' && isUsedInScope(view, principal, kind, name))
+  );
 }
 
 /** A node lists the volumes, containers and published ports of every stack. */

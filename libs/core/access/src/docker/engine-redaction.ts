@@ -16,8 +16,12 @@ const REDACTIONS = {
   volume: { Options: redactOptions, Status: () => ({}) },
   diskUsage: { 'Volumes.*.Options': redactOptions, 'BuildCache.*.Description': () => REDACTED },
   info: { HttpProxy: () => REDACTED, HttpsProxy: () => REDACTED },
+  top: { 'Processes.*': withoutArguments },
   event: { Action: withoutCommand, status: withoutCommand },
 } as const;
+
+/** The fields of a container's inspection that may quote those values. */
+const CONTAINER_TEXTS = ['State.Error', 'State.Health.Log.*.Output'];
 
 export type EngineAnswerKind = keyof typeof REDACTIONS;
 
@@ -31,7 +35,9 @@ export function redactEngineAnswer<T>(kind: EngineAnswerKind, answer: T): T {
       return redact(value);
     });
   }
-  return (kind === 'container' ? replaceAt(redacted, ['State', 'Error'], redactorOf(hidden)) : redacted) as T;
+  if (kind !== 'container') return redacted as T;
+  const redact = redactorOf(hidden);
+  return CONTAINER_TEXTS.reduce((rest, path) => replaceAt(rest, path.split('.'), redact), redacted) as T;
 }
 
 function replaceAt(value: unknown, [key, ...rest]: readonly string[], redact: (value: never) => unknown): unknown {
@@ -44,4 +50,9 @@ function replaceAt(value: unknown, [key, ...rest]: readonly string[], redact: (v
 /** The action of an exec event ends with the command line. */
 function withoutCommand(action: string): string {
   return action.replace(/^(exec_\w+): .*$/s, `$1: ${REDACTED}`);
+}
+
+/** The last column is a command line, which may be that of a dump or an exec, or have the content of a secret. */
+function withoutArguments(columns: readonly string[]): readonly string[] {
+  return [...columns.slice(0, -1), ...columns.slice(-1).map((command) => command.replace(/\s.*/s, ` ${REDACTED}`))];
 }

@@ -7,13 +7,13 @@ import {
   type Principal,
   seesContainerId,
   stackOf,
+  visibleFindings,
   visiblePin,
   visibleServiceTexts,
   visibleTexts,
   visibleVolumeTexts,
 } from '@skep/access';
 import type {
-  Activity,
   AnyObject,
   ExplainTaskResponse,
   GetNetworkResponse,
@@ -26,7 +26,6 @@ import type {
   ListServicesResponse,
   ListVolumeBackupsResponse,
   PlanChangesResponse,
-  Problem,
   ServiceState,
   SubscribeLogsResponse,
   VolumeOperation,
@@ -172,26 +171,14 @@ export const routeList: Filter<ListRoutesResponse> = (response, audience) => ({
   routes: response.routes.filter(({ serviceId }) => serviceId === '' || seesService(audience, serviceId)),
 });
 
-/** The problems of nodes and of the cluster are everybody's. */
-export const problemList: Filter<ListProblemsResponse> = ({ problems, activities, ...counts }, audience) => ({
+export const problemList: Filter<ListProblemsResponse> = (
+  { problems, activities, ...counts },
+  { view, principal },
+) => ({
   ...counts,
-  problems: visibleFindings(problems, audience),
-  ...(activities && { activities: { items: visibleFindings(activities.items, audience) } }),
+  problems: visibleFindings(view, problems, principal),
+  ...(activities && { activities: { items: visibleFindings(view, activities.items, principal) } }),
 });
-
-function visibleFindings<T extends Problem | Activity>(findings: readonly T[], audience: Audience): readonly T[] {
-  const { view, principal } = audience;
-  return findings
-    .filter(
-      ({ subject, stack }) => subject === 'node' || subject === 'cluster' || isInScope(principal, stack || undefined),
-    )
-    .map((finding) => {
-      const { subject, subjectId, reason } = finding;
-      if (subject === 'service') return { ...finding, ...visibleServiceTexts(view, principal, subjectId, { reason }) };
-      if (subject === 'volume') return { ...finding, ...visibleVolumeTexts(view, principal, subjectId, { reason }) };
-      return { ...finding, ...messages({ reason }, audience) };
-    });
-}
 
 function visibleOperation(given: VolumeOperation, { view, principal }: Audience): VolumeOperation {
   return given.volumes.reduce((rest, name) => visibleVolumeTexts(view, principal, name, rest), given);

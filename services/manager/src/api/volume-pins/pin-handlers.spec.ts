@@ -1,3 +1,4 @@
+import { findMissingVolumes } from '@skep/deploy';
 import { DockerError } from '@skep/docker-api';
 import { STACK_LABEL, VOLUME_COPY_OF_LABEL, VOLUME_PIN_LABEL } from '@skep/objects';
 import { aCluster, aContainer, anId, aNode, aService, aTask } from '@skep/objects/testing';
@@ -131,6 +132,22 @@ describe('the list of local volumes', () => {
     expect(await seenBy('operator', ['shop'])).toEqual(['password=secret', 'password=secret']);
     expect(await seenBy('viewer', [])).toEqual(['<redacted>', '<redacted>']);
     expect(await seenBy('operator', ['blog'])).toEqual([]);
+  });
+
+  it("lets a deploy find another stack's volume that an admin has mounted, but not its options", async () => {
+    const blog = service({}, { annotations: { labels: { [STACK_LABEL]: 'blog' } } });
+    const seenWith = async (objects) => {
+      const caller = { name: 'u', role: 'operator', stacks: ['blog'] };
+      const w1 = [volume('db', { Options: { o: 'password=secret' } })];
+      const { api } = cluster({ w1, pin: { stack: 'shop' }, caller, objects });
+      const listLocalVolumes = (request) => api.VolumePins.listLocalVolumes(request, call);
+      const missing = [];
+      missing.push(...(await findMissingVolumes({ listLocalVolumes }, [blog], (warning) => missing.push(warning))));
+      const { volumes } = await listLocalVolumes({ names: ['db'], withSizes: false });
+      return [missing.length, volumes.map(({ driverOptions }) => driverOptions.o)];
+    };
+    expect(await seenWith([])).toEqual([1, []]);
+    expect(await seenWith([['service', blog]])).toEqual([0, ['<redacted>']]);
   });
 });
 

@@ -1,4 +1,12 @@
-import { hasRole, isInScope, type Principal, redactOptions, stackOf, volumeNameDenial } from '@skep/access';
+import {
+  hasRole,
+  isInScope,
+  isUsedInScope,
+  type Principal,
+  redactOptions,
+  stackOf,
+  volumeNameDenial,
+} from '@skep/access';
 import { compareText } from '@skep/base';
 import type { LocalVolume, LocalVolumeCopy, LocalVolumeState, StandaloneContainer, VolumePin } from '@skep/contracts';
 import type { VolumeJson } from '@skep/docker-api';
@@ -44,7 +52,7 @@ interface Found {
   readonly containers: readonly StandaloneContainer[];
 }
 
-/** The local volumes that the caller may see, ordered by name, without sizes. */
+/** The local volumes that the caller may see, ordered by name, without sizes. A deploy asks for those it mounts. */
 export function computeLocalVolumes(
   view: StoreView,
   engines: EngineVolumes,
@@ -57,6 +65,7 @@ export function computeLocalVolumes(
   const named = [...copies.keys()].filter(
     (name) => (wanted.has(name) || !ANONYMOUS_NAME.test(name)) && !STAGING_NAME.test(name),
   );
+  const isShared = ({ name }: Found): boolean => wanted.has(name) && isUsedInScope(view, caller, 'local-volume', name);
   return [...new Set([...view.list('pin').map(({ id }) => id), ...named])]
     .sort(compareText)
     .map((name) => ({
@@ -65,7 +74,7 @@ export function computeLocalVolumes(
       copies: copies.get(name) ?? [],
       containers: containers.get(name)?.map(({ one }) => one) ?? [],
     }))
-    .filter((found) => isVisible(view, caller, found))
+    .filter((found) => isOwn(view, caller, found) || isShared(found))
     .map((found) => toLocalVolume(view, engines, caller, found));
 }
 
@@ -82,7 +91,7 @@ function copiesIn(view: StoreView, engines: EngineVolumes): readonly Copy[] {
   });
 }
 
-function isVisible(view: StoreView, caller: Principal, { name, copies }: Found): boolean {
+function isOwn(view: StoreView, caller: Principal, { name, copies }: Found): boolean {
   const described = copies.flatMap(({ listed }) => listed ?? []);
   return volumeNameDenial(view, caller, name, described) === undefined;
 }
@@ -118,7 +127,7 @@ function toLocalVolume(view: StoreView, engines: EngineVolumes, caller: Principa
     hostname: pin?.nodeId ? placeOfPin(view, pin) : '',
     stack: stored?.stack ?? labels[STACK_LABEL] ?? '',
     driver: listed?.Driver ?? stored?.definition?.driver ?? '',
-    driverOptions: hasRole(caller, 'operator') ? options : redactOptions(options),
+    driverOptions: hasRole(caller, 'operator') && isOwn(view, caller, found) ? options : redactOptions(options),
     labels,
     copies: copies.map((copy) => ({
       ...toCopy(copy, isStale(copy)),

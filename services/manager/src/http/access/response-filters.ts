@@ -22,6 +22,7 @@ export const RESPONSE_FILTERS = {
   /** The answer is made from those of RPCs, which their own rows filter. */
   rpc: undefined,
   container: redactedForViewers('container'),
+  processes: redactedForViewers('top'),
   image: redactedForViewers('image'),
   history: redactedForViewers('history'),
   volume: redactedForViewers('volume'),

@@ -195,6 +195,25 @@ describe('the response filter', () => {
     expect((await send('shop', 'POST /containers/shop_web/start')).body).toContain('container <of another stack>');
   });
 
+  it('shows a viewer the programs in a container without their arguments', async () => {
+    const { send, create, one, two } = fakeEdge();
+    await create('db', {});
+    const listWith = (command) => ({
+      Titles: ['PID', 'CMD'],
+      Processes: [
+        ['1', 'db'],
+        ['7', command],
+      ],
+    });
+    const all = listWith('mysqldump -phunter2 shop');
+    const top = async (user) => {
+      for (const engine of [one, two])
+        engine.intercept(/top$/, (_work, response) => void response.end(JSON.stringify(all)));
+      return JSON.parse((await send(user, 'GET /containers/db/top')).body);
+    };
+    expect([await top('viewer'), await top('operator')]).toEqual([listWith('mysqldump <redacted>'), all]);
+  });
+
   it('hides values from a viewer only', async () => {
     const { send, create, createVolume } = fakeEdge();
     await create('web', { Env: ['TOKEN=hunter2'] });

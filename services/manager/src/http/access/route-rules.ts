@@ -114,7 +114,7 @@ export const ROUTE_RULES: Readonly<Record<string, Operation>> = {
   'GET /containers/json': read('container.list', 'see-list-bounds', 'containers'),
   'GET /containers/{id}/json': read('container.inspect', 'see-record', 'container'),
   'GET /containers/{id}/logs': read('container.logs', 'see-container', 'nothing-to-hide', { parameters: logsDenial }),
-  'GET /containers/{id}/top': read('container.top', 'see-container', 'nothing-to-hide', { parameters: topDenial }),
+  'GET /containers/{id}/top': read('container.top', 'see-container', 'processes', { parameters: topDenial }),
   'GET /containers/{id}/stats': read('container.stats', 'see-container', 'nothing-to-hide'),
   'GET /containers/{id}/changes': read('container.changes', 'see-container', 'nothing-to-hide'),
   'POST /containers/{id}/wait': read('container.wait', 'see-container', 'nothing-to-hide'),

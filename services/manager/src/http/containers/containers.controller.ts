@@ -40,6 +40,13 @@ export class ContainersController {
     call.reply(200, await inspectContainer(call, call.target('containerOrRecord'), call.query));
   }
 
+  @Get(':reference/top')
+  async top(@Call() call: DockerCall): Promise<void> {
+    const { engine, id } = call.target('container');
+    const { query, apiMinor, signal } = call;
+    call.reply(200, await engine.json({ path: `/containers/${id}/top`, query, apiMinor, signal }));
+  }
+
   @Post('create')
   async create(@Call() call: DockerCall): Promise<void> {
     const created = await createContainer(call, call.target('newContainer'));
@@ -109,7 +116,7 @@ export class ContainersController {
 
   // The other endpoints concern one engine alone, and are forwarded to it unchanged.
 
-  @Get(ofContainer('logs', 'top', 'stats', 'changes', 'export', 'archive', 'attach/ws'))
+  @Get(ofContainer('logs', 'stats', 'changes', 'export', 'archive', 'attach/ws'))
   async get(@Call() call: DockerCall): Promise<void> {
     await relay(call, await send(call));
   }
