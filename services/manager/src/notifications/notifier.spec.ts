@@ -1,4 +1,4 @@
-import { aNode } from '@skep/objects/testing';
+import { aNode, aService, aTask } from '@skep/objects/testing';
 import { aCluster, SimRandom, VirtualClock } from '@skep/testing';
 import { afterEach, expect, it } from 'vitest';
 import { MemoryReplicatedStore } from '../../testing/memory-replicated-store.ts';
@@ -61,6 +61,25 @@ it('delivers a waiting message under a new leader, with the same ID and before t
   await pass(600);
   expect(sent).toMatchObject([{ event: 'problem', id: failed.id }, { event: 'resolved' }]);
   expect(stored('a')).toMatchObject({ outbox: [], lastAttempt: { error: '' }, droppedCount: 0 });
+});
+
+it('sends no more than a viewer may read', async () => {
+  const { store, add, pass, sent } = setUp();
+  const service = aService({ spec: { task: { container: { env: ['PASSWORD=hunter2'] } } } });
+  const status = { state: 'preparing', error: 'bad hunter2' };
+  const task = aTask({ serviceId: service.id, slot: 1, spec: service.spec.task, desiredState: 'running', status });
+  const error = 'The dump command in task db.1.abc exited with code 1: bad s3cret. Try it with "swarmctl exec".';
+  store.seed(
+    { action: 'create', kind: 'service', object: service },
+    { action: 'create', kind: 'task', object: task },
+    { action: 'create', kind: 'pin', object: { id: 'rows', nodeId: aNode().id, backup: { error } } },
+  );
+  add('a');
+  await pass(3_600);
+  expect(sent.flatMap(({ problems }) => problems.map(({ reason }) => reason))).toEqual([
+    'bad <redacted>',
+    'The dump command in task db.1.abc exited with code 1: <redacted> None has succeeded.',
+  ]);
 });
 
 it('gives a message up after 30 attempts, or at once if it is refused', async () => {

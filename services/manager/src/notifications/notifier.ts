@@ -1,3 +1,4 @@
+import { visibleFindings } from '@skep/access';
 import { mustExist } from '@skep/base';
 import type { Notification, Receiver } from '@skep/contracts';
 import { deepEqual } from '@skep/objects';
@@ -82,7 +83,8 @@ export class Notifier implements Runnable {
     const nowMs = clock.wallTimeMs();
     // A node without an address has never had a worker, and stays unknown.
     const unknown = store.view.list('node').filter(({ status }) => status.state === 'unknown' && status.address !== '');
-    return { problems: problemsOf(store, nowMs), unknownNodeIds: new Set(unknown.map(({ id }) => id)), nowMs };
+    const problems = visibleFindings(store.view, problemsOf(store, nowMs));
+    return { problems, unknownNodeIds: new Set(unknown.map(({ id }) => id)), nowMs };
   }
 
   private maybeStartJob(name: string): void {
