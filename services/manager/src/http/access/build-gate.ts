@@ -4,7 +4,7 @@ import { listedImageName } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import type { Backend } from '../backend.ts';
 import type { DockerCall } from '../docker-call.ts';
-import { type BuildRequest, CONTROL_PRUNE, CONTROL_SOLVE, decodeBuild } from '../images/buildkit.ts';
+import { type BuildRequest, CONTROL_PRUNE, CONTROL_SOLVE, decodeBuild, GATEWAY_SOLVE } from '../images/buildkit.ts';
 import type { Targets } from '../targets.ts';
 import { recordResult } from './call-audit.ts';
 import { AccessDenied } from './denial.ts';
@@ -30,9 +30,12 @@ const AUDIT_ACTIONS = new Map([
 
 /** Checks and audits each call on a client's BuildKit connection. */
 export function buildGate(backend: Backend, { context, principal }: DockerCall): Targets['buildGate'] {
+  // buildx asks for the builder's features with a build that does nothing, also before one that is refused.
+  const isIdleByRef = new Map<string, boolean>();
   return (headers) => {
     const subject = { context, objectName: '' };
     let isDenied = false;
+    let ref: string | undefined;
     const deny = (action: string, reason: string | undefined): void => {
       if (reason === undefined) return;
       isDenied = true;
@@ -41,16 +44,26 @@ export function buildGate(backend: Backend, { context, principal }: DockerCall):
       throw denial;
     };
     deny('build.connect', buildkitCallDenial(principal, headers));
+    if (headers[':path'] === GATEWAY_SOLVE) {
+      const id = String(headers['buildkit-controlapi-buildid']);
+      // A build of another connection seems idle there, so this call is its only record.
+      if (isIdleByRef.has(id)) isIdleByRef.set(id, false);
+      else recordResult(backend, subject, 'build.solve', 200);
+    }
     return {
       readBuild: (message) => {
         const build = decodeBuild(message);
         subject.objectName = build.exportedNames.join(', ');
         deny('image.build', buildDenial(backend.view, principal, build));
+        if (!isIdleByRef.has(build.ref)) isIdleByRef.set((ref = build.ref), build.isEmpty);
         return build;
       },
       end: (hasSucceeded) => {
         const action = AUDIT_ACTIONS.get(String(headers[':path']));
-        if (action !== undefined && !isDenied) recordResult(backend, subject, action, hasSucceeded ? 200 : 'failed');
+        const isIdle = ref !== undefined && isIdleByRef.get(ref) === true;
+        if (ref !== undefined) isIdleByRef.delete(ref);
+        if (action !== undefined && !isDenied && !isIdle)
+          recordResult(backend, subject, action, hasSucceeded ? 200 : 'failed');
       },
     };
   };

@@ -1,5 +1,6 @@
 import { once } from 'node:events';
-import { performServerHandshake } from 'node:http2';
+import { connect, performServerHandshake } from 'node:http2';
+import { Duplex } from 'node:stream';
 import { STACK_LABEL } from '@skep/objects';
 import { aNetwork, anId, aService } from '@skep/objects/testing';
 import protobuf from 'protobufjs';
@@ -7,8 +8,8 @@ import { Header } from 'tar';
 import { describe, expect, it } from 'vitest';
 import { fakeEdge } from '../../../testing/fake-edge.ts';
 import { IMAGE } from '../../../testing/fake-pool.ts';
-import { CONTROL_PRUNE, CONTROL_SOLVE } from '../images/buildkit.ts';
-import { callOnce } from '../images/grpc-relay.ts';
+import { CONTROL_PRUNE, CONTROL_SOLVE, GATEWAY_SOLVE } from '../images/buildkit.ts';
+import { callOnce, framed } from '../images/grpc-relay.ts';
 import { ROUTE_RULES } from './route-rules.ts';
 
 const ofStack = (stack: string) => ({ Labels: { [STACK_LABEL]: stack } });
@@ -146,8 +147,25 @@ describe('a stream with status 200', () => {
 });
 
 describe('a call to BuildKit', () => {
-  const { root } = protobuf.parse('syntax = "proto3"; message Solve { map<string, string> attrs = 4; }');
+  const { root } = protobuf.parse(
+    'syntax = "proto3"; message Solve { string ref = 1; map<string, string> attrs = 4; }',
+  );
   const solve = (name: string) => Buffer.from(root.lookupType('Solve').encode({ attrs: { name } }).finish());
+  const answer = (stream, status) => stream.resume().respond({ 'grpc-status': status }, { endStream: true });
+
+  async function connected(user, onCall) {
+    const edge = await withBlog();
+    edge.one.server.on('upgrade', (_request, socket) => {
+      socket.write('HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: h2c\r\n\r\n');
+      performServerHandshake(socket)
+        .on('error', () => undefined)
+        .on('stream', onCall);
+    });
+    const upgrade = edge.begin(user, 'POST /grpc', undefined, { connection: 'Upgrade', upgrade: 'h2c' });
+    const [, socket, head] = await once(upgrade, 'upgrade');
+    socket.unshift(head);
+    return { ...edge, socket };
+  }
 
   it.each([
     ['shop', CONTROL_SOLVE, 'shop:1', '0', 'image.build succeeded'],
@@ -157,19 +175,41 @@ describe('a call to BuildKit', () => {
     ['shop', CONTROL_PRUNE, '', '0', 'build.connect denied'],
     ['operator', '/moby.buildkit.v1.frontend.LLBBridge/ExecProcess', '', '0', 'build.connect denied'],
   ] as const)('is recorded once (%#)', async (user, path, name, status, record) => {
-    const { begin, takeAudit, one, clock } = await withBlog();
-    one.server.on('upgrade', (_request, socket) => {
-      socket.write('HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: h2c\r\n\r\n');
-      const session = performServerHandshake(socket).on('error', () => undefined);
-      session.on('stream', (stream) => stream.resume().respond({ 'grpc-status': status }, { endStream: true }));
-    });
-    const upgrade = begin(user, 'POST /grpc', undefined, { connection: 'Upgrade', upgrade: 'h2c' });
-    const [, socket, head] = await once(upgrade, 'upgrade');
-    socket.unshift(head);
+    const { socket, takeAudit, clock } = await connected(user, (stream) => answer(stream, status));
     const headers = { ':method': 'POST', ':path': path };
     await callOnce(socket, headers, solve(name), new AbortController().signal).catch(() => undefined);
     await clock.settle();
     expect(takeAudit()).toEqual([`${user} ${record}`]);
+  });
+
+  it.each([
+    ["only asks for the builder's features", [], []],
+    ['builds through the gateway', ['own'], ['shop image.build succeeded']],
+    ["continues another connection's build", ['other'], ['shop build.solve succeeded']],
+  ])('without a definition or an exporter is recorded unless it does nothing: it %s', async (_, refs, records) => {
+    const started = Promise.withResolvers();
+    const { socket, takeAudit, clock } = await connected('shop', (stream, headers) =>
+      headers[':path'] === CONTROL_SOLVE ? started.resolve(stream) : answer(stream, '0'),
+    );
+    const session = connect('http://localhost', {
+      createConnection: () => Duplex.from({ readable: socket, writable: socket }),
+    });
+    const call = (headers, message) =>
+      once(
+        session
+          .request({ ':method': 'POST', ...headers })
+          .end(framed(message))
+          .resume(),
+        'close',
+      );
+    const build = call({ ':path': CONTROL_SOLVE }, root.lookupType('Solve').encode({ ref: 'own' }).finish());
+    const solving = await started.promise;
+    for (const ref of refs) await call({ ':path': GATEWAY_SOLVE, 'buildkit-controlapi-buildid': ref }, Buffer.alloc(0));
+    answer(solving, '0');
+    await build;
+    await clock.settle();
+    session.on('error', () => undefined).destroy();
+    expect(takeAudit()).toEqual(records);
   });
 });
 

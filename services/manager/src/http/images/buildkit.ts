@@ -34,6 +34,8 @@ const READ_DEADLINE_MS = 30_000;
 const DECODED_BYTES_MAX = 1024 * 1024;
 const FIELDS_MAX = 10_000;
 const NAMES_MAX = 1_000;
+/** The fields of Solve that ask for no work: ref, session, options, cache and internal. */
+const IDLE_FIELD_IDS = [1, 5, 7, 8, 11];
 
 type Attributes = Readonly<Record<string, string>>;
 
@@ -54,6 +56,8 @@ export interface BuildRequest {
   readonly exportedNames: readonly string[];
   /** What it asks for beyond an ordinary build, such as `network.host`. */
   readonly privileges: readonly string[];
+  /** It has no definition, frontend or exporter, so it does only what its client then asks of the gateway. */
+  readonly isEmpty: boolean;
 }
 
 interface Solve extends Pick<BuildRequest, 'ref' | 'session' | 'options'>, Exporter {
@@ -63,7 +67,7 @@ interface Solve extends Pick<BuildRequest, 'ref' | 'session' | 'options'>, Expor
 }
 
 export function decodeBuild(message: Buffer): BuildRequest {
-  checkSize('Solve', message);
+  const fieldIds = scanFields('Solve', message);
   const { ref, session, options, exporters, entitlements, sessionExporter, ...single } = decode<Solve>(
     'Solve',
     message,
@@ -82,11 +86,12 @@ export function decodeBuild(message: Buffer): BuildRequest {
     ...(options['cgroup-parent'] ? ['a cgroup parent'] : []),
     ...(sessionExporter ? ['exporters from its session'] : []),
   ];
-  return { ref, session, options, names: names.filter(({ name }) => name !== ''), exportedNames, privileges };
+  const isEmpty = [...fieldIds].every((id) => IDLE_FIELD_IDS.includes(id));
+  return { ref, session, options, names: names.filter(({ name }) => name !== ''), exportedNames, privileges, isEmpty };
 }
 
 export function decodeFrontendOptions(message: Buffer): Attributes {
-  checkSize('GatewaySolve', message);
+  scanFields('GatewaySolve', message);
   return decode<{ readonly options: Attributes }>('GatewaySolve', message).options;
 }
 
@@ -149,21 +154,23 @@ function mayBeDockerfile({ path, mode, size }: NonNullable<Packet['stat']>): boo
   return (mode & MODE_TYPE_MASK) === 0 && Number(size) <= DOCKERFILE_BYTES_MAX && !path.endsWith('.dockerignore');
 }
 
-/** Decoding a client's message blocks the manager for a time that grows with its fields. */
-function checkSize(type: string, message: Buffer): void {
+/** The IDs of a message's fields. Refuses a large one, because decoding it would block the manager. */
+function scanFields(type: string, message: Buffer): ReadonlySet<number> {
   const { fieldsById } = MESSAGES.lookupType(type);
   const reader = protobuf.Reader.create(message);
+  const ids = new Set<number>();
   let [fields, decodedBytes] = [0, 0];
   try {
     for (; reader.pos < reader.len && fields <= FIELDS_MAX; fields += 1) {
       const [start, tag] = [reader.pos, reader.uint32()];
       reader.skipType(tag & 7);
+      ids.add(tag >>> 3);
       if (tag >>> 3 in fieldsById) decodedBytes += reader.pos - start;
     }
   } catch (cause) {
     throw notProtobuf(type, cause);
   }
-  if (fields <= FIELDS_MAX && decodedBytes <= DECODED_BYTES_MAX) return;
+  if (fields <= FIELDS_MAX && decodedBytes <= DECODED_BYTES_MAX) return ids;
   throw new DockerError(
     400,
     `The build's options exceed ${FIELDS_MAX} entries or ${DECODED_BYTES_MAX} bytes. Give fewer.`,
