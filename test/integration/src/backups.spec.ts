@@ -216,7 +216,9 @@ describe.skipIf(RCLONE === undefined)('backups', () => {
     expect(records).toContainEqual(
       expect.objectContaining({ action: 'backUpVolume', objectName: 'shop_rows', outcome: 'succeeded' }),
     );
-    expect(records).toContainEqual(expect.objectContaining({ action: 'restoreVolume', outcome: 'denied' }));
+    const restores = records.flatMap((one) => (one.action === 'restoreVolume' ? `${one.outcome}: ${one.reason}` : []));
+    expect(restores).toContainEqual(expect.stringMatching(/^succeeded: from backup \w+ of volume shop_rows$/));
+    expect(restores).toContainEqual(expect.stringMatching(/^denied: The backup of volume "shop_files" belongs to/));
     const logs = ['m1', 'w1'].map((name) => readFileSync(fixture.cluster.node(name).process.logFile, 'utf8'));
     expect(JSON.stringify([records, logs, await must('cluster', 'inspect')])).not.toMatch(/battery|lab-secret/);
   });

@@ -35,7 +35,10 @@ export interface AuditRecord {
   readonly objectKind: string;
   readonly objectName: string;
   readonly outcome: AuditOutcome;
-  /** For a denial, why. For a failure, only the status code, because error messages can quote the request. */
+  /**
+   * For a denial, why. For a failure, only the status code, because error messages can quote the request. A
+   * restore adds its source. A write that had no effect has "nothing changed".
+   */
   readonly reason: string;
 }
 

@@ -1,5 +1,5 @@
 import { compareText } from '@skep/base';
-import type { Service, ServiceSpec, Volume } from '@skep/contracts';
+import type { Route, Service, ServiceSpec, Volume } from '@skep/contracts';
 import {
   asksForApiSocket,
   deepEqual,
@@ -71,6 +71,28 @@ export function serviceCommandDenial(view: StoreView, principal: Principal, serv
   return (
     objectDenial(view, principal, { kind: 'service', object: service }) ??
     privilegeDenial({ view, principal, ...NO_FACTS }, service, 'Ask an admin.')
+  );
+}
+
+/**
+ * Why the caller may not give a service these routes, whose secrets are given by ID. It is asked before they are
+ * validated, because those errors tell what a secret holds and who has a host.
+ */
+export function routesDenial(
+  view: StoreView,
+  principal: Principal,
+  routes: readonly Route[],
+  before: ServiceSpec | undefined,
+): string | undefined {
+  const question = { view, principal, ...NO_FACTS };
+  const hosts = new Set((before ? routesOf(before) : []).map(({ host }) => host));
+  const files = new Set((before ? serviceFilesOf(before) : []).map(({ id }) => id));
+  const secrets = routes.flatMap(secretsOfRoute).flatMap(({ source }) => view.get('secret', source) ?? []);
+  return (
+    firstOf(
+      secrets.filter(({ id }) => !files.has(id)),
+      (object) => objectDenial(view, principal, { kind: 'secret', object }) ?? clusterSecretDenial(question, object.id),
+    ) ?? firstOf(routes, ({ host }) => (hosts.has(host) ? undefined : hostDenial(view, principal, host)))
   );
 }
 
@@ -243,6 +265,7 @@ function stackGrantsOf({ view, principal, volumes }: Question, service: Service)
 
 /** An exact host takes requests from a wildcard, and a wildcard takes them when an exact host goes. */
 function hostDenial(view: StoreView, principal: Principal, host: string): string | undefined {
+  if (principal.stacks.length === 0) return undefined;
   return firstOf(view.list('service'), (object) =>
     routesOf(object.spec).some((route) => hostsOverlap(route.host, host))
       ? scopeDenial(principal, stackOf(view, { kind: 'service', object }), `host ${host}`)

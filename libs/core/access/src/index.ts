@@ -1,5 +1,5 @@
 export { AUDIT_FAILURES_MAX, AUDIT_SUCCESSES_MAX, computeExpiredRecords } from './audit-retention.ts';
-export { computeChangeDenial, objectDenial, serviceCommandDenial } from './change-denial.ts';
+export { computeChangeDenial, objectDenial, routesDenial, serviceCommandDenial } from './change-denial.ts';
 export { checkEngineBody, type EngineBodyKind } from './docker/docker-fields.ts';
 export {
   containerEntryDenial,

@@ -160,9 +160,10 @@ export function timeOfRecordId(id: string): number {
   return Number.parseInt(id.slice(0, ID_TIME_LENGTH), 36) || 0;
 }
 
-/** The outcome of a call that threw. */
+/** The outcome of a call that threw. A denial that the caller gets as "not found" is that error's cause. */
 export function outcomeOf(error: unknown): Pick<AuditEntry, 'outcome' | 'reason'> {
   if (!(error instanceof RpcError)) return { outcome: 'failed', reason: 'internal' };
+  if (error.code === 'not-found' && error.cause instanceof RpcError) return outcomeOf(error.cause);
   if (error.code === 'permission-denied') return { outcome: 'denied', reason: error.message };
   return { outcome: 'failed', reason: error.code };
 }

@@ -7,6 +7,7 @@ import { checkRestoredVolume, planRestore, resolveSnapshot } from '../api/backup
 import { restoreTargets } from '../api/backups/restore-target.ts';
 import { computeSettings } from '../api/backups/settings-plan.ts';
 import { prepareSpec } from '../api/services/service-draft.ts';
+import { outcomeOf } from '../audit/audit-log.ts';
 import { backupSchedules } from './backup-schedules.ts';
 import { repositoryOf } from './restic/repository.ts';
 import { scratchSpecOf } from './scratch-service.ts';
@@ -145,6 +146,19 @@ describe('a restore', () => {
     expect(() => resolveSnapshot(view, OPERATOR, request, snapshots)).toThrow('no backup');
     expect(resolveSnapshot(view, ADMIN, request, snapshots)).toBe(snapshots[0]);
     expect(() => checkRestoredVolume(view, OPERATOR, 'blog_db')).toThrow('not in a stack');
+  });
+
+  it.each([
+    ['', { outcome: 'denied', reason: expect.stringContaining('backup of volume "bank_db" belongs to another stack') }],
+    ['ffffffff', { outcome: 'failed', reason: 'not-found' }],
+  ])('tells only the audit log whether another stack has the snapshot %j', async (snapshot, recorded) => {
+    const snapshots = [{ ...SNAPSHOT, volume: 'bank_db', stack: 'bank' }];
+    const request = { name: 'shop_copy', source: 'bank_db', snapshot };
+    const errorOf = (among) =>
+      Promise.try(() => resolveSnapshot(setUp().view, OPERATOR, request, among)).catch((e) => e);
+    const [error, absence] = [await errorOf(snapshots), await errorOf([])];
+    expect([error.code, error.message]).toEqual(['not-found', absence.message]);
+    expect(outcomeOf(error)).toEqual(recorded);
   });
 
   it("loads a dump in a copy of the service that cannot reach the original's data", () => {

@@ -1,6 +1,6 @@
 import { isInScope, volumeScopeDenial } from '@skep/access';
 import type { BackupSettings, BackupsMethods, Node, VolumeOperation } from '@skep/contracts';
-import { repositoryDirectoryOf } from '@skep/objects';
+import { repositoryDirectoryOf, shortSnapshotId } from '@skep/objects';
 import { type CallContext, RpcError, type RpcHandlers } from '@skep/ports';
 import { LEVEL_OF_TASK_PINS, LEVEL_OF_VOLUME_COPIES, type StoreView } from '@skep/store';
 import { volumesWithPolicies } from '../../backups/volume-policies.ts';
@@ -10,7 +10,7 @@ import { VolumeNode } from '../../volume-data/volume-node.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { deny, refuseBelowLevel } from '../base/errors.ts';
 import { resolveNode } from '../base/references.ts';
-import type { StoreAccess } from '../base/store-access.ts';
+import type { ReviewedContext, StoreAccess } from '../base/store-access.ts';
 import type { VolumeDataDependencies } from '../base/volume-data-dependencies.ts';
 import { resolvePin } from '../volume-operations/resolve-pin.ts';
 import { planBackup } from './backup-plan.ts';
@@ -99,8 +99,9 @@ export function backupHandlers(
       });
     }),
 
-    restoreVolume: handle(async (request, context, view) => {
+    restoreVolume: handle(async (request, context: ReviewedContext, view) => {
       const { name, node } = request;
+      context.review?.note(`from volume ${request.source || name}`);
       const targetsIn = (now: StoreView, wanted: Node | undefined): readonly Node[] => {
         checkRestoredVolume(now, guard.principalOf(context), name);
         return restoreTargets(
@@ -124,6 +125,7 @@ export function backupHandlers(
         }
         const snapshot = resolveSnapshot(now, principal, request, snapshots);
         refuseDoubtfulDefault(now, request, snapshot);
+        context.review?.note(`from backup ${shortSnapshotId(snapshot.id)} of volume ${snapshot.volume}`);
         const choice = { name, snapshot, snapshots, targetNodeId: engine.nodeId };
         return planRestore(now, choice, { principal, id, nowMs: clock.wallTimeMs() });
       });

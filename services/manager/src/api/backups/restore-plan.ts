@@ -1,4 +1,11 @@
-import { isInScope, objectDenial, type Principal, serviceCommandDenial, volumeNameDenial } from '@skep/access';
+import {
+  isInScope,
+  objectDenial,
+  type Principal,
+  scopeDenial,
+  serviceCommandDenial,
+  volumeNameDenial,
+} from '@skep/access';
 import type { RestoreVolumeRequest, RestoreVolumeResponse, Service, VolumePin, VolumeSnapshot } from '@skep/contracts';
 import {
   chooseSnapshot,
@@ -42,7 +49,7 @@ export function checkRestoredVolume(view: StoreView, principal: Principal, name:
   for (const { service } of users) deny(objectDenial(view, principal, { kind: 'service', object: service }));
 }
 
-/** A snapshot outside the caller's stacks is treated like one that does not exist. */
+/** To the caller, a snapshot outside its stacks does not exist. The audit log has the denial. */
 export function resolveSnapshot(
   view: StoreView,
   principal: Principal,
@@ -50,18 +57,24 @@ export function resolveSnapshot(
   snapshots: readonly VolumeSnapshot[],
 ): VolumeSnapshot {
   const volume = request.source || request.name;
-  const visible = snapshots.filter((one) => one.volume === volume && isInScope(principal, one.stack));
+  const all = snapshots.filter((one) => one.volume === volume);
+  const visible = all.filter((one) => isInScope(principal, one.stack));
   // Another stack may once have had a volume of this name.
   const own = visible.filter(({ stack }) => stack === view.get('pin', volume)?.stack);
   const candidates = request.snapshot === '' && own.length > 0 ? own : visible;
-  const chosen = chooseSnapshot(candidates, {
+  const query = {
     volume,
     reference: request.snapshot,
     clusterId: view.cluster()?.id ?? '',
     identity: currentCopyOf(view.get('pin', volume))?.identity,
-  });
+  };
+  const chosen = chooseSnapshot(candidates, query);
   if (!('problem' in chosen)) return chosen;
-  throw new RpcError(chosen.isAmbiguous === true ? 'failed-precondition' : 'not-found', chosen.problem);
+  if (chosen.isAmbiguous === true) throw new RpcError('failed-precondition', chosen.problem);
+  const meant = all.find((one) => !('problem' in chooseSnapshot([one], query)));
+  const denial = meant && scopeDenial(principal, meant.stack, `backup of volume "${volume}"`);
+  const cause = denial && new RpcError('permission-denied', denial);
+  throw new RpcError('not-found', chosen.problem, { cause });
 }
 
 /** Throws RpcError if the default backup has failed its verification, or a copy has newer data. */

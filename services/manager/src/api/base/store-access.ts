@@ -1,3 +1,4 @@
+import type { Principal } from '@skep/access';
 import { mustExist } from '@skep/base';
 import type { StaleRead } from '@skep/contracts';
 import { type CallContext, type Clock, RpcError } from '@skep/ports';
@@ -39,12 +40,16 @@ export function mapResult<T, U>(plan: WritePlan<T>, map: (result: T) => U): Writ
 
 /** The pipeline's part in a call's writes. */
 export interface WriteReview {
+  /** The caller's rights as they are now. */
+  readonly principal: () => Principal;
   /** Throws RpcError if the caller may not make the change. */
   readonly authorise: (view: StoreView, change: Change) => void;
   /** The call's audit record; undefined if it needs none, or has one. */
   readonly prepareRecord: () => PendingRecord | undefined;
-  /** The store already was as the call wanted it. */
-  readonly noteUnchanged: () => void;
+  /** Adds our own words to the record of a success or a failure. */
+  readonly note: (text: string) => void;
+  /** Records that one change of a plan was refused. */
+  readonly noteRefusal: (objectKind: string, objectName: string, error: RpcError) => void;
 }
 
 /** A record that is stored in the same transaction as the write that it describes. */
@@ -118,7 +123,7 @@ export class StoreAccess {
       const early = this.store.leadership().isReadyLeader ? attempt(() => plan(this.store.view)) : undefined;
       const planned = early?.kind === 'change' ? early : plan(await this.read(context));
       if (planned.kind === 'unchanged') {
-        context.review?.noteUnchanged();
+        context.review?.note('nothing changed');
         return planned.result;
       }
       const record = context.review?.prepareRecord();

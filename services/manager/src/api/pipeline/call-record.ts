@@ -1,21 +1,20 @@
-import type { CallContext, StreamOutput } from '@skep/ports';
-import { type Change, nameOf } from '@skep/store';
+import type { CallContext, RpcError, StreamOutput } from '@skep/ports';
 import { type AuditEntry, type AuditLog, outcomeOf } from '../../audit/audit-log.ts';
 import { isNotLeader, toRpcError } from '../base/errors.ts';
 import type { PendingRecord } from '../base/store-access.ts';
 
 /** One plan must not push everything else out of the audit log. */
-const PLAN_DENIALS_MAX = 20;
+const PLAN_REFUSALS_MAX = 20;
 
 type Entry = Omit<AuditEntry, 'outcome'>;
 
-/** What one call leaves in the audit log: its outcome if its method is audited, and its denials in any case. */
+/** What one call leaves in the audit log: its outcome if its method is audited, and its refusals in any case. */
 export class CallRecord {
   private readonly audit: Pick<AuditLog, 'record' | 'prepare'>;
   private readonly context: CallContext;
   private entry: Entry;
   private isOutstanding: boolean;
-  private readonly denials = new Set<string>();
+  private readonly refusals: Pick<AuditEntry, 'outcome' | 'reason'>[] = [];
 
   constructor(audit: Pick<AuditLog, 'record' | 'prepare'>, context: CallContext, entry: Entry, isAudited: boolean) {
     this.audit = audit;
@@ -24,16 +23,17 @@ export class CallRecord {
     this.isOutstanding = isAudited;
   }
 
-  noteUnchanged(): void {
-    this.entry = { ...this.entry, reason: 'nothing changed' };
+  note(reason: string): void {
+    this.entry = { ...this.entry, reason };
   }
 
-  /** Records the denial of one change of a plan. */
-  noteDenial({ actions: [action] }: Change, reason: string): void {
-    if (action === undefined || this.denials.size >= PLAN_DENIALS_MAX) return;
-    this.denials.add(reason);
-    const objectName = action.action === 'remove' ? action.id : nameOf(action);
-    this.audit.record(this.context, { ...this.entry, objectKind: action.kind, objectName, outcome: 'denied', reason });
+  /** Records the refusal of one change of a plan. Denials have their own limit, so that failures cannot hide them. */
+  noteRefusal(objectKind: string, objectName: string, error: RpcError): void {
+    const result = outcomeOf(error);
+    const count = this.refusals.filter(({ outcome }) => outcome === result.outcome).length;
+    if (count >= PLAN_REFUSALS_MAX) return;
+    this.refusals.push(result);
+    this.audit.record(this.context, { ...this.entry, objectKind, objectName, ...result });
   }
 
   /** The record of a success, to be stored in the transaction of the write. Undefined if the call needs none. */
@@ -69,7 +69,10 @@ export class CallRecord {
     const result = outcomeOf(toRpcError(error));
     // A call that reached a former leader is repeated, and recorded then.
     const isFinal = this.isOutstanding && !isNotLeader(error);
-    const isNewDenial = result.outcome === 'denied' && !this.denials.has(result.reason ?? '');
-    if (isFinal || isNewDenial) this.audit.record(this.context, { ...this.entry, ...result });
+    const isNewDenial = result.outcome === 'denied' && !this.refusals.some(({ reason }) => reason === result.reason);
+    if (!isFinal && !isNewDenial) return;
+    const { reason: note } = this.entry;
+    const noted = result.outcome === 'failed' && note !== undefined && { reason: `${result.reason}, ${note}` };
+    this.audit.record(this.context, { ...this.entry, ...result, ...noted });
   }
 }

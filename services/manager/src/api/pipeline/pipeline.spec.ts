@@ -1,6 +1,8 @@
 import { AUDIT_SUCCESSES_MAX, FAILURE_BURST_MAX } from '@skep/access';
-import { watchOf } from '@skep/objects';
-import { aService } from '@skep/objects/testing';
+import { parseRouteList } from '@skep/compose/values';
+import { planStack } from '@skep/deploy';
+import { STACK_LABEL, watchOf } from '@skep/objects';
+import { anId, aService } from '@skep/objects/testing';
 import { RpcError } from '@skep/ports';
 import { describe, expect, it, vi } from 'vitest';
 import {
@@ -90,6 +92,15 @@ describe('the audit log', () => {
     ]);
   });
 
+  it('has a change that a plan refuses as invalid, by its status', async () => {
+    const { api, call, records } = clusterWith({ role: 'operator' });
+    const spec = specWith({ env: ['=hunter2'] });
+    await api.Control.planChanges({ changes: [{ kind: 'service', spec }], listRefusals: true }, call());
+    expect(await records()).toMatchObject([
+      { objectKind: 'service', objectName: spec.annotations.name, outcome: 'failed', reason: 'invalid-argument' },
+    ]);
+  });
+
   it("has the denials of the nodes' services, and a node's repeats only rarely", async () => {
     const { store, clock, call } = clusterWith({ role: 'viewer' });
     const stored = [];
@@ -144,6 +155,68 @@ describe('an operator', () => {
     const { secret } = await api.Control.createSecret({ spec }, aCall());
     const guess = { secretId: secret.id, versionIndex: secret.meta.versionIndex, spec };
     expect((await failureOf(api.Control.updateSecret(guess, call()))).code).toBe('permission-denied');
+  });
+});
+
+describe('an operator of one stack', () => {
+  const annotationsOf = (name) => ({ name, labels: { [STACK_LABEL]: name.split('_')[0] } });
+  const member = (name, { container = {}, route } = {}) => ({
+    ...specWith(container),
+    annotations: annotationsOf(name),
+    ...(route && { routes: { items: parseRouteList(route).value } }),
+  });
+
+  async function besideBank() {
+    const cluster = clusterWith({ role: 'operator', stacks: ['shop'] }, 10);
+    const { api, store } = cluster;
+    const file = (id) => ({
+      id: anId(id),
+      spec: { annotations: annotationsOf(id), data: btoa('not a password file') },
+    });
+    const bank = aService({ id: anId('bank'), spec: member('bank_web', { route: 'bank.test:80,tls=off' }) });
+    store.seed(
+      { action: 'create', kind: 'secret', object: { ...file('bank_key'), id: anId('key') } },
+      { action: 'create', kind: 'config', object: { ...file('bank_conf'), id: anId('conf') } },
+      { action: 'create', kind: 'service', object: bank },
+    );
+    const control = new Proxy({}, { get: (_, name) => (request) => api.Control[name](request, cluster.call()) });
+    return { ...cluster, control };
+  }
+
+  it.each([
+    ['password file', member('shop_web', { route: 'shop.test:80,basic-auth=bank_key' }), 'secret "bank_key"'],
+    ['certificate', member('shop_web', { route: 'shop.test:80,cert=bank_key' }), 'secret "bank_key"'],
+    ['host', member('shop_web', { route: 'bank.test/login:80,tls=off' }), 'host bank.test'],
+  ])("is denied another stack's %s before it is validated", async (_, spec, object) => {
+    const { control, records } = await besideBank();
+    const message = expect.stringContaining(`The ${object} belongs to another stack`);
+    expect(await failureOf(control.createService({ spec }))).toMatchObject({ code: 'permission-denied', message });
+    const { id: serviceId, meta } = (await control.createService({ spec: member('shop_web') })).service;
+    const update = control.updateService({ serviceId, versionIndex: meta.versionIndex, spec });
+    expect(await failureOf(update)).toMatchObject({ code: 'permission-denied', message });
+    const { refusals } = await control.planChanges({ changes: [{ kind: 'service', spec }], listRefusals: true });
+    expect(refusals.items).toMatchObject([{ message: expect.stringContaining('belongs to another stack') }]);
+    const outcomes = (await records()).map(({ outcome }) => outcome);
+    expect(outcomes).toEqual(['denied', 'succeeded', 'denied', 'denied']);
+  });
+
+  it("cannot compare a guess with another stack's service in a plan", async () => {
+    const { control } = await besideBank();
+    const changes = [{ kind: 'service', spec: member('bank_web', { container: { env: ['=invalid'] } }) }];
+    expect((await failureOf(control.planChanges({ changes }))).code).toBe('permission-denied');
+  });
+
+  it("can deploy with another stack's secret and config once an admin has added them", async () => {
+    const { api, control } = await besideBank();
+    const file = (source) => [{ source, name: '', target: `/${source}`, uid: 0, gid: 0 }];
+    const files = { secrets: file('bank_key'), configs: file('bank_conf') };
+    const services = [{ spec: member('shop_web', { container: { files, image: 'web:2' } }), modePlace: '' }];
+    const plan = () =>
+      planStack(control, { stack: 'shop', desired: { networks: [], volumes: [], files: [], services } });
+    await expect(plan()).rejects.toThrow('secret bank_key: is external');
+    await api.Control.createService({ spec: member('shop_web', { container: { files } }) }, aCall());
+    await expect(plan()).resolves.toBeDefined();
+    expect((await control.listConfigs(PAGE)).configs).toMatchObject([{ spec: { data: '' } }]);
   });
 });
 

@@ -119,13 +119,13 @@ export class Pipeline {
         const volumes = hasVolumes ? await this.dependencies.listEngineVolumes(context.signal) : [];
         const facts = { volumes, ownPorts: this.dependencies.ownPorts };
         const review: WriteReview = {
-          authorise: (view, change) => {
-            const denial = computeChangeDenial(view, guard.principalOf(context), change, facts);
-            // A plan answers with its refusals instead of failing.
-            if (denial !== undefined && method.effect === 'read') record.noteDenial(change, denial);
-            deny(denial);
+          principal: () => guard.principalOf(context),
+          authorise: (view, change) => deny(computeChangeDenial(view, guard.principalOf(context), change, facts)),
+          note: (text) => record.note(text),
+          // A plan answers with its refusals instead of failing. A write that checks a plan fails with them.
+          noteRefusal: (kind, name, error) => {
+            if (method.effect === 'read') record.noteRefusal(kind, name, error);
           },
-          noteUnchanged: () => record.noteUnchanged(),
           prepareRecord: () => record.prepare(),
         };
         const reviewed: ReviewedContext = { ...context, review };

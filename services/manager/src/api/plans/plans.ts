@@ -1,3 +1,4 @@
+import { objectDenial } from '@skep/access';
 import { assertNever, type Steps } from '@skep/base';
 import type {
   Annotations,
@@ -26,7 +27,7 @@ import {
 } from './planned-changes.ts';
 import { copyOf, DryRun } from './dry-run.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
-import { refuseProblems } from '../base/errors.ts';
+import { deny, refuseProblems } from '../base/errors.ts';
 import { planFileCreate, planFileUpdate } from '../files/file-plans.ts';
 import { timeSliced } from '../../reconcile/time-slice.ts';
 import { planCreate as planNetwork, planUpdate as planLabels } from '../networks/networks.ts';
@@ -147,13 +148,21 @@ function* performAll(
     try {
       perform(dryRun, withoutDependencies(change, refusedServices), circumstances);
     } catch (error) {
-      if (!circumstances.listRefusals || !(error instanceof RpcError)) throw error;
+      if (!(error instanceof RpcError)) throw error;
+      circumstances.review?.noteRefusal(...subjectOf(change), error);
+      if (!circumstances.listRefusals) throw error;
       refusals.push({ changeIndex, message: error.message });
       if (change.kind === 'service') refusedServices.add(change.spec.annotations.name);
     }
     yield;
   }
   return refusals;
+}
+
+/** The kind and the name of a change's object. */
+function subjectOf(change: HypotheticalChange): [string, string] {
+  if (change.kind === 'rebalancing') return ['cluster', ''];
+  return [change.kind.replace(/-.*/, ''), 'spec' in change ? change.spec.annotations.name : change.reference];
 }
 
 /** A service must not be refused only because one that it depends on was. */
@@ -265,19 +274,22 @@ function wantedFile(dryRun: DryRun, kind: FileKind, annotations: Annotations): W
 function wantedService(
   dryRun: DryRun,
   { spec, retry }: ServiceWanted,
-  { nowMs, file }: Circumstances,
+  { nowMs, file, review }: Circumstances,
 ): WritePlan<unknown> {
   const { store } = dryRun;
   const before = store.byName('service', spec.annotations.name);
+  const principal = review?.principal();
   if (before === undefined)
-    return planCreate(store, { spec, id: dryRun.newId(), registryCredentials: undefined }, nowMs, file);
+    return planCreate(store, { spec, id: dryRun.newId(), registryCredentials: undefined, principal }, nowMs, file);
+  // An update's errors, and whether it changes anything, tell what the stored spec has.
+  deny(principal && objectDenial(store, principal, { kind: 'service', object: before }));
   // As apply does it: the name as it is, and what counts replacements by force is not the file's to say.
   const kept: ServiceSpec = {
     ...spec,
     annotations: { ...spec.annotations, name: before.spec.annotations.name },
     task: { ...spec.task, forceUpdate: before.spec.task.forceUpdate },
   };
-  const request = { serviceId: before.id, versionIndex: before.meta.versionIndex, spec: kept, retry };
+  const request = { serviceId: before.id, versionIndex: before.meta.versionIndex, spec: kept, retry, principal };
   return planUpdate(store, request, nowMs, file);
 }
 

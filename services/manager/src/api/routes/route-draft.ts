@@ -1,4 +1,5 @@
 // A service's routes, from what a client sent to what is stored.
+import { type Principal, routesDenial } from '@skep/access';
 import { parseRouteList } from '@skep/compose/values';
 import type { Route, RouteSecret, Secret, Service, ServiceSpec } from '@skep/contracts';
 import {
@@ -16,8 +17,9 @@ import {
 import { RpcError } from '@skep/ports';
 import { LEVEL_OF_ROUTES, type StoreView } from '@skep/store';
 import { findCertificateProblem } from '../../route-certificates/user-certificate.ts';
-import { refuseBelowLevel, refuseProblems } from '../base/errors.ts';
+import { deny, refuseBelowLevel, refuseProblems } from '../base/errors.ts';
 import { resolveSecret } from '../base/references.ts';
+import { findObject } from '../pipeline/request-target.ts';
 
 const ROUTES_PER_CLUSTER_MAX = 5_000;
 
@@ -59,6 +61,21 @@ function routesOfLabel(view: StoreView, label: string, stack: string | undefined
 function newestVersion(view: StoreView, name: string): Secret | undefined {
   const versions = view.list('secret').filter(({ spec }) => spec.annotations.labels[VERSION_OF_LABEL] === name);
   return versions.sort((a, b) => b.meta.createdAtMs - a.meta.createdAtMs)[0] ?? view.byName('secret', name);
+}
+
+/** Throws RpcError if the caller may not use the host or a secret of a route. */
+export function authoriseRoutes(
+  view: StoreView,
+  principal: Principal,
+  spec: ServiceSpec,
+  stored: ServiceSpec | undefined,
+): void {
+  const byId = ({ source }: RouteSecret): RouteSecret => ({
+    source: findObject(view, 'secret', source)?.object.id ?? '',
+    name: '',
+  });
+  const routes = routesOf(spec).map((route) => mapRouteSecrets(route, byId));
+  deny(routesDenial(view, principal, routes, stored));
 }
 
 /** The route with its secrets by ID and name. Throws RpcError for one that does not exist or must not be used. */

@@ -112,7 +112,7 @@ describe("a service's routes", () => {
     await enable({ dashboard: parseRoute('ui.test').value });
     await create('blog_web', routes('a.test', '*.b.test,tls=internal'));
     await expect(create('shop_web', routes('a.test/shop'))).rejects.toThrow('used by service "blog_web"');
-    await expect(create('shop_web', routes('a.test/shop'), 'ci')).rejects.toThrow('service <of another stack>');
+    await expect(create('shop_web', routes('a.test/shop'), 'ci')).rejects.toThrow('belongs to another stack');
     await expect(create('shop_web', routes('x.b.test'), 'ci')).rejects.toThrow('host x.b.test');
     await expect(create('web', routes('ui.test/x'))).rejects.toThrow("is the dashboard's");
     await expect(create('blog_api', routes('a.test:81'))).rejects.toThrow('already leads to service "blog_web"');

@@ -1,3 +1,4 @@
+import type { Principal } from '@skep/access';
 import type { NetworkAttachmentConfig, PortConfig, Service, ServiceSpec } from '@skep/contracts';
 import {
   asksForApiSocket,
@@ -30,15 +31,24 @@ import { refuseGoneFiles, withKnownFiles } from '../files/container-files.ts';
 import { refuseBelowLevel, refuseProblems } from '../base/errors.ts';
 import { resolveNetwork } from '../base/references.ts';
 import { clashesWithProxy } from '../routes/proxy-plan.ts';
-import { refuseBadSecrets, refuseTakenRoutes, withRequestedRoutes } from '../routes/route-draft.ts';
+import { authoriseRoutes, refuseBadSecrets, refuseTakenRoutes, withRequestedRoutes } from '../routes/route-draft.ts';
 import { dependenciesOf } from './service-dependencies.ts';
 import { withPinnedImage, withRestoredImage } from './service-image.ts';
 import { refuseOversizedService, refuseOversizedTask } from './service-size.ts';
 
+interface Occasion {
+  /** Empty for a new service. */
+  readonly serviceId: string;
+  /** The spec was stored earlier, and keeps the image that it was pinned to. */
+  readonly isRestored: boolean;
+  readonly nowMs: number;
+  /** Who gave the spec. Undefined for the leader's own changes, and for those that keep the routes. */
+  readonly principal: Principal | undefined;
+}
+
 /**
  * The spec as it is stored: checked, with defaults written out, and with networks, secrets and configs by their ids.
- * Throws RpcError when it can't be. `serviceId` is that of the service it is for; empty for a new one.
- * `isRestored` says that the spec was stored earlier, and keeps the image that it was pinned to.
+ * Throws RpcError when it can't be.
  *
  * That a published port is free is checked against what the view holds. Two requests at the same moment may both pass;
  * the allocator, which gives ports one by one, has the last word.
@@ -46,19 +56,14 @@ import { refuseOversizedService, refuseOversizedTask } from './service-size.ts';
 export function prepareSpec(
   view: StoreView,
   given: ServiceSpec,
-  {
-    serviceId,
-    isRestored,
-    nowMs,
-  }: { readonly serviceId: string; readonly isRestored: boolean; readonly nowMs: number },
+  { serviceId, isRestored, nowMs, principal }: Occasion,
 ): ServiceSpec {
   const before = view.get('service', serviceId);
   const stored = before?.spec;
+  const requested = isRestored ? given : withRequestedRoutes(view, withRequestedPolicies(given, stored), stored);
+  if (principal !== undefined) authoriseRoutes(view, principal, requested, stored);
   // Before the rest, for where a file is to be may follow from its name.
-  const named = withKnownFiles(
-    view,
-    isRestored ? given : withRequestedRoutes(view, withRequestedPolicies(given, stored), stored),
-  );
+  const named = withKnownFiles(view, requested);
   refuseOversizedTask(named, stored);
   refuseProblems(newProblemsOf(named, stored));
   const spec = normaliseServiceSpec(withAutoscaledReplicas(view, named, serviceId));

@@ -1,3 +1,4 @@
+import type { Principal } from '@skep/access';
 import type {
   ControlMethods,
   FailureRetry,
@@ -53,7 +54,13 @@ import { planRemoval, withoutRetirement } from './service-removal.ts';
 import { refuseVolumeHazards } from './volume-changes.ts';
 import type { StackFile } from './volume-writers.ts';
 import { serviceStatus } from '../base/service-status.ts';
-import { objectIn, refuseNewerStore, type StoreAccess, type WritePlan } from '../base/store-access.ts';
+import {
+  objectIn,
+  refuseNewerStore,
+  type ReviewedContext,
+  type StoreAccess,
+  type WritePlan,
+} from '../base/store-access.ts';
 
 type ServiceMethod =
   | 'createService'
@@ -71,12 +78,13 @@ export function serviceHandlers(
   { random, clock }: ControlDependencies,
 ): RpcHandlers<Pick<ControlMethods, ServiceMethod>> {
   return {
-    createService: ({ spec, registryCredentials, checkIndex, restore }, context) => {
+    createService: ({ spec, registryCredentials, checkIndex, restore }, context: ReviewedContext) => {
       // Chosen once: a plan that is made again is for the same service.
       const id = random.objectId();
       return access.write(context, (view) => {
         refuseNewerStore(view, checkIndex);
-        return planCreate(view, { spec, id, registryCredentials, restore }, clock.wallTimeMs());
+        const principal = context.review?.principal();
+        return planCreate(view, { spec, id, registryCredentials, restore, principal }, clock.wallTimeMs());
       });
     },
 
@@ -106,10 +114,10 @@ export function serviceHandlers(
       return { services: items.map(redactService), statuses, nextPageToken, ...access.mark(request) };
     },
 
-    updateService: (request, context) =>
+    updateService: (request, context: ReviewedContext) =>
       access.write(context, (view) => {
         refuseNewerStore(view, request.checkIndex);
-        return planUpdate(view, request, clock.wallTimeMs());
+        return planUpdate(view, { ...request, principal: context.review?.principal() }, clock.wallTimeMs());
       }),
 
     removeService: (request, context) => access.write(context, (view) => planRemoval(view, request)),
@@ -133,11 +141,12 @@ export function planCreate(
     readonly id: string;
     readonly registryCredentials: RegistryCredentials | undefined;
     readonly restore?: ServiceRestore | undefined;
+    readonly principal?: Principal | undefined;
   },
   now: number,
   file?: StackFile,
 ): WritePlan<{ service: Service }> {
-  const { spec: given, id, registryCredentials, restore } = request;
+  const { spec: given, id, registryCredentials, restore, principal } = request;
   refuseEarlyRestore(view, restore);
   // Before the ports: who creates a service twice should hear of its name, not of the ports it publishes.
   const holder = view.byName('service', given.annotations.name);
@@ -148,7 +157,7 @@ export function planCreate(
       `The name "${name}" is already used by service ${holder.id}. Choose another name.`,
     );
   }
-  const spec = prepareSpec(view, given, { serviceId: '', isRestored: restore !== undefined, nowMs: now });
+  const spec = prepareSpec(view, given, { serviceId: '', isRestored: restore !== undefined, nowMs: now, principal });
   const fresh: Service = {
     id,
     meta: EMPTY_META,
@@ -184,11 +193,12 @@ export function planUpdate(
     readonly clearFinishedUpdate?: boolean;
     readonly restore?: ServiceRestore | undefined;
     readonly retry?: FailureRetry | undefined;
+    readonly principal?: Principal | undefined;
   },
   now: number,
   file?: StackFile,
 ): WritePlan<{ service: Service }> {
-  const { serviceId, versionIndex, restore, retry } = request;
+  const { serviceId, versionIndex, restore, retry, principal } = request;
   refuseEarlyRestore(view, restore);
   const before = view.get('service', serviceId);
   if (before === undefined) throw new RpcError('not-found', `There is no service with the ID "${serviceId}".`);
@@ -199,7 +209,12 @@ export function planUpdate(
   refuseIdentityChange(before.spec, request.spec);
   const isDeploy = restore === undefined && (retry === 'always' || request.spec.task.container.imageId === '');
   const requested = isDeploy ? withKeptSavedMounts(request.spec, before.spec) : request.spec;
-  const prepared = prepareSpec(view, requested, { serviceId, isRestored: restore !== undefined, nowMs: now });
+  const prepared = prepareSpec(view, requested, {
+    serviceId,
+    isRestored: restore !== undefined,
+    nowMs: now,
+    principal,
+  });
   // Shares with the former spec what is equal, so that whoever compares the two need not look at that again.
   const wanted = applyChanges(before.spec, changesOf(before.spec, prepared));
   const retries =
