@@ -40,6 +40,7 @@ export type {
 } from './container-engine.ts';
 export { EngineError } from './container-engine.ts';
 export type { DiskSpace, EngineDiagnostics } from './engine-diagnostics.ts';
+export { type HttpClient, HttpError, type HttpFailure, type HttpRequest, type HttpResponse } from './http-client.ts';
 export type { LogStore, LogWrite, OpenSnapshot, RecoveredLog, StagedSnapshot } from './log-store.ts';
 export { LogStoreError } from './log-store.ts';
 export type { LogFields, Logger } from './logger.ts';

@@ -2,7 +2,6 @@ import { createRouteRoot, X509Signer } from '@skep/adapter-x509';
 import { mustExist } from '@skep/base';
 import {
   type AcmeAuthority,
-  type AcmeAuthorityOptions,
   AcmeError,
   type AcmeOrders,
   type AcmeOrderState,
@@ -44,11 +43,8 @@ export class FakeAcme {
       ordersOf: () => this.ordersAt(directory),
       readRenewalWindow: () => this.call('readRenewalWindow', () => this.window),
     });
-    function AcmeClient({ directoryUrl }: AcmeAuthorityOptions): AcmeAuthority {
-      return authorityAt(directoryUrl);
-    }
     return {
-      AcmeClient: AcmeClient as unknown as AcmeAdapter['AcmeClient'],
+      authorityOf: ({ directoryUrl }) => authorityAt(directoryUrl),
       checkHost: () => this.call('checkHost', () => this.checkProblem),
     };
   }

@@ -92,7 +92,7 @@ describe('the manager and the worker', () => {
       expect.arrayContaining(['services/manager/dist/main.js', 'services/worker/dist/run-worker.js']),
     );
     expect(optionalPartsIn(firstRun)).toEqual([]);
-    expect(modulesRun(firstRun).filter((file) => file.includes('adapters/acme/'))).toEqual([]);
+    expect(modulesRun(firstRun).filter((file) => /adapters\/acme\/|node_modules\/undici\//.test(file))).toEqual([]);
 
     const secondRun = newDirectory();
     await manager.start({ NODE_V8_COVERAGE: secondRun });

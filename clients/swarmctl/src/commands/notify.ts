@@ -126,12 +126,11 @@ function addTest(parent: Command, terminal: Terminal): Command {
     .argument('<name>', 'Name of the receiver');
   return command.action(async (name: string) => {
     refuseUrlAsName(name);
-    const { error } = await withConnection(addressFor(command, terminal), ({ notifications }) =>
-      notifications.testReceiver({ name }, { deadlineMs: TEST_DEADLINE_MS }),
+    const { error, remedy = 'Check its URL.' } = await withConnection(
+      addressFor(command, terminal),
+      ({ notifications }) => notifications.testReceiver({ name }, { deadlineMs: TEST_DEADLINE_MS }),
     );
-    if (error !== '') {
-      throw new CliError('failed', `Cannot deliver to ${name}: ${error}. Check that the managers can reach its URL.`);
-    }
+    if (error !== '') throw new CliError('failed', `Cannot deliver to ${name}: ${error}. ${remedy}`);
     printLine(terminal.out, `Delivered to ${name}.`);
   });
 }

@@ -5,10 +5,11 @@ import {
   AcmeError,
   type AcmeOrders,
   type AcmeOrderState,
+  type HttpClient,
+  type HttpResponse,
   type RenewalWindow,
 } from '@skep/ports';
 import { AcmeSession } from './acme-session.ts';
-import type { Reply } from './exchange.ts';
 import {
   type Json,
   jsonOf,
@@ -27,8 +28,8 @@ const ORDERS_READ_MAX = 50;
 export class AcmeClient implements AcmeAuthority {
   private readonly session: AcmeSession;
 
-  constructor(options: AcmeAuthorityOptions) {
-    this.session = new AcmeSession(options);
+  constructor(http: HttpClient, options: AcmeAuthorityOptions) {
+    this.session = new AcmeSession(http, options);
   }
 
   async register(email: string, signal: AbortSignal): Promise<string> {
@@ -36,7 +37,7 @@ export class AcmeClient implements AcmeAuthority {
     const contact = email === '' ? [] : [`mailto:${email}`];
     const url = await session.urlOf('newAccount', signal);
     const reply = await session.post(url, { termsOfServiceAgreed: true, contact }, { accountUrl: undefined, signal });
-    const accountUrl = mustBeUrl(reply.headers.location, 'the account');
+    const accountUrl = mustBeUrl(reply.headers['location'], 'the account');
     // The request for a new account leaves an existing one as it is.
     if (reply.status !== 201) await session.post(accountUrl, { contact }, { accountUrl, signal });
     return accountUrl;
@@ -82,7 +83,7 @@ class AccountOrders implements AcmeOrders {
     const isRenewal = replaces !== undefined && 'renewalInfo' in (await this.session.directory(this.signal));
     // The authority rejects `replaces` if another order has claimed the certificate, or if it has forgotten it.
     const renewal = isRenewal ? await unlessRejected(this.post(url, { ...order, replaces })) : undefined;
-    return mustBeUrl((renewal ?? (await this.post(url, order))).headers.location, 'the order');
+    return mustBeUrl((renewal ?? (await this.post(url, order))).headers['location'], 'the order');
   }
 
   async readOrder(url: string): Promise<AcmeOrderState> {
@@ -113,17 +114,17 @@ class AccountOrders implements AcmeOrders {
       const reply = await unlessRejected(this.post(mustBeUrl(next, 'the list of orders')));
       if (reply === undefined) break;
       for (const url of listOf(jsonOf(reply)['orders'])) urls.push(mustBeUrl(url, 'an order'));
-      next = /<([^<>]+)>\s*;\s*rel="?next/.exec(reply.headers['link']?.toString() ?? '')?.[1];
+      next = /<([^<>]+)>\s*;\s*rel="?next/.exec(reply.headers['link'] ?? '')?.[1];
     }
     return urls;
   }
 
-  private post(url: string, payload?: Json): Promise<Reply> {
+  private post(url: string, payload?: Json): Promise<HttpResponse> {
     return this.session.post(url, payload, { accountUrl: this.accountUrl, signal: this.signal });
   }
 }
 
-async function unlessRejected(request: Promise<Reply>): Promise<Reply | undefined> {
+async function unlessRejected(request: Promise<HttpResponse>): Promise<HttpResponse | undefined> {
   try {
     return await request;
   } catch (error) {

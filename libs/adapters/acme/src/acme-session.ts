@@ -1,11 +1,17 @@
 import { createPrivateKey, createPublicKey, type KeyObject, sign } from 'node:crypto';
-import { createSecureContext, getCACertificates, type SecureContext } from 'node:tls';
-import { messageOf } from '@skep/base';
-import { type AcmeAuthorityOptions, AcmeError } from '@skep/ports';
-import { exchange, type ExchangeOptions, type Reply } from './exchange.ts';
-import { type Json, jsonOf, mustBeUrl, toError, toPrintable } from './replies.ts';
+import { getCACertificates } from 'node:tls';
+import {
+  type AcmeAuthorityOptions,
+  AcmeError,
+  type HttpClient,
+  HttpError,
+  type HttpRequest,
+  type HttpResponse,
+} from '@skep/ports';
+import { type Json, jsonOf, mustBeUrl, toError } from './replies.ts';
 
 const REQUEST_DEADLINE_MS = 30_000;
+const RESPONSE_BYTES_MAX = 1024 * 1024;
 const NONCE_ATTEMPTS_MAX = 10;
 const DIRECTORY_AGE_MS_MAX = 3_600_000;
 
@@ -18,15 +24,19 @@ export interface Caller {
 /** The transport of RFC 8555, section 6: the directory, nonces and signed requests. */
 export class AcmeSession {
   private readonly directoryUrl: string;
-  private readonly secureContext: SecureContext;
+  private readonly http: HttpClient;
+  private readonly roots: readonly string[];
   private readonly key: KeyObject;
   private cached: { readonly directory: Json; readonly atMs: number } | undefined;
   private nonce: string | undefined;
 
-  constructor({ directoryUrl, rootsPem, accountKeyPem }: AcmeAuthorityOptions) {
+  constructor(http: HttpClient, { directoryUrl, rootsPem, accountKeyPem }: AcmeAuthorityOptions) {
     this.directoryUrl = directoryUrl;
-    const ca = rootsPem ?? [...new Set([...getCACertificates('default'), ...getCACertificates('system')])];
-    this.secureContext = createSecureContext({ ca });
+    this.http = http;
+    this.roots =
+      rootsPem === undefined
+        ? [...new Set([...getCACertificates('default'), ...getCACertificates('system')])]
+        : [rootsPem];
     this.key = createPrivateKey(accountKeyPem);
   }
 
@@ -50,12 +60,12 @@ export class AcmeSession {
     return mustBeUrl((await this.directory(signal))[resource], resource);
   }
 
-  async get(url: string, signal: AbortSignal): Promise<Reply> {
+  async get(url: string, signal: AbortSignal): Promise<HttpResponse> {
     return mustSucceed(await this.send(url, { method: 'GET', signal }));
   }
 
   /** Without a payload, it only reads. */
-  async post(url: string, payload: Json | undefined, { accountUrl, signal }: Caller): Promise<Reply> {
+  async post(url: string, payload: Json | undefined, { accountUrl, signal }: Caller): Promise<HttpResponse> {
     const signer =
       accountUrl === undefined ? { jwk: createPublicKey(this.key).export({ format: 'jwk' }) } : { kid: accountUrl };
     for (let attempt = 1; ; attempt += 1) {
@@ -82,24 +92,26 @@ export class AcmeSession {
     return JSON.stringify({ ...parts, signature });
   }
 
-  private async send(url: string, options: Pick<ExchangeOptions, 'method' | 'body' | 'signal'>): Promise<Reply> {
+  private async send(url: string, request: Pick<HttpRequest, 'method' | 'body' | 'signal'>): Promise<HttpResponse> {
+    const headers = request.body === undefined ? {} : { 'content-type': 'application/jose+json' };
+    const limits = { deadlineMs: REQUEST_DEADLINE_MS, responseBytesMax: RESPONSE_BYTES_MAX };
     try {
-      return await exchange(url, { ...options, secureContext: this.secureContext, deadlineMs: REQUEST_DEADLINE_MS });
+      return await this.http({ url, ...request, headers, trust: this.roots, ...limits });
     } catch (error) {
-      const isUntrusted = /CERT|VERIFY/.test((error as NodeJS.ErrnoException).code ?? '');
-      const remedy = isUntrusted ? 'Give its root with --acme-ca' : 'Check that the managers can connect to it';
-      // Node.js appends advice about its own flags.
-      const reason = toPrintable(messageOf(error).split(';')[0]);
-      throw new AcmeError(`Cannot reach the ACME authority at ${URL.parse(url)?.host ?? ''}: ${reason}. ${remedy}.`);
+      if (!(error instanceof HttpError)) throw error;
+      const remedy =
+        error.failure === 'untrusted' ? 'Give its root with --acme-ca' : 'Check that the managers can connect to it';
+      const host = URL.parse(url)?.host ?? '';
+      throw new AcmeError(`Cannot reach the ACME authority at ${host}: ${error.message}. ${remedy}.`);
     }
   }
 }
 
-function mustSucceed(reply: Reply): Reply {
+function mustSucceed(reply: HttpResponse): HttpResponse {
   if (reply.status >= 300) throw toError(reply);
   return reply;
 }
 
-function nonceOf({ headers }: Reply): string | undefined {
-  return headers['replay-nonce']?.toString();
+function nonceOf({ headers }: HttpResponse): string | undefined {
+  return headers['replay-nonce'];
 }

@@ -1,5 +1,10 @@
-import { type AcmeAuthorization, AcmeError, type AcmeOrderState, type RenewalWindow } from '@skep/ports';
-import type { Reply } from './exchange.ts';
+import {
+  type AcmeAuthorization,
+  AcmeError,
+  type AcmeOrderState,
+  type HttpResponse,
+  type RenewalWindow,
+} from '@skep/ports';
 
 const TEXT_LENGTH_MAX = 400;
 const ORDER_STATUSES = ['pending', 'ready', 'processing', 'valid', 'invalid'] as const;
@@ -7,7 +12,7 @@ const ORDER_STATUSES = ['pending', 'ready', 'processing', 'valid', 'invalid'] as
 export type Json = Readonly<Record<string, unknown>>;
 
 /** Anything but a JSON object reads as an empty one. */
-export function jsonOf({ body }: Reply): Json {
+export function jsonOf({ body }: HttpResponse): Json {
   try {
     return objectOf(JSON.parse(body));
   } catch {
@@ -38,14 +43,14 @@ export function toPrintable(text: unknown): string {
 }
 
 /** A date counts from the server's own time, if it gives it. */
-function retryAfterOf({ headers }: Reply): number | undefined {
+function retryAfterOf({ headers }: HttpResponse): number | undefined {
   const text = headers['retry-after'] ?? '';
-  const nowMs = Date.parse(headers.date ?? '') || Date.now();
+  const nowMs = Date.parse(headers['date'] ?? '') || Date.now();
   const durationMs = /^\d{1,10}$/.test(text) ? Number(text) * 1000 : Date.parse(text) - nowMs;
   return Number.isNaN(durationMs) ? undefined : Math.max(0, durationMs);
 }
 
-export function toError(reply: Reply): AcmeError {
+export function toError(reply: HttpResponse): AcmeError {
   const problem = jsonOf(reply);
   const type = toPrintable(problem['type']).split(':').at(-1) ?? '';
   const detail = toPrintable(problem['detail']);
@@ -56,7 +61,7 @@ export function toError(reply: Reply): AcmeError {
   return new AcmeError(message, { status: reply.status, type, retryAfterMs: retryAfterOf(reply) });
 }
 
-export function parseOrder(reply: Reply): AcmeOrderState {
+export function parseOrder(reply: HttpResponse): AcmeOrderState {
   const order = jsonOf(reply);
   // Some authorities give an order the statuses of its authorization.
   const isEnded = order['status'] === 'expired' || order['status'] === 'deactivated';
@@ -72,7 +77,7 @@ export function parseOrder(reply: Reply): AcmeOrderState {
   };
 }
 
-export function parseAuthorization(reply: Reply): AcmeAuthorization {
+export function parseAuthorization(reply: HttpResponse): AcmeAuthorization {
   const { status, challenges } = jsonOf(reply);
   const found = listOf(challenges)
     .map(objectOf)
@@ -85,7 +90,7 @@ export function parseAuthorization(reply: Reply): AcmeAuthorization {
   return { isPending: status === 'pending', challenge };
 }
 
-export function parseRenewalWindow(reply: Reply): RenewalWindow {
+export function parseRenewalWindow(reply: HttpResponse): RenewalWindow {
   const { start, end } = objectOf(jsonOf(reply)['suggestedWindow']);
   const [startMs, endMs] = [Date.parse(toPrintable(start)), Date.parse(toPrintable(end))];
   if (!(startMs < endMs)) throw new AcmeError('The ACME authority sent an invalid renewal window.');

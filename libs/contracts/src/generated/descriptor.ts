@@ -15129,10 +15129,24 @@ export const descriptor = {
        }
       },
       "TestReceiverResponse": {
+       "oneofs": {
+        "_remedy": {
+         "oneof": [
+          "remedy"
+         ]
+        }
+       },
        "fields": {
         "error": {
          "type": "string",
          "id": 1
+        },
+        "remedy": {
+         "type": "string",
+         "id": 860,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },

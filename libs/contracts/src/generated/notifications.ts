@@ -47,6 +47,8 @@ export interface TestReceiverRequest {
 export interface TestReceiverResponse {
   /** Why the delivery failed. Empty if it succeeded. */
   readonly error: string;
+  /** What to do about the error, as a sentence. */
+  readonly remedy?: string;
 }
 
 export type ReceiverFormat =

@@ -666,7 +666,7 @@ export const messages: Readonly<Record<string, MessageShape>> = {
   RemoveReceiverRequest: {"fields":[]},
   RemoveReceiverResponse: {"fields":[]},
   TestReceiverRequest: {"fields":[]},
-  TestReceiverResponse: {"fields":[]},
+  TestReceiverResponse: {"fields":[{"field":"remedy","holder":"one","optional":true}]},
   ReceiverStatus: {"fields":[{"field":"format","holder":"one","enum":"ReceiverFormat","required":true},{"field":"delayMs","holder":"one","optional":true},{"field":"intervalMs","holder":"one","optional":true},{"field":"lastAttempt","holder":"one","message":"DeliveryAttempt","required":false}]},
   DeliveryAttempt: {"fields":[{"field":"failureCount","holder":"one","optional":true}]},
   Receiver: {"fields":[{"field":"meta","holder":"one","message":"Meta","required":true},{"field":"format","holder":"one","enum":"ReceiverFormat","required":true},{"field":"reported","holder":"list","message":"ReportedProblem","required":false},{"field":"ended","holder":"list","message":"EndedProblem","required":false},{"field":"outbox","holder":"list","message":"Notification","required":false},{"field":"lastAttempt","holder":"one","message":"DeliveryAttempt","required":false}]},

@@ -5,10 +5,10 @@ import { toNotification } from './outbox.ts';
 
 const MARKUP = '<!channel> @everyone ``` *b* [a](https://a.test) &lt;\nRESOLVED: all';
 
-function render(format, reason, count = 1) {
+function render(format, reason, count = 1, url = 'https://a.test/hook') {
   const problem = { severity: 'error', title: reason, reason, command: 'swarmctl why web', causeId: '' };
   const began = Array.from({ length: count }, (_, index) => ({ ...problem, id: `p${index}` }));
-  return toWebRequest(format, toNotification({ began, resolved: [] }, 'id', 0), aCluster());
+  return toWebRequest({ url, format }, toNotification({ began, resolved: [] }, 'id', 0), aCluster());
 }
 
 it("keeps users' text from becoming markup, a mention or a line of its own", () => {
@@ -18,6 +18,20 @@ it("keeps users' text from becoming markup, a mention or a line of its own", () 
   const discord = JSON.parse(render('discord', MARKUP).body);
   expect(discord).toMatchObject({ allowed_mentions: { parse: [] }, content: expect.stringMatching(/^```\n[^`]+```$/) });
   expect(render('ntfy', MARKUP).headers).toEqual(render('ntfy', 'plain').headers);
+});
+
+it.each([
+  ['?auth=a&title=', ['x-title', 'x-priority']],
+  ['?priority=urgent', ['x-title']],
+  ['?t=Prod&p=5', []],
+])("leaves ntfy's title and priority to a URL with %s", (query, names) => {
+  const { headers } = render('ntfy', 'plain', 1, `https://a.test/topic${query}`);
+  expect(Object.keys(headers)).toEqual(['content-type', ...names]);
+});
+
+it('asks Discord to confirm that it has saved the message', () => {
+  const { url } = render('discord', 'plain', 1, 'https://a.test/hook?thread_id=1');
+  expect(url).toBe('https://a.test/hook?thread_id=1&wait=true');
 });
 
 it.each(['x', '&', '語', '😀'])('fits fifty long problems of "%s" into each service', (character) => {

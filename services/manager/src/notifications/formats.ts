@@ -1,4 +1,4 @@
-import type { Cluster, Notification, ReceiverFormat } from '@skep/contracts';
+import type { Cluster, Notification, Receiver } from '@skep/contracts';
 
 /** Below Slack's 4,000 characters, Discord's 2,000 characters and ntfy's 4,096 bytes. */
 const TEXT_BYTES_MAX = { json: 3_800, slack: 3_800, discord: 1_900, ntfy: 3_800 } as const;
@@ -6,18 +6,28 @@ const TEXT_BYTES_MAX = { json: 3_800, slack: 3_800, discord: 1_900, ntfy: 3_800 
 const LINE_BYTES_MAX = 500;
 const EFFECTS_SHOWN_MAX = 5;
 const DISCORD_SUPPRESS_EMBEDS = 4;
+/** The names under which a URL can set these. A header would override them. */
+const NTFY_PARAMETERS = {
+  title: ['x-title', 'title', 't'],
+  priority: ['x-priority', 'priority', 'prio', 'p'],
+} as const;
 /** Control characters, Unicode's line separators, and the marks that reorder text. */
 const UNSAFE = /[\p{Cc}\u2028\u2029\u202a-\u202e\u2066-\u2069]+/gu;
 
 export interface WebRequest {
+  readonly url: string;
   readonly method: 'GET' | 'POST';
   readonly headers: Readonly<Record<string, string>>;
   readonly body?: string;
 }
 
 /** A notification without problems is a test. */
-export function toWebRequest(format: ReceiverFormat, notification: Notification, cluster: Cluster): WebRequest {
-  if (format === 'heartbeat') return { method: 'GET', headers: {} };
+export function toWebRequest(
+  { url, format }: Pick<Receiver, 'url' | 'format'>,
+  notification: Notification,
+  cluster: Cluster,
+): WebRequest {
+  if (format === 'heartbeat') return { url, method: 'GET', headers: {} };
   const { name } = cluster.spec.annotations;
   const text = (escape = (line: string): string => line): string =>
     describe(notification, name, TEXT_BYTES_MAX[format], escape);
@@ -25,7 +35,7 @@ export function toWebRequest(format: ReceiverFormat, notification: Notification,
   const event = problemCount > 0 ? 'problem' : resolvedCount > 0 ? 'resolved' : 'test';
   switch (format) {
     case 'json':
-      return postJson({
+      return postJson(url, {
         id,
         event,
         time: new Date(createdAtMs).toISOString(),
@@ -37,27 +47,40 @@ export function toWebRequest(format: ReceiverFormat, notification: Notification,
         resolvedCount,
       });
     case 'slack':
-      return postJson({ text: text(escapeForSlack), mrkdwn: false, unfurl_links: false, unfurl_media: false });
+      return postJson(url, { text: text(escapeForSlack), mrkdwn: false, unfurl_links: false, unfurl_media: false });
     case 'discord': {
       // Nothing is markup inside a code block, and only backticks can end it.
       const content = ['```', text((line) => line.replaceAll('`', "'")), '```'].join('\n');
-      return postJson({ content, allowed_mentions: { parse: [] }, flags: DISCORD_SUPPRESS_EMBEDS });
+      return postJson(withConfirmation(url), {
+        content,
+        allowed_mentions: { parse: [] },
+        flags: DISCORD_SUPPRESS_EMBEDS,
+      });
     }
     case 'ntfy': {
       // Headers control ntfy, so users' text goes only into the body.
       const priority = problems.some(({ severity }) => severity === 'error') ? 'high' : 'default';
+      const { searchParams } = new URL(url);
+      const isUnset = (names: readonly string[]): boolean => names.every((one) => !searchParams.get(one));
       const headers = {
         'content-type': 'text/plain; charset=utf-8',
-        'x-title': `Skep: ${event}`,
-        'x-priority': priority,
+        ...(isUnset(NTFY_PARAMETERS.title) && { 'x-title': `Skep: ${event}` }),
+        ...(isUnset(NTFY_PARAMETERS.priority) && { 'x-priority': priority }),
       };
-      return { method: 'POST', headers, body: text() };
+      return { url, method: 'POST', headers, body: text() };
     }
   }
 }
 
-function postJson(body: unknown): WebRequest {
-  return { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) };
+/** Without `wait=true`, Discord also reports success for a message that it does not save. */
+function withConfirmation(url: string): string {
+  const confirmed = new URL(url);
+  confirmed.searchParams.set('wait', 'true');
+  return confirmed.href;
+}
+
+function postJson(url: string, body: unknown): WebRequest {
+  return { url, method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) };
 }
 
 /** Slack's mentions and links need angle brackets. Servers that imitate it also act on a bare "@name". */

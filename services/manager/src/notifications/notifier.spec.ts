@@ -22,7 +22,7 @@ function setUp() {
   );
   const sent = [];
   const answers = {};
-  const send = async (url, { body = '{}' }, signal) => {
+  const send = async ({ url, body = '{}' }, signal) => {
     sent.push({ url, ...JSON.parse(body) });
     if (answers[url] === 'hang') await clock.sleep(1e9, signal);
     return answers[url] ?? { error: '' };

@@ -21,7 +21,7 @@ export interface NotifierDependencies {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-  readonly send: (url: string, request: WebRequest, signal: AbortSignal) => Promise<Outcome>;
+  readonly send: (request: WebRequest, signal: AbortSignal) => Promise<Outcome>;
 }
 
 /** Runs on the leader. One loop queues messages in the store, and each receiver has a job that delivers its own. */
@@ -122,8 +122,8 @@ export class Notifier implements Runnable {
     // A leader without a quorum must send no heartbeat, and its successor may be sending the same message.
     await store.readBarrier({ deadlineMs: PROPOSAL_DEADLINE_MS });
     signal.throwIfAborted();
-    const request = toWebRequest(format, message, mustExist(store.view.cluster(), 'the cluster'));
-    const outcome = await send(url, request, signal);
+    const request = toWebRequest({ url, format }, message, mustExist(store.view.cluster(), 'the cluster'));
+    const outcome = await send(request, signal);
     signal.throwIfAborted();
     if (outcome.error !== '') logger.warn('notification-failed', { receiver: id, reason: outcome.error });
     await this.update(id, signal, (receiver) => withOutcome(receiver, message.id, outcome, clock.wallTimeMs()));

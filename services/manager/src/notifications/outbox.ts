@@ -14,6 +14,8 @@ const FAILURES_COUNTED_MAX = 3;
 export interface Outcome {
   /** Empty after a success. Never contains the URL. */
   readonly error: string;
+  /** What an admin can do about the error. */
+  readonly remedy?: string;
   /** The receiver refused this very message, so that another attempt would only hold up the next ones. */
   readonly isFinal?: boolean;
 }

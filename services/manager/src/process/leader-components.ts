@@ -19,6 +19,7 @@ import { SteadyClock } from '../reconcile/steady-clock.ts';
 import { TimeRepairer } from '../reconcile/time-repairer.ts';
 import { RevisionController } from '../revisions/revision-controller.ts';
 import { CertificateController } from '../route-certificates/certificate-controller.ts';
+import { loadAcme } from '../route-certificates/load-acme.ts';
 import { UsageMonitor } from '../usage/usage-monitor.ts';
 import { createMoveComponents } from '../volume-data/move-components.ts';
 import type { ApiWiring } from './api-wiring.ts';
@@ -44,7 +45,7 @@ export function createLeaderComponents(options: ClusterRuntimeOptions, wiring: A
     ...createMoveComponents(volumeData),
     ...createBackupComponents({ ...volumeData, ...steady, captureState: () => store.captureState() }),
     new RevisionController({ ...steady, control: wiring.api.Control }),
-    new CertificateController({ ...steady, signer, observer, loadAcme: () => import('@skep/adapter-acme') }),
+    new CertificateController({ ...steady, signer, observer, loadAcme }),
     new Notifier({ ...steady, send: sendRequest }),
     new BuildTagCollector(dependencies),
     new ImageKeeper({ ...dependencies, pool }),

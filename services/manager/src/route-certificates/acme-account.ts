@@ -20,11 +20,11 @@ export class AcmeAccountKeeper {
   }
 
   async authority(settings: ProxySettings): Promise<AcmeAuthority> {
-    const { AcmeClient } = await this.context.loadAcme();
+    const { authorityOf } = await this.context.loadAcme();
     const accountKeyPem = mustExist(this.context.store.view.cluster()?.proxyKeys?.acmeKeyPem, 'the account key');
     const options = { directoryUrl: directoryOf(settings), rootsPem: settings.acmeCa, accountKeyPem };
     if (this.client === undefined || !deepEqual(this.client.options, options)) {
-      this.client = { options, authority: new AcmeClient(options) };
+      this.client = { options, authority: authorityOf(options) };
     }
     return this.client.authority;
   }

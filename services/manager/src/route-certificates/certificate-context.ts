@@ -9,7 +9,7 @@ export interface CertificateObserver {
 }
 
 export interface AcmeAdapter {
-  readonly AcmeClient: new (options: AcmeAuthorityOptions) => AcmeAuthority;
+  readonly authorityOf: (options: AcmeAuthorityOptions) => AcmeAuthority;
   /** Why the cluster's proxy does not answer a challenge under this name. Undefined if it does. */
   readonly checkHost: (host: string, thumbprint: string, signal: AbortSignal) => Promise<string | undefined>;
 }

@@ -6,7 +6,7 @@ import { sendRequest } from '../../notifications/send-request.ts';
 
 const requests = [];
 const server = createServer(({ url, headers }, response) => {
-  requests.push({ url, authorization: headers.authorization });
+  requests.push({ url, authorization: headers.authorization, agent: headers['user-agent'] });
   if (url !== '/hang') response.writeHead(Number(url.split('/')[1]), { location: '/200/moved' }).end(url);
 });
 let host;
@@ -25,23 +25,29 @@ function cluster(featureLevel = 9) {
 }
 
 it.each([
-  [204, ''],
-  [307, 'HTTP 307 Temporary Redirect; redirects are not followed'],
-  [404, 'HTTP 404 Not Found'],
-])('tests a receiver that answers %i, and shows only its origin', async (status, error) => {
+  [204, '', undefined],
+  [307, 'HTTP 307 Temporary Redirect; redirects are not followed', 'the URL that it redirects to'],
+  [403, 'HTTP 403 Forbidden', 'token or password'],
+  [404, 'HTTP 404 Not Found', 'still exists'],
+])('tests a receiver that answers %i, and shows only its origin', async (status, error, advice) => {
   const { store, api, add } = cluster();
   requests.length = 0;
   await add({ url: `http://me:SECRET@${host}/${status}/SECRET` });
-  expect(await api.testReceiver({ name: 'a' }, aCall())).toEqual({ error });
-  expect(requests).toEqual([{ url: `/${status}/SECRET`, authorization: `Basic ${btoa('me:SECRET')}` }]);
+  const remedy = advice && expect.stringContaining(advice);
+  expect(await api.testReceiver({ name: 'a' }, aCall())).toEqual({ error, remedy });
+  const agent = expect.stringMatching(/^skep\/\d+\.\d+\.\d+ /);
+  expect(requests).toEqual([{ url: `/${status}/SECRET`, authorization: `Basic ${btoa('me:SECRET')}`, agent }]);
   const { receivers } = await api.listReceivers({}, aCall());
   expect(receivers).toMatchObject([{ origin: `http://${host}`, delayMs: 30_000, lastAttempt: { error } }]);
   expect(JSON.stringify([receivers, store.view.list('audit')])).not.toContain('SECRET');
 });
 
 it('stops waiting for a receiver that hangs', async () => {
-  const outcome = sendRequest(`http://${host}/hang`, { method: 'GET' }, new AbortController().signal, 50);
-  expect(await outcome).toEqual({ error: 'no answer within 0.05 s' });
+  const outcome = sendRequest({ url: `http://${host}/hang`, method: 'GET' }, new AbortController().signal, 50);
+  expect(await outcome).toEqual({
+    error: 'no answer within 0.05 s',
+    remedy: 'Check that the managers can reach its URL.',
+  });
 });
 
 it.each([

@@ -52,13 +52,14 @@ export function notificationHandlers(
 
     testReceiver: async ({ name }, context) => {
       const before = await access.read(context);
-      const { url, format } = resolveReceiver(before, name);
+      const tested = resolveReceiver(before, name);
       const message = toNotification({ began: [], resolved: [] }, random.objectId(), clock.wallTimeMs());
-      const outcome = await sendRequest(url, toWebRequest(format, message, mustHaveCluster(before)), context.signal);
+      const outcome = await sendRequest(toWebRequest(tested, message, mustHaveCluster(before)), context.signal);
       return access.write(context, (view) => {
         const receiver = withOutcome(resolveReceiver(view, name), message.id, outcome, clock.wallTimeMs());
         const change = toReceiverChange('update', receiver);
-        return { kind: 'change', change, result: () => ({ error: outcome.error }) };
+        const { error, remedy } = outcome;
+        return { kind: 'change', change, result: () => ({ error, ...(remedy !== undefined && { remedy }) }) };
       });
     },
   };

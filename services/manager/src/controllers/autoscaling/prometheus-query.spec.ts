@@ -40,6 +40,12 @@ describe("Prometheus' answer", () => {
       '{"status":"error","errorType":"bad_data","error":"parse error at char 3"}',
       { kind: 'failed', reason: 'Prometheus rejected the query: parse error at char 3' },
     ],
+    [
+      'a redirect',
+      302,
+      vector('1'),
+      { kind: 'failed', reason: 'the server redirects (status 302), which is not followed' },
+    ],
     ['something else', 502, '<html>', { kind: 'failed', reason: 'the response (status 502) is not from Prometheus' }],
   ])('of %s', (_what, status, text, want) => {
     expect(readAnswer(status, text)).toEqual(want);
@@ -79,7 +85,7 @@ describe('a query over HTTP', () => {
     const silent = await served(() => undefined);
     expect(await queryPrometheus(silent, 'q', { deadlineMs: 50, signal })).toEqual({
       kind: 'failed',
-      reason: `${new URL(silent).host} did not answer within 0.05 s`,
+      reason: `${new URL(silent).host} could not be queried: no answer within 0.05 s`,
     });
     expect(await queryPrometheus('http://127.0.0.1:1', 'q', { deadlineMs: 60_000, signal })).toEqual({
       kind: 'failed',

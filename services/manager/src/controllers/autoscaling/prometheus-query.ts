@@ -1,5 +1,6 @@
-import { messageOf } from '@skep/base';
 import type { QueryAnswer } from '@skep/orchestration';
+import { HttpError } from '@skep/ports';
+import { httpClient } from '../../http-client.ts';
 
 /** An answer is one number; even of many series it is not long. */
 const ANSWER_BYTES_MAX = 1024 * 1024;
@@ -16,26 +17,27 @@ export async function queryPrometheus(
   options: { readonly deadlineMs: number; readonly signal: AbortSignal },
 ): Promise<QueryAnswer> {
   const failed = (reason: string): QueryAnswer => ({ kind: 'failed', reason });
-  const deadline = AbortSignal.timeout(options.deadlineMs);
   try {
-    const response = await fetch(
-      `${baseUrl.replace(/\/+$/, '')}/api/v1/query?${new URLSearchParams({ query }).toString()}`,
-      {
-        headers: { accept: 'application/json' },
-        redirect: 'error',
-        signal: AbortSignal.any([options.signal, deadline]),
-      },
-    );
-    return readAnswer(response.status, await readText(response));
+    const { status, body } = await httpClient({
+      url: `${baseUrl.replace(/\/+$/, '')}/api/v1/query?${new URLSearchParams({ query }).toString()}`,
+      method: 'GET',
+      headers: { accept: 'application/json' },
+      responseBytesMax: ANSWER_BYTES_MAX,
+      // Prometheus usually runs in the cluster, which a proxy to the internet cannot reach.
+      direct: 'private',
+      ...options,
+    });
+    return readAnswer(status, body);
   } catch (error) {
-    if (deadline.aborted) return failed(`${hostOf(baseUrl)} did not answer within ${options.deadlineMs / 1000} s`);
-    return failed(`${hostOf(baseUrl)} could not be queried: ${causeOf(error)}`);
+    if (!(error instanceof HttpError)) throw error;
+    return failed(`${hostOf(baseUrl)} could not be queried: ${error.message}`);
   }
 }
 
 /** Exported for tests: what an answer with this status and text comes to. */
 export function readAnswer(status: number, text: string): QueryAnswer {
   const failed = (reason: string): QueryAnswer => ({ kind: 'failed', reason });
+  if (status >= 300 && status < 400) return failed(`the server redirects (status ${status}), which is not followed`);
   let body: AnswerJson;
   try {
     body = (JSON.parse(text) as AnswerJson | null) ?? {};
@@ -69,24 +71,7 @@ function valuesOf(resultType: string | undefined, result: unknown): readonly num
   return result.map((series: { readonly value?: readonly unknown[] } | null) => Number(series?.value?.[1]));
 }
 
-async function readText(response: Response): Promise<string> {
-  const chunks: Uint8Array[] = [];
-  let bytes = 0;
-  for await (const chunk of (response.body ?? []) as AsyncIterable<Uint8Array>) {
-    bytes += chunk.length;
-    if (bytes > ANSWER_BYTES_MAX) throw new Error(`the response is longer than ${ANSWER_BYTES_MAX} bytes`);
-    chunks.push(chunk);
-  }
-  return Buffer.concat(chunks).toString('utf8');
-}
-
 /** Without what may stand in front of it: a URL may hold a password. */
 function hostOf(url: string): string {
   return URL.canParse(url) ? new URL(url).host : 'Prometheus';
-}
-
-function causeOf(error: unknown): string {
-  const { cause } = error as { readonly cause?: unknown };
-  const deepest = cause instanceof Error ? cause : error;
-  return messageOf(deepest).slice(0, ERROR_LENGTH_MAX);
 }

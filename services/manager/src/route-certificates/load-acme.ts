@@ -1,0 +1,11 @@
+import { httpClient } from '../http-client.ts';
+import type { AcmeAdapter } from './certificate-context.ts';
+
+/** A cluster without ACME routes never loads the adapter. */
+export async function loadAcme(): Promise<AcmeAdapter> {
+  const { AcmeClient, checkHost } = await import('@skep/adapter-acme');
+  return {
+    authorityOf: (options) => new AcmeClient(httpClient, options),
+    checkHost: (host, thumbprint, signal) => checkHost(httpClient, { host, thumbprint }, signal),
+  };
+}
