@@ -49,7 +49,7 @@ export function validateProxySettings(settings: ProxySettings): readonly SpecPro
   const list = new ProblemList();
   const { email, acmeDirectory, acmeCa, constraints, drainTimeoutMs, dashboard } = settings;
   const isEmail = email.length <= HOST_LENGTH_MAX && /^[\w.+'-]+@[A-Za-z0-9.-]+$/.test(email);
-  list.check(email === '' || isEmail, 'email', email, 'an address such as admin@example.com');
+  list.check(email === '' || isEmail, 'email', email, 'an address of the form NAME@DOMAIN');
   if (acmeDirectory !== undefined) {
     const isUrl = /^https:\/\/[\w.:[\]-]+(\/[!-~]{0,1000})?$/.test(acmeDirectory);
     list.check(isUrl, 'acmeDirectory', acmeDirectory, 'an https:// URL without a user name');
