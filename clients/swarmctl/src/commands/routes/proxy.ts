@@ -33,7 +33,7 @@ Run it again to change a setting. A flag that you leave out keeps its value, and
 Ordering a certificate means that you accept the terms of service of the ACME authority, by default Let's Encrypt.
 
 Examples:
-  swarmctl proxy enable --email admin@example.com
+  swarmctl proxy enable --email YOUR_ADDRESS
   swarmctl proxy enable --constraint node.labels.edge==true --dashboard skep.example.com
   swarmctl proxy enable --constraint ''`;
 
