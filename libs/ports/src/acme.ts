@@ -71,10 +71,15 @@ export class AcmeError extends Error {
     this.details = details;
   }
 
+  /** Not a verdict: Let's Encrypt reads from replicas, which may not yet have what it has just created. */
+  get isNotFound(): boolean {
+    return this.details.status === 404;
+  }
+
   /** Whether the authority has rejected the request itself, so that repeating it cannot help. */
   get isRejection(): boolean {
     const { status = 0, type = '' } = this.details;
-    const isTemporary = [408, 429].includes(status) || ['rateLimited', 'badNonce'].includes(type);
+    const isTemporary = [404, 408, 429].includes(status) || ['rateLimited', 'badNonce'].includes(type);
     return status >= 400 && status < 500 && !isTemporary;
   }
 }

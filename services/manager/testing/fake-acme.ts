@@ -15,6 +15,7 @@ interface FakeOrder {
   readonly directory: string;
   readonly replaces: string | undefined;
   status: AcmeOrderState['status'];
+  wasValidated?: boolean;
   chainPem?: string;
 }
 
@@ -30,6 +31,8 @@ export class FakeAcme {
   readonly failures = new Map<string, AcmeError>();
   checkProblem: string | undefined;
   validationProblem = '';
+  /** The status of a challenge whose validation has failed. Unless it is invalid, the order stays open. */
+  failedChallenge: 'invalid' | 'pending' | 'processing' = 'invalid';
   window: RenewalWindow | undefined;
   private readonly clock: Clock;
 
@@ -67,11 +70,15 @@ export class FakeAcme {
       readAuthorization: (url) =>
         this.call('readAuthorization', () => {
           const isPending = at(url).status === 'pending';
-          return { isPending, challenge: { url, isPending, problem: this.validationProblem } };
+          const problem = at(url).wasValidated === true ? this.validationProblem : '';
+          const isRetried = problem !== '' && this.failedChallenge === 'processing';
+          return { isPending, challenge: { url, isPending: isPending && !isRetried, problem } };
         }),
       startChallenge: (url) =>
         this.call('startChallenge', () => {
-          at(url).status = this.validationProblem === '' ? 'ready' : 'invalid';
+          at(url).wasValidated = true;
+          if (this.validationProblem === '') at(url).status = 'ready';
+          else if (this.failedChallenge === 'invalid') at(url).status = 'invalid';
         }),
       finalize: (url, requestDer) => this.call('finalize', () => this.issue(at(url), requestDer)),
       download: (url) => this.call('download', () => at(url).chainPem ?? ''),

@@ -1,5 +1,5 @@
 // Certificates of routes, from a real ACME authority to a client of each node's HAProxy.
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { buildTestImage, eventually, LabCluster } from '@skep/testing';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { selfSigned, startDns, startPebble } from './pebble.ts';
@@ -10,6 +10,7 @@ const WITH_HOSTS_FILE = 'mount --bind "$0" /etc/hosts && exec "$@"';
 let cluster: LabCluster;
 let dns;
 let pebble;
+let forwardProxy;
 
 const swarmctl = (...args) => cluster.mustSwarmctl(args);
 const addRoute = (route) => swarmctl('service', 'update', '--detach', '--route-add', route, 'web');
@@ -20,10 +21,15 @@ beforeAll(async () => {
   const { client, managers, workers } = cluster;
   // The leader's check and the authority's validation arrive at different nodes.
   const hostsFile = `${client.directory}/hosts`;
-  writeFileSync(hostsFile, `127.0.0.1 localhost\n${workers[0].host.address} app.test slow.test\n`);
+  writeFileSync(hostsFile, `127.0.0.1 localhost\n${workers[0].host.address} app.test slow.test late.test\n`);
+  writeFileSync(`${client.directory}/tinyproxy.conf`, 'Port 3128\nLogLevel Connect\n');
+  forwardProxy = await client.spawn(['stdbuf', '-oL', 'tinyproxy', '-d', '-c', `${client.directory}/tinyproxy.conf`], {
+    what: 'tinyproxy',
+  });
+  const environment = { https_proxy: `${client.address}:3128`, http_proxy: `${client.address}:3128`, no_proxy: '' };
   const restart = async (manager) => {
     await manager.stop();
-    await manager.start({}, ['unshare', '--mount', 'sh', '-c', WITH_HOSTS_FILE, hostsFile]);
+    await manager.start(environment, ['unshare', '--mount', 'sh', '-c', WITH_HOSTS_FILE, hostsFile]);
   };
   [dns, pebble] = await Promise.all([
     startDns(client, workers[1].host.address),
@@ -77,6 +83,12 @@ it('serves three nodes with one order, and keeps the certificate for a route tha
   expect(await swarmctl('cluster', 'inspect')).not.toMatch(/PRIVATE KEY|proxyKeys/);
 });
 
+it("reaches the authority through the managers' HTTP proxy, but checks the host directly", () => {
+  const log = readFileSync(forwardProxy.logFile, 'utf8');
+  expect(log).toContain(`CONNECT ${cluster.client.address}:14000`);
+  expect(log).not.toContain('app.test');
+});
+
 it('finishes the order of a leader that is killed in the middle of it', async () => {
   const nodes = await cluster.swarmctlJson(['node', 'ls']);
   const leader = cluster.node(nodes.find(({ manager }) => manager?.leader).description.hostname);
@@ -93,11 +105,25 @@ it('finishes the order of a leader that is killed in the middle of it', async ()
   expect(pebble.counts()).toEqual({ accounts: 1, orders: 2, certificates: 2 });
 });
 
+it('orders again on request after a refusal, but not for a valid certificate', async () => {
+  const setAddress = (action, body) =>
+    cluster.client.exec(['curl', '--noproxy', '*', '--data', JSON.stringify(body), `http://127.0.0.1:8055/${action}`]);
+  await setAddress('add-a', { host: 'late.test', addresses: [cluster.client.address] });
+  await addRoute('late.test:80');
+  const isRefused = async () => (await swarmctl('route', 'ls')).includes('refused the order');
+  await eventually(isRefused, { ...WAIT, what: 'a refusal' });
+  await setAddress('clear-a', { host: 'late.test' });
+  expect(await swarmctl('route', 'retry', 'late.test')).toContain('Ordering a certificate for late.test');
+  await servedSerial('late.test', pebble.rootFile);
+  const again = await cluster.swarmctl(['route', 'retry', 'late.test']);
+  expect(again).toMatchObject({ code: 1, stderr: expect.stringContaining('has a valid certificate') });
+});
+
 it('moves to another authority, and renews its short-lived certificates', async () => {
   const shortLived = await startPebble(cluster.client, 14002, 15);
   await swarmctl('proxy', 'enable', ...shortLived.flags);
   const first = await servedSerial('app.test', shortLived.rootFile);
   const isRenewed = async () => (await servedSerial('app.test', shortLived.rootFile)) !== first;
   await eventually(isRenewed, { ...WAIT, what: 'a renewal' });
-  expect(pebble.counts().orders).toBe(2);
+  expect(pebble.counts().orders).toBe(4);
 });

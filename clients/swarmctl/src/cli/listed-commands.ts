@@ -30,7 +30,7 @@ const LISTED_COMMANDS = {
   ],
   'Resource commands:': [
     ['network', 'Manage networks'],
-    ['route', "Show services' domain names"],
+    ['route', "Show services' domain names, and retry their certificates"],
     ['proxy', 'Manage the HTTPS proxy that serves routes'],
     ['secret', 'Manage secrets'],
     ['config', 'Manage configs'],

@@ -128,7 +128,7 @@ async function unlessRejected(request: Promise<HttpResponse>): Promise<HttpRespo
   try {
     return await request;
   } catch (error) {
-    if (error instanceof AcmeError && error.isRejection) return undefined;
+    if (error instanceof AcmeError && (error.isRejection || error.isNotFound)) return undefined;
     throw error;
   }
 }

@@ -5788,6 +5788,13 @@ export const descriptor = {
        }
       },
       "AcmeProgress": {
+       "oneofs": {
+        "_retryRequested": {
+         "oneof": [
+          "retryRequested"
+         ]
+        }
+       },
        "fields": {
         "directory": {
          "type": "string",
@@ -5813,6 +5820,13 @@ export const descriptor = {
         "renewal": {
          "type": "RenewalAdvice",
          "id": 6
+        },
+        "retryRequested": {
+         "type": "bool",
+         "id": 860,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -15542,6 +15556,26 @@ export const descriptor = {
         "ListRoutes": {
          "requestType": "ListRoutesRequest",
          "responseType": "ListRoutesResponse"
+        },
+        "RetryCertificate": {
+         "requestType": "RetryCertificateRequest",
+         "responseType": "RetryCertificateResponse"
+        }
+       }
+      },
+      "RetryCertificateRequest": {
+       "fields": {
+        "name": {
+         "type": "string",
+         "id": 1
+        }
+       }
+      },
+      "RetryCertificateResponse": {
+       "fields": {
+        "wasOrdering": {
+         "type": "bool",
+         "id": 1
         }
        }
       },

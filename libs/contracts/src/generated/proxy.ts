@@ -13,6 +13,22 @@ export interface ProxyMethods {
   readonly getProxy: Rpc<'one-one', GetProxyRequest, GetProxyResponse>;
   /** Ordered by host and path. Callers: viewers. */
   readonly listRoutes: Rpc<'one-one', ListRoutesRequest, ListRoutesResponse>;
+  /**
+   * Has the leader order a host's certificate now, without waiting for the order. NOT_FOUND if no route has the host.
+   * FAILED_PRECONDITION if it needs no order, the proxy is disabled, or a manager is too old. RESOURCE_EXHAUSTED if the
+   * authority's limits allow none yet. Callers: admins.
+   */
+  readonly retryCertificate: Rpc<'one-one', RetryCertificateRequest, RetryCertificateResponse>;
+}
+
+export interface RetryCertificateRequest {
+  /** The host of a route. */
+  readonly name: string;
+}
+
+export interface RetryCertificateResponse {
+  /** An order was already in progress, and nothing has changed. */
+  readonly wasOrdering: boolean;
 }
 
 export interface UpdateProxyRequest {

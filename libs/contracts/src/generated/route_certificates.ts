@@ -45,6 +45,8 @@ export interface AcmeProgress {
   readonly failedCheck?: FailedHostCheck;
   /** What the authority advises for the issued certificate. Unset until it has been asked. */
   readonly renewal?: RenewalAdvice;
+  /** Set by RetryCertificate until the next attempt ends, which waits for no back-off or check. Needs feature level 10. */
+  readonly retryRequested?: boolean;
 }
 
 /** Stored before the authority is asked, so that a new leader looks for the order instead of placing another. */

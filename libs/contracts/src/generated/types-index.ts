@@ -559,6 +559,8 @@ export type {
   ListRoutesResponse,
   ProxyMethods,
   ProxyNode,
+  RetryCertificateRequest,
+  RetryCertificateResponse,
   RouteStatus,
   UpdateProxyRequest,
   UpdateProxyResponse,

@@ -128,6 +128,9 @@ export const LEVEL_OF_VOLUME_COPIES = 10;
 /** A task on a down node keeps its desired state until its replacement serves, and nodes record their stalls. */
 export const LEVEL_OF_STALLS = 10;
 
+/** From this level on an admin can ask for an ACME order during its back-off, which an older leader would ignore. */
+export const LEVEL_OF_ORDER_RETRIES = 10;
+
 /** The level assumed for a member that reports none. Managers at level 1 did not report their level. */
 export const FEATURE_LEVEL_UNSAID = 1;
 

@@ -54,6 +54,7 @@ export const TEST_PACKAGES: readonly string[] = [
   'procps',
   'restic',
   'rsync',
+  'tinyproxy-bin',
 ];
 
 /** Why this machine cannot run a lab, as one sentence, or undefined if it can. */

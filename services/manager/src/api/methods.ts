@@ -229,6 +229,7 @@ export const OPERATOR_METHODS: MethodTable = {
     updateProxy: { ...WRITE, ...ADMIN, object: 'cluster' },
     getProxy: { ...VIEW, object: 'cluster', filter: messages },
     listRoutes: { ...VIEW, object: 'service', filter: filters.routeList },
+    retryCertificate: { ...WRITE, ...ADMIN, object: 'certificate' },
   },
   Problems: {
     listProblems: { ...VIEW, object: 'cluster', filter: filters.problemList },

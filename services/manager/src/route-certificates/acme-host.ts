@@ -13,6 +13,9 @@ import type { ServablePair } from './user-certificate.ts';
 import { directoryOf } from './wanted-certificates.ts';
 
 const FRACTION_STEPS = 1_000_000;
+const NOT_FOUND = 'The ACME authority cannot find the order or its certificate (status 404).';
+/** With the waits between them, a lagging authority has five minutes to find an order. */
+const NOT_FOUND_ATTEMPTS_MAX = 6;
 
 export interface AcmeHostOptions {
   readonly account: AcmeAccountKeeper;
@@ -75,13 +78,19 @@ export class AcmeHost {
     } catch (error) {
       if (!(error instanceof AcmeError) || signal.aborted) throw error;
       const { type, status, retryAfterMs } = error.details;
+      const { order, backoff } = this.progress();
+      if (error.isNotFound && order?.url !== undefined) {
+        const isGone = backoff?.error === NOT_FOUND && backoff.interruptionCount >= NOT_FOUND_ATTEMPTS_MAX;
+        return this.fail({ error: NOT_FOUND, isRefusal: isGone, retryAfterMs }, !isGone);
+      }
       const isAccountLost = type === 'accountDoesNotExist';
       if (isAccountLost) await account.forget(signal);
       // A rejected registration says nothing about the host.
       const isRefusal = error.isRejection && orders !== undefined && !isAccountLost;
-      const wasNeverPlaced = status === 429 && this.progress().order?.url === undefined;
+      const wasNeverPlaced = status === 429 && order?.url === undefined;
       const keepsOrder = !isRefusal && !isAccountLost && !wasNeverPlaced;
-      await this.fail({ error: error.message, isRefusal, retryAfterMs }, keepsOrder);
+      const remedy = type === 'invalidContact' ? ' Give another address with "swarmctl proxy enable --email".' : '';
+      await this.fail({ error: error.message + remedy, isRefusal, retryAfterMs }, keepsOrder);
     }
   }
 
@@ -118,7 +127,11 @@ export class AcmeHost {
     const { host, settings } = this.options;
     const moment = { nowMs: clock.wallTimeMs(), settingsDigest: digestOf(settings) };
     const backoff = computeBackoff(this.progress(), failure, moment);
-    await this.update(({ order, ...progress }) => ({ ...progress, ...(keepsOrder && order && { order }), backoff }));
+    await this.update(({ order, retryRequested: _, ...progress }) => ({
+      ...progress,
+      ...(keepsOrder && order && { order }),
+      backoff,
+    }));
     observer.observeAcmeAttempt('failed');
     logger.warn('acme-attempt-failed', { host, reason: failure.error, waitMs: backoff.waitMs });
   }

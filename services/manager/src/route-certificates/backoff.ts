@@ -51,6 +51,19 @@ export function backoffEndOf({ backoff }: AcmeProgress): number {
   return backoff === undefined ? 0 : backoff.failedAtMs + backoff.waitMs;
 }
 
+/** Other settings end a wait that they may have caused. */
+export function isBackingOff(progress: AcmeProgress, settingsDigest: string, nowMs: number): boolean {
+  return (progress.backoff?.settingsDigest ?? settingsDigest) === settingsDigest && backoffEndOf(progress) > nowMs;
+}
+
+/** When the back-off ends, if Retry-After or the budget of orders had a part in it. Otherwise 0. */
+export function imposedWaitEndOf(progress: AcmeProgress): number {
+  if (progress.backoff === undefined) return 0;
+  const { interruptionCount, refusalCount, waitMs, settingsDigest } = progress.backoff;
+  const isImposed = interruptionCount === 0 ? waitMs > refusalWaitMs(refusalCount) : settingsDigest === undefined;
+  return isImposed ? backoffEndOf(progress) : 0;
+}
+
 /** When an order is placed although the host's check fails. Undefined if it has not failed. */
 export function uncheckedOrderTimeOf({ backoff, failedCheck }: AcmeProgress): number | undefined {
   if (failedCheck === undefined) return undefined;

@@ -1,6 +1,7 @@
 import type { ProxyKeys, RouteCertificate } from '@skep/contracts';
 import { deepEqual, EMPTY_META } from '@skep/objects';
 import type { AcmeAuthority, AcmeAuthorityOptions, Clock, Logger, Random, Signer } from '@skep/ports';
+import type { Change } from '@skep/store';
 import { proposeUntilApplied } from '../reconcile/propose-changes.ts';
 import type { ReplicatedStore } from '../replicated-store.ts';
 
@@ -36,14 +37,21 @@ export function updateCertificate(
   update: (certificate: RouteCertificate) => RouteCertificate | undefined,
 ): Promise<void> {
   return proposeUntilApplied(context, signal, () => {
-    const kind = 'certificate';
-    const before = context.store.view.get(kind, host);
-    const object = update(before ?? emptyCertificate(host));
-    if (deepEqual(object, before)) return undefined;
-    const preconditions = [{ kind, id: host, versionIndex: before?.meta.versionIndex ?? 0 } as const];
-    if (object === undefined) return { preconditions, actions: [{ action: 'remove', kind, id: host }] };
-    return { preconditions, actions: [{ action: before === undefined ? 'create' : 'update', kind, object }] };
+    const before = context.store.view.get('certificate', host);
+    const after = update(before ?? emptyCertificate(host));
+    return deepEqual(after, before) ? undefined : toCertificateChange(host, before, after);
   });
+}
+
+export function toCertificateChange(
+  host: string,
+  before: RouteCertificate | undefined,
+  object: RouteCertificate | undefined,
+): Change {
+  const kind = 'certificate';
+  const preconditions = [{ kind, id: host, versionIndex: before?.meta.versionIndex ?? 0 } as const];
+  if (object === undefined) return { preconditions, actions: [{ action: 'remove', kind, id: host }] };
+  return { preconditions, actions: [{ action: before === undefined ? 'create' : 'update', kind, object }] };
 }
 
 export function updateKeys(

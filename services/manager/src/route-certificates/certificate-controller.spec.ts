@@ -7,6 +7,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { FakeAcme } from '../../testing/fake-acme.ts';
 import { MemoryReplicatedStore } from '../../testing/memory-replicated-store.ts';
 import { silentLogger } from '../../testing/silent-logger.ts';
+import { planRetry } from '../api/routes/retry-plan.ts';
 import { presentObject } from '../presentation.ts';
 import { CertificateController } from './certificate-controller.ts';
 import { certificateStatusOf } from './certificate-status.ts';
@@ -24,7 +25,7 @@ function setUp(...routes) {
   const acme = new FakeAcme(clock);
   const proxy = { enabled: true, email: 'a@example.com', acmeDirectory: 'https://staging.test' };
   store.seed(
-    { action: 'create', kind: 'cluster', object: { ...aCluster({ featureLevel: 9 }), proxy } },
+    { action: 'create', kind: 'cluster', object: { ...aCluster({ featureLevel: 10 }), proxy } },
     { action: 'create', kind: 'service', object: serviceWith(routes) },
   );
   const errors = [];
@@ -48,6 +49,11 @@ function setUp(...routes) {
     ...{ clock, store, acme, lead, certificate, until },
     issuedAfter: (before) => until(() => certificate()?.issued?.chainPem !== before?.chainPem),
     status: (route = APP) => certificateStatusOf(store.view, route, clock.wallTimeMs()),
+    retry: async (host = APP.host) => {
+      const plan = planRetry(store.view, host, clock.wallTimeMs());
+      if (plan.kind === 'change') store.seed(...plan.change.actions);
+      return plan.kind;
+    },
     setRoutes: (...next) => store.seed({ action: 'update', kind: 'service', object: serviceWith(next) }),
     setProxy: (change) => {
       const cluster = store.view.cluster();
@@ -126,11 +132,92 @@ describe('an ACME order', () => {
     expect(certificate().acme.order).toBeUndefined();
   });
 
+  it.each(['readOrder', 'readAuthorization', 'startChallenge', 'finalize', 'download'])(
+    'is continued after a lagging authority answers %s with 404',
+    async (call) => {
+      const { acme, issuedAfter } = setUp(APP);
+      acme.failures.set(call, new AcmeError('Not found.', { status: 404 }));
+      await issuedAfter();
+      expect([acme.failures.size, acme.orders.length]).toEqual([0, 1]);
+    },
+  );
+
+  it('is dropped once the authority has not found it for five minutes', async () => {
+    const { clock, acme, until, certificate } = setUp(APP);
+    acme.afterCall = (name) => {
+      if (name === 'readOrder') throw new AcmeError('Not found.', { status: 404 });
+    };
+    await until(() => certificate()?.acme.backoff?.refusalCount === 1);
+    expect(certificate().acme.order).toBeUndefined();
+    expect(Math.floor((clock.wallTimeMs() - certificate().acme.orderedAtMs[0]) / 60_000)).toBe(5);
+  });
+
+  it.each([
+    ['pending', false],
+    ['processing', true],
+  ])('gives up its turn with the reason if a failed challenge stays %s', async (failedChallenge, isKept) => {
+    const { acme, until, certificate, status } = setUp(APP);
+    Object.assign(acme, { failedChallenge, validationProblem: 'Connection refused' });
+    await until(() => status().error !== '');
+    expect(status().error).toBe('The ACME authority could not validate the host: Connection refused.');
+    expect(acme.calls.filter((name) => name === 'readOrder')).toHaveLength(2);
+    expect(certificate().acme.order !== undefined).toBe(isKept);
+  });
+
+  it('stops blaming a name that is repaired during the wait', async () => {
+    const { clock, acme, until, certificate, status } = setUp(APP);
+    Object.assign(acme, { checkProblem: 'the name has no address', validationProblem: 'NXDOMAIN' });
+    await until(() => certificate()?.acme.backoff !== undefined);
+    acme.checkProblem = undefined;
+    await until(() => !status().error.includes('no address'));
+    const { failedAtMs, waitMs } = certificate().acme.backoff;
+    expect([acme.orders.length, clock.wallTimeMs() < failedAtMs + waitMs]).toEqual([1, true]);
+  });
+
   it('registers again if the authority has lost the account', async () => {
     const { acme, issuedAfter } = setUp(APP);
     acme.failures.set('createOrder', new AcmeError('Unknown.', { status: 400, type: 'accountDoesNotExist' }));
     await issuedAfter();
     expect(acme.contacts).toHaveLength(2);
+  });
+});
+
+describe('a retry', () => {
+  const refusal = (code, text) => ({ code, message: expect.stringContaining(text) });
+
+  it('orders once, despite the wait and a failing check, up to five times in an hour', async () => {
+    const { store, acme, until, certificate, status, retry } = setUp(APP);
+    Object.assign(acme, { checkProblem: 'no answer within 5 s', validationProblem: 'Timeout' });
+    await until(() => status().error !== '');
+    for (let count = 1; count <= 5; count += 1) {
+      expect(await retry('App.test')).toBe('change');
+      expect(status().retryAtMs).toBeUndefined();
+      await until(() => certificate().acme.backoff?.refusalCount === count);
+      expect([acme.orders.length, certificate().acme.retryRequested]).toEqual([count, undefined]);
+    }
+    await expect(retry()).rejects.toMatchObject(refusal('resource-exhausted', '5 orders in an hour'));
+    const [firstMs, , , , lastMs] = certificate().acme.orderedAtMs;
+    expect(lastMs - firstMs).toBeLessThan(10 * 60_000);
+    expect(planRetry(store.view, APP.host, firstMs + 3_600_000).kind).toBe('change');
+  });
+
+  it('continues an interrupted order, leaves a running one alone, and orders nothing for a valid one', async () => {
+    const { acme, until, issuedAfter, status, retry } = setUp(APP);
+    acme.failures.set('startChallenge', new AcmeError('Unreachable.'));
+    let during;
+    acme.afterCall = (name) => void (name === 'createOrder' && (during = retry()));
+    await until(() => status().error !== '');
+    expect([await during, await retry()]).toEqual(['unchanged', 'change']);
+    await issuedAfter();
+    expect(acme.orders).toHaveLength(1);
+    await expect(retry()).rejects.toMatchObject(refusal('failed-precondition', 'has a valid certificate'));
+  });
+
+  it.each([429, 403])('obeys Retry-After with status %i', async (status) => {
+    const { acme, until, certificate, retry } = setUp(APP);
+    acme.failures.set('createOrder', new AcmeError('Too many.', { status, retryAfterMs: 3_600_000 }));
+    await until(() => certificate()?.acme.backoff !== undefined);
+    await expect(retry()).rejects.toMatchObject(refusal('resource-exhausted', 'Too many. Try again after 2'));
   });
 });
 

@@ -18,5 +18,5 @@ export function certificateStatusOf(view: StoreView, route: Route, nowMs: number
 }
 
 function retryTimeOf(acme: AcmeProgress): number {
-  return Math.max(backoffEndOf(acme), uncheckedOrderTimeOf(acme) ?? 0);
+  return acme.retryRequested === true ? 0 : Math.max(backoffEndOf(acme), uncheckedOrderTimeOf(acme) ?? 0);
 }

@@ -29,6 +29,9 @@ export async function completeOrder(
     if (status === 'valid') return download(orders, order, state.certificateUrl);
     if (status === 'invalid') return { refusal: await explain(orders, state) };
     if (status === actedOn && rejection !== undefined) return { refusal: rejection.message };
+    const refusal =
+      status === 'pending' && actedOn === 'pending' ? await findFailedChallenge(orders, state) : undefined;
+    if (refusal !== undefined) return { refusal };
     if (status !== actedOn && status !== 'processing') {
       actedOn = status;
       pollMs = POLL_MS.first;
@@ -52,6 +55,22 @@ async function validate(orders: AcmeOrders, { authorizationUrls: [url] }: AcmeOr
     throw new AcmeError('The ACME authority offers no HTTP-01 challenge for this host.', { status: 400 });
   }
   if (challenge.isPending) await orders.startChallenge(challenge.url);
+}
+
+/**
+ * An authority may leave the order open after a failed validation, with the reason in the challenge (RFC 8555, section
+ * 8.2). Throws if it will validate again by itself, so that the order is kept but gives up its turn.
+ */
+async function findFailedChallenge(
+  orders: AcmeOrders,
+  { authorizationUrls: [url], retryAfterMs }: AcmeOrderState,
+): Promise<string | undefined> {
+  if (url === undefined) return undefined;
+  const { isPending, challenge } = await orders.readAuthorization(url);
+  if (!isPending || challenge === undefined || challenge.problem === '') return undefined;
+  const message = `The ACME authority could not validate the host: ${challenge.problem}.`;
+  if (challenge.isPending) return message;
+  throw new AcmeError(message, { retryAfterMs });
 }
 
 async function finalize(orders: AcmeOrders, { host, keyPem }: OpenOrder, state: AcmeOrderState): Promise<void> {

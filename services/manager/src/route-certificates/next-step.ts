@@ -1,7 +1,7 @@
-import type { AcmeProgress, ProxySettings, Route, RouteCertificate } from '@skep/contracts';
+import type { AcmeProgress, IssuedCertificate, ProxySettings, Route, RouteCertificate } from '@skep/contracts';
 import { deepEqual, tlsOf } from '@skep/objects';
 import { progressOf, withProgress } from './acme-progress.ts';
-import { backoffEndOf, uncheckedOrderTimeOf } from './backoff.ts';
+import { backoffEndOf, isBackingOff, uncheckedOrderTimeOf } from './backoff.ts';
 import { renewalTimeOf } from './renewal.ts';
 import { directoryOf, originOf } from './wanted-certificates.ts';
 
@@ -43,7 +43,7 @@ export function computeStep(facts: HostFacts): Step {
     const progress = progressOf(certificate, directoryOf(settings));
     const current = withProgress(certificate, progress);
     if (!deepEqual(current, certificate)) return { kind: 'store', certificate: current };
-    const renewAtMs = isWanted && progress.order === undefined ? renewalTimeOf(issued, progress.renewal) : 0;
+    const renewAtMs = orderTimeOf(issued, progress);
     if (renewAtMs <= nowMs) return computeOrderStep(progress, facts);
     const askAtMs = progress.renewal === undefined ? 0 : progress.renewal.askedAtMs + progress.renewal.waitMs;
     return at(Math.min(askAtMs, renewAtMs), 'ask-renewal', nowMs);
@@ -54,17 +54,35 @@ export function computeStep(facts: HostFacts): Step {
   return at(isWanted && issued.notBeforeMs <= nowMs ? renewalTimeOf(issued, undefined) : 0, 'issue', nowMs);
 }
 
+/** When a host with ACME needs an order, whatever its back-off. */
+export function orderTimeOf(
+  issued: IssuedCertificate | undefined,
+  { directory, order, renewal }: AcmeProgress,
+): number {
+  const isCurrent = issued?.source === 'acme' && issued.origin === directory && order === undefined;
+  return isCurrent ? renewalTimeOf(issued, renewal) : 0;
+}
+
 function computeOrderStep(progress: AcmeProgress, { settingsDigest, checkedAtMs, nowMs }: HostFacts): Step {
-  const isRepaired = (progress.backoff?.settingsDigest ?? settingsDigest) !== settingsDigest;
-  if (!isRepaired && backoffEndOf(progress) > nowMs) return { kind: 'wait', untilMs: backoffEndOf(progress) };
+  if (progress.retryRequested === true) return { kind: 'order' };
+  const recheckAtMs = recheckTimeOf(progress, checkedAtMs);
+  if (isBackingOff(progress, settingsDigest, nowMs)) {
+    // A failed check is repeated during the wait, so that its error ends when the name is repaired.
+    return at(Math.min(recheckAtMs, backoffEndOf(progress)), 'check', nowMs);
+  }
   if (progress.order !== undefined) return { kind: 'order' };
   if (checkedAtMs === undefined || checkedAtMs > nowMs || checkedAtMs + RECHECK_MS.afterPass <= nowMs) {
     return { kind: 'check' };
   }
   const orderAtMs = uncheckedOrderTimeOf(progress) ?? 0;
   if (progress.failedCheck === undefined || orderAtMs <= nowMs) return { kind: 'order' };
-  const pauseMs = Math.min(Math.max((checkedAtMs - progress.failedCheck.sinceMs) / 4, RECHECK_MS.min), RECHECK_MS.max);
-  return at(Math.min(checkedAtMs + pauseMs, orderAtMs), 'check', nowMs);
+  return at(Math.min(recheckAtMs, orderAtMs), 'check', nowMs);
+}
+
+function recheckTimeOf({ failedCheck }: AcmeProgress, checkedAtMs: number | undefined): number {
+  if (failedCheck === undefined) return Infinity;
+  if (checkedAtMs === undefined) return 0;
+  return checkedAtMs + Math.min(Math.max((checkedAtMs - failedCheck.sinceMs) / 4, RECHECK_MS.min), RECHECK_MS.max);
 }
 
 /**

@@ -8,12 +8,19 @@ export function directoryOf(settings: ProxySettings | undefined): string {
   return settings?.acmeDirectory ?? LETS_ENCRYPT_DIRECTORY;
 }
 
+export function isLetsEncrypt(directory: string): boolean {
+  return URL.parse(directory)?.hostname.endsWith('.letsencrypt.org') === true;
+}
+
 /** One route for each host that needs a certificate. A host's routes agree on TLS, or a retiring service yields. */
-export function routesByHost(view: StoreView): ReadonlyMap<string, Route> {
+export function routesByHost(
+  view: StoreView,
+  isWanted = (route: Route): boolean => tlsOf(route) !== 'off',
+): ReadonlyMap<string, Route> {
   const dashboard = view.cluster()?.proxy?.dashboard;
   const services = view.list('service').toSorted((a, b) => Number(b.retiring === true) - Number(a.retiring === true));
   const routes = [...services.flatMap(({ spec }) => routesOf(spec)), ...(dashboard ? [dashboard] : [])];
-  return new Map(routes.filter((route) => tlsOf(route) !== 'off').map((route) => [route.host, route]));
+  return new Map(routes.filter(isWanted).map((route) => [route.host, route]));
 }
 
 /** The `origin` of the certificate that the route should have. */

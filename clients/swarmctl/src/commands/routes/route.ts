@@ -2,7 +2,7 @@ import type { CertificateStatus, RouteStatus } from '@skep/contracts';
 import { READ } from '@skep/deploy/control';
 import { ROUTE_DEFAULTS, routeNameOf, tlsOf } from '@skep/objects';
 import type { Command } from 'commander';
-import type { Terminal } from '../../cli/terminal.ts';
+import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { warn } from '../../cli/warning.ts';
 import { withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
@@ -18,15 +18,14 @@ const FILTERS = {
 
 /** `swarmctl route …` */
 export function addRoute(program: Command, terminal: Terminal): void {
-  const command = program
-    .command('route')
-    .description("Show services' domain names")
-    .command('ls')
-    .alias('list')
-    .description('List routes with their backends and certificates');
+  const parent = program.command('route').description("Show services' domain names, and retry their certificates");
+  for (const add of [addLs, addRetry]) addHostFlag(add(parent, terminal));
+}
+
+function addLs(parent: Command, terminal: Terminal): Command {
+  const command = parent.command('ls').alias('list').description('List routes with their backends and certificates');
   addListFlags(command, FILTERS);
-  addHostFlag(command);
-  command.action(async (flags: ListFlags) => {
+  return command.action(async (flags: ListFlags) => {
     checkListFormat(flags);
     const isSelected = readFilters(flags, FILTERS);
     const answer = await withConnection(addressFor(command, terminal), ({ proxy }) => proxy.listRoutes({}, READ));
@@ -46,6 +45,20 @@ export function addRoute(program: Command, terminal: Terminal): void {
     if (!answer.proxyEnabled && routes.length > 0) {
       warn(terminal, 'The proxy is disabled, so no route is served. Run "swarmctl proxy enable".');
     }
+  });
+}
+
+function addRetry(parent: Command, terminal: Terminal): Command {
+  const command = parent
+    .command('retry')
+    .description("Order a host's certificate again now, within the ACME authority's limits")
+    .argument('<host>', 'Host of a route with tls=acme');
+  return command.action(async (name: string) => {
+    const { wasOrdering } = await withConnection(addressFor(command, terminal), ({ proxy }) =>
+      proxy.retryCertificate({ name }, READ),
+    );
+    const state = wasOrdering ? `An order for ${name} is already in progress` : `Ordering a certificate for ${name}`;
+    printLine(terminal.out, `${state}. See "swarmctl route ls" for the result.`);
   });
 }
 

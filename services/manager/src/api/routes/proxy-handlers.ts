@@ -1,8 +1,10 @@
-import type { ProxyMethods } from '@skep/contracts';
+import type { ProxyMethods, ProxySettings } from '@skep/contracts';
 import type { Clock, RpcHandlers } from '@skep/ports';
+import { directoryOf, isLetsEncrypt } from '../../route-certificates/wanted-certificates.ts';
 import type { StoreAccess } from '../base/store-access.ts';
 import { mustHaveCluster } from '../cluster/cluster.ts';
 import { planProxyUpdate } from './proxy-plan.ts';
+import { planRetry } from './retry-plan.ts';
 import { listProxyNodes, listRouteStatuses } from './route-status.ts';
 
 export interface ProxyDependencies {
@@ -16,8 +18,14 @@ export function proxyHandlers(
   { clock, dashboardPort }: ProxyDependencies,
 ): RpcHandlers<ProxyMethods> {
   return {
-    updateProxy: (request, context) =>
-      access.write(context, (view) => planProxyUpdate(view, request, { nowMs: clock.wallTimeMs(), dashboardPort })),
+    updateProxy: async (request, context) => {
+      const { warnings } = await access.write(context, (view) =>
+        planProxyUpdate(view, request, { nowMs: clock.wallTimeMs(), dashboardPort }),
+      );
+      return { warnings: [...warnings, ...contactWarningsOf(request.settings)] };
+    },
+
+    retryCertificate: ({ name }, context) => access.write(context, (view) => planRetry(view, name, clock.wallTimeMs())),
 
     getProxy: async (_request, context) => {
       const view = await access.read(context);
@@ -36,4 +44,14 @@ export function proxyHandlers(
       return { routes: listRouteStatuses(view, clock.wallTimeMs()), proxyEnabled };
     },
   };
+}
+
+/** Only a warning, because routes without ACME work with any address. */
+function contactWarningsOf(settings: ProxySettings): readonly string[] {
+  const { enabled, email } = settings;
+  const isReserved = /@(example\.(com|net|org)|(.+\.)?(example|invalid|local|localhost|test))$/i.test(email);
+  if (!enabled || !isReserved || !isLetsEncrypt(directoryOf(settings))) return [];
+  return [
+    `Let's Encrypt refuses the address ${email}, so orders can fail. Give your own with --email, or none with --email ''.`,
+  ];
 }

@@ -5,7 +5,7 @@ import { aNode, aTask } from '@skep/objects/testing';
 import { FEATURE_LEVEL_SUPPORTED } from '@skep/store';
 import { describe, expect, it } from 'vitest';
 import { aCall, controlFixture, operatorApiOf } from '../../../testing/control-fixture.ts';
-import { routesByHost } from '../../route-certificates/wanted-certificates.ts';
+import { directoryOf, routesByHost } from '../../route-certificates/wanted-certificates.ts';
 
 const HASH = `$2y$05$${'a'.repeat(53)}`;
 const SETTINGS = { enabled: true, email: '', constraints: [], trustedProxies: [], accessLog: false };
@@ -55,6 +55,7 @@ function cluster(featureLevel = FEATURE_LEVEL_SUPPORTED) {
         { settings: { ...SETTINGS, ...changes }, versionIndex: store.view.cluster().meta.versionIndex },
         as(),
       ),
+    retry: (name, userId) => api.Proxy.retryCertificate({ name }, as(userId)),
     getProxy: () => api.Proxy.getProxy({}, as()),
     list: async (userId) => (await api.Proxy.listRoutes({}, as(userId))).routes,
     deploy: (fields, users) => {
@@ -277,4 +278,44 @@ it('lets a name reach starting tasks from feature level 10', async () => {
   const fields = { labels: { 'com.skep.reach-starting': 'true' } };
   await expect(cluster(9).create('shop_kv', fields)).rejects.toThrow('level 10 is required');
   await expect(cluster(10).create('shop_kv', fields, 'ci')).resolves.toBeDefined();
+});
+
+describe('ACME', () => {
+  it.each([
+    [{ email: 'admin@Example.com' }, true],
+    [{ email: 'admin@shop.test' }, true],
+    [{ email: 'admin@notexample.com' }, false],
+    [{ email: 'admin@example.com', acmeDirectory: 'https://ca.test' }, false],
+  ])("warns of an address that Let's Encrypt refuses, with %o: %s", async (settings, warns) => {
+    const { warnings } = await cluster().enable(settings);
+    expect(warnings.some((warning) => warning.includes('--email'))).toBe(warns);
+  });
+
+  it('lets only an admin retry an order, and records it', async () => {
+    const { store, create, enable, retry } = cluster();
+    await create('shop_web', routes('app.test:80'));
+    await enable();
+    await expect(retry('app.test', 'ci')).rejects.toMatchObject({ code: 'permission-denied' });
+    expect(await retry('app.test')).toEqual({ wasOrdering: false });
+    expect(store.view.get('certificate', 'app.test').acme.retryRequested).toBe(true);
+    expect(JSON.stringify(store.view.list('audit'))).toMatch(/retryCertificate[^}]*app\.test[^}]*succeeded/);
+  });
+
+  it('refuses a retry that would order nothing', async () => {
+    const { store, create, enable, retry } = cluster();
+    await create('web', routes('app.test:80', 'own.test:80,tls=internal', 'plain.test:80,tls=off'));
+    await expect(retry('app.test')).rejects.toThrow('The proxy is disabled');
+    await enable();
+    await expect(retry('other.test')).rejects.toMatchObject({ code: 'not-found' });
+    await expect(retry('own.test')).rejects.toThrow('own.test has tls=internal');
+    await expect(retry('plain.test')).rejects.toThrow('plain.test has tls=off');
+    await expect(cluster(9).retry('app.test')).rejects.toThrow('retry an order');
+    const acme = {
+      directory: directoryOf(undefined),
+      orderedAtMs: Array(280).fill(store.view.cluster().meta.updatedAtMs),
+    };
+    store.seed({ action: 'create', kind: 'certificate', object: { id: 'busy.test', error: '', acme } });
+    await expect(retry('app.test')).rejects.toThrow('280 orders in three hours');
+    expect(store.view.get('certificate', 'app.test')).toBeUndefined();
+  });
 });
