@@ -4,7 +4,7 @@ import { checkHost } from './host-check.ts';
 
 const ours = (path) => ({ status: 200, headers: {}, body: `${path.split('/').at(-1)}.ours` });
 const to = (origin) => (path) => ({ status: 301, headers: { location: origin + path }, body: '' });
-const failing = (error) => () => Promise.reject(error);
+const failing = (error: Error) => () => Promise.reject(error);
 
 it.each([
   ['the cluster', { 'http://app.test': ours }, undefined],

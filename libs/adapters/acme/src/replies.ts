@@ -34,7 +34,7 @@ export function mustBeUrl(value: unknown, what: string): string {
 }
 
 /** Makes a server's text safe to store and to print. */
-export function toPrintable(text: unknown): string {
+function toPrintable(text: unknown): string {
   if (typeof text !== 'string') return '';
   return text
     .slice(0, TEXT_LENGTH_MAX)

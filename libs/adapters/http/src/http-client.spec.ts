@@ -76,7 +76,7 @@ describe('a direct request', () => {
 
   it('gives the first of several addresses time for a distant host', async () => {
     const addresses = ['127.0.0.1', '127.0.0.2'].map((address) => ({ address, family: 4 }));
-    vi.spyOn(dns, 'lookup').mockImplementation((_host, _options, done) => setImmediate(done, null, addresses));
+    vi.spyOn(dns, 'lookup').mockImplementation((_host, _options, done) => setImmediate(() => done(null, addresses)));
     // While the thread is blocked, the handshake seems to take as long as a round trip of 400 ms.
     const block = () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 400);
     const delay = ({ socket }) => socket.once('connectionAttempt', () => process.nextTick(block));

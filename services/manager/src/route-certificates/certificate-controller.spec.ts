@@ -49,7 +49,7 @@ function setUp(...routes) {
     ...{ clock, store, acme, lead, certificate, until },
     issuedAfter: (before) => until(() => certificate()?.issued?.chainPem !== before?.chainPem),
     status: (route = APP) => certificateStatusOf(store.view, route, clock.wallTimeMs()),
-    retry: async (host = APP.host) => {
+    retry: (host = APP.host) => {
       const plan = planRetry(store.view, host, clock.wallTimeMs());
       if (plan.kind === 'change') store.seed(...plan.change.actions);
       return plan.kind;
@@ -183,19 +183,19 @@ describe('an ACME order', () => {
 });
 
 describe('a retry', () => {
-  const refusal = (code, text) => ({ code, message: expect.stringContaining(text) });
+  const refusal = (code, text) => expect.objectContaining({ code, message: expect.stringContaining(text) });
 
   it('orders once, despite the wait and a failing check, up to five times in an hour', async () => {
     const { store, acme, until, certificate, status, retry } = setUp(APP);
     Object.assign(acme, { checkProblem: 'no answer within 5 s', validationProblem: 'Timeout' });
     await until(() => status().error !== '');
     for (let count = 1; count <= 5; count += 1) {
-      expect(await retry('App.test')).toBe('change');
+      expect(retry('App.test')).toBe('change');
       expect(status().retryAtMs).toBeUndefined();
       await until(() => certificate().acme.backoff?.refusalCount === count);
       expect([acme.orders.length, certificate().acme.retryRequested]).toEqual([count, undefined]);
     }
-    await expect(retry()).rejects.toMatchObject(refusal('resource-exhausted', '5 orders in an hour'));
+    expect(retry).toThrow(refusal('resource-exhausted', '5 orders in an hour'));
     const [firstMs, , , , lastMs] = certificate().acme.orderedAtMs;
     expect(lastMs - firstMs).toBeLessThan(10 * 60_000);
     expect(planRetry(store.view, APP.host, firstMs + 3_600_000).kind).toBe('change');
@@ -207,17 +207,17 @@ describe('a retry', () => {
     let during;
     acme.afterCall = (name) => void (name === 'createOrder' && (during = retry()));
     await until(() => status().error !== '');
-    expect([await during, await retry()]).toEqual(['unchanged', 'change']);
+    expect([during, retry()]).toEqual(['unchanged', 'change']);
     await issuedAfter();
     expect(acme.orders).toHaveLength(1);
-    await expect(retry()).rejects.toMatchObject(refusal('failed-precondition', 'has a valid certificate'));
+    expect(retry).toThrow(refusal('failed-precondition', 'has a valid certificate'));
   });
 
   it.each([429, 403])('obeys Retry-After with status %i', async (status) => {
     const { acme, until, certificate, retry } = setUp(APP);
     acme.failures.set('createOrder', new AcmeError('Too many.', { status, retryAfterMs: 3_600_000 }));
     await until(() => certificate()?.acme.backoff !== undefined);
-    await expect(retry()).rejects.toMatchObject(refusal('resource-exhausted', 'Too many. Try again after 2'));
+    expect(retry).toThrow(refusal('resource-exhausted', 'Too many. Try again after 2'));
   });
 });
 

@@ -51,7 +51,6 @@ function contactWarningsOf(settings: ProxySettings): readonly string[] {
   const { enabled, email } = settings;
   const isReserved = /@(example\.(com|net|org)|(.+\.)?(example|invalid|local|localhost|test))$/i.test(email);
   if (!enabled || !isReserved || !isLetsEncrypt(directoryOf(settings))) return [];
-  return [
-    `Let's Encrypt refuses the address ${email}, so orders can fail. Give your own with --email, or none with --email ''.`,
-  ];
+  const remedy = "Give your own with --email, or none with --email ''.";
+  return [`Let's Encrypt refuses the address ${email}, so orders can fail. ${remedy}`];
 }

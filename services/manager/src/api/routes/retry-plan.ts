@@ -41,7 +41,7 @@ function mustUseAcme(view: StoreView, host: string): ProxySettings {
     );
   }
   if (tlsOf(route) !== 'acme') {
-    const message = `${host} has tls=${tlsOf(route)}, so nothing is ordered for it. Only hosts with tls=acme have orders.`;
+    const message = `${host} has tls=${tlsOf(route)}. Certificates are ordered only for hosts with tls=acme.`;
     throw new RpcError('failed-precondition', message);
   }
   const settings = view.cluster()?.proxy;
