@@ -1,12 +1,13 @@
 import type { ServiceSpec } from '@skep/contracts';
+import { asRoutesUpdate, routesOf } from '@skep/objects';
 
 /** A file's spec, as the update that makes the stored service match the file. */
 export function asUpdateOf(spec: ServiceSpec, before: ServiceSpec | undefined): ServiceSpec {
   return {
-    // The managers keep these unless an update has them.
-    ...(before?.routes && { routes: { items: [] } }),
+    // The managers keep backup policies and routes unless an update has them.
     ...(before?.backups && { backups: { items: [] } }),
     ...withKeptReplicas(spec, before),
+    ...(before?.routes && { routes: asRoutesUpdate(routesOf(spec), before.routes) }),
   };
 }
 

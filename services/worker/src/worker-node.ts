@@ -494,7 +494,7 @@ function machineDescriber(parts: {
       opensTunnels: true,
       servesApiSockets: true,
       prepullsImages: true,
-      proxy: { problem: '', ...network.proxy?.description, probesPorts: true },
+      proxy: { problem: '', ...network.proxy?.description, probesPorts: true, extendedOptions: true },
       ...underlay,
       ...(findings.length === 0 ? {} : { publishFindings: { findings } }),
       ...(encryption === undefined ? {} : { encryption }),

@@ -1,6 +1,6 @@
 import { type PortPattern, parsePortPatterns, parsePorts, parseRoute, present } from '@skep/compose/values';
 import type { EndpointSpec, PortConfig, Routes, ServiceSpec } from '@skep/contracts';
-import { ROUTES_LABEL, routeNameOf } from '@skep/objects';
+import { asRoutesUpdate, ROUTES_LABEL, routeNameOf } from '@skep/objects';
 import { CliError } from '../cli/cli-error.ts';
 import type { FlagReader } from './flag-reader.ts';
 import { changeList } from './list-change.ts';
@@ -63,10 +63,11 @@ function changePorts(
   );
 }
 
-/** An added route replaces the one with its host and path. The last removal leaves an empty list, which says so. */
+/** An added route replaces the one with its name. The last removal leaves an empty list, which says so. */
 export function changeRoutes({ routes: before, annotations }: ServiceSpec, flags: FlagReader): Routes | undefined {
   const add = flags.parseAdded('route', parseRoute);
-  const gone = new Set(flags.parseRemoved('route', parseRoute).map(routeNameOf));
+  const removed = flags.parseRemoved('route', parseRoute);
+  const gone = new Set(removed.map(routeNameOf));
   if (add.length + gone.size > 0 && Object.hasOwn(annotations.labels, ROUTES_LABEL)) {
     throw new CliError(
       'usage',
@@ -74,5 +75,13 @@ export function changeRoutes({ routes: before, annotations }: ServiceSpec, flags
     );
   }
   if (before === undefined && add.length === 0) return undefined;
-  return { items: changeList(before?.items ?? [], { add, remove: (one) => gone.has(routeNameOf(one)) }, routeNameOf) };
+  const stored = before?.items ?? [];
+  const names = new Set(stored.map(routeNameOf));
+  for (const route of removed) {
+    const [name, exactName] = [routeNameOf(route), routeNameOf({ ...route, exact: true })];
+    if (names.has(name) || !names.has(exactName) || gone.has(exactName)) continue;
+    throw new CliError('usage', `The route ${name} is exact. Remove it with --route-rm ${name},exact.`);
+  }
+  const items = changeList(stored, { add, remove: (one) => gone.has(routeNameOf(one)) }, routeNameOf);
+  return asRoutesUpdate(items, before);
 }

@@ -284,6 +284,14 @@ describe('routes', () => {
   const routed = created({ route: ['a.test', 'a.test/api:81'] });
   const namesOf = ({ routes }) => routes.items.map(({ host, path, port }) => `${host}${path}:${port}`);
 
+  it('tell an exact path from the prefix, and say so when the last exact one goes', () => {
+    const both = updated(routed, { routeAdd: ['a.test/api:82,exact'] });
+    expect(namesOf(updated(both, { routeRm: ['a.test/api'] }))).toEqual(['a.test:undefined', 'a.test/api:82']);
+    expect(updated(both, { routeRm: ['a.test/api$'] }).routes.items).toMatchObject([{ exact: false }, { port: 81 }]);
+    const exact = created({ route: ['a.test/api,exact'] });
+    expect(() => updated(exact, { routeRm: ['a.test/api'] })).toThrow('--route-rm a.test/api,exact');
+  });
+
   it('are replaced and removed by host and path', () => {
     expect(namesOf(updated(routed, { routeAdd: ['a.test:82'] }))).toEqual(['a.test:82', 'a.test/api:81']);
     expect(namesOf(updated(routed, { routeRm: ['a.test'] }))).toEqual(['a.test/api:81']);

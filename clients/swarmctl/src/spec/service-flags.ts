@@ -161,8 +161,8 @@ export const LISTS: readonly ListFlag[] = [
     removed: 'HOST[/PATH]',
     what:
       'a domain name, with options such as app.example.com:80,tls=acme|internal|off,cert=SECRET,key=SECRET,' +
-      'protocol=http|h2c,strip-prefix,redirect=HOST,allow=CIDR,basic-auth=SECRET,sticky-cookie=NAME,' +
-      'timeout=60s,idle-timeout=1h',
+      'protocol=http|h2c|https,exact,hsts,strip-prefix,redirect=HOST,allow=CIDR,basic-auth=SECRET,' +
+      'sticky-cookie=NAME,timeout=60s,idle-timeout=1h',
   },
   {
     name: 'depends-on',

@@ -5,8 +5,8 @@ import { formatRoute, parseRoute } from './route.ts';
 
 const PLAIN = { host: 'app.example.com', path: '', stripPrefix: false, allowedAddresses: [] };
 const ALL =
-  'app.example.com/api:8080,tls=secret,cert=c,key=k,protocol=h2c,strip-prefix=true,redirect=b.example.com,' +
-  'allow=10.0.0.0/8,allow=::1,basic-auth=users,sticky-cookie=SID,timeout=5s,idle-timeout=2h';
+  'app.example.com/api:8080,exact=true,tls=secret,cert=c,key=k,protocol=https,hsts=true,strip-prefix=true,' +
+  'redirect=b.example.com,allow=10.0.0.0/8,allow=::1,basic-auth=users,sticky-cookie=SID,timeout=5s,idle-timeout=2h';
 
 function problemsOf(...texts) {
   const routes = { items: texts.map((text) => parseRoute(text).value) };
@@ -19,6 +19,8 @@ describe('a route', () => {
     ['app.example.com/:80', { port: 80 }],
     ['app.example.com/api/', { path: '/api' }],
     ['app.example.com/api,strip-prefix', { path: '/api', stripPrefix: true }],
+    ['app.example.com/api$:81,hsts', { path: '/api', port: 81, exact: true, hsts: true }],
+    ['app.example.com/,exact,hsts=false', { exact: true }],
     ['port=81,host=app.example.com,tls=off', { port: 81, tls: 'off' }],
   ])('is read from %s', (text, fields) => {
     expect(parseRoute(text)).toEqual({ kind: 'value', value: { ...PLAIN, ...fields } });
@@ -36,6 +38,8 @@ describe('a route', () => {
     ['port=80', 'HOST[/PATH][:PORT]'],
     ['a.test:80,port=81', 'port only once'],
     ['a.test,tls=on', 'one of acme, internal, secret, off for tls'],
+    ['a.test/docs/,exact', 'without a final slash'],
+    ['a.test,hsts=1y', 'true or false for hsts'],
     ['a.test,allow=', 'a value for allow'],
     ['a.test,constructor=1', 'not "constructor"'],
   ])('is not read from "%s"', (text, expected) => {
@@ -76,7 +80,7 @@ describe('a route', () => {
   });
 
   it('appears once in a service, with one kind of TLS for its host', () => {
-    expect(problemsOf('a.test', 'a.test/b', '*.a.test,tls=internal')).toEqual([]);
+    expect(problemsOf('a.test', 'a.test/b', 'a.test/b,exact', '*.a.test,tls=internal')).toEqual([]);
     expect(problemsOf('a.test', 'a.test:81')).toEqual(['routes.items[1]']);
     expect(problemsOf('a.test', 'a.test/b,tls=off')).toEqual(['routes.items[1].tls']);
   });
@@ -92,10 +96,12 @@ describe('x-routes', () => {
   it("has both forms, and names the stack's secrets", () => {
     const { services } = read(`
       - app.example.com,basic-auth=users
-      - { host: app.example.com, path: /api, port: 81, strip_prefix: true, allow: [10.0.0.0/8], timeout: 2m }`);
+      - { host: app.example.com, path: /api, port: 81, strip_prefix: true, allow: [10.0.0.0/8], timeout: 2m }
+      - { host: app.example.com, exact: true, hsts: true, protocol: https }`);
     expect(services[0].spec.routes.items.map(formatRoute)).toEqual([
       'app.example.com,basic-auth=shop_users',
       'app.example.com/api:81,strip-prefix=true,allow=10.0.0.0/8,timeout=2m',
+      'app.example.com,exact=true,protocol=https,hsts=true',
     ]);
   });
 

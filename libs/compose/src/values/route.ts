@@ -4,7 +4,7 @@ import { formatDuration, parseDuration } from './duration.ts';
 import { type Parsed, problem, value } from './parsed.ts';
 
 export const ROUTE_TLS_MODES: readonly RouteTls[] = ['acme', 'internal', 'secret', 'off'];
-export const ROUTE_PROTOCOLS: readonly RouteProtocol[] = ['http', 'h2c'];
+export const ROUTE_PROTOCOLS: readonly RouteProtocol[] = ['http', 'h2c', 'https'];
 
 const EMPTY_ROUTE: Route = { host: '', path: '', stripPrefix: false, allowedAddresses: [] };
 
@@ -22,6 +22,11 @@ const choice =
   (given) =>
     choices.includes(given) ? value({ [field]: given }) : problem(`one of ${choices.join(', ')}`);
 
+const toggle =
+  (toFields: (isOn: boolean) => Partial<Route>): Option =>
+  (given) =>
+    /^(true|false|)$/.test(given) ? value(toFields(given !== 'false')) : problem('true or false');
+
 const duration =
   (field: 'responseTimeoutMs' | 'idleTimeoutMs'): Option =>
   (given) => {
@@ -33,14 +38,16 @@ const duration =
 const OPTIONS: ReadonlyMap<string, Option> = new Map(
   Object.entries<Option>({
     host: text((given) => ({ host: toHost(given) })),
-    path: text((given) => ({ path: toPath(given) })),
+    // A final "$" is how the name of an exact route is shown.
+    path: text((given) => (given.endsWith('$') ? { path: given.slice(0, -1), exact: true } : { path: given })),
+    exact: toggle((exact) => (exact ? { exact } : {})),
     port: (given) => (/^\d{1,5}$/.test(given) ? value({ port: Number(given) }) : problem('a port')),
     tls: choice('tls', ROUTE_TLS_MODES),
     cert: text((source) => ({ certificate: { source, name: '' } })),
     key: text((source) => ({ key: { source, name: '' } })),
     protocol: choice('protocol', ROUTE_PROTOCOLS),
-    'strip-prefix': (given) =>
-      /^(true|false|)$/.test(given) ? value({ stripPrefix: given !== 'false' }) : problem('true or false'),
+    hsts: toggle((hsts) => (hsts ? { hsts } : {})),
+    'strip-prefix': toggle((stripPrefix) => ({ stripPrefix })),
     redirect: text((given) => ({ redirectTo: toHost(given) })),
     allow: text((given, { allowedAddresses }) => ({ allowedAddresses: [...allowedAddresses, given] })),
     'basic-auth': text((source) => ({ basicAuth: { source, name: '' } })),
@@ -78,7 +85,10 @@ export function toRoute(options: readonly (readonly [name: string, given: string
     seen.add(name);
     route = { ...route, ...parsed.value };
   }
-  return seen.has('host') ? value(route) : problem(SHORT_EXPECTED);
+  if (!seen.has('host')) return problem(SHORT_EXPECTED);
+  // Without its final slash, an exact path would be another one.
+  if (route.exact === true && /.\/$/.test(route.path)) return problem('a path without a final slash for exact');
+  return value({ ...route, path: route.path.replace(/\/$/, '') });
 }
 
 /** The routes of a service's label, which are separated by white space. */
@@ -98,10 +108,12 @@ export function formatRoute(route: Route): string {
   const secret = (key: 'certificate' | 'key' | 'basicAuth'): string | undefined =>
     route[key]?.name || route[key]?.source;
   const options = [
+    ['exact', route.exact === true ? 'true' : undefined],
     ['tls', route.tls],
     ['cert', secret('certificate')],
     ['key', secret('key')],
     ['protocol', route.protocol],
+    ['hsts', route.hsts === true ? 'true' : undefined],
     ['strip-prefix', route.stripPrefix ? 'true' : undefined],
     ['redirect', route.redirectTo],
     ...route.allowedAddresses.map((address) => ['allow', address]),
@@ -116,8 +128,4 @@ export function formatRoute(route: Route): string {
 
 function toHost(given: string): string {
   return given.toLowerCase().replace(/\.$/, '');
-}
-
-function toPath(given: string): string {
-  return given.replace(/\/$/, '');
 }

@@ -7154,6 +7154,11 @@ export const descriptor = {
          "oneof": [
           "probesPorts"
          ]
+        },
+        "_extendedOptions": {
+         "oneof": [
+          "extendedOptions"
+         ]
         }
        },
        "fields": {
@@ -7171,6 +7176,13 @@ export const descriptor = {
         "probesPorts": {
          "type": "bool",
          "id": 730,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "extendedOptions": {
+         "type": "bool",
+         "id": 842,
          "options": {
           "proto3_optional": true
          }

@@ -54,7 +54,10 @@ export interface Route {
   readonly responseTimeoutMs?: number;
   /** How long a WebSocket or a gRPC stream may be silent. Default: 1 h. */
   readonly idleTimeoutMs?: number;
-  /** Matches `path` alone, or "/" if that is empty, and nothing below it. Needs feature level 10. */
+  /**
+   * Matches `path` alone, or "/" if that is empty, and nothing below it. Needs feature level 10. To take the last
+   * `exact` or `hsts` from a service, send false: routes that have neither field count as those of an older client.
+   */
   readonly exact?: boolean;
   /** Responses over HTTPS tell browsers to use only HTTPS for the host, for a year. Needs feature level 10. */
   readonly hsts?: boolean;
@@ -90,7 +93,10 @@ export interface ProxySettings {
    * leader's.
    */
   readonly dashboard?: Route;
-  /** Load balancers whose connections may start with a PROXY protocol header. Needs feature level 10. */
+  /**
+   * Load balancers whose connections may start with a PROXY protocol header. Needs feature level 10. An update
+   * without it keeps the stored list, as one without the dashboard's `hsts` keeps that.
+   */
   readonly proxyProtocolFrom?: AddressRanges;
 }
 

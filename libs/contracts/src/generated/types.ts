@@ -399,6 +399,11 @@ export interface ProxyDescription {
   readonly serving?: boolean;
   /** Whether the node reports `route_ports` for its tasks. */
   readonly probesPorts?: boolean;
+  /**
+   * Whether the proxy knows exact paths, HSTS, TLS to tasks and the PROXY protocol. While any of them is in use, a node
+   * without this runs no proxy.
+   */
+  readonly extendedOptions?: boolean;
 }
 
 /** Why a worker exits. */

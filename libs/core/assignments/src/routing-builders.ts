@@ -68,10 +68,11 @@ export function buildBackends(
 }
 
 export function buildProxyOptions(view: StoreView, cluster: Cluster): ProxyOptions {
-  const { trustedProxies = [], accessLog = false, dashboard } = cluster.proxy ?? {};
+  const { trustedProxies = [], accessLog = false, dashboard, proxyProtocolFrom } = cluster.proxy ?? {};
   return {
     trustedProxies,
     accessLog,
+    ...present('proxyProtocolFrom', proxyProtocolFrom),
     ...present('acmeThumbprint', cluster.proxyKeys?.acmeThumbprint),
     ...present('dashboard', dashboard && buildDashboard(view, dashboard, cluster)),
   };

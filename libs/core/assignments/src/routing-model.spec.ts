@@ -54,6 +54,21 @@ describe('the routing model', () => {
     expect(aWorld().model.select(anId('old'))).toEqual({});
   });
 
+  it('takes the proxy from a worker that does not know an option in use, and leaves it its paths', () => {
+    const world = aWorld();
+    world.service('api', [aRoute('api.test', { protocol: 'https' })]);
+    expect(world.update()).toEqual(['a', 'b']);
+    expect(world.routingOf('b')).toEqual({ ports: [expect.anything()], routes: [], backends: [] });
+    expect(world.model.proxyNodeIds).toEqual([anId('a')]);
+    world.service('api', []);
+    world.update();
+    expect(world.routingOf('b').routes).toHaveLength(1);
+    const proxyProtocolFrom = { items: ['10.0.0.1'] };
+    world.settings({ proxyProtocolFrom });
+    world.update();
+    expect(['a', 'b'].map((name) => world.routingOf(name).proxy)).toMatchObject([{ proxyProtocolFrom }, undefined]);
+  });
+
   it('lists as backends only running tasks that can be reached', () => {
     const world = aWorld();
     world.task('starting', 'web', 'b', { status: { state: 'starting' } });
@@ -125,7 +140,7 @@ describe('the routing model', () => {
 
   it('equals that of a new leader after any changes, and names every node whose part has changed', () => {
     const pick = fc.constantFrom;
-    const routes = fc.subarray([aRoute('x.test'), aRoute('y.test', { port: 81 })]);
+    const routes = fc.subarray([aRoute('x.test'), aRoute('y.test', { port: 81, exact: true })]);
     const step = fc.oneof(
       pick({}, ONLY_A, { enabled: false }, { accessLog: true }).map((one) => (world) => world.settings(one)),
       fc.tuple(pick('web', 'api'), routes).map((one) => (world) => world.service(...one)),

@@ -1,6 +1,7 @@
 import { compareText } from '@skep/base';
 import type {
   HostCertificate,
+  Node,
   ProxyOptions,
   ProxySettings,
   Routing,
@@ -15,7 +16,7 @@ import { reachAt } from './network-builders.ts';
 import { kept } from './network-model.ts';
 import type { NetworkSelection } from './network-state.ts';
 import { replaced } from './ordered-lists.ts';
-import { isProxyNode } from './proxy-nodes.ts';
+import { findExtendedOption, isProxyNode, lacksExtendedOptions } from './proxy-nodes.ts';
 import { findRivals } from './route-claims.ts';
 import { RoutedPorts } from './routed-ports.ts';
 import {
@@ -46,6 +47,8 @@ export class RoutingModel {
   /** Services that share a route. A change of one can move a route to another. */
   private rivalIds: readonly string[] = [];
   private areRivalsDirty = true;
+  private usesExtendedOptions = false;
+  private isUseDirty = true;
   private readonly dirtyServices = new Set<string>();
   private readonly dirtyNodes = new Set<string>();
   private readonly dirtyHosts = new Set<string>();
@@ -96,6 +99,7 @@ export class RoutingModel {
   /** Brings the model up to the view. Returns the nodes whose part may have changed. */
   update(view: StoreView, exposures: Exposures): ReadonlySet<string> {
     const { options, routes, backends, credentials } = this;
+    if (this.areOptionsDirty || this.isUseDirty) this.updateUse(view);
     if (this.areOptionsDirty) this.updateOptions(view);
     const affected = new Set([...this.updateNodes(view), ...this.updateServices(view, exposures)]);
     const mayNameOtherSecrets = options !== this.options || routes !== this.routes;
@@ -126,6 +130,7 @@ export class RoutingModel {
   private followService(event: EventOf<'service'>): void {
     const isRouted = hasRoutes(event.object) || (event.action === 'updated' && hasRoutes(event.previous));
     this.areRivalsDirty ||= isRouted;
+    this.isUseDirty ||= isRouted;
     if (this.isEnabled && isRouted) this.dirtyServices.add(event.object.id);
   }
 
@@ -137,6 +142,17 @@ export class RoutingModel {
     if (dashboardAddressOf(after) !== (before && dashboardAddressOf(before))) this.areOptionsDirty = true;
     if (before !== undefined && isSameHost(before, after) && supportsRoutes(before) === supportsRoutes(after)) return;
     for (const { serviceId } of view.tasksOnNode(after.id)) this.touch(serviceId, view);
+  }
+
+  private updateUse(view: StoreView): void {
+    const before = this.usesExtendedOptions;
+    this.usesExtendedOptions = findExtendedOption(view) !== undefined;
+    this.isUseDirty = false;
+    if (before !== this.usesExtendedOptions) for (const id of this.nodes.keys()) this.dirtyNodes.add(id);
+  }
+
+  private runsProxy(node: Node): boolean {
+    return isProxyNode(this.settings, node) && !(this.usesExtendedOptions && lacksExtendedOptions(node));
   }
 
   private updateOptions(view: StoreView): void {
@@ -159,7 +175,7 @@ export class RoutingModel {
       const before = this.nodes.get(nodeId);
       const node = this.isEnabled ? view.get('node', nodeId) : undefined;
       if (node === undefined || !supportsRoutes(node)) this.nodes.delete(nodeId);
-      else this.nodes.set(nodeId, isProxyNode(this.settings, node));
+      else this.nodes.set(nodeId, this.runsProxy(node));
       return this.nodes.get(nodeId) !== before;
     });
   }

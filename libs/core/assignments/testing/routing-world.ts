@@ -12,7 +12,7 @@ export function proxySettings(overrides: Partial<ProxySettings> = {}): ProxySett
   return { enabled: true, email: '', constraints: [], trustedProxies: [], accessLog: false, ...overrides };
 }
 
-/** A store with the nodes "a" and "b", whose workers support routes, and "old", and a model that follows it. */
+/** A store with the nodes "a" (all options), "b" (routes) and "old" (neither), and a model that follows it. */
 export class RoutingWorld {
   readonly store = new Store();
   readonly model = new RoutingModel();
@@ -40,7 +40,10 @@ export class RoutingWorld {
   }
 
   node(name: string, overrides: Partial<Node> = {}, state: Node['status']['state'] = 'ready'): void {
-    const description = { hostname: name, ...(name === 'old' ? {} : { proxy: { problem: '' } }) };
+    const description = {
+      hostname: name,
+      ...(name === 'old' ? {} : { proxy: { problem: '', extendedOptions: name === 'a' } }),
+    };
     const node = aNode({ id: anId(name), description, status: { state, address: '192.168.0.1' } });
     this.put({ kind: 'node', object: { ...node, ...overrides } });
   }

@@ -1,4 +1,4 @@
-import type { Cluster, ProxySettings, Route, RouteSecret, RouteTls, ServiceSpec } from '@skep/contracts';
+import type { Cluster, ProxySettings, Route, RouteSecret, Routes, RouteTls, ServiceSpec } from '@skep/contracts';
 
 /** The service label that declares routes where a client has no field for them, as in "docker stack deploy". */
 export const ROUTES_LABEL = 'com.skep.routes';
@@ -30,6 +30,29 @@ export function tlsOf(route: Route): RouteTls {
 /** What identifies a route in the cluster, such as "app.example.com/api". An exact path ends in "$". */
 export function routeNameOf({ host, path, exact }: Pick<Route, 'host' | 'path' | 'exact'>): string {
   return exact === true ? `${host}${path || '/'}$` : host + path;
+}
+
+/** The route's options that managers and workers below feature level 10 do not know, as users write them. */
+export function extendedOptionsOf({ protocol, exact, hsts }: Route): readonly string[] {
+  return [protocol === 'https' && 'protocol=https', exact === true && 'exact', hsts === true && 'hsts'].filter(
+    (option) => option !== false,
+  );
+}
+
+/** The same for the proxy's settings. */
+export function extendedSettingsOf({ proxyProtocolFrom, dashboard }: ProxySettings): readonly string[] {
+  return [...(proxyProtocolFrom ? ['--proxy-protocol-from'] : []), ...(dashboard ? extendedOptionsOf(dashboard) : [])];
+}
+
+/** Whether one of the routes says anything about `exact` or `hsts`, which an older client cannot do. */
+export function mentionsSwitches(routes: readonly Route[]): boolean {
+  return routes.some(({ exact, hsts }) => exact !== undefined || hsts !== undefined);
+}
+
+/** The routes as an update of `before` must send them. The managers keep `exact` and `hsts` if it mentions neither. */
+export function asRoutesUpdate(items: readonly Route[], before: Routes | undefined): Routes {
+  const dropsLast = mentionsSwitches(before?.items ?? []) && !mentionsSwitches(items);
+  return { items: dropsLast ? items.map((route) => ({ ...route, exact: false })) : items };
 }
 
 export function secretsOfRoute({ certificate, key, basicAuth }: Route): readonly RouteSecret[] {

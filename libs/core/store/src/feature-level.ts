@@ -24,6 +24,7 @@ import type { Cluster } from '@skep/contracts';
  * 10. The leader alone judges releases, and removes pruned services once their release has succeeded. A task serves a
  *    route once the route's port is open. A service's name can reach its starting tasks. Copies and snapshots of
  *    volumes have an identity. A service's volumes are saved and restored together. Backups can be verified.
+ *    Routes can have exact paths, HSTS and TLS to tasks, and the proxy can accept the PROXY protocol.
  */
 export const FEATURE_LEVEL_SUPPORTED = 10;
 
@@ -115,6 +116,9 @@ export const LEVEL_OF_KEPT_IMAGES = 10;
 
 /** From this level on routes and updates wait for a task's ports to open. */
 export const LEVEL_OF_PORT_PROBES = 10;
+
+/** From this level on there may be exact paths, HSTS, TLS to tasks and the PROXY protocol. */
+export const LEVEL_OF_EXTENDED_OPTIONS = 10;
 
 /** From this level on a service's name can reach its starting tasks. */
 export const LEVEL_OF_STARTING_PEERS = 10;

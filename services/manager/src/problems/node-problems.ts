@@ -1,4 +1,4 @@
-import { isProxyNode } from '@skep/assignments';
+import { isProxyNode, proxyProblemOf } from '@skep/assignments';
 import type { Node, Problem } from '@skep/contracts';
 import { hostnameIn, hostnameOf } from '@skep/objects';
 import { quorumSize } from '@skep/raft';
@@ -81,7 +81,7 @@ export function nodeProblems(view: StoreView, node: Node): readonly Problem[] {
       command: key === 'disk' ? 'docker system df' : 'swarmctl doctor',
     });
   });
-  const reason = isProxyNode(view.cluster()?.proxy, node) ? (description?.proxy?.problem ?? '') : '';
+  const reason = isProxyNode(view.cluster()?.proxy, node) ? proxyProblemOf(view, node) : '';
   if (reason === '') return problems;
   const title = `The proxy on ${name} does not serve every route`;
   const command = 'swarmctl proxy status';

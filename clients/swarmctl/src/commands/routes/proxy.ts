@@ -52,6 +52,7 @@ function addEnable(parent: Command, terminal: Terminal): Command {
     .option('--acme-ca <file>', "Certificates to trust for the directory's HTTPS (default: the system's)")
     .addOption(repeatable('--constraint <constraint>', 'Run the proxy only on nodes that meet it (default: all nodes)'))
     .addOption(repeatable('--trusted-proxy <cidr>', 'Believe the X-Forwarded-* headers of a proxy at this address'))
+    .addOption(repeatable('--proxy-protocol-from <cidr>', 'Accept the PROXY protocol from a balancer at this address'))
     .option('--access-log', 'Log every request')
     .option('--no-access-log', 'Do not log requests (default)')
     .option('--drain-timeout <duration>', 'Time for a stopping task to finish its requests (default 30s)')
@@ -62,7 +63,8 @@ function addEnable(parent: Command, terminal: Terminal): Command {
     const changes = await readChanges(flags);
     await withConnection(addressFor(command, terminal), async (connection) => {
       await update(connection, { ...changes, enabled: true }, terminal);
-      const { nodes } = await waitForNodes(connection);
+      const { nodes, settings = NEVER_ENABLED } = await waitForNodes(connection);
+      refuseDropped(changes, settings);
       const failing = nodes.filter(({ problem }) => problem !== '');
       warn(terminal, ...failing.map(({ hostname, problem }) => `node ${hostname}: ${problem}`));
       printLine(terminal.out, `The proxy runs on ${nodes.length - failing.length} of ${nodes.length} nodes.`);
@@ -78,18 +80,38 @@ async function readChanges(flags: FlagReader): Promise<Changes> {
     flags.hasAny([flag]) ? { [key]: flags.text(flag) === '' ? undefined : read() } : {};
   const listed = (flag: string): readonly string[] | undefined =>
     flags.list(flag).length === 0 ? undefined : flags.list(flag).filter(Boolean);
+  const balancers = listed('proxy-protocol-from');
+  // The managers keep `hsts` unless the route has the field.
+  const readDashboard = (): Changes['dashboard'] => {
+    const route = flags.parse('dashboard', parseRoute);
+    return route && { hsts: false, ...route };
+  };
   const caFile = flags.text('acme-ca') ?? '';
   const acmeCa = caFile === '' ? undefined : await readCa(caFile);
   return {
     ...present('email', flags.text('email')),
     ...present('constraints', listed('constraint')),
     ...present('trustedProxies', listed('trusted-proxy')),
+    ...present('proxyProtocolFrom', balancers && { items: balancers }),
     ...present('accessLog', flags.switch('access-log')),
     ...optional('acmeDirectory', 'acme-directory', () => flags.text('acme-directory')),
     ...optional('acmeCa', 'acme-ca', () => acmeCa),
     ...optional('drainTimeoutMs', 'drain-timeout', () => flags.durationMs('drain-timeout')),
-    ...optional('dashboard', 'dashboard', () => flags.parse('dashboard', parseRoute)),
+    ...optional('dashboard', 'dashboard', readDashboard),
   };
+}
+
+/** A manager of an earlier release drops what it does not know, without an error. */
+function refuseDropped({ proxyProtocolFrom, dashboard }: Changes, stored: ProxySettings): void {
+  const dropped = [
+    (proxyProtocolFrom?.items.length ?? 0) > 0 && stored.proxyProtocolFrom === undefined && '--proxy-protocol-from',
+    dashboard?.hsts === true && stored.dashboard?.hsts !== true && "the dashboard's hsts",
+  ].filter((setting) => setting !== false);
+  if (dropped.length === 0) return;
+  throw new CliError(
+    'failed',
+    `The proxy is enabled without ${dropped.join(' and ')}, because a manager is too old. Upgrade every manager.`,
+  );
 }
 
 function readCa(file: string): Promise<string> {
@@ -141,6 +163,7 @@ function addStatus(parent: Command, terminal: Terminal): Command {
         ['ACME directory', settings.acmeDirectory ?? "Let's Encrypt"],
         ['Constraints', settings.constraints.join(', ')],
         ['Trusted proxies', settings.trustedProxies.join(', ')],
+        ['PROXY protocol from', settings.proxyProtocolFrom?.items.join(', ')],
         ['Access log', settings.accessLog ? 'on' : 'off'],
         ['Drain timeout', formatDuration(drainTimeoutOf(settings))],
         ['Dashboard', settings.dashboard && formatRoute(settings.dashboard)],

@@ -37,7 +37,7 @@ export function checkRoutes(list: ProblemList, spec: ServiceSpec): void {
     const loops = network === 'host' && route.redirectTo === undefined && isProxyPort({ publishedPort });
     list.check(!loops, `${at}.port`, publishedPort, "another port, because on the host's network it is the proxy's");
     const siblings = routes.slice(0, index).filter(({ host }) => host === route.host);
-    const isNew = siblings.every(({ path }) => path !== route.path);
+    const isNew = siblings.every((other) => routeNameOf(other) !== routeNameOf(route));
     list.check(isNew, at, routeNameOf(route), 'each host and path only once');
     const agrees = siblings.every((other) => hasSameTls(other, route));
     list.check(agrees, `${at}.tls`, tlsOf(route), `the same tls, cert and key for all routes of ${route.host}`);
@@ -64,6 +64,7 @@ export function validateProxySettings(settings: ProxySettings): readonly SpecPro
     if (parsed.kind === 'problem') list.add(`constraints[${index}]`, text, parsed.wanted);
   });
   checkAddresses(list, 'trustedProxies', settings.trustedProxies);
+  checkAddresses(list, 'proxyProtocolFrom.items', settings.proxyProtocolFrom?.items ?? []);
   if (drainTimeoutMs !== undefined) {
     list.integer('drainTimeoutMs', drainTimeoutMs, { low: 0, high: DRAIN_TIMEOUT_MAX_MS });
   }
@@ -76,6 +77,7 @@ function checkDashboardRoute(list: ProblemList, route: Route): void {
   checkRoute(list, 'dashboard', route);
   list.check(!host.startsWith('*'), 'dashboard.host', host, 'a host without a wildcard');
   list.check(path === '', 'dashboard.path', path, 'no path, because the dashboard needs a host of its own');
+  list.check(route.exact !== true, 'dashboard.exact', 'true', 'no exact path, because the dashboard has many paths');
   list.check(tlsOf(route) !== 'off', 'dashboard.tls', 'off', 'TLS, because the page sends its session token');
   list.check(redirectTo === undefined, 'dashboard.redirectTo', redirectTo, 'no redirect');
   list.check(protocol === 'http', 'dashboard.protocol', protocol, 'http');

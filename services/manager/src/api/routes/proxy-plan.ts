@@ -1,9 +1,11 @@
 import type { ProxySettings, UpdateProxyRequest, UpdateProxyResponse } from '@skep/contracts';
 import {
   deepEqual,
+  extendedSettingsOf,
   isProxyPort,
   type ResolvedPort,
   resolvePort,
+  routeNameOf,
   routesOf,
   secretsOfRoute,
   validateProxySettings,
@@ -13,6 +15,7 @@ import { LEVEL_OF_ROUTES, type StoreView } from '@skep/store';
 import { refuseBelowLevel, refuseProblems, versionMismatch } from '../base/errors.ts';
 import type { WritePlan } from '../base/store-access.ts';
 import { mustHaveCluster } from '../cluster/cluster.ts';
+import { hasIdleHsts, refuseUnsupported, withKeptSettings } from './extended-options.ts';
 import { refuseBadSecrets, withKnownSecrets } from './route-draft.ts';
 import { listProxyNodes } from './route-status.ts';
 
@@ -44,9 +47,12 @@ export function planProxyUpdate(
     throw versionMismatch({ objectKind: 'cluster', id, wanted: request.versionIndex, found: meta.versionIndex });
   }
   refuseProblems(validateProxySettings(request.settings));
-  const proxy = withDashboardRoute(view, request.settings, facts);
+  const proxy = withDashboardRoute(view, withKeptSettings(request.settings, cluster.proxy), facts);
+  const had = cluster.proxy === undefined ? [] : extendedSettingsOf(cluster.proxy);
+  const added = extendedSettingsOf(proxy).filter((option) => !had.includes(option));
+  if (added.length > 0) refuseUnsupported(view, proxy, `use ${added.join(' and ')}`);
   refusePublishedPorts(view, proxy);
-  const result = { warnings: warningsOf(view, proxy) };
+  const result = { warnings: [...warningsOf(view, proxy), ...hstsWarningsOf(view, proxy)] };
   if (deepEqual(proxy, cluster.proxy)) return { kind: 'unchanged', result };
   const secrets = (proxy.dashboard ? secretsOfRoute(proxy.dashboard) : []).flatMap(
     ({ source }) => view.get('secret', source) ?? [],
@@ -108,4 +114,11 @@ function warningsOf(view: StoreView, settings: ProxySettings): readonly string[]
   if (!settings.enabled || listProxyNodes(view, settings).length > 0) return [];
   if (settings.constraints.length === 0) return ['No node is ready yet. Routes are served as soon as one is.'];
   return ['No node meets the constraints, so no route is served. Label a node, or change the constraints.'];
+}
+
+function hstsWarningsOf(view: StoreView, settings: ProxySettings): readonly string[] {
+  const routes = view.list('service').flatMap(({ spec }) => routesOf(spec));
+  const idle = routes.find((route) => hasIdleHsts(route, settings));
+  if (idle === undefined) return [];
+  return [`The route ${routeNameOf(idle)} has tls=off, so its hsts has no effect without --trusted-proxy.`];
 }

@@ -1,7 +1,7 @@
-import { computeServedRoutes, isProxyNode, NO_EXPOSURES } from '@skep/assignments';
+import { computeServedRoutes, isProxyNode, NO_EXPOSURES, proxyProblemOf } from '@skep/assignments';
 import { compareText } from '@skep/base';
 import type { Node, ProxyNode, ProxySettings, RouteStatus } from '@skep/contracts';
-import { hostnameOf, STACK_LABEL } from '@skep/objects';
+import { hostnameOf, routeNameOf, STACK_LABEL } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { certificateStatusOf } from '../../route-certificates/certificate-status.ts';
 import { taskCounts } from '../base/service-status.ts';
@@ -35,7 +35,9 @@ export function listRouteStatuses(view: StoreView, nowMs: number): readonly Rout
       certificate: certificateStatusOf(view, route, nowMs),
     });
   }
-  return statuses.sort((a, b) => compareText(a.route.host, b.route.host) || compareText(a.route.path, b.route.path));
+  return statuses.sort(
+    (a, b) => compareText(a.route.host, b.route.host) || compareText(routeNameOf(a.route), routeNameOf(b.route)),
+  );
 }
 
 /** The nodes that should run a proxy, ordered by host name. A manager without a worker runs none. */
@@ -47,14 +49,15 @@ export function listProxyNodes(view: StoreView, settings: ProxySettings | undefi
       nodeId: node.id,
       hostname: hostnameOf(node),
       address: node.status.address,
-      problem: problemOf(node),
-      starting: problemOf(node) === STARTING,
+      problem: problemOf(view, node),
+      starting: problemOf(view, node) === STARTING,
     }))
     .sort((a, b) => compareText(a.hostname, b.hostname));
 }
 
-function problemOf({ status, description }: Node): string {
+function problemOf(view: StoreView, node: Node): string {
+  const { status, description } = node;
   if (status.state === 'down') return 'The node is down.';
   if (description?.proxy === undefined) return "The node's worker is too old to run a proxy. Upgrade it.";
-  return description.proxy.problem || (description.proxy.serving === true ? '' : STARTING);
+  return proxyProblemOf(view, node) || (description.proxy.serving === true ? '' : STARTING);
 }

@@ -163,6 +163,87 @@ describe("a service's routes", () => {
   });
 });
 
+describe('exact, hsts, protocol=https and the PROXY protocol', () => {
+  const BALANCERS = { proxyProtocolFrom: { items: ['10.0.0.0/24'] } };
+  const addNode = (store, id, proxy, state = 'ready') => {
+    const object = aNode({ id, status: { state, address: '10.0.0.1' }, description: { hostname: id, proxy } });
+    store.seed({ action: 'create', kind: 'node', object });
+  };
+
+  it.each(['exact', 'hsts', 'protocol=https'])('need level 10 and proxies that know %s', async (option) => {
+    const wanted = routes(`a.test,${option}`);
+    await expect(cluster(9).create('web', wanted)).rejects.toThrow('level 10 is required');
+    const { store, create, update, enable, getProxy } = cluster();
+    await enable();
+    addNode(store, 'gone', { problem: '' }, 'down');
+    addNode(store, 'new', { problem: '', serving: true, extendedOptions: true });
+    await create('web', wanted);
+    addNode(store, 'old', { problem: '', serving: true });
+    await expect(create('api', routes(`b.test,${option}`))).rejects.toThrow('the proxy on old is too old');
+    await update('web', { ...wanted, labels: { a: 'b' } });
+    expect((await getProxy()).nodes.slice(-2)).toMatchObject([
+      { problem: '' },
+      { problem: expect.stringContaining(`too old for ${option}`) },
+    ]);
+  });
+
+  it('need the same as settings', async () => {
+    await expect(cluster(9).enable(BALANCERS)).rejects.toThrow('level 10 is required');
+    await cluster(9).enable({ proxyProtocolFrom: { items: [] } });
+    const { store, enable } = cluster();
+    addNode(store, 'old', { problem: '' });
+    await expect(enable(BALANCERS)).rejects.toThrow('Cannot use --proxy-protocol-from: the proxy on old');
+    await expect(enable({ dashboard: parseRoute('ui.test,hsts').value })).rejects.toThrow('Cannot use hsts');
+    await enable({ ...BALANCERS, constraints: ['node.hostname!=old'] });
+  });
+
+  it('survive an older client that writes the settings back', async () => {
+    const { enable, getProxy } = cluster();
+    const dashboard = parseRoute('ui.test:2378').value;
+    await enable({ ...BALANCERS, dashboard: { ...dashboard, hsts: true } });
+    await enable({ dashboard });
+    expect((await getProxy()).settings).toMatchObject({ ...BALANCERS, dashboard: { hsts: true } });
+    await enable({ proxyProtocolFrom: { items: [] }, dashboard: { ...dashboard, hsts: false } });
+    expect((await getProxy()).settings).toEqual({ ...SETTINGS, dashboard });
+  });
+
+  it('survive an older client that writes the routes back, and go when a file drops them', async () => {
+    const { deploy, update, routesOf } = cluster();
+    await deploy(routes('a.test/x:81,exact', 'a.test/x,hsts'));
+    await update('shop_web', routes('a.test/x:81', 'a.test/x'));
+    expect(routesOf('shop_web')).toEqual(['a.test/x:81,exact=true', 'a.test/x,hsts=true']);
+    await expect(update('shop_web', routes('a.test/x:81'))).rejects.toThrow('Upgrade the client');
+    await deploy(routes('a.test/x:81,exact'));
+    await deploy(routes('a.test/x:81'));
+    expect(routesOf('shop_web')).toEqual(['a.test/x:81']);
+  });
+
+  it('survive an older client while they come from the label', async () => {
+    const { create, update, routesOf } = cluster();
+    const labels = { [ROUTES_LABEL]: 'a.test,exact' };
+    await create('web', { labels });
+    await update('web', { labels, ...routes('a.test') });
+    expect(routesOf('web')).toEqual(['a.test,exact=true']);
+  });
+
+  it('give a path to two services, once exactly and once as a prefix', async () => {
+    const { create, list } = cluster();
+    await create('shop_a', routes('a.test/x,exact'));
+    await create('shop_b', routes('a.test/x'));
+    await expect(create('shop_c', routes('a.test/x$'))).rejects.toThrow('a.test/x$ already leads to service "shop_a"');
+    expect(await list()).toMatchObject([{ serviceName: 'shop_b' }, { serviceName: 'shop_a' }]);
+  });
+
+  it('allow hsts without TLS only behind a trusted proxy', async () => {
+    const { create, enable } = cluster();
+    const plain = routes('a.test,tls=off,hsts');
+    await expect(create('web', plain)).rejects.toThrow('hsts has no effect');
+    await enable({ trustedProxies: ['10.0.0.1'] });
+    await create('web', plain);
+    expect((await enable()).warnings.at(-1)).toContain('hsts has no effect');
+  });
+});
+
 describe('the proxy', () => {
   it('and a published port 80 or 443 exclude each other, whichever comes first', async () => {
     const { create, enable, control } = cluster();
@@ -182,6 +263,8 @@ describe('the proxy', () => {
     [{ acmeCa: 'text' }, 'acmeCa'],
     [{ constraints: ['edge'] }, 'constraints[0]'],
     [{ trustedProxies: ['lb.test'] }, 'trustedProxies[0]'],
+    [{ proxyProtocolFrom: { items: ['lb.test'] } }, 'proxyProtocolFrom.items[0]'],
+    [{ dashboard: parseRoute('ui.test,exact').value }, 'dashboard.exact'],
     [{ dashboard: parseRoute('ui.test,tls=off').value }, 'dashboard.tls'],
   ])('refuses %j', async (changes, place) => {
     await expect(cluster().enable(changes)).rejects.toThrow(`${place}: invalid value`);

@@ -30,6 +30,7 @@ import {
 import { refuseGoneFiles, withKnownFiles } from '../files/container-files.ts';
 import { refuseBelowLevel, refuseProblems } from '../base/errors.ts';
 import { resolveNetwork } from '../base/references.ts';
+import { refuseIneffectiveOptions, withKeptSwitches } from '../routes/extended-options.ts';
 import { clashesWithProxy } from '../routes/proxy-plan.ts';
 import { authoriseRoutes, refuseBadSecrets, refuseTakenRoutes, withRequestedRoutes } from '../routes/route-draft.ts';
 import { dependenciesOf } from './service-dependencies.ts';
@@ -60,7 +61,9 @@ export function prepareSpec(
 ): ServiceSpec {
   const before = view.get('service', serviceId);
   const stored = before?.spec;
-  const requested = isRestored ? given : withRequestedRoutes(view, withRequestedPolicies(given, stored), stored);
+  const requested = isRestored
+    ? given
+    : withRequestedRoutes(view, withRequestedPolicies(withKeptSwitches(given, stored), stored), stored);
   if (principal !== undefined) authoriseRoutes(view, principal, requested, stored);
   // Before the rest, for where a file is to be may follow from its name.
   const named = withKnownFiles(view, requested);
@@ -69,6 +72,7 @@ export function prepareSpec(
   const spec = normaliseServiceSpec(withAutoscaledReplicas(view, named, serviceId));
   refuseTakenPorts(view, spec, serviceId);
   refuseTakenRoutes(view, spec, serviceId);
+  refuseIneffectiveOptions(view, spec, serviceId);
   refusePrivileged(view, spec);
   if (asksForApiSocket(spec.task.container)) refuseBelowLevel(view, LEVEL_OF_API_SOCKETS, 'give tasks an API socket');
   if (takesPorts(spec)) refuseBelowLevel(view, LEVEL_OF_SHARED_ENGINES, 'take ports from other programs');
