@@ -69,6 +69,16 @@ describe('the routing model', () => {
     expect(['a', 'b'].map((name) => world.routingOf(name).proxy)).toMatchObject([{ proxyProtocolFrom }, undefined]);
   });
 
+  it('tells a proxy that it is leaving while its node is drained', () => {
+    const world = aWorld();
+    const leavingAt = (availability) => {
+      world.node('a', { spec: { ...world.store.get('node', anId('a')).spec, availability } });
+      return [world.update(), world.routingOf('a').proxy.leaving, world.routingOf('a').routes.length];
+    };
+    expect(leavingAt('drain')).toEqual([['a'], true, 1]);
+    expect(leavingAt('pause')).toEqual([['a'], undefined, 1]);
+  });
+
   it('lists as backends only running tasks that can be reached', () => {
     const world = aWorld();
     world.task('starting', 'web', 'b', { status: { state: 'starting' } });

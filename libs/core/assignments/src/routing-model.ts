@@ -34,6 +34,9 @@ import { isEquivalentInModel, isSameHost } from './task-relevance.ts';
 
 const NOTHING_TO_SERVE: Omit<Routing, 'ports'> = { routes: [], backends: [] };
 
+/** What a node's proxy does. A leaving one still serves. */
+type ProxyRole = 'none' | 'serving' | 'leaving';
+
 /**
  * What nodes are told about routes, updated incrementally from store events like `NetworkModelCache`. A change rebuilds
  * only the services that it affects, and while the proxy is disabled the model is empty.
@@ -52,10 +55,11 @@ export class RoutingModel {
   private readonly dirtyServices = new Set<string>();
   private readonly dirtyNodes = new Set<string>();
   private readonly dirtyHosts = new Set<string>();
-  /** Every node that supports routes, and whether it runs a proxy. */
-  private readonly nodes = new Map<string, boolean>();
+  /** Every node that supports routes. */
+  private readonly nodes = new Map<string, ProxyRole>();
   private readonly ports = new RoutedPorts();
   private options: ProxyOptions | undefined;
+  private leavingOptions: ProxyOptions | undefined;
   private routes: readonly ServiceRoutes[] = [];
   private backends: readonly ServiceBackends[] = [];
   private credentials = NO_CREDENTIALS;
@@ -65,7 +69,7 @@ export class RoutingModel {
   }
 
   get proxyNodeIds(): readonly string[] {
-    return [...this.nodes].flatMap(([nodeId, isProxy]) => (isProxy ? nodeId : []));
+    return [...this.nodes].flatMap(([nodeId, role]) => (role === 'none' ? [] : nodeId));
   }
 
   /** Call this for every store event, in order. */
@@ -110,11 +114,12 @@ export class RoutingModel {
   }
 
   select(nodeId: string): Pick<NetworkSelection, 'routing' | 'credentials'> {
-    const isProxy = this.nodes.get(nodeId);
-    if (isProxy === undefined || this.options === undefined) return {};
+    const role = this.nodes.get(nodeId);
+    const proxy = role === 'leaving' ? this.leavingOptions : this.options;
+    if (role === undefined || proxy === undefined) return {};
     const ports = this.ports.ofNode(nodeId);
-    if (!isProxy) return { routing: { ports, ...NOTHING_TO_SERVE } };
-    const { options: proxy, routes, backends, credentials } = this;
+    if (role === 'none') return { routing: { ports, ...NOTHING_TO_SERVE } };
+    const { routes, backends, credentials } = this;
     return { routing: { ports, proxy, routes, backends }, credentials };
   }
 
@@ -151,8 +156,11 @@ export class RoutingModel {
     if (before !== this.usesExtendedOptions) for (const id of this.nodes.keys()) this.dirtyNodes.add(id);
   }
 
-  private runsProxy(node: Node): boolean {
-    return isProxyNode(this.settings, node) && !(this.usesExtendedOptions && lacksExtendedOptions(node));
+  /** A shutdown is left to the worker. It saves what it is sent, and would still be leaving after the reboot. */
+  private roleOf(node: Node): ProxyRole {
+    if (!isProxyNode(this.settings, node)) return 'none';
+    if (lacksExtendedOptions(node)) return this.usesExtendedOptions ? 'none' : 'serving';
+    return node.spec.availability === 'drain' ? 'leaving' : 'serving';
   }
 
   private updateOptions(view: StoreView): void {
@@ -160,6 +168,7 @@ export class RoutingModel {
     const before = this.settings;
     this.settings = cluster?.proxy?.enabled === true ? cluster.proxy : undefined;
     this.options = cluster && this.settings && kept(this.options, buildProxyOptions(view, cluster));
+    this.leavingOptions = this.options && kept(this.leavingOptions, { ...this.options, leaving: true });
     this.areOptionsDirty = false;
     const waited = this.waitsForPorts;
     this.waitsForPorts = waitsForPorts(view);
@@ -175,7 +184,7 @@ export class RoutingModel {
       const before = this.nodes.get(nodeId);
       const node = this.isEnabled ? view.get('node', nodeId) : undefined;
       if (node === undefined || !supportsRoutes(node)) this.nodes.delete(nodeId);
-      else this.nodes.set(nodeId, this.runsProxy(node));
+      else this.nodes.set(nodeId, this.roleOf(node));
       return this.nodes.get(nodeId) !== before;
     });
   }

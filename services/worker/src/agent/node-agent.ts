@@ -12,7 +12,7 @@ import type { MachineMeter } from '../usage/machine-meter.ts';
 import { UsageMeter } from '../usage/usage-meter.ts';
 import type { VolumeMounts } from '../volumes/volume-mounts.ts';
 import type { WakeSignal } from '../wake-signal.ts';
-import { StopAnnouncer } from './stop-announcer.ts';
+import { StopAnnouncer, type StopAnnouncerDependencies } from './stop-announcer.ts';
 
 /** The agent's dependencies. */
 export interface NodeAgentDependencies
@@ -33,7 +33,6 @@ export interface NodeAgentDependencies
       SessionLoopDependencies,
       | 'connector'
       | 'managers'
-      | 'proxy'
       | 'nodeRequests'
       | 'containers'
       | 'advertiseAddress'
@@ -46,6 +45,7 @@ export interface NodeAgentDependencies
   readonly network: NetworkAgent;
   /** Where the session's network states go: to the same agent, with somebody who listens in or without. */
   readonly networkSink: SessionLoopDependencies['network'];
+  readonly proxy?: SessionLoopDependencies['proxy'] & StopAnnouncerDependencies['proxy'];
   readonly assignmentFile: TaskExecutorDependencies['file'];
   readonly contactFile: FenceGuardDependencies['file'];
   /** Secrets and configs of the tasks. */
@@ -156,7 +156,8 @@ export async function createNodeAgent(parts: NodeAgentDependencies): Promise<Nod
     random,
     logger,
   });
-  const stops = new StopAnnouncer({ session, hasRunningTasks: () => tasks.runningTasks().length > 0, clock, logger });
+  const hasRunningTasks = (): boolean => tasks.runningTasks().length > 0;
+  const stops = new StopAnnouncer({ session, hasRunningTasks, proxy: parts.proxy, clock, logger });
   return {
     tasks,
     usage,

@@ -34,6 +34,7 @@ export class ProxyDriver {
   private credentials: { readonly sent: RoutingCredentials; readonly planned: ProxyCredentials } | undefined;
   private applied: { readonly plan: ProxyPlan | undefined } | undefined;
   private failure: string | undefined;
+  private isShuttingDown = false;
   private acknowledged: ProxyAcknowledgement | undefined;
   private acknowledge: (acknowledgement: ProxyAcknowledgement) => void = () => {};
   private describe: () => void = () => {};
@@ -66,6 +67,13 @@ export class ProxyDriver {
     if (sent !== this.credentials?.sent) this.credentials = { sent, planned: toProxyCredentials(sent) };
   }
 
+  /** Fails the health checks of load balancers for the rest of this process. Returns false if no proxy runs. */
+  noteShutdown(): boolean {
+    this.isShuttingDown = true;
+    this.wake();
+    return this.applied?.plan !== undefined;
+  }
+
   /** Call this when the input may have changed. */
   wake(): void {
     this.changed.raise();
@@ -74,12 +82,12 @@ export class ProxyDriver {
   /** Runs until the signal aborts, and leaves the proxy running. */
   async run(signal: AbortSignal): Promise<void> {
     let input = this.parts.input();
-    let plan = input && planProxy(input, this.credentials?.planned);
+    let plan = this.planOf(input);
     while (!signal.aborted) {
       const draining = input === undefined ? [] : await this.follow(plan, input.state.version, signal);
       if (!(await this.changed.wait(draining.length > 0 ? DRAIN_CHECK_MS : RETRY_MS, signal))) continue;
       input = this.parts.input();
-      const next = input && planProxy(input, this.credentials?.planned);
+      const next = this.planOf(input);
       if (!isSamePlan(plan, next)) plan = next;
     }
   }
@@ -89,6 +97,11 @@ export class ProxyDriver {
     await this.parts.proxy.apply(undefined);
     const { problem } = this.parts.proxy;
     if (problem !== undefined) throw new NetworkAgentError('incomplete', `The proxy cannot be stopped: ${problem}`);
+  }
+
+  private planOf(input: RoutingInput | undefined): ProxyPlan | undefined {
+    const plan = input && planProxy(input, this.credentials?.planned);
+    return plan !== undefined && this.isShuttingDown ? { ...plan, isLeaving: true } : plan;
   }
 
   /** Returns the draining tasks. */

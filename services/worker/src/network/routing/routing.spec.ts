@@ -154,6 +154,17 @@ describe('the proxy driver', () => {
     expect([world.plans.length, world.driver.problem]).toEqual([2, undefined]);
   });
 
+  it('keeps serving, as leaving, once the machine shuts down', async () => {
+    const world = await begin();
+    expect(world.driver.noteShutdown()).toBe(true);
+    await world.clock.settle();
+    expect(world.plans).toEqual([world.plans[0], { ...world.plans[0], isLeaving: true }]);
+    await world.take(anInput({ backends: [] }, 2));
+    expect(world.plans[2].isLeaving).toBe(true);
+    await world.take(anInput({ proxy: undefined }, 3));
+    expect(world.driver.noteShutdown()).toBe(false);
+  });
+
   it('stops the proxy, and acknowledges nothing, on a node that is no proxy node', async () => {
     const world = await begin();
     await world.take(anInput({ proxy: undefined }, 2));
