@@ -38,6 +38,10 @@ export class HaproxyDriver implements NodeProxy {
     void this.supervise();
   }
 
+  get isBehind(): boolean {
+    return this.instance.isBehind;
+  }
+
   async apply(plan: ProxyPlan | undefined): Promise<void> {
     this.plan = plan;
     this.credentials = plan && (plan.credentials ?? this.credentials);

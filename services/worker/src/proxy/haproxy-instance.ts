@@ -56,6 +56,11 @@ export class HaproxyInstance {
     options.signal.addEventListener('abort', () => this.accessLog.close());
   }
 
+  /** Whether HAProxy runs, and is not known to serve the last plan. */
+  get isBehind(): boolean {
+    return this.running === undefined && this.master.pid !== undefined;
+  }
+
   /** Resolves with the problems of single routes. A host whose certificate is refused keeps its previous one. */
   async serve(plan: CheckedPlan): Promise<readonly string[]> {
     for (const [host, pem] of this.refused) if (plan.certificates.get(host) !== pem) this.refused.delete(host);

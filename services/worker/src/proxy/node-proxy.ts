@@ -27,5 +27,8 @@ export function createNodeProxy(options: NodeProxyOptions): NodeProxy {
     get problem() {
       return driver?.problem;
     },
+    get isBehind() {
+      return driver?.isBehind === true;
+    },
   };
 }

@@ -52,4 +52,6 @@ export interface NodeProxy {
   drainingBackends(): Promise<ReadonlySet<string>>;
   /** Why the proxy does not serve the plan, with the remedy. Undefined if it does. */
   readonly problem: string | undefined;
+  /** Whether it still serves an earlier plan, because applying the last one has failed. False if it does not run. */
+  readonly isBehind: boolean;
 }
