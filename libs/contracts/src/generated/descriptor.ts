@@ -6484,6 +6484,11 @@ export const descriptor = {
          "oneof": [
           "changedAtMs"
          ]
+        },
+        "_awaitsProxies": {
+         "oneof": [
+          "awaitsProxies"
+         ]
         }
        },
        "fields": {
@@ -6510,6 +6515,13 @@ export const descriptor = {
         "changedAtMs": {
          "type": "int64",
          "id": 731,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "awaitsProxies": {
+         "type": "bool",
+         "id": 843,
          "options": {
           "proto3_optional": true
          }
@@ -6599,6 +6611,11 @@ export const descriptor = {
          "oneof": [
           "evictionDelayMs"
          ]
+        },
+        "_proxyBehind": {
+         "oneof": [
+          "proxyBehind"
+         ]
         }
        },
        "fields": {
@@ -6635,6 +6652,13 @@ export const descriptor = {
         "evictionDelayMs": {
          "type": "int64",
          "id": 761,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "proxyBehind": {
+         "type": "bool",
+         "id": 844,
          "options": {
           "proto3_optional": true
          }

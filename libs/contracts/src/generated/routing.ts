@@ -127,7 +127,7 @@ export interface PasswordFile {
 }
 
 /**
- * The node's proxy follows this version of the network state, or has failed to. It is separate from
+ * The node's proxy follows this version of the network state, or cannot run at all. It is separate from
  * NetworkAcknowledgement, so that a slow proxy delays only tasks with routes. Sent again when the tasks change.
  */
 export interface ProxyAcknowledgement {

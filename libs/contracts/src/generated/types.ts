@@ -129,6 +129,11 @@ export interface RoutePorts {
   readonly lost: readonly number[];
   /** When `open` last changed, by the leader's clock. Set by the leader. */
   readonly changedAtMs?: number;
+  /**
+   * A port has opened, and a proxy on a node that is not down has yet to confirm that it knows. Updates wait for that.
+   * Set by the leader. Needs feature level 10.
+   */
+  readonly awaitsProxies?: boolean;
 }
 
 /** A node's report on a PrepullOrder. */
@@ -195,6 +200,8 @@ export interface NodeStatus {
    * Needs feature level 10.
    */
   readonly evictionDelayMs?: number;
+  /** The node's proxy has not confirmed the current routes for 10 s. Needs feature level 10. */
+  readonly proxyBehind?: boolean;
 }
 
 export interface Platform {

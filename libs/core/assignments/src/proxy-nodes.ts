@@ -27,5 +27,8 @@ export function findExtendedOption(view: StoreView): string | undefined {
 export function proxyProblemOf(view: StoreView, node: Node): string {
   const option = lacksExtendedOptions(node) ? findExtendedOption(view) : undefined;
   if (option !== undefined) return `The node's worker is too old for ${option}, so it runs no proxy. Upgrade it.`;
-  return node.description?.proxy?.problem ?? '';
+  const reported = node.description?.proxy?.problem ?? '';
+  if (node.status.proxyBehind !== true) return reported;
+  const remedy = reported || "Check that the node's worker runs, and read its log.";
+  return `The proxy has not confirmed the current routes, and updates of services with routes wait for it. ${remedy}`;
 }

@@ -2,6 +2,7 @@ import { compareText, inSteps, type Steps } from '@skep/base';
 import type { Node, Task } from '@skep/contracts';
 import { spreadValueOf } from '@skep/objects';
 import { nodeAffinity, nodeFullnessPermille, type PlacementPreferences, preferencesOf } from '@skep/scheduling';
+import { awaitsProxies } from './serving.ts';
 import type { ServiceContext } from './task-condition.ts';
 
 /** A running replica of a service. */
@@ -13,10 +14,10 @@ interface Replica {
 /**
  * Orders a service's slots for scaling down: the last is removed first. `slots` must be sorted by number.
  *
- * Slots without a serving task are removed first, then those whose task is leaving its node or is on a down node. The
- * rest are removed in the reverse of the scheduler's order, so that the remaining tasks look as if they had just been
- * placed: by spread labels, then node affinity, then strategy. (Docker Swarm considers only the number of tasks per
- * node.) Ties remove the highest slot.
+ * Slots without a serving task are removed first, then those whose task is leaving its node, is on a down node or is
+ * unknown to a proxy. The rest are removed in the reverse of the scheduler's order, so that the remaining tasks look as
+ * if they had just been placed: by spread labels, then node affinity, then strategy. (Docker Swarm considers only the
+ * number of tasks per node.) Ties remove the highest slot.
  */
 export function* inKeepingOrder(
   context: ServiceContext,
@@ -29,6 +30,7 @@ export function* inKeepingOrder(
     const running = tasks.find((task) => task.stranded !== true && context.worthOf(task) > 0);
     const node = running === undefined ? undefined : context.nodeOf(running);
     if (running === undefined) idle.push(slot);
+    else if (awaitsProxies(context.view, context.service, running)) leaving.push(slot);
     else if (node === undefined || node.status.state === 'down' || context.departureOf(running) !== undefined) {
       leaving.push(slot);
     } else replicas.push({ slot, node });

@@ -1,7 +1,7 @@
 import type { Service, Task } from '@skep/contracts';
 import { isJob, isTerminal, PresentSpec, resolveReplicas } from '@skep/objects';
 import type { StoreView } from '@skep/store';
-import { closedPortsOf } from './serving.ts';
+import { isRouted } from './serving.ts';
 import { endedByItself, isUp } from './task-condition.ts';
 
 /** The tasks that are running, are meant to be, and match the service's current spec. */
@@ -18,6 +18,6 @@ export function isRolledOut(view: StoreView, service: Service): boolean {
   if (tasks.some((task) => task.specVersion === service.specVersion && endedByItself(task))) return false;
   const liveCount = tasks.filter((task) => !isTerminal(task.desiredState) && task.stranded !== true).length;
   const desiredCount = resolveReplicas(service.spec.mode) ?? Math.max(1, liveCount);
-  const serving = updatedTasks(view, service).filter((task) => closedPortsOf(view, service, task).length === 0);
+  const serving = updatedTasks(view, service).filter((task) => isRouted(view, service, task));
   return liveCount === desiredCount && serving.length === desiredCount;
 }

@@ -10,7 +10,7 @@ import {
 import { volumeObstacleOf } from '@skep/scheduling';
 import { durationText } from './duration-text.ts';
 import { holdReason } from './hold.ts';
-import { closedPortsOf, describeClosedPorts } from './serving.ts';
+import { closedPortsOf, describeAwaitedProxies, describeClosedPorts } from './serving.ts';
 import type { SlotCondition } from './slot-step.ts';
 import type { PlanBuilder } from './plan.ts';
 import { endedByItself, isRunning, isUnassigned, type ServiceContext, stateSinceMs } from './task-condition.ts';
@@ -242,6 +242,7 @@ function describeStuck({ view, service }: ServiceContext, condition: SlotConditi
   if (task === undefined) return '';
   const closed = isRunning(task) ? closedPortsOf(view, service, task) : [];
   if (closed.length > 0) return `task ${task.id} is running, but ${describeClosedPorts(closed, task)}`;
+  if (isRunning(task)) return `task ${task.id} is running, but ${describeAwaitedProxies(view)}`;
   const why = task.status.error || task.holdReason || '';
   return `task ${task.id} is ${task.status.state}${why === '' ? '' : ` (${why})`}`;
 }

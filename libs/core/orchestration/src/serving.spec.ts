@@ -3,6 +3,7 @@ import { RouteReadiness } from '@skep/store';
 import { describe, expect, it } from 'vitest';
 import { ServiceWorld } from '../testing/service-world.ts';
 import { closedPortsOf, describeClosedPorts, servingSinceMs } from './serving.ts';
+import { judgeService } from './verdicts/judge-service.ts';
 
 const START_MS = 12_000;
 const routesTo = (port, more) => ({ items: [{ host: 'web.test', path: '', port, allowedAddresses: [], ...more }] });
@@ -11,6 +12,8 @@ const portOf = (task) => Number(task.spec.container.image.split(':')[1]);
 /** A service with two replicas. The image "web:N" opens port N after START_MS. */
 class Site extends ServiceWorld {
   fewestBackends = 0;
+  /** While a proxy is behind, the tasks that it knows. */
+  known = undefined;
 
   constructor(order) {
     super(1, 3);
@@ -50,6 +53,7 @@ class Site extends ServiceWorld {
         lost: [],
         listeners: [`0.0.0.0:${portOf(task)}`],
         ...(open.length > 0 && { changedAtMs }),
+        ...(open.length > 0 && this.known?.has(task.id) === false && { awaitsProxies: true }),
       };
       this.apply([{ action: 'update', kind: 'task', object: { ...task, status: { ...task.status, routePorts } } }]);
     }
@@ -95,6 +99,49 @@ describe.each([
         .filter(({ slot }) => slot === task.slot)
         .map(portOf),
     ).toEqual([80]);
+  });
+
+  describe('with a proxy that is behind', () => {
+    function behind() {
+      const site = new Site(order);
+      const [node] = site.store.list('node');
+      const status = { ...node.status, proxyBehind: true };
+      site.apply([{ action: 'update', kind: 'node', object: { ...node, status } }]);
+      site.known = new Set(site.running(site.id).map(({ id }) => id));
+      return site;
+    }
+    const knownCount = (site) => site.running(site.id).filter(({ id }) => site.known.has(id)).length;
+
+    it('keeps a task that the proxy knows through two updates, which pause at their deadline', () => {
+      const site = behind();
+      site.release(81, 81, 100);
+      expect(judgeService(site.store, site.service(site.id), site.now)).toMatchObject({
+        verdict: 'progressing',
+        message: expect.stringMatching(/the proxy on .+ is behind/),
+      });
+      site.release(82, 82);
+      expect(site.service(site.id).updateStatus).toMatchObject({
+        state: 'paused',
+        message: expect.stringMatching(/no progress .* the proxy on .+ is behind/),
+      });
+      expect(knownCount(site)).toBe(kept);
+    });
+
+    it('goes on when the proxy has caught up', () => {
+      const site = behind();
+      site.release(81, 81, 100);
+      site.known = undefined;
+      site.run(400);
+      expect(site.outcome).toEqual(['completed', [81, 81], kept]);
+    });
+
+    it('keeps a task that the proxy knows when it is scaled down', () => {
+      const site = behind();
+      site.release(81, 81);
+      site.updateService(site.id, (spec) => ({ ...spec, mode: { kind: 'replicated', replicas: 1 } }));
+      site.run(20);
+      expect(knownCount(site)).toBe(1);
+    });
   });
 
   describe.each([80, 82])('whose new version does not open port %i', (routePort) => {

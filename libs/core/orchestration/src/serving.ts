@@ -1,5 +1,5 @@
 import type { Service, Task } from '@skep/contracts';
-import { predefinedNetworkOf, routesOf, targetPortOf } from '@skep/objects';
+import { hostnameOf, predefinedNetworkOf, routesOf, targetPortOf } from '@skep/objects';
 import { isProbed, type StoreView, waitsForPorts } from '@skep/store';
 
 type ClusterView = Pick<StoreView, 'cluster' | 'get'>;
@@ -11,6 +11,23 @@ export function closedPortsOf(view: ClusterView, service: Service, task: Task): 
   if (routes.length === 0 || !waitsForPorts(view) || (routePorts === undefined && !isProbed(view, task))) return [];
   const ports = new Set(routes.flatMap((route) => targetPortOf(route) ?? []));
   return [...ports].filter((port) => routePorts?.open.includes(port) !== true);
+}
+
+/** Whether a proxy may not know yet that the task serves, and so still depends on the service's other tasks. */
+export function awaitsProxies(view: ClusterView, service: Service, { status }: Task): boolean {
+  return status.routePorts?.awaitsProxies === true && routesOf(service.spec).length > 0 && waitsForPorts(view);
+}
+
+/** Whether a running task gets the requests of all its service's current routes, from every proxy. */
+export function isRouted(view: ClusterView, service: Service, task: Task): boolean {
+  return closedPortsOf(view, service, task).length === 0 && !awaitsProxies(view, service, task);
+}
+
+/** Why a task awaits the proxies. */
+export function describeAwaitedProxies(view: StoreView): string {
+  const behind = view.list('node').find(({ status }) => status.proxyBehind === true);
+  if (behind === undefined) return 'not every proxy has confirmed it yet';
+  return `the proxy on ${hostnameOf(behind)} is behind, and does not know it. See "swarmctl proxy status"`;
 }
 
 /** Since when a running task has run with the ports that are open now, by the leader's clock. */

@@ -21,7 +21,7 @@ import { hasHoldCode } from './hold.ts';
 import { fenceHorizonMs, leavesAtShutdown, NODE_DOWN, replacementDueAtMs, SHUTTING_DOWN } from './lost-node.ts';
 import { isPlacedSinceLastChange, tasksWithoutRoom } from './node-room.ts';
 import { rollbackTarget } from './service-versions.ts';
-import { closedPortsOf } from './serving.ts';
+import { awaitsProxies, isRouted } from './serving.ts';
 import { hasExclusiveVolume, lostVolumeReason } from './volumes/lost-volume.ts';
 import { pinnedVolumeReason } from './volumes/pinned-volumes.ts';
 
@@ -179,16 +179,19 @@ export class ServiceContext {
     return (proxy?.enabled === true ? drainTimeoutOf(proxy) : 0) + resolveStopGracePeriodMs(task.spec);
   }
 
-  /** Whether the task runs, and has opened the ports of the service's current routes. */
+  /** Whether the task runs, has opened the ports of the service's current routes, and is known to the proxies. */
   isServing(task: Task): boolean {
-    return isRunning(task) && closedPortsOf(this.view, this.service, task).length === 0;
+    return isRunning(task) && isRouted(this.view, this.service, task);
   }
 
-  /** What stopping the task would cost: the share of routes that it serves on any port, or -1 if it does not run. */
+  /**
+   * What stopping the task would cost: the share of routes that it serves on any port, or -1 if it does not run. It
+   * counts half while only some proxies may know it.
+   */
   worthOf(task: Task): number {
     if (!isRunning(task)) return -1;
     this.readiness ??= new RouteReadiness(this.view, this.service);
-    return this.readiness.servedShare(task);
+    return this.readiness.servedShare(task) / (awaitsProxies(this.view, this.service, task) ? 2 : 1);
   }
 
   /** Whether an update or a rollback waits for the user to resume it. */

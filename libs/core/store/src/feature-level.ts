@@ -25,6 +25,7 @@ import type { Cluster } from '@skep/contracts';
  *    route once the route's port is open. A service's name can reach its starting tasks. Copies and snapshots of
  *    volumes have an identity. A service's volumes are saved and restored together. Backups can be verified.
  *    Routes can have exact paths, HSTS and TLS to tasks, and the proxy can accept the PROXY protocol.
+ *    Updates wait until every proxy knows their new tasks.
  */
 export const FEATURE_LEVEL_SUPPORTED = 10;
 
@@ -114,7 +115,7 @@ export const LEVEL_OF_VERDICTS = 10;
 /** From this level on needed images have a name of their own on the engines, and rollbacks pull their image first. */
 export const LEVEL_OF_KEPT_IMAGES = 10;
 
-/** From this level on routes and updates wait for a task's ports to open. */
+/** From this level on routes and updates wait for a task's ports to open, and updates for the proxies too. */
 export const LEVEL_OF_PORT_PROBES = 10;
 
 /** From this level on there may be exact paths, HSTS, TLS to tasks and the PROXY protocol. */

@@ -9,7 +9,9 @@ import { UsageBoard } from '../controllers/autoscaling/usage-board.ts';
 import { MemoryReplicatedStore } from '../../testing/memory-replicated-store.ts';
 import { NodeEnd } from '../../testing/node-end.ts';
 import { silentLogger } from '../../testing/silent-logger.ts';
+import { nodeProblems } from '../problems/node-problems.ts';
 import { Dispatcher } from './dispatcher.ts';
+import { PROXY_LAG_MS } from './proxy-tracker.ts';
 
 const [N1, N2, WEB, TASK] = [anId('n1'), anId('n2'), anId('web'), anId('task')];
 const NETWORK = anId('network');
@@ -63,6 +65,10 @@ class World {
     await this.clock.settle();
     for (const nodeId of [N1, N2]) this.connect(nodeId);
     await this.clock.settle();
+  }
+
+  async resign(): Promise<void> {
+    await disposals.pop()?.();
   }
 
   connect(nodeId: string, held: Pick<Register, 'heldAssignments' | 'heldNetworkState' | 'heldFiles'> = {}): void {
@@ -412,6 +418,54 @@ describe('a task with a route', () => {
     await world.clock.advance(SOON_MS);
     expect(end.network.routing).toMatchObject({ ports: [{ taskId: TASK }], backends: [{ tasks: [] }] });
     expect(end.received.filter(({ kind }) => kind === 'proxy-credentials-change')).toHaveLength(1);
+  });
+
+  describe('that has opened its port', () => {
+    async function opened() {
+      const world = await aRoutedWorld();
+      const task = () => world.store.view.get('task', TASK);
+      const cluster = { ...world.store.view.cluster(), featureLevel: 10 };
+      const report = async (open, closed) => {
+        const status = { ...task().status, routePorts: { open, closed, listeners: [], lost: [] } };
+        world.end(N1).say({ kind: 'task-statuses', updates: [{ taskId: TASK, status }] });
+        await world.clock.advance(1_000);
+      };
+      world.store.seed({ action: 'update', kind: 'cluster', object: cluster });
+      await report([], [80]);
+      for (const nodeId of [N1, N2]) await acknowledgeProxy(world, nodeId, []);
+      await report([80], []);
+      await acknowledgeProxy(world, N1, []);
+      const stateAfter = async (ms) => {
+        await world.clock.advance(ms);
+        const behind = [N1, N2].filter((id) => world.store.view.get('node', id).status.proxyBehind);
+        return { awaits: task().status.routePorts.awaitsProxies === true, behind };
+      };
+      return { world, stateAfter };
+    }
+
+    it('awaits every proxy, also under a new leader, and a slow one is a problem', async () => {
+      const { world, stateAfter } = await opened();
+      expect(await stateAfter(1_000)).toEqual({ awaits: true, behind: [] });
+      expect(await stateAfter(PROXY_LAG_MS)).toEqual({ awaits: true, behind: [N2] });
+      expect(nodeProblems(world.store.view, world.store.view.get('node', N2))).toMatchObject([
+        { kind: 'proxy', reason: expect.stringContaining('has not confirmed the current routes') },
+      ]);
+      await world.resign();
+      await world.lead();
+      await acknowledgeProxy(world, N1, []);
+      expect(await stateAfter(1_000)).toMatchObject({ awaits: true });
+      await acknowledgeProxy(world, N2, []);
+      expect(await stateAfter(1_000)).toEqual({ awaits: false, behind: [] });
+    });
+
+    it('does not await the proxy of a node that is down', async () => {
+      const { world, stateAfter } = await opened();
+      expect(await stateAfter(50_000)).toEqual({ awaits: true, behind: [N2] });
+      world.end(N1).say({ kind: 'heartbeat' });
+      await world.clock.advance(15_000);
+      await acknowledgeProxy(world, N1, []);
+      expect(await stateAfter(1_000)).toEqual({ awaits: false, behind: [] });
+    });
   });
 
   it('is told to stop when no proxy has a request for it, also by a new leader', async () => {

@@ -22,6 +22,7 @@ import { graceStartMs } from './heartbeat-period.ts';
 import { NetworkUpdates } from './network-updates.ts';
 import { NodeRequests } from './node-requests.ts';
 import { NodeSession, type SessionTopic } from './node-session.ts';
+import { ProxyTracker } from './proxy-tracker.ts';
 import { registrationOf, reportOf } from './registration.ts';
 import { RegistrationPace } from './registration-pace.ts';
 import { StatusCollector } from './status-collector.ts';
@@ -87,6 +88,7 @@ export class Dispatcher implements Runnable {
   private readonly exposures: ExposureTracker;
   private readonly questions: NodeRequests;
   private readonly network: NetworkUpdates;
+  private readonly proxies: ProxyTracker;
   private readonly admission = new Admission(NODE_CHANGES_IN_FLIGHT_MAX);
   private readonly pace: RegistrationPace;
   private readonly waiting: WaitingNodes;
@@ -112,6 +114,7 @@ export class Dispatcher implements Runnable {
       connectedNodeIds: () => this.sessions.keys(),
       onRefreshed: () => this.exposures.wake(),
     });
+    this.proxies = new ProxyTracker({ ...dependencies, indexes: () => this.network.proxyIndexes() });
     this.exposures = new ExposureTracker({
       ...dependencies,
       carriers: () => this.network.carriers(),
@@ -141,7 +144,7 @@ export class Dispatcher implements Runnable {
       this.initialSync = timeSliced(this.network.initialSync(), { clock, signal });
       await this.initialSync;
       this.running = !signal.aborted;
-      const loops = [this.statuses, this.exposures, this.network];
+      const loops = [this.statuses, this.exposures, this.network, this.proxies];
       await Promise.all([...loops.map((loop) => loop.run(signal)), this.watchLiveness(signal)]);
     } finally {
       this.running = false;
@@ -375,7 +378,10 @@ export class Dispatcher implements Runnable {
   }
 
   private follow(commit: CommitEvent): void {
-    for (const event of commit.events) this.network.follow(event);
+    for (const event of commit.events) {
+      this.network.follow(event);
+      this.proxies.follow(event);
+    }
     this.exposures.note(commit);
     if (commit.events.some((event) => event.kind === 'node')) this.exposures.wake();
     for (const event of commit.events) {

@@ -21,6 +21,7 @@ import { DirtyKeys } from '../reconcile/dirty-keys.ts';
 import { timeSliced } from '../reconcile/time-slice.ts';
 import type { ReplicatedStore } from '../replicated-store.ts';
 import type { VersionedSelection, NodeSession, SessionTopic } from './node-session.ts';
+import type { ProxyIndexes } from './proxy-tracker.ts';
 
 /**
  * The pause between two rounds, per node updated in the first. It is about the cost of updating a node, which leaves
@@ -150,15 +151,29 @@ export class NetworkUpdates implements Runnable {
     };
   }
 
-  /** What each proxy node has acknowledged. A proxy outlives its worker, so one counts until its node is down. */
+  /** What each proxy node has acknowledged. */
   proxies(): readonly ProxyProgress[] {
+    return this.liveProxyIds().map(
+      (nodeId) =>
+        this.options.sessionOf(nodeId)?.proxyProgress ?? { nodeId, generation: -1, drainingTaskIds: new Set() },
+    );
+  }
+
+  /** The store versions whose routes the model has, and each proxy follows. */
+  proxyIndexes(): ProxyIndexes {
+    if (!this.isStale) atOnce(this.refresh());
+    const { asOfIndex: model } = this;
+    const indexOf = (nodeId: string): number => this.options.sessionOf(nodeId)?.proxyIndex(model) ?? -1;
+    return { model, byNode: new Map(this.liveProxyIds().map((nodeId) => [nodeId, indexOf(nodeId)])) };
+  }
+
+  /** A proxy outlives its worker, so one counts until its node is down. */
+  private liveProxyIds(): readonly string[] {
     const { store, sessionOf } = this.options;
-    return this.routing.proxyNodeIds.flatMap((nodeId) => {
-      const progress = sessionOf(nodeId)?.proxyProgress;
-      if (progress !== undefined) return progress;
-      const isDown = (store.view.get('node', nodeId)?.status.state ?? 'down') === 'down';
-      return isDown ? [] : { nodeId, generation: -1, drainingTaskIds: new Set<string>() };
-    });
+    return this.routing.proxyNodeIds.filter(
+      (nodeId) =>
+        sessionOf(nodeId) !== undefined || (store.view.get('node', nodeId)?.status.state ?? 'down') !== 'down',
+    );
   }
 
   /**

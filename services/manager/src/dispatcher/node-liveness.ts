@@ -118,7 +118,7 @@ function changeState(node: Node, state: NodeState, message: string, nowMs: numbe
   return withStatus(node, { ...node.status, state, message, sinceAtMs: nowMs });
 }
 
-function withStatus(node: Node, status: NodeStatus): Change {
+export function withStatus(node: Node, status: NodeStatus): Change {
   return {
     preconditions: [{ kind: 'node', id: node.id, versionIndex: node.meta.versionIndex }],
     actions: [{ action: 'update', kind: 'node', object: { ...node, status } }],

@@ -105,6 +105,8 @@ export class NodeSession {
   private isNetworkDue = true;
   private readonly applied = new AppliedGeneration();
   private readonly appliedByProxy = new AppliedGeneration();
+  /** The same by store version, which also rises when only a task's ports change. */
+  private readonly indexOfProxy = new AppliedGeneration();
   private drainingTaskIds: ReadonlySet<string> = new Set();
   private readonly questions: NodeQuestion[] = [];
   private heartbeatsOwed = 0;
@@ -136,6 +138,11 @@ export class NodeSession {
     return { nodeId, generation: this.generationOf(this.appliedByProxy), drainingTaskIds };
   }
 
+  /** The store version whose routes the node's proxy follows; -1 for none. `modelIndex` is that of the model. */
+  proxyIndex(modelIndex: number): number {
+    return this.isNetworkDue || !this.indexOfProxy.isCurrent ? this.indexOfProxy.generation : modelIndex;
+  }
+
   /** Whether the node has applied everything that the network model has for it. */
   get isNetworkApplied(): boolean {
     return !this.isNetworkDue && this.applied.isCurrent;
@@ -149,6 +156,7 @@ export class NodeSession {
 
   acknowledgeProxy({ version, drainingTaskIds }: ProxyAcknowledgement): void {
     this.appliedByProxy.noteAcknowledged(version);
+    this.indexOfProxy.noteAcknowledged(version);
     this.drainingTaskIds = new Set(drainingTaskIds);
     this.options.onApplied();
   }
@@ -238,6 +246,7 @@ export class NodeSession {
       this.sentNetwork = { selection, version: this.sentNetwork.version };
       this.applied.noteUnchanged(generation);
       this.appliedByProxy.noteUnchanged(generation);
+      this.indexOfProxy.noteUnchanged(asOfIndex);
       this.options.onApplied();
       return;
     }
@@ -246,6 +255,7 @@ export class NodeSession {
     this.sentNetwork = { selection, version };
     this.applied.noteSent(version, generation);
     this.appliedByProxy.noteSent(version, generation);
+    this.indexOfProxy.noteSent(version, asOfIndex);
     const sentCredentials = previous?.selection.credentials ?? NO_CREDENTIALS;
     for (const message of credentialsMessages(sentCredentials, selection.credentials ?? NO_CREDENTIALS)) {
       await write({ kind: 'proxy-credentials-change', ...message });

@@ -37,7 +37,7 @@ describe("a task's stored ports", () => {
     const report = reporter('starting', true);
     report(1);
     const opened = report(2, { ...ports([80], [81]), changedAtMs: 99 });
-    expect(opened).toMatchObject({ appliedAtMs: 1, routePorts: { open: [80], changedAtMs: 2 } });
+    expect(opened).toMatchObject({ appliedAtMs: 1, routePorts: { open: [80], changedAtMs: 2, awaitsProxies: true } });
     expect(report(3)).toBe(opened);
     expect(report(4, ports([80], [81]))).toBe(opened);
     report(5, ports([], [80, 81]));

@@ -26,12 +26,14 @@ export function computeRoutePorts(
   const open = reported.open.slice(0, PORTS_MAX);
   const closed = reported.closed.slice(0, PORTS_MAX);
   const changedAtMs = deepEqual(open, before.open) ? before.changedAtMs : nowMs;
+  const hasOpened = waitsForPorts(view) && open.some((port) => !before.open.includes(port));
   return {
     open,
     closed,
     listeners: reported.listeners.slice(0, LISTENERS_MAX).map((text) => text.slice(0, LISTENER_LENGTH_MAX)),
     lost: closed.filter((port) => before.open.includes(port) || before.lost.includes(port)),
     ...(changedAtMs === undefined ? {} : { changedAtMs }),
+    ...((hasOpened || before.awaitsProxies === true) && { awaitsProxies: true }),
   };
 }
 

@@ -3,7 +3,7 @@ import { attemptStartedAtMs, hostnameIn, isLocalVolume } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { findUnmetDependency } from '../dependency.ts';
 import { hasHoldCode } from '../hold.ts';
-import { servingSinceMs } from '../serving.ts';
+import { awaitsProxies, describeAwaitedProxies, servingSinceMs } from '../serving.ts';
 import { isOnDownNode, isRunning } from '../task-condition.ts';
 import { updateHoldOf } from '../update-reasons.ts';
 import { pinsOf } from '../volumes/pinned-volumes.ts';
@@ -95,6 +95,10 @@ function findTaskWait(census: Census): ServiceWait {
   if (lost !== undefined) {
     const text = `a task is on node ${hostnameIn(context.view, lost.nodeId)}, which is down`;
     return { ...waitOf(census, 'node-down', text, lost), nodeId: lost.nodeId };
+  }
+  const unknown = tasks.find((task) => isRunning(task) && awaitsProxies(context.view, context.service, task));
+  if (unknown !== undefined) {
+    return waitOf(census, 'starting', `a task is running, but ${describeAwaitedProxies(context.view)}`, unknown);
   }
   const working = tasks.find(isRunning);
   if (working !== undefined) return waitOf(census, 'working', 'a task is running to completion', working);

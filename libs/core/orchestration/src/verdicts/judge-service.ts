@@ -18,6 +18,7 @@ import {
 import type { StoreView } from '@skep/store';
 import { durationText } from '../duration-text.ts';
 import { startingPeersHint } from '../starting-peers.ts';
+import { isUp } from '../task-condition.ts';
 import { type Census, censusOf, latest, SLOTS_LISTED_MAX } from './census.ts';
 import { type Failure, findFailure, findSuspect, isUnstable, lastExitOf, RECENT_MS } from './find-failure.ts';
 import { describeExit, findWait, isUpdating, neededPins, stoppedUntilMs } from './find-wait.ts';
@@ -261,7 +262,7 @@ function describeCounts({
   slots,
 }: Census): string {
   if (rules.mustComplete) return `${settledCount} of ${desiredCount} tasks completed`;
-  const goal = unsettled.some(({ closedPorts }) => closedPorts.length > 0) ? 'ready' : 'running';
+  const goal = unsettled.some(({ current }) => current && isUp(rules.context.view, current)) ? 'ready' : 'running';
   const old = servingCount > settledCount ? `, and ${servingCount - settledCount} serving the previous version` : '';
   // While an update is paused, old tasks count as settled.
   const isMixed = slots.some(({ current, isSettled }) => isSettled && current && rules.context.isOutdated(current));

@@ -1,7 +1,7 @@
 import type { Task } from '@skep/contracts';
 import { isTerminal } from '@skep/objects';
 import { hasHoldCode } from '../hold.ts';
-import { closedPortsOf, describeClosedPorts } from '../serving.ts';
+import { closedPortsOf, describeClosedPorts, isRouted } from '../serving.ts';
 import { endedByItself, isOrderedToStop, isRunning, isUp, type ServiceContext } from '../task-condition.ts';
 
 const NONE: readonly never[] = [];
@@ -56,7 +56,7 @@ export function standingOf(rules: SlotRules, key: number | string, tasks: readon
   // This runs for each of up to 100,000 slots, most of which have one live task and no history.
   for (const task of tasks) {
     if (!isWanted(task)) continue;
-    const serves = isUp(view, task) && closedPortsOf(view, service, task).length === 0;
+    const serves = isUp(view, task) && isRouted(view, service, task);
     // It may still serve a route on that route's former port.
     isServing ||= serves || (isUp(view, task) && context.worthOf(task) > 0);
     if (!isCurrent(task)) previous ??= task;

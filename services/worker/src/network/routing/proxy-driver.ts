@@ -35,6 +35,8 @@ export class ProxyDriver {
   private applied: { readonly plan: ProxyPlan | undefined } | undefined;
   private failure: string | undefined;
   private isShuttingDown = false;
+  /** Whether a plan has been applied since the draining tasks were last looked up. */
+  private mayHaveNewDraining = false;
   private acknowledged: ProxyAcknowledgement | undefined;
   private acknowledge: (acknowledgement: ProxyAcknowledgement) => void = () => {};
   private describe: () => void = () => {};
@@ -106,10 +108,12 @@ export class ProxyDriver {
 
   /** Returns the draining tasks. */
   private async follow(plan: ProxyPlan | undefined, version: number, signal: AbortSignal): Promise<readonly string[]> {
-    const isApplied = await this.apply(plan, signal);
-    if (plan === undefined || signal.aborted) return [];
+    if (await this.apply(plan, signal)) this.mayHaveNewDraining = true;
+    // An acknowledgement lets the leader stop the tasks that only earlier plans have.
+    if (plan === undefined || signal.aborted || this.failure !== undefined || this.parts.proxy.isBehind) return [];
     const known = this.acknowledged?.drainingTaskIds ?? [];
-    const drainingTaskIds = isApplied || known.length > 0 ? await this.findDraining() : known;
+    const drainingTaskIds = this.mayHaveNewDraining || known.length > 0 ? await this.findDraining() : known;
+    this.mayHaveNewDraining = false;
     // A call that was aborted says nothing about requests.
     if (signal.aborted) return [];
     const acknowledgement = { version, drainingTaskIds };

@@ -111,7 +111,7 @@ describe('the proxy driver', () => {
       driver.wake();
       await clock.settle();
     };
-    return Object.assign(world, { driver, take });
+    return Object.assign(world, { driver, take, proxy });
   }
 
   it('acknowledges a state that changes nothing without applying it', async () => {
@@ -141,17 +141,28 @@ describe('the proxy driver', () => {
     expect(world.acknowledged.at(-1)).toEqual({ version: 2, drainingTaskIds: [] });
   });
 
-  it('acknowledges and reports a failure, and tries again', async () => {
+  it('reports a failure instead of acknowledging, and tries again', async () => {
     const world = await begin();
     world.gate = Promise.reject(new Error('no memory'));
     await world.take(anInput({ backends: [] }, 2));
     expect([world.acknowledged.at(-1).version, world.driver.problem]).toEqual([
-      2,
+      1,
       expect.stringContaining('no memory'),
     ]);
     world.gate = Promise.resolve();
     await world.clock.advance(RETRY_MS);
     expect([world.plans.length, world.driver.problem]).toEqual([2, undefined]);
+  });
+
+  it('acknowledges nothing while the proxy serves an earlier plan, and despite any other problem', async () => {
+    const world = await begin();
+    Object.assign(world.proxy, { isBehind: true, problem: 'No space left.' });
+    await world.take(anInput({ backends: [] }, 2));
+    expect(world.acknowledged).toHaveLength(1);
+    Object.assign(world.proxy, { isBehind: false, problem: 'One certificate is skipped.' });
+    world.draining = ['far'];
+    await world.clock.advance(RETRY_MS);
+    expect(world.acknowledged.at(-1)).toEqual({ version: 2, drainingTaskIds: ['far'] });
   });
 
   it('keeps serving, as leaving, once the machine shuts down', async () => {
