@@ -39,8 +39,8 @@ export type FilterNamespace =
   | { readonly kind: 'process'; readonly pid: number; readonly namespace: string };
 
 /**
- * The kernel's packet filter. A replacement is one transaction: packets see the old table or the new one, never
- * neither. Rejects with PacketFilterError.
+ * The kernel's packet filter. A replacement is one transaction, but a packet that meets its commit can miss the table's
+ * chains and sets. A host table is therefore changed in place if it can be. Rejects with PacketFilterError.
  */
 export interface PacketFilter {
   /** Puts the tables in place of those of the same names, all in one transaction. */

@@ -133,6 +133,22 @@ describe('a published port', () => {
     }
   });
 
+  it('follows its replicas without touching the rules that established connections pass', async () => {
+    // Handles are new whenever the kernel's rules are.
+    const rulesOf = async ({ host }: AgentNode) => {
+      const { stdout } = await host.exec(['nft', '-a', 'list', 'table', 'ip', 'skep_mesh']);
+      return [/^table .*/, /chain raw_pre [^]*?\n\t}/].map((part) => part.exec(stdout)[0]);
+    };
+    const before = await Promise.all(nodes.map(rulesOf));
+    for (const change of ['delete', 'add']) {
+      cluster.active[change](web[0].task.id);
+      await cluster.publish();
+      const answers = answersOf(await lab.host('ec').probe().getMany(`http://${nodes[0].host.address}:8080/`, 6));
+      expect(replicasIn(answers).includes('web-1')).toBe(change === 'add');
+    }
+    expect(await Promise.all(nodes.map(rulesOf))).toEqual(before);
+  });
+
   it('answers on the loopback address and the own address of every node', async () => {
     for (const { host } of nodes) {
       for (const address of ['127.0.0.1', host.address]) {

@@ -10,6 +10,7 @@ import {
   PacketFilterError,
 } from '@skep/ports';
 import { hasEnded, ResidentNfts } from './resident-nfts.ts';
+import { renderDifference } from './table-difference.ts';
 import { asOneLine, renderChange, renderRemoval, renderReplacement, revisionChain } from './transaction-text.ts';
 
 /**
@@ -35,6 +36,8 @@ export class NftPacketFilter implements PacketFilter {
   private readonly loaded = new Map<string, { readonly mark: string; readonly digest: string }>();
   /** The host tables that have no baseline yet. */
   private readonly justLoaded = new Map<string, FilterTable>();
+  /** The host tables that this process has loaded last. */
+  private readonly hostTables = new Map<string, FilterTable>();
   private readonly residents: ResidentNfts | undefined;
 
   constructor(commands: CommandRunner, residents?: { readonly logger: Logger }) {
@@ -44,12 +47,33 @@ export class NftPacketFilter implements PacketFilter {
 
   async replaceTables(where: FilterNamespace, tables: readonly FilterTable[], signal: AbortSignal): Promise<void> {
     if (tables.length === 0) return;
+    if (where.kind === 'host') return await this.replaceHostTables(tables, signal);
     const text = renderReplacement(tables);
     // The resident is needed for later changes anyway. If it refuses the line, a separate nft tries and reports why.
-    const answer = where.kind === 'host' ? undefined : await this.askResident(where, asOneLine(text), false, signal);
+    const answer = await this.askResident(where, asOneLine(text), false, signal);
     if (answer?.code !== 0) await this.mustRun(where, text, signal);
-    // Host tables get a baseline, because firewalls and operators may modify them.
-    if (where.kind === 'host') for (const table of tables) this.justLoaded.set(keyOf(table), table);
+  }
+
+  /** Traffic passes these tables all the time, so one that is still as it was loaded is changed in place. */
+  private async replaceHostTables(tables: readonly FilterTable[], signal: AbortSignal): Promise<void> {
+    const whole = renderReplacement(tables);
+    let text = '';
+    for (const table of tables) text += (await this.differenceTo(table, signal)) ?? renderReplacement([table]);
+    const isDone = text !== whole && (await this.runNft(HOST, ['-f', '-'], signal, text)).code === 0;
+    if (!isDone) await this.mustRun(HOST, whole, signal);
+    for (const table of tables) {
+      this.hostTables.set(keyOf(table), table);
+      // Host tables get a baseline, because firewalls and operators may modify them.
+      this.justLoaded.set(keyOf(table), table);
+    }
+  }
+
+  private async differenceTo(table: FilterTable, signal: AbortSignal): Promise<string | undefined> {
+    const before = this.hostTables.get(keyOf(table));
+    if (before === undefined || revisionChain(before) === revisionChain(table)) return undefined;
+    const text = renderDifference(before, table);
+    // Drift that a change left in place would become part of the next baseline.
+    return text !== undefined && (await this.tableRevision(HOST, before, signal)) === 'current' ? text : undefined;
   }
 
   async noteHostContents(signal: AbortSignal): Promise<void> {

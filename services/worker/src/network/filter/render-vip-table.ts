@@ -3,7 +3,7 @@ import type { Balancing } from '@skep/contracts';
 import { type AddressFamily, IPV4 } from '../model/address-family.ts';
 import { VIRTUAL_ADDRESS_TABLE } from '../model/data-plane-names.ts';
 import { elements } from '../model/nft-elements.ts';
-import { firstTurn, renderSpread, weightAt } from '../model/spread.ts';
+import { fallbackOf, firstTurn, renderSpread, weightAt } from '../model/spread.ts';
 
 /** A virtual IP and its backends. Without backends, connections are refused at once. */
 export interface VirtualAddress {
@@ -118,10 +118,7 @@ export function expectContents(
   return expected;
 }
 
-/**
- * The DNAT rules of a virtual IP; none if it has no backends. A packet that is in the first rule while a change is
- * committed finds that rule's map empty. The second rule keeps it from leaving untranslated.
- */
+/** The DNAT rules of a virtual IP; none if it has no backends. */
 function renderRules(virtual: VirtualAddress, asker: string, { name }: AddressFamily): string[] {
   const { address, backends, balancing } = virtual;
   if (backends.length === 0) return [];
@@ -131,8 +128,7 @@ function renderRules(virtual: VirtualAddress, asker: string, { name }: AddressFa
   const targets = [...listed.slice(first), ...listed.slice(0, first)];
   const staysWithClient = balancing?.sessionAffinity === 'client-address';
   const spread = renderSpread(targets, { order: 'inc', staysWithClient, clientAddress: `${name} saddr` });
-  const heaviest = targets.reduce((best, target) => (target.weight > best.weight ? target : best));
-  return [`dnat to ${spread}`, `dnat to ${heaviest.to}`];
+  return [`dnat to ${spread}`, `dnat to ${fallbackOf(targets).to}`];
 }
 
 function membersOf(virtualAddresses: readonly VirtualAddress[]): Members {

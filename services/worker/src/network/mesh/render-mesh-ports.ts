@@ -1,9 +1,9 @@
-import type { AddressFamily } from '../model/address-family.ts';
+import { type AddressFamily, IPV6 } from '../model/address-family.ts';
 import { BRIDGE_PREFIX, DUAL_GATEWAY_BRIDGE, GATEWAY_BRIDGE, MESH_DEVICE } from '../model/data-plane-names.ts';
 import { hasAnyBackend, hasLocalBackend, type MeshPort } from './mesh-port.ts';
 import { elements } from '../model/nft-elements.ts';
 import { renderRepeats } from './render-mesh-repeats.ts';
-import { renderSpread } from '../model/spread.ts';
+import { fallbackOf, renderSpread } from '../model/spread.ts';
 
 /**
  * Matches the interfaces on which published ports accept clients. Overlay bridges are excluded, so that a container on
@@ -24,11 +24,13 @@ export function renderPortChains(port: MeshPort, family: AddressFamily): string[
   });
   const { staysWithClient } = port;
   const options = { order: 'inc', staysWithClient, clientAddress: `${family.name} saddr` } as const;
+  const plain = ({ to }: (typeof local)[number]): string => to.replace(/(.+) \. /, family === IPV6 ? '[$1]:' : '$1:');
   const chain = (kind: 'public' | 'local', targets: typeof local): string[] => [
     `  chain ${portChain(kind, port)} {`,
     ...renderRepeats(kind, port),
     // nft requires a protocol match before the DNAT target may include a port.
     `    meta l4proto { tcp, udp, sctp } dnat ${family.name} to ${renderSpread(targets, options)}`,
+    `    meta l4proto ${port.protocol} dnat to ${plain(fallbackOf(targets))}`,
     '  }',
   ];
   return [

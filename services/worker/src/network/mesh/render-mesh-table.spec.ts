@@ -58,7 +58,8 @@ describe('renderMeshTable', () => {
         '    meta l4proto tcp dnat to tcp sport . tcp dport map @reset_here : 80\n' +
         '    meta l4proto tcp dnat to tcp sport . tcp dport map @reset_at_peer\n' +
         '    meta l4proto { tcp, udp, sctp } dnat ip to numgen inc mod 4 map ' +
-        '{ 0 : 10.199.0.2 . 80, 1 : 10.198.0.1 . 8080, 2 : 10.198.0.1 . 8080, 3 : 10.198.1.44 . 8080 }\n  }',
+        '{ 0 : 10.199.0.2 . 80, 1 : 10.198.0.1 . 8080, 2 : 10.198.0.1 . 8080, 3 : 10.198.1.44 . 8080 }\n' +
+        '    meta l4proto tcp dnat to 10.199.0.2:80\n  }',
     );
     expect(body).toContain('tcp . 8080 : goto public_tcp_8080, udp . 53 : goto public_udp_53');
   });
@@ -134,7 +135,7 @@ describe('renderMeshTable', () => {
 
   it('identifies peers by the MAC address inside the tunnel', () => {
     expect(body).toContain('elements = { 02:4d:00:00:00:01 : 0xd000001, 02:4d:00:00:01:2c : 0xd00012c }');
-    expect(body).toContain('ct original zone set ether saddr map { 02:4d:00:00:00:01 : 1, 02:4d:00:00:01:2c : 300 }');
+    expect(body).toContain('ct zone\n    elements = { 02:4d:00:00:00:01 : 1, 02:4d:00:00:01:2c : 300 }');
   });
 
   it('resets mid-stream packets that have no conntrack entry', () => {
@@ -155,7 +156,7 @@ describe('renderMeshTable', () => {
     expect(body).toContain('elements = { 10.199.0.1 . udp . 53 }');
   });
 
-  it('has no zones and only the stand-in element on a node without peers or ports', () => {
+  it('has only the stand-in element on a node without peers or ports', () => {
     const alone = renderMeshTable({
       ...input,
       peers: [],
@@ -163,7 +164,6 @@ describe('renderMeshTable', () => {
       specificListeners: [],
     }).body;
     expect(alone).toContain('elements = { 10.198.255.254 : 10.1.0.3 }');
-    expect(alone).not.toContain('zone');
     expect(alone.match(/elements/g)).toHaveLength(1);
   });
 });
@@ -193,6 +193,7 @@ describe('renderMeshTable for IPv6', () => {
   it('balances over local replicas and the mesh addresses of other nodes', () => {
     expect(family).toBe('ip6');
     expect(body).toContain('dnat ip6 to numgen inc mod 2 map { 0 : fd00::2 . 80, 1 : fd7c:51a4:c09e:c6::12c . 8080 }');
+    expect(body).toContain('meta l4proto tcp dnat to [fd00::2]:80');
     expect(body).toContain('elements = { 2001:db8::3 . tcp . 8080 }');
     expect(body).not.toMatch(/ipv4_addr|ip daddr|ip saddr/);
   });

@@ -47,7 +47,7 @@ export function renderMeshTable(input: MeshTableInput, family: AddressFamily = I
     ...renderResets(input.ports, family),
     ...input.ports.flatMap((port) => renderPortChains(port, family)),
     ...renderPortMaps(input.ports, family),
-    ...renderReturnPath(input, family),
+    ...renderReturnPath(family),
     ...renderRefusals(input.ports, family),
     ...renderTranslation(family),
     ...renderSources(input, family),
@@ -117,6 +117,11 @@ function renderSets(input: MeshTableInput, family: AddressFamily): string[] {
     '    type ether_addr : mark',
     ...elements(input.peers.map(({ meshIndex }) => `${meshMac(meshIndex)} : ${hex(peerMark(meshIndex))}`)),
     '  }',
+    // Named, so that it outlasts a change of peers. A packet that missed its zone would have its connection reset.
+    '  map peer_zone {',
+    '    typeof ether saddr : ct zone',
+    ...elements(input.peers.map(({ meshIndex }) => `${meshMac(meshIndex)} : ${peerZone(meshIndex)}`)),
+    '  }',
     ...(family === IPV6 ? renderLoopbackPorts(input.ports) : []),
   ];
 }
@@ -128,8 +133,7 @@ function renderLoopbackPorts(ports: readonly MeshPort[]): string[] {
 }
 
 /** Marks each connection with the peer that forwarded it, so that replies are routed back. Also records resets. */
-function renderReturnPath(input: MeshTableInput, family: AddressFamily): string[] {
-  const zones = input.peers.map(({ meshIndex }) => `${meshMac(meshIndex)} : ${peerZone(meshIndex)}`);
+function renderReturnPath(family: AddressFamily): string[] {
   const isReplyOfPeer = `ct direction reply ${FROM_PEER}`;
   return [
     '  chain raw_pre {',
@@ -137,9 +141,7 @@ function renderReturnPath(input: MeshTableInput, family: AddressFamily): string[
     // These devices route loopback addresses for replies to local clients, so drop spoofed ones that arrive on them.
     `    ${family.name} daddr ${family.loopback} iifname ${TOWARDS_REPLICAS} drop`,
     `    ${family.name} saddr ${family.loopback} iifname ${TOWARDS_REPLICAS} drop`,
-    ...(zones.length === 0
-      ? []
-      : [`    iifname "${MESH_DEVICE}" ct original zone set ether saddr map { ${zones.join(', ')} }`]),
+    `    iifname "${MESH_DEVICE}" ct original zone set ether saddr map @peer_zone`,
     '  }',
     '  chain mangle_pre {',
     '    type filter hook prerouting priority -150; policy accept;',

@@ -49,6 +49,14 @@ export function renderSpread(targets: readonly SpreadTarget[], options: SpreadOp
 }
 
 /**
+ * The target for a plain rule behind that of `renderSpread`. A packet that is in that rule while a change is committed
+ * finds its map empty, and would otherwise go on untranslated. There must be a target.
+ */
+export function fallbackOf<T extends SpreadTarget>(targets: readonly T[]): T {
+  return targets.reduce((best, target) => (target.weight > best.weight ? target : best));
+}
+
+/**
  * Chooses the target for one connection by rendezvous hashing. `pick` is the client's address for session affinity, or
  * otherwise a random number.
  */
