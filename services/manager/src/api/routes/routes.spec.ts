@@ -187,6 +187,15 @@ describe('exact, hsts, protocol=https and the PROXY protocol', () => {
     ]);
   });
 
+  it('do not come back by a rollback while a proxy is too old', async () => {
+    const { store, create, update, enable, control } = cluster();
+    await enable();
+    await create('web', routes('a.test,protocol=https'));
+    await update('web', routes('a.test'));
+    addNode(store, 'old', { problem: '' });
+    await expect(control.rollBackService({ reference: 'web', toVersion: 1 })).rejects.toThrow('the proxy on old is too old');
+  });
+
   it('need the same as settings', async () => {
     await expect(cluster(9).enable(BALANCERS)).rejects.toThrow('level 10 is required');
     await cluster(9).enable({ proxyProtocolFrom: { items: [] } });

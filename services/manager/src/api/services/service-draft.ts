@@ -141,6 +141,7 @@ function withAutoscaledReplicas(view: StoreView, given: ServiceSpec, serviceId: 
 export function checkFormerSpec(view: StoreView, spec: ServiceSpec, serviceId: string): void {
   refuseTakenPorts(view, spec, serviceId);
   refuseTakenRoutes(view, spec, serviceId);
+  refuseIneffectiveOptions(view, spec, serviceId);
   refusePrivileged(view, spec);
   refuseGoneFiles(view, spec);
   refuseBackupSecrets(view, spec);
