@@ -193,7 +193,9 @@ describe('exact, hsts, protocol=https and the PROXY protocol', () => {
     await create('web', routes('a.test,protocol=https'));
     await update('web', routes('a.test'));
     addNode(store, 'old', { problem: '' });
-    await expect(control.rollBackService({ reference: 'web', toVersion: 1 })).rejects.toThrow('the proxy on old is too old');
+    await expect(control.rollBackService({ reference: 'web', toVersion: 1 })).rejects.toThrow(
+      'the proxy on old is too old',
+    );
   });
 
   it('need the same as settings', async () => {
