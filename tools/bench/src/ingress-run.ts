@@ -9,6 +9,7 @@ import { eventually, mustRunCommand } from '@skep/testing';
 import { caddyProxy, type IngressProxy, type Site, skepProxy, traefikProxy } from './ingress-proxies.ts';
 import { usageOfTree } from './process-usage.ts';
 import { processorTimeMs } from './processor-time.ts';
+import { measureUpload, SINK_PORT, startSlowLink } from './ingress-upload.ts';
 import { errorCount, parseWrkReport, wrkCommand } from './wrk.ts';
 
 const ROUTE_COUNT = 1_000;
@@ -75,6 +76,9 @@ async function measure(proxy: IngressProxy, first: Site, many: readonly Site[], 
   await measureLoad(proxy);
   await row('1 route: requests per CPU second', () => measureLoad(proxy));
   await row('1 route: a new replica, ms', (index) => addReplica(first, index));
+  await change({ ...first, ports: [SINK_PORT] });
+  await row('upload at 50 ms, HTTP/2 offered, MB/s', () => measureUpload(directory, '--http2'));
+  await row('upload at 50 ms, HTTP/1.1, MB/s', () => measureUpload(directory, '--http1.1'));
   sites = many;
   await change(first);
   await row(`${ROUTE_COUNT} routes: requests per CPU second`, () => measureLoad(proxy));
@@ -88,6 +92,7 @@ async function measure(proxy: IngressProxy, first: Site, many: readonly Site[], 
 }
 
 startReplicas();
+startSlowLink(directory);
 const others: Site[] = [];
 while (others.length < ROUTE_COUNT - 1 + 2 * ROUNDS) others.push(await makeSite(`site${others.length}.example.test`));
 const loaded = await makeSite('localhost');
