@@ -1,7 +1,8 @@
 import type { Route, Routes } from '@skep/contracts';
+import { BACKEND_PROTOCOLS } from '@skep/objects';
 import type { DocumentTrace } from './document-path.ts';
 import { choice, flag, integer, list, mapping, type Schema, text } from './schema.ts';
-import { parseRoute, ROUTE_PROTOCOLS, ROUTE_TLS_MODES, toRoute } from './values/route.ts';
+import { parseRoute, ROUTE_TLS_MODES, toRoute } from './values/route.ts';
 
 /** The long form of a route. Its keys are the options of `--route`, with underscores. */
 export type RouteDocument = Readonly<Record<string, string | number | boolean | readonly string[]>>;
@@ -18,7 +19,7 @@ export const routeSchema: Schema = {
       tls: ['Where the certificate comes from (default acme, or secret with cert)', choice(...ROUTE_TLS_MODES)],
       cert: ['Secret with your own certificate chain', text('a secret')],
       key: ['Secret with its private key (default: the same secret)', text('a secret')],
-      protocol: ['Protocol of the container; h2c for gRPC, https for TLS (default http)', choice(...ROUTE_PROTOCOLS)],
+      protocol: ['Protocol of the container; h2c for gRPC, https for TLS (default http)', choice(...BACKEND_PROTOCOLS)],
       hsts: ['Tell browsers to use only HTTPS for the host, for a year', flag],
       strip_prefix: ['Remove the path prefix from requests', flag],
       redirect: ['Redirect permanently to this host', text('a DNS name')],

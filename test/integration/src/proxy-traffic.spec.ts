@@ -475,7 +475,7 @@ describe.skipIf(requireLab({ engines: false }) !== undefined)("a node's proxy", 
       route(APP, ['b'], { exact: true }),
       route(`${APP}/api`, ['c'], { exact: true }),
       route(`${APP}/admin`, ['c'], { exact: true, ...AUTH }),
-      route(`${APP}/tls`, ['secure'], { protocol: 'https' }),
+      route(`${APP}/tls`, ['secure'], { backendTls: true }),
     ]);
     const expected = { '/': 'b', '/?q': 'b', '/x': 'a', '/api': 'c', '/api/': 'a', '/api/x': 'a', '/admin/x': 'a' };
     for (const [path, id] of Object.entries(expected)) expect((await echo(`https://${APP}${path}`)).id, path).toBe(id);

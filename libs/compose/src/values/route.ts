@@ -1,10 +1,10 @@
-import type { Route, RouteProtocol, RouteTls } from '@skep/contracts';
+import type { Route, RouteTls } from '@skep/contracts';
+import { BACKEND_PROTOCOLS, protocolOf } from '@skep/objects';
 import { parseCsvFields } from './csv.ts';
 import { formatDuration, parseDuration } from './duration.ts';
 import { type Parsed, problem, value } from './parsed.ts';
 
 export const ROUTE_TLS_MODES: readonly RouteTls[] = ['acme', 'internal', 'secret', 'off'];
-export const ROUTE_PROTOCOLS: readonly RouteProtocol[] = ['http', 'h2c', 'https'];
 
 const EMPTY_ROUTE: Route = { host: '', path: '', stripPrefix: false, allowedAddresses: [] };
 
@@ -45,7 +45,8 @@ const OPTIONS: ReadonlyMap<string, Option> = new Map(
     tls: choice('tls', ROUTE_TLS_MODES),
     cert: text((source) => ({ certificate: { source, name: '' } })),
     key: text((source) => ({ key: { source, name: '' } })),
-    protocol: choice('protocol', ROUTE_PROTOCOLS),
+    protocol: (given, route) =>
+      given === 'https' ? value({ backendTls: true }) : choice('protocol', BACKEND_PROTOCOLS)(given, route),
     hsts: toggle((hsts) => (hsts ? { hsts } : {})),
     'strip-prefix': toggle((stripPrefix) => ({ stripPrefix })),
     redirect: text((given) => ({ redirectTo: toHost(given) })),
@@ -112,7 +113,7 @@ export function formatRoute(route: Route): string {
     ['tls', route.tls],
     ['cert', secret('certificate')],
     ['key', secret('key')],
-    ['protocol', route.protocol],
+    ['protocol', protocolOf(route)],
     ['hsts', route.hsts === true ? 'true' : undefined],
     ['strip-prefix', route.stripPrefix ? 'true' : undefined],
     ['redirect', route.redirectTo],

@@ -6024,8 +6024,7 @@ export const descriptor = {
        "values": {
         "ROUTE_PROTOCOL_UNSPECIFIED": 0,
         "ROUTE_PROTOCOL_HTTP": 1,
-        "ROUTE_PROTOCOL_H2C": 2,
-        "ROUTE_PROTOCOL_HTTPS": 3
+        "ROUTE_PROTOCOL_H2C": 2
        }
       },
       "Route": {
@@ -6073,6 +6072,11 @@ export const descriptor = {
         "_hsts": {
          "oneof": [
           "hsts"
+         ]
+        },
+        "_backendTls": {
+         "oneof": [
+          "backendTls"
          ]
         }
        },
@@ -6165,6 +6169,13 @@ export const descriptor = {
         "hsts": {
          "type": "bool",
          "id": 841,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "backendTls": {
+         "type": "bool",
+         "id": 871,
          "options": {
           "proto3_optional": true
          }

@@ -15,14 +15,12 @@ export type RouteTls =
   /** Plain HTTP. */
   | 'off';
 
-/** How the proxy talks to tasks. */
+/** How the proxy talks to tasks. It can gain no member, because released clients refuse one that they do not know. */
 export type RouteProtocol =
   /** HTTP/1.1, with WebSocket. */
   | 'http'
   /** HTTP/2, as gRPC needs. */
-  | 'h2c'
-  /** HTTP/1.1 over TLS. The task's certificate is not verified. Needs feature level 10. */
-  | 'https';
+  | 'h2c';
 
 /** Sends the requests for a host and a path to a service. An exact host wins over a wildcard, and then the longest path. */
 export interface Route {
@@ -56,11 +54,16 @@ export interface Route {
   readonly idleTimeoutMs?: number;
   /**
    * Matches `path` alone, or "/" if that is empty, and nothing below it. Needs feature level 10. To take the last
-   * `exact` or `hsts` from a service, send false: routes that have neither field count as those of an older client.
+   * `exact`, `hsts` or `backend_tls` from a service, send false: routes without them count as those of an older client.
    */
   readonly exact?: boolean;
   /** Responses over HTTPS tell browsers to use only HTTPS for the host, for a year. Needs feature level 10. */
   readonly hsts?: boolean;
+  /**
+   * The proxy speaks HTTP/1.1 over TLS to tasks, and does not verify their certificates. Users write "protocol=https".
+   * Needs feature level 10.
+   */
+  readonly backendTls?: boolean;
 }
 
 export interface RouteSecret {

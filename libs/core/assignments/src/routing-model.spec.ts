@@ -56,7 +56,7 @@ describe('the routing model', () => {
 
   it('takes the proxy from a worker that does not know an option in use, and leaves it its paths', () => {
     const world = aWorld();
-    world.service('api', [aRoute('api.test', { protocol: 'https' })]);
+    world.service('api', [aRoute('api.test', { backendTls: true })]);
     expect(world.update()).toEqual(['a', 'b']);
     expect(world.routingOf('b')).toEqual({ ports: [expect.anything()], routes: [], backends: [] });
     expect(world.model.proxyNodeIds).toEqual([anId('a')]);

@@ -27,14 +27,24 @@ export function tlsOf(route: Route): RouteTls {
   return route.tls ?? (route.certificate === undefined ? 'acme' : 'secret');
 }
 
+/** The values of a route's option "protocol". */
+export const BACKEND_PROTOCOLS = ['http', 'h2c', 'https'] as const;
+
+export type BackendProtocol = (typeof BACKEND_PROTOCOLS)[number];
+
+/** Undefined if the route leaves it to the default, which is http. */
+export function protocolOf({ backendTls, protocol }: Route): BackendProtocol | undefined {
+  return backendTls === true ? 'https' : protocol;
+}
+
 /** What identifies a route in the cluster, such as "app.example.com/api". An exact path ends in "$". */
 export function routeNameOf({ host, path, exact }: Pick<Route, 'host' | 'path' | 'exact'>): string {
   return exact === true ? `${host}${path || '/'}$` : host + path;
 }
 
 /** The route's options that managers and workers below feature level 10 do not know, as users write them. */
-export function extendedOptionsOf({ protocol, exact, hsts }: Route): readonly string[] {
-  return [protocol === 'https' && 'protocol=https', exact === true && 'exact', hsts === true && 'hsts'].filter(
+export function extendedOptionsOf({ backendTls, exact, hsts }: Route): readonly string[] {
+  return [backendTls === true && 'protocol=https', exact === true && 'exact', hsts === true && 'hsts'].filter(
     (option) => option !== false,
   );
 }
@@ -44,12 +54,12 @@ export function extendedSettingsOf({ proxyProtocolFrom, dashboard }: ProxySettin
   return [...(proxyProtocolFrom ? ['--proxy-protocol-from'] : []), ...(dashboard ? extendedOptionsOf(dashboard) : [])];
 }
 
-/** Whether one of the routes says anything about `exact` or `hsts`, which an older client cannot do. */
+/** Whether one of the routes says anything about one of those options, which an older client cannot do. */
 export function mentionsSwitches(routes: readonly Route[]): boolean {
-  return routes.some(({ exact, hsts }) => exact !== undefined || hsts !== undefined);
+  return routes.some(({ exact, hsts, backendTls }) => (exact ?? hsts ?? backendTls) !== undefined);
 }
 
-/** The routes as an update of `before` must send them. The managers keep `exact` and `hsts` if it mentions neither. */
+/** The routes as an update of `before` must send them. The managers keep those options if it mentions none. */
 export function asRoutesUpdate(items: readonly Route[], before: Routes | undefined): Routes {
   const dropsLast = mentionsSwitches(before?.items ?? []) && !mentionsSwitches(items);
   return { items: dropsLast ? items.map((route) => ({ ...route, exact: false })) : items };

@@ -1,8 +1,17 @@
 import { createHash } from 'node:crypto';
 import { isIP } from 'node:net';
 import { compareText } from '@skep/base';
-import type { RouteProtocol, RouteTls } from '@skep/contracts';
-import { type IpRange, parseIpRange, parsePasswordFile, ROUTE_DEFAULTS, routeNameOf, tlsOf } from '@skep/objects';
+import type { RouteTls } from '@skep/contracts';
+import {
+  type BackendProtocol,
+  type IpRange,
+  parseIpRange,
+  parsePasswordFile,
+  protocolOf,
+  ROUTE_DEFAULTS,
+  routeNameOf,
+  tlsOf,
+} from '@skep/objects';
 import type { PlannedBackend, PlannedRoute, ProxyCredentials, ProxyPlan } from './proxy-plan.ts';
 
 /** A plan whose every text is safe in HAProxy's files and commands. */
@@ -50,7 +59,7 @@ export interface PasswordList {
 
 /** The options of a route that HAProxy cannot change without a reload. */
 export interface PoolKind {
-  readonly protocol: RouteProtocol;
+  readonly protocol: BackendProtocol;
   readonly stickyCookie?: string;
   readonly rootsPem?: string;
 }
@@ -171,7 +180,7 @@ function checkRoute(planned: PlannedRoute, credentials: ProxyCredentials): Check
     responseTimeoutMs: checkTimeout(route.responseTimeoutMs ?? ROUTE_DEFAULTS.responseTimeoutMs),
     idleTimeoutMs: checkTimeout(route.idleTimeoutMs ?? ROUTE_DEFAULTS.idleTimeoutMs),
     kind: {
-      protocol: route.protocol ?? 'http',
+      protocol: protocolOf(route) ?? 'http',
       ...(stickyCookie !== undefined && { stickyCookie }),
       ...(backendRootsPem !== undefined && {
         rootsPem: pemBlocks(backendRootsPem, CERTIFICATE_BLOCK) || invalid('root certificate'),

@@ -150,7 +150,7 @@ describe('changing a running process', () => {
     [{ allowedAddresses: ['10.0.0.0/8'] }, false],
     [{ redirectTo: 'b.test' }, false],
     [{ protocol: 'h2c', responseTimeoutMs: 5_000, idleTimeoutMs: 5_000 }, false],
-    [{ protocol: 'https', exact: true, hsts: true }, false],
+    [{ backendTls: true, exact: true, hsts: true }, false],
     [{ path: '/a/b/c/d', stripPrefix: true }, false],
     [{ path: '/a/b/c/d/e', stripPrefix: true }, true],
     [{ idleTimeoutMs: 7_200_000 }, true],

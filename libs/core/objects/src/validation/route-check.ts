@@ -3,7 +3,7 @@ import { parseConstraint } from '../constraint.ts';
 import { isJob } from '../defaults.ts';
 import { parseIpRange } from '../ip/ip-range.ts';
 import { predefinedNetworkOf } from '../predefined-network.ts';
-import { hasSameTls, isProxyPort, ROUTE_DEFAULTS, routeNameOf, routesOf, tlsOf } from '../routes.ts';
+import { hasSameTls, isProxyPort, ROUTE_DEFAULTS, protocolOf, routeNameOf, routesOf, tlsOf } from '../routes.ts';
 import { PORT_MAX } from './endpoint-check.ts';
 import { ProblemList, type SpecProblem } from './spec-problem.ts';
 
@@ -73,7 +73,8 @@ export function validateProxySettings(settings: ProxySettings): readonly SpecPro
 }
 
 function checkDashboardRoute(list: ProblemList, route: Route): void {
-  const { host, path, redirectTo, protocol = 'http' } = route;
+  const { host, path, redirectTo } = route;
+  const protocol = protocolOf(route) ?? 'http';
   checkRoute(list, 'dashboard', route);
   list.check(!host.startsWith('*'), 'dashboard.host', host, 'a host without a wildcard');
   list.check(path === '', 'dashboard.path', path, 'no path, because the dashboard needs a host of its own');
@@ -84,6 +85,7 @@ function checkDashboardRoute(list: ProblemList, route: Route): void {
 }
 
 function checkRoute(list: ProblemList, at: string, route: Route): void {
+  list.check(route.backendTls !== true || route.protocol !== 'h2c', `${at}.protocol`, 'h2c', 'http with backendTls');
   const { host, path, port, redirectTo, stickyCookie } = route;
   list.check(isHostName(host.replace(/^\*\./, '')), `${at}.host`, host, HOST_EXPECTED);
   const isPath = path.length <= PATH_LENGTH_MAX && PATH.test(path);

@@ -17,18 +17,19 @@ import { refuseBelowLevel } from '../base/errors.ts';
 const NODES_SHOWN_MAX = 3;
 
 /**
- * An older client reads routes without `exact` and `hsts`, and writes them back so. If it has left them alone, the
+ * An older client reads routes without these options, and writes them back so. If it has left them alone, the
  * stored ones stay. Throws RpcError if it has changed them, since it cannot say which route it means.
  */
 export function withKeptSwitches(given: ServiceSpec, stored: ServiceSpec | undefined): ServiceSpec {
   const [items, before] = [routesOf(given), stored?.routes?.items ?? []];
   if (items.length === 0) return given;
   if (mentionsSwitches(items) || !mentionsSwitches(before)) return { ...given, routes: { items: items.map(tidied) } };
-  const asRead = before.map((route) => tidied({ ...route, exact: false, hsts: false }));
+  const asRead = before.map((route) => tidied({ ...route, exact: false, hsts: false, backendTls: false }));
   if (deepEqual(items, asRead)) return { ...given, routes: { items: before } };
   throw new RpcError(
     'failed-precondition',
-    "routes: this client is too old to change the service's routes, which use exact or hsts. Upgrade the client.",
+    "routes: this client is too old to change the service's routes, which use exact, hsts or protocol=https. " +
+      'Upgrade the client.',
   );
 }
 
@@ -84,6 +85,11 @@ export function refuseUnsupported(view: StoreView, settings: ProxySettings | und
 }
 
 /** A switch that is off is stored as absent. */
-function tidied({ exact, hsts, ...route }: Route): Route {
-  return { ...route, ...(exact === true && { exact }), ...(hsts === true && { hsts }) };
+function tidied({ exact, hsts, backendTls, ...route }: Route): Route {
+  return {
+    ...route,
+    ...(exact === true && { exact }),
+    ...(hsts === true && { hsts }),
+    ...(backendTls === true && { backendTls }),
+  };
 }

@@ -220,9 +220,9 @@ describe('exact, hsts, protocol=https and the PROXY protocol', () => {
 
   it('survive an older client that writes the routes back, and go when a file drops them', async () => {
     const { deploy, update, routesOf } = cluster();
-    await deploy(routes('a.test/x:81,exact', 'a.test/x,hsts'));
+    await deploy(routes('a.test/x:81,exact', 'a.test/x,hsts,protocol=https'));
     await update('shop_web', routes('a.test/x:81', 'a.test/x'));
-    expect(routesOf('shop_web')).toEqual(['a.test/x:81,exact=true', 'a.test/x,hsts=true']);
+    expect(routesOf('shop_web')).toEqual(['a.test/x:81,exact=true', 'a.test/x,protocol=https,hsts=true']);
     await expect(update('shop_web', routes('a.test/x:81'))).rejects.toThrow('Upgrade the client');
     await deploy(routes('a.test/x:81,exact'));
     await deploy(routes('a.test/x:81'));
