@@ -128,8 +128,7 @@ async function statusOverHttp2(session, headers) {
 }
 
 const accessLog = () => readFileSync(`${node.directory}/keys/access.log`, 'utf8');
-const loginFiles = (directory, suffix) =>
-  readdirSync(directory).filter((name) => name.startsWith('login-') && name.endsWith(suffix));
+const loginPidFiles = () => readdirSync(`${node.directory}/run`).filter((name) => /^login-.*pid$/.test(name));
 const masterPid = () => Number(readFileSync(`${node.directory}/run/haproxy.pid`, 'utf8'));
 const draining = () => node.ask({ do: 'draining' });
 
@@ -565,13 +564,18 @@ describe.skipIf(requireLab({ engines: false }) !== undefined)("a node's proxy", 
     const passwordFiles = new Map(credentials.passwordFiles).set('slow', slow.join('\n')).set('other', other);
     const guarded = (source) => route(`${APP}/${source}`, ['a'], { basicAuth: { source, name: source } });
     const routes = (id) => [route(APP, [id]), ...['users', 'slow', 'other'].map(guarded)];
-    for (const id of ['a', 'b']) await serve(routes(id), { credentials: { ...credentials, passwordFiles } });
+    await serve(routes('a'), { credentials: { ...credentials, passwordFiles } });
+    let hasLoaded = false;
+    const waiting = statusOf(`https://${APP}/slow`, { headers: LOGIN }).finally(() => {
+      hasLoaded = true;
+    });
+    await serve(routes('b'), { credentials: { ...credentials, passwordFiles } });
     expect(await echo(`https://${APP}/`)).toMatchObject({ id: 'b' });
     expect(await statusOf(`https://${APP}/slow`)).toBe(401);
     const { headers } = await echo(`https://${APP}/users`, { headers: LOGIN, from: '127.0.0.5' });
     expect(headers).toMatchObject({ 'x-forwarded-for': '127.0.0.5', 'x-forwarded-proto': 'https' });
     expect(Object.keys(headers).join()).not.toContain('skep');
-    const digests = loginFiles(`${node.directory}/run`, '.pid').map((name) => /-(\w+)/.exec(name)[1]);
+    const digests = loginPidFiles().map((name) => /-(\w+)/.exec(name)[1]);
     for (const digest of digests) {
       const forged = { ...LOGIN, 'skep-passed': digest, 'skep-checked': digest };
       const socket = await node.connect(`https://${APP}`);
@@ -580,13 +584,22 @@ describe.skipIf(requireLab({ engines: false }) !== undefined)("a node's proxy", 
       }
       socket.destroy();
     }
-    // The third process is still loading.
-    expect([digests.length, loginFiles(`${node.directory}/run/jail`, '.sock').length]).toEqual([3, 2]);
-    const pids = loginFiles(`${node.directory}/run`, '.pid').map((name) =>
-      readFileSync(`${node.directory}/run/${name}`, 'utf8'),
-    );
+    expect(digests).toHaveLength(3);
+    expect(hasLoaded).toBe(false);
+    const pids = loginPidFiles().map((name) => readFileSync(`${node.directory}/run/${name}`, 'utf8'));
     await serve([route(APP, ['a'])]);
+    await waiting;
     await soon('their end', () => pids.every((pid) => !existsSync(`/proc/${Number(pid)}`)));
+  });
+
+  it('lets a login wait for a new password file, and starts its process again if that dies', async () => {
+    const padding = Array.from({ length: 5 }, (_, index) => `u${index}:$2y$12$${'a'.repeat(21)}e${'a'.repeat(31)}`);
+    const passwordFiles = new Map([['users', [credentials.passwordFiles.get('users').trim(), ...padding].join('\n')]]);
+    await serve([route(APP, ['a'], AUTH)], { credentials: { ...credentials, passwordFiles } });
+    expect(await statusOf(`https://${APP}/`, { headers: LOGIN })).toBe(200);
+    process.kill(Number(readFileSync(`${node.directory}/run/${loginPidFiles()[0]}`, 'utf8')), 'SIGKILL');
+    const wrong = { headers: { authorization: `Basic ${btoa('ann:wrong')}` } };
+    await soon('a verdict', async () => expect(await statusOf(`https://${APP}/`, wrong)).toBe(401));
   });
 
   it('applies the response timeout to requests, and the idle timeout to streams', async () => {

@@ -141,7 +141,7 @@ export class HaproxyInstance {
     const { certificatePem, privateKeyPem } = await createSelfSigned(FALLBACK_HOST, clock.wallTimeMs());
     const fallbackPem = certificatePem + privateKeyPem;
     const machine = { hasIpv6: existsSync('/proc/net/if_inet6'), fallbackPem, ...(await findUser()) };
-    // Before the reload, so that a usual list is loaded when its first login arrives.
+    // Before the reload, so that each list's socket exists when its first login arrives.
     await this.logins.start(plan, machine);
     const setup = await this.writeChecked(plan, machine);
     const isRunning = this.master.pid !== undefined;

@@ -8,19 +8,19 @@ import path from 'node:path';
 /** HAProxy binds the ports, confines itself and signals its children. What carries traffic keeps no capability. */
 const CAPABILITIES = '-all,+net_bind_service,+setuid,+setgid,+sys_chroot,+kill';
 
-/** Starts HAProxy in the directory of its configuration. `output` has the descriptors of its two output streams. */
+/** Starts HAProxy in the directory of its configuration. `stdio` has its descriptors from 1 on. */
 export async function startHaproxy(
   pidFile: string,
   configFile: string,
   args: readonly string[],
-  output: readonly [number, number],
+  stdio: readonly (number | 'ignore')[],
 ): Promise<ChildProcess> {
   const limits = ['--no-new-privs', '--inh-caps=-all', `--bounding-set=${CAPABILITIES}`];
   const child = spawn('setpriv', [...limits, 'haproxy', '-f', configFile, ...args], {
     cwd: path.dirname(configFile),
     env: { PATH: process.env['PATH'] },
     detached: true,
-    stdio: ['ignore', ...output],
+    stdio: ['ignore', ...stdio],
   });
   child.unref();
   if (child.pid !== undefined) writeFileSync(pidFile, `${child.pid}\n`);

@@ -1,5 +1,8 @@
-import { closeSync, existsSync, openSync } from 'node:fs';
-import { readdir, rm, writeFile } from 'node:fs/promises';
+import type { ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import { link, readdir, rename, rm, writeFile } from 'node:fs/promises';
+import { createServer } from 'node:net';
 import path from 'node:path';
 import { readIfPresent } from '@skep/adapter-state-dir';
 import { type CheckedPlan, passwordListsOf } from './checked-plan.ts';
@@ -8,11 +11,13 @@ import { findHaproxy, isOutdated, startHaproxy } from './haproxy-process.ts';
 import { type Machine, renderLoginConfig } from './render-files.ts';
 import { loginNameOf } from './render-logins.ts';
 
+const BACKLOG = 4_096;
+
 /** The processes that check passwords, one for each list. Nothing waits for them to start, except their logins. */
 export class LoginProcesses {
   private readonly directory: string;
   private wanted: readonly string[] = [];
-  /** The names of those that have exited with an error, and have not listened since. */
+  /** The names of those that have exited with an error, and have not been seen running since. */
   private readonly failed = new Set<string>();
 
   constructor(runDirectory: string) {
@@ -56,21 +61,35 @@ export class LoginProcesses {
 
   private async ensure(name: string, config: string): Promise<void> {
     if ((await this.isCurrent(name)) && (await readIfPresent(this.configOf(name))) === config) {
-      if (existsSync(this.socketOf(name))) this.failed.delete(name);
+      this.failed.delete(name);
       return;
     }
     const previous = this.pidOf(name);
-    if (previous === undefined) await rm(this.socketOf(name), { force: true });
     await writeFile(this.configOf(name), config, { mode: 0o600 });
-    // Its messages would quote hashes.
-    const nowhere = openSync('/dev/null', 'w');
+    const child = await this.startListening(name);
+    child.on('exit', (code) => code === 1 && this.failed.add(name));
+    if (previous !== undefined) process.kill(previous, 'SIGUSR1');
+  }
+
+  /** Opens the socket for the process, so that logins queue there while it loads its list. */
+  private async startListening(name: string): Promise<ChildProcess> {
+    const [bound, kept] = [this.socketOf('bound'), this.socketOf('kept')];
+    for (const file of [bound, kept]) await rm(file, { force: true });
+    const server = createServer().listen({ path: bound, writableAll: true, backlog: BACKLOG });
     try {
-      // The previous one serves until this one listens.
-      const args = ['-db', ...(previous === undefined ? [] : ['-sf', String(previous)])];
-      const child = await startHaproxy(this.pidFileOf(name), this.configOf(name), args, [nowhere, nowhere]);
-      child.on('exit', (code) => code === 1 && this.failed.add(name));
+      await once(server, 'listening');
+      // Closing the server removes the name that it was bound to.
+      await link(bound, kept);
+      // Node.js has no public way to pass a listening socket to another program.
+      const { fd } = (server as unknown as { _handle: { fd: number } })._handle;
+      // The process's messages would quote hashes.
+      const stdio = ['ignore', 'ignore', fd] as const;
+      const child = await startHaproxy(this.pidFileOf(name), this.configOf(name), ['-db'], stdio);
+      server.close();
+      await rename(kept, this.socketOf(name));
+      return child;
     } finally {
-      closeSync(nowhere);
+      if (server.listening) server.close();
     }
   }
 

@@ -38,11 +38,10 @@ export const HOP_RULES = [
 ];
 
 /** A backend that passes requests from a frontend to a socket in the jail. */
-export function renderHop(name: string, socket: string, lines: readonly string[] = []): string {
+export function renderHop(name: string, socket: string): string {
   return section(`backend ${name}`, [
     'http-request set-header skep-scheme %[var(txn.scheme)]',
     `http-request set-header skep-http2 1 if ${IS_HTTP2}`,
-    ...lines,
     ...hopLines(socket),
   ]);
 }

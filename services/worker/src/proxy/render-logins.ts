@@ -2,15 +2,12 @@
 // when it starts, and one for each login. A request with an unknown login takes a hop through that process, which adds
 // its verdict as headers.
 import type { PasswordList } from './checked-plan.ts';
-import { JAIL, requestRules, section } from './render-common.ts';
+import { requestRules, section } from './render-common.ts';
 import { HOP_SOCKET, hopLines, IS_HOP, renderHop } from './render-hops.ts';
 import { fieldOf, NONE } from './render-maps.ts';
 
 /** The stick table of logins that have succeeded, so that a password is not hashed for each request. */
 const LOGIN_TABLE = 'logins';
-
-/** A request waits this many seconds for the process to start. */
-const START_WAIT_SECONDS = 60;
 
 const IS_LOCKED = '{ var(txn.locked) -m found }';
 const HAS_LOGIN = '{ var(txn.login) -m found }';
@@ -40,21 +37,19 @@ export function loginNameOf({ digest }: PasswordList): string {
 
 /** The main process's sections. */
 export function renderLoginHops(lists: readonly PasswordList[]): string {
-  // Without another server to turn to, HAProxy waits a second between two attempts.
-  const waiting = [`retries ${START_WAIT_SECONDS}`, 'no option redispatch'];
   return [
     section(`backend ${LOGIN_TABLE}`, ['stick-table type binary len 32 size 10k expire 10m']),
-    ...lists.map(loginNameOf).map((name) => renderHop(name, `${name}.sock`, waiting)),
+    ...lists.map(loginNameOf).map((name) => renderHop(name, `${name}.sock`)),
   ].join('');
 }
 
-/** The sections of a list's own process. */
+/** The sections of a list's own process, which inherits its socket. */
 export function renderLoginProcess(list: PasswordList): string {
   const users = list.users.map(({ user, hash }) => `user ${user} password '${hash}'`);
   return (
     section('userlist users', users) +
     section('listen login', [
-      `bind unix@${JAIL}/${loginNameOf(list)}.sock mode 666 accept-proxy`,
+      'bind fd@3 accept-proxy',
       'timeout client 24d',
       ...requestRules([
         `set-header skep-checked ${list.digest}`,
