@@ -26,6 +26,11 @@ export function waitsForPorts(view: Pick<StoreView, 'cluster'>): boolean {
   return cluster?.proxy?.enabled === true && featureLevelOf(cluster) >= LEVEL_OF_PORT_PROBES;
 }
 
+/** Whether the task serves, but some proxy has not confirmed that it knows the task. */
+export function awaitsProxies({ status }: Task): boolean {
+  return status.state === 'running' && status.routePorts?.awaitsProxies === true;
+}
+
 /** Whether the task's node reports on routed ports. */
 export function isProbed(view: Pick<StoreView, 'get'>, { nodeId }: Task): boolean {
   return view.get('node', nodeId)?.description?.proxy?.probesPorts === true;

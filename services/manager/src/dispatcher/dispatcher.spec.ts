@@ -450,12 +450,16 @@ describe('a task with a route', () => {
       expect(nodeProblems(world.store.view, world.store.view.get('node', N2))).toMatchObject([
         { kind: 'proxy', reason: expect.stringContaining('has not confirmed the current routes') },
       ]);
+      const { description, status, ...node } = world.store.view.get('node', N2);
+      const stopped = { ...node, description: { ...description, plannedStop: 'worker' }, status: { ...status, state: 'disconnected' } };
+      expect(nodeProblems(world.store.view, stopped)).toMatchObject([{ kind: 'proxy' }]);
       await world.resign();
       await world.lead();
       await acknowledgeProxy(world, N1, []);
       expect(await stateAfter(1_000)).toMatchObject({ awaits: true });
       await acknowledgeProxy(world, N2, []);
       expect(await stateAfter(1_000)).toEqual({ awaits: false, behind: [] });
+      expect(nodeProblems(world.store.view, stopped)).toEqual([]);
     });
 
     it('does not await the proxy of a node that is down', async () => {

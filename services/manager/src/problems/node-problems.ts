@@ -2,7 +2,7 @@ import { isProxyNode, proxyProblemOf } from '@skep/assignments';
 import type { Node, Problem } from '@skep/contracts';
 import { hostnameIn, hostnameOf } from '@skep/objects';
 import { quorumSize } from '@skep/raft';
-import type { StoreView } from '@skep/store';
+import { awaitsProxies, type StoreView } from '@skep/store';
 import type { ManagerMember } from '../replicated-store.ts';
 import { nodeDownId, toProblem } from './problem.ts';
 
@@ -60,7 +60,10 @@ export function nodeProblems(view: StoreView, node: Node): readonly Problem[] {
     const reason = status.message || 'Its worker has no connection to the leader.';
     const title = `Node ${name} is ${status.state}`;
     const severity = isDown ? 'error' : 'warning';
-    return isMaintenance ? [] : [toProblem({ ...about, kind: 'node-down', severity, title, reason })];
+    if (!isMaintenance) return [toProblem({ ...about, kind: 'node-down', severity, title, reason })];
+    // The proxy of a stopped worker still serves. That is expected, until a new task waits for it.
+    const holdsTasks = !isDown && status.proxyBehind === true && view.list('task').some(awaitsProxies);
+    return holdsTasks ? proxyProblems(view, node) : [];
   }
   const engine = description?.engine.problem;
   const faults = [
@@ -81,9 +84,13 @@ export function nodeProblems(view: StoreView, node: Node): readonly Problem[] {
       command: key === 'disk' ? 'docker system df' : 'swarmctl doctor',
     });
   });
+  return [...problems, ...proxyProblems(view, node)];
+}
+
+function proxyProblems(view: StoreView, node: Node): readonly Problem[] {
   const reason = isProxyNode(view.cluster()?.proxy, node) ? proxyProblemOf(view, node) : '';
-  if (reason === '') return problems;
-  const title = `The proxy on ${name} does not serve every route`;
+  if (reason === '') return [];
+  const title = `The proxy on ${hostnameOf(node)} does not serve every route`;
   const command = 'swarmctl proxy status';
-  return [...problems, toProblem({ ...about, kind: 'proxy', severity: 'error', title, reason, command })];
+  return [toProblem({ subject: 'node', subjectId: node.id, kind: 'proxy', severity: 'error', title, reason, command })];
 }
