@@ -266,11 +266,12 @@ function stackGrantsOf({ view, principal, volumes }: Question, service: Service)
 /** An exact host takes requests from a wildcard, and a wildcard takes them when an exact host goes. */
 function hostDenial(view: StoreView, principal: Principal, host: string): string | undefined {
   if (principal.stacks.length === 0) return undefined;
-  return firstOf(view.list('service'), (object) =>
-    routesOf(object.spec).some((route) => hostsOverlap(route.host, host))
-      ? scopeDenial(principal, stackOf(view, { kind: 'service', object }), `host ${host}`)
-      : undefined,
-  );
+  return firstOf(view.list('service'), (object) => {
+    if (!routesOf(object.spec).some((route) => hostsOverlap(route.host, host))) return undefined;
+    const stack = stackOf(view, { kind: 'service', object });
+    // A host has no label that could put it into a stack.
+    return scopeDenial(principal, stack, stack === undefined ? `service that has the host ${host}` : `host ${host}`);
+  });
 }
 
 /** A mount finds its cluster volume when a task is placed, so one that does not exist yet is judged by its name. */
