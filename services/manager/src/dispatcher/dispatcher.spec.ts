@@ -451,7 +451,11 @@ describe('a task with a route', () => {
         { kind: 'proxy', reason: expect.stringContaining('has not confirmed the current routes') },
       ]);
       const { description, status, ...node } = world.store.view.get('node', N2);
-      const stopped = { ...node, description: { ...description, plannedStop: 'worker' }, status: { ...status, state: 'disconnected' } };
+      const stopped = {
+        ...node,
+        description: { ...description, plannedStop: 'worker' },
+        status: { ...status, state: 'disconnected' },
+      };
       expect(nodeProblems(world.store.view, stopped)).toMatchObject([{ kind: 'proxy' }]);
       await world.resign();
       await world.lead();

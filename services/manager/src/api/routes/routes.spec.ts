@@ -191,7 +191,7 @@ describe('exact, hsts, protocol=https and the PROXY protocol', () => {
     const { store, create, update, enable, control } = cluster();
     await enable();
     await create('web', routes('a.test,protocol=https'));
-    await update('web', routes('a.test'));
+    await update('web', { routes: { items: [{ ...parseRoute('a.test').value, exact: false }] } });
     addNode(store, 'old', { problem: '' });
     await expect(control.rollBackService({ reference: 'web', toVersion: 1 })).rejects.toThrow(
       'the proxy on old is too old',
