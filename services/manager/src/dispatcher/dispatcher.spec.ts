@@ -454,7 +454,7 @@ describe('a task with a route', () => {
       const stopped = {
         ...node,
         description: { ...description, plannedStop: 'worker' },
-        status: { ...status, state: 'disconnected' },
+        status: { ...status, state: 'disconnected', sinceAtMs: world.clock.wallTimeMs() },
       };
       expect(nodeProblems(world.store.view, stopped)).toMatchObject([{ kind: 'proxy' }]);
       await world.resign();
@@ -464,6 +464,8 @@ describe('a task with a route', () => {
       await acknowledgeProxy(world, N2, []);
       expect(await stateAfter(1_000)).toEqual({ awaits: false, behind: [] });
       expect(nodeProblems(world.store.view, stopped)).toEqual([]);
+      const beforeTheRoutes = { ...stopped, status: { ...stopped.status, sinceAtMs: -1 } };
+      expect(nodeProblems(world.store.view, beforeTheRoutes)).toMatchObject([{ kind: 'proxy' }]);
     });
 
     it('does not await the proxy of a node that is down', async () => {

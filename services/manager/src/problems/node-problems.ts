@@ -1,6 +1,6 @@
 import { isProxyNode, proxyProblemOf } from '@skep/assignments';
-import type { Node, Problem } from '@skep/contracts';
-import { hostnameIn, hostnameOf } from '@skep/objects';
+import type { Node, Problem, Service } from '@skep/contracts';
+import { hostnameIn, hostnameOf, routesOf } from '@skep/objects';
 import { quorumSize } from '@skep/raft';
 import { awaitsProxies, type StoreView } from '@skep/store';
 import type { ManagerMember } from '../replicated-store.ts';
@@ -61,9 +61,9 @@ export function nodeProblems(view: StoreView, node: Node): readonly Problem[] {
     const title = `Node ${name} is ${status.state}`;
     const severity = isDown ? 'error' : 'warning';
     if (!isMaintenance) return [toProblem({ ...about, kind: 'node-down', severity, title, reason })];
-    // The proxy of a stopped worker still serves. That is expected, until a new task waits for it.
-    const holdsTasks = !isDown && status.proxyBehind === true && view.list('task').some(awaitsProxies);
-    return holdsTasks ? proxyProblems(view, node) : [];
+    // The proxy of a stopped worker still serves, which is expected until it misses a change.
+    const isBehind = !isDown && status.proxyBehind === true && haveRoutesChanged(view, status.sinceAtMs);
+    return isBehind ? proxyProblems(view, node) : [];
   }
   const engine = description?.engine.problem;
   const faults = [
@@ -85,6 +85,11 @@ export function nodeProblems(view: StoreView, node: Node): readonly Problem[] {
     });
   });
   return [...problems, ...proxyProblems(view, node)];
+}
+
+function haveRoutesChanged(view: StoreView, sinceAtMs: number): boolean {
+  const isChanged = ({ spec, meta }: Service): boolean => routesOf(spec).length > 0 && meta.updatedAtMs > sinceAtMs;
+  return view.list('task').some(awaitsProxies) || view.list('service').some(isChanged);
 }
 
 function proxyProblems(view: StoreView, node: Node): readonly Problem[] {
