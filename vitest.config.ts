@@ -7,7 +7,8 @@ export default defineConfig({
   test: {
     include: ['src/**/*.spec.ts'],
     isolate: false,
-    pool: 'threads',
+    // With threads, Node.js has crashed now and then in V8's process-wide state.
+    pool: 'forks',
     watch: false,
     setupFiles: [`${import.meta.dirname}/vitest.setup.ts`],
     // These only end a test that hangs. No test may depend on how fast the machine is.
