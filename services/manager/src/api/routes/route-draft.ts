@@ -1,10 +1,12 @@
 // A service's routes, from what a client sent to what is stored.
+import { isProxyNode } from '@skep/assignments';
 import { type Principal, routesDenial } from '@skep/access';
 import { parseRouteList } from '@skep/compose/values';
 import type { Route, RouteSecret, Secret, Service, ServiceSpec } from '@skep/contracts';
 import {
   deepEqual,
   hasSameTls,
+  hostnameOf,
   isBackupSecret,
   mapRouteSecrets,
   parsePasswordFile,
@@ -166,8 +168,16 @@ export function findSuccessor(view: StoreView, spec: ServiceSpec): Service | und
 export function routeWarnings(view: StoreView, spec: ServiceSpec): readonly string[] {
   const routes = routesOf(spec);
   if (routes.length === 0) return [];
-  const isOff = view.cluster()?.proxy?.enabled !== true;
+  const settings = view.cluster()?.proxy;
+  const isOff = settings?.enabled !== true;
   const warnings = isOff ? ['Its routes are not served until an admin runs "swarmctl proxy enable".'] : [];
+  for (const node of view.list('node')) {
+    const isStale = node.status.state !== 'down' && node.status.proxyBehind === true;
+    if (!isStale || !isProxyNode(settings, node)) continue;
+    warnings.push(
+      `The proxy on ${hostnameOf(node)} is behind, and keeps its earlier routes. See "swarmctl proxy status".`,
+    );
+  }
   // Not an error, because a deploy that changes a host's TLS updates its services one after another.
   for (const { spec: other, retiring } of view.list('service')) {
     const { name } = other.annotations;

@@ -187,6 +187,18 @@ describe('exact, hsts, protocol=https and the PROXY protocol', () => {
     ]);
   });
 
+  it('come with a warning, as any route does, while a proxy is behind', async () => {
+    const { store, create, enable } = cluster();
+    await enable();
+    const status = { state: 'disconnected', address: '10.0.0.1', proxyBehind: true };
+    store.seed({
+      action: 'create',
+      kind: 'node',
+      object: aNode({ id: 'n9', status, description: { hostname: 'n9' } }),
+    });
+    expect((await create('web', routes('a.test'))).warnings.items).toEqual([expect.stringContaining('n9 is behind')]);
+  });
+
   it('do not come back by a rollback while a proxy is too old', async () => {
     const { store, create, update, enable, control } = cluster();
     await enable();
