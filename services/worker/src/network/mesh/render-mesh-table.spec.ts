@@ -135,7 +135,8 @@ describe('renderMeshTable', () => {
 
   it('identifies peers by the MAC address inside the tunnel', () => {
     expect(body).toContain('elements = { 02:4d:00:00:00:01 : 0xd000001, 02:4d:00:00:01:2c : 0xd00012c }');
-    expect(body).toContain('ct zone\n    elements = { 02:4d:00:00:00:01 : 1, 02:4d:00:00:01:2c : 300 }');
+    expect(body).toContain('elements = { 02:4d:00:00:00:01 : goto zone_1, 02:4d:00:00:01:2c : goto zone_300 }');
+    expect(body).toContain('chain zone_300 {\n    ct original zone set 300\n');
   });
 
   it('resets mid-stream packets that have no conntrack entry', () => {

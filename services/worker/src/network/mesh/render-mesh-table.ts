@@ -119,9 +119,13 @@ function renderSets(input: MeshTableInput, family: AddressFamily): string[] {
     '  }',
     // Named, so that it outlasts a change of peers. A packet that missed its zone would have its connection reset.
     '  map peer_zone {',
-    '    typeof ether saddr : ct zone',
-    ...elements(input.peers.map(({ meshIndex }) => `${meshMac(meshIndex)} : ${peerZone(meshIndex)}`)),
+    '    type ether_addr : verdict',
+    ...elements(input.peers.map(({ meshIndex }) => `${meshMac(meshIndex)} : goto zone_${peerZone(meshIndex)}`)),
     '  }',
+    // Chains, because older versions of nft swap the bytes of a zone in a named map.
+    ...input.peers
+      .map(({ meshIndex }) => peerZone(meshIndex))
+      .flatMap((zone) => [`  chain zone_${zone} {`, `    ct original zone set ${zone}`, '  }']),
     ...(family === IPV6 ? renderLoopbackPorts(input.ports) : []),
   ];
 }
@@ -141,7 +145,7 @@ function renderReturnPath(family: AddressFamily): string[] {
     // These devices route loopback addresses for replies to local clients, so drop spoofed ones that arrive on them.
     `    ${family.name} daddr ${family.loopback} iifname ${TOWARDS_REPLICAS} drop`,
     `    ${family.name} saddr ${family.loopback} iifname ${TOWARDS_REPLICAS} drop`,
-    `    iifname "${MESH_DEVICE}" ct original zone set ether saddr map @peer_zone`,
+    `    iifname "${MESH_DEVICE}" ether saddr vmap @peer_zone`,
     '  }',
     '  chain mangle_pre {',
     '    type filter hook prerouting priority -150; policy accept;',
