@@ -3,7 +3,7 @@ import { stat, truncate } from 'node:fs/promises';
 import path from 'node:path';
 import { readIfPresent } from '@skep/adapter-state-dir';
 import { PROXY_HTTP_PORT, PROXY_HTTPS_PORT } from '@skep/objects';
-import { alertsIn, findHaproxy, startHaproxy } from './haproxy-process.ts';
+import { findHaproxy, startHaproxy } from './haproxy-process.ts';
 import { ask } from './haproxy-socket.ts';
 import type { NodeProxyOptions } from './proxy-options.ts';
 import { CONFIG_FILE } from './render-files.ts';
@@ -178,4 +178,9 @@ export function parseProcesses(answer: string): Processes {
   if (reloadCount === undefined) throw new Error('HAProxy did not list its processes');
   const pidsIn = (part: string): number[] => [...part.matchAll(/^(\d+)\s+worker/gm)].map(([, pid]) => Number(pid));
   return { reloadCount: Number(reloadCount), current: pidsIn(head)[0], old: pidsIn(old) };
+}
+
+function alertsIn(messages: string): string {
+  const alerts = [...messages.matchAll(/^\[ALERT\][^:]*: (.*)/gm)].map(([, alert]) => alert);
+  return alerts.join(' ') || messages.trim() || 'it gave no reason.';
 }

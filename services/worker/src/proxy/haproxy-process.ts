@@ -43,8 +43,3 @@ export async function isOutdated(pid: number | undefined): Promise<boolean> {
   const program = await stat(`/proc/${pid}/exe`).catch(() => undefined);
   return program?.nlink === 0;
 }
-
-export function alertsIn(messages: string): string {
-  const alerts = [...messages.matchAll(/^\[ALERT\][^:]*: (.*)/gm)].map(([, alert]) => alert);
-  return alerts.join(' ') || messages.trim() || 'it gave no reason.';
-}

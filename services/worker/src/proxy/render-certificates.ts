@@ -8,12 +8,16 @@ export const CERTIFICATE_LIST = 'certificates.list';
 const FALLBACK_FILE = 'fallback.pem';
 export const FALLBACK_HOST = 'no-certificate.invalid';
 
+/** By wildcard, the hosts below it that its certificate must not serve. */
+export type Exceptions = ReadonlyMap<string, readonly string[]>;
+
 /** The list and its files. `certificates` has the chain and the key of each host. */
 export function renderCertificateFiles(
   certificates: ReadonlyMap<string, string>,
+  exceptions: Exceptions,
   fallback: string,
 ): [string, string][] {
-  const entries = [...certificates.keys()].map((host) => certificateEntryOf(host, certificates));
+  const entries = [...certificates.keys()].map((host) => certificateEntryOf(host, exceptions));
   return [
     [FALLBACK_FILE, fallback],
     ...[...certificates].map(([host, pem]): [string, string] => [certificateFileOf(host), pem]),
@@ -27,16 +31,19 @@ export function certificateFileOf(host: string): string {
 }
 
 /** The certificate serves this host only, whichever other names it has. */
-export function certificateEntryOf(host: string, certificates: ReadonlyMap<string, string>): string {
-  const exceptions = hostsHiddenBy(host, certificates).map((hidden) => ` !${hidden}`);
-  return `${certificateFileOf(host)} ${host}${exceptions.join('')}\n`;
+export function certificateEntryOf(host: string, exceptions: Exceptions): string {
+  const filters = (exceptions.get(host) ?? []).map((hidden) => ` !${hidden}`);
+  return `${certificateFileOf(host)} ${host}${filters.join('')}\n`;
 }
 
 /** HAProxy prefers a wildcard's ECDSA certificate to a host's own RSA one, unless the wildcard excepts the host. */
-export function hostsHiddenBy(wildcard: string, certificates: ReadonlyMap<string, string>): string[] {
-  if (!wildcard.startsWith('*.')) return [];
-  const isBelow = (host: string): boolean => host !== wildcard && hostsOverlap(host, wildcard);
-  return [...certificates].filter(([host, pem]) => isBelow(host) && hasRsaKey(pem)).map(([host]) => host);
+export function findExceptions(certificates: ReadonlyMap<string, string>): Exceptions {
+  const hiddenBy = (wildcard: string): string[] =>
+    [...certificates]
+      .filter(([host, pem]) => host !== wildcard && hostsOverlap(host, wildcard) && hasRsaKey(pem))
+      .map(([host]) => host);
+  const wildcards = [...certificates.keys()].filter((host) => host.startsWith('*.'));
+  return new Map(wildcards.map((wildcard) => [wildcard, hiddenBy(wildcard)]));
 }
 
 function hasRsaKey(pem: string): boolean {

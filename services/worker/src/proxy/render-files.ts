@@ -1,7 +1,7 @@
 import { type CheckedPlan, digestOf, type PasswordList, type PoolKind } from './checked-plan.ts';
 import { DEFAULTS, fromVersion, JAIL, requestRules, section } from './render-common.ts';
 import { type Pool, type Slot, slotNameOf } from './pools.ts';
-import { hostsHiddenBy, renderCertificateFiles } from './render-certificates.ts';
+import { type Exceptions, findExceptions, renderCertificateFiles } from './render-certificates.ts';
 import { CONNECTIONS_MAX, renderFrontends } from './render-frontend.ts';
 import { ASK_FOR_LOGIN, renderLoginProcess } from './render-logins.ts';
 import { MAP_NAMES, type Maps, renderMaps } from './render-maps.ts';
@@ -34,28 +34,30 @@ export interface Setup {
   readonly pools: readonly Pool[];
   readonly maps: Maps;
   readonly certificates: ReadonlyMap<string, string>;
+  readonly exceptions: Exceptions;
 }
 
 export function renderSetup(plan: CheckedPlan, pools: readonly Pool[], machine: Machine): Setup {
   const { certificates } = plan;
-  const hidden = [...certificates.keys()].flatMap((host) => hostsHiddenBy(host, certificates)).sort();
+  const exceptions = findExceptions(certificates);
+  const hidden = [...exceptions.values()].flat().sort();
   const fixed = [
     renderGlobal(machine, [...MAIN_SETTINGS, ...(plan.isLeaving ? LEAVING_SETTINGS : [])]),
     // No command changes an entry of the list of certificates.
     `# The exceptions of wildcard certificates: ${digestOf(hidden.join())}\n\n`,
     renderFrontends(plan, machine.hasIpv6),
   ].join('');
-  return { machine, fixed, pools, maps: renderMaps(plan, pools), certificates };
+  return { machine, fixed, pools, maps: renderMaps(plan, pools), certificates, exceptions };
 }
 
 /** The content of each file, by its name in HAProxy's working directory. */
-export function renderFiles({ machine, fixed, pools, maps, certificates }: Setup): Map<string, string> {
+export function renderFiles({ machine, fixed, pools, maps, certificates, exceptions }: Setup): Map<string, string> {
   const files = new Map([[CONFIG_FILE, fixed + pools.map(renderPool).join('')]]);
   for (const name of MAP_NAMES) {
     files.set(`${name}.map`, [...maps[name]].map(([key, value]) => `${key} ${value}\n`).join(''));
   }
   for (const { kind } of pools) if (kind.rootsPem !== undefined) files.set(rootsFileOf(kind.rootsPem), kind.rootsPem);
-  return new Map([...files, ...renderCertificateFiles(certificates, machine.fallbackPem)]);
+  return new Map([...files, ...renderCertificateFiles(certificates, exceptions, machine.fallbackPem)]);
 }
 
 /** The configuration of the process that checks a list's passwords. */

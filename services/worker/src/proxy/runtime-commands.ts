@@ -62,7 +62,7 @@ function certificateCommands(before: Setup, after: Setup): Changes {
       { line: `commit ssl cert ${file}`, success: /Success!/ },
     );
     if (old !== undefined) continue;
-    const payload = certificateEntryOf(host, after.certificates);
+    const payload = certificateEntryOf(host, after.exceptions);
     changes.additions.push({ line: `add ssl crt-list ${CERTIFICATE_LIST}`, payload, success: /Success!/ });
   }
   for (const host of before.certificates.keys()) {
