@@ -1,6 +1,6 @@
 import type { Service, Task } from '@skep/contracts';
 import { hostnameOf, predefinedNetworkOf, routesOf, targetPortOf } from '@skep/objects';
-import { isProbed, type StoreView, waitsForPorts } from '@skep/store';
+import { isProbed, isUnconfirmed, type StoreView, waitsForPorts } from '@skep/store';
 
 type ClusterView = Pick<StoreView, 'cluster' | 'get'>;
 
@@ -14,8 +14,8 @@ export function closedPortsOf(view: ClusterView, service: Service, task: Task): 
 }
 
 /** Whether a proxy may not know yet that the task serves, and so still depends on the service's other tasks. */
-export function awaitsProxies(view: ClusterView, service: Service, { status }: Task): boolean {
-  return status.routePorts?.awaitsProxies === true && routesOf(service.spec).length > 0 && waitsForPorts(view);
+export function awaitsProxies(view: ClusterView, service: Service, task: Task): boolean {
+  return isUnconfirmed(task) && routesOf(service.spec).length > 0 && waitsForPorts(view);
 }
 
 /** Whether a running task gets the requests of all its service's current routes, from every proxy. */

@@ -69,4 +69,4 @@ export type {
 export { labelFilterOf, watchFilterOf } from './watch-selection.ts';
 export { isWrittenAlike } from './written-alike.ts';
 export { timeOfCommit } from './commit-time.ts';
-export { awaitsProxies, isProbed, RouteReadiness, waitsForPorts } from './route-readiness.ts';
+export { isUnconfirmed, isProbed, RouteReadiness, waitsForPorts } from './route-readiness.ts';

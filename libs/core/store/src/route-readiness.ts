@@ -27,7 +27,7 @@ export function waitsForPorts(view: Pick<StoreView, 'cluster'>): boolean {
 }
 
 /** Whether the task serves, but some proxy has not confirmed that it knows the task. */
-export function awaitsProxies({ status }: Task): boolean {
+export function isUnconfirmed({ status }: Task): boolean {
   return status.state === 'running' && status.routePorts?.awaitsProxies === true;
 }
 

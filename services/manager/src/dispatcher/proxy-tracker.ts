@@ -1,6 +1,6 @@
 import type { Node } from '@skep/contracts';
 import type { Clock, Logger, Runnable } from '@skep/ports';
-import { awaitsProxies, type Change, type ChangeEvent, waitsForPorts } from '@skep/store';
+import { isUnconfirmed, type Change, type ChangeEvent, waitsForPorts } from '@skep/store';
 import { DirtyKeys } from '../reconcile/dirty-keys.ts';
 import { proposeChanges } from '../reconcile/propose-changes.ts';
 import type { ReplicatedStore } from '../replicated-store.ts';
@@ -44,14 +44,14 @@ export class ProxyTracker implements Runnable {
 
   /** Call this for every store event. */
   follow(event: ChangeEvent): void {
-    if (event.kind !== 'task' || !awaitsProxies(event.object)) return;
+    if (event.kind !== 'task' || !isUnconfirmed(event.object)) return;
     this.awaitingIds.add(event.object.id);
     this.woken.mark('task');
   }
 
   async run(signal: AbortSignal): Promise<void> {
     const { store, clock, logger, indexes } = this.options;
-    for (const task of store.view.list('task')) if (awaitsProxies(task)) this.awaitingIds.add(task.id);
+    for (const task of store.view.list('task')) if (isUnconfirmed(task)) this.awaitingIds.add(task.id);
     while (!signal.aborted) {
       this.woken.take();
       if (waitsForPorts(store.view)) {
@@ -67,7 +67,7 @@ export class ProxyTracker implements Runnable {
     const knownIndex = [...byNode.values()].reduce((least, index) => Math.min(least, index), model);
     return [...this.awaitingIds].flatMap((id): Change[] => {
       const task = this.options.store.view.get('task', id);
-      if (task?.status.routePorts === undefined || !awaitsProxies(task)) {
+      if (task?.status.routePorts === undefined || !isUnconfirmed(task)) {
         this.awaitingIds.delete(id);
         return [];
       }

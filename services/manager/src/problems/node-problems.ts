@@ -2,7 +2,7 @@ import { isProxyNode, proxyProblemOf } from '@skep/assignments';
 import type { Node, Problem, Service } from '@skep/contracts';
 import { hostnameIn, hostnameOf, routesOf } from '@skep/objects';
 import { quorumSize } from '@skep/raft';
-import { awaitsProxies, type StoreView } from '@skep/store';
+import { isUnconfirmed, type StoreView } from '@skep/store';
 import type { ManagerMember } from '../replicated-store.ts';
 import { nodeDownId, toProblem } from './problem.ts';
 
@@ -89,7 +89,7 @@ export function nodeProblems(view: StoreView, node: Node): readonly Problem[] {
 
 function haveRoutesChanged(view: StoreView, sinceAtMs: number): boolean {
   const isChanged = ({ spec, meta }: Service): boolean => routesOf(spec).length > 0 && meta.updatedAtMs > sinceAtMs;
-  return view.list('task').some(awaitsProxies) || view.list('service').some(isChanged);
+  return view.list('task').some(isUnconfirmed) || view.list('service').some(isChanged);
 }
 
 function proxyProblems(view: StoreView, node: Node): readonly Problem[] {
