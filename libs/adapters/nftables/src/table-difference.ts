@@ -3,7 +3,7 @@ import { revisionChain } from './transaction-text.ts';
 
 const CHAIN = /^ {2}chain (\S+) \{\n[^]*?^ {2}\}\n/gm;
 /** A set or map without flags, whose elements are neither ranges nor added by packets. */
-const PLAIN_SET = /^( {2}(?:set|map) (\S+) \{\n {4}type(?:of)? [^\n;]+\n)(?: {4}elements = \{ (.*) \}\n)? {2}\}\n/gm;
+const PLAIN_SET = /^( {2}(?:set|map) (\S+) \{\n {4}type [^\n;]+\n)(?: {4}elements = \{ (.*) \}\n)? {2}\}\n/gm;
 const HOOK = /^ {4}type .* hook .*$/m;
 
 interface Parts {
