@@ -6539,6 +6539,22 @@ export const descriptor = {
         }
        }
       },
+      "ImageTransfer": {
+       "fields": {
+        "doneBytes": {
+         "type": "uint64",
+         "id": 1
+        },
+        "totalBytes": {
+         "type": "uint64",
+         "id": 2
+        },
+        "presentBytes": {
+         "type": "uint64",
+         "id": 3
+        }
+       }
+      },
       "PrepullStatus": {
        "oneofs": {
         "_aheadBytes": {
@@ -7017,6 +7033,11 @@ export const descriptor = {
          "oneof": [
           "plannedStop"
          ]
+        },
+        "_transfersLayers": {
+         "oneof": [
+          "transfersLayers"
+         ]
         }
        },
        "fields": {
@@ -7149,6 +7170,13 @@ export const descriptor = {
         "silentPaths": {
          "type": "SilentPaths",
          "id": 770
+        },
+        "transfersLayers": {
+         "type": "bool",
+         "id": 880,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -13298,6 +13326,28 @@ export const descriptor = {
          "options": {
           "proto3_optional": true
          }
+        },
+        "transfer": {
+         "type": "TransferEnd",
+         "id": 880
+        }
+       }
+      },
+      "TransferEnd": {
+       "oneofs": {
+        "_sentImageId": {
+         "oneof": [
+          "sentImageId"
+         ]
+        }
+       },
+       "fields": {
+        "sentImageId": {
+         "type": "string",
+         "id": 1,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -13596,6 +13646,10 @@ export const descriptor = {
          "options": {
           "proto3_optional": true
          }
+        },
+        "transfer": {
+         "type": "ImageTransfer",
+         "id": 880
         }
        }
       },

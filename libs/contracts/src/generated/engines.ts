@@ -4,8 +4,8 @@ import type { Rpc } from '../rpc.ts';
 import type { SecretSpec } from './specs.ts';
 
 /**
- * Callers: operators, for containers that they may exec into. Access to an engine amounts to root on its node, and
- * needs an admin.
+ * Callers: operators, for containers that they may exec into, and to give a node an image. Access to an engine amounts
+ * to root on its node, and needs an admin.
  */
 export interface EnginesMethods {
   /**
@@ -36,6 +36,17 @@ export interface TunnelTarget {
   readonly containerId?: string;
   /** A TCP port in the container's network namespace. */
   readonly port?: number;
+  /**
+   * The node's end of an image transfer. It cannot be combined with a container. Needs feature level 10, and a worker
+   * that `transfers_layers`.
+   */
+  readonly transfer?: TransferEnd;
+}
+
+/** The two ends of a transfer are connected to each other. Their protocol is described in libs/adapters/docker. */
+export interface TransferEnd {
+  /** The ID of the image that the node sends. Unset: the node receives an image, which gets no name. */
+  readonly sentImageId?: string;
 }
 
 export interface DialNodeRequest {

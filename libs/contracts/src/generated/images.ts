@@ -2,7 +2,7 @@
 
 import type { Rpc } from '../rpc.ts';
 import type { ImageName } from './objects.ts';
-import type { Platform, RegistryCredentials } from './types.ts';
+import type { ImageTransfer, Platform, RegistryCredentials } from './types.ts';
 
 /**
  * Resolves image tags. Any manager accepts the call and forwards it to the leader. The leader asks a node's engine, so
@@ -94,4 +94,6 @@ export interface FetchImageResponse {
   readonly copiedBytes: number;
   /** In the last message, if the copy has no name: its ID on the node. */
   readonly imageId?: string;
+  /** Unset for a copy of the whole image, whose size is not known in advance. */
+  readonly transfer?: ImageTransfer;
 }

@@ -410,6 +410,7 @@ export type {
   OpenTunnel,
   RequestTunnelRequest,
   RequestTunnelResponse,
+  TransferEnd,
   TunnelTarget,
   TunnelsMethods,
 } from './engines.ts';
@@ -720,6 +721,7 @@ export type {
   HealthConfig,
   HostPorts,
   ImageCollection,
+  ImageTransfer,
   Ipv6Subnet,
   LocalVolumes,
   LogDriver,

@@ -136,6 +136,19 @@ export interface RoutePorts {
   readonly awaitsProxies?: boolean;
 }
 
+/**
+ * How far the copy of an image into a node's engine has come. Layers count as the source stores them, before any
+ * compression for the transfer.
+ */
+export interface ImageTransfer {
+  /** The part of `total_bytes` that has arrived. Once the two are equal, the engine unpacks the layers. */
+  readonly doneBytes: number;
+  /** The layers that the node lacked. It may be an estimate until the end. */
+  readonly totalBytes: number;
+  /** The layers that the node had already. */
+  readonly presentBytes: number;
+}
+
 /** A node's report on a PrepullOrder. */
 export interface PrepullStatus {
   /** The order's `ordered_at_ms`. */
@@ -379,6 +392,8 @@ export interface NodeDescription {
   readonly proxy?: ProxyDescription;
   /** Unset if there are none or the worker is too old. */
   readonly silentPaths?: SilentPaths;
+  /** Whether the worker sends and receives images layer by layer. See TunnelTarget. */
+  readonly transfersLayers?: boolean;
 }
 
 export interface SilentPaths {

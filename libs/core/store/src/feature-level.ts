@@ -25,7 +25,7 @@ import type { Cluster } from '@skep/contracts';
  *    route once the route's port is open. A service's name can reach its starting tasks. Copies and snapshots of
  *    volumes have an identity. A service's volumes are saved and restored together. Backups can be verified.
  *    Routes can have exact paths, HSTS and TLS to tasks, and the proxy can accept the PROXY protocol.
- *    Updates wait until every proxy knows their new tasks.
+ *    Updates wait until every proxy knows their new tasks. Images are copied layer by layer.
  */
 export const FEATURE_LEVEL_SUPPORTED = 10;
 
@@ -135,6 +135,9 @@ export const LEVEL_OF_STALLS = 10;
 
 /** From this level on an admin can ask for an ACME order during its back-off, which an older leader would ignore. */
 export const LEVEL_OF_ORDER_RETRIES = 10;
+
+/** From this level on a tunnel can lead to an image transfer, which an older leader would connect to the engine. */
+export const LEVEL_OF_LAYER_TRANSFERS = 10;
 
 /** The level assumed for a member that reports none. Managers at level 1 did not report their level. */
 export const FEATURE_LEVEL_UNSAID = 1;
