@@ -68,6 +68,7 @@ export {
 } from './defaults.ts';
 export { dueRole } from './due-role.ts';
 export { formatBytes } from './byte-size.ts';
+export { describeTransfer, isTransferred } from './image-transfer.ts';
 export { hostnameIn, hostnameOf } from './node-names.ts';
 export { EMPTY_META, emptyContainerSpec, emptyNetworkSpec, emptyPlacement, emptyServiceSpec } from './empty-specs.ts';
 export { PORT_MAX, PORTS_MAX } from './validation/endpoint-check.ts';
