@@ -1,5 +1,6 @@
 import { PassThrough } from 'node:stream';
 import { gzipSync } from 'node:zlib';
+import { framed, messagesOf } from '@skep/adapter-docker/grpc-frames';
 import { DockerError } from '@skep/docker-api';
 import {
   findTemplateProblem,
@@ -24,7 +25,6 @@ import {
 import { readAnswer } from './controllers/autoscaling/prometheus-query.ts';
 import { decodeBuild, decodeFrontendOptions, decodeResultDigests } from './http/images/buildkit.ts';
 import { scanContext } from './http/images/context-scan.ts';
-import { framed, messagesOf } from './http/images/grpc-relay.ts';
 import { demultiplex, ErrorLines } from './volume-data/helper-containers/helper-output.ts';
 
 /** A protobuf field of less than 128 bytes. */
@@ -44,7 +44,7 @@ it('passes any build context on unchanged', { timeout: 60_000 }, () => {
 it('takes only whole messages from any gRPC stream', () =>
   checkParser(malformedBytes(Buffer.concat([framed(Buffer.from(SOLVE)), framed(Buffer.alloc(0))])), async (bytes) => {
     const messages = await Array.fromAsync(messagesOf(inChunks(bytes)));
-    expect(Buffer.concat(messages.map(framed)).length).toBeLessThanOrEqual(bytes.length);
+    expect(Buffer.concat(messages.map((message) => framed(message))).length).toBeLessThanOrEqual(bytes.length);
   }));
 
 it.each([decodeBuild, decodeFrontendOptions, decodeResultDigests])(

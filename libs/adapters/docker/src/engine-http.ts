@@ -1,4 +1,5 @@
 import { Agent, type IncomingMessage, request as httpRequest } from 'node:http';
+import type { Duplex, Readable } from 'node:stream';
 import { messageOf } from '@skep/base';
 import { EngineError } from '@skep/ports';
 
@@ -20,6 +21,8 @@ export interface EngineRequest {
   readonly path: string;
   readonly query?: Readonly<Record<string, string | undefined>>;
   readonly body?: unknown;
+  /** A tar archive instead of a body. It is sent only once, so use the lane `stream`. */
+  readonly archive?: Readable;
   readonly headers?: Readonly<Record<string, string>>;
   readonly lane: Lane;
   /** From the call to the last byte of the reply; for a stream, to its head. Waiting for a connection counts. */
@@ -91,6 +94,26 @@ export class EngineHttp {
     };
   }
 
+  /** The raw connection after the engine has switched to the protocol. `signal` bounds the set-up only. */
+  upgrade(path: string, protocol: string, signal: AbortSignal): Promise<Duplex> {
+    return new Promise((resolve, reject) => {
+      const headers = { host: 'docker', connection: 'Upgrade', upgrade: protocol };
+      httpRequest({ socketPath: this.socketPath, agent: false, method: 'POST', path, headers, signal })
+        .on('error', (error) => reject(unreachable(this.socketPath, error)))
+        .once('response', (message) => {
+          message.destroy();
+          reject(
+            new EngineError('failed', `the engine answered ${path} with status ${message.statusCode}`, 'terminal'),
+          );
+        })
+        .once('upgrade', (_message, socket: Duplex, head) => {
+          if (head.length > 0) socket.unshift(head);
+          resolve(socket.on('error', () => undefined));
+        })
+        .end();
+    });
+  }
+
   private async send(request: EngineRequest): Promise<OpenResponse> {
     try {
       return await this.sendOnce(request);
@@ -117,7 +140,9 @@ export class EngineHttp {
         headers: {
           host: 'docker',
           ...(body === undefined ? {} : { 'content-type': 'application/json' }),
-          ...(body === undefined ? { 'content-length': '0' } : { 'content-length': String(Buffer.byteLength(body)) }),
+          ...(request.archive === undefined
+            ? { 'content-length': String(Buffer.byteLength(body ?? '')) }
+            : { 'content-type': 'application/x-tar' }),
           ...request.headers,
         },
       });
@@ -145,7 +170,8 @@ export class EngineHttp {
         const stale = end === undefined && outgoing.reusedSocket && isConnectionLoss(error);
         reject(stale ? new StaleConnectionError(error.message) : explain(error));
       });
-      outgoing.end(body);
+      if (request.archive === undefined) outgoing.end(body);
+      else request.archive.once('error', (error) => outgoing.destroy(error)).pipe(outgoing);
     });
   }
 }

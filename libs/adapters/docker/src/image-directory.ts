@@ -50,7 +50,8 @@ async function findImageDirectory(info: InfoJson): Promise<string> {
   );
 }
 
-async function findEngineRoot(info: InfoJson): Promise<string> {
+/** The engine's data directory, as this process reaches it. */
+export async function findEngineRoot(info: InfoJson): Promise<string> {
   const engine = (await findDaemons('dockerd')).find((daemon) => worksBelow(daemon, info));
   return `${engine === undefined ? '' : `${engine.directory}/root`}${info.DockerRootDir ?? ''}`;
 }

@@ -1,14 +1,15 @@
 // The session through which BuildKit calls its client, for files and registry credentials.
 import { createHash, randomUUID } from 'node:crypto';
+import { once } from 'node:events';
 import { type IncomingHttpHeaders, performServerHandshake, type ServerHttp2Stream } from 'node:http2';
 import { hostname } from 'node:os';
+import { framed, messagesOf } from '@skep/adapter-docker/grpc-frames';
 import type { Environment } from '@skep/compose/values';
 import type { EngineClient } from '../../client/node-engine.ts';
 import { readRegistryLogin } from '../../registry/docker-config.ts';
 import type { ContextListing } from './build-context.ts';
 import { serveFiles, type SessionCall } from './build-files.ts';
 import { decodeMessage, encodeMessage } from './buildkit-messages.ts';
-import { readFrames, writeFrame } from './grpc-frames.ts';
 
 const GRPC_STATUS = { ok: 0, unknown: 2, unimplemented: 12 };
 const SERVING = 1;
@@ -65,8 +66,11 @@ async function serve(stream: ServerHttp2Stream, headers: IncomingHttpHeaders, me
     stream.resume().end();
   };
   if (method === undefined) return end(GRPC_STATUS.unimplemented, `swarmctl does not offer ${headers[':path']}`);
-  const send = (message: Uint8Array): Promise<void> => writeFrame(stream, message, closed.signal);
-  await method({ headers, messages: readFrames(stream), send }).then(
+  const send = async (message: Uint8Array): Promise<void> => {
+    if (!stream.write(framed(message))) await once(stream, 'drain', { signal: closed.signal });
+  };
+  // The stream stays open for the answer.
+  await method({ headers, messages: messagesOf(stream.iterator({ destroyOnReturn: false })), send }).then(
     () => end(GRPC_STATUS.ok, ''),
     (error: Error) => end(GRPC_STATUS.unknown, error.message),
   );

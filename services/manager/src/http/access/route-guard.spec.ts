@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { connect, performServerHandshake } from 'node:http2';
 import { Duplex } from 'node:stream';
+import { framed } from '@skep/adapter-docker/grpc-frames';
 import { STACK_LABEL } from '@skep/objects';
 import { aNetwork, anId, aService } from '@skep/objects/testing';
 import protobuf from 'protobufjs';
@@ -9,7 +10,7 @@ import { describe, expect, it } from 'vitest';
 import { fakeEdge } from '../../../testing/fake-edge.ts';
 import { IMAGE } from '../../../testing/fake-pool.ts';
 import { CONTROL_PRUNE, CONTROL_SOLVE, GATEWAY_SOLVE } from '../images/buildkit.ts';
-import { callOnce, framed } from '../images/grpc-relay.ts';
+import { callOnce } from '../images/grpc-relay.ts';
 import { ROUTE_RULES } from './route-rules.ts';
 
 const ofStack = (stack: string) => ({ Labels: { [STACK_LABEL]: stack } });

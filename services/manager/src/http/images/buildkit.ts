@@ -1,8 +1,8 @@
 import { type ClientHttp2Session, constants, type OutgoingHttpHeaders } from 'node:http2';
+import { framed, messagesOf } from '@skep/adapter-docker/grpc-frames';
 import { DockerError } from '@skep/docker-api';
 import protobuf from 'protobufjs';
 import { DOCKERFILE_BYTES_MAX } from './base-images.ts';
-import { framed, messagesOf } from './grpc-relay.ts';
 
 export const CONTROL_SOLVE = '/moby.buildkit.v1.Control/Solve';
 export const CONTROL_PRUNE = '/moby.buildkit.v1.Control/Prune';

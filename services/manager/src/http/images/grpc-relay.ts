@@ -8,7 +8,8 @@ import {
   performServerHandshake,
   type ServerHttp2Stream,
 } from 'node:http2';
-import { Duplex, PassThrough, type Readable } from 'node:stream';
+import { type Duplex, PassThrough, type Readable } from 'node:stream';
+import { asPlainStream, framed, MESSAGE_BYTES_MAX } from '@skep/adapter-docker/grpc-frames';
 import { messageOf } from '@skep/base';
 
 const WINDOW_BYTES = 1024 * 1024;
@@ -20,8 +21,6 @@ const SESSION_OPTIONS = {
   maxSessionMemory: 64,
   settings: { initialWindowSize: WINDOW_BYTES, maxHeaderListSize: HEADER_BYTES_MAX },
 };
-/** Of a request or response that a hook reads. BuildKit's own limit is the same. */
-const MESSAGE_BYTES_MAX = 16 * 1024 * 1024;
 const STATUS_UNKNOWN = '2';
 const RESPONSE_HEAD = { ':status': 200, 'content-type': 'application/grpc' };
 
@@ -148,27 +147,6 @@ function onlyMessageOf(request: Buffer): Buffer {
   throw new Error('the request must be one uncompressed message');
 }
 
-/** A gRPC message with its prefix of five bytes. */
-export function framed(message: Uint8Array): Buffer {
-  const prefix = Buffer.alloc(5);
-  prefix.writeUInt32BE(message.length, 1);
-  return Buffer.concat([prefix, message]);
-}
-
-/** The messages of a gRPC stream, without their prefixes. */
-export async function* messagesOf(stream: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
-  let rest: Buffer = Buffer.alloc(0);
-  for await (const chunk of stream) {
-    rest = Buffer.concat([rest, chunk]);
-    while (rest.length >= 5 && rest.length >= 5 + rest.readUInt32BE(1)) {
-      const end = 5 + rest.readUInt32BE(1);
-      yield rest.subarray(5, end);
-      rest = rest.subarray(end);
-    }
-    if (rest.length > MESSAGE_BYTES_MAX) throw tooLarge();
-  }
-}
-
 async function readAll(stream: Readable): Promise<Buffer> {
   const chunks: Buffer[] = [];
   let sizeBytes = 0;
@@ -190,17 +168,6 @@ function headersOf(raw: readonly string[]): IncomingHttpHeaders {
     else headers[name] = known === undefined ? value : [known, value];
   }
   return headers;
-}
-
-/** Node would take over the handle of a real socket, and lose what the HTTP parser has read ahead. */
-function asPlainStream(socket: Duplex): Duplex {
-  const plain = new Duplex({
-    read: () => void socket.resume(),
-    write: (chunk: Buffer, _encoding, done) => void socket.write(chunk, done),
-    final: (done) => void socket.end(done),
-  });
-  socket.on('data', (chunk: Buffer) => plain.push(chunk) || socket.pause()).once('end', () => plain.push(null));
-  return plain.on('error', () => undefined);
 }
 
 function statusOf(error: unknown): OutgoingHttpHeaders {

@@ -1,0 +1,108 @@
+// The ways to read one layer of an image. The Engine API has only `save`, which reads all of them.
+import { join, posix } from 'node:path';
+import type { InfoJson } from '../engine-json.ts';
+import { usesContainerdStore } from '../engine-traits.ts';
+import { findEngineRoot } from '../image-directory.ts';
+import { type Blobs, ContentStore, readStoredImage } from './content-store.ts';
+import { archiveTree, directoryTree, type FileTree, readPieces, readWhole } from './file-tree.ts';
+import { blobPath, classicOffer, digestOf, hexOf, type ImageOffer, toOffer } from './image-offer.ts';
+import { StoreContainer } from './store-container.ts';
+import { assembleLayer } from './tar-split.ts';
+import type { TransferEngine } from './transfer-engine.ts';
+
+export interface ImageReader {
+  readonly offer: ImageOffer;
+  /** A layer of the offer. Whether it is intact is for the target to check. */
+  read(digest: string): AsyncIterable<Uint8Array>;
+}
+
+export interface ImageSource {
+  readonly engine: TransferEngine;
+  readonly info: InfoJson;
+  readonly imageId: string;
+  readonly diffIds: readonly string[];
+  /** For temporary files. */
+  readonly directory: string;
+  /** Whether a container may be created to read the engine's files. */
+  readonly mayCreateContainer: boolean;
+  /** Takes what has to be closed after the transfer. */
+  readonly resources: AsyncDisposableStack;
+  readonly signal: AbortSignal;
+}
+
+/** Opens the file or directory at this path below the engine's root. The tree has it under its base name. */
+type OpenPath = (path: string) => Promise<FileTree> | FileTree;
+
+/** The cheapest first. Each rejects if it does not work with this engine. The last one works with any. */
+export function readersOf(source: ImageSource): readonly (() => Promise<ImageReader>)[] {
+  const { engine, info, resources, signal } = source;
+  const saved = (): Promise<ImageReader> => openSaved(source);
+  if (usesContainerdStore(info)) {
+    const stored = async (): Promise<ImageReader> => {
+      const store = resources.adopt(await ContentStore.open(engine, signal), (opened) => opened.close());
+      return openBlobs(store, source);
+    };
+    return [stored, saved];
+  }
+  if (info.Driver !== 'overlay2') return [saved];
+  const below = (root: string): Promise<ImageReader> =>
+    openLayerStore((path) => directoryTree(join(root, posix.dirname(path))), source);
+  const direct = (): Promise<ImageReader> =>
+    below(info.DockerRootDir ?? '').catch(async () => below(await findEngineRoot(info)));
+  const contained = async (): Promise<ImageReader> => {
+    const container = resources.adopt(await StoreContainer.create(source), (created) => created.remove());
+    return openLayerStore((path) => archiveTree(container.archiveOf(path), source.directory), source);
+  };
+  return source.mayCreateContainer ? [direct, contained, saved] : [direct, saved];
+}
+
+async function openBlobs(blobs: Blobs, { imageId }: ImageSource): Promise<ImageReader> {
+  const { root, variants, documents } = await readStoredImage(blobs, imageId);
+  if (variants.length === 0) throw new Error("the engine lacks some of the image's layers");
+  return { offer: toOffer(root, documents.values(), false), read: (digest) => blobs.read(digest) };
+}
+
+/** The files of the classic store with the driver overlay2. Their layout has been the same since Docker 1.12. */
+async function openLayerStore(openPath: OpenPath, source: ImageSource): Promise<ImageReader> {
+  const { imageId, diffIds } = source;
+  const configs = await openPath(`image/overlay2/imagedb/content/sha256/${hexOf(imageId)}`);
+  const config = await readWhole(configs, hexOf(imageId)).finally(() => configs.close());
+  if (digestOf(config) !== imageId) throw new Error("the image's configuration is damaged");
+  async function* read(digest: string): AsyncGenerator<Uint8Array> {
+    const chain = diffIds.slice(0, diffIds.indexOf(digest) + 1);
+    const chainId = hexOf(chain.reduce((parent, diffId) => digestOf(`${parent} ${diffId}`)));
+    await using opened = new AsyncDisposableStack();
+    const use = async (path: string): Promise<FileTree> => opened.adopt(await openPath(path), (tree) => tree.close());
+    const records = await use(`image/overlay2/layerdb/sha256/${chainId}`);
+    const cacheId = (await readWhole(records, `${chainId}/cache-id`)).toString().trim();
+    const files = await use(`overlay2/${cacheId}/diff`);
+    const readInto: FileTree['readInto'] = (name, ...place) =>
+      files.readInto(`diff${posix.normalize(`/${name}`)}`, ...place);
+    yield* assembleLayer(readPieces(records, `${chainId}/tar-split.json.gz`), { ...files, readInto });
+  }
+  return { offer: classicOffer(config, await estimateSizes(config, source)), read };
+}
+
+/** The sizes of the layers' files. The engine's history has them, newest first, among steps that made no layer. */
+async function estimateSizes(config: Buffer, { engine, imageId, signal }: ImageSource): Promise<readonly number[]> {
+  const steps = (JSON.parse(config.toString()) as { history?: { empty_layer?: boolean }[] | null }).history ?? [];
+  const request = { path: `/images/${imageId}/history`, signal };
+  const history = await engine.json<{ Size: number }[] | null>("read the image's history", request).catch(() => null);
+  return (history ?? []).toReversed().flatMap(({ Size }, index) => (steps[index]?.empty_layer === true ? [] : [Size]));
+}
+
+async function openSaved(source: ImageSource): Promise<ImageReader> {
+  const { engine, imageId, diffIds, signal } = source;
+  const archive = engine.stream('save the image', { path: `/images/${imageId}/get`, signal });
+  const tree = source.resources.adopt(await archiveTree(archive, source.directory), (opened) => opened.close());
+  if (usesContainerdStore(source.info)) {
+    const sizeOf = (digest: string): Promise<number | undefined> => tree.sizeOf(blobPath(digest));
+    return openBlobs({ sizeOf, read: (digest) => readPieces(tree, blobPath(digest)) }, source);
+  }
+  const listing = (await readWhole(tree, 'manifest.json')).toString();
+  const [{ Config, Layers }] = JSON.parse(listing) as [{ Config: string; Layers: string[] | null }];
+  const paths = Layers ?? [];
+  const sizes = await Promise.all(paths.map(async (path) => (await tree.sizeOf(path)) ?? 0));
+  const read = (digest: string): AsyncIterable<Uint8Array> => readPieces(tree, paths[diffIds.indexOf(digest)] ?? '');
+  return { offer: classicOffer(await readWhole(tree, Config), sizes), read };
+}

@@ -1,0 +1,227 @@
+import type { Duplex } from 'node:stream';
+import type { Clock } from '@skep/ports';
+import type { InfoJson } from '../engine-json.ts';
+import { usesContainerdStore } from '../engine-traits.ts';
+import { Channel } from './channel.ts';
+import { type Blobs, ContentStore, readStoredImage } from './content-store.ts';
+import { blobPath, type Descriptor, type ImageOffer } from './image-offer.ts';
+import { LayerIntake } from './layer-intake.ts';
+import { loadArchive } from './load-archive.ts';
+import { type LoadPlan, type LoadTarget, type OfferedImage, planLoad, readOffer } from './load-plan.ts';
+import type { StagingArea } from './staging-area.ts';
+import { TransferEngine } from './transfer-engine.ts';
+import { toTransferError, TransferError } from './transfer-error.ts';
+
+/** A source has up to three ways to read a layer, and one layer may have been pruned. */
+const ATTEMPTS_MAX = 4;
+/** A transfer waits this long for another that brings the same layers, and not if the source of that one is silent. */
+const SHARED_WAIT_MS_MAX = 5 * 60_000;
+const SHARED_SILENCE_MS_MAX = 5_000;
+const SHARED_CHECK_MS = 100;
+/** As `uname` names them, and as Go does. */
+const ARCHITECTURES: Readonly<Record<string, string>> = { x86_64: 'amd64', aarch64: 'arm64', armv7l: 'arm' };
+/** Stands for a containerd store that cannot be read. It is sent every layer. */
+const NO_BLOBS: Blobs = { sizeOf: () => undefined, read: async function* () {} };
+
+export interface ImageReceiverOptions {
+  readonly socketPath: string;
+  readonly staging: StagingArea;
+  readonly clock: Clock;
+}
+
+interface Reception {
+  readonly image: OfferedImage;
+  readonly target: LoadTarget;
+  readonly intake: LayerIntake;
+  /** Aborts when the connection closes. */
+  readonly connected: AbortSignal;
+  readonly signal: AbortSignal;
+}
+
+/** The target's end of transfers into one engine. A layer reaches the engine only once its digest has been checked. */
+export class ImageReceiver {
+  private readonly options: ImageReceiverOptions;
+  private readonly engine: TransferEngine;
+  private readonly intakes = new Set<LayerIntake>();
+  /** By the IDs of the engine's images when they were last listed. */
+  private diffIds: ReadonlyMap<string, readonly string[]> = new Map();
+
+  constructor(options: ImageReceiverOptions) {
+    this.options = options;
+    this.engine = new TransferEngine(options.socketPath);
+  }
+
+  close(): void {
+    this.engine.close();
+  }
+
+  /**
+   * Resolves with the ID of the image, which gets no name. Rejects with TransferError. Once all layers have arrived, only
+   * `signal` stops it, and not the loss of the connection.
+   */
+  async receive(stream: Duplex, signal: AbortSignal): Promise<string> {
+    const { staging, clock } = this.options;
+    const channel = new Channel(stream);
+    const intake = new LayerIntake(channel, staging, clock);
+    this.intakes.add(intake);
+    let digests: readonly string[] = [];
+    try {
+      using resources = new DisposableStack();
+      const [info, offer] = await Promise.all([
+        this.engine.json<InfoJson>('describe the engine', { path: '/info', signal }),
+        awaitOffer(intake),
+      ]);
+      const image = await readOffer(offer, ARCHITECTURES[info.Architecture ?? ''] ?? info.Architecture ?? '');
+      digests = image.variants.flatMap(({ layers }) => layers.map(({ digest }) => digest));
+      resources.use(staging.hold(digests));
+      const blobs = usesContainerdStore(info) ? await this.openBlobs(image, resources, signal) : undefined;
+      const target: LoadTarget = { blobs, findRelative: (diffIds) => this.findRelative(diffIds, signal) };
+      const loadedId = await this.obtain({ image, target, intake, connected: channel.signal, signal });
+      channel.end({ loadedId });
+      resources.dispose();
+      await staging.discard(digests);
+      return loadedId;
+    } catch (error) {
+      const failure = toTransferError(error);
+      // The whole copy that follows needs the room.
+      if (failure.lacksRoom) await staging.discard(digests);
+      channel.fail(failure);
+      throw failure;
+    } finally {
+      this.intakes.delete(intake);
+    }
+  }
+
+  private async obtain(reception: Reception): Promise<string> {
+    const { image, target, intake } = reception;
+    let failure: unknown;
+    let refusedPlan: string | undefined;
+    for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt += 1) {
+      const { plan, missing, presentBytes } = await this.planAlone(reception);
+      // Another load makes sense only if the engine has lost a layer, or a staged one was damaged.
+      if (missing.length === 0 && refusedPlan === keyOf(plan)) break;
+      const problem = await intake.fetch(missing, presentBytes);
+      if (problem !== undefined) {
+        failure = new TransferError(problem);
+        continue;
+      }
+      try {
+        // The engine may have been pruned while the layers arrived.
+        const current = missing.length === 0 ? plan : await planLoad(image, target);
+        refusedPlan = keyOf(current);
+        return await this.load(current, reception);
+      } catch (error) {
+        failure = error;
+        if (toTransferError(error).lacksRoom) break;
+        await this.options.staging.dropDamaged(plan.lacking.map(({ digest }) => digest));
+      }
+    }
+    throw failure;
+  }
+
+  /** Plans, and claims the missing layers, once no other transfer is bringing any of them. */
+  private async planAlone({
+    image,
+    target,
+    intake,
+    connected,
+  }: Reception): Promise<{ plan: LoadPlan; missing: readonly Descriptor[]; presentBytes: number }> {
+    const { staging, clock } = this.options;
+    const waitsUntilMs = clock.monotonicMs() + SHARED_WAIT_MS_MAX;
+    intake.wanted.clear();
+    for (;;) {
+      const plan = await planLoad(image, target);
+      const sizes = await Promise.all(plan.lacking.map(({ digest }) => staging.sizeOf(digest)));
+      const missing = plan.lacking.filter((_layer, index) => sizes[index] === undefined);
+      const isShared = (): boolean =>
+        clock.monotonicMs() < waitsUntilMs &&
+        [...this.intakes].some(
+          ({ wanted, silentMs }) =>
+            silentMs < SHARED_SILENCE_MS_MAX && plan.lacking.some(({ digest }) => wanted.has(digest)),
+        );
+      if (!isShared()) {
+        for (const { digest } of plan.lacking) intake.wanted.add(digest);
+        return { plan, missing, presentBytes: sizes.reduce((sum: number, size = 0) => sum + size, plan.presentBytes) };
+      }
+      while (isShared() && !connected.aborted) await clock.sleep(SHARED_CHECK_MS, connected);
+      connected.throwIfAborted();
+    }
+  }
+
+  /** Leaves no new image behind if it fails. */
+  private async load(plan: LoadPlan, { image, target, signal }: Reception): Promise<string> {
+    const { staging } = this.options;
+    const sizes = new Map<string, number>();
+    for (const { digest } of plan.lacking) sizes.set(digest, (await staging.sizeOf(digest)) ?? -1);
+    if ([...sizes.values()].includes(-1)) throw pruned();
+    const { imageId, files } = plan.describe(sizes);
+    const wasThere = (await this.engine.inspect(imageId, signal)) !== undefined;
+    if (wasThere && sizes.size === 0) return imageId;
+    try {
+      const layers = [...sizes].map(([id, sizeBytes]) => ({ name: blobPath(id), path: staging.pathOf(id), sizeBytes }));
+      await loadArchive(this.engine, files, layers, signal);
+      // The containerd store also accepts an image of which it has a layer unpacked, and no longer its blob.
+      const { blobs = NO_BLOBS } = target;
+      if (blobs !== NO_BLOBS && !(await isComplete(blobs, imageId, image))) throw pruned();
+      return imageId;
+    } catch (error) {
+      const left = wasThere ? undefined : await this.engine.inspect(imageId, signal);
+      // One with a name has been pulled or built meanwhile.
+      if (left !== undefined && (left.RepoTags ?? []).length === 0) {
+        const path = `/images/${imageId}`;
+        await this.engine.json('remove a broken image', { method: 'DELETE', path, query: { noprune: '1' }, signal });
+      }
+      throw error;
+    }
+  }
+
+  private async openBlobs({ root }: OfferedImage, resources: DisposableStack, signal: AbortSignal): Promise<Blobs> {
+    try {
+      const store = resources.adopt(await ContentStore.open(this.engine, signal), (opened) => opened.close());
+      await store.sizeOf(root.digest);
+      return store;
+    } catch {
+      return NO_BLOBS;
+    }
+  }
+
+  private async findRelative(wanted: readonly string[], signal: AbortSignal): ReturnType<LoadTarget['findRelative']> {
+    const known = new Map<string, readonly string[]>();
+    let best = { id: '', count: 0 };
+    for (const { Id: id } of await this.engine.json<{ Id: string }[]>('list images', {
+      path: '/images/json',
+      signal,
+    })) {
+      // An image that is gone or broken has nothing to offer.
+      const inspect = (): ReturnType<TransferEngine['inspect']> =>
+        this.engine.inspect(id, signal).catch(() => undefined);
+      const diffIds = this.diffIds.get(id) ?? (await inspect())?.RootFS?.Layers;
+      if (diffIds === undefined || diffIds === null) continue;
+      known.set(id, diffIds);
+      let count = 0;
+      while (count < wanted.length && diffIds[count] === wanted[count]) count += 1;
+      if (count > best.count) best = { id, count };
+    }
+    this.diffIds = known;
+    return best;
+  }
+}
+
+async function awaitOffer(intake: LayerIntake): Promise<ImageOffer> {
+  for (;;) {
+    const { offer } = await intake.read();
+    if (offer !== undefined) return { ...offer };
+  }
+}
+
+async function isComplete(blobs: Blobs, imageId: string, { variants, isClassic }: OfferedImage): Promise<boolean> {
+  return (await readStoredImage(blobs, imageId)).variants.length >= (isClassic ? 1 : variants.length);
+}
+
+function keyOf({ lacking }: LoadPlan): string {
+  return lacking.map(({ digest }) => digest).join();
+}
+
+function pruned(): TransferError {
+  return new TransferError('a layer was removed from the engine during the copy');
+}

@@ -1,0 +1,73 @@
+import { createReadStream } from 'node:fs';
+import { Readable } from 'node:stream';
+import { text } from 'node:stream/consumers';
+import { Header } from 'tar';
+import { PIECE_BYTES } from './channel.ts';
+import type { Documents } from './image-offer.ts';
+import type { TransferEngine } from './transfer-engine.ts';
+
+const BLOCK_BYTES = 512;
+
+/** A file of this machine, and its name in an archive. */
+export interface ArchivedFile {
+  readonly name: string;
+  readonly path: string;
+  readonly sizeBytes: number;
+}
+
+/** Rejects if the engine refuses the archive or cannot unpack it. It may list the image all the same. */
+export async function loadArchive(
+  engine: TransferEngine,
+  contents: Documents,
+  files: readonly ArchivedFile[],
+  signal: AbortSignal,
+): Promise<void> {
+  const archive = Readable.from(pack(contents, files), { objectMode: false });
+  try {
+    const request = { method: 'POST', path: '/images/load', query: { quiet: '1' }, archive, signal } as const;
+    const { problem } = readLoadOutput(await text(engine.stream('load the image', request)));
+    if (problem !== undefined) throw new Error(`the engine cannot load the image: ${problem}`);
+  } finally {
+    archive.destroy();
+  }
+}
+
+/**
+ * What an engine has answered to `load`. The containerd store reports a layer that it cannot unpack as ordinary output,
+ * after it has listed the image.
+ */
+export function readLoadOutput(output: string): {
+  readonly loadedId: string | undefined;
+  readonly problem: string | undefined;
+} {
+  const messages = output.split('\n').filter((line) => line.startsWith('{'));
+  const parsed = messages.map((line) => JSON.parse(line) as { stream?: string; errorDetail?: { message?: string } });
+  const printed = parsed.map(({ stream = '' }) => stream).join('');
+  const error = parsed.find(({ errorDetail }) => errorDetail !== undefined)?.errorDetail;
+  return {
+    loadedId: /^Loaded image ID: (sha256:[0-9a-f]{64})/m.exec(printed)?.[1],
+    problem:
+      error === undefined ? /^Error unpacking image \S+ (.*)/m.exec(printed)?.[1] : (error.message ?? 'no reason'),
+  };
+}
+
+async function* pack(contents: Documents, files: readonly ArchivedFile[]): AsyncGenerator<Buffer> {
+  for (const { name, path, sizeBytes } of files) {
+    yield headerOf(name, sizeBytes);
+    yield* createReadStream(path, { highWaterMark: PIECE_BYTES }) as AsyncIterable<Buffer>;
+    yield paddingOf(sizeBytes);
+  }
+  for (const [name, bytes] of contents)
+    yield Buffer.concat([headerOf(name, bytes.length), bytes, paddingOf(bytes.length)]);
+  yield Buffer.alloc(2 * BLOCK_BYTES);
+}
+
+function headerOf(path: string, size: number): Buffer {
+  const block = Buffer.alloc(BLOCK_BYTES);
+  new Header({ path, type: 'File', mode: 0o644, size, mtime: new Date(0) }).encode(block);
+  return block;
+}
+
+function paddingOf(sizeBytes: number): Buffer {
+  return Buffer.alloc((BLOCK_BYTES - (sizeBytes % BLOCK_BYTES)) % BLOCK_BYTES);
+}

@@ -1,0 +1,148 @@
+import type { Duplex } from 'node:stream';
+import { messageOf } from '@skep/base';
+import type { ImageTransfer } from '@skep/contracts';
+import type { InfoJson } from '../engine-json.ts';
+import { Channel, encode } from './channel.ts';
+import { inPieces } from './file-tree.ts';
+import { documentsOf, type ImageOffer, readVariants } from './image-offer.ts';
+import { type ImageReader, type ImageSource, readersOf } from './image-readers.ts';
+import { TransferEngine } from './transfer-engine.ts';
+import { toTransferError, TransferError } from './transfer-error.ts';
+
+export interface SendOptions extends Pick<ImageSource, 'directory' | 'mayCreateContainer'> {
+  readonly socketPath: string;
+  /** An image's name or ID. */
+  readonly reference: string;
+  readonly onProgress?: (progress: ImageTransfer) => void;
+  /** A way to read the image has failed, and a slower one is used. */
+  readonly onFallback?: (problem: string) => void;
+}
+
+/**
+ * The source's end of a transfer. Resolves with the image's ID on the target, and rejects with TransferError. Closing
+ * the stream cancels it.
+ */
+export async function sendImage(stream: Duplex, options: SendOptions): Promise<string> {
+  const channel = new Channel(stream);
+  const ended = new AbortController();
+  const signal = AbortSignal.any([channel.signal, ended.signal]);
+  await using resources = new AsyncDisposableStack();
+  const engine = resources.adopt(new TransferEngine(options.socketPath), (opened) => opened.close());
+  let sending = Promise.resolve();
+  try {
+    const [info, image] = await Promise.all([
+      engine.json<InfoJson>('describe the engine', { path: '/info', signal }),
+      engine.inspect(options.reference, signal),
+    ]);
+    if (image === undefined) throw new TransferError('the source no longer has it');
+    const diffIds = image.RootFS?.Layers ?? [];
+    const source = { ...options, engine, info, imageId: image.Id, diffIds, resources, signal };
+    const sender = new LayerSender(channel, source, options.onFallback);
+    await sender.offer();
+    for (;;) {
+      const { want, progress, loadedId } = await channel.read();
+      if (progress !== undefined) options.onProgress?.(progress);
+      if (loadedId !== undefined) return loadedId;
+      // The target's messages are read meanwhile, and its repetition of a failure ends this loop.
+      if (want !== undefined) {
+        sending = sending.then(() => sender.send(want)).catch((error: unknown) => channel.fail(toTransferError(error)));
+      }
+    }
+  } catch (error) {
+    const failure = toTransferError(
+      channel.signal.aborted && !(error instanceof TransferError) ? signal.reason : error,
+    );
+    channel.fail(failure);
+    throw failure;
+  } finally {
+    ended.abort();
+    channel.end();
+    await sending;
+  }
+}
+
+/** Sends layers by the cheapest reader that works. */
+class LayerSender {
+  private readonly channel: Channel;
+  private readonly signal: AbortSignal;
+  private readonly onFallback: SendOptions['onFallback'];
+  private readonly untried: (() => Promise<ImageReader>)[];
+  private reader: ImageReader | undefined;
+  /** By the digests of the layers on offer: whether the source has it compressed. */
+  private offered: ReadonlyMap<string, boolean> = new Map();
+  /** The layers that the present reader has sent, each with what went wrong. */
+  private readonly sent = new Map<string, string>();
+
+  constructor(channel: Channel, source: ImageSource, onFallback: SendOptions['onFallback']) {
+    this.channel = channel;
+    this.signal = source.signal;
+    this.onFallback = onFallback;
+    this.untried = [...readersOf(source)];
+  }
+
+  async offer(): Promise<void> {
+    const { offer } = await this.nextReader('');
+    this.offered = await layersOf(offer);
+    await this.channel.write({ offer });
+  }
+
+  async send(digests: readonly string[]): Promise<void> {
+    // A layer that is asked for again did not arrive intact, for which the reader may be to blame.
+    const problem = digests.map((digest) => this.sent.get(digest)).find((known) => known !== undefined);
+    const reader =
+      problem === undefined && this.reader !== undefined ? this.reader : await this.nextReader(problem ?? '');
+    for (const digest of digests) {
+      const isCompressed = this.offered.get(digest);
+      if (isCompressed === undefined) throw new TransferError(`the image has no layer ${digest}`);
+      await this.channel.write({ layer: digest });
+      const failed = await this.sendData(reader.read(digest), !isCompressed).then(
+        () => undefined,
+        (error: unknown) => ({ problem: messageOf(error) }),
+      );
+      this.signal.throwIfAborted();
+      this.sent.set(digest, failed?.problem ?? `layer ${digest} is damaged`);
+      await this.channel.write({ layerEnd: failed ?? {} });
+    }
+  }
+
+  /** One piece is compressed and sent while the next is read. */
+  private async sendData(layer: AsyncIterable<Uint8Array>, mayCompress: boolean): Promise<void> {
+    let previous = Promise.resolve();
+    try {
+      for await (const data of inPieces(layer)) {
+        this.signal.throwIfAborted();
+        const frame = encode({ data }, mayCompress);
+        const before = previous;
+        previous = Promise.all([frame, before]).then(([encoded]) => this.channel.writeFrame(encoded));
+        previous.catch(() => undefined);
+        await before;
+      }
+    } finally {
+      await previous;
+    }
+  }
+
+  /** Throws the last reader's problem if there is no further one. */
+  private async nextReader(problem: string): Promise<ImageReader> {
+    let failure: unknown = new TransferError(problem);
+    for (let open = this.untried.shift(); open !== undefined; open = this.untried.shift()) {
+      this.signal.throwIfAborted();
+      if (this.untried.length === 0 && messageOf(failure) !== '') this.onFallback?.(messageOf(failure));
+      try {
+        this.reader = await open();
+        this.sent.clear();
+        return this.reader;
+      } catch (error) {
+        failure = error;
+      }
+    }
+    throw failure;
+  }
+}
+
+async function layersOf(offer: ImageOffer): Promise<ReadonlyMap<string, boolean>> {
+  const documents = documentsOf(offer);
+  const { variants } = await readVariants(offer.root, (digest) => documents.get(digest));
+  const layers = variants.flatMap((variant) => variant.layers);
+  return new Map(layers.map(({ digest, mediaType }) => [digest, /gzip|zstd/.test(mediaType)]));
+}

@@ -1,0 +1,59 @@
+import type { CreatedJson } from '../engine-json.ts';
+import type { ImageSource } from './image-readers.ts';
+
+const LABEL = 'skep.image-push';
+const MOUNT_POINT = '/.skep-store';
+const DIRECTORIES = ['image', 'overlay2'];
+/** An older container was left by a process that was killed. */
+const AGE_MS_MAX = 60 * 60_000;
+const REMOVE_DEADLINE_MS = 10_000;
+
+/**
+ * Reads the classic store of an engine whose files this process cannot open, as in a virtual machine. The engine copies
+ * them out of a container that has them mounted read-only, and that is never started.
+ */
+export class StoreContainer {
+  private readonly source: ImageSource;
+  private readonly id: string;
+
+  private constructor(source: ImageSource, id: string) {
+    this.source = source;
+    this.id = id;
+  }
+
+  static async create(source: ImageSource): Promise<StoreContainer> {
+    const { engine, info, imageId, signal } = source;
+    const listing = { path: '/containers/json', query: { all: '1', filters: JSON.stringify({ label: [LABEL] }) } };
+    const left = await engine.json<{ Id: string; Created: number }[]>('list containers', { ...listing, signal });
+    for (const { Id, Created } of left) {
+      if (Date.now() - Created * 1000 > AGE_MS_MAX) await new StoreContainer(source, Id).remove();
+    }
+    const Mounts = DIRECTORIES.map((name) => ({
+      Type: 'bind',
+      Source: `${info.DockerRootDir}/${name}`,
+      Target: `${MOUNT_POINT}/${name}`,
+      ReadOnly: true,
+      // Otherwise the root file systems of all running containers would be mounted with it.
+      BindOptions: { NonRecursive: true },
+    }));
+    const HostConfig = { Mounts, NetworkMode: 'none' };
+    const body = { Image: imageId, Entrypoint: [`${MOUNT_POINT}/none`], Labels: { [LABEL]: '' }, HostConfig };
+    // An aborted request would still create it.
+    const request = { method: 'POST', path: '/containers/create', body, signal: new AbortController().signal } as const;
+    return new StoreContainer(source, (await engine.json<CreatedJson>('create a container', request)).Id);
+  }
+
+  /** `path` is relative to the engine's root. */
+  archiveOf(path: string): AsyncIterable<Uint8Array> {
+    const { engine, signal } = this.source;
+    const request = { path: `/containers/${this.id}/archive`, query: { path: `${MOUNT_POINT}/${path}` }, signal };
+    return engine.stream(`read ${path}`, request);
+  }
+
+  /** If this fails, a later transfer removes it. */
+  async remove(): Promise<void> {
+    const signal = AbortSignal.timeout(REMOVE_DEADLINE_MS);
+    const request = { method: 'DELETE', path: `/containers/${this.id}`, query: { v: '1' }, signal } as const;
+    await this.source.engine.json('remove a container', request).catch(() => undefined);
+  }
+}
