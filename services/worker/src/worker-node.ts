@@ -46,6 +46,7 @@ import { createNodeProxy } from './proxy/node-proxy.ts';
 import type { NodeProxyOptions } from './proxy/proxy-options.ts';
 import type { NodeProxy } from './proxy/proxy-plan.ts';
 import { NodeRequestHandler } from './agent/node-requests.ts';
+import { LayerTransfers } from './images/layer-transfers.ts';
 import { GrpcDispatcherConnector } from './session/grpc-connector.ts';
 import { ManagerList } from './session/manager-list.ts';
 import type { DispatcherConnector, NetworkSink } from './session/session-ports.ts';
@@ -181,7 +182,10 @@ export class WorkerNode implements Runnable {
     const outputs = new OutputShipper({ engine, clock, logger, observer: metrics });
     const logs = this.createLogAgent(credentials, outputs);
     const gate = new AttachGate(clock);
-    const tunnels = new TunnelAgent({ credentials, engine, gate, dockerSocketPath: settings.dockerSocketPath });
+    const { dockerSocketPath } = settings;
+    const directory = `${state.workerPath}/layers`;
+    const transfers = new LayerTransfers({ socketPath: dockerSocketPath, directory, clock, logger });
+    const tunnels = new TunnelAgent({ credentials, engine, gate, transfers, dockerSocketPath });
     const dockerSocket = this.createDockerSocket(credentials, address.advertised, network);
     const files = createTaskFiles(this.parts, nodeId);
     const apiSockets = this.createApiSockets(credentials, files, dialled);
@@ -290,7 +294,7 @@ export class WorkerNode implements Runnable {
     };
     logger.info('worker-started', { advertiseAddress, managers: managers.all });
     const parts = [health, dataPlane, ...runnables, collector, renewal, role, logs, tunnels, dockerSocket, apiSockets];
-    await new RunnableGroup('worker', [...parts, paths, volumeWatch], logger).run(signal);
+    await new RunnableGroup('worker', [...parts, paths, volumeWatch, transfers], logger).run(signal);
   }
 
   private watchHealth(node: {
@@ -494,6 +498,7 @@ function machineDescriber(parts: {
       opensTunnels: true,
       servesApiSockets: true,
       prepullsImages: true,
+      transfersLayers: true,
       proxy: { problem: '', ...network.proxy?.description, probesPorts: true, extendedOptions: true },
       ...underlay,
       ...(findings.length === 0 ? {} : { publishFindings: { findings } }),

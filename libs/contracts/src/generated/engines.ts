@@ -37,8 +37,8 @@ export interface TunnelTarget {
   /** A TCP port in the container's network namespace. */
   readonly port?: number;
   /**
-   * The node's end of an image transfer. It cannot be combined with a container. Needs feature level 10, and a worker
-   * that `transfers_layers`.
+   * The node's end of an image transfer. Needs feature level 10, and a worker that `transfers_layers`. DialNode refuses
+   * it together with a container. Managers add one that cannot exist, so that older programs fail.
    */
   readonly transfer?: TransferEnd;
 }

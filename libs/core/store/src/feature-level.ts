@@ -136,7 +136,7 @@ export const LEVEL_OF_STALLS = 10;
 /** From this level on an admin can ask for an ACME order during its back-off, which an older leader would ignore. */
 export const LEVEL_OF_ORDER_RETRIES = 10;
 
-/** From this level on a tunnel can lead to an image transfer, which an older leader would connect to the engine. */
+/** From this level on a tunnel can lead to an image transfer, which an older leader would not pass on. */
 export const LEVEL_OF_LAYER_TRANSFERS = 10;
 
 /** The level assumed for a member that reports none. Managers at level 1 did not report their level. */

@@ -1,44 +1,37 @@
 import { once } from 'node:events';
-import { Transform } from 'node:stream';
 import { Permits } from '@skep/adapter-system';
 import { DockerError } from '@skep/docker-api';
 import { keepNameOf } from '@skep/objects';
-import type { Clock, Logger } from '@skep/ports';
-import { completeOperation, imagePath, inspectCopy, tagImage } from './engine-images.ts';
+import { inspectCopy, tagImage } from './engine-images.ts';
 import type { EnginePool } from './engine-pool.ts';
+import { type CopyProgress, relayImage, type RelayDependencies } from './image-relay.ts';
 import type { NodeEngine } from './node-engine.ts';
 
 /** Every byte passes through this process, which also has heartbeats to send. */
 const COPIES_AT_A_TIME = 4;
 const SOURCES_TRIED_MAX = 3;
-/** An engine is silent for minutes while it packs or unpacks a large image, so an idle copy pings both ends. */
-const IDLE_CHECK_MS = 2_000;
-/** Longer than an election, during which no tunnel opens. */
-const PING_DEADLINE_MS = 5_000;
-const FAILED_PINGS_MAX = 2;
 
-export interface ImageCopierDependencies {
+export interface ImageCopierDependencies extends RelayDependencies {
   readonly pool: Pick<EnginePool, 'askAll'>;
   /** The IDs of the images that get a keep name. */
   readonly neededIds: () => ReadonlySet<string>;
-  readonly clock: Clock;
-  readonly logger: Logger;
 }
 
 export interface CopyOptions {
   readonly signal: AbortSignal;
   /** Such copies leave one permit to admins and tasks. */
   readonly isForNonAdmin?: boolean;
-  readonly onProgress?: ((copiedBytes: number) => void) | undefined;
+  readonly onProgress?: ((progress: CopyProgress) => void) | undefined;
 }
 
 interface SharedCopy {
   readonly result: Promise<string>;
   readonly stop: AbortController;
   readonly waiters: Set<CopyOptions>;
+  progress?: CopyProgress;
 }
 
-/** Streams images from one engine into another. */
+/** Copies images between engines. It chooses the source, and limits and shares the copies. */
 export class ImageCopier {
   private readonly dependencies: ImageCopierDependencies;
   private readonly permits = new Permits(COPIES_AT_A_TIME);
@@ -62,6 +55,7 @@ export class ImageCopier {
     const waiter = { ...options };
     this.copies.set(key, shared);
     shared.waiters.add(waiter);
+    if (shared.progress !== undefined) waiter.onProgress?.(shared.progress);
     const abandoned = once(options.signal, 'abort', { signal: shared.stop.signal }).then(() => {
       throw new DockerError(503, `the copy of image ${shortId(imageId)} to node ${target.name} was cancelled`);
     });
@@ -79,16 +73,19 @@ export class ImageCopier {
   private start(imageId: string, target: NodeEngine, { isForNonAdmin }: CopyOptions): SharedCopy {
     const stop = new AbortController();
     const waiters = new Set<CopyOptions>();
-    const onProgress = (copiedBytes: number): void => {
-      for (const waiter of waiters) waiter.onProgress?.(copiedBytes);
+    const onProgress = (progress: CopyProgress): void => {
+      shared.progress = progress;
+      for (const waiter of waiters) waiter.onProgress?.(progress);
     };
     const options = { signal: stop.signal, onProgress };
     const run = (): Promise<string> => this.permits.hold(stop.signal, () => this.copyFromAny(imageId, target, options));
-    return { stop, waiters, result: isForNonAdmin === true ? this.nonAdminPermits.hold(stop.signal, run) : run() };
+    const result = isForNonAdmin === true ? this.nonAdminPermits.hold(stop.signal, run) : run();
+    const shared: SharedCopy = { stop, waiters, result };
+    return shared;
   }
 
   private async copyFromAny(imageId: string, target: NodeEngine, options: CopyOptions): Promise<string> {
-    const { pool, neededIds, logger } = this.dependencies;
+    const { pool, neededIds, transfersLayers, logger } = this.dependencies;
     // Asked only now: nodes that received the image while this copy waited are sources too.
     const { answers } = await pool.askAll((engine, within) => inspectCopy(engine, imageId, within), options.signal);
     const holders = answers.filter(({ value }) => value !== undefined).map(({ engine }) => engine);
@@ -100,12 +97,16 @@ export class ImageCopier {
     // In the containerd store an image has one ID on all architectures, but a node has only the layers of its own.
     const peers = withArchitectureOf(target, holders);
     const sources = peers.length > 0 ? peers : holders;
-    for (const source of sources.toSorted((a, b) => loadOf(a) - loadOf(b)).slice(0, SOURCES_TRIED_MAX)) {
+    // An older worker sends all layers. A copy with another ID has the layers in another form than the original.
+    const rankOf = ({ nodeId }: NodeEngine): number =>
+      (transfersLayers(nodeId) ? 0 : 2) + (localIds.get(nodeId) === imageId ? 0 : 1);
+    const ranked = sources.toSorted((a, b) => rankOf(a) - rankOf(b) || loadOf(a) - loadOf(b));
+    for (const source of ranked.slice(0, SOURCES_TRIED_MAX)) {
       const fields = { imageId, source: source.name, target: target.name };
       this.senders.push(source);
       try {
         const sourceId = localIds.get(source.nodeId) ?? imageId;
-        const { loadedId, sizeBytes } = await this.transfer(sourceId, source, target, options);
+        const { loadedId, sizeBytes } = await relayImage(this.dependencies, { ...options, sourceId, source, target });
         if (neededIds().has(imageId)) await tagImage(target, loadedId, keepNameOf(imageId), options.signal);
         logger.info('image-copied', { ...fields, sizeBytes });
         return loadedId;
@@ -118,58 +119,6 @@ export class ImageCopier {
       }
     }
     throw new DockerError(503, `cannot copy image ${shortId(imageId)} to node ${target.name}: ${problem}`);
-  }
-
-  private async transfer(
-    imageId: string,
-    source: NodeEngine,
-    target: NodeEngine,
-    options: CopyOptions,
-  ): Promise<{ readonly loadedId: string; readonly sizeBytes: number }> {
-    const ended = new AbortController();
-    const signal = AbortSignal.any([options.signal, ended.signal]);
-    let sizeBytes = 0;
-    const body = new Transform({
-      transform: (chunk: Buffer, _encoding, done) => {
-        sizeBytes += chunk.length;
-        options.onProgress?.(sizeBytes);
-        done(null, chunk);
-      },
-    });
-    // Once the source has sent everything, it may fail.
-    const ends = (): readonly NodeEngine[] => (body.writableEnded ? [target] : [source, target]);
-    this.watch(ends, () => sizeBytes, signal).catch((error: unknown) => ended.abort(error));
-    try {
-      const archive = await source.open({ path: imagePath(imageId, '/get'), signal });
-      archive.once('error', () => ended.abort(new DockerError(503, `the connection to node ${source.name} was lost`)));
-      archive.pipe(body);
-      const headers = { 'content-type': 'application/x-tar' };
-      const load = { method: 'POST', path: '/images/load', query: { quiet: '1' }, headers, body, signal };
-      const loadedId = /Loaded image ID: (sha256:[0-9a-f]{64})/.exec(await completeOperation(target, load))?.[1];
-      return { loadedId: loadedId ?? imageId, sizeBytes };
-    } catch (error) {
-      throw ended.signal.aborted ? ended.signal.reason : error;
-    } finally {
-      ended.abort();
-    }
-  }
-
-  /** Rejects when no bytes move and an engine does not answer. */
-  private async watch(ends: () => readonly NodeEngine[], moved: () => number, signal: AbortSignal): Promise<void> {
-    let failures = 0;
-    while (!signal.aborted) {
-      const before = moved();
-      await this.dependencies.clock.sleep(IDLE_CHECK_MS, signal);
-      try {
-        const within = AbortSignal.any([signal, AbortSignal.timeout(PING_DEADLINE_MS)]);
-        const idle = moved() === before ? ends() : [];
-        await Promise.all(idle.map((engine) => engine.json({ method: 'HEAD', path: '/_ping', signal: within })));
-        failures = 0;
-      } catch (error) {
-        failures += 1;
-        if (failures === FAILED_PINGS_MAX) throw error;
-      }
-    }
   }
 }
 

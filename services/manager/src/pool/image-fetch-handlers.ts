@@ -1,8 +1,10 @@
 import type { ImageCopiesMethods, Service, Task } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api';
+import { isTransferred } from '@skep/objects';
 import { type CallContext, type Clock, RpcError, type RpcHandlers } from '@skep/ports';
 import type { EnginePool } from './engine-pool.ts';
 import { computePrecedents } from './image-precedents.ts';
+import type { CopyProgress } from './image-relay.ts';
 import type { ImageSupply } from './image-supply.ts';
 
 const PROGRESS_PERIOD_MS = 1_000;
@@ -34,11 +36,12 @@ export function imageFetchHandlers(dependencies: ImageFetchDependencies): RpcHan
         throw new RpcError('permission-denied', `Neither task ${taskId} nor its service uses image ${image}.`);
       }
       let dueAtMs = 0;
-      const onProgress = (copiedBytes: number): void => {
-        if (clock.monotonicMs() < dueAtMs) return;
+      const onProgress = (progress: CopyProgress): void => {
+        const isLast = progress.transfer !== undefined && isTransferred(progress.transfer);
+        if (clock.monotonicMs() < dueAtMs && !isLast) return;
         dueAtMs = Number.POSITIVE_INFINITY;
         const resume = (): void => void (dueAtMs = clock.monotonicMs() + PROGRESS_PERIOD_MS);
-        out.write({ copiedBytes }).then(resume, () => undefined);
+        out.write(progress).then(resume, () => undefined);
       };
       try {
         const engine = pool.engine(task.nodeId);

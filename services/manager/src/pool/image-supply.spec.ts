@@ -23,12 +23,13 @@ interface Engine {
   readonly failsPings?: boolean;
   /** It reads nothing of an archive. */
   readonly isStuck?: boolean;
+  readonly loadOutput?: string[];
 }
 
 /** HTTP servers that answer as engines do. The last one is the target. */
 async function poolOf(...engines: Engine[]) {
   const journal: string[] = [];
-  const servers = engines.map(({ save, name = 'app', digests = [], failsPings, isStuck }, index) =>
+  const servers = engines.map(({ save, name = 'app', digests = [], failsPings, isStuck, loadOutput = [] }, index) =>
     createServer((request, response) => {
       const action = new URL(request.url ?? '', 'http://engine').pathname.split('/').at(-1);
       if (action === '_ping') return void response.writeHead(failsPings ? 500 : 200).end();
@@ -36,7 +37,8 @@ async function poolOf(...engines: Engine[]) {
       if (action === 'json') return void response.writeHead(save ? 200 : 404).end(found);
       if (action === 'load' && isStuck) return;
       if (action === 'load') {
-        const loaded = (body: Buffer) => void (journal.push(`loaded ${body.toString()}`), response.end());
+        const output = loadOutput.map((stream) => `${JSON.stringify({ stream })}\n`).join('');
+        const loaded = (body: Buffer) => void (journal.push(`loaded ${body.toString()}`), response.end(output));
         return void buffer(request).then(loaded, () => undefined);
       }
       journal.push(`${action} on ${index}`);
@@ -63,6 +65,8 @@ async function poolOf(...engines: Engine[]) {
     pool,
     clock,
     logger: silent,
+    dial,
+    transfersLayers: () => false,
     neededIds: () => new Set(),
     listNames: async () => [],
   });
@@ -230,4 +234,11 @@ it.each([
   { what: 'the worker needs a name', acceptsUnnamed: false },
 ])('copies no private image if $what', async (given) => {
   expect(await fetchPrivate(given)).toEqual({ journal: [], outcome: 'not-found' });
+});
+
+it('fails a whole copy that the engine lists but cannot unpack, and removes it', async () => {
+  const output = [`Loaded image ID: ${ID}\n`, `Error unpacking image ${ID}: no space left on device\n`];
+  const { journal, ensure } = await poolOf({ save: whole }, { loadOutput: output });
+  await expect(ensure()).rejects.toThrow('no space left on device');
+  expect(journal).toEqual(['get on 0', 'loaded whole', `${encodeURIComponent(ID)} on 1`]);
 });

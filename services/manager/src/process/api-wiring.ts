@@ -39,6 +39,7 @@ import { listEngineVolumes } from '../pool/engine-access.ts';
 import { EngineObserver } from '../pool/engine-observer.ts';
 import { EnginePool } from '../pool/engine-pool.ts';
 import { imageFetchHandlers } from '../pool/image-fetch-handlers.ts';
+import type { RelayDependencies } from '../pool/image-relay.ts';
 import { neededImageIds } from '../pool/image-retention.ts';
 import { ImageSupply } from '../pool/image-supply.ts';
 import { NodeArrivals } from '../pool/node-arrivals.ts';
@@ -46,7 +47,7 @@ import type { GrpcRaftTransport } from '../raft-node/grpc-transport.ts';
 import { membershipHandlers, removeMember } from '../raft-node/membership.ts';
 import type { RaftNode } from '../raft-node/raft-node.ts';
 import { dockerApiDialer, taskApiHandlers } from '../tunnels/api-connections.ts';
-import { dialAsCaller } from '../tunnels/tunnel-access.ts';
+import { dialAsCaller, transfersLayers } from '../tunnels/tunnel-access.ts';
 import { TunnelBroker } from '../tunnels/tunnel-broker.ts';
 import type { UsageMonitor } from '../usage/usage-monitor.ts';
 import { OperationProgress } from '../volume-data/operation-progress.ts';
@@ -178,7 +179,7 @@ export class ApiWiring {
     for (const [service, handlers] of Object.entries(this.api)) this.serve<unknown>(service, handlers);
     this.serve<TunnelsMethods>('Tunnels', tunnels.handlers);
     this.serve<TaskApiMethods>('TaskApi', taskApiHandlers(this, options.dockerApi));
-    this.images = this.serveImages();
+    this.images = this.serveImages((target, signal) => tunnels.dial(target, signal));
     this.serve<CaMethods>('Ca', withAuditedJoins(ca, this.audit));
     const dispatcher = createDispatcherHandlers(store, this.leading.dispatcher.current);
     this.serve<DispatcherMethods>('Dispatcher', dispatcher);
@@ -195,13 +196,15 @@ export class ApiWiring {
     await monitor.watch(request, { principal: this.guard.principalOf(context), signal: context.signal, out });
   }
 
-  private serveImages(): ImageSupply {
+  private serveImages(dial: RelayDependencies['dial']): ImageSupply {
     const { pool } = this;
     const { clock, logger } = this.options;
     const images = new ImageSupply({
       pool,
       clock,
       logger,
+      dial,
+      transfersLayers: (nodeId) => transfersLayers(this.store.view, nodeId),
       neededIds: () => neededImageIds(this.store.view),
       listNames: async (names, signal) => (await this.api.Images.listImageNames({ names }, ownCall(signal))).names,
     });

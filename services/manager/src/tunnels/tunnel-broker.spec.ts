@@ -19,17 +19,19 @@ function brokerWith(attachingNode: string) {
     return broker.handlers.attachTunnel(input, aCall({ caller, signal: lost.signal }), node.out);
   };
   const ids: string[] = [];
+  const targets: object[] = [];
   const broker = new TunnelBroker({
     authorised: (_target, _context, dial) => dial(),
     clock: controlFixture().dependencies.clock,
     isExpected: () => false,
     random: controlFixture().dependencies.random,
-    requestTunnel: ({ tunnelId }) => {
+    requestTunnel: ({ tunnelId, target }) => {
       ids.push(tunnelId);
+      targets.push(target);
       return Promise.race([attach(tunnelId), node.out.received(1)]);
     },
   });
-  return { broker, node, lost, attach, ids };
+  return { broker, node, lost, attach, ids, targets };
 }
 
 describe('a tunnel', () => {
@@ -39,6 +41,12 @@ describe('a tunnel', () => {
     const { broker, attach, ids } = brokerWith('w1');
     await broker.dial({ nodeId: 'w1' }, NEVER);
     expect((await failureOf(attach(ids[0] ?? '', new PassThrough({ objectMode: true })))).code).toBe('not-found');
+  });
+
+  it("to a transfer is not taken for the engine's socket by an older worker", async () => {
+    const { broker, targets } = brokerWith('w1');
+    await broker.dial({ nodeId: 'w1', transfer: {} }, NEVER);
+    expect(targets).toEqual([{ nodeId: 'w1', transfer: {}, containerId: expect.stringMatching(/^-/) }]);
   });
 
   it('delivers what the node sends after this side has ended', async () => {

@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import type { Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
 import { ByteStream, NO_BYTES, type NodeCredentials, RpcChannel, splice } from '@skep/adapter-grpc';
 import type { OpenTunnel, TunnelsMethods } from '@skep/contracts';
 import type { Runnable } from '@skep/ports';
@@ -22,7 +22,7 @@ export class TunnelAgent implements Runnable {
   readonly name = 'tunnel-agent';
   private readonly dependencies: TunnelAgentDependencies;
   private readonly links = new Map<string, ManagerLink>();
-  private readonly sockets = new Set<Socket>();
+  private readonly sockets = new Set<Duplex>();
 
   constructor(dependencies: TunnelAgentDependencies) {
     this.dependencies = dependencies;

@@ -2,22 +2,26 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { type IncomingMessage, request } from 'node:http';
 import { connect, type Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
 import type { TunnelTarget } from '@skep/contracts';
 import type { ContainerEngine } from '@skep/ports';
+import type { LayerTransfers } from '../images/layer-transfers.ts';
 import type { AttachGate } from './attach-gate.ts';
 
 export interface TargetDependencies {
   readonly dockerSocketPath: string;
   readonly engine: Pick<ContainerEngine, 'inspectContainer'>;
   readonly gate: Pick<AttachGate, 'noteAttached'>;
+  readonly transfers: Pick<LayerTransfers, 'open'>;
 }
 
 /** Connects to what a tunnel leads to. Rejects with a reason that completes "Node x reported an error: ". */
 export async function connectTarget(
   dependencies: TargetDependencies,
-  { containerId, port }: TunnelTarget,
+  { containerId, port, transfer }: TunnelTarget,
   signal: AbortSignal,
-): Promise<Socket> {
+): Promise<Duplex> {
+  if (transfer !== undefined) return dependencies.transfers.open(transfer);
   if (containerId === undefined) return connectEngine(dependencies.dockerSocketPath, signal);
   const container = await dependencies.engine.inspectContainer(containerId, signal);
   if (container === undefined) throw new Error(`there is no container "${containerId}"`);
