@@ -1,20 +1,18 @@
 import { formatBytes } from '@skep/compose/values';
 import type { WatchVolumeOperationResponse } from '@skep/contracts';
-import { escapeLine } from '../cli/escape.ts';
-import { printLine, type TextSink } from '../cli/terminal.ts';
-import { truncate } from './format.ts';
+import type { TextSink } from '../cli/terminal.ts';
+import { ProgressLine } from './progress-line.ts';
 
 const BAR_WIDTH = 30;
-/** Without a terminal, a phase gets a line for each of this many parts of its work. */
-const PLAIN_STEPS = 10;
 
 /** Shows an operation on a volume: a line for each phase, which on a terminal has a bar that changes in place. */
 export class OperationDisplay {
   readonly #sink: TextSink;
-  #shown = { phase: '', line: '', step: '' };
+  readonly #line: ProgressLine;
 
   constructor(sink: TextSink) {
     this.#sink = sink;
+    this.#line = new ProgressLine(sink);
   }
 
   show({ operation, doneBytes, totalBytes, awaitedNode, awaited = '' }: WatchVolumeOperationResponse): void {
@@ -27,16 +25,7 @@ export class OperationDisplay {
       if (this.#sink.isTty) parts.push(bar(share));
       parts.push(`${Math.floor(share * 100)}% of ${formatBytes(totalBytes)}`);
     } else if (doneBytes > 0) parts.push(formatBytes(doneBytes));
-    const step = `${phase} ${wait} ${Math.floor((share ?? 0) * PLAIN_STEPS)}`;
-    const line = parts.join(' ');
-    const before = this.#shown;
-    this.#shown = { phase, line, step };
-    if (!this.#sink.isTty) {
-      if (step !== before.step) printLine(this.#sink, line);
-    } else if (line !== before.line) {
-      const up = phase === before.phase ? '\u001b[1A\r\u001b[J' : '';
-      this.#sink.writeRaw(`${up}${truncate(escapeLine(line), this.#sink.columns - 1)}\n`);
-    }
+    this.#line.show(parts.join(' '), { phase, share: share ?? 0, wait });
   }
 }
 

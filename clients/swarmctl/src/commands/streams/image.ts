@@ -1,6 +1,5 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
-import { text } from 'node:stream/consumers';
 import type { Node } from '@skep/contracts';
 import { hostnameOf } from '@skep/objects';
 import type { Command } from 'commander';
@@ -9,12 +8,13 @@ import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { type Connection, withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { listNodes } from '../../client/listing.ts';
-import { EngineClient, rethrowAsLost } from '../../client/node-engine.ts';
+import { EngineClient } from '../../client/node-engine.ts';
 
 const DEFAULT_ENGINE = 'unix:///var/run/docker.sock';
 
 const EXAMPLES = `
 The image is loaded into one node's engine, and copied from there to any node that needs it. No registry is involved.
+Only the layers that the node lacks are sent.
 
 Example:
   docker build -t app:2 . && swarmctl --host ssh://root@manager image push app:2`;
@@ -30,22 +30,17 @@ export function addImage(program: Command, terminal: Terminal): void {
     .option('--from <address>', `Engine to read from, as unix:///path (default: DOCKER_HOST, or ${DEFAULT_ENGINE})`);
   addHostFlag(command).addHelpText('after', EXAMPLES);
   command.action(async (images: readonly string[], { from }: { readonly from?: string }) => {
-    const local = localEngine(from ?? (terminal.environment['DOCKER_HOST'] || DEFAULT_ENGINE));
+    const socketPath = socketPathOf(from ?? (terminal.environment['DOCKER_HOST'] || DEFAULT_ENGINE));
+    const local = localEngine(socketPath);
     const names = images.map(withTag);
     for (const name of names) await local.json({ method: 'GET', path: `/images/${encodeURI(name)}/json` });
+    const { pushImage } = await import('./image-push.ts');
     await withConnection(addressFor(command, terminal), async (connection) => {
       const node = await chooseNode(connection);
-      const query = new URLSearchParams(names.map((name): [string, string] => ['names', name]));
-      const archive = await local.open({ method: 'GET', path: `/images/get?${query.toString()}` });
-      const load = { method: 'POST', path: '/images/load?quiet=1', archive };
-      const engine = EngineClient.ofCluster(connection, node.id);
-      const progress = await text(await engine.open(load)).catch(rethrowAsLost);
-      for (const line of progress.split('\n').filter((one) => one.startsWith('{'))) {
-        const { error } = JSON.parse(line) as { readonly error?: string };
-        if (error !== undefined)
-          throw new CliError('failed', `Node ${hostnameOf(node)} cannot load the image: ${error}`);
+      for (const name of names) {
+        await pushImage({ connection, node, local, socketPath, terminal }, name);
+        printLine(terminal.out, `Pushed ${name} to node ${hostnameOf(node)}.`);
       }
-      for (const name of names) printLine(terminal.out, `Pushed ${name} to node ${hostnameOf(node)}.`);
     });
   });
 }
@@ -55,14 +50,16 @@ function withTag(image: string): string {
   return /:[^/]*$/.test(image) ? image : `${image}:latest`;
 }
 
-function localEngine(address: string): EngineClient {
-  if (!address.startsWith('unix:///')) {
-    throw new CliError('usage', `Cannot read images from "${address}". Use --from with a unix:///path address.`);
-  }
+function socketPathOf(address: string): string {
+  if (address.startsWith('unix:///')) return address.slice('unix://'.length);
+  throw new CliError('usage', `Cannot read images from "${address}". Use --from with a unix:///path address.`);
+}
+
+function localEngine(socketPath: string): EngineClient {
   return new EngineClient(async () => {
-    const socket = connect(address.slice('unix://'.length));
+    const socket = connect(socketPath);
     await once(socket, 'connect').catch((cause: NodeJS.ErrnoException) => {
-      const problem = `Cannot reach the Docker Engine at ${address} (${cause.code})`;
+      const problem = `Cannot reach the Docker Engine at unix://${socketPath} (${cause.code})`;
       throw new CliError('failed', `${problem}. Start it, or select another with --from.`, { cause });
     });
     return socket;

@@ -1,0 +1,71 @@
+import { tmpdir } from 'node:os';
+import { addAbortSignal } from 'node:stream';
+import { text } from 'node:stream/consumers';
+import { readLoadOutput, sendImage, TransferError } from '@skep/adapter-docker/transfer';
+import type { ImageTransfer, Node } from '@skep/contracts';
+import { describeTransfer, hostnameOf, isTransferred } from '@skep/objects';
+import { CliError, failedWith } from '../../cli/cli-error.ts';
+import type { Terminal } from '../../cli/terminal.ts';
+import type { Connection } from '../../client/connection.ts';
+import { dialNode, EngineClient, rethrowAsLost } from '../../client/node-engine.ts';
+import { ProgressLine } from '../../output/progress-line.ts';
+
+export interface ImagePush {
+  readonly connection: Connection;
+  readonly node: Node;
+  /** The engine that has the image, and its socket. */
+  readonly local: EngineClient;
+  readonly socketPath: string;
+  readonly terminal: Terminal;
+}
+
+/** Gives the node the image, and makes the name mean it in the cluster. Throws CliError. */
+export async function pushImage(push: ImagePush, name: string): Promise<void> {
+  const { connection, node, terminal } = push;
+  const cluster = EngineClient.ofCluster(connection, node.id);
+  const imageId = await terminal.interruptible((interrupted) => pushLayers(push, name, interrupted));
+  if (imageId === undefined) return pushWhole(push, cluster, name);
+  // A digest or an ID is no name.
+  if (/@|^sha256:/.test(name)) return;
+  const colon = name.lastIndexOf(':');
+  const query = new URLSearchParams({ repo: name.slice(0, colon), tag: name.slice(colon + 1) });
+  await cluster.json({ method: 'POST', path: `/images/${imageId}/tag?${query.toString()}` });
+}
+
+/** Returns the image's ID on the node, or undefined if the whole image has to be sent. */
+async function pushLayers(push: ImagePush, name: string, interrupted: AbortSignal): Promise<string | undefined> {
+  const { connection, node, socketPath, terminal } = push;
+  const line = new ProgressLine(terminal.err);
+  const sendWhole = (reason: string): undefined => void line.note(`Sending all of ${name}: ${reason}.`);
+  const tooOld = `node ${hostnameOf(node)} or a manager needs an upgrade to take single layers`;
+  if (node.description?.transfersLayers !== true) return sendWhole(tooOld);
+  const stream = await dialNode(connection, { nodeId: node.id, transfer: {} }).catch((error: unknown) => {
+    if (!failedWith(error, 'failed-precondition')) throw error;
+  });
+  if (stream === undefined) return sendWhole(tooOld);
+  const onProgress = (transfer: ImageTransfer): void => {
+    const share = isTransferred(transfer) ? 1 : transfer.doneBytes / transfer.totalBytes;
+    line.show(`node ${hostnameOf(node)}: ${describeTransfer(name, transfer)}`, { phase: name, share });
+  };
+  const onFallback = (problem: string): void =>
+    line.note(`Reading all of ${name}, because single layers cannot be read: ${problem}`);
+  try {
+    const options = { socketPath, reference: name, directory: tmpdir(), mayCreateContainer: true };
+    return await sendImage(addAbortSignal(interrupted, stream), { ...options, onProgress, onFallback });
+  } catch (cause) {
+    if (!(cause instanceof TransferError)) throw cause;
+    if (cause.lacksRoom) return sendWhole(cause.message);
+    const problem = `Cannot push ${name} to node ${hostnameOf(node)}: ${interrupted.aborted ? 'interrupted' : cause.message}`;
+    throw new CliError('failed', `${problem}. The layers that have arrived are kept for the next attempt.`, { cause });
+  } finally {
+    stream.destroy();
+  }
+}
+
+async function pushWhole({ local, node }: ImagePush, cluster: EngineClient, name: string): Promise<void> {
+  const query = new URLSearchParams({ names: name });
+  const archive = await local.open({ method: 'GET', path: `/images/get?${query.toString()}` });
+  const response = await cluster.open({ method: 'POST', path: '/images/load?quiet=1', archive });
+  const { problem } = readLoadOutput(await text(response).catch(rethrowAsLost));
+  if (problem !== undefined) throw new CliError('failed', `Node ${hostnameOf(node)} cannot load the image: ${problem}`);
+}
