@@ -284,6 +284,7 @@ describe.skipIf(DOCKER === undefined)('users of the Docker API', () => {
     expect(await succeeds(swarmctl('shop', run, 'four'))).toBe('four');
     const source = `unix://${fixture.cluster.node('w1').host.dockerSocket}`;
     await succeeds(swarmctl('shop', `image push --from ${source} skep/web:2`));
+    await fails(swarmctl('shop', `image push --from ${source} agent:1`), 'cannot change it');
     const { client } = fixture.cluster;
     const program = releasedProgram('swarmctl', CURRENT_RELEASE);
     const forward = await client.spawn([program, '--context', 'shop', 'port-forward', 'shop_web', '8080:80'], { env });

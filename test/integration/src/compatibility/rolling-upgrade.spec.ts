@@ -11,6 +11,7 @@ import {
 } from '@skep/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ClusterFixture, containerOf } from '../cluster-fixture.ts';
+import { build, importBase } from '../layered-images.ts';
 import { cachedRelease, canBuild, RELEASES } from './releases.ts';
 import {
   BACKUP_ENVIRONMENT,
@@ -85,6 +86,32 @@ async function write(swarmctl: Swarmctl, name: string) {
     });
   }
   await swarmctl('service', 'rm', name);
+}
+
+/** Between a current worker and an older one, which gives and gets whole copies. */
+async function copyImagesBothWays(swarmctl: Swarmctl) {
+  for (const { name, host } of fixture.cluster.workers) {
+    const image = await build(host, await importBase(host), name);
+    await swarmctl(
+      'service',
+      'create',
+      '--name',
+      'copied',
+      '--mode',
+      'global',
+      '--stop-grace-period',
+      '0s',
+      image,
+      '/busybox',
+      'sleep',
+      '1000',
+    );
+    for (const task of await fixture.running('copied', 2)) {
+      const { engine } = (await fixture.workerOf(task)).host;
+      expect((await engine.exec(containerOf(task), ['/busybox', 'cat', '/line'])).output).toBe(name);
+    }
+    await swarmctl('service', 'rm', 'copied');
+  }
 }
 
 // Each step changes the cluster for the next, so none can be repeated by itself.
@@ -175,6 +202,7 @@ for (const release of releases)
       });
       if (!hasRootRotation)
         await expect(swarmctl('cluster', 'ca', '--rotate')).rejects.toThrow('the worker is too old on w2');
+      if (release.name === 'cf003ee5') await copyImagesBothWays(swarmctl);
       await restart(fixture.cluster.node('w2'), CURRENT_RELEASE);
       expect(await describeWorkload(swarmctl)).toMatchObject(before.workload);
       expect(await describeNodes(swarmctl)).toMatchObject(before.nodes);
