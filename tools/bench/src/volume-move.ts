@@ -4,12 +4,11 @@ import { loadavg } from 'node:os';
 import { parseArgs } from 'node:util';
 import { buildTestImage, type ClusterNode, eventually, mustRunCommand } from '@skep/testing';
 import { BenchCluster } from './bench-cluster.ts';
-import { parseCpuMs, parseMemory } from './process-usage.ts';
+import { measureUsage } from './process-usage.ts';
 
 const FILES_PER_MEGABYTE = 10;
 const FILE_BYTES = 100_000;
 const FILES_PER_DIRECTORY = 200;
-const SAMPLE_PERIOD_MS = 200;
 const COPY_TIMEOUT_MS = 30 * 60_000;
 const RSYNC_PORT = 8730;
 
@@ -34,8 +33,8 @@ export async function benchVolumeMove(words: readonly string[]): Promise<void> {
     if (task === undefined || target === undefined) throw new Error('the service has no task');
     await fill(await dataPathOf(task.node), fileCount);
     const plain = await timePlainRsync(task.node, target);
-    const nodes = [...cluster.lab.managers, task.node, target];
-    const { tookMs, usages } = await measure(nodes, async () => {
+    const pids = [...cluster.lab.managers, task.node, target].map(({ process }) => process.pid);
+    const { tookMs, usages } = await measureUsage(pids, async () => {
       await cluster.lab.mustSwarmctl(['volume', 'move', '--detach', 'data', target.name]);
       const wait = (): Promise<string> => cluster.lab.mustSwarmctl(['volume', 'wait', '--quiet', 'data']);
       // The lab ends a single command after four minutes.
@@ -92,28 +91,6 @@ async function timePlainRsync(
   rmSync(copy, { recursive: true });
   await run(['sync', '-f', target.host.directory]);
   return { copiedMs, flushedMs };
-}
-
-interface Measurement {
-  readonly tookMs: number;
-  /** For each node's process: its CPU time, and its highest RSS above that at the start. */
-  readonly usages: readonly { readonly cpuMs: number; readonly extraBytes: number }[];
-}
-
-async function measure(nodes: readonly ClusterNode[], act: () => Promise<void>): Promise<Measurement> {
-  const read = ({ process }: ClusterNode, file: string): string => readFileSync(`/proc/${process.pid}/${file}`, 'utf8');
-  const rssOf = (node: ClusterNode): number => parseMemory(read(node, 'smaps_rollup')).rssBytes;
-  const cpuOf = (node: ClusterNode): number => parseCpuMs(read(node, 'stat'));
-  const watched = nodes.map((node) => ({ node, cpuMs: cpuOf(node), rssBytes: rssOf(node), peakBytes: rssOf(node) }));
-  const timer = setInterval(() => {
-    for (const one of watched) one.peakBytes = Math.max(one.peakBytes, rssOf(one.node));
-  }, SAMPLE_PERIOD_MS);
-  const beganAtMs = performance.now();
-  await act().finally(() => clearInterval(timer));
-  return {
-    tookMs: performance.now() - beganAtMs,
-    usages: watched.map((one) => ({ cpuMs: cpuOf(one.node) - one.cpuMs, extraBytes: one.peakBytes - one.rssBytes })),
-  };
 }
 
 function longestGapMs(ticksPath: string): number {
