@@ -27,8 +27,8 @@ export function parseBenchOptions(words: readonly string[]): BenchOptions {
   };
 }
 
-function countOf(name: string, text: string, least: number): number {
+export function countOf(name: string, text: string, least: number, most = 1_000): number {
   const count = Number(text);
-  if (Number.isInteger(count) && count >= least && count <= 1_000) return count;
-  throw new Error(`Invalid value "${text}" for --${name}. Use an integer from ${least} to 1000.`);
+  if (Number.isInteger(count) && count >= least && count <= most) return count;
+  throw new Error(`Invalid value "${text}" for --${name}. Use an integer from ${least} to ${most}.`);
 }

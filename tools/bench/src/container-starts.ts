@@ -2,8 +2,6 @@ import { once } from 'node:events';
 import { type IncomingMessage, request } from 'node:http';
 import { createInterface } from 'node:readline';
 
-const FILTERS = encodeURIComponent(JSON.stringify({ type: ['container'], event: ['start'] }));
-
 /** Counts the `start` events of several engines, so that a start is timed without polling them. */
 export class ContainerStarts {
   readonly #streams: readonly IncomingMessage[];
@@ -20,10 +18,12 @@ export class ContainerStarts {
     }
   }
 
-  static async watch(socketPaths: readonly string[]): Promise<ContainerStarts> {
+  /** Only containers with all of the `labels` count. */
+  static async watch(socketPaths: readonly string[], labels: readonly string[] = []): Promise<ContainerStarts> {
+    const filters = encodeURIComponent(JSON.stringify({ type: ['container'], event: ['start'], label: labels }));
     const open = (socketPath: string): Promise<IncomingMessage> =>
       new Promise((resolve, reject) => {
-        request({ socketPath, path: `/events?filters=${FILTERS}`, agent: false }, resolve)
+        request({ socketPath, path: `/events?filters=${filters}`, agent: false }, resolve)
           .on('error', reject)
           .end();
       });

@@ -10,6 +10,7 @@ import { benchDashboard } from './dashboard.ts';
 import { benchDockerLists } from './docker-lists.ts';
 import { benchFailover } from './failover.ts';
 import { benchIdle } from './idle.ts';
+import { benchImageCopies } from './image-copies.ts';
 import { benchIngress } from './ingress.ts';
 import { benchLogWrites } from './log-writes.ts';
 import { benchLostNode } from './lost-node.ts';
@@ -50,6 +51,7 @@ const BENCHMARKS: Readonly<Record<string, () => Promise<void>>> = {
   rollouts: () => benchRollouts(parseBenchOptions(options)),
   snapshot: benchSnapshot,
   'volume-move': () => benchVolumeMove(options),
+  'image-copies': () => benchImageCopies(options),
   outages: benchOutages,
   'long-outage': benchLongOutage,
 };
