@@ -1,13 +1,15 @@
 import { Agent, type IncomingMessage, request } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { finished } from 'node:stream/promises';
-import { eventually, type LabHost } from '@skep/testing';
+import { chosenEngine, eventually, type LabHost } from '@skep/testing';
 
 /** Of Swarm's own cluster traffic. Skep's managers listen on the same port, on other hosts. */
 const SWARM_PORT = 2377;
 const CALL_DEADLINE_MS = 30_000;
 const SETTLE_TIMEOUT_MS = 120_000;
 const NANOSECONDS_A_MS = 1_000_000;
+/** Engine 20.10 knows nothing newer than 1.41, and an engine configured like 29 nothing older than 1.44. */
+const API_VERSION = chosenEngine() === 'containerd' ? 'v1.44' : 'v1.41';
 
 interface SwarmInspection {
   readonly JoinTokens: { readonly Manager: string; readonly Worker: string };
@@ -176,7 +178,7 @@ export class EngineCalls {
 
   async #call(method: string, path: string, body?: string): Promise<IncomingMessage> {
     const headers = body === undefined ? {} : { 'content-type': 'application/json' };
-    const options = { socketPath: this.#socketPath, agent: this.#agent, method, path: `/v1.41${path}`, headers };
+    const options = { socketPath: this.#socketPath, agent: this.#agent, method, path: `/${API_VERSION}${path}`, headers };
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
       request({ ...options, signal: AbortSignal.timeout(CALL_DEADLINE_MS) }, resolve)
         .on('error', reject)
