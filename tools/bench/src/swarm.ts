@@ -178,7 +178,13 @@ export class EngineCalls {
 
   async #call(method: string, path: string, body?: string): Promise<IncomingMessage> {
     const headers = body === undefined ? {} : { 'content-type': 'application/json' };
-    const options = { socketPath: this.#socketPath, agent: this.#agent, method, path: `/${API_VERSION}${path}`, headers };
+    const options = {
+      socketPath: this.#socketPath,
+      agent: this.#agent,
+      method,
+      path: `/${API_VERSION}${path}`,
+      headers,
+    };
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
       request({ ...options, signal: AbortSignal.timeout(CALL_DEADLINE_MS) }, resolve)
         .on('error', reject)
