@@ -252,13 +252,13 @@ export interface PrepullOrders {
   readonly items: readonly PrepullOrder[];
 }
 
-/** An order to pull a service's new image while its old tasks still run. */
+/** An order to pull a service's new image while its old tasks still run. The update need not be waiting for it. */
 export interface PrepullOrder {
   /** The old task whose status reports on the pull. */
   readonly taskId: string;
   readonly serviceId: string;
   readonly image: string;
-  /** When the update started or was last resumed. A new value orders a new attempt. */
+  /** When the update started or was last resumed. A new value orders a new attempt, unless one is under way. */
   readonly orderedAtMs: number;
   /** See ContainerSpec. */
   readonly imageId?: string;

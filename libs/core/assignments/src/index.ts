@@ -23,6 +23,7 @@ export { vxlanPortOf } from './network-model.ts';
 export { applyNetworkChange, NetworkDifferences, type UnversionedNetworkChange } from './network-change.ts';
 export { NetworkModelCache } from './network-model-cache.ts';
 export { computeDirectives, sameDirectives } from './node-directives.ts';
+export { computePrepullOrders } from './prepull-orders.ts';
 export { computeNodeFiles, nodeFilesMessages } from './node-files.ts';
 export {
   type NetworkSelection,

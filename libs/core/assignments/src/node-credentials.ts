@@ -1,6 +1,6 @@
 import { compareText } from '@skep/base';
-import type { NodeDirectives, Service, ServiceCredentials, Task } from '@skep/contracts';
-import { compareTaskStates, credentialsFor, prepullOrderOf, registryOf } from '@skep/objects';
+import type { NodeDirectives, PrepullOrder, ServiceCredentials, Task } from '@skep/contracts';
+import { compareTaskStates, credentialsFor, registryOf } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { isToBePrepared } from './assignment-set.ts';
 
@@ -12,6 +12,7 @@ import { isToBePrepared } from './assignment-set.ts';
 export function computeCredentials(
   view: StoreView,
   tasks: readonly Task[],
+  prepulls: readonly PrepullOrder[],
 ): Pick<NodeDirectives, 'credentials' | 'credentialsByRegistry'> {
   const single: ServiceCredentials[] = [];
   const mixed: ServiceCredentials[] = [];
@@ -19,17 +20,17 @@ export function computeCredentials(
   for (const [serviceId, own] of [...byService].sort(([a], [b]) => compareText(a, b))) {
     const service = view.get('service', serviceId);
     if (service === undefined || (service.registryCredentials ?? service.formerCredentials) === undefined) continue;
-    const needed = imagesToPull(service, own, isToBePrepared);
+    const ordered = prepulls.filter((order) => order.serviceId === serviceId);
+    const needed = imagesOf(own.filter(isToBePrepared), ordered);
     const found = new Set(needed.flatMap((image) => credentialsFor(service, image) ?? []));
-    const registries = new Set(imagesToPull(service, own, mayStillPull).map(registryOf));
+    const registries = new Set(imagesOf(own.filter(mayStillPull), ordered).map(registryOf));
     for (const credentials of found) (registries.size > 1 ? mixed : single).push({ serviceId, credentials });
   }
   return { credentials: single, ...(mixed.length === 0 ? {} : { credentialsByRegistry: { items: mixed } }) };
 }
 
-function imagesToPull(service: Service, tasks: readonly Task[], pulls: (task: Task) => boolean): readonly string[] {
-  const own = tasks.filter(pulls).map(({ spec }) => spec.container.image);
-  return [...new Set([...own, ...tasks.flatMap((task) => prepullOrderOf(service, task)?.image ?? [])])];
+function imagesOf(tasks: readonly Task[], orders: readonly PrepullOrder[]): readonly string[] {
+  return [...new Set([...tasks.map(({ spec }) => spec.container.image), ...orders.map(({ image }) => image)])];
 }
 
 /** Also a task that is to stop: the credentials can reach its node before that order does. */

@@ -1,6 +1,6 @@
-import { aService, aTask, anId } from '@skep/objects/testing';
-import { Store } from '@skep/store';
-import { expect, it } from 'vitest';
+import { aCluster, aNode, aService, aTask, anId } from '@skep/objects/testing';
+import { LEVEL_OF_PREFETCHES, Store } from '@skep/store';
+import { describe, expect, it } from 'vitest';
 import { computeDirectives } from './node-directives.ts';
 
 const CREDENTIALS = { registry: 'docker.io', registryAuth: 'secret' };
@@ -39,6 +39,54 @@ it('orders another attempt when the update is resumed', () => {
 it.each([{ prepulledAtMs: 7 }, { state: 'paused', prepulling: true }])('withdraws both at %o', (status) => {
   const { prepulls, credentials } = directivesDuring(status);
   expect([prepulls, credentials]).toEqual([undefined, []]);
+});
+
+describe('an update that does not wait for pulls', () => {
+  const STOPPED = { desiredState: 'shutdown', status: { state: 'shutdown' }, meta: { updatedAtMs: 6 } };
+
+  /** The tasks that are to report on a pull, and the credentials that come with it. */
+  function ordered({ status, node, placement, tasks = [{}], level = LEVEL_OF_PREFETCHES }) {
+    const service = aService({
+      spec: { task: { container: { image: 'app:2' }, placement } },
+      registryCredentials: CREDENTIALS,
+      updateStatus: { state: 'updating', startedAtMs: 5, ...status },
+    });
+    const old = { serviceId: service.id, nodeId: 'n', spec: { container: { image: 'app:1' } } };
+    const view = Store.of(1, [
+      { kind: 'cluster', object: { ...aCluster(), featureLevel: level } },
+      { kind: 'node', object: aNode({ id: 'n', ...node }) },
+      { kind: 'service', object: service },
+      ...tasks.map((task, at) => ({
+        kind: 'task',
+        object: aTask({ id: `t${at}`, ...old, status: { state: 'running' }, ...task }),
+      })),
+    ]);
+    const { prepulls, credentials } = computeDirectives(view, 'n');
+    return [prepulls?.items.map(({ taskId }) => taskId), credentials.length];
+  }
+
+  it.each([
+    ['from its start', {}, 't0'],
+    ['as a rollback', { status: { state: 'rollback-started' } }, 't0'],
+    ['while its canaries run', { status: { state: 'canary' } }, 't0'],
+    ["after it has stopped the node's task", { tasks: [STOPPED] }, 't0'],
+    ['through a task that can still report', { tasks: [STOPPED, {}] }, 't1'],
+  ])('orders one %s', (_, given, taskId) => {
+    expect(ordered(given)).toEqual([[taskId], 1]);
+  });
+
+  it.each([
+    ['among older managers', { level: LEVEL_OF_PREFETCHES - 1 }],
+    ['while it is paused', { status: { state: 'paused' } }],
+    ['after its end', { status: { state: 'completed' }, tasks: [STOPPED] }],
+    ['after a stage of pulls', { status: { prepulledAtMs: 7 } }],
+    ['for a task that ended before it', { tasks: [{ ...STOPPED, meta: { updatedAtMs: 4 } }] }],
+    ['if the image stays', { tasks: [{ spec: { container: { image: 'app:2' } } }] }],
+    ['on a drained node', { node: { spec: { availability: 'drain' } } }],
+    ['on a node that the constraints exclude', { placement: { constraints: ['node.labels.a==b'] } }],
+  ])('orders none %s', (_, given) => {
+    expect(ordered(given)).toEqual([undefined, 0]);
+  });
 });
 
 const A = { registry: 'a.test', registryAuth: 'key of a' };

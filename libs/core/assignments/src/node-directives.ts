@@ -1,20 +1,11 @@
 import { compareText } from '@skep/base';
-import type {
-  MeasuredService,
-  NodeDirectives,
-  NodeVolume,
-  PoolImage,
-  PrepullOrder,
-  Service,
-  Task,
-} from '@skep/contracts';
+import type { MeasuredService, NodeDirectives, NodeVolume, PoolImage, Service, Task } from '@skep/contracts';
 import {
   deepEqual,
   dueRole,
   formerVersions,
   isTerminal,
   listedImageName,
-  prepullOrderOf,
   resolveAutoscale,
   resolveImageCollection,
 } from '@skep/objects';
@@ -22,6 +13,7 @@ import type { StoreView } from '@skep/store';
 import { computeAssignments, isToBePrepared } from './assignment-set.ts';
 import { computeKnownVolumes } from './known-volumes.ts';
 import { computeCredentials } from './node-credentials.ts';
+import { computePrepullOrders } from './prepull-orders.ts';
 import { volumeSecrets } from './volume-secrets.ts';
 
 /** What a node needs beside its tasks. */
@@ -35,7 +27,6 @@ export function computeDirectives(view: StoreView, nodeId: string): NodeDirectiv
   const measured: MeasuredService[] = [];
   const volumes = new Map<string, NodeVolume>();
   const poolImages = new Map<string, PoolImage>();
-  const prepulls = new Map<string, PrepullOrder>();
   const tasks = computeAssignments(view, nodeId);
   const knownVolumes = computeKnownVolumes(view, tasks.filter(isToBePrepared));
   for (const task of tasks) {
@@ -49,14 +40,11 @@ export function computeDirectives(view: StoreView, nodeId: string): NodeDirectiv
       measured.push(...measurementOf(service));
     }
     serviceIds.add(service.id);
-    const prepull = prepulls.has(service.id) ? undefined : prepullOrderOf(service, task);
-    if (prepull !== undefined) {
-      prepulls.set(service.id, prepull);
-      for (const image of poolImageOf(view, prepull.image)) poolImages.set(image.name, image);
-    }
   }
+  const prepulls = computePrepullOrders(view, nodeId, tasks);
+  for (const image of prepulls.flatMap((order) => poolImageOf(view, order.image))) poolImages.set(image.name, image);
   return {
-    ...computeCredentials(view, tasks),
+    ...computeCredentials(view, tasks, prepulls),
     keptImages: [...keptImages].sort(compareText),
     imageCollection: resolveImageCollection(cluster?.imageCollection, node?.spec.imageCollection),
     ...(cluster?.defaultLogDriver === undefined ? {} : { defaultLogDriver: cluster.defaultLogDriver }),
@@ -65,7 +53,7 @@ export function computeDirectives(view: StoreView, nodeId: string): NodeDirectiv
     ...(rotation?.renewingNodeIds.includes(nodeId) === true ? { rootDigest: rotation.digest } : {}),
     ...(volumes.size === 0 ? {} : { volumes: { items: [...volumes.values()].sort(compareVolumes) } }),
     ...(poolImages.size === 0 ? {} : { poolImages: { items: [...poolImages.values()] } }),
-    ...(prepulls.size === 0 ? {} : { prepulls: { items: [...prepulls.values()] } }),
+    ...(prepulls.length === 0 ? {} : { prepulls: { items: prepulls } }),
     ...(knownVolumes.length === 0 ? {} : { knownVolumes: { items: knownVolumes } }),
     ...(plannedStop === undefined ? {} : { plannedStop }),
   };

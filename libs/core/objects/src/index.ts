@@ -187,7 +187,7 @@ export {
   validateRedisArchive,
 } from './redis-archive.ts';
 export { changedFields } from './changed-fields.ts';
-export { attemptStartedAtMs, hasFormerImage, prepullOrderOf } from './prepull.ts';
+export { attemptStartedAtMs, hasFormerImage, hasPrepullStage, isPrefetching, prepullOrderOf } from './prepull.ts';
 export {
   anonymousVolumeWarning,
   definitionOf,

@@ -1,4 +1,5 @@
-import type { PrepullOrder, Service, Task, UpdateStatus } from '@skep/contracts';
+import type { Node, PrepullOrder, Service, Task, UpdateStatus } from '@skep/contracts';
+import { meetsConstraint, parseConstraint } from './constraint.ts';
 import { imageIdentityOf } from './service-images.ts';
 import { isTerminal } from './task-state.ts';
 
@@ -9,24 +10,59 @@ export function attemptStartedAtMs(status: UpdateStatus | undefined): number {
 
 /** Whether the task is meant to run, from an image other than the one that its service has now. */
 export function hasFormerImage(service: Service, task: Task): boolean {
-  return (
-    task.desiredState === 'running' &&
-    !isTerminal(task.status.state) &&
-    imageIdentityOf(task.spec.container) !== imageIdentityOf(service.spec.task.container)
-  );
+  return task.desiredState === 'running' && !isTerminal(task.status.state) && hasOtherImage(service, task);
 }
 
-/** What the task's node is to pull; undefined unless the service's update waits for pulls and will replace the task. */
-export function prepullOrderOf(service: Service, task: Task): PrepullOrder | undefined {
+/** Whether an update is under way that has no stage of pulls, so that nodes can only pull alongside it. */
+export function isPrefetching(status: UpdateStatus | undefined): boolean {
+  return (isUnderWay(status) || status?.state === 'canary') && !hasPrepullStage(status);
+}
+
+/** Whether the update waits for its nodes' pulls, or has done so. */
+export function hasPrepullStage(status: UpdateStatus | undefined): boolean {
+  return status?.prepulling === true || status?.prepulledAtMs !== undefined;
+}
+
+/**
+ * What a node is to pull for the service's update, given the service's tasks on it. An update that waits for pulls asks
+ * every node of an old task. Any other asks those that may get a new task; without `prefetcher`, the node, it asks none.
+ */
+export function prepullOrderOf(service: Service, tasks: readonly Task[], prefetcher?: Node): PrepullOrder | undefined {
   const status = service.updateStatus;
-  const isUnderWay = status?.state === 'updating' || status?.state === 'rollback-started';
-  if (!isUnderWay || status.prepulling !== true || !hasFormerImage(service, task)) return undefined;
+  const isAwaited = isUnderWay(status) && status?.prepulling === true;
+  if (!isAwaited && !(isPrefetching(status) && prefetcher !== undefined && mayRunOn(service, prefetcher))) {
+    return undefined;
+  }
+  // A node whose task was replaced elsewhere is the likely place for the next new task, so its pull goes on.
+  const wasReplaced = (task: Task): boolean =>
+    task.desiredState === 'shutdown' &&
+    task.meta.updatedAtMs >= (status?.startedAtMs ?? 0) &&
+    hasOtherImage(service, task);
+  const reporter =
+    tasks.find((task) => hasFormerImage(service, task)) ?? (isAwaited ? undefined : tasks.find(wasReplaced));
+  if (reporter === undefined) return undefined;
   const { image, imageId } = service.spec.task.container;
   return {
-    taskId: task.id,
+    taskId: reporter.id,
     serviceId: service.id,
     image,
     ...(imageId === undefined ? {} : { imageId }),
     orderedAtMs: attemptStartedAtMs(status),
   };
+}
+
+function isUnderWay(status: UpdateStatus | undefined): boolean {
+  return status?.state === 'updating' || status?.state === 'rollback-started';
+}
+
+function hasOtherImage(service: Service, task: Task): boolean {
+  return imageIdentityOf(task.spec.container) !== imageIdentityOf(service.spec.task.container);
+}
+
+function mayRunOn({ spec }: Service, node: Node): boolean {
+  const constraints = (spec.task.placement?.constraints ?? []).map(parseConstraint);
+  return (
+    node.spec.availability === 'active' &&
+    constraints.every((parsed) => parsed.kind === 'constraint' && meetsConstraint(node, parsed.constraint))
+  );
 }

@@ -140,7 +140,7 @@ describe('an image that cannot be had', () => {
   it('is looked for before a rollback stops a task, once all managers can', () => {
     const started = plan({ level, status: ROLLBACK });
     expect(summarise(started)).toEqual(['service: rollback-started app:2']);
-    const order = prepullOrderOf(started.changes[0].actions[0].object, aTask());
+    const order = prepullOrderOf(started.changes[0].actions[0].object, [aTask()]);
     expect(order).toMatchObject({ image: 'app:2', orderedAtMs: STARTED });
     expect(summarise(plan({ level, status: statusOf(started) }))).toEqual([]);
     expect(summarise(plan({ status: ROLLBACK }))).toContain('t1: shutdown');

@@ -1,5 +1,5 @@
 import type { Node, PlacementExplanation, Task, TaskVolume, Volume } from '@skep/contracts';
-import { hostnameOf, isLocalVolume, volumeScopeOf } from '@skep/objects';
+import { attemptStartedAtMs, hostnameOf, isLocalVolume, isPrefetching, volumeScopeOf } from '@skep/objects';
 import type { Change, Precondition, StoreView } from '@skep/store';
 import { explainGoneNode, explainRefusal, NODES_NAMED_MAX } from './explanation.ts';
 import {
@@ -219,7 +219,13 @@ class SchedulingRun {
     if (replacesTaskId === '') return undefined;
     const replaced = this.view.get('task', replacesTaskId);
     if (replaced === undefined || replaced.specVersion === specVersion) return undefined;
-    const isPrepulled = this.view.get('service', serviceId)?.updateStatus?.prepulledAtMs !== undefined;
+    const update = this.view.get('service', serviceId)?.updateStatus;
+    // A prefetch counts only once it has succeeded, so that a slow or failing node attracts no task.
+    const hasFetched = ({ serviceId: own, status: { prepull } }: Task): boolean =>
+      own === serviceId && prepull?.orderedAtMs === attemptStartedAtMs(update) && prepull.done && prepull.error === '';
+    const isPrepulled = isPrefetching(update)
+      ? this.view.tasksOnNode(replaced.nodeId).some(hasFetched)
+      : update?.prepulledAtMs !== undefined;
     return isPrepulled ? this.index.candidate(replaced.nodeId) : undefined;
   }
 

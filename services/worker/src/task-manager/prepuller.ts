@@ -14,61 +14,83 @@ export interface PrepullerDependencies extends ImageDependencies {
   readonly onFailure: (error: unknown) => void;
 }
 
+type Report = Omit<PrepullStatus, 'orderedAtMs'>;
+
+interface Prepull {
+  readonly stop: AbortController;
+  /** The latest order for the image. */
+  order: PrepullOrder;
+  /** Unset until there is something to report. */
+  report?: Report;
+}
+
 /** Pulls the new images of updates while the old tasks still run, and reports on each pull. */
 export class Prepuller {
   private readonly parts: PrepullerDependencies;
-  /** By order. A finished pull stays until its order is withdrawn, so that it is not repeated. */
-  private readonly pulls = new Map<string, AbortController>();
+  /** By service and image. A finished pull stays until its order is withdrawn, so that it is not repeated. */
+  private readonly pulls = new Map<string, Prepull>();
 
   constructor(parts: PrepullerDependencies) {
     this.parts = parts;
   }
 
-  /** Starts the pulls of new orders, and cancels those that are no longer ordered. */
+  /** Starts the pulls of new orders, and cancels those that are no longer ordered. A changed order keeps its pull. */
   follow(orders: readonly PrepullOrder[], signal: AbortSignal): void {
-    const ordered = new Map(orders.map((order) => [`${order.taskId} ${order.orderedAtMs} ${order.image}`, order]));
-    for (const [key, stop] of this.pulls) {
+    const ordered = new Map(orders.map((order) => [`${order.serviceId} ${order.image} ${order.imageId}`, order]));
+    for (const [key, { stop }] of this.pulls) {
       if (ordered.has(key)) continue;
       stop.abort();
       this.pulls.delete(key);
     }
     for (const [key, order] of ordered) {
-      if (this.pulls.has(key)) continue;
-      const stop = new AbortController();
-      this.pulls.set(key, stop);
-      this.pullAndReport(order, AbortSignal.any([signal, stop.signal])).catch(this.parts.onFailure);
+      const known = this.pulls.get(key);
+      const isRenewed = known?.order.orderedAtMs !== order.orderedAtMs;
+      if (known === undefined || (isRenewed && known.report?.done === true)) {
+        const prepull = { order, stop: new AbortController() };
+        this.pulls.set(key, prepull);
+        this.pullAndReport(prepull, AbortSignal.any([signal, prepull.stop.signal])).catch(this.parts.onFailure);
+      } else if (isRenewed || known.order.taskId !== order.taskId) {
+        known.order = order;
+        if (known.report !== undefined) this.report(known, known.report);
+      }
     }
   }
 
-  private async pullAndReport(order: PrepullOrder, signal: AbortSignal): Promise<void> {
-    const { clock, logger, onStatus } = this.parts;
-    let status: PrepullStatus = { orderedAtMs: order.orderedAtMs, done: false, pulledBytes: 0, error: '' };
+  private report(prepull: Prepull, report: Report): void {
+    prepull.report = report;
+    this.parts.onStatus(prepull.order.taskId, { ...report, orderedAtMs: prepull.order.orderedAtMs });
+  }
+
+  private async pullAndReport(prepull: Prepull, signal: AbortSignal): Promise<void> {
+    const { clock, logger } = this.parts;
+    const { serviceId, image } = prepull.order;
+    let status: Report = { done: false, pulledBytes: 0, error: '' };
     let reportedAtMs = clock.monotonicMs();
     // Only the first is reported, because each report counts as progress.
     const onFirstFailure = (error: string): void =>
-      onStatus(order.taskId, { ...status, error: error.slice(0, ERROR_LENGTH_MAX) });
-    const error = await this.pull(order, signal, onFirstFailure, (pulledBytes, aheadBytes) => {
+      this.report(prepull, { ...status, error: error.slice(0, ERROR_LENGTH_MAX) });
+    const error = await this.pull(prepull, signal, onFirstFailure, (pulledBytes, aheadBytes) => {
       const hasMoved = aheadBytes > 0 || pulledBytes > status.pulledBytes;
       if (!hasMoved || clock.monotonicMs() < reportedAtMs + PULL_NEWS_PERIOD_MS) return;
       reportedAtMs = clock.monotonicMs();
       status = aheadBytes > 0 ? { ...status, aheadBytes } : { ...status, pulledBytes };
-      onStatus(order.taskId, status);
+      this.report(prepull, status);
     });
     if (signal.aborted) return;
-    if (error !== '') logger.warn('prepull-failed', { serviceId: order.serviceId, image: order.image, error });
-    onStatus(order.taskId, { ...status, done: true, error: error.slice(0, ERROR_LENGTH_MAX) });
+    if (error !== '') logger.warn('prepull-failed', { serviceId, image, error });
+    this.report(prepull, { ...status, done: true, error: error.slice(0, ERROR_LENGTH_MAX) });
   }
 
   /** Returns why the image cannot be pulled. Empty on success, and for a failure that says nothing about the image. */
   private async pull(
-    order: PrepullOrder,
+    prepull: Prepull,
     signal: AbortSignal,
     onFirstFailure: (error: string) => void,
     onPull: OnPull,
   ): Promise<string> {
     for (let attempt = 1; !signal.aborted; attempt += 1) {
       try {
-        await prepareImage(this.parts, order, signal, onPull);
+        await prepareImage(this.parts, prepull.order, signal, onPull);
         return '';
       } catch (error) {
         if (error instanceof AssertionError) throw error;

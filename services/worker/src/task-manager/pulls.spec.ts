@@ -193,6 +193,24 @@ describe("an order to pull a service's next image", () => {
     expect(report()).toEqual({ orderedAtMs: 5, done: false, pulledBytes: 0, aheadBytes: 700, error: '' });
   });
 
+  it('keeps its pull when another task is to report on it, or the update is promoted', async () => {
+    const { world, order } = await aRunningTask();
+    await world.assign(task('t1'), task('t2', { slot: 2 }));
+    const pulls = [];
+    const pullImage = (_image, _auth, signal) => new Promise((resolve) => pulls.push({ signal, resolve }));
+    Object.assign(world.engine, { pullImage });
+    await order({ orderedAtMs: 5 });
+    await order({ orderedAtMs: 9, taskId: 't2' });
+    expect(pulls.map(({ signal }) => signal.aborted)).toEqual([false]);
+    pulls[0].resolve();
+    await world.clock.settle();
+    const reports = () => world.executor.runningTasks().map(({ task }) => task.status.prepull);
+    const done = { orderedAtMs: 9, done: true, pulledBytes: 0, error: '' };
+    expect(reports()).toEqual([undefined, done]);
+    await order({ orderedAtMs: 9 });
+    expect([pulls.length, reports()]).toEqual([1, [done, done]]);
+  });
+
   it('reports progress, and is cancelled when it is withdrawn', async () => {
     const { world, order, report } = await aRunningTask();
     let pull;

@@ -2,6 +2,7 @@
 import type { JobRun, Node, Service, Task } from '@skep/contracts';
 import {
   attemptStartedAtMs,
+  hasPrepullStage,
   isJob,
   isTerminal,
   resolveReplicas,
@@ -154,7 +155,8 @@ function progressOf({ context, isCurrent }: SlotRules, slot: SlotStanding, task:
   const { status, meta, replacesTaskId, restarts } = task;
   if (status.state === 'shutdown' || (slot.isCompleted && task === slot.ended)) return changedAtMs(task);
   if (!isCurrent(task)) {
-    return status.prepull?.orderedAtMs === attemptStartedAtMs(context.service.updateStatus) ? meta.updatedAtMs : 0;
+    const update = context.service.updateStatus;
+    return hasPrepullStage(update) && status.prepull?.orderedAtMs === attemptStartedAtMs(update) ? meta.updatedAtMs : 0;
   }
   const before = slot.tasks.find(({ id }) => id === replacesTaskId);
   const isRetry =

@@ -213,6 +213,12 @@ describe('ten minutes into a change with a timeout of two', () => {
     expect(outcome({ service: { ...one, updateStatus }, tasks })).toBe(expected);
   });
 
+  it('not a pull that the update does not wait for', () => {
+    const updateStatus = { state: 'updating', startedAtMs: 5, message: '' };
+    const tasks = [attempt(1, 'running', 9 * MINUTE, { ...older, status: { prepull: { orderedAtMs: 5 } } })];
+    expect(outcome({ service: { ...one, updateStatus }, tasks })).toBe('timeout updating');
+  });
+
   it("a pull that is being retried, with the registry's error", () => {
     const updateStatus = { state: 'updating', startedAtMs: 5, message: '', prepulling: true };
     const tasks = [
