@@ -1,6 +1,7 @@
 import type { ContainerSpec, Mount, Task } from '@skep/contracts';
 import type { Logger } from '@skep/ports';
 import { aTask, FakeEngine, VirtualClock } from '@skep/testing';
+import type { ImageFetcher } from '../src/images/image-fetcher.ts';
 import type { NetworkAgent } from '../src/network/model/network-agent.ts';
 import { Reporter } from '../src/reporter/reporter.ts';
 import type { VolumeLocation } from '../src/volumes/volume-mounts.ts';
@@ -101,6 +102,8 @@ export class World {
   /** How often the managers were to hear of the engine at once. */
   engineReaches = 0;
   probeOutput = '';
+  /** Takes effect at the next `begin`. */
+  fetcher: ImageFetcher | undefined;
   volumeWarnings: readonly string[] = [];
   private stop = new AbortController();
   private running: Promise<void> | undefined;
@@ -143,6 +146,7 @@ export class World {
       bootedAtMs: () => this.bootedAtMs,
       onEngineReach: () => (this.engineReaches += 1),
       images: silentImages,
+      fetcher: this.fetcher,
       files: this.files,
       volumes: {
         prepare: async (task: Task) => {

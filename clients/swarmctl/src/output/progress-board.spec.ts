@@ -52,3 +52,14 @@ describe('the progress of several services', () => {
     expect(frames().at(-1)).toBe('c: 0 of 1 tasks running, 1 starting\nand 2 more services\n');
   });
 });
+
+it('shows a transfer once below the services that share it, for as long as it lasts', () => {
+  const { displays, frames } = board(['a', 'b'], { isTty: true });
+  const show = (transferLines) => displays.forEach((one) => one.show({ ...progress('running'), transferLines }));
+  const services = 'a: 1 of 1 tasks running\nb: 1 of 1 tasks running\n';
+  show(['node n2: 1 B']);
+  show(['node n2: 2 B']);
+  expect(frames().at(-1)).toBe(`${services}node n2: 2 B\n`);
+  show([]);
+  expect(frames().at(-1)).toBe(services);
+});

@@ -13,6 +13,7 @@ export class ProgressBoard {
   private readonly sink: TextSink;
   private readonly lines: Map<string, string>;
   private readonly finished = new Set<string>();
+  private readonly transferLines = new Map<string, readonly string[]>();
   private drawn: readonly string[] = [];
 
   constructor(sink: TextSink, names: readonly string[]) {
@@ -25,11 +26,15 @@ export class ProgressBoard {
     return {
       show: (progress) => {
         const before = summary;
+        const { transferLines = [] } = progress;
+        const hadTransfers = this.transferLines.delete(name);
+        if (transferLines.length > 0) this.transferLines.set(name, transferLines);
         summary = summarise(progress);
         if (progress.settledCount === progress.desiredCount) this.finished.add(name);
         else this.finished.delete(name);
         // An unchanged summary must not replace the status that followed it.
         if (summary !== before) this.set(name, `${name}: ${summary}`);
+        else if (this.sink.isTty && (hadTransfers || transferLines.length > 0)) this.draw(this.fitted());
       },
       status: (line) => {
         this.finished.add(name);
@@ -54,14 +59,16 @@ export class ProgressBoard {
 
   /** The cursor cannot return to a line that has wrapped or left the screen. Unfinished services have priority. */
   private fitted(): readonly string[] {
-    const room = Math.max(1, (this.sink.rows ?? DEFAULT_ROWS) - 1);
+    const height = Math.max(1, (this.sink.rows ?? DEFAULT_ROWS) - 1);
+    const transfers = [...new Set([...this.transferLines.values()].flat())].sort().slice(0, Math.floor(height / 2));
+    const room = height - transfers.length;
     const all = [...this.lines];
     const urgent = all.toSorted(([a], [b]) => Number(this.finished.has(a)) - Number(this.finished.has(b)));
     const lines =
       all.length <= room
         ? all.map(([, line]) => line)
         : [...urgent.slice(0, room - 1).map(([, line]) => line), `and ${all.length - room + 1} more services`];
-    return lines.map((line) => truncate(escapeLine(line), Math.max(1, this.sink.columns - 1)));
+    return [...lines, ...transfers].map((line) => truncate(escapeLine(line), Math.max(1, this.sink.columns - 1)));
   }
 
   private draw(lines: readonly string[]): void {

@@ -6,6 +6,7 @@ import { truncate } from './format.ts';
 
 /** More slots than this are summed up in one line: they would not fit on a screen. Docker's figure. */
 const SLOTS_SHOWN_MAX = 20;
+const TRANSFERS_SHOWN_MAX = 8;
 const REASONS_SHOWN_MAX = 2;
 const REASON_LINES_MAX = 10;
 const BAR_WIDTH = 30;
@@ -17,6 +18,8 @@ const REMARKED: readonly WaitCause[] = ['dependency', 'volume', 'volume-operatio
 export interface ServiceProgress extends ServiceState {
   /** Tasks of a job are to complete, those of a service to run. */
   readonly kind: 'service' | 'job';
+  /** For a terminal: the transfers of its image that are under way. */
+  readonly transferLines?: readonly string[];
 }
 
 /** What the service waits for, unless its slots tell. */
@@ -56,6 +59,7 @@ class TtyDisplay implements ProgressDisplay {
     if (progress.slots.length <= SLOTS_SHOWN_MAX) {
       lines.push(...progress.slots.map((slot) => slotLine(slot, progress.kind)));
     }
+    lines.push(...(progress.transferLines ?? []).slice(0, TRANSFERS_SHOWN_MAX));
     const width = Math.max(1, this.#sink.columns - 1);
     const isCut = (slot: SlotProgress): boolean =>
       progress.slots.length > SLOTS_SHOWN_MAX || escapeLine(slotLine(slot, progress.kind)).length > width;
@@ -71,12 +75,15 @@ class TtyDisplay implements ProgressDisplay {
   }
 
   note(line: string): void {
+    const shown = this.#shown;
+    this.#replace([]);
     printLine(this.#sink, line);
-    this.#shown = [];
+    this.#replace(shown);
   }
 
   status(line: string): void {
-    this.note(line);
+    printLine(this.#sink, line);
+    this.#shown = [];
   }
 
   #replace(lines: readonly string[]): void {

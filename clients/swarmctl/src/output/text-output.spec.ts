@@ -73,7 +73,8 @@ describe('progress', () => {
     ]) {
       display.show(step);
     }
-    display.note('done');
+    display.note('copied');
+    display.status('done');
     return text;
   }
 
@@ -84,16 +85,18 @@ describe('progress', () => {
       '1/1: preparing (no such image)',
       '1/1: running',
       'overall progress: 1 out of 1 tasks',
+      'copied',
       'done',
       '',
     ]);
   });
 
-  it('overwrites its lines on a terminal, only when they change', () => {
+  it('overwrites its lines on a terminal, only when they change, and keeps them below a note', () => {
     expect(shown({ isTty: true }).split('\u001b[2A\r\u001b[J')).toEqual([
       'overall progress: 0 out of 1 tasks\n1/1: preparing  [==================>           ]\n',
       'overall progress: 0 out of 1 tasks\n1/1: no such image\n',
-      'overall progress: 1 out of 1 tasks\n1/1: running    [=============================>]\ndone\n',
+      'overall progress: 1 out of 1 tasks\n1/1: running    [=============================>]\n',
+      'copied\noverall progress: 1 out of 1 tasks\n1/1: running    [=============================>]\ndone\n',
     ]);
   });
 });

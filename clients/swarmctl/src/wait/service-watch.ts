@@ -15,6 +15,7 @@ import { ProgressBoard } from '../output/progress-board.ts';
 import { type ProgressDisplay, progressDisplay, QUIET_DISPLAY } from '../output/progress.ts';
 import type { Judged } from './not-converged.ts';
 import { TaskWarnings } from './task-warnings.ts';
+import { TransferLines } from './transfer-lines.ts';
 
 /** A service to wait for, as the manager's response to the write has it. */
 export interface Awaited extends Pick<WatchedChange, 'iteration' | 'unchanged'> {
@@ -40,10 +41,11 @@ export class ServiceWatch {
   constructor(connection: Connection, awaited: readonly Awaited[], options: DisplayOptions, terminal: Terminal) {
     const services = awaited.map(({ service }) => service);
     const displayOf = displaysOf(services, options, terminal);
+    const transfers = new TransferLines(terminal.err.isTty);
     this.connection = connection;
     this.terminal = terminal;
     this.printers = new Map(
-      services.map((one) => [one.id, printerOf(one, displayOf(one.spec.annotations.name), terminal)]),
+      services.map((one) => [one.id, printerOf(one, displayOf(one.spec.annotations.name), transfers, terminal)]),
     );
   }
 
@@ -77,7 +79,12 @@ function toChange({ service, needsRollout = false, iteration, unchanged = false 
   return { serviceId, specVersion, unchanged, ...demand, ...(iteration !== undefined && { iteration }) };
 }
 
-function printerOf({ spec }: Service, display: ProgressDisplay, terminal: Terminal): (state: ServiceState) => void {
+function printerOf(
+  { spec }: Service,
+  display: ProgressDisplay,
+  transfers: TransferLines,
+  terminal: Terminal,
+): (state: ServiceState) => void {
   const { name } = spec.annotations;
   const warnings = new TaskWarnings(name, printedWarnings(terminal));
   let announced = '';
@@ -85,11 +92,13 @@ function printerOf({ spec }: Service, display: ProgressDisplay, terminal: Termin
     const { verdict, wait, message, completedCount, desiredCount } = state;
     if (verdict === 'superseded') return;
     for (const warning of warnings.newIn(state.warnings)) display.note(`${name}: warning: ${warning}`);
+    const { notes, moving } = transfers.take(state.transfers?.items ?? []);
+    for (const line of notes) display.note(line);
     const isSettled = verdict === 'succeeded' || (verdict === 'progressing' && wait?.cause === 'monitoring');
     const runsNothing =
       verdict === 'succeeded' && (isJob(spec.mode) ? completedCount === 0 : completedCount === desiredCount);
     if (!runsNothing && !(isSettled && announced !== ''))
-      display.show({ ...state, kind: isJob(spec.mode) ? 'job' : 'service' });
+      display.show({ ...state, kind: isJob(spec.mode) ? 'job' : 'service', transferLines: isSettled ? [] : moving });
     if (isSettled && message !== announced) display.status(`${name}: ${message}`);
     announced = isSettled ? message : '';
   };

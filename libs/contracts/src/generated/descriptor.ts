@@ -6486,6 +6486,10 @@ export const descriptor = {
         "routePorts": {
          "type": "RoutePorts",
          "id": 14
+        },
+        "transfer": {
+         "type": "ImageTransfer",
+         "id": 890
         }
        }
       },
@@ -6586,6 +6590,10 @@ export const descriptor = {
          "options": {
           "proto3_optional": true
          }
+        },
+        "transfer": {
+         "type": "ImageTransfer",
+         "id": 890
         }
        }
       },
@@ -9656,6 +9664,40 @@ export const descriptor = {
          "rule": "repeated",
          "type": "SlotProgress",
          "id": 16
+        },
+        "transfers": {
+         "type": "NodeTransfers",
+         "id": 890
+        }
+       }
+      },
+      "NodeTransfers": {
+       "fields": {
+        "items": {
+         "rule": "repeated",
+         "type": "NodeTransfer",
+         "id": 1
+        }
+       }
+      },
+      "NodeTransfer": {
+       "fields": {
+        "nodeId": {
+         "type": "string",
+         "id": 1
+        },
+        "nodeName": {
+         "type": "string",
+         "id": 2
+        },
+        "image": {
+         "type": "string",
+         "id": 3
+        },
+        "transfer": {
+         "type": "ImageTransfer",
+         "id": 4,
+         "options": {}
         }
        }
       },

@@ -1,6 +1,6 @@
 // Generated from proto/ by `npm run contracts`. Do not edit.
 
-import type { TaskState } from './types.ts';
+import type { ImageTransfer, TaskState } from './types.ts';
 
 export type Verdict =
   | 'progressing'
@@ -73,6 +73,21 @@ export interface ServiceState {
   readonly warnings: readonly string[];
   /** Only in JudgeServices. A large service lists only some of its unsettled slots. */
   readonly slots: readonly SlotProgress[];
+  /** Only in JudgeServices. Unset if there are none. */
+  readonly transfers?: NodeTransfers;
+}
+
+/** The copies of a service's image that are under way, or have finished since the watched change. */
+export interface NodeTransfers {
+  /** At most one for each node. A large service lists only some, unfinished ones first. */
+  readonly items: readonly NodeTransfer[];
+}
+
+export interface NodeTransfer {
+  readonly nodeId: string;
+  readonly nodeName: string;
+  readonly image: string;
+  readonly transfer: ImageTransfer;
 }
 
 export interface ServiceWait {

@@ -632,6 +632,8 @@ export type {
 export type {
   JudgeServicesRequest,
   JudgeServicesResponse,
+  NodeTransfer,
+  NodeTransfers,
   ServiceFailure,
   ServiceState,
   ServiceWait,

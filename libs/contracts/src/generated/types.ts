@@ -103,7 +103,7 @@ export interface TaskStatus {
   readonly explanation?: PlacementExplanation;
   /**
    * During an image pull, the sum of downloaded and unpacked bytes, reported at most every 30 s. Unset before the first
-   * byte and after the pull.
+   * byte and after the pull. During a `transfer`, its `done_bytes`.
    */
   readonly pulledBytes?: number;
   /** A part of the spec that is not in effect on the node, although the task runs. */
@@ -117,6 +117,11 @@ export interface TaskStatus {
   readonly causedByNode?: boolean;
   /** Unset if the task has never had a route, or its node does not probe ports. */
   readonly routePorts?: RoutePorts;
+  /**
+   * The copy of the task's image from another node, reported at its start, at its end, and at most every 2 s in
+   * between. A finished one stays. Unset for a pull, and for a copy of the whole image.
+   */
+  readonly transfer?: ImageTransfer;
 }
 
 /** Which ports of its service's routes a task has opened, as seen from outside its container. */
@@ -155,12 +160,14 @@ export interface PrepullStatus {
   readonly orderedAtMs: number;
   /** Whether the attempt has ended, with or without an error. */
   readonly done: boolean;
-  /** The sum of downloaded and unpacked bytes, reported at most every 30 s. */
+  /** The sum of downloaded and unpacked bytes, reported at most every 30 s. During a `transfer`, its `done_bytes`. */
   readonly pulledBytes: number;
   /** Why the image could not be pulled. Until `done`, the node tries again. Empty if nothing is wrong. */
   readonly error: string;
   /** Bytes that the node's other pulls received while this one waited for them. Unset if it has not waited. */
   readonly aheadBytes?: number;
+  /** See TaskStatus. */
+  readonly transfer?: ImageTransfer;
 }
 
 /** Includes the published ports that the engine chose. */

@@ -25,7 +25,7 @@ export function hasPrepullStage(status: UpdateStatus | undefined): boolean {
 
 /**
  * What a node is to pull for the service's update, given the service's tasks on it. An update that waits for pulls asks
- * every node of an old task. Any other asks those that may get a new task; without `prefetcher`, the node, it asks none.
+ * every node of an old task. Any other asks only a node that is given as `prefetcher`, and may get a new task.
  */
 export function prepullOrderOf(service: Service, tasks: readonly Task[], prefetcher?: Node): PrepullOrder | undefined {
   const status = service.updateStatus;

@@ -9,7 +9,7 @@ export {
 } from './image-collection.ts';
 export { retryDelayMs } from './retry-delay.ts';
 export type { StepOutcome, TaskInProgress } from './task-progress.ts';
-export { acceptTask, advance, beginStep, noteProgress, notePull } from './task-progress.ts';
+export { acceptTask, advance, beginStep, noteProgress, notePull, noteTransfer } from './task-progress.ts';
 export type { TaskStep } from './task-step.ts';
 export { mustStop, nextStep } from './task-step.ts';
 export { shouldGiveUp } from './give-up.ts';

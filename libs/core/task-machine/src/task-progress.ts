@@ -1,6 +1,6 @@
 import { assert, assertNever } from '@skep/base';
-import type { ContainerStatus, PortConfig, TaskState, TaskStatus } from '@skep/contracts';
-import { canAdvance, compareTaskStates, isTerminal } from '@skep/objects';
+import type { ContainerStatus, ImageTransfer, PortConfig, TaskState, TaskStatus } from '@skep/contracts';
+import { canAdvance, compareTaskStates, describeTransfer, isTerminal, isTransferred } from '@skep/objects';
 import { type ContainerFacts, phaseOf } from './container-facts.ts';
 import { hasBegunToStart, mustStop, type TaskStep } from './task-step.ts';
 
@@ -57,6 +57,11 @@ export function notePull(status: TaskStatus, image: string, pulledBytes: number)
   if (pulledBytes <= (status.pulledBytes ?? 0)) return status;
   const message = `pulling image ${image}: ${Math.ceil(pulledBytes / MEBIBYTE)} MiB so far`;
   return { ...noteProgress(status, message), pulledBytes };
+}
+
+/** As `notePull`, of a copy from another node. Only a finished one outlasts what follows it. */
+export function noteTransfer(status: TaskStatus, image: string, transfer: ImageTransfer): TaskStatus {
+  return { ...noteProgress(status, describeTransfer(image, transfer)), pulledBytes: transfer.doneBytes, transfer };
 }
 
 /**
@@ -213,6 +218,7 @@ export function moveTo(status: TaskStatus, move: Move): TaskStatus {
     ...(hostPorts === undefined ? {} : { hostPorts }),
     ...(status.warning === undefined ? {} : { warning: status.warning }),
     ...(status.prepull === undefined ? {} : { prepull: status.prepull }),
+    ...(status.transfer !== undefined && isTransferred(status.transfer) ? { transfer: status.transfer } : {}),
     ...(status.routePorts === undefined ? {} : { routePorts: status.routePorts }),
     ...(move.causedByNode === true ? { causedByNode: true } : {}),
   };

@@ -125,6 +125,7 @@ function changesStatus(task: Task, status: TaskStatus): boolean {
   return (
     changesOwnStatus(task.status, status) ||
     !deepEqual(task.status.prepull, status.prepull) ||
+    !deepEqual(task.status.transfer, status.transfer) ||
     !deepEqual(task.status.routePorts, status.routePorts)
   );
 }

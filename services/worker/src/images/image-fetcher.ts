@@ -3,6 +3,7 @@ import type { FetchImageRequest, ImageCopiesMethods, PoolImage } from '@skep/con
 import { listedImageName } from '@skep/objects';
 import { EngineError, type RpcClient, RpcError } from '@skep/ports';
 import type { ImageRecord } from './image-record.ts';
+import type { OnReceived } from './pull-traffic.ts';
 
 const LOCAL_IDS_MAX = 1_000;
 
@@ -64,15 +65,15 @@ export class ImageFetcher {
   async fetch(
     request: FetchImageRequest & { readonly image: string },
     signal: AbortSignal,
-    onProgress: (copiedBytes: number) => void,
+    onProgress: OnReceived,
   ): Promise<ImageCopy | undefined> {
     const failure = (reason: string): string => `cannot copy image "${request.image}": ${reason}`;
     if (this.managerAddress === undefined) throw new EngineError('failed', failure('no manager answers'), 'temporary');
     const connection = this.dependencies.connect(this.managerAddress);
     try {
       let unnamedId: string | undefined;
-      for await (const { copiedBytes, imageId } of connection.client.fetchImage(request, { signal })) {
-        if (imageId === undefined) onProgress(copiedBytes);
+      for await (const { copiedBytes, imageId, transfer } of connection.client.fetchImage(request, { signal })) {
+        if (imageId === undefined) onProgress(transfer?.doneBytes ?? copiedBytes, transfer);
         else unnamedId = imageId;
       }
       if (request.pinnedId !== undefined && unnamedId !== undefined) this.localIds.set(request.pinnedId, unnamedId);

@@ -1,10 +1,10 @@
-import { type ContainerEngine, EngineError, type PullProgress } from '@skep/ports';
+import { type ContainerEngine, EngineError } from '@skep/ports';
 import type { Permits } from '@skep/adapter-system';
 import type { Task } from '@skep/contracts';
 import { keepNameOf } from '@skep/objects';
 import type { ImageCopy, ImageFetcher } from '../images/image-fetcher.ts';
 import type { ImageRecord } from '../images/image-record.ts';
-import type { OnPull, PullTraffic } from '../images/pull-traffic.ts';
+import type { OnPull, OnReceived, PullTraffic } from '../images/pull-traffic.ts';
 
 /** Attempts at one pull, with growing waits: about half a minute in all. Another node may then have more luck. */
 export const PULL_ATTEMPTS_MAX = 6;
@@ -65,7 +65,7 @@ export async function prepareImage(
     if (meant === undefined || fetcher?.isCurrent(meant, id) === true) return true;
     return id === (await engine.findImage(keepNameOf(meant.imageId), signal));
   };
-  const obtain = async (onProgress: PullProgress): Promise<string> => {
+  const obtain = async (onProgress: OnReceived): Promise<string> => {
     // Another task may have pulled it while this one waited its turn.
     if (await isHere()) return image;
     const meant = fetcher?.meaningOf(image);
@@ -95,9 +95,9 @@ async function preparePinned(
   const find = async (): Promise<string | undefined> =>
     (await engine.findImage(fetcher?.localIdOf(imageId) ?? imageId, signal)) ??
     engine.findImage(keepNameOf(imageId), signal);
-  const fetch = async (onProgress: PullProgress): Promise<string | undefined> =>
+  const fetch = async (onProgress: OnReceived): Promise<string | undefined> =>
     (await fetcher?.fetch({ taskId, image, pinnedId: imageId }, signal, onProgress))?.unnamedId;
-  const obtain = async (onProgress: PullProgress): Promise<string | undefined> => (await find()) ?? fetch(onProgress);
+  const obtain = async (onProgress: OnReceived): Promise<string | undefined> => (await find()) ?? fetch(onProgress);
   const localId =
     (await find()) ??
     (await parts.traffic.follow(onPull, (onProgress) => parts.pulls.hold(signal, () => obtain(onProgress))));
@@ -119,7 +119,7 @@ async function obtainImage(
   parts: ImageDependencies,
   need: ImageNeed,
   signal: AbortSignal,
-  onPull: PullProgress,
+  onPull: OnReceived,
 ): Promise<ImageOrigin> {
   const { taskId, image } = need;
   const meant = parts.fetcher?.meaningOf(image);
@@ -143,7 +143,7 @@ async function pullImage(
   parts: ImageDependencies,
   need: ImageNeed,
   signal: AbortSignal,
-  onPull: PullProgress,
+  onPull: OnReceived,
 ): Promise<void> {
   const registryAuth = parts.registryAuthOf(need);
   try {

@@ -69,11 +69,12 @@ export class Prepuller {
     // Only the first is reported, because each report counts as progress.
     const onFirstFailure = (error: string): void =>
       this.report(prepull, { ...status, error: error.slice(0, ERROR_LENGTH_MAX) });
-    const error = await this.pull(prepull, signal, onFirstFailure, (pulledBytes, aheadBytes) => {
+    const error = await this.pull(prepull, signal, onFirstFailure, (pulledBytes, aheadBytes, transfer) => {
       const hasMoved = aheadBytes > 0 || pulledBytes > status.pulledBytes;
-      if (!hasMoved || clock.monotonicMs() < reportedAtMs + PULL_NEWS_PERIOD_MS) return;
+      if (transfer === undefined && (!hasMoved || clock.monotonicMs() < reportedAtMs + PULL_NEWS_PERIOD_MS)) return;
       reportedAtMs = clock.monotonicMs();
-      status = aheadBytes > 0 ? { ...status, aheadBytes } : { ...status, pulledBytes };
+      const { transfer: _, ...rest } = status;
+      status = aheadBytes > 0 ? { ...status, aheadBytes } : { ...rest, pulledBytes, ...(transfer && { transfer }) };
       this.report(prepull, status);
     });
     if (signal.aborted) return;

@@ -2,6 +2,7 @@ import type { NodeDirectives } from '@skep/contracts';
 import { type ContainerEngine, EngineError } from '@skep/ports';
 import { afterEach, describe, expect, it } from 'vitest';
 import { endWorlds, task, World } from '../../testing/executor-world.ts';
+import { ImageFetcher } from '../images/image-fetcher.ts';
 
 afterEach(endWorlds);
 
@@ -228,5 +229,46 @@ describe("an order to pull a service's next image", () => {
       true,
       { orderedAtMs: 5, done: false, pulledBytes: 700, error: '' },
     ]);
+  });
+});
+
+describe('a copy by layers', () => {
+  const FINISHED = { doneBytes: 9, totalBytes: 9, presentBytes: 400 };
+
+  /** The manager reports once a second, and the copy stands still at 4 bytes for a while. */
+  async function aCopyingNode() {
+    const world = await World.create();
+    const fetchImage = async function* () {
+      for (const doneBytes of [0, 1, 2, 3, 4, 4, 4, 4, 8, 9]) {
+        yield { copiedBytes: 0, transfer: { ...FINISHED, doneBytes } };
+        await world.clock.sleep(1_000, new AbortController().signal);
+      }
+      world.engine.images.add('own:1');
+    };
+    const record = { poolImages: [{ name: 'own:1', imageId: 'id', inRegistry: false }] };
+    world.fetcher = new ImageFetcher({ record, connect: () => ({ client: { fetchImage }, close: () => undefined }) });
+    world.fetcher.followLeader('manager:2377');
+    await world.restart();
+    const finish = async () => {
+      for (let second = 0; second < 10; second += 1) await world.clock.advance(1_000);
+      return world.executor.runningTasks().map(({ task }) => task.status);
+    };
+    return { world, finish };
+  }
+
+  it('is reported at its start, at its end, and every other second while it moves', async () => {
+    const { world, finish } = await aCopyingNode();
+    await world.assign(task('t1', {}, { image: 'own:1' }));
+    expect(await finish()).toMatchObject([{ transfer: FINISHED }]);
+    expect(world.pulled).toEqual([0, 2, 4, 8, 9]);
+  });
+
+  it('is reported for an order to pull', async () => {
+    const { world, finish } = await aCopyingNode();
+    await world.assign(task('t1'));
+    const items = [{ taskId: 't1', serviceId: 'service1', image: 'own:1', orderedAtMs: 5 }];
+    world.executor.takeDirectives({ ...aDirective(), prepulls: { items } });
+    await world.clock.settle();
+    expect(await finish()).toMatchObject([{ prepull: { done: true, transfer: FINISHED } }]);
   });
 });

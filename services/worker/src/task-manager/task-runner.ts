@@ -1,5 +1,5 @@
 import { AssertionError, messageOf } from '@skep/base';
-import type { PrepullStatus, RoutePorts, Task, TaskState, TaskStatus } from '@skep/contracts';
+import type { ImageTransfer, PrepullStatus, RoutePorts, Task, TaskState, TaskStatus } from '@skep/contracts';
 import { canRaiseDesired, compareTaskStates, isTerminal, resolveStopGracePeriodMs, TemplateError } from '@skep/objects';
 import { type ContainerInspection, EngineError, type Logger } from '@skep/ports';
 import {
@@ -12,6 +12,7 @@ import {
   nextStep,
   noteProgress,
   notePull,
+  noteTransfer,
   phaseOf,
   retryDelayMs,
   shouldGiveUp,
@@ -218,10 +219,11 @@ export class TaskRunner {
   }
 
   /** Tells managers that a pull has begun, and how far it has come. */
-  private notePull(pulledBytes: number, aheadBytes: number): void {
+  private notePull(pulledBytes: number, aheadBytes: number, transfer?: ImageTransfer): void {
     const { image } = this.assigned.spec.container;
     const nowMs = this.parts.clock.monotonicMs();
-    if (pulledBytes + aheadBytes === 0) this.setStatus(noteProgress(this.current, `pulling image ${image}`));
+    if (transfer !== undefined) this.setStatus(noteTransfer(this.current, image, transfer));
+    else if (pulledBytes + aheadBytes === 0) this.setStatus(noteProgress(this.current, `pulling image ${image}`));
     else if (nowMs < this.pullToldAtMs + PULL_NEWS_PERIOD_MS || this.current.state !== 'preparing') return;
     else if (aheadBytes > 0) this.setStatus(noteQueuedPull(this.current, image, aheadBytes));
     else this.setStatus(notePull(this.current, image, pulledBytes));
@@ -321,7 +323,7 @@ export class TaskRunner {
       case 'prepare': {
         const { image: name, imageId } = assigned.spec.container;
         const need = { image: name, imageId, taskId: assigned.id, serviceId: assigned.serviceId };
-        const image = await prepareImage(parts, need, signals.step, (...bytes) => this.notePull(...bytes));
+        const image = await prepareImage(parts, need, signals.step, (...news) => this.notePull(...news));
         const warning = await findWarning(parts, assigned, signals.step);
         if (warning !== '' && this.failures === 0) parts.logger.warn('task-warning', { taskId: this.taskId, warning });
         const id = await createContainer(parts, withImage(assigned, image), signals);

@@ -37,6 +37,8 @@ export interface Census {
   readonly unsettled: readonly SlotStanding[];
   readonly withExits: readonly SlotStanding[];
   readonly warnings: readonly string[];
+  /** The tasks that report on a copy of their own image, or of the next one. */
+  readonly withTransfers: readonly Task[];
   /** When the youngest settled task began to serve. */
   readonly settledAtMs: number;
   readonly progressAtMs: number;
@@ -112,6 +114,7 @@ function takeCensus(rules: SlotRules, run: JobRun | undefined): Census {
     unsettled: recordedCount === desiredCount ? [] : slots.filter(({ isSettled }) => !isSettled),
     withExits: slots.filter(({ exits, isCompleted }) => exits.length > 0 && !isCompleted),
     warnings: [...warnings],
+    withTransfers: tasks.filter(({ status }) => (status.transfer ?? status.prepull?.transfer) !== undefined),
     settledAtMs: latest(slots, ({ current, isSettled }) =>
       isSettled && current ? servingSinceMs(current) : -Infinity,
     ),

@@ -22,6 +22,7 @@ import { isUp } from '../task-condition.ts';
 import { type Census, censusOf, latest, SLOTS_LISTED_MAX } from './census.ts';
 import { type Failure, findFailure, findSuspect, isUnstable, lastExitOf, RECENT_MS } from './find-failure.ts';
 import { describeExit, findWait, isUpdating, neededPins, stoppedUntilMs } from './find-wait.ts';
+import { listTransfers } from './node-transfers.ts';
 import { listSlots } from './slot-progress.ts';
 
 /** The least time that a changed service must stay settled, however short its monitor period is. */
@@ -107,6 +108,7 @@ function judge(trial: Trial, service: Service, change: WatchedChange): Judgement
   const lastExit = lastExitOf(census);
   const outageSinceAtMs =
     rules.mustComplete || counts.completedCount >= counts.desiredCount ? undefined : census.servedUntilMs;
+  const transfers = listTransfers(census, sinceMs, trial.slotsMax);
   const state: ServiceState = {
     serviceId: service.id,
     ...ruling,
@@ -118,6 +120,7 @@ function judge(trial: Trial, service: Service, change: WatchedChange): Judgement
     ...(suspect && { suspectTaskId: suspect.id }),
     warnings: census.warnings,
     slots: listSlots(census, trial.slotsMax),
+    ...(transfers.length > 0 && { transfers: { items: transfers } }),
   };
   return { state, progressAtMs };
 }

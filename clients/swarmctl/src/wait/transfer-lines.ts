@@ -1,0 +1,35 @@
+import type { NodeTransfer } from '@skep/contracts';
+import { describeTransfer, isTransferred } from '@skep/objects';
+
+/** Where lines cannot change in place, a transfer gets one for each of this many equal parts. */
+const STEP_COUNT = 10;
+
+/** Turns the transfers of images into lines. Services with the same image share a node's transfer, and its lines. */
+export class TransferLines {
+  private readonly isTty: boolean;
+  /** By node and image: the last step that was printed. */
+  private readonly steps = new Map<string, number>();
+
+  constructor(isTty: boolean) {
+    this.isTty = isTty;
+  }
+
+  /** `notes` are new and stay. `moving` are for a terminal, and replace those of the last call. */
+  take(transfers: readonly NodeTransfer[]): { readonly notes: readonly string[]; readonly moving: readonly string[] } {
+    const notes: string[] = [];
+    const moving: string[] = [];
+    for (const { nodeId, nodeName, image, transfer } of transfers) {
+      const key = `${nodeId} ${image}`;
+      const line = `node ${nodeName}: ${describeTransfer(image, transfer)}`;
+      const step = isTransferred(transfer)
+        ? STEP_COUNT
+        : Math.floor((STEP_COUNT * transfer.doneBytes) / transfer.totalBytes);
+      if (this.isTty && step < STEP_COUNT) moving.push(line);
+      else if (step > (this.steps.get(key) ?? -1)) {
+        this.steps.set(key, step);
+        notes.push(line);
+      }
+    }
+    return { notes, moving };
+  }
+}
