@@ -19,8 +19,8 @@ export interface ImageCopierDependencies extends RelayDependencies {
 
 export interface CopyOptions {
   readonly signal: AbortSignal;
-  /** Such copies leave one permit to admins and tasks. */
-  readonly isForNonAdmin?: boolean;
+  /** For prefetches, and users who are not admins. Such copies leave one permit to the others. */
+  readonly isLowPriority?: boolean;
   readonly onProgress?: ((progress: CopyProgress) => void) | undefined;
 }
 
@@ -28,6 +28,8 @@ interface SharedCopy {
   readonly result: Promise<string>;
   readonly stop: AbortController;
   readonly waiters: Set<CopyOptions>;
+  /** Aborted once a caller with normal priority waits for the copy. */
+  readonly promoted: AbortController;
   progress?: CopyProgress;
 }
 
@@ -35,7 +37,7 @@ interface SharedCopy {
 export class ImageCopier {
   private readonly dependencies: ImageCopierDependencies;
   private readonly permits = new Permits(COPIES_AT_A_TIME);
-  private readonly nonAdminPermits = new Permits(COPIES_AT_A_TIME - 1);
+  private readonly lowPriorityPermits = new Permits(COPIES_AT_A_TIME - 1);
   private readonly copies = new Map<string, SharedCopy>();
   /** One entry for each copy that a node is sending. */
   private readonly senders: NodeEngine[] = [];
@@ -55,6 +57,7 @@ export class ImageCopier {
     const waiter = { ...options };
     this.copies.set(key, shared);
     shared.waiters.add(waiter);
+    if (options.isLowPriority !== true) shared.promoted.abort();
     if (shared.progress !== undefined) waiter.onProgress?.(shared.progress);
     const abandoned = once(options.signal, 'abort', { signal: shared.stop.signal }).then(() => {
       throw new DockerError(503, `the copy of image ${shortId(imageId)} to node ${target.name} was cancelled`);
@@ -70,17 +73,23 @@ export class ImageCopier {
     }
   }
 
-  private start(imageId: string, target: NodeEngine, { isForNonAdmin }: CopyOptions): SharedCopy {
-    const stop = new AbortController();
+  private start(imageId: string, target: NodeEngine, { isLowPriority }: CopyOptions): SharedCopy {
+    const [stop, promoted] = [new AbortController(), new AbortController()];
     const waiters = new Set<CopyOptions>();
     const onProgress = (progress: CopyProgress): void => {
       shared.progress = progress;
       for (const waiter of waiters) waiter.onProgress?.(progress);
     };
     const options = { signal: stop.signal, onProgress };
-    const run = (): Promise<string> => this.permits.hold(stop.signal, () => this.copyFromAny(imageId, target, options));
-    const result = isForNonAdmin === true ? this.nonAdminPermits.hold(stop.signal, run) : run();
-    const shared: SharedCopy = { stop, waiters, result };
+    let copying: Promise<string> | undefined;
+    const run = (): Promise<string> =>
+      (copying ??= this.permits.hold(stop.signal, () => this.copyFromAny(imageId, target, options)));
+    // A promotion ends the wait for the first permit.
+    const result =
+      isLowPriority === true
+        ? this.lowPriorityPermits.hold(AbortSignal.any([stop.signal, promoted.signal]), run).catch(run)
+        : run();
+    const shared: SharedCopy = { stop, waiters, promoted, result };
     return shared;
   }
 

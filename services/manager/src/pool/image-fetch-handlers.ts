@@ -1,6 +1,6 @@
-import type { ImageCopiesMethods, Service, Task } from '@skep/contracts';
+import type { ContainerSpec, ImageCopiesMethods, Service, Task } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api';
-import { isTransferred } from '@skep/objects';
+import { isPrefetching, isTransferred } from '@skep/objects';
 import { type CallContext, type Clock, RpcError, type RpcHandlers } from '@skep/ports';
 import type { EnginePool } from './engine-pool.ts';
 import { computePrecedents } from './image-precedents.ts';
@@ -29,10 +29,11 @@ export function imageFetchHandlers(dependencies: ImageFetchDependencies): RpcHan
         throw new RpcError('permission-denied', `Task ${taskId} is not assigned to this node.`);
       }
       const image = requested ?? task.spec.container.image;
-      const isUsed = [task.spec.container, serviceOf(task.serviceId)?.spec.task.container].some(
-        (used) => used?.image === image && (pinnedId === undefined || pinnedId === used.imageId),
-      );
-      if (!isUsed) {
+      const service = serviceOf(task.serviceId);
+      const isUsedBy = (container: ContainerSpec | undefined): boolean =>
+        container?.image === image && (pinnedId === undefined || pinnedId === container.imageId);
+      const isOwn = isUsedBy(task.spec.container);
+      if (!isOwn && !isUsedBy(service?.spec.task.container)) {
         throw new RpcError('permission-denied', `Neither task ${taskId} nor its service uses image ${image}.`);
       }
       let dueAtMs = 0;
@@ -45,7 +46,8 @@ export function imageFetchHandlers(dependencies: ImageFetchDependencies): RpcHan
       };
       try {
         const engine = pool.engine(task.nodeId);
-        const options = { signal, onProgress, isForTask: true };
+        const isLowPriority = !isOwn && isPrefetching(service?.updateStatus);
+        const options = { signal, onProgress, isForTask: true, isLowPriority };
         if (pinnedId !== undefined) {
           const imageId = await images.copyPinned(engine, image, pinnedId, options);
           if (imageId !== undefined) return await out.write({ copiedBytes: 0, imageId });

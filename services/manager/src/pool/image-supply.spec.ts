@@ -242,3 +242,36 @@ it('fails a whole copy that the engine lists but cannot unpack, and removes it',
   await expect(ensure()).rejects.toThrow('no space left on device');
   expect(journal).toEqual(['get on 0', 'loaded whole', `${encodeURIComponent(ID)} on 1`]);
 });
+
+it('leaves a permit to tasks while prefetches stall, also for a copy that a prefetch has queued', async () => {
+  let sentCount = 0;
+  const save = (out: ServerResponse) => ((sentCount += 1) > 3 ? whole(out) : out.write('stalls'));
+  const { pool, images, journal } = await poolOf({ save }, {}, {}, {}, {}, {});
+  const ended = new AbortController();
+  onTestFinished(() => ended.abort());
+  const copy = (nodeId: string, isLowPriority: boolean) =>
+    images.copyPinned(pool.engine(nodeId), 'app', ID, { signal: ended.signal, isLowPriority });
+  for (const nodeId of '12345') copy(nodeId, true).catch(() => undefined);
+  await vi.waitFor(() => expect(sentCount).toBe(3));
+  expect(await copy('5', false)).toBe(ID);
+  expect(journal).toEqual([...Array(4).fill('get on 0'), 'loaded whole']);
+});
+
+it("tells a node of a transfer's start and end at once, and of the rest once a second", async () => {
+  const task = aTask({ nodeId: '0' });
+  const { clock, pool } = await poolOf({});
+  const ensure = async (_engine, _image, { onProgress }) => {
+    for (const doneBytes of [0, 1, 2, 3, 4]) {
+      onProgress({ copiedBytes: doneBytes, transfer: { doneBytes, totalBytes: 4, presentBytes: 0 } });
+      await clock.advance(0);
+      await clock.advance(400);
+    }
+    return true;
+  };
+  const parts = { pool, clock, images: { ensure }, taskOf: async () => task, serviceOf: () => undefined };
+  const reported: number[] = [];
+  const caller = { kind: 'certificate', nodeId: '0', role: 'worker', clusterId: '' } as const;
+  const out = { write: async ({ transfer }) => void reported.push(transfer.doneBytes) };
+  await imageFetchHandlers(parts).fetchImage({ taskId: task.id }, aCall({ caller }), out);
+  expect(reported).toEqual([0, 3, 4]);
+});

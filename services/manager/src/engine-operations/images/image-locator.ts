@@ -36,7 +36,7 @@ export function locateImage({ cluster }: OperationCall, scan: ImageScan, referen
  * if necessary. False when no node has the image. Throws DockerError when it exists and cannot be had.
  */
 export function ensureImage(call: OperationCall, engine: NodeEngine, reference: string): Promise<boolean> {
-  const options = { signal: call.signal, isForNonAdmin: !hasRole(call.principal, 'admin') };
+  const options = { signal: call.signal, isLowPriority: !hasRole(call.principal, 'admin') };
   return call.cluster.images.ensure(engine, reference, options);
 }
 
