@@ -92,7 +92,12 @@ async function transfer(from: LabHost, to: LabHost, reference: string, options =
   }
   const wire = Duplex.from({ readable: Readable.from(carried(), { objectMode: false }), writable: source });
   const onFallback = (problem: string) => result.fallbacks.push(problem);
-  const local = { socketPath: from.dockerSocket, directory: stagingOf(from), mayCreateContainer: false };
+  const local = {
+    socketPath: from.dockerSocket,
+    directory: stagingOf(from),
+    mayCreateContainer: false,
+    compressionLevel: 1,
+  };
   const ends = [sendImage(sender, { ...local, reference, onFallback, ...sending }), receiver.receive(recipient, NEVER)];
   const settled = Promise.allSettled(ends);
   try {
@@ -200,7 +205,7 @@ describe.each(KINDS)('into %s', (kind) => {
     const { source, target, name } = await twoLayers();
     let isDamaged = false;
     const onWire = (chunk: Buffer, count: number) => {
-      if (isDamaged || count < 6 * MB || chunk.length < MB) return;
+      if (isDamaged || count < 6 * MB || chunk.length < 2000) return;
       chunk.fill(0, 1000, 1010);
       isDamaged = true;
     };

@@ -1,3 +1,4 @@
+export { noteMoved } from './buffer-garbage.ts';
 export { ByteStream, NO_BYTES, splice } from './byte-stream.ts';
 export { type ChannelState, RpcChannel, type RpcChannelOptions } from './channel.ts';
 export { decode, digestOf, encode } from './codec.ts';

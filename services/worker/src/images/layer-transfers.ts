@@ -1,5 +1,6 @@
 import { type Duplex, duplexPair } from 'node:stream';
 import { ImageReceiver, sendImage, StagingArea } from '@skep/adapter-docker/transfer';
+import { noteMoved } from '@skep/adapter-grpc';
 import { messageOf } from '@skep/base';
 import type { TransferEnd } from '@skep/contracts';
 import type { Clock, Logger, Runnable } from '@skep/ports';
@@ -25,7 +26,7 @@ export class LayerTransfers implements Runnable {
   constructor(dependencies: LayerTransfersDependencies) {
     this.dependencies = dependencies;
     this.staging = new StagingArea(dependencies.directory);
-    this.receiver = new ImageReceiver({ ...dependencies, staging: this.staging });
+    this.receiver = new ImageReceiver({ ...dependencies, staging: this.staging, noteMoved });
   }
 
   async run(signal: AbortSignal): Promise<void> {
@@ -53,7 +54,8 @@ export class LayerTransfers implements Runnable {
   private send(stream: Duplex, imageId: string): Promise<string> {
     const { socketPath, directory, logger } = this.dependencies;
     const onFallback = (problem: string): void => logger.warn('image-read-whole', { imageId, problem });
-    return sendImage(stream, { socketPath, directory, reference: imageId, mayCreateContainer: false, onFallback });
+    const source = { socketPath, directory, reference: imageId, mayCreateContainer: false };
+    return sendImage(stream, { ...source, compressionLevel: 1, noteMoved, onFallback });
   }
 
   private sweep(): Promise<void> {

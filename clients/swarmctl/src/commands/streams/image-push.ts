@@ -2,6 +2,7 @@ import { tmpdir } from 'node:os';
 import { addAbortSignal } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { readLoadOutput, sendImage, TransferError } from '@skep/adapter-docker/transfer';
+import { noteMoved } from '@skep/adapter-grpc';
 import type { ImageTransfer, Node } from '@skep/contracts';
 import { describeTransfer, hostnameOf, isTransferred } from '@skep/objects';
 import { CliError, failedWith } from '../../cli/cli-error.ts';
@@ -50,8 +51,8 @@ async function pushLayers(push: ImagePush, name: string, interrupted: AbortSigna
   const onFallback = (problem: string): void =>
     line.note(`Reading all of ${name}, because single layers cannot be read: ${problem}`);
   try {
-    const options = { socketPath, reference: name, directory: tmpdir(), mayCreateContainer: true };
-    return await sendImage(addAbortSignal(interrupted, stream), { ...options, onProgress, onFallback });
+    const options = { socketPath, reference: name, directory: tmpdir(), mayCreateContainer: true, compressionLevel: 3 };
+    return await sendImage(addAbortSignal(interrupted, stream), { ...options, noteMoved, onProgress, onFallback });
   } catch (cause) {
     if (!(cause instanceof TransferError)) throw cause;
     if (cause.lacksRoom) return sendWhole(cause.message);

@@ -1,9 +1,9 @@
 import { randomBytes } from 'node:crypto';
-import { duplexPair } from 'node:stream';
+import { Duplex, duplexPair } from 'node:stream';
 import { zstdCompressSync } from 'node:zlib';
 import { expect, it } from 'vitest';
 import { framed } from '../grpc-frames.ts';
-import { Channel, encode } from './channel.ts';
+import { Channel } from './channel.ts';
 
 function reading(bytes: Buffer) {
   const [near, far] = duplexPair();
@@ -12,13 +12,23 @@ function reading(bytes: Buffer) {
   return new Channel(near);
 }
 
-it('compresses only where that pays', async () => {
-  const [text, noise] = [Buffer.alloc(5000, 'line\n'), randomBytes(5000)];
-  const frames = [await encode({ data: text }), await encode({ data: noise }), await encode({ data: text }, false)];
-  expect(frames.map(({ length }) => (length < 100 ? 'small' : length))).toEqual(['small', 5005, 5005]);
+it('compresses where that pays, and costs a few bytes where it does not', async () => {
+  const [text, noise] = [Buffer.alloc(2_000_000, 'line\n'), randomBytes(5000)];
+  const frames: Buffer[] = [];
+  const writer = new Channel(
+    new Duplex({ read() {}, write: (frame, _encoding, done) => done(void frames.push(frame)) }),
+  );
+  await writer.write({ data: text });
+  await writer.write({ data: noise });
+  await writer.write({ data: text.subarray(0, 5000) }, false);
+  expect(frames.map(({ length }) => (length < 1000 ? 'small' : length))).toEqual(['small', 5008, 5005]);
   const channel = reading(Buffer.concat(frames));
-  for (const data of [text, noise, text]) expect(await channel.read()).toEqual({ data });
+  for (const data of [text, noise, text.subarray(0, 5000)]) expect(data.equals((await channel.read()).data)).toBe(true);
   await expect(channel.read()).rejects.toThrow('the connection was lost');
+});
+
+it('refuses what is not zstd', async () => {
+  await expect(reading(framed(Buffer.from('plain text'), 3)).read()).rejects.toThrow('Unknown frame descriptor');
 });
 
 it('refuses a message past the limit, before it has arrived or is unpacked', async () => {

@@ -9,10 +9,9 @@
 //                                      ◄──  want again, for a layer that was damaged or has been pruned
 //                                      ◄──  loadedId or failure
 //
-// Each message is a gRPC frame, with flags of its own.
-import type { Duplex } from 'node:stream';
-import { promisify } from 'node:util';
-import { constants, zstdCompress, zstdDecompress } from 'node:zlib';
+// Each message is a gRPC frame, with flags of its own. The compressed ones of a direction form one zstd stream.
+import type { Duplex, Transform } from 'node:stream';
+import { constants, createZstdCompress, createZstdDecompress } from 'node:zlib';
 import type { ImageTransfer } from '@skep/contracts';
 import { framed, readFrames } from '../grpc-frames.ts';
 import type { ImageOffer } from './image-offer.ts';
@@ -21,16 +20,15 @@ import { TransferError } from './transfer-error.ts';
 /** The body is a piece of a layer, and not JSON. */
 const FLAG_DATA = 1;
 const FLAG_ZSTD = 2;
-export const PIECE_BYTES = 1024 * 1024;
+export const PIECE_BYTES = 512 * 1024;
 /** Before and after decompression. The offer is the largest message. */
 const MESSAGE_BYTES_MAX = 8 * 1024 * 1024;
 /** Below this, compression cannot save a packet. */
 const COMPRESSED_BYTES_MIN = 1024;
-const COMPRESSED_RATIO_MAX = 0.95;
-const ZSTD_LEVEL = 3;
-
-const compress = promisify(zstdCompress);
-const decompress = promisify(zstdDecompress);
+/** With zstd's own value for level 1, text would shrink much less than with gzip. */
+const ZSTD_MATCH_BYTES_MIN = 5;
+/** 8 MiB, which limits the memory that the other end can make this one use. */
+const ZSTD_WINDOW_LOG_MAX = 23;
 
 export interface Message {
   readonly offer?: ImageOffer;
@@ -51,9 +49,15 @@ export class Channel {
   private readonly stream: Duplex;
   private readonly frames: ReturnType<typeof readFrames>;
   private readonly closed: AbortSignal;
+  private readonly level: number;
+  /** One of each for all messages: V8 frees such an object, and its buffers, only in a full collection. */
+  private compressor: Transform | undefined;
+  private decompressor: Transform | undefined;
 
-  constructor(stream: Duplex) {
+  /** `level` is zstd's. */
+  constructor(stream: Duplex, level = 1) {
     const closed = new AbortController();
+    this.level = level;
     this.stream = stream.on('error', () => undefined).once('close', () => closed.abort(connectionLost()));
     this.frames = readFrames(stream.iterator({ destroyOnReturn: false }), MESSAGE_BYTES_MAX);
     this.closed = closed.signal;
@@ -71,8 +75,7 @@ export class Channel {
     });
     if (next.done === true) throw connectionLost();
     const { flags, body } = next.value;
-    const options = { chunkSize: PIECE_BYTES + 1, maxOutputLength: MESSAGE_BYTES_MAX };
-    const bytes = flags & FLAG_ZSTD ? await decompress(body, options) : body;
+    const bytes = flags & FLAG_ZSTD ? await passThrough((this.decompressor ??= createDecompressor()), body) : body;
     if (flags & FLAG_DATA) return { data: bytes };
     const message = { ...(JSON.parse(bytes.toString()) as Omit<Message, 'data'>) };
     const { failure } = message;
@@ -80,13 +83,13 @@ export class Channel {
     return message;
   }
 
-  /** With back-pressure. */
-  async write(message: Message): Promise<void> {
-    await this.writeFrame(await encode(message));
-  }
-
-  /** Resolves when the connection has taken the frame. */
-  writeFrame(frame: Buffer): Promise<void> {
+  /** One call at a time. Resolves when the connection has taken the message. zstd passes on what it cannot shrink. */
+  async write(message: Message, mayCompress = true): Promise<void> {
+    const [body, flags] = message.data === undefined ? [jsonOf(message), 0] : [message.data, FLAG_DATA];
+    const frame =
+      mayCompress && body.length >= COMPRESSED_BYTES_MIN
+        ? framed(await passThrough((this.compressor ??= createCompressor(this.level)), body), flags | FLAG_ZSTD)
+        : framed(body, flags);
     return new Promise((resolve, reject) => {
       const onClose = (): void => reject(connectionLost());
       this.closed.addEventListener('abort', onClose);
@@ -114,13 +117,37 @@ export class Channel {
   }
 }
 
-/** The frame of a message, compressed if that pays. */
-export async function encode(message: Message, mayCompress = true): Promise<Buffer> {
-  const [body, flags] = message.data === undefined ? [jsonOf(message), 0] : [message.data, FLAG_DATA];
-  if (!mayCompress || body.length < COMPRESSED_BYTES_MIN) return framed(body, flags);
-  const params = { [constants.ZSTD_c_compressionLevel]: ZSTD_LEVEL };
-  const packed = await compress(body, { params, chunkSize: body.length + COMPRESSED_BYTES_MIN });
-  return packed.length > body.length * COMPRESSED_RATIO_MAX ? framed(body, flags) : framed(packed, flags | FLAG_ZSTD);
+function createCompressor(level: number): Transform {
+  const params = { [constants.ZSTD_c_compressionLevel]: level, [constants.ZSTD_c_minMatch]: ZSTD_MATCH_BYTES_MIN };
+  return createZstdCompress({ params, chunkSize: PIECE_BYTES, flush: constants.ZSTD_e_flush });
+}
+
+function createDecompressor(): Transform {
+  const params = { [constants.ZSTD_d_windowLogMax]: ZSTD_WINDOW_LOG_MAX };
+  return createZstdDecompress({ params, chunkSize: PIECE_BYTES });
+}
+
+/** What the stream gives for this input. */
+function passThrough(zstd: Transform, input: Uint8Array): Promise<Buffer> {
+  return new Promise((resolve, reject) => {
+    const chunks: Buffer[] = [];
+    let sizeBytes = 0;
+    const take = (): void => {
+      for (let chunk = zstd.read() as Buffer | null; chunk !== null; chunk = zstd.read() as Buffer | null) {
+        chunks.push(chunk);
+        sizeBytes += chunk.length;
+      }
+      if (sizeBytes > MESSAGE_BYTES_MAX)
+        zstd.destroy(new Error(`a message exceeds the limit of ${MESSAGE_BYTES_MAX} bytes`));
+    };
+    zstd.on('readable', take).on('error', reject);
+    zstd.write(input, (error) => {
+      take();
+      if (error || zstd.errored) return reject(error ?? (zstd.errored as Error));
+      zstd.off('readable', take).off('error', reject);
+      resolve(chunks.length === 1 ? (chunks[0] as Buffer) : Buffer.concat(chunks));
+    });
+  });
 }
 
 function jsonOf(message: Message): Buffer {

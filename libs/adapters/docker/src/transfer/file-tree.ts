@@ -1,49 +1,36 @@
 import { randomUUID } from 'node:crypto';
-import { lstat, mkdir, open, rm } from 'node:fs/promises';
+import { createReadStream } from 'node:fs';
+import { mkdir, open, rm } from 'node:fs/promises';
 import { join, posix } from 'node:path';
-import { buffer } from 'node:stream/consumers';
 import { Parser } from 'tar';
 import { PIECE_BYTES } from './channel.ts';
 import { appenderTo } from './disk-room.ts';
+import type { FileReader, Gap } from './file-reader.ts';
 
 /** Regular files, by their relative paths. */
 export interface FileTree {
-  /** Undefined if there is no such file. */
-  sizeOf(name: string): Promise<number | undefined>;
-  /** Fills `into` from the file. */
-  readInto(name: string, into: Buffer, position: number): Promise<void>;
+  /** One of the engine's own files. */
+  read(name: string): AsyncIterable<Buffer>;
+  /** Returns the piece, with its gaps filled from the files of a layer in this directory. */
+  fill(directory: string, piece: Buffer<ArrayBuffer>, gaps: readonly Gap[]): Promise<Buffer>;
   close(): Promise<void>;
 }
 
-/** The files below a directory. A layer's files are untrusted, so it follows no link, and opens no device or pipe. */
-export function directoryTree(root: string): FileTree {
-  const directories = new Map<string, Promise<boolean>>();
-  const isDirectory = (name: string): Promise<boolean> => {
-    if (name === '/') return Promise.resolve(true);
-    const check = async (): Promise<boolean> =>
-      (await isDirectory(posix.dirname(name))) && (await lstat(join(root, name))).isDirectory();
-    const result = directories.get(name) ?? check();
-    directories.set(name, result);
-    return result;
-  };
-  const sizeOf = async (name: string): Promise<number | undefined> => {
-    const path = absolute(name);
-    const stats = (await isDirectory(posix.dirname(path))) ? await lstat(join(root, path)) : undefined;
-    return stats?.isFile() === true ? stats.size : undefined;
-  };
+export interface ArchiveTree extends FileTree {
+  /** Undefined if there is no such file. */
+  sizeOf(name: string): number | undefined;
+}
+
+export function directoryTree(root: string, reader: FileReader): FileTree {
   return {
-    sizeOf,
-    readInto: async (name, into, position) => {
-      if (((await sizeOf(name)) ?? -1) < position + into.length) throw missing(name);
-      await using file = await open(join(root, absolute(name)));
-      if ((await file.read(into, 0, into.length, position)).bytesRead < into.length) throw missing(name);
-    },
+    read: (name) => createReadStream(join(root, name)),
+    fill: (directory, piece, gaps) => reader.fill(join(root, directory), piece, gaps),
     close: () => Promise.resolve(),
   };
 }
 
 /** The files of a tar archive. It is kept in a file without a name, which is gone when the process is. */
-export async function archiveTree(archive: AsyncIterable<Uint8Array>, directory: string): Promise<FileTree> {
+export async function archiveTree(archive: AsyncIterable<Uint8Array>, directory: string): Promise<ArchiveTree> {
   const path = join(directory, `skep-${randomUUID()}.part`);
   await mkdir(directory, { recursive: true, mode: 0o700 });
   const file = await open(path, 'ax+', 0o600);
@@ -69,29 +56,28 @@ export async function archiveTree(archive: AsyncIterable<Uint8Array>, directory:
     throw error;
   }
   const find = (name: string): ReturnType<typeof places.get> => places.get(links.get(absolute(name)) ?? absolute(name));
+  const readInto = async (piece: Buffer, { name, position, offset, length }: Gap): Promise<void> => {
+    const place = find(name);
+    if (place === undefined || place.size < position + length) throw missing(name);
+    if ((await file.read(piece, offset, length, place.offset + position)).bytesRead < length) throw missing(name);
+  };
   return {
-    sizeOf: (name) => Promise.resolve(find(name)?.size),
-    readInto: async (name, into, position) => {
-      const place = find(name);
-      if (place === undefined || place.size < position + into.length) throw missing(name);
-      if ((await file.read(into, 0, into.length, place.offset + position)).bytesRead < into.length) throw missing(name);
+    sizeOf: (name) => find(name)?.size,
+    async *read(name) {
+      const size = find(name)?.size;
+      if (size === undefined) throw missing(name);
+      for (let position = 0; position < size; position += PIECE_BYTES) {
+        const piece = Buffer.allocUnsafe(Math.min(PIECE_BYTES, size - position));
+        await readInto(piece, { name, position, offset: 0, length: piece.length });
+        yield piece;
+      }
+    },
+    async fill(layer, piece, gaps) {
+      await Promise.all(gaps.map((gap) => readInto(piece, { ...gap, name: `${layer}${absolute(gap.name)}` })));
+      return piece;
     },
     close: () => file.close(),
   };
-}
-
-export async function* readPieces(tree: FileTree, name: string): AsyncGenerator<Buffer> {
-  const size = await tree.sizeOf(name);
-  if (size === undefined) throw missing(name);
-  for (let position = 0; position < size; position += PIECE_BYTES) {
-    const piece = Buffer.allocUnsafe(Math.min(PIECE_BYTES, size - position));
-    await tree.readInto(name, piece, position);
-    yield piece;
-  }
-}
-
-export function readWhole(tree: FileTree, name: string): Promise<Buffer> {
-  return buffer(readPieces(tree, name));
 }
 
 /** Joins small chunks, because each piece costs a system call or a message. */

@@ -1,10 +1,12 @@
 // The ways to read one layer of an image. The Engine API has only `save`, which reads all of them.
 import { join, posix } from 'node:path';
+import { buffer, text } from 'node:stream/consumers';
 import type { InfoJson } from '../engine-json.ts';
 import { usesContainerdStore } from '../engine-traits.ts';
 import { findEngineRoot } from '../image-directory.ts';
 import { type Blobs, ContentStore, readStoredImage } from './content-store.ts';
-import { archiveTree, directoryTree, type FileTree, readPieces, readWhole } from './file-tree.ts';
+import { FileReader } from './file-reader.ts';
+import { archiveTree, directoryTree, type FileTree } from './file-tree.ts';
 import { blobPath, classicOffer, digestOf, hexOf, type ImageOffer, toOffer } from './image-offer.ts';
 import { StoreContainer } from './store-container.ts';
 import { assembleLayer } from './tar-split.ts';
@@ -45,10 +47,12 @@ export function readersOf(source: ImageSource): readonly (() => Promise<ImageRea
     return [stored, saved];
   }
   if (info.Driver !== 'overlay2') return [saved];
-  const below = (root: string): Promise<ImageReader> =>
-    openLayerStore((path) => directoryTree(join(root, posix.dirname(path))), source);
-  const direct = (): Promise<ImageReader> =>
-    below(info.DockerRootDir ?? '').catch(async () => below(await findEngineRoot(info)));
+  const direct = (): Promise<ImageReader> => {
+    const reader = resources.adopt(FileReader.acquire(), (acquired) => acquired.release());
+    const below = (root: string): Promise<ImageReader> =>
+      openLayerStore((path) => directoryTree(join(root, posix.dirname(path)), reader), source);
+    return below(info.DockerRootDir ?? '').catch(async () => below(await findEngineRoot(info)));
+  };
   const contained = async (): Promise<ImageReader> => {
     const container = resources.adopt(await StoreContainer.create(source), (created) => created.remove());
     return openLayerStore((path) => archiveTree(container.archiveOf(path), source.directory), source);
@@ -66,7 +70,7 @@ async function openBlobs(blobs: Blobs, { imageId }: ImageSource): Promise<ImageR
 async function openLayerStore(openPath: OpenPath, source: ImageSource): Promise<ImageReader> {
   const { imageId, diffIds } = source;
   const configs = await openPath(`image/overlay2/imagedb/content/sha256/${hexOf(imageId)}`);
-  const config = await readWhole(configs, hexOf(imageId)).finally(() => configs.close());
+  const config = await buffer(configs.read(hexOf(imageId))).finally(() => configs.close());
   if (digestOf(config) !== imageId) throw new Error("the image's configuration is damaged");
   async function* read(digest: string): AsyncGenerator<Uint8Array> {
     const chain = diffIds.slice(0, diffIds.indexOf(digest) + 1);
@@ -74,11 +78,11 @@ async function openLayerStore(openPath: OpenPath, source: ImageSource): Promise<
     await using opened = new AsyncDisposableStack();
     const use = async (path: string): Promise<FileTree> => opened.adopt(await openPath(path), (tree) => tree.close());
     const records = await use(`image/overlay2/layerdb/sha256/${chainId}`);
-    const cacheId = (await readWhole(records, `${chainId}/cache-id`)).toString().trim();
+    const cacheId = (await text(records.read(`${chainId}/cache-id`))).trim();
     const files = await use(`overlay2/${cacheId}/diff`);
-    const readInto: FileTree['readInto'] = (name, ...place) =>
-      files.readInto(`diff${posix.normalize(`/${name}`)}`, ...place);
-    yield* assembleLayer(readPieces(records, `${chainId}/tar-split.json.gz`), { ...files, readInto });
+    yield* assembleLayer(records.read(`${chainId}/tar-split.json.gz`), (piece, gaps) =>
+      files.fill('diff', piece, gaps),
+    );
   }
   return { offer: classicOffer(config, await estimateSizes(config, source)), read };
 }
@@ -96,13 +100,13 @@ async function openSaved(source: ImageSource): Promise<ImageReader> {
   const archive = engine.stream('save the image', { path: `/images/${imageId}/get`, signal });
   const tree = source.resources.adopt(await archiveTree(archive, source.directory), (opened) => opened.close());
   if (usesContainerdStore(source.info)) {
-    const sizeOf = (digest: string): Promise<number | undefined> => tree.sizeOf(blobPath(digest));
-    return openBlobs({ sizeOf, read: (digest) => readPieces(tree, blobPath(digest)) }, source);
+    const sizeOf = (digest: string): number | undefined => tree.sizeOf(blobPath(digest));
+    return openBlobs({ sizeOf, read: (digest) => tree.read(blobPath(digest)) }, source);
   }
-  const listing = (await readWhole(tree, 'manifest.json')).toString();
+  const listing = await text(tree.read('manifest.json'));
   const [{ Config, Layers }] = JSON.parse(listing) as [{ Config: string; Layers: string[] | null }];
   const paths = Layers ?? [];
-  const sizes = await Promise.all(paths.map(async (path) => (await tree.sizeOf(path)) ?? 0));
-  const read = (digest: string): AsyncIterable<Uint8Array> => readPieces(tree, paths[diffIds.indexOf(digest)] ?? '');
-  return { offer: classicOffer(await readWhole(tree, Config), sizes), read };
+  const sizes = paths.map((path) => tree.sizeOf(path) ?? 0);
+  const read = (digest: string): AsyncIterable<Uint8Array> => tree.read(paths[diffIds.indexOf(digest)] ?? '');
+  return { offer: classicOffer(await buffer(tree.read(Config)), sizes), read };
 }

@@ -1,14 +1,12 @@
 import type { Duplex } from 'node:stream';
-import type { Clock } from '@skep/ports';
 import type { InfoJson } from '../engine-json.ts';
 import { usesContainerdStore } from '../engine-traits.ts';
 import { Channel } from './channel.ts';
 import { type Blobs, ContentStore, readStoredImage } from './content-store.ts';
 import { blobPath, type Descriptor, type ImageOffer } from './image-offer.ts';
-import { LayerIntake } from './layer-intake.ts';
+import { type IntakeOptions, LayerIntake } from './layer-intake.ts';
 import { loadArchive } from './load-archive.ts';
 import { type LoadPlan, type LoadTarget, type OfferedImage, planLoad, readOffer } from './load-plan.ts';
-import type { StagingArea } from './staging-area.ts';
 import { TransferEngine } from './transfer-engine.ts';
 import { toTransferError, TransferError } from './transfer-error.ts';
 
@@ -23,10 +21,8 @@ const ARCHITECTURES: Readonly<Record<string, string>> = { x86_64: 'amd64', aarch
 /** Stands for a containerd store that cannot be read. It is sent every layer. */
 const NO_BLOBS: Blobs = { sizeOf: () => undefined, read: async function* () {} };
 
-export interface ImageReceiverOptions {
+export interface ImageReceiverOptions extends IntakeOptions {
   readonly socketPath: string;
-  readonly staging: StagingArea;
-  readonly clock: Clock;
 }
 
 interface Reception {
@@ -60,9 +56,9 @@ export class ImageReceiver {
    * `signal` stops it, and not the loss of the connection.
    */
   async receive(stream: Duplex, signal: AbortSignal): Promise<string> {
-    const { staging, clock } = this.options;
+    const { staging } = this.options;
     const channel = new Channel(stream);
-    const intake = new LayerIntake(channel, staging, clock);
+    const intake = new LayerIntake(channel, this.options);
     this.intakes.add(intake);
     let digests: readonly string[] = [];
     try {
@@ -159,7 +155,7 @@ export class ImageReceiver {
     if (wasThere && sizes.size === 0) return imageId;
     try {
       const layers = [...sizes].map(([id, sizeBytes]) => ({ name: blobPath(id), path: staging.pathOf(id), sizeBytes }));
-      await loadArchive(this.engine, files, layers, signal);
+      await loadArchive(this.engine, { contents: files, files: layers, noteMoved: this.options.noteMoved }, signal);
       // The containerd store also accepts an image of which it has a layer unpacked, and no longer its blob.
       const { blobs = NO_BLOBS } = target;
       if (blobs !== NO_BLOBS && !(await isComplete(blobs, imageId, image))) throw pruned();

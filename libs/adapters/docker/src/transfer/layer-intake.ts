@@ -8,6 +8,13 @@ const PROGRESS_PERIOD_MS = 200;
 /** A source that has to use `save` is silent for minutes. */
 const SILENCE_MS_MAX = 15 * 60_000;
 
+export interface IntakeOptions {
+  readonly staging: StagingArea;
+  readonly clock: Clock;
+  /** Told of each buffer of a layer that has become garbage. */
+  readonly noteMoved?: (sizeBytes: number) => void;
+}
+
 /** Takes one transfer's layers from its source into the staging area, and reports the progress. */
 export class LayerIntake {
   /** The digests of the layers that this transfer brings into the engine. */
@@ -15,11 +22,13 @@ export class LayerIntake {
   private readonly channel: Channel;
   private readonly staging: StagingArea;
   private readonly clock: Clock;
+  private readonly noteMoved: IntakeOptions['noteMoved'];
   private readSinceMs: number | undefined;
   private doneBytes = 0;
   private reportedAtMs = 0;
 
-  constructor(channel: Channel, staging: StagingArea, clock: Clock) {
+  constructor(channel: Channel, { staging, clock, noteMoved }: IntakeOptions) {
+    this.noteMoved = noteMoved;
     this.channel = channel;
     this.staging = staging;
     this.clock = clock;
@@ -89,6 +98,7 @@ export class LayerIntake {
       if (!(data instanceof Uint8Array)) continue;
       yield data;
       this.doneBytes += data.length;
+      this.noteMoved?.(data.length);
       onData();
     }
   }

@@ -3,26 +3,20 @@ import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { Header } from 'tar';
 import { PIECE_BYTES } from './channel.ts';
-import type { Documents } from './image-offer.ts';
 import type { TransferEngine } from './transfer-engine.ts';
 
 const BLOCK_BYTES = 512;
 
-/** A file of this machine, and its name in an archive. */
-export interface ArchivedFile {
-  readonly name: string;
-  readonly path: string;
-  readonly sizeBytes: number;
+export interface ArchiveParts {
+  /** By their names in the archive. */
+  readonly contents: ReadonlyMap<string, Buffer>;
+  readonly files: readonly { readonly name: string; readonly path: string; readonly sizeBytes: number }[];
+  readonly noteMoved: ((sizeBytes: number) => void) | undefined;
 }
 
 /** Rejects if the engine refuses the archive or cannot unpack it. It may list the image all the same. */
-export async function loadArchive(
-  engine: TransferEngine,
-  contents: Documents,
-  files: readonly ArchivedFile[],
-  signal: AbortSignal,
-): Promise<void> {
-  const archive = Readable.from(pack(contents, files), { objectMode: false });
+export async function loadArchive(engine: TransferEngine, parts: ArchiveParts, signal: AbortSignal): Promise<void> {
+  const archive = Readable.from(pack(parts), { objectMode: false });
   try {
     const request = { method: 'POST', path: '/images/load', query: { quiet: '1' }, archive, signal } as const;
     const { problem } = readLoadOutput(await text(engine.stream('load the image', request)));
@@ -51,10 +45,13 @@ export function readLoadOutput(output: string): {
   };
 }
 
-async function* pack(contents: Documents, files: readonly ArchivedFile[]): AsyncGenerator<Buffer> {
+async function* pack({ contents, files, noteMoved }: ArchiveParts): AsyncGenerator<Buffer> {
   for (const { name, path, sizeBytes } of files) {
     yield headerOf(name, sizeBytes);
-    yield* createReadStream(path, { highWaterMark: PIECE_BYTES }) as AsyncIterable<Buffer>;
+    for await (const piece of createReadStream(path, { highWaterMark: PIECE_BYTES }) as AsyncIterable<Buffer>) {
+      yield piece;
+      noteMoved?.(piece.length);
+    }
     yield paddingOf(sizeBytes);
   }
   for (const [name, bytes] of contents)

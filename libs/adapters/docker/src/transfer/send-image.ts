@@ -2,7 +2,7 @@ import type { Duplex } from 'node:stream';
 import { messageOf } from '@skep/base';
 import type { ImageTransfer } from '@skep/contracts';
 import type { InfoJson } from '../engine-json.ts';
-import { Channel, encode } from './channel.ts';
+import { Channel } from './channel.ts';
 import { inPieces } from './file-tree.ts';
 import { documentsOf, type ImageOffer, readVariants } from './image-offer.ts';
 import { type ImageReader, type ImageSource, readersOf } from './image-readers.ts';
@@ -13,6 +13,10 @@ export interface SendOptions extends Pick<ImageSource, 'directory' | 'mayCreateC
   readonly socketPath: string;
   /** An image's name or ID. */
   readonly reference: string;
+  /** zstd's level. 1 keeps up with a network of 1 Gbit/s, and 3 sends a twentieth less at half the speed. */
+  readonly compressionLevel: number;
+  /** Told of each buffer of a layer that has become garbage. */
+  readonly noteMoved?: (sizeBytes: number) => void;
   readonly onProgress?: (progress: ImageTransfer) => void;
   /** A way to read the image has failed, and a slower one is used. */
   readonly onFallback?: (problem: string) => void;
@@ -23,7 +27,7 @@ export interface SendOptions extends Pick<ImageSource, 'directory' | 'mayCreateC
  * the stream cancels it.
  */
 export async function sendImage(stream: Duplex, options: SendOptions): Promise<string> {
-  const channel = new Channel(stream);
+  const channel = new Channel(stream, options.compressionLevel);
   const ended = new AbortController();
   const signal = AbortSignal.any([channel.signal, ended.signal]);
   await using resources = new AsyncDisposableStack();
@@ -37,7 +41,7 @@ export async function sendImage(stream: Duplex, options: SendOptions): Promise<s
     if (image === undefined) throw new TransferError('the source no longer has it');
     const diffIds = image.RootFS?.Layers ?? [];
     const source = { ...options, engine, info, imageId: image.Id, diffIds, resources, signal };
-    const sender = new LayerSender(channel, source, options.onFallback);
+    const sender = new LayerSender(channel, source, options);
     await sender.offer();
     for (;;) {
       const { want, progress, loadedId } = await channel.read();
@@ -65,7 +69,7 @@ export async function sendImage(stream: Duplex, options: SendOptions): Promise<s
 class LayerSender {
   private readonly channel: Channel;
   private readonly signal: AbortSignal;
-  private readonly onFallback: SendOptions['onFallback'];
+  private readonly options: SendOptions;
   private readonly untried: (() => Promise<ImageReader>)[];
   private reader: ImageReader | undefined;
   /** By the digests of the layers on offer: whether the source has it compressed. */
@@ -73,10 +77,10 @@ class LayerSender {
   /** The layers that the present reader has sent, each with what went wrong. */
   private readonly sent = new Map<string, string>();
 
-  constructor(channel: Channel, source: ImageSource, onFallback: SendOptions['onFallback']) {
+  constructor(channel: Channel, source: ImageSource, options: SendOptions) {
     this.channel = channel;
     this.signal = source.signal;
-    this.onFallback = onFallback;
+    this.options = options;
     this.untried = [...readersOf(source)];
   }
 
@@ -111,11 +115,11 @@ class LayerSender {
     try {
       for await (const data of inPieces(layer)) {
         this.signal.throwIfAborted();
-        const frame = encode({ data }, mayCompress);
-        const before = previous;
-        previous = Promise.all([frame, before]).then(([encoded]) => this.channel.writeFrame(encoded));
+        await previous;
+        previous = this.channel.write({ data }, mayCompress);
+        // It is awaited after the next read.
         previous.catch(() => undefined);
-        await before;
+        this.options.noteMoved?.(data.length);
       }
     } finally {
       await previous;
@@ -127,7 +131,7 @@ class LayerSender {
     let failure: unknown = new TransferError(problem);
     for (let open = this.untried.shift(); open !== undefined; open = this.untried.shift()) {
       this.signal.throwIfAborted();
-      if (this.untried.length === 0 && messageOf(failure) !== '') this.onFallback?.(messageOf(failure));
+      if (this.untried.length === 0 && messageOf(failure) !== '') this.options.onFallback?.(messageOf(failure));
       try {
         this.reader = await open();
         this.sent.clear();

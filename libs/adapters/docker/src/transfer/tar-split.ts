@@ -4,11 +4,9 @@ import { pipeline, Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import { LineSplitter } from '@skep/base';
 import { PIECE_BYTES } from './channel.ts';
-import type { FileTree } from './file-tree.ts';
+import type { Gap } from './file-reader.ts';
 
 const TYPE_FILE = 1;
-/** Node has four threads for files, which the rest of the process needs too. */
-const PARALLEL_READS = 3;
 
 interface Entry {
   readonly type: number;
@@ -19,12 +17,12 @@ interface Entry {
   readonly payload?: string | null;
 }
 
-/** A part of a piece that is yet to be read. */
-type Gap = Parameters<FileTree['readInto']>;
-
 /** The layer's original archive, in pieces. `record` is compressed with gzip. */
-export async function* assembleLayer(record: AsyncIterable<Buffer>, files: FileTree): AsyncGenerator<Buffer> {
-  let piece = Buffer.allocUnsafe(PIECE_BYTES);
+export async function* assembleLayer(
+  record: AsyncIterable<Buffer>,
+  fill: (piece: Buffer<ArrayBuffer>, gaps: readonly Gap[]) => Promise<Buffer>,
+): AsyncGenerator<Buffer> {
+  let piece = Buffer.allocUnsafeSlow(PIECE_BYTES);
   let usedBytes = 0;
   let gaps: Gap[] = [];
   const splitter = new LineSplitter();
@@ -35,26 +33,16 @@ export async function* assembleLayer(record: AsyncIterable<Buffer>, files: FileT
       const raw = type === TYPE_FILE ? undefined : Buffer.from(payload ?? '', 'base64');
       const sizeBytes = raw?.length ?? size;
       for (let position = 0; position < sizeBytes; ) {
-        const into = piece.subarray(usedBytes, usedBytes + sizeBytes - position);
-        if (raw === undefined) gaps.push([name, into, position]);
-        else raw.copy(into, 0, position);
-        position += into.length;
-        usedBytes += into.length;
+        const length = Math.min(sizeBytes - position, PIECE_BYTES - usedBytes);
+        if (raw === undefined) gaps.push({ name, position, offset: usedBytes, length });
+        else raw.copy(piece, usedBytes, position);
+        position += length;
+        usedBytes += length;
         if (usedBytes < PIECE_BYTES) continue;
-        await fill(gaps, files);
-        yield piece;
-        [piece, usedBytes, gaps] = [Buffer.allocUnsafe(PIECE_BYTES), 0, []];
+        yield await fill(piece, gaps);
+        [piece, usedBytes, gaps] = [Buffer.allocUnsafeSlow(PIECE_BYTES), 0, []];
       }
     }
   }
-  await fill(gaps, files);
-  yield piece.subarray(0, usedBytes);
-}
-
-async function fill(gaps: readonly Gap[], files: FileTree): Promise<void> {
-  const queue = gaps.values();
-  const work = async (): Promise<void> => {
-    for (const gap of queue) await files.readInto(...gap);
-  };
-  await Promise.all(Array.from({ length: PARALLEL_READS }, work));
+  yield await fill(piece.subarray(0, usedBytes), gaps);
 }

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { expect, it, onTestFinished } from 'vitest';
-import { directoryTree, readWhole } from './file-tree.ts';
+import { FileReader } from './file-reader.ts';
 
 it("reads a layer's regular files, and nothing that a link, a pipe or a name leads to", async () => {
   const outside = mkdtempSync(`${tmpdir()}/skep-tree-`);
@@ -13,11 +13,14 @@ it("reads a layer's regular files, and nothing that a link, a pipe or a name lea
   symlinkSync(`${outside}/secret`, `${outside}/layer/link`);
   symlinkSync(outside, `${outside}/layer/deep/up`);
   execFileSync('mkfifo', [`${outside}/layer/pipe`]);
-  const tree = directoryTree(`${outside}/layer`);
+  const reader = FileReader.acquire();
+  onTestFinished(() => reader.release());
+  const read = async (name: string, length: number) =>
+    String(await reader.fill(`${outside}/layer`, Buffer.alloc(8, '-'), [{ name, position: 2, offset: 1, length }]));
 
-  expect(String(await readWhole(tree, './deep/file'))).toBe('inside');
   for (const name of ['link', 'deep/up/secret', 'deep/up/layer/deep/file', 'pipe', '../secret']) {
-    await expect(tree.readInto(name, Buffer.alloc(1), 0), name).rejects.toThrow(/missing or incomplete|ENOENT/);
+    await expect(read(name, 1), name).rejects.toThrow(/missing or incomplete|ENOENT/);
   }
-  await expect(tree.readInto('deep/file', Buffer.alloc(7), 0)).rejects.toThrow('missing or incomplete');
+  await expect(read('deep/file', 5)).rejects.toThrow('missing or incomplete');
+  expect(await read('./deep/file', 4)).toBe('-side---');
 });
