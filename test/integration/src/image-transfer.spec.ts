@@ -3,7 +3,7 @@ import { createHash, randomBytes } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { createServer, request } from 'node:http';
 import { Duplex, duplexPair, Readable } from 'node:stream';
-import { gzipSync } from 'node:zlib';
+import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { ImageReceiver, relayTransfer, sendImage, StagingArea } from '@skep/adapter-docker/transfer';
 import { SystemClock } from '@skep/adapter-system';
 import { Lab, type LabHost, mustRunCommand, useEngine, writeTar } from '@skep/testing';
@@ -277,7 +277,7 @@ describe('an image for two platforms', () => {
   const own = process.arch === 'x64' ? 'amd64' : process.arch;
 
   /** Loads it into the containerd store, and returns its ID. `diffId` replaces the true one of each layer. */
-  async function loadIndex(host: LabHost, diffId?: string) {
+  async function loadIndex(host: LabHost, { diffId, isZstd = false } = {}) {
     const members = [];
     const add = (type: string, value: object) => {
       const content = value instanceof Uint8Array ? value : Buffer.from(JSON.stringify(value));
@@ -292,7 +292,9 @@ describe('an image for two platforms', () => {
         rootfs,
         config: { Cmd: ['/busybox', 'echo', architecture] },
       });
-      const layers = [add('layer.v1.tar+gzip', gzipSync(layer))];
+      const layers = [
+        isZstd ? add('layer.v1.tar+zstd', zstdCompressSync(layer)) : add('layer.v1.tar+gzip', gzipSync(layer)),
+      ];
       return { ...add('manifest.v1+json', { schemaVersion: 2, config, layers }), platform };
     });
     const root = add('index.v1+json', { schemaVersion: 2, manifests });
@@ -314,10 +316,22 @@ describe('an image for two platforms', () => {
     expect([Math.floor(wireBytes / MB), id === original]).toEqual(kind === 'containerd' ? [8, true] : [4, false]);
   });
 
+  it('is refused with a remedy by an engine that cannot read its compression', async () => {
+    const [source, old, current] = [sourceOf('containerd'), targetOf('system'), targetOf('current')];
+    const original = await loadIndex(source, { isZstd: true });
+    expect(await outputOf(current, (await transfer(source, current, original)).id)).toBe(`${own}\n`);
+    const { Version } = await old.engine.json('GET', '/version');
+    const outcome = await transfer(source, old, original).then(
+      () => 'loaded',
+      ({ message }) => message,
+    );
+    expect(outcome).toContain(Version.startsWith('20.') ? 'Build it with gzip' : 'loaded');
+  });
+
   it.each(KINDS)('is not listed by %s if it cannot be unpacked', async (kind) => {
     const [source, target] = [sourceOf('containerd'), targetOf(kind)];
     const before = await imagesOf(target);
-    const broken = await loadIndex(source, digestOf(randomBytes(8)));
+    const broken = await loadIndex(source, { diffId: digestOf(randomBytes(8)) });
     await expect(transfer(source, target, broken)).rejects.toThrow('the engine cannot load the image');
     expect(await imagesOf(target)).toEqual(before);
   });

@@ -26,7 +26,7 @@ export interface BaseImage {
   readonly compressedShare: number;
 }
 
-/** Writes busybox and generated files as an image. Its layers are compressed, like those of an image that was pulled. */
+/** Writes busybox and generated files as an image. Its layers are compressed, like a pulled image's. */
 export async function writeBaseImage(directory: string, megabytes: number): Promise<BaseImage> {
   const generated = LAYER_SHARES.map((share, index) => generateTar(`base-${index}`, megabytes * share * 1e6));
   const layers: string[] = [];
@@ -62,7 +62,7 @@ export async function writeBaseImage(directory: string, megabytes: number): Prom
   return { path, compressedShare: statSync(path).size / plainBytes };
 }
 
-/** The parts of a tar archive with `bytes` of files below /opt/NAME, about 12 for each MB. The name is also the seed. */
+/** The parts of a tar archive with `bytes` of files below /opt/NAME, about 12 for each MB. The name is the seed. */
 export function* generateTar(name: string, bytes: number): Generator<Uint8Array> {
   const random = randomBytesOf(name);
   const words = drawWords(random);

@@ -45,7 +45,7 @@ export async function benchImageCopies(words: readonly string[]): Promise<void> 
     console.log(`
 Image copies: a base image of ${megabytes} MB, which gzip shrinks to ${(compressedShare * 100).toFixed(0)}%
   Three ${chosenEngine()} engines with one replica each, and ${isClassic ? 'the classic builder' : 'BuildKit'}.
-  A deploy lasts from the start of the build until the third replica has started. Its bytes are those between the nodes.`);
+  A deploy lasts from the start of the build until the third replica has started. Its bytes are between nodes.`);
     const skep = await SkepRival.start(programs, values.large ? 3 : 1);
     rivals.push(skep);
     if (!values.large) rivals.push(await SwarmRival.start(programs));

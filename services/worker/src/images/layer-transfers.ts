@@ -42,12 +42,14 @@ export class LayerTransfers implements Runnable {
   open({ sentImageId }: TransferEnd): Duplex {
     const [outer, inner] = duplexPair();
     outer.on('error', () => undefined).once('close', () => inner.destroy());
-    const transfer =
-      sentImageId === undefined ? this.receiver.receive(inner, this.stopped.signal) : this.send(inner, sentImageId);
-    transfer.catch(async (error: unknown) => {
-      this.dependencies.logger.warn('image-transfer-failed', { sentImageId, error: messageOf(error) });
-      await this.sweep();
-    });
+    // The target repeats the failures of its source, and logs them.
+    if (sentImageId !== undefined) this.send(inner, sentImageId).catch(() => undefined);
+    else {
+      this.receiver.receive(inner, this.stopped.signal).catch(async (error: unknown) => {
+        this.dependencies.logger.warn('image-transfer-failed', { error: messageOf(error) });
+        await this.sweep();
+      });
+    }
     return outer;
   }
 

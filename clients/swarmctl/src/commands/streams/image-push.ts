@@ -56,7 +56,8 @@ async function pushLayers(push: ImagePush, name: string, interrupted: AbortSigna
   } catch (cause) {
     if (!(cause instanceof TransferError)) throw cause;
     if (cause.lacksRoom) return sendWhole(cause.message);
-    const problem = `Cannot push ${name} to node ${hostnameOf(node)}: ${interrupted.aborted ? 'interrupted' : cause.message}`;
+    const reason = interrupted.aborted ? 'interrupted' : cause.message;
+    const problem = `Cannot push ${name} to node ${hostnameOf(node)}: ${reason}`;
     throw new CliError('failed', `${problem}. The layers that have arrived are kept for the next attempt.`, { cause });
   } finally {
     stream.destroy();

@@ -17,8 +17,8 @@ interface Job {
 }
 
 /**
- * Reads a layer's files in a thread. Asynchronous calls would take several times as long for small files, and synchronous
- * ones in the main thread would stop a worker's heartbeats while the disk is busy.
+ * Reads a layer's files in a thread. Asynchronous calls would take several times as long for small files, and
+ * synchronous ones in the main thread would stop a worker's heartbeats while the disk is busy.
  */
 export class FileReader {
   private static shared: FileReader | undefined;
@@ -64,8 +64,8 @@ export class FileReader {
 }
 
 /**
- * A layer's files are untrusted, so it follows no link, and opens no device or pipe. It runs from its source text, so it
- * must refer to nothing outside itself.
+ * A layer's files are untrusted, so it follows no link, and opens no device or pipe. It runs from its source text, so
+ * it must refer to nothing outside itself.
  */
 function serveJobs(): void {
   const fs = process.getBuiltinModule('node:fs');

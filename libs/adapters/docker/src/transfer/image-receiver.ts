@@ -16,6 +16,7 @@ const ATTEMPTS_MAX = 4;
 const SHARED_WAIT_MS_MAX = 5 * 60_000;
 const SHARED_SILENCE_MS_MAX = 5_000;
 const SHARED_CHECK_MS = 100;
+const ZSTD_ENGINE_MAJOR_MIN = 23;
 /** As `uname` names them, and as Go does. */
 const ARCHITECTURES: Readonly<Record<string, string>> = { x86_64: 'amd64', aarch64: 'arm64', armv7l: 'arm' };
 /** Stands for a containerd store that cannot be read. It is sent every layer. */
@@ -52,8 +53,8 @@ export class ImageReceiver {
   }
 
   /**
-   * Resolves with the ID of the image, which gets no name. Rejects with TransferError. Once all layers have arrived, only
-   * `signal` stops it, and not the loss of the connection.
+   * Resolves with the ID of the image, which gets no name. Rejects with TransferError. Once all layers have arrived,
+   * only `signal` stops it, and not the loss of the connection.
    */
   async receive(stream: Duplex, signal: AbortSignal): Promise<string> {
     const { staging } = this.options;
@@ -68,10 +69,15 @@ export class ImageReceiver {
         awaitOffer(intake),
       ]);
       const image = await readOffer(offer, ARCHITECTURES[info.Architecture ?? ''] ?? info.Architecture ?? '');
+      requireSupport(image, info);
       digests = image.variants.flatMap(({ layers }) => layers.map(({ digest }) => digest));
       resources.use(staging.hold(digests));
       const blobs = usesContainerdStore(info) ? await this.openBlobs(image, resources, signal) : undefined;
-      const target: LoadTarget = { blobs, findRelative: (diffIds) => this.findRelative(diffIds, signal) };
+      const target: LoadTarget = {
+        blobs,
+        hasImage: async (id) => (await this.engine.inspect(id, signal)) !== undefined,
+        findRelative: (diffIds) => this.findRelative(diffIds, signal),
+      };
       const loadedId = await this.obtain({ image, target, intake, connected: channel.signal, signal });
       channel.end({ loadedId });
       resources.dispose();
@@ -151,7 +157,7 @@ export class ImageReceiver {
     for (const { digest } of plan.lacking) sizes.set(digest, (await staging.sizeOf(digest)) ?? -1);
     if ([...sizes.values()].includes(-1)) throw pruned();
     const { imageId, files } = plan.describe(sizes);
-    const wasThere = (await this.engine.inspect(imageId, signal)) !== undefined;
+    const wasThere = await target.hasImage(imageId);
     if (wasThere && sizes.size === 0) return imageId;
     try {
       const layers = [...sizes].map(([id, sizeBytes]) => ({ name: blobPath(id), path: staging.pathOf(id), sizeBytes }));
@@ -208,6 +214,16 @@ async function awaitOffer(intake: LayerIntake): Promise<ImageOffer> {
     const { offer } = await intake.read();
     if (offer !== undefined) return { ...offer };
   }
+}
+
+/** An older engine would say only that a tar header is invalid, after all layers have arrived. */
+function requireSupport({ main }: OfferedImage, { ServerVersion = '' }: InfoJson): void {
+  const isTooOld = Number.parseInt(ServerVersion) < ZSTD_ENGINE_MAJOR_MIN;
+  if (!isTooOld || !main.layers.some(({ mediaType }) => mediaType.endsWith('zstd'))) return;
+  throw new TransferError(
+    `it has layers that are compressed with zstd, which Docker Engine ${ServerVersion} cannot read. ` +
+      `Build it with gzip, or upgrade the engine to ${ZSTD_ENGINE_MAJOR_MIN} or later`,
+  );
 }
 
 async function isComplete(blobs: Blobs, imageId: string, { variants, isClassic }: OfferedImage): Promise<boolean> {

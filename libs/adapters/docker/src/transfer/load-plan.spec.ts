@@ -10,7 +10,11 @@ const configOf = (...diffIds: string[]) =>
 const NO_BLOBS = { sizeOf: () => undefined, read: async function* () {} };
 
 async function planOf(offer, blobs?: typeof NO_BLOBS, count = 0) {
-  return planLoad(await readOffer(offer, 'amd64'), { blobs, findRelative: async () => ({ id: '', count }) });
+  return planLoad(await readOffer(offer, 'amd64'), {
+    blobs,
+    hasImage: async () => false,
+    findRelative: async () => ({ id: '', count }),
+  });
 }
 
 it('needs a layer again on top of other layers in the classic store, and sends it once', async () => {

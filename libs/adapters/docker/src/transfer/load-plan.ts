@@ -29,6 +29,7 @@ export interface OfferedImage {
 export interface LoadTarget {
   /** Absent for the classic store. */
   readonly blobs: Blobs | undefined;
+  readonly hasImage: (imageId: string) => Promise<boolean>;
   /** The engine's image that begins with most of these layers, and their number. */
   readonly findRelative: (diffIds: readonly string[]) => Promise<{ readonly id: string; readonly count: number }>;
 }
@@ -53,9 +54,10 @@ export async function readOffer(offer: ImageOffer, architecture: string): Promis
   return { root: toDescriptor(offer.root), isClassic: offer.isClassic === true, variants, main, documents };
 }
 
-export async function planLoad(image: OfferedImage, { blobs, findRelative }: LoadTarget): Promise<LoadPlan> {
+export async function planLoad(image: OfferedImage, { blobs, hasImage, findRelative }: LoadTarget): Promise<LoadPlan> {
   if (blobs === undefined) return planClassic(image, (await findRelative(image.main.diffIds)).count);
-  return image.isClassic ? planConverted(image, blobs, findRelative) : planOriginal(image, blobs);
+  if (image.isClassic) return planConverted(image, blobs, findRelative);
+  return planOriginal(image, blobs, await hasImage(image.root.digest));
 }
 
 /** The classic store has one platform of an image, and can reuse a layer only on top of the same layers. */
@@ -73,10 +75,14 @@ function planClassic({ main, documents }: OfferedImage, presentCount: number): L
 }
 
 /** Between containerd stores, the image keeps its blobs, and so its ID and all its platforms. */
-async function planOriginal({ root, variants, documents }: OfferedImage, blobs: Blobs): Promise<LoadPlan> {
+async function planOriginal(
+  { root, variants, documents }: OfferedImage,
+  blobs: Blobs,
+  isListed: boolean,
+): Promise<LoadPlan> {
   const present = new Set<string>();
   // The engine also reports an attestation that only its build history has, where an image cannot use it.
-  for (const { digest } of variants.flatMap((variant) => (isAttestation(variant) ? [] : variant.layers))) {
+  for (const { digest } of variants.flatMap((variant) => (isAttestation(variant) && !isListed ? [] : variant.layers))) {
     if ((await blobs.sizeOf(digest)) !== undefined) present.add(digest);
   }
   const layers = variants.flatMap((variant) => variant.layers);
@@ -85,7 +91,7 @@ async function planOriginal({ root, variants, documents }: OfferedImage, blobs: 
 
 /**
  * The containerd store needs a manifest for an image of the classic store. It names the blobs that the engine has for
- * the same layers, however they are compressed. Without its blobs an image would run, but could not be pushed or copied.
+ * the same layers, however they are compressed. Without its blobs an image would run, but could not be pushed.
  */
 async function planConverted(
   { main, documents }: OfferedImage,

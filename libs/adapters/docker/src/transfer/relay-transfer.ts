@@ -1,4 +1,4 @@
-import type { Duplex } from 'node:stream';
+import { type Duplex, finished } from 'node:stream';
 import type { ImageTransfer } from '@skep/contracts';
 import { Channel } from './channel.ts';
 
@@ -13,7 +13,8 @@ export async function relayTransfer(
 ): Promise<string> {
   const [toSource, fromTarget] = [new Channel(source), new Channel(target)];
   // The target knows whether it still needs the source.
-  source.once('close', () => target.end()).pipe(target);
+  finished(source, { writable: false }, () => target.end());
+  source.pipe(target, { end: false });
   for (;;) {
     const message = await fromTarget.read();
     if (message.progress !== undefined) onProgress(message.progress);

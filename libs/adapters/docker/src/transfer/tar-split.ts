@@ -26,7 +26,7 @@ export async function* assembleLayer(
   let usedBytes = 0;
   let gaps: Gap[] = [];
   const splitter = new LineSplitter();
-  const text = pipeline(Readable.from(record), createGunzip({ chunkSize: 256 * 1024 }), () => undefined);
+  const text = pipeline(Readable.from(record), createGunzip({ chunkSize: 64 * 1024 }), () => undefined);
   for await (const chunk of text as AsyncIterable<Buffer>) {
     for (const line of splitter.push(chunk)) {
       const { type, name = '', size = 0, payload } = JSON.parse(line) as Entry;
