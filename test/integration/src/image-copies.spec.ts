@@ -1,6 +1,7 @@
 // What a user sees of layer transfers. image-transfer.spec.ts has the pairs of engines, and the failures.
 import { mkdirSync, readFileSync } from 'node:fs';
-import { type LabHost, mustRunCommand, releasedProgram, runCommand } from '@skep/testing';
+import { hostname } from 'node:os';
+import { chosenEngine, type LabHost, mustRunCommand, releasedProgram, runCommand } from '@skep/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { clusterForFile, containerOf } from './cluster-fixture.ts';
 import { build, importBase, MB } from './layered-images.ts';
@@ -55,6 +56,9 @@ describe('an application that is built on a laptop', { retry: 0 }, () => {
   });
 
   it('ships a changed line as a changed line, and leaves nothing on the laptop', async () => {
+    // As a push that was killed leaves it.
+    const left = { Image: base, Cmd: ['/none'], Labels: { 'skep.image-push': `${hostname()}:4000000` } };
+    if (chosenEngine() !== 'containerd') await laptop().engine.json('POST', '/containers/create', left);
     const [before, since] = [await receivedBytes(), Date.now() / 1000];
     const { name, stderr } = await push('second');
     const updated = await swarmctl(`service update --update-order start-first --image ${name} app`);

@@ -115,7 +115,11 @@ describe.each(PAIRS)('from $from to $to', ({ from, to }) => {
     const { socketPath, paths } = await proxyTo(source);
     const base = await importBase(source);
     const steps = 'RUN ["/busybox", "sh", "-c", "/busybox rm /removed && echo x >/a && /busybox ln /a /b"]';
-    const [first, second] = [await build(source, base, 'one', steps), await build(source, base, 'two', steps)];
+    const odd = String.raw`RUN ["/busybox", "sh", "-c", "echo x >$(/busybox printf '\\377')"]`;
+    const [first, second] = [
+      await build(source, base, 'one', `${steps}\n${odd}`),
+      await build(source, base, 'two', `${steps}\n${odd}`),
+    ];
 
     const whole = await transfer(source, target, first, { socketPath });
     expect(await outputOf(target, whole.id)).toBe('one');
@@ -209,7 +213,9 @@ describe.each(KINDS)('into %s', (kind) => {
       chunk.fill(0, 1000, 1010);
       isDamaged = true;
     };
-    const { id, wireBytes } = await transfer(source, target, name, { onWire });
+    const { id, wireBytes, progress } = await transfer(source, target, name, { onWire });
+    expect(progress.filter(({ doneBytes, totalBytes }) => doneBytes === totalBytes)).toEqual([progress.at(-1)]);
+    expect(progress.at(-1).presentBytes).toBe(0);
     expect(Math.floor(wireBytes / MB)).toBe(4 + 8 + 8);
     expect(await outputOf(target, id)).toBe('a');
   });

@@ -114,7 +114,7 @@ function lost(cause: Error): CliError {
   return new CliError('failed', `The connection to the Docker Engine was lost: ${cause.message}`, { cause });
 }
 
-async function refusalOf(response: IncomingMessage): Promise<CliError> {
+export async function refusalOf(response: IncomingMessage): Promise<CliError> {
   const body = await text(response).catch(() => '');
   let message = body.trim() || `status ${response.statusCode}`;
   try {

@@ -1,4 +1,5 @@
 import type { Readable } from 'node:stream';
+import { Permits } from '@skep/adapter-system';
 import { LineSplitter } from '@skep/base';
 import { DockerError, type ImageSummary, keptIdsOf, repositoryOf } from '@skep/docker-api';
 import { keepNameOf } from '@skep/objects';
@@ -6,6 +7,9 @@ import type { EngineRequest, NodeEngine } from './node-engine.ts';
 
 /** A longer line is passed on in pieces, and not parsed. */
 const LINE_LENGTH_MAX = 1024 * 1024;
+
+/** The containerd store moves a name by deleting and creating it, so concurrent requests fail or undo each other. */
+const tagTurns = new WeakMap<NodeEngine, Permits>();
 
 /** The part of /images/NAME/json that the cluster reads. */
 export interface ImageInspection {
@@ -62,7 +66,11 @@ export function isImageId(reference: string): boolean {
 export async function tagImage(engine: NodeEngine, id: string, name: string, signal: AbortSignal): Promise<void> {
   const repo = repositoryOf(name);
   const query = { repo, tag: name.slice(repo.length + 1) };
-  await engine.json({ method: 'POST', path: imagePath(id, '/tag'), query, signal });
+  const turn = tagTurns.get(engine) ?? new Permits(1);
+  tagTurns.set(engine, turn);
+  const send = (): Promise<unknown> => engine.json({ method: 'POST', path: imagePath(id, '/tag'), query, signal });
+  // After an abort, the engine's client words the error.
+  await turn.hold(signal, send).catch((error: unknown) => (signal.aborted ? send() : Promise.reject(error as Error)));
 }
 
 /** Empty when the engine has no such image. */

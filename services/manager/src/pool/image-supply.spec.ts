@@ -6,6 +6,7 @@ import { aNode, aService, aTask } from '@skep/objects/testing';
 import { VirtualClock } from '@skep/testing';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { aCall, failureOf, RecordedOutput } from '../../testing/control-fixture.ts';
+import { tagImage } from './engine-images.ts';
 import { EnginePool } from './engine-pool.ts';
 import { imageFetchHandlers } from './image-fetch-handlers.ts';
 import { ImageSupply } from './image-supply.ts';
@@ -274,4 +275,16 @@ it("tells a node of a transfer's start and end at once, and of the rest once a s
   const out = { write: async ({ transfer }) => void reported.push(transfer.doneBytes) };
   await imageFetchHandlers(parts).fetchImage({ taskId: task.id }, aCall({ caller }), out);
   expect(reported).toEqual([0, 3, 4]);
+});
+
+it('gives an engine one name at a time', async () => {
+  let [openCount, openMax] = [0, 0];
+  const json = async () => {
+    openMax = Math.max(openMax, (openCount += 1));
+    await Promise.resolve();
+    openCount -= 1;
+  };
+  const engine = { json };
+  await Promise.all([tagImage(engine, ID, 'app:1', NEVER), tagImage(engine, ID, 'app:1', NEVER)]);
+  expect(openMax).toBe(1);
 });

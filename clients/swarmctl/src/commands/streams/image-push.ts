@@ -1,6 +1,7 @@
 import { tmpdir } from 'node:os';
 import { addAbortSignal } from 'node:stream';
 import { text } from 'node:stream/consumers';
+import { setTimeout } from 'node:timers/promises';
 import { readLoadOutput, sendImage, TransferError } from '@skep/adapter-docker/transfer';
 import { noteMoved } from '@skep/adapter-grpc';
 import type { ImageTransfer, Node } from '@skep/contracts';
@@ -8,8 +9,11 @@ import { describeTransfer, hostnameOf, isTransferred } from '@skep/objects';
 import { CliError, failedWith } from '../../cli/cli-error.ts';
 import type { Terminal } from '../../cli/terminal.ts';
 import type { Connection } from '../../client/connection.ts';
-import { dialNode, EngineClient, rethrowAsLost } from '../../client/node-engine.ts';
+import { dialNode, EngineClient, refusalOf, rethrowAsLost } from '../../client/node-engine.ts';
 import { ProgressLine } from '../../output/progress-line.ts';
+
+const NAMING_DEADLINE_MS = 30_000;
+const NAMING_PERIOD_MS = 1_000;
 
 export interface ImagePush {
   readonly connection: Connection;
@@ -27,10 +31,26 @@ export async function pushImage(push: ImagePush, name: string): Promise<void> {
   const imageId = await terminal.interruptible((interrupted) => pushLayers(push, name, interrupted));
   if (imageId === undefined) return pushWhole(push, cluster, name);
   // A digest or an ID is no name.
-  if (/@|^sha256:/.test(name)) return;
+  if (!/@|^sha256:/.test(name)) await nameImage(node, cluster, imageId, name);
+}
+
+/** The managers do not ask an engine that has just stalled, so they may not find the image at once. */
+async function nameImage(node: Node, cluster: EngineClient, imageId: string, name: string): Promise<void> {
   const colon = name.lastIndexOf(':');
   const query = new URLSearchParams({ repo: name.slice(0, colon), tag: name.slice(colon + 1) });
-  await cluster.json({ method: 'POST', path: `/images/${imageId}/tag?${query.toString()}` });
+  const endMs = performance.now() + NAMING_DEADLINE_MS;
+  for (;;) {
+    const response = await cluster.send({ method: 'POST', path: `/images/${imageId}/tag?${query.toString()}` });
+    const { statusCode = 500 } = response;
+    if (statusCode >= 400 && statusCode !== 404) throw await refusalOf(response);
+    response.resume();
+    if (statusCode < 400) return;
+    if (performance.now() >= endMs) {
+      const problem = `Node ${hostnameOf(node)} took ${name}, but has pruned it since, or does not answer`;
+      throw new CliError('failed', `${problem}. The name is unchanged. Push it again.`);
+    }
+    await setTimeout(NAMING_PERIOD_MS);
+  }
 }
 
 /** Returns the image's ID on the node, or undefined if the whole image has to be sent. */
@@ -44,7 +64,9 @@ async function pushLayers(push: ImagePush, name: string, interrupted: AbortSigna
     if (!failedWith(error, 'failed-precondition')) throw error;
   });
   if (stream === undefined) return sendWhole(tooOld);
+  let remedy = '';
   const onProgress = (transfer: ImageTransfer): void => {
+    if (transfer.doneBytes > 0) remedy = ' The node keeps the finished layers for the next attempt.';
     const share = isTransferred(transfer) ? 1 : transfer.doneBytes / transfer.totalBytes;
     line.show(`node ${hostnameOf(node)}: ${describeTransfer(name, transfer)}`, { phase: name, share });
   };
@@ -58,7 +80,7 @@ async function pushLayers(push: ImagePush, name: string, interrupted: AbortSigna
     if (cause.lacksRoom) return sendWhole(cause.message);
     const reason = interrupted.aborted ? 'interrupted' : cause.message;
     const problem = `Cannot push ${name} to node ${hostnameOf(node)}: ${reason}`;
-    throw new CliError('failed', `${problem}. The layers that have arrived are kept for the next attempt.`, { cause });
+    throw new CliError('failed', `${problem}.${remedy}`, { cause });
   } finally {
     stream.destroy();
   }

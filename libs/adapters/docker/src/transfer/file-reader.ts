@@ -2,6 +2,7 @@ import { Worker } from 'node:worker_threads';
 
 /** A part of a piece that is to be filled from a file. */
 export interface Gap {
+  /** A character for each byte, because a name need not be UTF-8. */
   readonly name: string;
   /** In the file. */
   readonly position: number;
@@ -75,17 +76,18 @@ function serveJobs(): void {
     const directories = new Set<string>();
     try {
       for (const { name, position, offset, length } of gaps) {
-        const missing = `the file "${name}" is missing or incomplete`;
+        const missing = `the file "${Buffer.from(name, 'latin1').toString()}" is missing or incomplete`;
         const parts = posix.normalize(`/${name}`).split('/').slice(1);
-        let path = root;
+        let path = Buffer.from(root).toString('latin1');
         for (const part of parts.slice(0, -1)) {
           path += `/${part}`;
-          if (!directories.has(path) && !fs.lstatSync(path).isDirectory()) throw new Error(missing);
+          if (!directories.has(path) && !fs.lstatSync(Buffer.from(path, 'latin1')).isDirectory())
+            throw new Error(missing);
           directories.add(path);
         }
-        path += `/${parts.at(-1)}`;
-        if (!fs.lstatSync(path).isFile()) throw new Error(missing);
-        const file = fs.openSync(path, 'r');
+        const bytes = Buffer.from(`${path}/${parts.at(-1)}`, 'latin1');
+        if (!fs.lstatSync(bytes).isFile()) throw new Error(missing);
+        const file = fs.openSync(bytes, 'r');
         try {
           if (fs.readSync(file, piece, offset, length, position) < length) throw new Error(missing);
         } finally {

@@ -73,7 +73,8 @@ export async function archiveTree(archive: AsyncIterable<Uint8Array>, directory:
       }
     },
     async fill(layer, piece, gaps) {
-      await Promise.all(gaps.map((gap) => readInto(piece, { ...gap, name: `${layer}${absolute(gap.name)}` })));
+      const nameOf = ({ name }: Gap): string => `${layer}${absolute(Buffer.from(name, 'latin1').toString())}`;
+      await Promise.all(gaps.map((gap) => readInto(piece, { ...gap, name: nameOf(gap) })));
       return piece;
     },
     close: () => file.close(),

@@ -12,6 +12,9 @@ import { StoreContainer } from './store-container.ts';
 import { assembleLayer } from './tar-split.ts';
 import type { TransferEngine } from './transfer-engine.ts';
 
+/** Of a layer with one small file. */
+const TAR_OVERHEAD_BYTES = 2048;
+
 export interface ImageReader {
   readonly offer: ImageOffer;
   /** A layer of the offer. Whether it is intact is for the target to check. */
@@ -92,7 +95,9 @@ async function estimateSizes(config: Buffer, { engine, imageId, signal }: ImageS
   const steps = (JSON.parse(config.toString()) as { history?: { empty_layer?: boolean }[] | null }).history ?? [];
   const request = { path: `/images/${imageId}/history`, signal };
   const history = await engine.json<{ Size: number }[] | null>("read the image's history", request).catch(() => null);
-  return (history ?? []).toReversed().flatMap(({ Size }, index) => (steps[index]?.empty_layer === true ? [] : [Size]));
+  return (history ?? [])
+    .toReversed()
+    .flatMap(({ Size }, index) => (steps[index]?.empty_layer === true ? [] : [Size + TAR_OVERHEAD_BYTES]));
 }
 
 async function openSaved(source: ImageSource): Promise<ImageReader> {

@@ -143,7 +143,8 @@ export class ImageReceiver {
         );
       if (!isShared()) {
         for (const { digest } of plan.lacking) intake.wanted.add(digest);
-        return { plan, missing, presentBytes: sizes.reduce((sum: number, size = 0) => sum + size, plan.presentBytes) };
+        const kept = plan.lacking.map(({ digest }, index) => (intake.fetched.has(digest) ? 0 : (sizes[index] ?? 0)));
+        return { plan, missing, presentBytes: kept.reduce((sum, size) => sum + size, plan.presentBytes) };
       }
       while (isShared() && !connected.aborted) await clock.sleep(SHARED_CHECK_MS, connected);
       connected.throwIfAborted();

@@ -19,6 +19,8 @@ export interface IntakeOptions {
 export class LayerIntake {
   /** The digests of the layers that this transfer brings into the engine. */
   readonly wanted = new Set<string>();
+  /** The digests of the layers that it has staged. */
+  readonly fetched = new Set<string>();
   private readonly channel: Channel;
   private readonly staging: StagingArea;
   private readonly clock: Clock;
@@ -77,6 +79,9 @@ export class LayerIntake {
         if (isDue) report(aheadBytes + Math.max(endBytes - this.doneBytes, 1));
       });
       problem ??= failure;
+      if (failure === undefined) this.fetched.add(digest);
+      // It will be asked for again.
+      else aheadBytes += size;
     }
     if (problem === undefined) report(0);
     return problem;

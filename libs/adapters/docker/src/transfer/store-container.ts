@@ -1,11 +1,11 @@
+import { hostname } from 'node:os';
 import type { CreatedJson } from '../engine-json.ts';
 import type { ImageSource } from './image-readers.ts';
 
+/** Its value names the process that uses the container, as HOSTNAME:PID. */
 const LABEL = 'skep.image-push';
 const MOUNT_POINT = '/.skep-store';
 const DIRECTORIES = ['image', 'overlay2'];
-/** An older container was left by a process that was killed. */
-const AGE_MS_MAX = 60 * 60_000;
 const REMOVE_DEADLINE_MS = 10_000;
 
 /**
@@ -24,9 +24,12 @@ export class StoreContainer {
   static async create(source: ImageSource): Promise<StoreContainer> {
     const { engine, info, imageId, signal } = source;
     const listing = { path: '/containers/json', query: { all: '1', filters: JSON.stringify({ label: [LABEL] }) } };
-    const left = await engine.json<{ Id: string; Created: number }[]>('list containers', { ...listing, signal });
-    for (const { Id, Created } of left) {
-      if (Date.now() - Created * 1000 > AGE_MS_MAX) await new StoreContainer(source, Id).remove();
+    const left = await engine.json<{ Id: string; Labels: Record<string, string> }[]>('list containers', {
+      ...listing,
+      signal,
+    });
+    for (const { Id, Labels } of left) {
+      if (hasEnded(Labels[LABEL] ?? '')) await new StoreContainer(source, Id).remove();
     }
     const Mounts = DIRECTORIES.map((name) => ({
       Type: 'bind',
@@ -37,7 +40,12 @@ export class StoreContainer {
       BindOptions: { NonRecursive: true },
     }));
     const HostConfig = { Mounts, NetworkMode: 'none' };
-    const body = { Image: imageId, Entrypoint: [`${MOUNT_POINT}/none`], Labels: { [LABEL]: '' }, HostConfig };
+    const body = {
+      Image: imageId,
+      Entrypoint: [`${MOUNT_POINT}/none`],
+      Labels: { [LABEL]: `${hostname()}:${process.pid}` },
+      HostConfig,
+    };
     // An aborted request would still create it.
     const request = { method: 'POST', path: '/containers/create', body, signal: new AbortController().signal } as const;
     return new StoreContainer(source, (await engine.json<CreatedJson>('create a container', request)).Id);
@@ -55,5 +63,15 @@ export class StoreContainer {
     const signal = AbortSignal.timeout(REMOVE_DEADLINE_MS);
     const request = { method: 'DELETE', path: `/containers/${this.id}`, query: { v: '1' }, signal } as const;
     await this.source.engine.json('remove a container', request).catch(() => undefined);
+  }
+}
+
+/** A process of another machine counts as ended. If it has not, it goes on with `save`. */
+function hasEnded(owner: string): boolean {
+  const [host, pid] = owner.split(':');
+  try {
+    return host !== hostname() || Number(pid) === process.pid || !process.kill(Number(pid), 0);
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code !== 'EPERM';
   }
 }

@@ -10,8 +10,9 @@ const TYPE_FILE = 1;
 
 interface Entry {
   readonly type: number;
-  /** Absent if it is not UTF-8. */
   readonly name?: string;
+  /** In base64, instead of a name that is not UTF-8. */
+  readonly name_raw?: string;
   readonly size?: number;
   /** Raw bytes in base64. For a file it is a checksum, which the layer's digest makes unnecessary. */
   readonly payload?: string | null;
@@ -29,7 +30,8 @@ export async function* assembleLayer(
   const text = pipeline(Readable.from(record), createGunzip({ chunkSize: 64 * 1024 }), () => undefined);
   for await (const chunk of text as AsyncIterable<Buffer>) {
     for (const line of splitter.push(chunk)) {
-      const { type, name = '', size = 0, payload } = JSON.parse(line) as Entry;
+      const { type, size = 0, payload, ...entry } = JSON.parse(line) as Entry;
+      const name = Buffer.from(entry.name ?? entry.name_raw ?? '', entry.name ? 'utf8' : 'base64').toString('latin1');
       const raw = type === TYPE_FILE ? undefined : Buffer.from(payload ?? '', 'base64');
       const sizeBytes = raw?.length ?? size;
       for (let position = 0; position < sizeBytes; ) {
