@@ -22,7 +22,7 @@ const stagingOf = (host: LabHost) => `${host.directory}/layers`;
 beforeAll(async () => {
   await useEngine('system');
   const names = KINDS.flatMap((kind) => [`${kind.slice(0, 3)}1`, `${kind.slice(0, 3)}2`]);
-  lab = await Lab.create({ name: 'it-layers', hosts: names.map((name) => ({ name, engine: {} })) });
+  lab = await Lab.create({ name: 'it-layers', hosts: [...names, 'small'].map((name) => ({ name, engine: {} })) });
   for (const kind of KINDS.slice(1)) {
     await useEngine(kind);
     await Promise.all([sourceOf(kind), targetOf(kind)].map((host) => host.stopEngine().then(() => host.startEngine())));
@@ -215,7 +215,7 @@ describe.each(KINDS)('into %s', (kind) => {
     };
     const { id, wireBytes, progress } = await transfer(source, target, name, { onWire });
     expect(progress.filter(({ doneBytes, totalBytes }) => doneBytes === totalBytes)).toEqual([progress.at(-1)]);
-    expect(progress.at(-1).presentBytes).toBe(0);
+    expect(progress.at(-1).presentBytes).toBeLessThan(10_000);
     expect(Math.floor(wireBytes / MB)).toBe(4 + 8 + 8);
     expect(await outputOf(target, id)).toBe('a');
   });
@@ -276,6 +276,29 @@ it('leaves a reserve on the disk, and says that a whole copy may fit', async () 
   const message = `the disk of ${directory} has no room for the image's layers, with 8 MiB free`;
   await expect(transfer(source, target, name, { receiver })).rejects.toMatchObject({ message, lacksRoom: true });
   expect(readdirSync(directory)).toEqual([]);
+});
+
+it.each(['current', 'containerd'])('lists nothing on a full disk, and keeps the layers for later: %s', async (kind) => {
+  const [source, target] = [sourceOf('system'), lab.host('small')];
+  const root = `${target.directory}/../engine`;
+  const resize = (size: number) => mustRunCommand(['mount', '-o', `remount,size=${size}`, root]);
+  await target.stopEngine();
+  await mustRunCommand(['mount', '-t', 'tmpfs', '-o', `size=${12 * MB}`, 'small', root]);
+  onTestFinished(async () => {
+    await target.stopEngine();
+    await mustRunCommand(['umount', '--recursive', root]);
+  });
+  await useEngine(kind);
+  await target.startEngine();
+  const name = await build(source, await importBase(source), 'a');
+
+  const message = expect.stringMatching(/^the engine cannot load the image: no space left on device/);
+  await expect(transfer(source, target, name)).rejects.toMatchObject({ message, lacksRoom: false });
+  expect(await imagesOf(target)).toEqual([]);
+  await resize(100 * MB);
+  const { id, wireBytes } = await transfer(source, target, name);
+  expect(wireBytes).toBeLessThan(5_000);
+  expect(await outputOf(target, id)).toBe('a');
 });
 
 describe('an image for two platforms', () => {

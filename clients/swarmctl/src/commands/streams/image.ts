@@ -66,14 +66,16 @@ function localEngine(socketPath: string): EngineClient {
   });
 }
 
-/** The manager's own node if it can take the image, which saves one transfer. */
+/** The manager's own node if it can take single layers, which saves one transfer. */
 async function chooseNode({ control }: Connection): Promise<Node> {
   const { nodes, selfNodeId } = await listNodes(control);
   const usable = nodes.filter(
     ({ status, description }) =>
       status.state === 'ready' && description?.opensTunnels === true && description.engine.problem === undefined,
   );
-  const node = usable.find(({ id }) => id === selfNodeId) ?? usable[0];
+  const current = usable.filter(({ description }) => description?.transfersLayers === true);
+  const candidates = current.length > 0 ? current : usable;
+  const node = candidates.find(({ id }) => id === selfNodeId) ?? candidates[0];
   if (node !== undefined) return node;
   throw new CliError('failed', 'No node is ready to take an image. Run "swarmctl node ls" to see their state.');
 }

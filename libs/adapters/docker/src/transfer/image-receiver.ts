@@ -1,4 +1,5 @@
 import type { Duplex } from 'node:stream';
+import { messageOf } from '@skep/base';
 import type { InfoJson } from '../engine-json.ts';
 import { usesContainerdStore } from '../engine-traits.ts';
 import { Channel } from './channel.ts';
@@ -16,6 +17,8 @@ const ATTEMPTS_MAX = 4;
 const SHARED_WAIT_MS_MAX = 5 * 60_000;
 const SHARED_SILENCE_MS_MAX = 5_000;
 const SHARED_CHECK_MS = 100;
+/** The room that an engine needs to load a layer, by the layer's size: a copy of it, and its unpacked files. */
+const UNPACKED_RATIO_MAX = 5;
 const ZSTD_ENGINE_MAJOR_MIN = 23;
 /** As `uname` names them, and as Go does. */
 const ARCHITECTURES: Readonly<Record<string, string>> = { x86_64: 'amd64', aarch64: 'arm64', armv7l: 'arm' };
@@ -114,7 +117,13 @@ export class ImageReceiver {
         return await this.load(current, reception);
       } catch (error) {
         failure = error;
-        if (toTransferError(error).lacksRoom) break;
+        if (messageOf(error).includes('no space left on device')) {
+          // A whole copy can fit only if the staged layers are on the disk that is full.
+          await this.options.staging.makeRoom(
+            UNPACKED_RATIO_MAX * plan.lacking.reduce((sum, { size }) => sum + size, 0),
+          );
+          break;
+        }
         await this.options.staging.dropDamaged(plan.lacking.map(({ digest }) => digest));
       }
     }

@@ -6,6 +6,8 @@ import { PIECE_BYTES } from './channel.ts';
 import type { TransferEngine } from './transfer-engine.ts';
 
 const BLOCK_BYTES = 512;
+/** The engine's own message buries this after hundreds of characters. */
+const DISK_FULL = 'no space left on device. Free some of its disk, as with "docker image prune"';
 
 export interface ArchiveParts {
   /** By their names in the archive. */
@@ -38,10 +40,11 @@ export function readLoadOutput(output: string): {
   const parsed = messages.map((line) => JSON.parse(line) as { stream?: string; errorDetail?: { message?: string } });
   const printed = parsed.map(({ stream = '' }) => stream).join('');
   const error = parsed.find(({ errorDetail }) => errorDetail !== undefined)?.errorDetail;
+  const problem =
+    error === undefined ? /^Error unpacking image \S+ (.*)/m.exec(printed)?.[1] : (error.message ?? 'no reason');
   return {
     loadedId: /^Loaded image ID: (sha256:[0-9a-f]{64})/m.exec(printed)?.[1],
-    problem:
-      error === undefined ? /^Error unpacking image \S+ (.*)/m.exec(printed)?.[1] : (error.message ?? 'no reason'),
+    problem: problem?.includes('no space left on device') === true ? DISK_FULL : problem,
   };
 }
 

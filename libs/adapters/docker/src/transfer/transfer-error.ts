@@ -3,7 +3,7 @@ import { messageOf } from '@skep/base';
 /** Why an image was not transferred. The message completes "cannot copy the image: ". */
 export class TransferError extends Error {
   override readonly name = 'TransferError';
-  /** A disk had no room. A whole copy needs less, because it is streamed from one engine into the other. */
+  /** There was no room for the layers' files. A whole copy needs none, because it is streamed from one engine into the other. */
   readonly lacksRoom: boolean;
 
   constructor(message: string, { lacksRoom = false, cause }: { lacksRoom?: boolean; cause?: unknown } = {}) {
@@ -14,7 +14,6 @@ export class TransferError extends Error {
 
 export function toTransferError(cause: unknown): TransferError {
   if (cause instanceof TransferError) return cause;
-  const message = messageOf(cause);
-  // The engine reports a full disk only as text.
-  return new TransferError(message, { lacksRoom: /no space left on device|quota exceeded/i.test(message), cause });
+  const { code } = { ...(cause as NodeJS.ErrnoException) };
+  return new TransferError(messageOf(cause), { lacksRoom: code === 'ENOSPC' || code === 'EDQUOT', cause });
 }
