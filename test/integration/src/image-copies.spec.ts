@@ -48,7 +48,7 @@ describe('an application that is built on a laptop', { retry: 0 }, () => {
     base = await importBase(laptop());
     const { name, stderr } = await push('first');
     expect(stderr).toMatch(/^node w\d: copying image \S+: 0 B of \d\.?\d? MiB\n/);
-    expect(stderr).toMatch(/: copied \d\.?\d? MiB of image \S+\n$/);
+    expect(stderr).toMatch(/: copied \d\.?\d? MiB of image \S+\n/);
     const flags = '--mode global --stop-grace-period 0s --update-monitor 1s';
     const created = await swarmctl(`service create --name app ${flags} ${name} /busybox sleep 1000`);
     expect(await linesOfTasks()).toEqual(['first', 'first', 'first']);

@@ -22,3 +22,11 @@ it('leaves only the end of a transfer on a terminal', () => {
     { notes: [], moving: [] },
   ]);
 });
+
+it('prints the end again if a layer had to be sent once more', () => {
+  const lines = new TransferLines(false);
+  lines.take(at(1000, 2048));
+  const [first] = at(0);
+  const again = { ...first, transfer: { doneBytes: 3072, totalBytes: 3072, presentBytes: 0 } };
+  expect(lines.take([again]).notes).toEqual(['node n2: copied 3 KiB of image app']);
+});

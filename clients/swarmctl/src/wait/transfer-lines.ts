@@ -21,8 +21,9 @@ export class TransferLines {
     for (const { nodeId, nodeName, image, transfer } of transfers) {
       const key = `${nodeId} ${image}`;
       const line = `node ${nodeName}: ${describeTransfer(image, transfer)}`;
+      // It can end again, with more bytes, if a layer has to be sent once more.
       const step = isTransferred(transfer)
-        ? STEP_COUNT
+        ? STEP_COUNT + transfer.doneBytes
         : Math.floor((STEP_COUNT * transfer.doneBytes) / transfer.totalBytes);
       if (this.isTty && step < STEP_COUNT) moving.push(line);
       else if (step > (this.steps.get(key) ?? -1)) {

@@ -70,7 +70,7 @@ export class PullTraffic {
     const atMs = this.clock.monotonicMs();
     if (told !== undefined) {
       const hasMoved = transfer.doneBytes !== told.transfer.doneBytes;
-      const hasEnded = isTransferred(transfer) && !isTransferred(told.transfer);
+      const hasEnded = isTransferred(transfer) && (hasMoved || !isTransferred(told.transfer));
       if (!hasEnded && (!hasMoved || atMs < told.atMs + TRANSFER_NEWS_PERIOD_MS)) return;
     }
     pull.told = { transfer, atMs };

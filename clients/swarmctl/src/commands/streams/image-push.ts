@@ -1,7 +1,7 @@
 import { tmpdir } from 'node:os';
 import { addAbortSignal } from 'node:stream';
 import { text } from 'node:stream/consumers';
-import { setTimeout } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { readLoadOutput, sendImage, TransferError } from '@skep/adapter-docker/transfer';
 import { noteMoved } from '@skep/adapter-grpc';
 import type { ImageTransfer, Node } from '@skep/contracts';
@@ -12,6 +12,7 @@ import type { Connection } from '../../client/connection.ts';
 import { dialNode, EngineClient, refusalOf, rethrowAsLost } from '../../client/node-engine.ts';
 import { ProgressLine } from '../../output/progress-line.ts';
 
+const LOAD_NOTICE_MS = 10_000;
 const NAMING_DEADLINE_MS = 30_000;
 const NAMING_PERIOD_MS = 1_000;
 
@@ -49,7 +50,7 @@ async function nameImage(node: Node, cluster: EngineClient, imageId: string, nam
       const problem = `Node ${hostnameOf(node)} took ${name}, but has pruned it since, or does not answer`;
       throw new CliError('failed', `${problem}. The name is unchanged. Push it again.`);
     }
-    await setTimeout(NAMING_PERIOD_MS);
+    await sleep(NAMING_PERIOD_MS);
   }
 }
 
@@ -65,7 +66,11 @@ async function pushLayers(push: ImagePush, name: string, interrupted: AbortSigna
   });
   if (stream === undefined) return sendWhole(tooOld);
   let remedy = '';
+  let unpacking: NodeJS.Timeout | undefined;
   const onProgress = (transfer: ImageTransfer): void => {
+    clearTimeout(unpacking);
+    const notice = `node ${hostnameOf(node)}: waiting for its engine to load the image`;
+    if (isTransferred(transfer)) unpacking = setTimeout(() => line.note(notice), LOAD_NOTICE_MS);
     if (transfer.doneBytes > 0) remedy = ' The node keeps the finished layers for the next attempt.';
     const share = isTransferred(transfer) ? 1 : transfer.doneBytes / transfer.totalBytes;
     line.show(`node ${hostnameOf(node)}: ${describeTransfer(name, transfer)}`, { phase: name, share });
@@ -82,6 +87,7 @@ async function pushLayers(push: ImagePush, name: string, interrupted: AbortSigna
     const problem = `Cannot push ${name} to node ${hostnameOf(node)}: ${reason}`;
     throw new CliError('failed', `${problem}.${remedy}`, { cause });
   } finally {
+    clearTimeout(unpacking);
     stream.destroy();
   }
 }
