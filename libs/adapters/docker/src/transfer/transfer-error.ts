@@ -3,7 +3,7 @@ import { messageOf } from '@skep/base';
 /** Why an image was not transferred. The message completes "cannot copy the image: ". */
 export class TransferError extends Error {
   override readonly name = 'TransferError';
-  /** There was no room for the layers' files. A whole copy needs none, because it is streamed from one engine into the other. */
+  /** There was no room for the layers' files. A whole copy needs none, because it is streamed. */
   readonly lacksRoom: boolean;
 
   constructor(message: string, { lacksRoom = false, cause }: { lacksRoom?: boolean; cause?: unknown } = {}) {
