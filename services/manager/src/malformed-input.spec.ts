@@ -43,7 +43,10 @@ it('passes any build context on unchanged', { timeout: 60_000 }, () => {
 
 it('takes only whole messages from any gRPC stream', () =>
   checkParser(malformedBytes(Buffer.concat([framed(Buffer.from(SOLVE)), framed(Buffer.alloc(0))])), async (bytes) => {
-    const messages = await Array.fromAsync(messagesOf(inChunks(bytes)));
+    const messages = await Array.fromAsync(messagesOf(inChunks(bytes))).catch(({ message }) => {
+      expect(message).toBe('a message exceeds the limit of 16777216 bytes');
+      return [];
+    });
     expect(Buffer.concat(messages.map((message) => framed(message))).length).toBeLessThanOrEqual(bytes.length);
   }));
 

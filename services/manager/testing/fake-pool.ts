@@ -56,7 +56,16 @@ export function fakePool() {
   const observer = new EngineObserver(pool);
   const api = operatorApiOf(dependencies, { audit, guard, pool, engines: observer });
   const listNames = async (names: readonly string[]) => (await api.Images.listImageNames({ names }, aCall())).names;
-  const images = new ImageSupply({ pool, clock, logger, listNames, neededIds: () => neededImageIds(store.view) });
+  // The fake nodes have engines and no workers, so their copies are whole.
+  const whole = { transfersLayers: () => false, dial: () => Promise.reject(new Error('There is no worker.')) };
+  const images = new ImageSupply({
+    ...whole,
+    pool,
+    clock,
+    logger,
+    listNames,
+    neededIds: () => neededImageIds(store.view),
+  });
   const cluster = { nodeId, api, pool, images, guard, audit, store, ownPorts: [4_000] };
   const stopped = new AbortController();
   onTestFinished(() => {

@@ -4,7 +4,7 @@ import { TransferError } from './transfer-error.ts';
 
 const MANIFEST_TYPE = 'application/vnd.oci.image.manifest.v1+json';
 const CONFIG_TYPE = 'application/vnd.oci.image.config.v1+json';
-export const PLAIN_LAYER_TYPE = 'application/vnd.oci.image.layer.v1.tar';
+const PLAIN_LAYER_TYPE = 'application/vnd.oci.image.layer.v1.tar';
 /** Of the indexes and manifests of one image. */
 const MANIFESTS_MAX = 128;
 /** An engine cannot mount more than 127. */

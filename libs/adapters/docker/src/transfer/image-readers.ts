@@ -1,16 +1,14 @@
 // The ways to read one layer of an image. The Engine API has only `save`, which reads all of them.
 import { join, posix } from 'node:path';
 import { buffer, text } from 'node:stream/consumers';
-import type { InfoJson } from '../engine-json.ts';
 import { usesContainerdStore } from '../engine-traits.ts';
 import { findEngineRoot } from '../image-directory.ts';
 import { type Blobs, ContentStore, readStoredImage } from './content-store.ts';
 import { FileReader } from './file-reader.ts';
 import { archiveTree, directoryTree, type FileTree } from './file-tree.ts';
 import { blobPath, classicOffer, digestOf, hexOf, type ImageOffer, toOffer } from './image-offer.ts';
-import { StoreContainer } from './store-container.ts';
+import { type EngineImage, StoreContainer } from './store-container.ts';
 import { assembleLayer } from './tar-split.ts';
-import type { TransferEngine } from './transfer-engine.ts';
 
 /** Of a layer with one small file. */
 const TAR_OVERHEAD_BYTES = 2048;
@@ -21,10 +19,7 @@ export interface ImageReader {
   read(digest: string): AsyncIterable<Uint8Array>;
 }
 
-export interface ImageSource {
-  readonly engine: TransferEngine;
-  readonly info: InfoJson;
-  readonly imageId: string;
+export interface ImageSource extends EngineImage {
   readonly diffIds: readonly string[];
   /** For temporary files. */
   readonly directory: string;
@@ -32,7 +27,6 @@ export interface ImageSource {
   readonly mayCreateContainer: boolean;
   /** Takes what has to be closed after the transfer. */
   readonly resources: AsyncDisposableStack;
-  readonly signal: AbortSignal;
 }
 
 /** Opens the file or directory at this path below the engine's root. The tree has it under its base name. */

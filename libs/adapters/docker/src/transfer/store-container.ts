@@ -1,6 +1,6 @@
 import { hostname } from 'node:os';
-import type { CreatedJson } from '../engine-json.ts';
-import type { ImageSource } from './image-readers.ts';
+import type { CreatedJson, InfoJson } from '../engine-json.ts';
+import type { TransferEngine } from './transfer-engine.ts';
 
 /** Its value names the process that uses the container, as HOSTNAME:PID. */
 const LABEL = 'skep.image-push';
@@ -8,20 +8,27 @@ const MOUNT_POINT = '/.skep-store';
 const DIRECTORIES = ['image', 'overlay2'];
 const REMOVE_DEADLINE_MS = 10_000;
 
+export interface EngineImage {
+  readonly engine: TransferEngine;
+  readonly info: InfoJson;
+  readonly imageId: string;
+  readonly signal: AbortSignal;
+}
+
 /**
  * Reads the classic store of an engine whose files this process cannot open, as in a virtual machine. The engine copies
  * them out of a container that has them mounted read-only, and that is never started.
  */
 export class StoreContainer {
-  private readonly source: ImageSource;
+  private readonly source: EngineImage;
   private readonly id: string;
 
-  private constructor(source: ImageSource, id: string) {
+  private constructor(source: EngineImage, id: string) {
     this.source = source;
     this.id = id;
   }
 
-  static async create(source: ImageSource): Promise<StoreContainer> {
+  static async create(source: EngineImage): Promise<StoreContainer> {
     const { engine, info, imageId, signal } = source;
     const listing = { path: '/containers/json', query: { all: '1', filters: JSON.stringify({ label: [LABEL] }) } };
     const left = await engine.json<{ Id: string; Labels: Record<string, string> }[]>('list containers', {
