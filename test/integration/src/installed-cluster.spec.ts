@@ -156,7 +156,7 @@ describe("two machines with Debian's newest suite and the .deb", { retry: 0 }, (
 
     expect(await inPool(`docker exec ${await task(two, 'pooled')} echo from two`)).toContain('from two');
     // The unit's sandbox lets the workers read and stage single layers.
-    expect(await two.run('stat -c %a /var/lib/skep/worker/layers')).toBe('700\n');
+    expect(await two.run('stat -c %a /var/lib/skep/worker/layers')).toBe('700');
     expect(await one.run('journalctl -u skep-worker -u skep-manager')).not.toMatch(/image-(read|copied)-whole/);
     const pid = (await one.run(`docker inspect -f {{.State.Pid}} ${await task(one, 'pooled')}`)).trim();
     expect(await one.run(`docker -H unix:///proc/${pid}/root/docker.sock node ls`)).toMatch(WORKER);
