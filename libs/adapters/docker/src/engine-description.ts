@@ -44,7 +44,7 @@ function namesOf(volumes: readonly { readonly Name?: string }[]): LocalVolumes {
 }
 
 /** The kernel's name of a processor to Docker's. */
-function toArchitecture(machine: string): string {
+export function toArchitecture(machine: string): string {
   const names: Readonly<Record<string, string>> = { x86_64: 'amd64', aarch64: 'arm64', armv7l: 'arm' };
   return names[machine] ?? machine;
 }

@@ -109,15 +109,12 @@ export async function keepImages(
   return images;
 }
 
-/** Sends a request that is answered with progress, and returns its text. Rejects with an error in the stream too. */
-export async function completeOperation(engine: NodeEngine, request: EngineRequest): Promise<string> {
-  let text = '';
+/** Sends a request that is answered with progress. Rejects with an error in the stream too. */
+export async function completeOperation(engine: NodeEngine, request: EngineRequest): Promise<void> {
   for await (const { message } of progressOf(engine, await engine.open(request))) {
     const error = errorIn(message);
     if (error !== undefined) throw new DockerError(500, `node ${engine.name}: ${error}`);
-    text += message.stream ?? '';
   }
-  return text;
 }
 
 export function errorIn({ error, errorDetail }: ProgressMessage): string | undefined {

@@ -1,5 +1,6 @@
 import type { Duplex } from 'node:stream';
 import { messageOf } from '@skep/base';
+import { toArchitecture } from '../engine-description.ts';
 import type { InfoJson } from '../engine-json.ts';
 import { usesContainerdStore } from '../engine-traits.ts';
 import { Channel } from './channel.ts';
@@ -20,8 +21,6 @@ const SHARED_CHECK_MS = 100;
 /** The room that an engine needs to load a layer, by the layer's size: a copy of it, and its unpacked files. */
 const UNPACKED_RATIO_MAX = 5;
 const ZSTD_ENGINE_MAJOR_MIN = 23;
-/** As `uname` names them, and as Go does. */
-const ARCHITECTURES: Readonly<Record<string, string>> = { x86_64: 'amd64', aarch64: 'arm64', armv7l: 'arm' };
 /** Stands for a containerd store that cannot be read. It is sent every layer. */
 const NO_BLOBS: Blobs = { sizeOf: () => undefined, read: async function* () {} };
 
@@ -71,7 +70,7 @@ export class ImageReceiver {
         this.engine.json<InfoJson>('describe the engine', { path: '/info', signal }),
         awaitOffer(intake),
       ]);
-      const image = await readOffer(offer, ARCHITECTURES[info.Architecture ?? ''] ?? info.Architecture ?? '');
+      const image = await readOffer(offer, toArchitecture(info.Architecture ?? ''));
       requireSupport(image, info);
       digests = image.variants.flatMap(({ layers }) => layers.map(({ digest }) => digest));
       resources.use(staging.hold(digests));
