@@ -318,6 +318,7 @@ export class FakeManager {
       removeNode: (request, context) => this.operations.removeNode?.(request, context) ?? unused(),
       // As an older manager, so that the client applies the judge to these objects.
       judgeServices: unused,
+      evacuateNode: unused,
       updateAutolock: unused,
       getUnlockKey: unused,
       confirmUnlockKey: unused,

@@ -31,6 +31,12 @@ export interface NodeSummary {
   readonly nanoCpus: number;
   readonly memoryBytes: number;
   readonly engine: string;
+  /** Empty if its worker does not report it. */
+  readonly skepVersion: string;
+  /** Undefined if its worker does not report it. */
+  readonly rebootRequired: boolean | undefined;
+  /** Whether it is being prepared for a reboot. */
+  readonly isEvacuated: boolean;
   readonly faults: readonly string[];
 }
 
@@ -66,7 +72,7 @@ export interface TaskSummary {
 /** A TaskSummary without its keys, which would be half of what a large cluster sends. */
 export type TaskRow = readonly [string, string, number, string, TaskState, TaskState, number, string];
 
-export function toNodeSummary({ id, spec, status, description, manager }: Node): NodeSummary {
+export function toNodeSummary({ id, spec, status, description, manager, evacuation }: Node): NodeSummary {
   const faults = (description?.faults?.items ?? []).map(({ message }) => message);
   return {
     id,
@@ -81,6 +87,9 @@ export function toNodeSummary({ id, spec, status, description, manager }: Node):
     nanoCpus: description?.resources.nanoCpus ?? 0,
     memoryBytes: description?.resources.memoryBytes ?? 0,
     engine: description?.engine.version ?? '',
+    skepVersion: description?.skepVersion ?? '',
+    rebootRequired: description?.rebootRequired,
+    isEvacuated: evacuation !== undefined,
     faults: description?.engine.problem === undefined ? faults : [description.engine.problem, ...faults],
   };
 }

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import type { Duplex } from 'node:stream';
 import { fileURLToPath } from 'node:url';
@@ -51,6 +52,7 @@ import { GrpcDispatcherConnector } from './session/grpc-connector.ts';
 import { ManagerList } from './session/manager-list.ts';
 import type { DispatcherConnector, NetworkSink } from './session/session-ports.ts';
 import type { WorkerSettings } from './settings.ts';
+import { VERSION } from './version.ts';
 import { TaskApiDialer } from './session/task-api-dialer.ts';
 import { ApiSockets } from './task-manager/api-sockets.ts';
 import { AssignmentFile } from './task-manager/assignment-file.ts';
@@ -478,6 +480,9 @@ export function createVolumeMounts({
   return { plugins, volumes: new VolumeMounts({ directory: `${state.workerPath}/volumes`, plugins, clock }) };
 }
 
+/** Debian's and Ubuntu's packages create this file when an update takes effect only after a reboot. */
+const REBOOT_REQUIRED_PATH = '/run/reboot-required';
+
 /** Describes what the kernel, the network agent and the plugins know of a node. */
 function machineDescriber(parts: {
   readonly host: IprouteHost;
@@ -486,6 +491,7 @@ function machineDescriber(parts: {
   readonly localAddress: string;
 }): NodeAgentDependencies['describeMachine'] {
   const { host, network, plugins, localAddress } = parts;
+  const { bootId } = new SystemBootClock();
   return async (signal) => {
     const routes = await ownRoutes(host, signal);
     const underlay = await describeUnderlay(host, localAddress, signal);
@@ -499,6 +505,9 @@ function machineDescriber(parts: {
       servesApiSockets: true,
       prepullsImages: true,
       transfersLayers: true,
+      skepVersion: VERSION,
+      bootId,
+      rebootRequired: existsSync(REBOOT_REQUIRED_PATH),
       proxy: { problem: '', ...network.proxy?.description, probesPorts: true, extendedOptions: true },
       ...underlay,
       ...(findings.length === 0 ? {} : { publishFindings: { findings } }),

@@ -41,9 +41,11 @@ export function TaskBadge({ task }: { readonly task: TaskSummary }): VNode {
   return <Badge tone={tone}>{task.state === 'running' && tone === 'idle' ? 'stopping' : task.state}</Badge>;
 }
 
-export function NodeBadge({ node: { state, availability, hasWorker } }: { readonly node: NodeSummary }): VNode {
+export function NodeBadge({ node }: { readonly node: NodeSummary }): VNode {
+  const { state, availability, hasWorker, isEvacuated } = node;
   if (!hasWorker) return <Badge tone="idle">no worker</Badge>;
   if (state !== 'ready') return <Badge tone={state === 'down' ? 'bad' : 'warn'}>{state}</Badge>;
+  if (isEvacuated) return <Badge tone="busy">rebooting</Badge>;
   return availability === 'active' ? <Badge tone="good">ready</Badge> : <Badge tone="idle">{availability}</Badge>;
 }
 

@@ -1,3 +1,4 @@
+import { compareText } from '@skep/base';
 import type { Activity, GetManagerStatusResponse, Node, Problem, ServiceStatus } from '@skep/contracts';
 import { hostnameOf } from '@skep/objects';
 import type { Command } from 'commander';
@@ -8,11 +9,13 @@ import { addHostFlag, addressFor } from '../client/host-flag.ts';
 import { listNodes, listServices, READ } from '../client/listing.ts';
 import { describeAge } from '../output/age.ts';
 import { checkFormat, printJson } from '../output/format.ts';
+import { runsWorker } from '../output/node-rows.ts';
 import { renderPairs } from '../output/table.ts';
 
 /** What fits on a screen. */
 const PROBLEMS_SHOWN_MAX = 8;
 const EFFECTS_SHOWN_MAX = 3;
+const NODES_NAMED_MAX = 5;
 
 interface StatusFlags {
   readonly format?: string;
@@ -90,15 +93,19 @@ function more(count: number, indent: string): readonly string[] {
   return count > 0 ? [`${indent}and ${count} more; see "swarmctl status --all"`] : [];
 }
 
-interface Summary {
+export interface Summary {
   readonly managers: { readonly reachable: number; readonly total: number; readonly leader: string };
   readonly nodes: { readonly ready: number; readonly total: number };
   readonly services: { readonly total: number };
   readonly tasks: { readonly running: number; readonly desired: number };
   readonly volumes: { readonly withoutBackupSchedule: number };
+  /** The host names by Skep's version. The version is empty for workers that do not report it. */
+  readonly versions: readonly { readonly version: string; readonly nodes: readonly string[] }[];
+  /** Host names. */
+  readonly rebootRequired: readonly string[];
 }
 
-function summarise(
+export function summarise(
   { members, leaderRaftId }: GetManagerStatusResponse,
   nodes: readonly Node[],
   statuses: readonly ServiceStatus[],
@@ -108,6 +115,8 @@ function summarise(
   const leader = nodes.find(({ id }) => id === leaderId);
   const workers = nodes.filter(({ status, manager }) => status.address !== '' || manager === undefined);
   const lasting = statuses.filter(({ completedTasks }) => completedTasks === undefined);
+  const byVersion = Map.groupBy(nodes.filter(runsWorker), ({ description }) => description?.skepVersion ?? '');
+  const namesOf = (some: readonly Node[]): readonly string[] => some.map(hostnameOf).sort(compareText);
   return {
     managers: {
       reachable: members.filter(({ reachability }) => reachability === 'reachable').length,
@@ -121,10 +130,24 @@ function summarise(
       desired: lasting.reduce((sum, { desiredTasks }) => sum + desiredTasks, 0),
     },
     volumes: { withoutBackupSchedule },
+    versions: [...byVersion]
+      .map(([version, some]) => ({ version, nodes: namesOf(some) }))
+      .sort((a, b) => compareText(a.version, b.version)),
+    rebootRequired: namesOf(nodes.filter(({ description }) => description?.rebootRequired === true)),
   };
 }
 
-function describeSummary({ managers, nodes, services, tasks, volumes }: Summary): string {
+export function describeSummary({
+  managers,
+  nodes,
+  services,
+  tasks,
+  volumes,
+  versions,
+  rebootRequired,
+}: Summary): string {
+  const places = versions.map(({ version, nodes: names }) => `${version || 'not reported'} on ${nameSome(names)}`);
+  const reboot = `required on ${nameSome(rebootRequired)}; run "swarmctl cluster reboot --if-required"`;
   const count = volumes.withoutBackupSchedule;
   const leader = managers.leader === '' ? 'no leader' : `leader ${managers.leader}`;
   return renderPairs([
@@ -132,5 +155,12 @@ function describeSummary({ managers, nodes, services, tasks, volumes }: Summary)
     ['Nodes', `${nodes.ready} of ${nodes.total} ready`],
     ['Services', `${services.total}, with ${tasks.running} of ${tasks.desired} tasks running`],
     ['Volumes', count === 0 ? undefined : `${count} without a backup schedule; see "swarmctl volume ls"`],
+    ['Versions', places.length > 1 ? places.join('; ') : undefined],
+    ['Reboot', rebootRequired.length > 0 ? reboot : undefined],
   ]);
+}
+
+function nameSome(names: readonly string[]): string {
+  const named = names.slice(0, NODES_NAMED_MAX).join(', ');
+  return names.length > NODES_NAMED_MAX ? `${named} and ${names.length - NODES_NAMED_MAX} more` : named;
 }

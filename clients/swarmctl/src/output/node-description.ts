@@ -22,6 +22,7 @@ export function describeNode(node: Node, warnings: readonly string[], nowMs: num
     ['Role', node.role],
     ['Availability', node.spec.availability],
     ['Drain', describeDrain(node, nowMs)],
+    ['Evacuation', describeEvacuation(node, nowMs)],
     ['State', worker && `${status.state}, ${describeAge(status.sinceAtMs, nowMs)}`],
     ['Message', status.message],
     ...faults.map(({ message }) => ['Fault', message] as const),
@@ -30,6 +31,9 @@ export function describeNode(node: Node, warnings: readonly string[], nowMs: num
     ['Manager', manager && `${managerStatus(node)} at ${manager.address}`],
     ['Platform', worker && `${worker.platform.os}/${worker.platform.architecture}`],
     ['Resources', describeResources(worker?.resources)],
+    ['Skep', worker && (worker.skepVersion ?? 'not reported')],
+    ['Boot ID', worker?.bootId],
+    ['Reboot', worker && describeRebootNeed(worker.rebootRequired)],
     ['Engine', worker?.engine.version],
     ['Engine problem', worker?.engine.problem],
     ['Engine labels', describeLabels(worker?.engine.labels ?? {})],
@@ -61,6 +65,18 @@ function describeDrain({ spec, drainStartedAtMs }: Node, nowMs: number): string 
   const leftMs = drainStartedAtMs + spec.drainDeadlineMs - nowMs;
   const left = formatDuration(Math.ceil(Math.max(0, leftMs) / 1000) * 1000);
   return `${since}, ${leftMs > 0 ? `${left} until the remaining tasks are stopped` : 'the deadline has passed'}`;
+}
+
+function describeEvacuation({ evacuation }: Node, nowMs: number): string | undefined {
+  if (evacuation === undefined) return undefined;
+  const { startedAtMs, durationMs } = evacuation;
+  const left = formatDuration(Math.ceil(Math.max(0, startedAtMs + durationMs - nowMs) / 1000) * 1000);
+  return `since ${describeAge(startedAtMs, nowMs)}, until the node has rebooted or for another ${left}`;
+}
+
+function describeRebootNeed(isRequired: boolean | undefined): string {
+  if (isRequired === undefined) return 'not reported';
+  return isRequired ? 'required' : 'not required';
 }
 
 /** Public keys, the newest first; or why there are none. */

@@ -10,7 +10,7 @@ export function nodeRows(nodes: readonly Node[], selfNodeId: string, nowMs: numb
     node.id === selfNodeId ? `${node.id} *` : `${node.id}  `,
     node.description?.hostname ?? '',
     nodeStatus(node, nowMs),
-    capitalise(node.spec.availability),
+    `${capitalise(node.spec.availability)}${node.evacuation === undefined ? '' : ' (rebooting)'}`,
     managerStatus(node),
     node.description?.engine.version ?? '',
   ]);

@@ -41,6 +41,11 @@ export interface ControlMethods {
   readonly listNodes: Rpc<'one-one', ListNodesRequest, ListNodesResponse>;
   /** Changes a node's labels and availability. */
   readonly updateNode: Rpc<'one-one', UpdateNodeRequest, UpdateNodeResponse>;
+  /**
+   * Starts, renews or ends the evacuation of a node before its reboot. To start one, the cluster must be at feature
+   * level 10, and the node must have reported a boot ID: FAILED_PRECONDITION otherwise.
+   */
+  readonly evacuateNode: Rpc<'one-one', EvacuateNodeRequest, EvacuateNodeResponse>;
   /** Gives a node the manager role. Its next certificate has that role, which lets its manager process join. */
   readonly promoteNode: Rpc<'one-one', PromoteNodeRequest, PromoteNodeResponse>;
   /**
@@ -433,6 +438,16 @@ export interface PromoteNodeRequest {
 }
 
 export interface PromoteNodeResponse {
+  readonly node: Node;
+}
+
+export interface EvacuateNodeRequest {
+  readonly reference: string;
+  /** How long from now the evacuation lasts if the node does not reboot. At most 24 hours. 0 ends it. */
+  readonly durationMs: number;
+}
+
+export interface EvacuateNodeResponse {
   readonly node: Node;
 }
 

@@ -352,6 +352,10 @@ export const descriptor = {
          "requestType": "UpdateNodeRequest",
          "responseType": "UpdateNodeResponse"
         },
+        "EvacuateNode": {
+         "requestType": "EvacuateNodeRequest",
+         "responseType": "EvacuateNodeResponse"
+        },
         "PromoteNode": {
          "requestType": "PromoteNodeRequest",
          "responseType": "PromoteNodeResponse"
@@ -1183,6 +1187,27 @@ export const descriptor = {
        }
       },
       "PromoteNodeResponse": {
+       "fields": {
+        "node": {
+         "type": "Node",
+         "id": 1,
+         "options": {}
+        }
+       }
+      },
+      "EvacuateNodeRequest": {
+       "fields": {
+        "reference": {
+         "type": "string",
+         "id": 1
+        },
+        "durationMs": {
+         "type": "int64",
+         "id": 2
+        }
+       }
+      },
+      "EvacuateNodeResponse": {
        "fields": {
         "node": {
          "type": "Node",
@@ -3677,6 +3702,26 @@ export const descriptor = {
         "stalls": {
          "type": "NodeStalls",
          "id": 760
+        },
+        "evacuation": {
+         "type": "NodeEvacuation",
+         "id": 920
+        }
+       }
+      },
+      "NodeEvacuation": {
+       "fields": {
+        "bootId": {
+         "type": "string",
+         "id": 1
+        },
+        "startedAtMs": {
+         "type": "int64",
+         "id": 2
+        },
+        "durationMs": {
+         "type": "int64",
+         "id": 3
         }
        }
       },
@@ -7046,6 +7091,21 @@ export const descriptor = {
          "oneof": [
           "transfersLayers"
          ]
+        },
+        "_skepVersion": {
+         "oneof": [
+          "skepVersion"
+         ]
+        },
+        "_bootId": {
+         "oneof": [
+          "bootId"
+         ]
+        },
+        "_rebootRequired": {
+         "oneof": [
+          "rebootRequired"
+         ]
         }
        },
        "fields": {
@@ -7182,6 +7242,27 @@ export const descriptor = {
         "transfersLayers": {
          "type": "bool",
          "id": 880,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "skepVersion": {
+         "type": "string",
+         "id": 920,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "bootId": {
+         "type": "string",
+         "id": 921,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "rebootRequired": {
+         "type": "bool",
+         "id": 922,
          "options": {
           "proto3_optional": true
          }

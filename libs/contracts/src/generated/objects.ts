@@ -33,6 +33,20 @@ export interface Node {
   readonly drainStartedAtMs?: number;
   /** Unset if it has never returned from a stall. Needs feature level 10. */
   readonly stalls?: NodeStalls;
+  /** Set while the node is prepared for a reboot. Needs feature level 10. */
+  readonly evacuation?: NodeEvacuation;
+}
+
+/**
+ * While a node has this mark, it gets no new replicated tasks unless their volumes are there, and those that can run
+ * beside their replacements move away start-first. The other tasks keep running.
+ */
+export interface NodeEvacuation {
+  /** The mark ends when the node reports another boot ID. */
+  readonly bootId: string;
+  readonly startedAtMs: number;
+  /** The mark ends this long after its start at the latest. */
+  readonly durationMs: number;
 }
 
 export interface NodeStalls {

@@ -62,8 +62,8 @@ export interface ContainerStatus {
 export interface PlacementReason {
   /**
    * A stable code: not-ready, constraint, platform, plugin, volume, files, api-socket, cpu, memory, pids, generic,
-   * host-port, max-replicas, network, cluster-volume or local-volume. node-gone means that the task's node is not in
-   * the cluster.
+   * host-port, max-replicas, network, cluster-volume, local-volume or evacuation. node-gone means that the task's node
+   * is not in the cluster.
    */
   readonly code: string;
   /** The number of nodes rejected. Each node counts only for its first reason. */
@@ -401,6 +401,12 @@ export interface NodeDescription {
   readonly silentPaths?: SilentPaths;
   /** Whether the worker sends and receives images layer by layer. See TunnelTarget. */
   readonly transfersLayers?: boolean;
+  /** The version of its worker. Unset if the worker is too old to report it, like the next two fields. */
+  readonly skepVersion?: string;
+  /** The kernel's ID of the current boot. */
+  readonly bootId?: string;
+  /** Whether /run/reboot-required exists. */
+  readonly rebootRequired?: boolean;
 }
 
 export interface SilentPaths {

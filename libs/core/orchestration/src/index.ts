@@ -5,6 +5,7 @@ export type { UsageSample } from './autoscaling/replica-usage.ts';
 export { computeOrphansInSteps, findLostOwners } from './compute-orphans.ts';
 export { computeServiceInSteps } from './compute-service.ts';
 export { downtimeWarning } from './downtime.ts';
+export { whyNotEvacuated } from './evacuation.ts';
 export { isStepOfFirstStart } from './first-start.ts';
 export { hasHoldCode } from './hold.ts';
 export { nextRunAtMs } from './jobs/due-run.ts';

@@ -9,7 +9,7 @@ import { isRunning, isUnassigned, type ServiceContext, specOf } from './task-con
 /** The maximum number of concurrent moves in one service. */
 const MOVES_UNDER_WAY_MAX = 10;
 
-/** A slot whose task is to leave its node gracefully, because of rebalancing or a drain with a deadline. */
+/** A slot whose task is to leave its node gracefully, because of rebalancing, a gradual drain or an evacuation. */
 interface Move {
   readonly condition: SlotCondition;
   readonly leaving: Task;
@@ -19,7 +19,7 @@ interface Move {
 
 /**
  * Moves tasks to other nodes gracefully. The successor is prepared while the old task runs. They are then swapped in
- * the service's update order, as far as its disruption policy allows.
+ * the service's update order, as far as its disruption policy allows. An evacuation is always start-first.
  *
  *      successor prepared ──► start-first: it starts ──► serves ──► the old one is stopped
  *                        └──► stop-first, when the policy allows: the old one is stopped ──► it starts
@@ -72,7 +72,9 @@ function beginMove(context: ServiceContext, { condition, leaving }: Move, plan: 
   // An outdated task moves only while the new spec is held back, so its successor keeps the old spec.
   const spec = context.isOutdated(leaving) ? specOf(leaving) : undefined;
   const [newest] = slot.tasks;
-  if (newest !== undefined && newest.replacesTaskId === leaving.id) {
+  // Each evacuation makes an attempt of its own, even if the restart policy has given up on an earlier one.
+  const sinceMs = context.nodeOf(leaving)?.evacuation?.startedAtMs ?? 0;
+  if (newest !== undefined && newest.replacesTaskId === leaving.id && newest.meta.createdAtMs >= sinceMs) {
     // An earlier successor has ended. A move to a specific node is given up, while a drain retries.
     if (relocation !== undefined && departure.nodeId !== '') {
       draft.cancelMove(leaving, `its replacement is ${newest.status.state}`);
@@ -111,8 +113,9 @@ function swapTasks(context: ServiceContext, move: Move, successor: Task, allowan
   }
   if (compareTaskStates(successor.status.state, 'ready') < 0) return;
   // A task with fencing must never run twice, so it always stops first.
+  const { order } = resolveUpdateConfig(context.service.spec.update);
   const isStartFirst =
-    resolveUpdateConfig(context.service.spec.update).order === 'start-first' && leaving.spec.fenceAfterMs === undefined;
+    (order === 'start-first' || context.isEvacuated(leaving)) && leaving.spec.fenceAfterMs === undefined;
   if (isStartFirst && isRunning(leaving)) {
     // An earlier task of the slot may still be stopping. Starting now would make three containers.
     if (!condition.slot.tasks.some((task) => context.isStopping(task))) draft.promote(successor, departure.reason);

@@ -5,6 +5,7 @@ import { findLostOldTask } from './old-version.ts';
 import type { Slot } from './slot.ts';
 import { ChangeDraft } from './plan.ts';
 import { hasHoldCode } from './hold.ts';
+import { SHUTTING_DOWN } from './lost-node.ts';
 import { computeRestart, withoutBackOff } from './restart.ts';
 import { rollbackTarget } from './service-versions.ts';
 import { maybeStrand, settleReturn } from './stranded.ts';
@@ -78,7 +79,20 @@ export function stepSlot(context: ServiceContext, slot: Slot): SlotCondition {
   if (live.length > 0) return reconcileTasks(context, slot, live, draft);
   if (slot.purpose === 'keep') return none;
 
-  return refill(context, slot, known, specToKeep(context, known));
+  const history = withoutFailedMoves(context, known);
+  return refill(context, slot, history, specToKeep(context, history));
+}
+
+/**
+ * Leaves out the failed successors of a task that ran until its machine shut down. They could have used up the restart
+ * policy, and the slot would then stay empty after the reboot.
+ */
+function withoutFailedMoves(context: ServiceContext, known: readonly Task[]): readonly Task[] {
+  const last = known.find((task) => isRunning(task) && context.evictionReason(task) === SHUTTING_DOWN);
+  if (last === undefined) return known;
+  return known.filter(
+    ({ replacesTaskId, specVersion }) => replacesTaskId !== last.id || specVersion !== last.specVersion,
+  );
 }
 
 /** Creates the task that follows the `known` ones, unless the restart policy forbids it. */

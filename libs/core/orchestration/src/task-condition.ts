@@ -16,7 +16,9 @@ import {
   resolveStopGracePeriodMs,
   routesOf,
 } from '@skep/objects';
+import { VolumeNeeds } from '@skep/scheduling';
 import { featureLevelOf, LEVEL_OF_STALLS, LEVEL_OF_VERDICTS, RouteReadiness, type StoreView } from '@skep/store';
+import { EVACUATED, whyNotEvacuated } from './evacuation.ts';
 import { hasHoldCode } from './hold.ts';
 import { fenceHorizonMs, leavesAtShutdown, NODE_DOWN, replacementDueAtMs, SHUTTING_DOWN } from './lost-node.ts';
 import { isPlacedSinceLastChange, tasksWithoutRoom } from './node-room.ts';
@@ -116,6 +118,8 @@ export class ServiceContext {
   /** By node ID, the tasks of any service that no longer fit on the node. */
   private readonly withoutRoom = new Map<string, ReadonlySet<string>>();
   private readonly parsedConstraints = new Map<string, ParsedConstraint>();
+  /** Caches `isEvacuated`, by task ID. */
+  private readonly evacuated = new Map<string, boolean>();
 
   constructor(view: StoreView, service: Service, now: number, newId: () => string, dependencyHold?: string) {
     this.view = view;
@@ -361,9 +365,33 @@ export class ServiceContext {
   departureOf(task: Task): { readonly nodeId: string; readonly reason: string } | undefined {
     const { relocation } = task;
     const node = this.nodeOf(task);
+    if (this.isEvacuated(task)) return { nodeId: '', reason: EVACUATED };
     if (node?.spec.availability === 'drain' && this.isDrainingGracefully(node)) return { nodeId: '', reason: DRAINED };
     if (relocation === undefined || relocation.nodeId === task.nodeId || isUnassigned(task)) return undefined;
     return relocation;
+  }
+
+  /** Whether the task is to move start-first, because its node is about to reboot. */
+  isEvacuated(task: Task): boolean {
+    if (this.nodeOf(task)?.evacuation === undefined) return false;
+    let isLeaving = this.evacuated.get(task.id);
+    if (isLeaving === undefined) {
+      isLeaving =
+        whyNotEvacuated(this.service, task, this.view.list('service')) === undefined && this.mayRunElsewhere(task);
+      this.evacuated.set(task.id, isLeaving);
+    }
+    return isLeaving;
+  }
+
+  /**
+   * Whether the task's volumes and constraints allow another node. That node's state and room are left to the
+   * scheduler: every node is `unknown` after an election, which must not cancel a move.
+   */
+  private mayRunElsewhere(task: Task): boolean {
+    const needs = VolumeNeeds.for(task, this.view);
+    const isAllowed = (node: Node): boolean =>
+      node.id !== task.nodeId && needs?.refusing(node.id) === undefined && this.meetsAnyConstraints(task, node);
+    return this.view.list('node').some(isAllowed);
   }
 
   /** Whether the node is draining with a deadline that has not passed yet. */

@@ -188,6 +188,7 @@ export class ServiceWorld {
     const fit = this.store
       .list('node')
       .filter((node) => node.status.state === 'ready' && node.spec.availability === 'active')
+      .filter((node) => node.evacuation === undefined)
       .filter((node) => (task.spec.placement?.constraints ?? []).every((text) => holds(text, node)));
     if (fit.length === 0) return;
     const status = { ...task.status, state: 'assigned', timestampMs: this.now, appliedAtMs: this.now } as const;

@@ -390,7 +390,7 @@ const UNCACHEABLE_CODES: ReadonlySet<RefusalCode> = new Set([
 
 /** A cache key that covers the inputs of every filter not in `UNCACHEABLE_CODES`. */
 function demandsKey(task: Task): string {
-  return `${nodeDemandsKey(task)} ${JSON.stringify(task.spec.resources?.reservations)}`;
+  return `${task.slot === 0} ${nodeDemandsKey(task)} ${JSON.stringify(task.spec.resources?.reservations)}`;
 }
 
 function precondition(kind: 'task' | 'node' | 'volume', object: Task | Node | Volume): Precondition {

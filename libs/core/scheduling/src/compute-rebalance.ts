@@ -154,7 +154,7 @@ class RebalanceRun {
   private mayLeave(task: Task): boolean {
     if (task.volumes !== undefined || VolumeNeeds.for(task, this.view)?.isFree === false) return false;
     const node = this.view.get('node', task.nodeId);
-    return node?.status.state === 'ready' && node.spec.availability === 'active';
+    return node?.status.state === 'ready' && node.spec.availability === 'active' && node.evacuation === undefined;
   }
 
   /**

@@ -32,7 +32,8 @@ export type RefusalCode =
   | 'max-replicas'
   | 'network'
   | 'cluster-volume'
-  | 'local-volume';
+  | 'local-volume'
+  | 'evacuation';
 
 /** A check that can exclude a node for a task. It is stateless, and is created once for a group of identical tasks. */
 export interface Filter {
@@ -355,6 +356,17 @@ const hasLocalData: FilterMaker = (_task, { localVolumes }) => {
   };
 };
 
+/** Global tasks and those whose data is on the node have nowhere else to go, so they may still start there. */
+const avoidsEvacuation: FilterMaker = ({ slot }, { localVolumes }) => {
+  if (slot === 0 || localVolumes?.needs.nodeIds?.length === 1) return undefined;
+  return {
+    code: 'evacuation',
+    accepts: ({ node }) => node.evacuation === undefined,
+    explain: (count) => `${nodes(count)} about to reboot`,
+    detail: () => 'about to reboot',
+  };
+};
+
 /** The order matters: a rejected node is reported under the first filter that rejects it. */
 const OF_NODE: readonly NodeFilterMaker[] = [
   isReady,
@@ -367,6 +379,7 @@ const OF_NODE: readonly NodeFilterMaker[] = [
 ];
 const OF_ROOM: readonly FilterMaker[] = [
   hasLocalData,
+  avoidsEvacuation,
   hasCpu,
   hasMemory,
   hasPids,

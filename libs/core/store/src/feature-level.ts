@@ -26,7 +26,7 @@ import type { Cluster } from '@skep/contracts';
  *    volumes have an identity. A service's volumes are saved and restored together. Backups can be verified.
  *    Routes can have exact paths, HSTS and TLS to tasks, and the proxy can accept the PROXY protocol.
  *    Updates wait until every proxy knows their new tasks. Images are copied layer by layer.
- *    Nodes fetch the image of a start-first update in advance.
+ *    Nodes fetch the image of a start-first update in advance. A node can be evacuated before its reboot.
  */
 export const FEATURE_LEVEL_SUPPORTED = 10;
 
@@ -142,6 +142,9 @@ export const LEVEL_OF_LAYER_TRANSFERS = 10;
 
 /** From this level on nodes pull alongside an update, whose reports an older leader would take for its progress. */
 export const LEVEL_OF_PREFETCHES = 10;
+
+/** From this level on a node can be evacuated before its reboot, which an older leader would ignore. */
+export const LEVEL_OF_EVACUATIONS = 10;
 
 /** The level assumed for a member that reports none. Managers at level 1 did not report their level. */
 export const FEATURE_LEVEL_UNSAID = 1;

@@ -117,6 +117,7 @@ export const OPERATOR_METHODS: MethodTable = {
     getNode: { ...VIEW, object: 'node', filter: filters.one('node') },
     listNodes: { ...VIEW, object: 'node', filter: filters.list('node') },
     updateNode: { ...WRITE, ...ADMIN, object: 'node' },
+    evacuateNode: { ...WRITE, ...ADMIN, object: 'node' },
     promoteNode: { ...WRITE, ...ADMIN, object: 'node' },
     demoteNode: { ...WRITE, ...ADMIN, object: 'node' },
     removeNode: { ...WRITE, ...ADMIN, object: 'node' },

@@ -202,6 +202,7 @@ function nodeMattersToTasks(event: EventOf<'node'>): boolean {
     object.status.mayBeStalled !== previous.status.mayBeStalled ||
     object.status.evictionDelayMs !== previous.status.evictionDelayMs ||
     object.spec !== previous.spec ||
+    object.evacuation?.startedAtMs !== previous.evacuation?.startedAtMs ||
     object.role !== previous.role ||
     !sameForTasks(object.description, previous.description)
   );

@@ -149,6 +149,7 @@ function nodeChanged({ object, previous }: Extract<ChangeEvent, { kind: 'node'; 
     object.status.address !== previous.status.address ||
     object.spec !== previous.spec ||
     object.description !== previous.description ||
+    object.evacuation !== previous.evacuation ||
     object.role !== previous.role
   );
 }

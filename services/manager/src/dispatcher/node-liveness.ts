@@ -1,6 +1,7 @@
 import type { Node, NodeState, NodeStatus } from '@skep/contracts';
 import type { Change, StoreView } from '@skep/store';
 import { computeDownStatuses, isSilent, type LostNode } from './down-nodes.ts';
+import { computeEvacuationExpiry } from './evacuation-end.ts';
 import { heartbeatPeriodMs, heartbeatStretchMs } from './heartbeat-period.ts';
 
 /**
@@ -39,7 +40,8 @@ export interface LivenessPlan {
  *   ready ──new leader────► unknown ──twice the grace──► down
  *   ready ──silent for the grace──► down
  *
- * After a planned stop of the worker, a node without a session has at least PLANNED_STOP_GRACE_MS.
+ * After a planned stop of the worker, a node without a session has at least PLANNED_STOP_GRACE_MS. The plan also
+ * ends evacuations that have expired.
  */
 export function computeLiveness(view: StoreView, observations: LivenessObservations, graceMs: number): LivenessPlan {
   const { sessions, waiting, nowMs, wallTimeMs } = observations;
@@ -71,7 +73,11 @@ export function computeLiveness(view: StoreView, observations: LivenessObservati
   }
   const ofDownNodes = computeDownStatuses(view, { lost, fadingCount, wallTimeMs });
   return {
-    changes: [...changes, ...ofDownNodes.map(({ node, status }) => withStatus(node, status))],
+    changes: [
+      ...changes,
+      ...ofDownNodes.map(({ node, status }) => withStatus(node, status)),
+      ...computeEvacuationExpiry(view, wallTimeMs),
+    ],
     expired,
     missedSinceMs,
   };

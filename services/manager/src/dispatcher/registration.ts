@@ -3,6 +3,7 @@ import { deepEqual, toReservedRanges } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import type { Change, StoreView } from '@skep/store';
 import { recordStall } from './down-nodes.ts';
+import { endEvacuationAfterReboot } from './evacuation-end.ts';
 import type { NodeReport } from './node-reports.ts';
 
 /** The change that marks a node ready. Throws if it was removed, or uses a different reserved range. */
@@ -28,11 +29,10 @@ export function registrationOf(view: StoreView, nodeId: string, register: Regist
     sinceAtMs: nowMs,
     ...(register.ipv6Address === undefined ? {} : { ipv6Address: register.ipv6Address }),
   } as const;
+  const object = endEvacuationAfterReboot({ ...node, ...comeback, description: register.description, status });
   return {
     preconditions: [{ kind: 'node', id: nodeId, versionIndex: node.meta.versionIndex }],
-    actions: [
-      { action: 'update', kind: 'node', object: { ...node, ...comeback, description: register.description, status } },
-    ],
+    actions: [{ action: 'update', kind: 'node', object }],
   };
 }
 

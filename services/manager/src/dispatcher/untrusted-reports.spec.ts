@@ -25,6 +25,9 @@ const description = fc.record({
   routes: few(fc.record({ destination: text, device: text })),
   encryption: fc.record({ keys: few(fc.record({ slot: number, publicKey: text, listenPort: number })), problem: text }),
   underlayMtuBytes: number,
+  skepVersion: text,
+  bootId: text,
+  rebootRequired: fc.boolean(),
 });
 const status = fc.record({
   state: fc.constantFrom('new', 'assigned', 'running', 'complete', 'failed', 'rejected', 'remove', 'orphaned'),

@@ -12,7 +12,7 @@ import { cluster, hasRole, problemsAbout } from '../../session/cluster.ts';
 import { useCall } from '../../session/hooks.ts';
 import { call, withFreshRead } from '../../session/socket.ts';
 import { Doctor } from './doctor.tsx';
-import { labelsOf } from './nodes.tsx';
+import { labelsOf, versionOf } from './nodes.tsx';
 
 export function NodePage({ id }: { readonly id: string }): VNode {
   const picture = cluster();
@@ -35,6 +35,8 @@ export function NodePage({ id }: { readonly id: string }): VNode {
             'Capacity',
             node.hasWorker ? `${countOf(node.nanoCpus / 1e9, 'core')}, ${formatBytes(node.memoryBytes)}` : '',
           ],
+          ['Skep', versionOf(node)],
+          ['Reboot', describeRebootNeed(node)],
           ['Docker Engine', node.engine],
           ['Labels', labels.length === 0 ? '' : <pre>{labels.join('\n')}</pre>],
         ]}
@@ -50,6 +52,11 @@ export function NodePage({ id }: { readonly id: string }): VNode {
       )}
     </Page>
   );
+}
+
+function describeRebootNeed({ hasWorker, rebootRequired }: NodeSummary): string {
+  if (rebootRequired === undefined) return hasWorker ? 'not reported' : '';
+  return rebootRequired ? 'required; run "swarmctl cluster reboot --if-required"' : 'not required';
 }
 
 function NodeActions({ node }: { readonly node: NodeSummary }): VNode {

@@ -4,7 +4,7 @@ import type { VNode } from 'preact';
 import { useFilter } from '../../components/filter.tsx';
 import { byName, formatBytes, formatCpu } from '../../components/format.ts';
 import { Empty, Page } from '../../components/layout.tsx';
-import { NodeBadge, NodeLink } from '../../components/status.tsx';
+import { Badge, NodeBadge, NodeLink } from '../../components/status.tsx';
 import { idOf, Table } from '../../components/table.tsx';
 import { useUsage } from '../../components/usage.tsx';
 import { cluster } from '../../session/cluster.ts';
@@ -28,6 +28,7 @@ export function Nodes(): VNode {
           ['Node', ({ id }) => <NodeLink id={id} />],
           ['State', (node) => <NodeBadge node={node} />],
           ['Role', ({ role }) => role],
+          ['Skep', (node) => <Version node={node} />],
           ['Tasks', ({ id }) => picture.tasksOnNode(id).filter(({ state }) => state === 'running').length],
           ['CPU', (node) => <Cpu row={usageOf(node)} />],
           ['Memory', (node) => <Memory row={usageOf(node)} />],
@@ -42,6 +43,18 @@ export function Nodes(): VNode {
 
 export function labelsOf({ labels }: NodeSummary): readonly string[] {
   return Object.entries(labels).map((pair) => pair.join('='));
+}
+
+export function versionOf({ hasWorker, skepVersion }: NodeSummary): string {
+  return hasWorker ? skepVersion || 'not reported' : '';
+}
+
+function Version({ node }: { readonly node: NodeSummary }): VNode {
+  return (
+    <>
+      {versionOf(node) || '–'} {node.rebootRequired === true && <Badge tone="idle">reboot required</Badge>}
+    </>
+  );
 }
 
 interface UsageProps {

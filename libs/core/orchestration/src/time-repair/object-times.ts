@@ -27,9 +27,10 @@ export function repairCluster(cluster: Cluster, now: number): Cluster {
   );
 }
 
-/** Drain deadlines, rebalancing, and the delays after a node went down. */
+/** Drain deadlines, evacuations, rebalancing, and the delays after a node went down. */
 export function repairNode(node: Node, now: number): Node {
-  const repaired = withPastTimes(node, now, 'drainStartedAtMs', 'usableSinceAtMs');
+  let repaired = withPastTimes(node, now, 'drainStartedAtMs', 'usableSinceAtMs');
+  repaired = withRepaired(repaired, 'evacuation', (evacuation) => withPastTimes(evacuation, now, 'startedAtMs'));
   return withRepaired(repaired, 'status', (status) => withPastTimes(status, now, 'sinceAtMs'));
 }
 

@@ -166,3 +166,32 @@ describe('getNetwork and listNetworks', () => {
     expect((await handlers.listNetworks(page, call)).networks).toHaveLength(1);
   });
 });
+
+describe('evacuateNode', () => {
+  function clusterWith({ featureLevel = 10, description = { bootId: 'boot1' } }) {
+    const { handlers, store } = controlFixture();
+    store.seed(
+      { action: 'update', kind: 'cluster', object: { ...store.view.cluster(), featureLevel } },
+      { action: 'create', kind: 'node', object: aNode({ id: anId('w1'), description }) },
+    );
+    return (durationMs) => handlers.evacuateNode({ reference: anId('w1'), durationMs }, call);
+  }
+
+  it('sets, renews and clears the mark', async () => {
+    const evacuate = clusterWith({});
+    expect((await evacuate(1_000)).node.evacuation).toMatchObject({ bootId: 'boot1', durationMs: 1_000 });
+    expect((await evacuate(2_000)).node.evacuation).toMatchObject({ durationMs: 2_000 });
+    const { node } = await evacuate(0);
+    expect(node.evacuation).toBeUndefined();
+    expect((await evacuate(0)).node.meta).toEqual(node.meta);
+  });
+
+  it.each([
+    [{ featureLevel: 9 }, 1, 'level 10 is required'],
+    [{ description: {} }, 1, 'reports no boot ID'],
+    [{}, -1, 'out of range'],
+    [{}, 86_400_001, 'out of range'],
+  ])('refuses %j for %i ms', async (given, durationMs, want) => {
+    expect((await failureOf(clusterWith(given)(durationMs))).message).toContain(want);
+  });
+});
