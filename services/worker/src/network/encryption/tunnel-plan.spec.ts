@@ -171,11 +171,17 @@ describe('the older key of a node', () => {
   it.each([
     { name: 'is needed by a peer that has a handshake only with it', newest: {}, older: { old: nowS - 60 }, is: false },
     { name: 'is not needed by one that the newest reaches', newest: { old: nowS }, older: { old: nowS }, is: true },
-    { name: 'is not needed by one that has long fallen silent', newest: {}, older: { old: nowS - 600 }, is: true },
+    { name: 'is kept after a boot, until a peer knows the newest', newest: {}, older: {}, is: false },
   ])('$name', ({ newest, older, is }) => {
     const tunnels = [tunnel(1, newest), tunnel(0, older)];
     const { paths } = choosePaths(tunnels, [peer], 1);
     expect(isNewestInUse(tunnels, [peer], paths, nowS)).toBe(is);
+  });
+
+  it('is not needed by a peer that has long fallen silent, once another knows the newest', () => {
+    const peers = [peer, { ...peer, nodeId: 'n3', meshIndex: 3, keys: [{ ...oldKey, publicKey: 'live' }] }];
+    const tunnels = [tunnel(1, { live: nowS }), tunnel(0, { old: nowS - 600, live: nowS })];
+    expect(isNewestInUse(tunnels, peers, choosePaths(tunnels, peers, 1).paths, nowS)).toBe(true);
   });
 });
 

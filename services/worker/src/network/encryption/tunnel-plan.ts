@@ -156,7 +156,10 @@ export function choosePaths(
   return { paths, routes, isSettled };
 }
 
-/** Whether no live peer still needs the older of this node's two tunnels. */
+/**
+ * Whether no live peer still needs the older of this node's two tunnels. At least one must have answered the newest.
+ * After a boot all peers look dead, and while the managers are down none of them can learn a new key.
+ */
 export function isNewestInUse(
   tunnels: readonly OwnTunnel[],
   peers: readonly EncryptedPeer[],
@@ -165,10 +168,11 @@ export function isNewestInUse(
 ): boolean {
   const [newest, older] = tunnels;
   if (newest === undefined || older === undefined) return true;
+  const usesNewest = (path: TunnelPath | undefined): boolean => path?.slot === newest.slot && path.hasHandshake;
+  if (paths.size > 0 && ![...paths.values()].some(usesNewest)) return false;
   return peers.every(({ nodeId, keys }) => {
     const isHeard = keys.some(({ publicKey }) => nowS - (older.handshakesAtS.get(publicKey) ?? 0) < ALIVE_S);
-    const path = paths.get(nodeId);
-    return !isHeard || (path?.slot === newest.slot && path.hasHandshake);
+    return !isHeard || usesNewest(paths.get(nodeId));
   });
 }
 
