@@ -176,6 +176,7 @@ export class WorkerNode implements Runnable {
     const proxy = createProxy(this.parts, { registry: metrics.registry, onProblemChange, signal });
     const network = createNetworkAgent({ ...this.parts, proxy }, place, this.names, this.commands);
     network.encryption.onDescription(() => descriptionChanged.raise());
+    network.onEncryptionProgress(() => descriptionChanged.raise());
     network.proxy?.onDescription(() => descriptionChanged.raise());
     const images = new ImageRecord(`${state.workerPath}/images.json`);
     await images.load();
@@ -508,6 +509,7 @@ function machineDescriber(parts: {
       skepVersion: VERSION,
       bootId,
       rebootRequired: existsSync(REBOOT_REQUIRED_PATH),
+      encryptionProgress: network.encryptionProgress,
       proxy: { problem: '', ...network.proxy?.description, probesPorts: true, extendedOptions: true },
       ...underlay,
       ...(findings.length === 0 ? {} : { publishFindings: { findings } }),

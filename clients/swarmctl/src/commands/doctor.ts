@@ -26,6 +26,7 @@ const NETWORK_HELP = `
 Between nodes, checks the tunnels in both directions (small packets, full-size packets and TCP), checksums, MTUs,
 manager ports and clocks. On each node, checks rules, kernel settings, the advertised address, firewalls and the DNS
 server. From running containers, checks peers on other nodes, name resolution and isolation from other networks.
+If the cluster is encrypted, checks both WireGuard ports and shows each pair's last handshake.
 
 Exit codes: 0 if no errors were found (warnings are possible), 1 otherwise.
 

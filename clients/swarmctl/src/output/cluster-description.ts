@@ -1,6 +1,11 @@
 import { formatBytes, formatDuration } from '@skep/compose/values';
 import type { Cluster, ClusterSpec, GetClusterResponse, GetManagerStatusResponse } from '@skep/contracts';
-import { DEFAULT_NODE_CERTIFICATE_GRACE_MS, resolveImageCollection, resolveRebalance } from '@skep/objects';
+import {
+  DEFAULT_NODE_CERTIFICATE_GRACE_MS,
+  ENCRYPTION_STAGE,
+  resolveImageCollection,
+  resolveRebalance,
+} from '@skep/objects';
 import { describeBackupSettings } from './backup-description.ts';
 import { capitalise } from './format.ts';
 import { renderPairs, renderTable } from './table.ts';
@@ -33,6 +38,7 @@ export function describeCluster(
     ['Task history', `${cluster.spec.taskHistoryLimit} per slot`],
     ['Privileged services', cluster.spec.allowPrivileged === true ? 'allowed' : 'not allowed'],
     ['Autolock', cluster.autolock?.enabled === true ? 'on' : undefined],
+    ['Encryption', describeEncryption(cluster)],
     ['Image cleanup', describeImageCollection(cluster.spec)],
     ['Certificates', describeCertificates(cluster)],
     ['Prometheus', cluster.spec.prometheusUrl],
@@ -53,6 +59,13 @@ export function describeCluster(
     member.raftId,
   ]);
   return `${pairs}\n${renderTable(['MANAGER', 'ADDRESS', 'ROLE', 'STATUS', 'RAFT ID'], rows)}`;
+}
+
+function describeEncryption({ encryption }: Cluster): string {
+  if (encryption === undefined) return 'off';
+  if (!encryption.enabled) return 'being turned off';
+  const { enforced } = ENCRYPTION_STAGE;
+  return encryption.stage === enforced ? 'on' : `being turned on, step ${encryption.stage} of ${enforced}`;
 }
 
 function describeArchive({ redisArchive: redis }: Cluster): string | undefined {

@@ -37,7 +37,10 @@ export function describeDiagnosis({ nodes, paths, findings }: DiagnoseNetworkRes
     word(path.largePackets),
     word(path.tcp),
     path.roundTripUs === 0 ? '-' : `${(path.roundTripUs / MILLISECOND_US).toFixed(2)} ms`,
+    ...(path.handshakeAgeMs === undefined ? [] : [describeHandshake(path.handshakeAgeMs)]),
   ]);
+  const hasHandshakes = paths.some(({ handshakeAgeMs }) => handshakeAgeMs !== undefined);
+  const pathColumns = ['FROM', 'TO', 'SMALL', 'FULL', 'TCP', 'RTT', ...(hasHandshakes ? ['HANDSHAKE'] : [])];
   const found = findings.map(
     ({ severity, code, message, remedy }) =>
       `${severity}: ${escapeLine(message)} [${code}]\n  → ${escapeLine(remedy)}\n`,
@@ -46,9 +49,13 @@ export function describeDiagnosis({ nodes, paths, findings }: DiagnoseNetworkRes
     ...(systemRows.length === 0 ? [] : [renderTable(SYSTEM_COLUMNS, systemRows)]),
     ...describeMissingPrograms(nodes),
     renderTable(['NODE', 'ADDRESS', 'ANSWERED', 'CLOCK', 'MTU', 'RULES'], nodeRows),
-    ...(pathRows.length === 0 ? [] : [renderTable(['FROM', 'TO', 'SMALL', 'FULL', 'TCP', 'RTT'], pathRows)]),
+    ...(pathRows.length === 0 ? [] : [renderTable(pathColumns, pathRows)]),
     found.length === 0 ? 'No problems found.\n' : found.join(''),
   ].join('\n');
+}
+
+function describeHandshake(ageMs: number): string {
+  return ageMs < 0 ? 'NONE' : `${Math.round(ageMs / 1_000)} s ago`;
 }
 
 function describeMissingPrograms(nodes: DiagnoseNetworkResponse['nodes']): readonly string[] {

@@ -47,6 +47,8 @@ export interface JoiningMachine {
    * key gets the same node, unless that node is already in use.
    */
   readonly joinKey: string;
+  /** Whether its version of Skep supports ClusterEncryption. */
+  readonly followsEncryption?: boolean;
 }
 
 /** Shows that the holder of a node certificate's key made a certificate request. */

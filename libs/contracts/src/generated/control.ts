@@ -85,7 +85,8 @@ export interface ControlMethods {
   readonly disconnectNetwork: Rpc<'one-one', DisconnectNetworkRequest, DisconnectNetworkResponse>;
   /**
    * Asks all connected nodes to check their networking and probe each other at the same time. Takes about
-   * `duration_ms`, and at most three times that. Runs on the leader.
+   * `duration_ms`, and at most three times that. With encryption it first waits up to 8 s for missing tunnels. Runs on
+   * the leader.
    */
   readonly diagnoseNetwork: Rpc<'one-one', DiagnoseNetworkRequest, DiagnoseNetworkResponse>;
   /**
@@ -881,6 +882,8 @@ export interface PathDiagnosis {
   readonly tcp: boolean;
   /** The shortest round-trip time in microseconds, or 0 if there was no reply. */
   readonly roundTripUs: number;
+  /** The time since the last WireGuard handshake, or -1 if there was none. Unset without ClusterEncryption. */
+  readonly handshakeAgeMs?: number;
 }
 
 export interface ListNetworksRequest {
@@ -1071,6 +1074,11 @@ export interface AddressPoolUse {
 export interface UpdateClusterRequest {
   readonly versionIndex: number;
   readonly spec: ClusterSpec;
+  /**
+   * Starts to turn the encryption of all traffic between nodes on or off; see ClusterEncryption. Unset leaves it as it
+   * is. FAILED_PRECONDITION, with their names, if it is to be turned on and nodes are down or cannot take part.
+   */
+  readonly encrypt?: boolean;
 }
 
 export interface UpdateClusterResponse {

@@ -2230,6 +2230,13 @@ export const descriptor = {
        }
       },
       "PathDiagnosis": {
+       "oneofs": {
+        "_handshakeAgeMs": {
+         "oneof": [
+          "handshakeAgeMs"
+         ]
+        }
+       },
        "fields": {
         "fromNodeId": {
          "type": "string",
@@ -2254,6 +2261,13 @@ export const descriptor = {
         "roundTripUs": {
          "type": "uint32",
          "id": 6
+        },
+        "handshakeAgeMs": {
+         "type": "int64",
+         "id": 900,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -2792,6 +2806,13 @@ export const descriptor = {
        }
       },
       "UpdateClusterRequest": {
+       "oneofs": {
+        "_encrypt": {
+         "oneof": [
+          "encrypt"
+         ]
+        }
+       },
        "fields": {
         "versionIndex": {
          "type": "uint64",
@@ -2801,6 +2822,13 @@ export const descriptor = {
          "type": "ClusterSpec",
          "id": 2,
          "options": {}
+        },
+        "encrypt": {
+         "type": "bool",
+         "id": 900,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -4648,6 +4676,22 @@ export const descriptor = {
         "proxyKeys": {
          "type": "ProxyKeys",
          "id": 561
+        },
+        "encryption": {
+         "type": "ClusterEncryption",
+         "id": 900
+        }
+       }
+      },
+      "ClusterEncryption": {
+       "fields": {
+        "enabled": {
+         "type": "bool",
+         "id": 1
+        },
+        "stage": {
+         "type": "uint32",
+         "id": 2
         }
        }
       },
@@ -7266,6 +7310,37 @@ export const descriptor = {
          "options": {
           "proto3_optional": true
          }
+        },
+        "encryptionProgress": {
+         "type": "EncryptionProgress",
+         "id": 900
+        }
+       }
+      },
+      "EncryptionProgress": {
+       "oneofs": {
+        "_stage": {
+         "oneof": [
+          "stage"
+         ]
+        }
+       },
+       "fields": {
+        "stage": {
+         "type": "uint32",
+         "id": 1,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "unreachedNodeIds": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 2
+        },
+        "problem": {
+         "type": "string",
+         "id": 3
         }
        }
       },
@@ -10313,6 +10388,13 @@ export const descriptor = {
        }
       },
       "JoiningMachine": {
+       "oneofs": {
+        "_followsEncryption": {
+         "oneof": [
+          "followsEncryption"
+         ]
+        }
+       },
        "fields": {
         "networks": {
          "rule": "repeated",
@@ -10322,6 +10404,13 @@ export const descriptor = {
         "joinKey": {
          "type": "string",
          "id": 2
+        },
+        "followsEncryption": {
+         "type": "bool",
+         "id": 900,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -12537,6 +12626,13 @@ export const descriptor = {
        }
       },
       "NetworkState": {
+       "oneofs": {
+        "_encryptionStage": {
+         "oneof": [
+          "encryptionStage"
+         ]
+        }
+       },
        "fields": {
         "version": {
          "type": "uint64",
@@ -12568,10 +12664,24 @@ export const descriptor = {
         "routing": {
          "type": "Routing",
          "id": 580
+        },
+        "encryptionStage": {
+         "type": "uint32",
+         "id": 900,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
       "NetworkChange": {
+       "oneofs": {
+        "_encryptionStage": {
+         "oneof": [
+          "encryptionStage"
+         ]
+        }
+       },
        "fields": {
         "appliesTo": {
          "type": "uint64",
@@ -12627,6 +12737,13 @@ export const descriptor = {
         "routing": {
          "type": "RoutingChange",
          "id": 580
+        },
+        "encryptionStage": {
+         "type": "uint32",
+         "id": 900,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -13339,6 +13456,50 @@ export const descriptor = {
         "optionalPrograms": {
          "type": "OptionalPrograms",
          "id": 11
+        },
+        "tunnels": {
+         "type": "TunnelReport",
+         "id": 900
+        }
+       }
+      },
+      "TunnelReport": {
+       "oneofs": {
+        "_sparePort": {
+         "oneof": [
+          "sparePort"
+         ]
+        }
+       },
+       "fields": {
+        "sparePort": {
+         "type": "uint32",
+         "id": 1,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "heardNodeIds": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 2
+        },
+        "handshakes": {
+         "rule": "repeated",
+         "type": "TunnelHandshake",
+         "id": 3
+        }
+       }
+      },
+      "TunnelHandshake": {
+       "fields": {
+        "nodeId": {
+         "type": "string",
+         "id": 1
+        },
+        "ageMs": {
+         "type": "int64",
+         "id": 2
         }
        }
       },
@@ -15215,6 +15376,11 @@ export const descriptor = {
          "oneof": [
           "machineProblems"
          ]
+        },
+        "_encryptionProblem": {
+         "oneof": [
+          "encryptionProblem"
+         ]
         }
        },
        "fields": {
@@ -15258,6 +15424,13 @@ export const descriptor = {
         "machineProblems": {
          "type": "string",
          "id": 400,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "encryptionProblem": {
+         "type": "string",
+         "id": 900,
          "options": {
           "proto3_optional": true
          }

@@ -361,6 +361,8 @@ export interface NetworkState {
   readonly ports: readonly PublishedPort[];
   /** Unset while the proxy is disabled. */
   readonly routing?: Routing;
+  /** The stage of ClusterEncryption. Unset while there is none. */
+  readonly encryptionStage?: number;
 }
 
 /**
@@ -389,6 +391,8 @@ export interface NetworkChange {
   readonly ports: readonly PublishedPort[];
   /** Unset if the resulting state has no routing. */
   readonly routing?: RoutingChange;
+  /** The stage of ClusterEncryption. Unset while there is none. */
+  readonly encryptionStage?: number;
 }
 
 /** Changes to a network's endpoints and services. Updated items are sent in full. */
@@ -671,6 +675,24 @@ export interface NetworkProbeReport {
   readonly system?: SystemSummary;
   /** Present when the system checks were made. */
   readonly optionalPrograms?: OptionalPrograms;
+  /** Unset without ClusterEncryption. */
+  readonly tunnels?: TunnelReport;
+}
+
+/** A node's WireGuard tunnels in a diagnosis. */
+export interface TunnelReport {
+  /** The port of the unused key slot, on which the node listened. Unset during a rotation, or if it could not listen. */
+  readonly sparePort?: number;
+  /** The nodes whose probes arrived on that port. */
+  readonly heardNodeIds: readonly string[];
+  /** One for each target with which the node has had a handshake. */
+  readonly handshakes: readonly TunnelHandshake[];
+}
+
+/** The last WireGuard handshake with another node. */
+export interface TunnelHandshake {
+  readonly nodeId: string;
+  readonly ageMs: number;
 }
 
 /** The tunnel path between this node and another. */

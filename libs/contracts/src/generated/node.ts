@@ -162,6 +162,8 @@ export interface GetLocalStatusResponse {
   readonly locked?: boolean;
   /** With `check_machine`: why the machine cannot run tasks, with remedies. Unset when nothing was found. */
   readonly machineProblems?: string;
+  /** With `check_machine`: why the machine cannot use WireGuard. Unset if it can. */
+  readonly encryptionProblem?: string;
 }
 
 export type StartManagerRequest = Readonly<Record<never, never>>;

@@ -450,6 +450,19 @@ export interface Cluster {
   readonly proxy?: ProxySettings;
   /** Set by the leader once the proxy is enabled. */
   readonly proxyKeys?: ProxyKeys;
+  /** Unset while traffic between nodes is not encrypted. It is not in the spec, which older clients rewrite. */
+  readonly encryption?: ClusterEncryption;
+}
+
+/** The switch that sends all containers' traffic between nodes through WireGuard. */
+export interface ClusterEncryption {
+  /** What was asked for. False while encryption is being turned off. */
+  readonly enabled: boolean;
+  /**
+   * What nodes are told. 1: make tunnels to all nodes. 2: also send through them. 3: also refuse clear text. The leader
+   * moves it by one, once all nodes have confirmed it.
+   */
+  readonly stage: number;
 }
 
 /** The images that a rollback took from a service, which a deploy does not bring back by itself. */

@@ -392,6 +392,8 @@ export type {
   TaskStatusBatch,
   TaskStatusUpdate,
   TaskUsage,
+  TunnelHandshake,
+  TunnelReport,
 } from './dispatcher.ts';
 export type {
   DialDockerApiRequest,
@@ -511,6 +513,7 @@ export type {
   AutoscaleOutcome,
   AutoscaleStatus,
   Cluster,
+  ClusterEncryption,
   Config,
   FieldChange,
   FormerCredentials,
@@ -713,6 +716,7 @@ export type {
   DeviceMapping,
   DeviceRequest,
   DnsConfig,
+  EncryptionProgress,
   Endpoint,
   EndpointMode,
   EndpointSpec,

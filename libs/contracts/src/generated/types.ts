@@ -407,6 +407,18 @@ export interface NodeDescription {
   readonly bootId?: string;
   /** Whether /run/reboot-required exists. */
   readonly rebootRequired?: boolean;
+  /** Unset if the worker is too old for ClusterEncryption. */
+  readonly encryptionProgress?: EncryptionProgress;
+}
+
+/** How far a node has followed ClusterEncryption. */
+export interface EncryptionProgress {
+  /** The stage that its kernel has, 0 for none. Unset until the worker has applied a network state. */
+  readonly stage?: number;
+  /** The nodes with which it has had no handshake yet, at most 16. */
+  readonly unreachedNodeIds: readonly string[];
+  /** Why it cannot set up its tunnels. Empty if it can. */
+  readonly problem: string;
 }
 
 export interface SilentPaths {

@@ -9,6 +9,7 @@ import type {
   PublishedPort,
 } from '@skep/contracts';
 import { deepEqual } from '@skep/objects';
+import { present } from './network-builders.ts';
 import { comparePorts } from './network-model.ts';
 import type { NetworkSelection } from './network-state.ts';
 import { diffOrdered, type ListDifference, patchOrdered } from './ordered-lists.ts';
@@ -48,6 +49,7 @@ export class NetworkDifferences {
     }
     return {
       vxlanPort,
+      ...present('encryptionStage', after.encryptionStage),
       meshIndex,
       updatedPeers: peers.updated.filter((peer) => peer.nodeId !== nodeId),
       removedPeerIds: peers.removed.filter((id) => id !== nodeId),
@@ -72,6 +74,7 @@ export function applyNetworkChange(state: NetworkState, change: NetworkChange): 
   return {
     version: change.version,
     vxlanPort: change.vxlanPort,
+    ...present('encryptionStage', change.encryptionStage),
     meshIndex: change.meshIndex,
     peers: patchOrdered(state.peers, peers, peerKey),
     networks: patchOrdered(changes.size === 0 ? state.networks : kept, networks, networkKey),

@@ -70,6 +70,7 @@ export class NetworkModelCache {
   private isMeshDirty = true;
   private isClusterDirty = true;
   private vxlanPort = 0;
+  private encryptionStage: number | undefined;
   private peers: readonly NetworkPeer[] = [];
   private meshIndexes: ReadonlyMap<string, number> = new Map();
   private ports: readonly PublishedPort[] = [];
@@ -102,8 +103,8 @@ export class NetworkModelCache {
 
   /** The model as of the last update. It changes with the next one. */
   get model(): NetworkModel {
-    const { vxlanPort, peers, meshIndexes, networks, networksOfNode, ports, portsOfNode } = this;
-    return { vxlanPort, peers, meshIndexes, networks, networksOfNode, ports, portsOfNode };
+    const { vxlanPort, encryptionStage, peers, meshIndexes, networks, networksOfNode, ports, portsOfNode } = this;
+    return { vxlanPort, encryptionStage, peers, meshIndexes, networks, networksOfNode, ports, portsOfNode };
   }
 
   /** Notes what a change is about. To be called for every event of the store, in order; `view` is as of the event. */
@@ -148,7 +149,9 @@ export class NetworkModelCache {
     if (this.dirtyServices.size > 0) everyone = this.rebuildPorts(view, exposures) || everyone;
     if (this.isMeshDirty) everyone = this.rebuildMesh(view) || everyone;
     if (this.isClusterDirty) {
-      everyone ||= this.vxlanPort !== vxlanPortOf(view);
+      const encryptionStage = view.cluster()?.encryption?.stage;
+      everyone ||= this.vxlanPort !== vxlanPortOf(view) || this.encryptionStage !== encryptionStage;
+      this.encryptionStage = encryptionStage;
       this.vxlanPort = vxlanPortOf(view);
       this.isClusterDirty = false;
     }

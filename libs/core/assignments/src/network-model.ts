@@ -13,6 +13,8 @@ const SHORT_ID_LENGTH = 12;
  */
 export interface NetworkModel {
   readonly vxlanPort: number;
+  /** Of the cluster's encryption; undefined while there is none. */
+  readonly encryptionStage?: number | undefined;
   /** Every node that can be a peer, ordered by id. */
   readonly peers: readonly NetworkPeer[];
   readonly meshIndexes: ReadonlyMap<string, number>;

@@ -1,6 +1,7 @@
 import { compareText } from '@skep/base';
 import type { NetworkPeer, NetworkState, NodeNetwork, PublishedPort, Routing } from '@skep/contracts';
 import { deepEqual } from '@skep/objects';
+import { present } from './network-builders.ts';
 import type { NetworkModel } from './network-model.ts';
 import { withoutKey } from './ordered-lists.ts';
 import { isSameRouting, type RoutingCredentials } from './routing-change.ts';
@@ -12,6 +13,7 @@ export type UnversionedNetworkState = Omit<NetworkState, 'version'>;
 export interface NetworkSelection {
   readonly nodeId: string;
   readonly vxlanPort: number;
+  readonly encryptionStage?: number;
   readonly meshIndex: number;
   /** The node itself included. */
   readonly peers: readonly NetworkPeer[];
@@ -35,6 +37,7 @@ export function selectForNode(model: NetworkModel, nodeId: string, standby?: Nod
   return {
     nodeId,
     vxlanPort: model.vxlanPort,
+    ...present('encryptionStage', model.encryptionStage),
     meshIndex: model.meshIndexes.get(nodeId) ?? 0,
     peers: model.peers,
     networks: networks.sort((a, b) => compareText(a.networkId, b.networkId)),
@@ -54,6 +57,7 @@ export function toNetworkState({ nodeId, credentials: _keys, ...parts }: Network
 export function isSameSelection(a: NetworkSelection, b: NetworkSelection): boolean {
   return (
     a.vxlanPort === b.vxlanPort &&
+    a.encryptionStage === b.encryptionStage &&
     a.meshIndex === b.meshIndex &&
     isSameRouting(a.routing, b.routing) &&
     a.credentials === b.credentials &&

@@ -39,6 +39,11 @@ function follow(held: NetworkState): { readonly state: NetworkState; readonly se
 describe('a node that comes back with a network state', () => {
   const present: NetworkState = { ...toNetworkState(parts), version: 1 };
 
+  it('is told the stage of encryption, which no digest covers', () => {
+    expect(digests.changeFrom(digests.describe(present), { ...parts, encryptionStage: 3 }).encryptionStage).toBe(3);
+    expect(follow({ ...present, encryptionStage: 3 }).state).toEqual(present);
+  });
+
   it('is sent nothing that it holds', () => {
     expect(follow({ ...present, version: 34 })).toEqual({ state: present, sent: [] });
   });

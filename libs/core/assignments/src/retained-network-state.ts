@@ -1,4 +1,5 @@
 import type { HeldNetworkState, NetworkPeer, NetworkState, NodeNetwork, Routing } from '@skep/contracts';
+import { present } from './network-builders.ts';
 import type { UnversionedNetworkChange } from './network-change.ts';
 import type { NetworkSelection } from './network-state.ts';
 import { diffRouting } from './routing-change.ts';
@@ -62,6 +63,7 @@ export class NetworkDigests {
     });
     return {
       vxlanPort,
+      ...present('encryptionStage', parts.encryptionStage),
       meshIndex,
       updatedPeers: [],
       removedPeerIds: [],

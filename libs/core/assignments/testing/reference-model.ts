@@ -49,6 +49,7 @@ export function computeNetworkModel(
   };
   return {
     vxlanPort: vxlanPortOf(view),
+    encryptionStage: view.cluster()?.encryption?.stage,
     peers: kept(previous?.peers, peers),
     meshIndexes,
     networks,

@@ -273,6 +273,14 @@ export {
   toVolumeSnapshots,
   volumeTags,
 } from './backups/volume-snapshots.ts';
+export {
+  computeEncryptionStep,
+  describeObstacles,
+  ENCRYPTION_STAGE,
+  findAwayNodes,
+  findNodesBehind,
+  findUnfitNodes,
+} from './cluster-encryption.ts';
 export { blockingFaultOf, isShuttingDown } from './node-condition.ts';
 export {
   buildTagOf,

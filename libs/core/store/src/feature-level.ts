@@ -27,6 +27,7 @@ import type { Cluster } from '@skep/contracts';
  *    Routes can have exact paths, HSTS and TLS to tasks, and the proxy can accept the PROXY protocol.
  *    Updates wait until every proxy knows their new tasks. Images are copied layer by layer.
  *    Nodes fetch the image of a start-first update in advance. A node can be evacuated before its reboot.
+ *    All traffic between nodes can be encrypted.
  */
 export const FEATURE_LEVEL_SUPPORTED = 10;
 
@@ -145,6 +146,9 @@ export const LEVEL_OF_PREFETCHES = 10;
 
 /** From this level on a node can be evacuated before its reboot, which an older leader would ignore. */
 export const LEVEL_OF_EVACUATIONS = 10;
+
+/** From this level on all traffic between nodes can be encrypted. An older leader would let nodes send clear text. */
+export const LEVEL_OF_CLUSTER_ENCRYPTION = 10;
 
 /** The level assumed for a member that reports none. Managers at level 1 did not report their level. */
 export const FEATURE_LEVEL_UNSAID = 1;

@@ -14,6 +14,7 @@ import { type ChangeEvent, type EventOf, followKinds, type StoreView } from '@sk
 import type { ReplicatedStore } from '../replicated-store.ts';
 import { auditReaper } from './audit-reaper.ts';
 import { Dependents } from './dependents.ts';
+import { computeStageChange } from './encryption-stage.ts';
 import { computeLevelRaise } from './feature-level.ts';
 import { GlobalServices } from './global-services.ts';
 import { KeyedController, type KeyedDecision, type KeyedPlan } from '../reconcile/keyed-controller.ts';
@@ -39,6 +40,7 @@ export function createControllers(dependencies: ControllerDependencies): readonl
     ...createDecisions(() => random.objectId()),
     managerRoles(store),
     featureLevel(store),
+    encryptionStage(),
     auditReaper(),
   ];
   return decisions.map((decision) => new KeyedController({ ...dependencies, decision }));
@@ -181,6 +183,14 @@ function featureLevel(store: ReplicatedStore): KeyedDecision {
       changes: computeLevelRaise(view, store.members()),
       requeueAtMs: nowMs + MANAGER_ROLES_PERIOD_MS,
     }),
+  );
+}
+
+function encryptionStage(): KeyedDecision {
+  return wholeView(
+    'encryption-stage',
+    (event) => event.kind === 'cluster' || event.kind === 'node',
+    (view) => ({ changes: computeStageChange(view) }),
   );
 }
 

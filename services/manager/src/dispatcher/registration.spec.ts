@@ -45,6 +45,15 @@ describe('a node that registers', () => {
     expect(register({ ...described(), ...reserved }).actions).toHaveLength(1);
   });
 
+  it("must support the cluster's encryption", () => {
+    const store = aStore();
+    const object = { ...aCluster(), encryption: { enabled: true, stage: 1 } };
+    store.apply(2, { preconditions: [], actions: [{ action: 'create', kind: 'cluster', object }], atMs: 2 });
+    const register = (description) => registrationOf(store, 'n1', { description, advertiseAddress: '' }, NOW_MS);
+    expect(() => register(described())).toThrow('its worker is too old');
+    expect(register({ ...described(), encryptionProgress: {} }).actions).toHaveLength(1);
+  });
+
   it('has its stored addresses replaced by those that it registers with', () => {
     const register = { description: described(), advertiseAddress: '10.0.0.2' };
     const [action] = registrationOf(aStore(), 'n1', register, NOW_MS).actions;

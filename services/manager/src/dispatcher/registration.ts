@@ -6,7 +6,7 @@ import { recordStall } from './down-nodes.ts';
 import { endEvacuationAfterReboot } from './evacuation-end.ts';
 import type { NodeReport } from './node-reports.ts';
 
-/** The change that marks a node ready. Throws if it was removed, or uses a different reserved range. */
+/** The change that marks a node ready. Throws if it was removed, or lacks the reserved range or encryption. */
 export function registrationOf(view: StoreView, nodeId: string, register: Register, nowMs: number): Change {
   const node = view.get('node', nodeId);
   if (node === undefined) {
@@ -18,6 +18,13 @@ export function registrationOf(view: StoreView, nodeId: string, register: Regist
       'permission-denied',
       `Cannot register node ${nodeId}: its worker does not use the cluster's reserved range, ` +
         `${toReservedRanges(reservedRange).whole}. Upgrade Skep on that node.`,
+    );
+  }
+  if (view.cluster()?.encryption?.enabled === true && register.description.encryptionProgress === undefined) {
+    throw new RpcError(
+      'permission-denied',
+      `Cannot register node ${register.description.hostname} (${nodeId}): the cluster encrypts all traffic between ` +
+        'nodes, and its worker is too old for that. Upgrade Skep on that node.',
     );
   }
   const isBack = node.status.state === 'down' || node.usableSinceAtMs === undefined;

@@ -168,7 +168,11 @@ class NodeSetup {
       managerAddresses,
       token: request.token,
       hostname: this.dependencies.hostname,
-      machine: { networks: this.networksWith(addresses.advertiseAddress), joinKey: await stateDirectory.joinKey() },
+      machine: {
+        networks: this.networksWith(addresses.advertiseAddress),
+        joinKey: await stateDirectory.joinKey(),
+        followsEncryption: true,
+      },
       tokens: { parse: parseJoinToken, rootDigest },
       signer,
       deadlineMs: JOIN_DEADLINE_MS,

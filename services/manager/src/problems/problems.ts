@@ -4,6 +4,7 @@ import { judgeService } from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
 import type { ReplicatedStore } from '../replicated-store.ts';
 import { backupProblems, certificateProblems } from './data-problems.ts';
+import { encryptionProblems } from './encryption-problems.ts';
 import { memberProblems } from './member-problems.ts';
 import { nodeProblems, type Quorum, quorumProblems } from './node-problems.ts';
 import { pathProblems } from './path-problems.ts';
@@ -28,6 +29,7 @@ export function computeProblems(view: StoreView, quorum: Quorum, nowMs: number):
     ...nodes.flatMap((node) => nodeProblems(view, node)),
     ...nodes.flatMap((node) => stallProblem(view, node, nowMs) ?? []),
     ...pathProblems(view),
+    ...encryptionProblems(view, nowMs),
     ...ofServices,
     ...stackProblems(view, ofServices, nowMs),
     ...memberProblems(view),

@@ -1,4 +1,4 @@
-import { ProcessCommandRunner } from '@skep/adapter-iproute';
+import { ProcessCommandRunner, WireguardHost } from '@skep/adapter-iproute';
 import { SystemClock } from '@skep/adapter-system';
 import type { CommandRunner } from '@skep/ports';
 import { BoundedChecks } from '../network/doctor/bounded-checks.ts';
@@ -23,4 +23,10 @@ export async function findMachineProblems(
   return machineFindings({ ...facts, missingPrograms })
     .filter(({ severity }) => severity === 'error')
     .map(({ message, remedy }) => `${message}\n${remedy}`);
+}
+
+/** Why this machine could not use WireGuard, for `init --encrypt`. Undefined if it could, or the trial fails. */
+export async function findEncryptionProblem(signal: AbortSignal): Promise<string | undefined> {
+  const support = await new WireguardHost(new ProcessCommandRunner()).support(signal).catch(() => undefined);
+  return support?.kind === 'none' ? support.problem : undefined;
 }

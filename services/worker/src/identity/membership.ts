@@ -220,7 +220,7 @@ export class Membership {
       managerAddresses,
       token,
       hostname: this.parts.hostname,
-      machine: { networks, joinKey: await state.joinKey() },
+      machine: { networks, joinKey: await state.joinKey(), followsEncryption: true },
       tokens,
       signer,
       deadlineMs,

@@ -2,7 +2,7 @@ import { JoinError } from '@skep/adapter-grpc';
 import { isLockedError, type NodeSettings, type NodeState } from '@skep/adapter-state-dir';
 import type { JoinRequest, LocalNodeMethods } from '@skep/contracts';
 import { type CallContext, RpcError, type RpcErrorCode, type RpcHandlers } from '@skep/ports';
-import { findMachineProblems } from '../doctor/machine-check.ts';
+import { findEncryptionProblem, findMachineProblems } from '../doctor/machine-check.ts';
 import { hostOf, portOf, withPort } from '../identity/advertise-address.ts';
 import type { Membership } from '../identity/membership.ts';
 import { VERSION } from '../version.ts';
@@ -62,6 +62,7 @@ export function createLocalNodeHandlers(membership: Membership, setup: MachineSe
     getNodeKey: refuseAsWorker,
     getLocalStatus: async ({ checkMachine }, { signal }) => {
       const problems = checkMachine === true ? await findMachineProblems(signal) : [];
+      const encryptionProblem = checkMachine === true ? await findEncryptionProblem(signal) : undefined;
       const settings = membership.current?.settings ?? membership.locked;
       return {
         process: 'worker',
@@ -69,6 +70,7 @@ export function createLocalNodeHandlers(membership: Membership, setup: MachineSe
         clusterId: settings?.clusterId ?? '',
         version: VERSION,
         ...(problems.length === 0 ? {} : { machineProblems: problems.join('\n') }),
+        ...(encryptionProblem === undefined ? {} : { encryptionProblem }),
         ...(membership.locked && { locked: true }),
         ...(settings === undefined ? {} : { role: settings.role, managerAddress: settings.managerAddresses[0] ?? '' }),
       };

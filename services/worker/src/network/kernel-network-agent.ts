@@ -1,7 +1,7 @@
 import type { BpfHost, IprouteHost, WireguardHost } from '@skep/adapter-iproute';
 import { AssertionError, messageOf } from '@skep/base';
-import type { NetworkState, PublishFinding, Task } from '@skep/contracts';
-import type { ReservedRanges } from '@skep/objects';
+import type { EncryptionProgress, NetworkState, PublishFinding, Task } from '@skep/contracts';
+import { deepEqual, type ReservedRanges } from '@skep/objects';
 import {
   type Clock,
   type CommandRunner,
@@ -21,6 +21,7 @@ import { engineNetworkOf } from './model/data-plane-names.ts';
 import { EndedTasks, hasBackend, withoutDeparted } from './departures.ts';
 import { NETWORK_AGENT_DEFAULTS } from './model/defaults.ts';
 import type { DriftKind } from './model/drift.ts';
+import { hasReached } from './model/encryption-stage.ts';
 import { type FilterPass, FilterPlane } from './filter/filter-plane.ts';
 import { EncryptionPlane } from './encryption/encryption-plane.ts';
 import {
@@ -56,6 +57,9 @@ import { type StaleConnections, staleOfEnded } from './filter/stale-connections.
 import { isUpToDate, type SavedNetworkState, type StateFile } from './model/state-file.ts';
 import { containerNetworks, nameserverFor, namingOf, locateTask, taskResolvConf } from './model/task-networking.ts';
 import { whenListening, whenAcceptQueuesEmpty } from './filter/waiting-connections.ts';
+
+/** Bounds the report, which is stored. */
+const UNREACHED_NODES_MAX = 16;
 
 /** The network agent's dependencies. */
 export interface KernelNetworkAgentDependencies {
@@ -148,6 +152,8 @@ export class KernelNetworkAgent implements NetworkAgent {
   private refusal: string | undefined;
   /** Why the last pass could not set up the tunnels of encrypted networks. */
   private encryptionFailure: string | undefined;
+  private progress: EncryptionProgress = { unreachedNodeIds: [], problem: '' };
+  private onProgress: () => void = () => {};
 
   constructor(dependencies: KernelNetworkAgentDependencies, options: KernelNetworkAgentOptions) {
     this.options = { ...NETWORK_AGENT_DEFAULTS, ...options };
@@ -201,6 +207,16 @@ export class KernelNetworkAgent implements NetworkAgent {
     return this.applied;
   }
 
+  /** How far the kernel has followed the cluster's encryption. */
+  get encryptionProgress(): EncryptionProgress {
+    return this.progress;
+  }
+
+  /** Called whenever `encryptionProgress` has changed. There is one listener. */
+  onEncryptionProgress(listener: () => void): void {
+    this.onProgress = listener;
+  }
+
   /** Published ports that are not open because a process on this node listens on them. */
   get portConflicts(): readonly PortConflict[] {
     return this.filterPlane.portConflicts;
@@ -213,6 +229,7 @@ export class KernelNetworkAgent implements NetworkAgent {
     const conflicts = [...engineConflicts.values()].filter((conflict) => !failed.has(conflict));
     return [
       ...this.problems.lasting(),
+      ...this.encryptionFaults(),
       ...[isolationProblem, this.paths.problem].filter((problem) => problem !== undefined),
       ...conflicts.map((conflict) => `The engine ${conflict}.`),
       ...[...this.names.failures].map(([address, error]) => `The DNS server cannot listen on ${address}: ${error}.`),
@@ -222,7 +239,19 @@ export class KernelNetworkAgent implements NetworkAgent {
   /** Those of `faults` that keep every new task from starting. */
   get blockingFaults(): readonly string[] {
     const { isolationProblem } = this.hostPlane;
-    return [...this.problems.blocking(), ...(isolationProblem === undefined ? [] : [isolationProblem])];
+    return [
+      ...this.problems.blocking(),
+      ...this.encryptionFaults(),
+      ...(isolationProblem === undefined ? [] : [isolationProblem]),
+    ];
+  }
+
+  /** Why this node has no tunnels, if all its traffic needs them. */
+  private encryptionFaults(): string[] {
+    const hasNone = this.encryption.destinations === undefined;
+    const why = this.encryption.problem ?? (hasNone ? this.encryptionFailure : undefined);
+    if (why === undefined || !hasReached(this.desired, 'sending')) return [];
+    return [`The cluster encrypts all traffic between nodes, and this node cannot. ${why}`];
   }
 
   get publishFindings(): readonly PublishFinding[] {
@@ -271,7 +300,8 @@ export class KernelNetworkAgent implements NetworkAgent {
       publishFindings: this.publishFindings,
       engineConflicts: this.hostPlane.engineConflicts,
       isolationProblem: this.hostPlane.isolationProblem,
-      problems: this.problems.lasting(),
+      problems: [...this.problems.lasting(), ...this.encryptionFaults()],
+      tunnelsToAll: hasReached(this.applied, 'tunnels'),
       macProblem: this.filterPlane.macProblem,
       nameFailures: this.names.failures,
       desiredVersion: this.desired?.version,
@@ -436,6 +466,10 @@ export class KernelNetworkAgent implements NetworkAgent {
       const why = this.failureOf(networkId);
       if (why !== undefined) problems.set(networkId, `The node cannot set up network "${name}": ${why}`);
     }
+    // Tunnels that were set up before may still work, so this blocks no task.
+    if (this.progress.problem !== '' && this.encryption.destinations !== undefined) {
+      problems.set('wireguard', `The node cannot update its WireGuard tunnels: ${this.progress.problem}`);
+    }
     this.problems.replace(problems);
   }
 
@@ -485,11 +519,14 @@ export class KernelNetworkAgent implements NetworkAgent {
     await attempt(() => this.passFilters(remaining, checksDrift, signal));
     this.problems.noteFailures(failures);
     if (failures.length > 0) throw failures[0];
-    if (remaining !== undefined) await this.noteApplied(remaining);
+    if (remaining !== undefined) {
+      await this.noteApplied(remaining);
+      this.noteProgress(remaining);
+    }
     // Clean up last, so that it delays no task. Anything that conflicted with the new state is already gone.
     if (hadStructure === this.structure && !checksDrift) return;
     await interruptible(this.hostPlane.removeObsolete(state, checksDrift, signal), removeDeparted);
-    await interruptible(this.encryption.removeObsolete(state, checksDrift, signal), removeDeparted);
+    await interruptible(this.encryption.removeObsolete(state, signal), removeDeparted);
   }
 
   /** Takes backends out of the tables that were removed since the tables were loaded. */
@@ -597,6 +634,18 @@ export class KernelNetworkAgent implements NetworkAgent {
     this.proxy?.wake();
   }
 
+  private noteProgress(state: NetworkState): void {
+    const isOn = hasReached(state, 'tunnels');
+    const progress = {
+      stage: state.encryptionStage ?? 0,
+      unreachedNodeIds: isOn ? this.encryption.unreachedNodeIds.slice(0, UNREACHED_NODES_MAX) : [],
+      problem: (isOn ? this.encryptionFailure : undefined) ?? '',
+    };
+    if (deepEqual(progress, this.progress)) return;
+    this.progress = progress;
+    this.onProgress();
+  }
+
   private async noteApplied(state: NetworkState): Promise<void> {
     const isChanged = this.applied !== state;
     this.applied = state;
@@ -636,6 +685,10 @@ function refuseImpossible(task: Task, state: NetworkState | undefined, limits: N
     throw new NetworkAgentError('no-ipv6', message);
   }
   if (limits.encryptionProblem === undefined) return;
+  if (hasReached(state, 'sending')) {
+    const message = `${cannot}: the cluster encrypts all traffic between nodes. ${limits.encryptionProblem}`;
+    throw new NetworkAgentError('no-encryption', message);
+  }
   const ids = new Set(task.networks.map(({ networkId }) => networkId));
   const network = encryptedNetworks(state).find(({ networkId }) => ids.has(networkId));
   if (network === undefined) return;
@@ -651,9 +704,9 @@ function structureOf(state: NetworkState | undefined, destinations: ReadonlyMap<
   if (state === undefined) return 'gateway only';
   const networks = state.networks.map((network) => ({ ...network, services: [] }));
   const peers = state.peers.map(({ encryption: _keys, ...peer }) => peer);
-  const { vxlanPort, meshIndex } = state;
+  const { vxlanPort, meshIndex, encryptionStage } = state;
   const tunnels = destinations === undefined ? null : [...destinations];
   const runsProxy = state.routing && state.routing.proxy !== undefined;
   const hasIpv6Mesh = needsIpv6Mesh(state);
-  return JSON.stringify({ vxlanPort, meshIndex, peers, networks, tunnels, hasIpv6Mesh, runsProxy });
+  return JSON.stringify({ vxlanPort, meshIndex, encryptionStage, peers, networks, tunnels, hasIpv6Mesh, runsProxy });
 }

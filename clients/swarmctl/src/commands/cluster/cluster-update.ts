@@ -23,6 +23,7 @@ import { warn } from '../../cli/warning.ts';
 import { addArchiveFlags, readArchiveFlags } from './cluster-archive.ts';
 import { setAutolock } from './cluster-autolock.ts';
 import { addBackupFlags, readBackupFlags } from './cluster-backup-flags.ts';
+import { setEncryption } from './cluster-encryption.ts';
 
 /** `swarmctl cluster update` */
 export function addClusterUpdate(parent: Command, terminal: Terminal): void {
@@ -52,6 +53,8 @@ export function addClusterUpdate(parent: Command, terminal: Terminal): void {
     .option('--no-allow-privileged', 'Reject privileged services; running containers are not affected')
     .option('--autolock', 'Require an unlock key to start a manager, and print the key')
     .option('--no-autolock', 'Let managers start without an unlock key; the same as --autolock=false')
+    .option('--encrypt', "Encrypt all containers' traffic between nodes with WireGuard; restarts no task")
+    .option('--no-encrypt', 'Encrypt only the networks that ask for it; the same as --encrypt=false')
     .option('--prometheus-url <url>', "Prometheus server for autoscaling queries; '' to unset")
     .option('--log-driver <name>', "Default log driver for tasks; '' for the engine's default")
     .addOption(repeatable('--log-opt <NAME=VALUE>', 'Log driver option'));
@@ -63,9 +66,10 @@ export function addClusterUpdate(parent: Command, terminal: Terminal): void {
   command.action(async (flags: Readonly<Record<string, unknown>>) => {
     const reader = new FlagReader(flags, 'update');
     const autolock = reader.switch('autolock');
+    const encrypt = reader.switch('encrypt');
     const archive = readArchiveFlags(reader);
     const backups = readBackupFlags(reader);
-    if (!reader.hasAny(NAMES) && (autolock ?? archive ?? backups) === undefined) {
+    if (!reader.hasAny(NAMES) && (autolock ?? encrypt ?? archive ?? backups) === undefined) {
       throw new CliError(
         'usage',
         'No setting was specified. See "swarmctl cluster update --help" for the available flags.',
@@ -74,6 +78,7 @@ export function addClusterUpdate(parent: Command, terminal: Terminal): void {
     warn(terminal, ...malformedLogOptions(reader));
     await withConnection(addressFor(command, terminal), async (connection) => {
       // First, because they are the most likely to be refused.
+      if (encrypt !== undefined) await setEncryption(connection, terminal, encrypt);
       if (backups !== undefined)
         warn(terminal, ...(await connection.backups.updateBackupSettings(backups, REPOSITORY_CALL)).warnings);
       if (archive !== undefined) await connection.archiveSettings.updateArchive(archive, READ);
@@ -105,9 +110,11 @@ const NAMES = [
 ];
 
 const EXAMPLES = `
-Existing networks keep their subnets, and running privileged containers keep running.
+Existing networks keep their subnets, and running privileged containers keep running. --encrypt needs every node
+to be up, and waits until all have confirmed it.
 
 Examples:
+  swarmctl cluster update --encrypt
   swarmctl cluster update --default-addr-pool 10.64.0.0/10 --default-addr-pool 172.20.0.0/14
   swarmctl cluster update --default-addr-pool-mask-length 24
   swarmctl cluster update --task-history-limit 2

@@ -8,12 +8,14 @@ import { accept } from '../../spec/flag-reader.ts';
 import { repeatable } from '../../spec/service-flags.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { setAutolock } from './cluster-autolock.ts';
+import { setEncryption } from './cluster-encryption.ts';
 import { initOrResume } from './init-or-resume.ts';
 
 interface InitFlags {
   readonly advertiseAddr?: string;
   readonly listenAddr?: string;
   readonly autolock?: boolean;
+  readonly encrypt?: boolean;
   readonly addressPool?: readonly string[];
   readonly reservedRange?: string;
   readonly subnetSize?: string;
@@ -31,6 +33,7 @@ export function addInit(program: Command, terminal: Terminal): void {
       "Address advertised to other nodes, as host or host:port (default: this node's only address)",
     )
     .option('--autolock', 'Require an unlock key to start a manager, and print the key')
+    .option('--encrypt', "Encrypt all containers' traffic between nodes with WireGuard")
     .option('--listen-addr <address>', 'Listen address, as host:port (default 0.0.0.0:2377)')
     .addOption(
       repeatable(
@@ -56,6 +59,7 @@ export function addInit(program: Command, terminal: Terminal): void {
 Examples:
   swarmctl init
   swarmctl init --advertise-addr 192.168.1.10
+  swarmctl init --encrypt
   swarmctl init --reserved-range 10.200.0.0/14
   swarmctl init --advertise-addr 192.168.1.10:2377 --address-pool 10.200.0.0/16 --subnet-size 24`,
   );
@@ -63,7 +67,7 @@ Examples:
     const subnetSize = flags.subnetSize ?? flags.defaultAddrPoolMaskLength ?? '0';
     const subnetPrefixLength = accept('subnet-size', subnetSize, parseInteger(subnetSize));
     const address = localManagerAddress(command, terminal);
-    await mustBeAbleToRunTasks(address);
+    await mustBeAbleToRunTasks(address, { encrypts: flags.encrypt === true });
     await startLocalManager(address);
     await withConnection(address, async (connection) => {
       const made = await initOrResume(connection, {
@@ -79,6 +83,8 @@ Examples:
         made.isResumed ? resumed : `Node ${made.nodeId} is now the first manager of a new cluster.`,
       );
       printWarnings(made, terminal);
+      // Before the worker joins, so that an interrupted command can be repeated.
+      if (flags.encrypt === true) await setEncryption(connection, terminal, true);
       printLine(terminal.out);
       printLine(terminal.out, 'To add a worker, run this command on it:');
       printLine(terminal.out);

@@ -22,6 +22,15 @@ describe('getCluster', () => {
   });
 });
 
+describe('a request to encrypt', () => {
+  it('is refused below its feature level', async () => {
+    const { handlers, store } = controlFixture();
+    const { meta, spec } = store.view.cluster();
+    const update = handlers.updateCluster({ versionIndex: meta.versionIndex, spec, encrypt: true }, call);
+    await expect(update).rejects.toThrow('Upgrade all managers first');
+  });
+});
+
 describe('rebalanceCluster', () => {
   it('leaves the wish with the cluster, and gives no secret away', async () => {
     const { handlers, store } = controlFixture();

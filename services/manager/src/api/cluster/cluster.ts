@@ -1,9 +1,22 @@
 import { computeIpv6PoolFill, computePoolFill } from '@skep/allocation';
 import { compareText } from '@skep/base';
-import type { Cluster, ControlMethods, JoinTokens, NodeRole, UpdateClusterRequest } from '@skep/contracts';
-import { deepEqual, validateClusterSpec } from '@skep/objects';
+import type {
+  Cluster,
+  ClusterEncryption,
+  ControlMethods,
+  JoinTokens,
+  NodeRole,
+  UpdateClusterRequest,
+} from '@skep/contracts';
+import { deepEqual, describeObstacles, ENCRYPTION_STAGE, findUnfitNodes, validateClusterSpec } from '@skep/objects';
 import { RpcError, type RpcHandlers } from '@skep/ports';
-import { FEATURE_LEVEL_SUPPORTED, featureLevelOf, LEVEL_OF_ROOT_ROTATION, type StoreView } from '@skep/store';
+import {
+  FEATURE_LEVEL_SUPPORTED,
+  featureLevelOf,
+  LEVEL_OF_CLUSTER_ENCRYPTION,
+  LEVEL_OF_ROOT_ROTATION,
+  type StoreView,
+} from '@skep/store';
 import { redactCluster } from '../../presentation.ts';
 import { memberOfNode } from '../../raft-node/member-choice.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
@@ -95,7 +108,7 @@ export function planRebalance(view: StoreView, nowMs: number): WritePlan<Cluster
 /** Settings that every node's data plane was built on. */
 const FIXED_SETTINGS = ['vxlanPort'] as const;
 
-function planUpdate(view: StoreView, { versionIndex, spec }: UpdateClusterRequest): WritePlan<Cluster> {
+function planUpdate(view: StoreView, { versionIndex, spec, encrypt }: UpdateClusterRequest): WritePlan<Cluster> {
   const before = mustHaveCluster(view);
   const { id, meta } = before;
   if (meta.versionIndex !== versionIndex) {
@@ -112,12 +125,13 @@ function planUpdate(view: StoreView, { versionIndex, spec }: UpdateClusterReques
   if (spec.nodeCertificateGraceMs !== undefined && featureLevelOf(before) < LEVEL_OF_ROOT_ROTATION) {
     throw new RpcError('failed-precondition', 'nodeCertificateGraceMs: cannot be set yet. Upgrade all managers first.');
   }
-  if (deepEqual(spec, before.spec)) return { kind: 'unchanged', result: before };
+  const encryption = encrypt === undefined ? undefined : planEncryption(view, before, encrypt);
+  if (deepEqual(spec, before.spec) && encryption === undefined) return { kind: 'unchanged', result: before };
   return {
     kind: 'change',
     change: {
       preconditions: [{ kind: 'cluster', id, versionIndex }],
-      actions: [{ action: 'update', kind: 'cluster', object: { ...before, spec } }],
+      actions: [{ action: 'update', kind: 'cluster', object: { ...before, spec, ...(encryption && { encryption }) } }],
     },
     result: (commit) => objectIn(commit, 'cluster', id),
   };
@@ -148,4 +162,17 @@ export function mustHaveCluster(view: StoreView): Cluster {
   if (cluster === undefined)
     throw new RpcError('failed-precondition', 'The cluster is not initialised yet. Try again.');
   return cluster;
+}
+
+/** The setting that starts the switch. Undefined if that was already asked for. */
+function planEncryption(view: StoreView, cluster: Cluster, enabled: boolean): ClusterEncryption | undefined {
+  if (enabled === (cluster.encryption?.enabled ?? false)) return undefined;
+  if (enabled && featureLevelOf(cluster) < LEVEL_OF_CLUSTER_ENCRYPTION) {
+    throw new RpcError('failed-precondition', 'Encryption cannot be turned on yet. Upgrade all managers first.');
+  }
+  const unfit = enabled ? findUnfitNodes(view.list('node')) : [];
+  if (unfit.length > 0) {
+    throw new RpcError('failed-precondition', `Encryption cannot be turned on. ${describeObstacles(unfit)}`);
+  }
+  return { enabled, stage: cluster.encryption?.stage ?? ENCRYPTION_STAGE.tunnels };
 }

@@ -1,9 +1,10 @@
 import { computeRouteConflicts } from '@skep/allocation';
 import { isProxyNode, vxlanPortOf } from '@skep/assignments';
-import type { ControlMethods, NetworkPeer } from '@skep/contracts';
+import type { ControlMethods, NetworkPeer, Node } from '@skep/contracts';
 import { RpcError, type RpcHandlers } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
+import { withEncryptionFindings } from './encryption-findings.ts';
 import { computeFindings, type NodeAnswered } from './network-findings.ts';
 import { withProgramFindings } from './program-findings.ts';
 import { resolveNodes } from '../base/references.ts';
@@ -27,6 +28,10 @@ const CONFLICTS_MAX = 50;
  */
 const PROBE_PORT_OFFSET = 3;
 
+/** How long a diagnosis waits for the tunnels of a new node. WireGuard repeats a handshake after 5 s. */
+const TUNNELS_WAIT_MS = 8_000;
+const TUNNELS_POLL_MS = 200;
+
 /** Looks at the network from all nodes at once. */
 export function networkDiagnosisHandlers(
   access: StoreAccess,
@@ -36,7 +41,13 @@ export function networkDiagnosisHandlers(
   return {
     diagnoseNetwork: async (request, context) => {
       const durationMs = durationOf(request.durationMs);
-      const view = await access.read(context);
+      let view = await access.read(context);
+      const untilMs = clock.monotonicMs() + TUNNELS_WAIT_MS;
+      while (areTunnelsPending(view, resolveNodes(view, request.nodes, selfNodeId)) && clock.monotonicMs() < untilMs) {
+        await clock.sleep(TUNNELS_POLL_MS, context.signal);
+        context.signal.throwIfAborted();
+        view = await access.read(context);
+      }
       const nodes = resolveNodes(view, request.nodes, selfNodeId);
       const peers = nodes.flatMap(({ id: nodeId, meshIndex, status }): NetworkPeer[] =>
         meshIndex === 0 || status.address === '' ? [] : [{ nodeId, meshIndex, address: status.address }],
@@ -76,11 +87,26 @@ export function networkDiagnosisHandlers(
       );
       const asked = new Set(nodes.map(({ id }) => id));
       const conflicts = computeRouteConflicts(view).filter(({ node }) => asked.has(node.id));
-      const diagnosis = computeFindings(answers, vxlanPortOf(view), conflicts.slice(0, CONFLICTS_MAX));
+      const vxlanPort = vxlanPortOf(view);
+      const found = computeFindings(answers, vxlanPort, conflicts.slice(0, CONFLICTS_MAX));
+      const encryption = view.cluster()?.encryption;
+      const diagnosis = withEncryptionFindings(found, answers, { encryption, vxlanPort, nodes: view.list('node') });
       const proxyNodeIds = nodes.filter((node) => isProxyNode(view.cluster()?.proxy, node)).map(({ id }) => id);
       return withProgramFindings(diagnosis, view.cluster()?.backups !== undefined, new Set(proxyNodeIds));
     },
   };
+}
+
+/** Whether one of these nodes is still making its tunnels to the others, so that probes would be lost. */
+function areTunnelsPending(view: StoreView, nodes: readonly Node[]): boolean {
+  const stage = view.cluster()?.encryption?.stage;
+  if (stage === undefined) return false;
+  const able = nodes.filter(({ status, description }) => status.state === 'ready' && !description?.encryption?.problem);
+  const ids = new Set(able.map(({ id }) => id));
+  return able.some(({ description }) => {
+    const progress = description?.encryptionProgress;
+    return progress !== undefined && (progress.stage !== stage || progress.unreachedNodeIds.some((id) => ids.has(id)));
+  });
 }
 
 function durationOf(given: number): number {

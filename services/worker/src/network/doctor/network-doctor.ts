@@ -1,9 +1,10 @@
 import type { IprouteHost } from '@skep/adapter-iproute';
-import type { NetworkFinding, NetworkProbeReport, ProbeNetwork } from '@skep/contracts';
+import type { NetworkFinding, NetworkProbeReport, ProbeNetwork, TunnelReport } from '@skep/contracts';
 import type { Clock, Logger, PacketFilter } from '@skep/ports';
 import { BoundedChecks, reportLimitMs } from './bounded-checks.ts';
 import type { ContainerDoctor } from './container-doctor.ts';
 import type { EncryptionPlane } from '../encryption/encryption-plane.ts';
+import { probeSparePort } from '../encryption/spare-port-probe.ts';
 import { findSilentTunnels } from '../encryption/tunnel-probe.ts';
 import type { FilterPlane } from '../filter/filter-plane.ts';
 import { NetworkProbe, type ProbeOrigin } from './network-probe.ts';
@@ -20,9 +21,10 @@ export interface NetworkDoctorDependencies {
   readonly logger: Logger;
   readonly filterPlane: FilterPlane;
   readonly containerDoctor: ContainerDoctor;
-  readonly encryption: Pick<EncryptionPlane, 'destinations'>;
+  readonly encryption: Pick<EncryptionPlane, 'destinations' | 'slots' | 'handshakes'>;
   /** What the agent knows at this moment. */
-  readonly facts: () => AgentFacts & ProbeOrigin & { readonly underlayMtuBytes: number };
+  readonly facts: () => AgentFacts &
+    ProbeOrigin & { readonly underlayMtuBytes: number; readonly tunnelsToAll: boolean };
 }
 
 /** This node's part in a diagnosis of the cluster's network. */
@@ -44,9 +46,10 @@ export class NetworkDoctor {
     const probing = Promise.all([
       checks.run('the paths to other nodes', (within) => new NetworkProbe(clock, request, facts()).run(within)),
       checks.run('the encrypted tunnels', (within) => this.probeTunnels(request, within)),
+      checks.run("WireGuard's ports", (within) => this.reportTunnels(request, within)),
     ]);
     const closing = probing.then(() => this.openings.close());
-    const [[paths, inTunnels = []], inContainers = [], digests, onNode = []] = await Promise.all([
+    const [[paths, inTunnels = [], tunnels], inContainers = [], digests, onNode = []] = await Promise.all([
       probing,
       checks.run('the containers', (within) => containerDoctor.diagnose(request, within)),
       checks.run('the loaded rules', (within) => filterPlane.digests(within)),
@@ -58,10 +61,22 @@ export class NetworkDoctor {
       heardAtMs,
       ...(paths ?? { paths: [], managers: [], checksumErrors: 0 }),
       findings: [...ofAgent, ...onNode, ...inTunnels, ...inContainers, ...checks.findings],
+      ...(tunnels && { tunnels }),
       rulesDigest: digests?.found ?? '',
       wantedRulesDigest: digests?.wanted ?? '',
       underlayMtuBytes: facts().underlayMtuBytes,
       answeredAtMs: Math.round(clock.wallTimeMs()),
+    };
+  }
+
+  private async reportTunnels(request: ProbeNetwork, signal: AbortSignal): Promise<TunnelReport | undefined> {
+    const { encryption, clock, facts } = this.dependencies;
+    if (!facts().tunnelsToAll || encryption.destinations === undefined) return undefined;
+    const spare = await probeSparePort(request, { ...facts(), slots: encryption.slots }, clock, signal);
+    const handshakes = await encryption.handshakes(signal);
+    return {
+      ...spare,
+      handshakes: handshakes.filter((one) => request.targets.some(({ nodeId }) => nodeId === one.nodeId)),
     };
   }
 

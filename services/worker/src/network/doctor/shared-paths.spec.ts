@@ -15,6 +15,7 @@ it.each([
   ['a port published here too', { ports: [{ backends: on('a', 'b') }] }, ['to b 7789', 'from c 7789']],
   ['a route of its proxy', { routing: { ports: [], backends: [{ tasks: on('c') }] } }, ['to c 7789']],
   ['a routed task', { routing: { ports: [{}], backends: [] } }, ['from b 7789', 'from c 7789']],
+  ['an encrypted cluster', { encryptionStage: 2, ports: [{ backends: on('b') }] }, ['to b 7790,7791']],
   ['no mesh index yet', { meshIndex: 0, ports: [{ backends: on('b') }] }, []],
 ])('finds the paths of a node with %s', (_name, parts, expected) => {
   const paths = computeSharedPaths({ meshIndex: 1, vxlanPort: 7789, peers, networks: [], ports: [], ...parts }, 'a');

@@ -1,6 +1,7 @@
 import type { NetworkState, NodeNetwork, SilentPath } from '@skep/contracts';
 import { reachablePeers } from '../host/host-plan.ts';
 import { KEY_SLOTS, wireguardPort } from '../model/data-plane-names.ts';
+import { hasReached } from '../model/encryption-stage.ts';
 
 /** A tunnel to another node that may carry traffic. */
 export interface SharedPath extends SilentPath {
@@ -28,6 +29,16 @@ export function computeSharedPaths(state: NetworkState, ownId: string): readonly
   const wireguard = { isEncrypted: true, udpPorts: KEY_SLOTS.map((slot) => wireguardPort(state.vxlanPort, slot)) };
   return reachablePeers(state).flatMap(({ nodeId, meshIndex }): SharedPath[] => {
     const sends = plain.has(nodeId);
+    if (hasReached(state, 'sending')) {
+      const path = {
+        ...wireguard,
+        name: `${nodeId}/wireguard`,
+        nodeId,
+        meshIndex,
+        sends: sends || encrypted.has(nodeId),
+      };
+      return path.sends || receivesFromAny ? [path] : [];
+    }
     return [
       ...(sends || receivesFromAny ? [{ ...vxlan, name: `${nodeId}/vxlan`, nodeId, meshIndex, sends }] : []),
       ...(encrypted.has(nodeId) ? [{ ...wireguard, name: `${nodeId}/wireguard`, nodeId, meshIndex, sends: true }] : []),

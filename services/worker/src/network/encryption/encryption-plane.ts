@@ -6,12 +6,13 @@ import type {
   WireguardSupport,
 } from '@skep/adapter-iproute';
 import { mustExist } from '@skep/base';
-import type { NetworkState, NodeEncryption } from '@skep/contracts';
+import type { NetworkState, NodeEncryption, TunnelHandshake } from '@skep/contracts';
 import type { ReservedRanges } from '@skep/objects';
 import type { Clock, FilterTable, Logger, PacketFilter } from '@skep/ports';
 import {
   ENCRYPTION_TABLE,
   KEY_SLOTS,
+  type KeySlot,
   TUNNEL_PREFIX,
   tunnelAddress,
   WIREGUARD_OVERHEAD_BYTES,
@@ -19,6 +20,7 @@ import {
   wireguardPort,
 } from '../model/data-plane-names.ts';
 import type { DriftKind } from '../model/drift.ts';
+import { hasReached, needsTunnels } from '../model/encryption-stage.ts';
 import { findUnderlay } from '../host/underlay.ts';
 import { planKeys } from './key-plan.ts';
 import { KeyStore, type OwnKey } from './key-store.ts';
@@ -68,9 +70,9 @@ interface Tunnel {
 }
 
 /**
- * Manages the WireGuard devices that carry encrypted networks between nodes, their keys, and the table that keeps that
- * traffic inside the tunnels. It provides each peer's tunnel address. The VXLAN devices on top are created like those
- * of other networks.
+ * Manages the WireGuard devices that carry encrypted networks, or all traffic, between nodes, their keys, and the table
+ * that keeps that traffic inside the tunnels. It provides each peer's tunnel address. The VXLAN devices on top are
+ * created like those of other networks.
  */
 export class EncryptionPlane {
   private readonly dependencies: EncryptionPlaneDependencies;
@@ -88,6 +90,8 @@ export class EncryptionPlane {
   /** The peers, with the keys from which the current paths were chosen. */
   private currentPeers: readonly EncryptedPeer[] = [];
   private table: FilterTable | undefined;
+  /** Whether the kernel is known to have neither the table nor a device. An earlier process may have left them. */
+  private isClean = false;
   /** The serialised inputs that the devices were last configured from. Undefined forces a reconcile. */
   private appliedInputs: string | undefined;
   private isSettled = true;
@@ -105,6 +109,29 @@ export class EncryptionPlane {
   get destinations(): ReadonlyMap<string, string> | undefined {
     if (this.currentPaths === undefined) return undefined;
     return new Map([...this.currentPaths].map(([nodeId, { destination }]) => [nodeId, destination]));
+  }
+
+  /** The peers with which there has been no handshake yet. */
+  get unreachedNodeIds(): readonly string[] {
+    if (this.currentPaths === undefined) return [];
+    return this.currentPeers.map(({ nodeId }) => nodeId).filter((id) => !this.currentPaths?.get(id)?.hasHandshake);
+  }
+
+  /** The key slots that are in use. */
+  get slots(): readonly KeySlot[] {
+    return this.keys.map(({ slot }) => slot);
+  }
+
+  /** Reads from the devices when the last handshake with each peer was, for those that have had one. */
+  async handshakes(signal: AbortSignal): Promise<TunnelHandshake[]> {
+    const { wireguard, clock } = this.dependencies;
+    const devices = await Promise.all(this.keys.map((key) => wireguard.show(this.deviceOf(key), signal)));
+    const seen = devices.flatMap((device) => device?.peers ?? []);
+    return this.currentPeers.flatMap(({ nodeId, keys }) => {
+      const own = seen.filter((peer) => keys.some(({ publicKey }) => publicKey === peer.publicKey));
+      const atS = Math.max(0, ...own.map(({ handshakeAtS }) => handshakeAtS));
+      return atS === 0 ? [] : [{ nodeId, ageMs: Math.max(0, Math.round(clock.wallTimeMs() - atS * 1_000)) }];
+    });
   }
 
   /** The node's public keys and ports, for other nodes. Undefined until they are known. */
@@ -134,10 +161,12 @@ export class EncryptionPlane {
   async reconcile(state: NetworkState | undefined, checksDrift: boolean, signal: AbortSignal): Promise<void> {
     if (this.support === undefined || (checksDrift && this.support.kind === 'none')) await this.begin(signal);
     if (state === undefined || state.meshIndex === 0) return;
-    const isWanted = encryptedNetworks(state).length > 0;
+    const isWanted = needsTunnels(state);
     if (this.support?.kind === 'none') {
       this.currentPaths = undefined;
       this.announce(state);
+      // A node that cannot encrypt must not accept clear text either.
+      if (hasReached(state, 'tunnels')) await this.guard(state, vnisOf(state), checksDrift, signal);
       return;
     }
     const peers = isWanted ? encryptedPeers(state) : [];
@@ -152,19 +181,20 @@ export class EncryptionPlane {
     this.appliedInputs = text;
   }
 
-  /** Removes the devices and the table once no encrypted network or VXLAN device of one is left. */
-  async removeObsolete(state: NetworkState | undefined, isDriftCheck: boolean, signal: AbortSignal): Promise<void> {
-    if (state === undefined || encryptedNetworks(state).length > 0) return;
-    // Leftovers of an earlier worker process are found by the first drift check.
-    if (this.table === undefined && !isDriftCheck) return;
+  /** Removes the devices and the table once nothing is encrypted, and no encrypted VXLAN device is left. */
+  async removeObsolete(state: NetworkState | undefined, signal: AbortSignal): Promise<void> {
+    if (state === undefined || needsTunnels(state) || this.isClean) return;
     const links = await this.dependencies.host.links(signal);
-    const ours = KEY_SLOTS.map((slot) => wireguardDevice(this.options.nodeId, slot));
-    if (this.table === undefined && !links.some(({ name }) => ours.includes(name))) return;
-    if (links.some(({ name, vxlan }) => name.startsWith(TUNNEL_PREFIX) && vxlan?.local === '')) return;
+    const left = links.flatMap(({ name, vxlan }) =>
+      name.startsWith(TUNNEL_PREFIX) && vxlan?.local === '' ? [vxlan.vni] : [],
+    );
+    // The table may still refuse the clear text of all other networks.
+    if (left.length > 0) return await this.guard(state, left, false, signal);
     await this.removeDevices(signal);
     await this.dependencies.filter.removeTable(HOST, 'ip', ENCRYPTION_TABLE, signal);
+    if (this.table !== undefined) this.dependencies.logger.info('network.encryption-removed');
     this.table = undefined;
-    this.dependencies.logger.info('network.encryption-removed');
+    this.isClean = true;
   }
 
   /** Removes the devices, the table and the keys. */
@@ -242,7 +272,7 @@ export class EncryptionPlane {
     const { host, clock } = this.dependencies;
     const peers = withKeysInUse(announced, this.currentPeers, this.currentPaths ?? new Map(), this.options.ranges);
     // Load the guard table before any device can send. It is replaced atomically, so it is never absent.
-    await this.guard(state, checksDrift, signal);
+    await this.guard(state, vnisOf(state), checksDrift, signal);
     const tunnels: Tunnel[] = [];
     const routes: ObservedRoute[] = [];
     for (const key of this.keys) {
@@ -310,9 +340,15 @@ export class EncryptionPlane {
     await host.ensureSysctl(`net/ipv4/conf/${device}/rp_filter`, '2');
   }
 
-  private async guard(state: NetworkState, checksDrift: boolean, signal: AbortSignal): Promise<void> {
+  private async guard(
+    state: NetworkState,
+    vnis: readonly number[] | 'all',
+    checksDrift: boolean,
+    signal: AbortSignal,
+  ): Promise<void> {
+    this.isClean = false;
     const { filter, onDrift } = this.dependencies;
-    const table = renderEncryptionTable(this.options.nodeId, state.vxlanPort, vnisOf(state), this.options.ranges);
+    const table = renderEncryptionTable(this.options.nodeId, state.vxlanPort, vnis, this.options.ranges);
     if (table.body === this.table?.body) {
       if (!checksDrift || (await filter.tableRevision(HOST, table, signal)) === 'current') return;
       onDrift('host-table');
@@ -359,8 +395,8 @@ export class EncryptionPlane {
   }
 }
 
-function vnisOf(state: NetworkState): number[] {
-  return encryptedNetworks(state).map(({ vni }) => vni);
+function vnisOf(state: NetworkState): number[] | 'all' {
+  return hasReached(state, 'enforced') ? 'all' : encryptedNetworks(state).map(({ vni }) => vni);
 }
 
 function toOwnTunnel({ key, device, observed }: Tunnel): OwnTunnel {

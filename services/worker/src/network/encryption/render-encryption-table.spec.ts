@@ -19,3 +19,11 @@ it("guards the tunnel addresses of the cluster's own range", () => {
   const { body } = renderEncryptionTable('n1', 4789, [], toReservedRanges('10.200.0.0/14'));
   expect(body.match(/10\.[\d./]+/g)).toEqual(['10.200.0.0/15', '10.200.0.0/15']);
 });
+
+it('drops every VNI outside the WireGuard devices in an encrypted cluster', () => {
+  const { body } = renderEncryptionTable('n1', 7789, 'all');
+  expect(body.match(/\wifname.* udp .*/g)).toEqual([
+    'oifname != { "skw0-n1", "skw1-n1" } udp dport 7789 counter drop',
+    'iifname != { "skw0-n1", "skw1-n1" } udp dport 7789 counter drop',
+  ]);
+});

@@ -3,9 +3,10 @@ import { mustExist } from '@skep/base';
 import type { NetworkState, TunnelKey } from '@skep/contracts';
 import { DEFAULT_RESERVED_RANGES, type ReservedRanges } from '@skep/objects';
 import { type KeySlot, tunnelAddress, WIREGUARD_PREFIX } from '../model/data-plane-names.ts';
+import { hasReached } from '../model/encryption-stage.ts';
 import { reachablePeers } from '../host/host-plan.ts';
 
-/** Another node with which this one shares an encrypted network. */
+/** Another node to which this one has a tunnel. */
 export interface EncryptedPeer {
   readonly nodeId: string;
   readonly meshIndex: number;
@@ -56,7 +57,10 @@ export function encryptedNetworks(state: NetworkState | undefined): NetworkState
   return (state?.networks ?? []).filter((network) => network.encrypted === true);
 }
 
-/** The nodes with a task or an address block in an encrypted network of the state, in order of their ids. */
+/**
+ * All other nodes if the cluster is encrypted, and otherwise those with a task or an address block in an encrypted
+ * network of the state. In order of their ids.
+ */
 export function encryptedPeers(state: NetworkState): EncryptedPeer[] {
   const nodeIds = new Set(
     encryptedNetworks(state).flatMap(({ endpoints, addressBlocks }) =>
@@ -64,7 +68,7 @@ export function encryptedPeers(state: NetworkState): EncryptedPeer[] {
     ),
   );
   return reachablePeers(state)
-    .filter(({ nodeId }) => nodeIds.has(nodeId))
+    .filter(({ nodeId }) => hasReached(state, 'tunnels') || nodeIds.has(nodeId))
     .map(({ nodeId, meshIndex, address, encryption }) => ({
       nodeId,
       meshIndex,

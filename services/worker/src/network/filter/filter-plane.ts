@@ -20,7 +20,7 @@ import {
   tunnelAddress,
 } from '../model/data-plane-names.ts';
 import type { DriftKind } from '../model/drift.ts';
-import { encryptedNetworks, encryptedPeers } from '../encryption/tunnel-plan.ts';
+import { encryptedPeers } from '../encryption/tunnel-plan.ts';
 import { gatewaysFor, needsIpv6Mesh } from '../model/gateways.ts';
 import { clientAddressOf, type HostFacts, meshMtuOf, reachablePeers } from '../host/host-plan.ts';
 import { HostTable } from '../host/host-table.ts';
@@ -402,9 +402,9 @@ export class FilterPlane {
  * arrive only through WireGuard.
  */
 function tunnelAddressesOf(state: NetworkState, ranges: ReservedRanges): string[] {
-  return encryptedNetworks(state).length === 0
-    ? []
-    : encryptedPeers(state).flatMap(({ meshIndex }) => KEY_SLOTS.map((slot) => tunnelAddress(meshIndex, slot, ranges)));
+  return encryptedPeers(state).flatMap(({ meshIndex }) =>
+    KEY_SLOTS.map((slot) => tunnelAddress(meshIndex, slot, ranges)),
+  );
 }
 
 function digestOf(text: string): string {

@@ -201,3 +201,29 @@ describe('planHost', () => {
     expect(plan.remoteEndpoints.filter(({ isBridged }) => isBridged).map(({ node }) => node)).toEqual(['10.196.0.2']);
   });
 });
+
+describe('planHost in an encrypted cluster', () => {
+  const tunnels = new Map([['n2', '10.196.0.2']]);
+
+  it.each([
+    ['only opens the ports at stage 1', 1, tunnels, '10.1.0.1', 1450, ['10.1.0.2', '10.1.0.2']],
+    [
+      'sends networks and the mesh through the tunnels from stage 2',
+      2,
+      tunnels,
+      '',
+      1390,
+      ['10.196.0.2', '10.196.0.2'],
+    ],
+    ['has no way to a peer without a key', 2, new Map(), '', 1390, []],
+    ['has no way to any peer without WireGuard', 3, undefined, '', 1390, []],
+  ])('%s', (_name, encryptionStage, destinations, local, mtuBytes, nodes) => {
+    const plan = planHost({ ...state, encryptionStage }, facts, destinations);
+    expect(plan.links.tunnels).toMatchObject([
+      { name: 'skv-frontnetwor', local, mtuBytes },
+      { name: 'skep-ing0', local, mtuBytes },
+    ]);
+    expect(plan.remoteEndpoints.map(({ node }) => node)).toEqual(nodes);
+    expect(plan.wireguard.ports).toEqual([7790, 7791]);
+  });
+});

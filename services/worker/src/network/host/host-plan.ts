@@ -28,6 +28,7 @@ import {
   wireguardDevice,
   wireguardPort,
 } from '../model/data-plane-names.ts';
+import { hasReached } from '../model/encryption-stage.ts';
 import type { RemoteEndpoint } from './forwarding-plan.ts';
 import { type Gateway, gatewaysFor, needsIpv6Mesh } from '../model/gateways.ts';
 import type { DesiredBridge, DesiredLinks, DesiredTunnel, DeviceAddress } from './link-plan.ts';
@@ -63,7 +64,7 @@ export interface HostPlan {
   readonly hasIpv6Mesh: boolean;
   /** Absent while the cluster's proxy is disabled. */
   readonly routing?: { readonly runsProxy: boolean };
-  /** The tunnels of encrypted networks; absent without any. */
+  /** Absent while nothing is encrypted. */
   readonly wireguard?: { readonly devices: readonly string[]; readonly ports: readonly number[] };
 }
 
@@ -79,7 +80,8 @@ export function reachablePeers(state: NetworkState): NetworkPeer[] {
 
 /**
  * Plans the host's devices. Without a state it plans only the gateway, so that running containers keep their egress.
- * Without `destinations` (node ID -> WireGuard address) it omits encrypted networks.
+ * Without `destinations` (node ID -> WireGuard address) it omits encrypted networks. If the whole cluster is encrypted,
+ * it keeps the other devices but gives them no way to any node.
  */
 export function planHost(
   state: NetworkState | undefined,
@@ -87,7 +89,10 @@ export function planHost(
   destinations?: ReadonlyMap<string, string>,
 ): HostPlan {
   const isPossible = (network: NodeNetwork): boolean => network.encrypted !== true || destinations !== undefined;
-  const networks = (state?.networks ?? []).filter(isPossible);
+  const isAllEncrypted = hasReached(state, 'sending');
+  const networks = (state?.networks ?? [])
+    .filter(isPossible)
+    .map((network) => (isAllEncrypted ? { ...network, encrypted: true } : network));
   const peers = state === undefined ? [] : reachablePeers(state);
   const hasMesh = state !== undefined && state.meshIndex > 0;
   const hasIpv6Mesh = state !== undefined && needsIpv6Mesh(state);
@@ -97,8 +102,11 @@ export function planHost(
   const sizeOf = (network: NodeNetwork): number => mustExist(sizes.get(network), 'the size of packets');
   const tunnels = networks.map((network) => overlayTunnel(network, port, sizeOf(network), facts));
   const underlay = new Map(peers.map((peer) => [peer.nodeId, peer.address]));
-  const nodesOf = (network: NodeNetwork): ReadonlyMap<string, string> =>
-    network.encrypted === true && destinations !== undefined ? destinations : underlay;
+  const tunnelled = destinations ?? new Map<string, string>();
+  const nodesOf = ({ encrypted }: NodeNetwork): ReadonlyMap<string, string> =>
+    encrypted === true ? tunnelled : underlay;
+  const hasTunnels = hasReached(state, 'tunnels') || networks.some(({ encrypted }) => encrypted === true);
+  const meshNodes = isAllEncrypted ? tunnelled : underlay;
   return {
     links: {
       bridges: [
@@ -118,13 +126,15 @@ export function planHost(
         ...remoteBlocks(network, nodesOf(network)),
         ...remoteContainers(network, nodesOf(network)),
       ]),
-      ...(hasMesh ? peers.map((peer) => remoteNode(peer, meshAddress(peer.meshIndex, facts.ranges))) : []),
-      ...(hasIpv6Mesh ? peers.map((peer) => remoteNode(peer, meshIpv6Address(peer.meshIndex))) : []),
+      ...(hasMesh
+        ? peers.flatMap((peer) => remoteNode(peer, meshAddress(peer.meshIndex, facts.ranges), meshNodes))
+        : []),
+      ...(hasIpv6Mesh ? peers.flatMap((peer) => remoteNode(peer, meshIpv6Address(peer.meshIndex), meshNodes)) : []),
     ],
     meshPeers: hasMesh ? peers.map((peer) => peer.meshIndex) : [],
     hasMesh,
     hasIpv6Mesh,
-    ...wireguardOf(networks, port, facts),
+    ...(hasTunnels ? wireguardOf(port, facts) : {}),
     ...(state?.routing && { routing: { runsProxy: state.routing.proxy !== undefined } }),
   };
 }
@@ -143,12 +153,7 @@ export function withoutNetworks(plan: HostPlan, networkIds: ReadonlySet<string>)
   };
 }
 
-function wireguardOf(
-  networks: readonly NodeNetwork[],
-  vxlanPort: number,
-  { nodeId = '' }: HostFacts,
-): Pick<HostPlan, 'wireguard'> {
-  if (!networks.some((network) => network.encrypted === true)) return {};
+function wireguardOf(vxlanPort: number, { nodeId = '' }: HostFacts): Pick<HostPlan, 'wireguard'> {
   const devices = KEY_SLOTS.map((slot) => wireguardDevice(nodeId, slot));
   return { wireguard: { devices, ports: KEY_SLOTS.map((slot) => wireguardPort(vxlanPort, slot)) } };
 }
@@ -169,7 +174,8 @@ function gatewayBridge(gateway: Gateway, facts: HostFacts): DesiredBridge {
 /** The MTU of the mesh. A node silently drops packets above its own MTU, so all nodes use the smallest. */
 export function meshMtuOf(state: NetworkState | undefined, facts: HostFacts): number {
   if (state === undefined) return facts.underlayMtuBytes - VXLAN_OVERHEAD_BYTES;
-  return largestPacket(reachablePeers(state), facts, { overhead: VXLAN_OVERHEAD_BYTES, hasIpv6: needsIpv6Mesh(state) });
+  const overhead = VXLAN_OVERHEAD_BYTES + (hasReached(state, 'sending') ? WIREGUARD_OVERHEAD_BYTES : 0);
+  return largestPacket(reachablePeers(state), facts, { overhead, hasIpv6: needsIpv6Mesh(state) });
 }
 
 /** A network's MTU: the user's setting, capped at what the tunnels to the network's nodes can carry. */
@@ -238,7 +244,7 @@ function meshTunnel(state: NetworkState, facts: HostFacts): DesiredTunnel {
   return {
     name: MESH_DEVICE,
     vni: MESH_VNI,
-    local: facts.nodeAddress,
+    local: hasReached(state, 'sending') ? '' : facts.nodeAddress,
     port: state.vxlanPort,
     mtuBytes: meshMtuOf(state, facts),
     use: {
@@ -340,6 +346,8 @@ function remoteContainers(network: NodeNetwork, nodes: ReadonlyMap<string, strin
   });
 }
 
-function remoteNode(peer: NetworkPeer, address: string): RemoteEndpoint {
-  return { device: MESH_DEVICE, address, mac: meshMac(peer.meshIndex), node: peer.address, isBridged: false };
+function remoteNode(peer: NetworkPeer, address: string, nodes: ReadonlyMap<string, string>): RemoteEndpoint[] {
+  const node = nodes.get(peer.nodeId);
+  if (node === undefined) return [];
+  return [{ device: MESH_DEVICE, address, mac: meshMac(peer.meshIndex), node, isBridged: false }];
 }

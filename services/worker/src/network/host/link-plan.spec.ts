@@ -87,6 +87,16 @@ describe('planLinks', () => {
     });
   });
 
+  it('unsets and sets the source address of a tunnel in place', () => {
+    const plan = (wanted, local) => {
+      const tunnels = [{ ...desired.tunnels[1], local: wanted }];
+      return planLinks({ bridges: [], tunnels }, { links: [{ ...mesh, vxlan: { ...mesh.vxlan, local } }], addresses })
+        .ip;
+    };
+    expect(plan('', '10.1.0.1')).toEqual(['link set skep-ing0 type vxlan local 0.0.0.0']);
+    expect(plan('10.1.0.1', '')).toEqual(['link set skep-ing0 type vxlan local 10.1.0.1']);
+  });
+
   it('replaces a wrong IPv6 address in a separate batch, and leaves the IPv4 address alone', () => {
     const [own, tunnels] = [desired.bridges[0], desired.tunnels];
     if (own === undefined) throw new Error('there is a bridge');

@@ -172,6 +172,9 @@ function planTunnel(
   const bridge: string[] = [];
   if (present === undefined) ip.push(addTunnelLine(want));
   else if (present.mtuBytes !== want.mtuBytes) ip.push(`link set ${name} mtu ${want.mtuBytes}`);
+  if (present !== undefined && present.vxlan?.local !== want.local) {
+    ip.push(`link set ${name} type vxlan local ${want.local || '0.0.0.0'}`);
+  }
   if (use.kind === 'bridged') {
     if (present?.master !== use.bridge) ip.push(`link set ${name} master ${use.bridge}`);
     if (present?.master !== use.bridge || present.port?.learns !== false)
@@ -194,13 +197,16 @@ function addTunnelLine(want: DesiredTunnel): string {
   return `link add name ${name}${mac} mtu ${want.mtuBytes} ${vxlan}`;
 }
 
-/** A VXLAN device's identity cannot be changed once it exists. */
+/**
+ * A VXLAN device's identity cannot be changed once it exists. Its source address is set or unset in place when
+ * encryption is switched, because a new device would lose its routes and entries.
+ */
 function hasSameTunnel(want: DesiredTunnel, have: ObservedLink): boolean {
   const vxlan = have.vxlan;
   return (
     vxlan !== undefined &&
     vxlan.vni === want.vni &&
-    vxlan.local === want.local &&
+    (vxlan.local === want.local || vxlan.local === '' || want.local === '') &&
     vxlan.port === want.port &&
     !vxlan.learns &&
     vxlan.proxies === (want.use.kind === 'bridged')

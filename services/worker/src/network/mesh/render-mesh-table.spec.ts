@@ -254,7 +254,11 @@ describe('renderGuardTable', () => {
 
   it("exempts only the tunnels' outer packets from conntrack", () => {
     const rules = renderGuardTable(guard).body.match(/^.*notrack$/gm);
-    expect(rules).toEqual(['    ip daddr 10.1.0.3 udp dport 7789 notrack', '    udp dport 7789 notrack']);
+    expect(rules).toEqual([
+      '    ip daddr 10.1.0.3 udp dport 7789 notrack',
+      '    udp dport 7789 iifname "skw*" notrack',
+      '    udp dport 7789 notrack',
+    ]);
   });
 
   it('lets only peers send into the tunnels', () => {

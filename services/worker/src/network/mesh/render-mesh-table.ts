@@ -12,6 +12,7 @@ import {
   meshMac,
   peerMark,
   peerZone,
+  WIREGUARD_PREFIX,
 } from '../model/data-plane-names.ts';
 import { hasAnyBackend, type MeshPort, type SpecificListener } from './mesh-port.ts';
 import { elements } from '../model/nft-elements.ts';
@@ -80,6 +81,7 @@ export function renderGuardTable(input: GuardTableInput): FilterTable {
     '  chain raw_pre {',
     '    type filter hook prerouting priority -300; policy accept;',
     `    ip daddr ${nodeAddress} udp dport ${vxlanPort} notrack`,
+    `    udp dport ${vxlanPort} iifname "${WIREGUARD_PREFIX}*" notrack`,
     '  }',
     '  chain raw_out {',
     '    type filter hook output priority -300; policy accept;',

@@ -1,0 +1,64 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import type { Cluster, Node } from '@skep/contracts';
+import { withFreshRead } from '@skep/deploy/control';
+import { describeObstacles, ENCRYPTION_STAGE, findAwayNodes, findNodesBehind, hostnameOf } from '@skep/objects';
+import { CliError } from '../../cli/cli-error.ts';
+import { printLine, type Terminal } from '../../cli/terminal.ts';
+import { warn } from '../../cli/warning.ts';
+import type { Connection } from '../../client/connection.ts';
+import { listNodes, READ } from '../../client/listing.ts';
+
+/** How long one stage may take. It allows for five repetitions of a WireGuard handshake. */
+const STAGE_DEADLINE_MS = 30_000;
+const POLL_PERIOD_MS = 250;
+
+/**
+ * Turns the encryption of all traffic between nodes on or off, and returns once every node has confirmed it. Throws
+ * CliError `failed` with the nodes that are behind. If the tunnels cannot be made, it withdraws the request.
+ */
+export async function setEncryption(connection: Connection, terminal: Terminal, enabled: boolean): Promise<void> {
+  const asked = await request(connection, enabled);
+  if (enabled && asked.encryption?.enabled !== true) {
+    throw new CliError('failed', 'Encryption cannot be turned on yet. Upgrade all managers first.');
+  }
+  const goal = enabled ? ENCRYPTION_STAGE.enforced : ENCRYPTION_STAGE.off;
+  const word = enabled ? 'on' : 'off';
+  let seen = { stage: -1, atMs: 0 };
+  for (; ; await delay(POLL_PERIOD_MS)) {
+    const { encryption } = (await connection.control.getCluster({}, READ)).cluster;
+    const { nodes } = await listNodes(connection.control);
+    if ((encryption?.enabled ?? false) !== enabled) {
+      throw new CliError('failed', `Encryption was not turned ${word}, because another command has reversed that.`);
+    }
+    const stage = encryption?.stage ?? ENCRYPTION_STAGE.off;
+    const behind = findNodesBehind(encryption, nodes);
+    if (stage === goal && behind.length === 0) return report(terminal, enabled, nodes);
+    if (stage !== seen.stage) seen = { stage, atMs: terminal.now() };
+    if (terminal.now() - seen.atMs < STAGE_DEADLINE_MS) continue;
+    const why = describeObstacles(behind);
+    if (enabled && stage === ENCRYPTION_STAGE.tunnels) {
+      await request(connection, false);
+      throw new CliError('failed', `Encryption was not turned on, and traffic flows as before. ${why}`);
+    }
+    const next = 'The cluster continues by itself. Run this command again to wait for it.';
+    throw new CliError('failed', `Encryption is not yet ${word} on every node. ${why} ${next}`);
+  }
+}
+
+function request({ control }: Connection, encrypt: boolean): Promise<Cluster> {
+  return withFreshRead(async () => {
+    const { meta, spec } = (await control.getCluster({}, READ)).cluster;
+    return (await control.updateCluster({ versionIndex: meta.versionIndex, spec, encrypt }, READ)).cluster;
+  });
+}
+
+function report(terminal: Terminal, enabled: boolean, nodes: readonly Node[]): void {
+  const rest = 'Encrypted networks stay encrypted.';
+  printLine(
+    terminal.out,
+    enabled ? "All containers' traffic between nodes is encrypted." : `Encryption between nodes is off. ${rest}`,
+  );
+  const away = findAwayNodes(nodes).map(hostnameOf);
+  if (away.length === 0) return;
+  warn(terminal, `These nodes may not reach the others until their workers reconnect: ${away.join(', ')}.`);
+}

@@ -1,0 +1,28 @@
+import type { Problem } from '@skep/contracts';
+import { describeObstacles, ENCRYPTION_STAGE, findNodesBehind } from '@skep/objects';
+import type { StoreView } from '@skep/store';
+import { toProblem } from './problem.ts';
+
+/** A step normally takes about a second. */
+const STUCK_AFTER_MS = 30_000;
+
+/** The problem of a switch of encryption that waits for nodes. */
+export function encryptionProblems(view: StoreView, nowMs: number): readonly Problem[] {
+  const cluster = view.cluster();
+  if (cluster?.encryption === undefined || nowMs - cluster.meta.updatedAtMs < STUCK_AFTER_MS) return [];
+  const { enabled, stage } = cluster.encryption;
+  if (enabled && stage === ENCRYPTION_STAGE.enforced) return [];
+  const behind = findNodesBehind(cluster.encryption, view.list('node'));
+  if (behind.length === 0) return [];
+  return [
+    toProblem({
+      kind: 'node-fault',
+      key: 'encryption',
+      severity: enabled ? 'error' : 'warning',
+      subject: 'cluster',
+      title: `Encryption is not yet ${enabled ? 'on' : 'off'}`,
+      reason: describeObstacles(behind),
+      command: 'swarmctl doctor network',
+    }),
+  ];
+}
