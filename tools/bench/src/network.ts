@@ -3,6 +3,7 @@ import { BenchCluster, enterTask, type RunningTask } from './bench-cluster.ts';
 import { buildBenchImages } from './bench-image.ts';
 import type { BenchOptions } from './bench-options.ts';
 import { median } from './latency.ts';
+import { startPlainWireguard } from './plain-wireguard.ts';
 import { startDockerProxy, startHaproxy, startNginx } from './proxies.ts';
 import { parseTimedMs, processorTimeMs, timed } from './processor-time.ts';
 import { waitForQuiet } from './quiet.ts';
@@ -49,11 +50,14 @@ interface Comparison {
   readonly enter: readonly string[];
   readonly server: RunningTask;
   readonly ways: readonly Way[];
+  /** Much of the work is done outside of the processes whose time is counted. */
+  readonly isThroughputOnly?: true;
 }
 
 /**
  * How fast connections are through a virtual address and through the routing mesh, as a ratio to a direct one in the
- * same round, with proxies and a source-NAT mesh beside them; and how evenly replicas are met.
+ * same round, with proxies and a source-NAT mesh beside them; how evenly replicas are met; and how fast an
+ * encrypted cluster is beside plain WireGuard.
  */
 export async function benchNetwork(options: BenchOptions): Promise<void> {
   const { rounds, seconds } = options;
@@ -82,6 +86,7 @@ export async function benchNetwork(options: BenchOptions): Promise<void> {
     await compare(problem === undefined ? { ...ways, ways: [...ways.ways, { ...accelerated, enter }] } : ways, options);
     await compare(await meshWays(cluster, server), options);
     for (const replicas of SPREAD_REPLICAS) await measureSpread(cluster, client, replicas, image.reference);
+    await compare(await encryptedWays(cluster, client, server), options);
   } finally {
     await cluster.destroy();
   }
@@ -144,6 +149,25 @@ async function meshWays(cluster: BenchCluster, server: RunningTask): Promise<Com
   };
 }
 
+async function encryptedWays(cluster: BenchCluster, client: RunningTask, server: RunningTask): Promise<Comparison> {
+  await cluster.lab.mustSwarmctl(['cluster', 'update', '--encrypt']);
+  const { address, kind } = await startPlainWireguard(client, server);
+  const probe = await client.node.host.containerProbe(client.task.status.container?.containerId ?? '');
+  await eventually(() => probe.get(`http://${address}:8011`), { timeoutMs: ENTRY_TIMEOUT_MS, what: 'plain WireGuard' });
+  return {
+    title: `from a container to a replica on another node, encrypted by ${kind}`,
+    host: client.node.host,
+    enter: enterTask(client),
+    server,
+    isThroughputOnly: true,
+    ways: [
+      { name: 'plain WireGuard', url: `http://${address}:8011` },
+      { name: 'encrypted cluster', url: `http://${server.address}:8012` },
+      { name: 'encrypted cluster, virtual IP', url: `http://${await cluster.virtualIp('web')}:8013` },
+    ],
+  };
+}
+
 /** One measurement: requests, or bytes in mode bulk. */
 interface Measured {
   readonly perSecond: number;
@@ -172,6 +196,7 @@ async function compare(comparison: Comparison, options: BenchOptions): Promise<v
   console.log(`\n${comparison.title}`);
   console.log(`  ${quiet} of ${options.rounds * MODES.length} rounds started on an idle machine`);
   printRatios(ways, measured, 'throughput', ({ perSecond }) => perSecond);
+  if (comparison.isThroughputOnly) return;
   printRatios(ways, measured, 'work per CPU second', ({ perProcessorSecond }) => perProcessorSecond);
 }
 

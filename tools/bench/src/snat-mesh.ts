@@ -3,9 +3,9 @@ import type { LabHost } from '@skep/testing';
 /** The tunnel of the source-NAT mesh: its own device, number and port, beside the cluster's. */
 const DEVICE = 'bench-snat';
 const VNI = 5_000;
-const VXLAN_PORT = 7_790;
-const INGRESS_ADDRESS = '10.197.0.1';
-const TARGET_ADDRESS = '10.197.0.2';
+const VXLAN_PORT = 7_795;
+const INGRESS_ADDRESS = '10.195.0.1';
+const TARGET_ADDRESS = '10.195.0.2';
 const MTU_BYTES = 1_450;
 
 export interface SnatMesh {
@@ -55,7 +55,8 @@ async function loadTable(host: LabHost, lines: readonly string[]): Promise<void>
   if (result.code !== 0) throw new Error(`nft rejected the source-NAT mesh: ${result.stderr}`);
 }
 
-async function mustExec(host: LabHost, argv: readonly string[]): Promise<void> {
+/** Runs a command on a host, and throws if it fails. */
+export async function mustExec(host: LabHost, argv: readonly string[]): Promise<void> {
   const result = await host.exec(argv);
   if (result.code !== 0) throw new Error(`"${argv.join(' ')}" on ${host.name}: ${result.stderr}`);
 }
