@@ -49,6 +49,8 @@ export interface JoiningMachine {
   readonly joinKey: string;
   /** Whether its version of Skep supports ClusterEncryption. */
   readonly followsEncryption?: boolean;
+  /** The node begins with the availability pause. An older manager ignores this. */
+  readonly paused?: boolean;
 }
 
 /** Shows that the holder of a node certificate's key made a certificate request. */

@@ -10393,6 +10393,11 @@ export const descriptor = {
          "oneof": [
           "followsEncryption"
          ]
+        },
+        "_paused": {
+         "oneof": [
+          "paused"
+         ]
         }
        },
        "fields": {
@@ -10408,6 +10413,13 @@ export const descriptor = {
         "followsEncryption": {
          "type": "bool",
          "id": 900,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "paused": {
+         "type": "bool",
+         "id": 940,
          "options": {
           "proto3_optional": true
          }
@@ -15204,6 +15216,13 @@ export const descriptor = {
        }
       },
       "JoinRequest": {
+       "oneofs": {
+        "_paused": {
+         "oneof": [
+          "paused"
+         ]
+        }
+       },
        "fields": {
         "managerAddresses": {
          "rule": "repeated",
@@ -15221,6 +15240,13 @@ export const descriptor = {
         "listenAddress": {
          "type": "string",
          "id": 4
+        },
+        "paused": {
+         "type": "bool",
+         "id": 940,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },

@@ -92,6 +92,8 @@ export interface JoinRequest {
   /** This field and the next are as in InitRequest. */
   readonly advertiseAddress: string;
   readonly listenAddress: string;
+  /** As in JoiningMachine. */
+  readonly paused?: boolean;
 }
 
 export interface JoinResponse {

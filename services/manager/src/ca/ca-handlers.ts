@@ -150,7 +150,8 @@ class CertificateAuthority {
         return this.sign(request, { nodeId: earlier.id, role, clusterId: cluster.id }, cluster);
       }
       const id = keyedId !== undefined && earlier === undefined ? keyedId : random.objectId();
-      const node = newNode(id, role, request.hostname, clock.wallTimeMs());
+      const made = newNode(id, role, request.hostname, clock.wallTimeMs());
+      const node: Node = request.machine?.paused ? { ...made, spec: { ...made.spec, availability: 'pause' } } : made;
       // Signed first: a request that can't be signed must not leave a node behind.
       const response = await this.sign(request, { nodeId: node.id, role, clusterId: cluster.id }, cluster);
       const outcome = await store.propose(

@@ -174,6 +174,15 @@ describe('a join', () => {
     expect(await idOf('one')).not.toBe(id);
   });
 
+  it('can ask to be paused, so that the node gets no task before it is checked', async () => {
+    const { address, joinTokens, store } = await startCluster();
+    const availabilityOf = async (machine) => {
+      const { nodeId } = await join([address], joinTokens.worker, { networks: [], joinKey: '', ...machine });
+      return store.view.get('node', nodeId).spec.availability;
+    };
+    expect([await availabilityOf({ paused: true }), await availabilityOf({})]).toEqual(['pause', 'active']);
+  });
+
   it('learns a moved range, and is refused in it or without knowing of it', async () => {
     const { address, joinTokens, store } = await startCluster({ reservedRange: '10.200.0.0/14' });
     const from = (destination) =>

@@ -172,6 +172,7 @@ class NodeSetup {
         networks: this.networksWith(addresses.advertiseAddress),
         joinKey: await stateDirectory.joinKey(),
         followsEncryption: true,
+        ...(request.paused && { paused: true }),
       },
       tokens: { parse: parseJoinToken, rootDigest },
       signer,

@@ -220,7 +220,12 @@ export class Membership {
       managerAddresses,
       token,
       hostname: this.parts.hostname,
-      machine: { networks, joinKey: await state.joinKey(), followsEncryption: true },
+      machine: {
+        networks,
+        joinKey: await state.joinKey(),
+        followsEncryption: true,
+        ...(request.paused && { paused: true }),
+      },
       tokens,
       signer,
       deadlineMs,

@@ -1,4 +1,4 @@
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
 import { CliError } from '../../cli/cli-error.ts';
 import { siblingSocket, WORKER_SOCKET, withConnection } from '../../client/connection.ts';
 import { addHostFlag, localManagerAddress, machineAddress } from '../../client/host-flag.ts';
@@ -19,6 +19,7 @@ interface JoinFlags {
   readonly token?: string;
   readonly advertiseAddr?: string;
   readonly listenAddr?: string;
+  readonly paused?: true;
 }
 
 /** `swarmctl join`: makes this machine a node of a cluster. */
@@ -35,7 +36,8 @@ export function addJoin(program: Command, terminal: Terminal): void {
       `Join token from "swarmctl join-token", which determines the role (or set ${TOKEN_VARIABLE})`,
     )
     .option('--advertise-addr <address>', 'Address advertised to other nodes, as host or host:port')
-    .option('--listen-addr <address>', 'Listen address of a manager, as host:port (default 0.0.0.0:2377)');
+    .option('--listen-addr <address>', 'Listen address of a manager, as host:port (default 0.0.0.0:2377)')
+    .addOption(new Option('--paused', 'For "node add": take no tasks until the node is activated').hideHelp());
   addHostFlag(command);
   command.addHelpText(
     'after',
@@ -58,6 +60,7 @@ Examples:
           token,
           advertiseAddress: flags.advertiseAddr ?? '',
           listenAddress: flags.listenAddr ?? '',
+          ...(flags.paused && { paused: true }),
         },
         { deadlineMs: JOIN_DEADLINE_MS },
       );
