@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { cpSync, mkdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { FEATURE_LEVEL_SUPPORTED } from '@skep/store';
 import { DEPLOY, MANIFEST } from './checkout.ts';
 import type { Architecture } from './node-runtime.ts';
 import { run } from './programs.ts';
@@ -42,6 +43,7 @@ function addControlFiles(stage: string, architecture: Architecture): void {
       .digest('hex');
   const control = readFileSync(path.join(SOURCES, 'control'), 'utf8')
     .replace('@VERSION@', VERSION)
+    .replace('@FEATURE_LEVEL@', String(FEATURE_LEVEL_SUPPORTED))
     .replace('@ARCHITECTURE@', architecture)
     .replace('@INSTALLED_SIZE@', String(sizeKib));
   const folder = path.join(stage, 'DEBIAN');
