@@ -12,12 +12,21 @@ import {
 } from '@skep/adapter-manager-state/backup';
 import type { BackUpClusterResponse } from '@skep/contracts';
 import { CliError } from '../cli/cli-error.ts';
+import type { Connection } from '../client/connection.ts';
 
 /** A backup holds the keys of its cluster: for its owner alone, even sealed. */
 const FILE_MODE = 0o600;
 
+/** The largest store a manager holds, over a slow disk. */
+const BACKUP_DEADLINE_MS = 30 * 60_000;
+
 /** The metadata of a backup. */
 export type BackupHeader = SealedBackup['header'];
+
+/** Takes a backup, and writes it as `writeBackup` does. */
+export function saveBackup({ control }: Connection, path: string, passphrase: string): Promise<SealedBackup> {
+  return writeBackup(path, passphrase, control.backUpCluster({}, { signal: AbortSignal.timeout(BACKUP_DEADLINE_MS) }));
+}
 
 /**
  * Writes a manager's backup stream to an encrypted file, which gets its name once it is complete, checked and synced.

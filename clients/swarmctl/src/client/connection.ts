@@ -26,7 +26,8 @@ import type {
 } from '@skep/contracts';
 import type { RpcClient } from '@skep/ports';
 import { CliError, failedWith } from '../cli/cli-error.ts';
-import type { ChosenContext } from '../context/context-channel.ts';
+import type { ChosenContext } from '../context/context-store.ts';
+import { parseSshUrl } from '../ssh/address.ts';
 import { withStaleReads } from './stale-reads.ts';
 
 export const MANAGER_SOCKET = '/run/skep/manager.sock';
@@ -85,13 +86,22 @@ export async function withConnection<T>(
   const endpoint: ManagerEndpoint = typeof to === 'string' ? { address: to } : to;
   const { address, context } = endpoint;
   if (context !== undefined) {
+    const stored = context.store.read(context.name);
+    const isStale = endpoint.onStaleRead !== undefined;
+    if ('transport' in stored) {
+      const { throughSshContext } = await import('../context/ssh-context.ts');
+      return throughSshContext(
+        context,
+        stored,
+        isStale,
+        (one, run) => withSsh({ ...endpoint, address: one }, run),
+        use,
+      );
+    }
     const { openContextChannel } = await import('../context/context-channel.ts');
-    return withChannel(await openContextChannel(context, endpoint.onStaleRead !== undefined), endpoint, use);
+    return withChannel(await openContextChannel(context, stored, isStale), endpoint, use);
   }
-  if (address.startsWith('ssh:')) {
-    const { throughSsh } = await import('./ssh-tunnel.ts');
-    return throughSsh(address, MANAGER_SOCKET, (socketPath) => withSocket(socketPath, endpoint, use));
-  }
+  if (address.startsWith('ssh:')) return withSsh(endpoint, use);
   const socketPath = socketPathOf(address);
   const refusal = await connectRefusal(socketPath);
   if (refusal === undefined) return withSocket(socketPath, endpoint, use);
@@ -101,6 +111,17 @@ export async function withConnection<T>(
       ? await withSocket(socketPathOf(worker), { address: worker }, ({ localNode }) => adviceOnWorker(localNode))
       : undefined;
   throw new CliError('unreachable', advice ?? `Cannot reach ${address}: ${refusal}`);
+}
+
+async function withSsh<T>(endpoint: ManagerEndpoint, use: (connection: Connection) => Promise<T>): Promise<T> {
+  const there = parseSshUrl(endpoint.address);
+  if (there === undefined) {
+    const expected = 'Expected ssh://[user@]host[:port][/path].';
+    throw new CliError('usage', `Invalid value "${endpoint.address}" for --host. ${expected}`);
+  }
+  const { openTunnel } = await import('../ssh/tunnel.ts');
+  const tunnel = await openTunnel({ socketPath: MANAGER_SOCKET, ...there });
+  return withSocket(tunnel.socketPath, endpoint, use).finally(() => tunnel.close());
 }
 
 /** What to do instead when this node is a worker; undefined when it is not, or does not say. */
@@ -177,7 +198,7 @@ function socketPathOf(address: string): string {
   throw new CliError(
     'usage',
     `Invalid value "${address}" for --host. ` +
-      `Expected unix:///path for a manager's socket, or ssh://root@HOST for a remote manager.`,
+      `Expected unix:///path for a manager's socket, or ssh://USER@HOST for a remote manager.`,
   );
 }
 

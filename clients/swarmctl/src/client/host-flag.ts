@@ -6,7 +6,7 @@ import { ContextStore, DEFAULT_CONTEXT } from '../context/context-store.ts';
 import { printLine, type Terminal } from '../cli/terminal.ts';
 import { warn } from '../cli/warning.ts';
 
-const DESCRIPTION = 'Manager to connect to: unix:///path or ssh://root@HOST (or set SKEP_HOST)';
+const DESCRIPTION = 'Manager to connect to: unix:///path or ssh://USER@HOST (or set SKEP_HOST)';
 
 /**
  * Adds the root command's --host and --context flags to a command. `short-only` is for commands where --host
@@ -30,7 +30,7 @@ function givenHost(command: Command): string | undefined {
 }
 
 /** Flags come before the environment, and an address before a context. Undefined for the local socket. */
-function chosenEndpoint(command: Command, { environment }: Terminal): ManagerEndpoint | undefined {
+export function chosenEndpoint(command: Command, { environment }: Terminal): ManagerEndpoint | undefined {
   const host = givenHost(command);
   const { context: flag } = command.optsWithGlobals<{ readonly context?: string }>();
   if (host !== undefined && flag !== undefined) {

@@ -1,5 +1,6 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
-import { Header, Parser } from 'tar';
+import { Header } from 'tar';
+import { filesOfTar } from '../backup/tar-files.ts';
 import { CliError } from '../cli/cli-error.ts';
 import { type Context, parseContext } from './context-store.ts';
 
@@ -29,7 +30,7 @@ export function encodeBundle(context: Context, dockerAddress: string): Buffer {
 export function decodeBundle(name: string, bytes: Uint8Array): Context {
   const refusal = (problem: string): CliError =>
     new CliError('usage', `Cannot import ${name}: ${problem}. Specify a file written by "swarmctl user create".`);
-  const files = filesOf(bytes);
+  const files = filesOfTar(bytes);
   const missing = [META, ...Object.values(PEM_FILES)].find((path) => !files.has(path));
   if (missing !== undefined) throw refusal(files.size === 0 ? 'it is not a tar archive' : `it lacks ${missing}`);
   const pems = Object.entries(PEM_FILES).map(([field, path]) => [field, files.get(path)] as const);
@@ -45,26 +46,6 @@ function entryOf(path: string, text: string): Buffer {
   new Header({ path, size, type: 'File', mode: 0o600, mtime: new Date() }).encode(entry);
   entry.write(text, BLOCK_BYTES);
   return entry;
-}
-
-/** The complete files of an uncompressed archive, by path. */
-function filesOf(bytes: Uint8Array): ReadonlyMap<string, string> {
-  const files = new Map<string, string>();
-  const parser = new Parser({ strict: true });
-  parser.push(bytes);
-  parser.end();
-  let path = '';
-  let chunks: Uint8Array[] = [];
-  try {
-    for (let event = parser.next(); event !== undefined; event = parser.next()) {
-      if (event.type === 'entry') [path, chunks] = [event.entry.path, []];
-      else if (event.type === 'body') chunks.push(event.data);
-      else if (event.type === 'entryEnd') files.set(path, Buffer.concat(chunks).toString());
-    }
-  } catch {
-    // The caller reports the files that the damage has cut off.
-  }
-  return files;
 }
 
 function skepMetadataOf(text = ''): object | undefined {

@@ -2,23 +2,20 @@ import { isIP } from 'node:net';
 import { RpcChannel } from '@skep/adapter-grpc';
 import type { UsersMethods } from '@skep/contracts';
 import { CliError, isFailedCall } from '../cli/cli-error.ts';
-import type { Context, ContextStore } from './context-store.ts';
+import type { ChosenContext, Context, SshContext } from './context-store.ts';
 
 /** Longer than an election, so that a change of leader is not taken for a manager without a quorum. */
-const PROBE_DEADLINE_MS = 4_000;
-
-/** A context by name. */
-export interface ChosenContext {
-  readonly name: string;
-  readonly store: ContextStore;
-}
+export const PROBE_DEADLINE_MS = 4_000;
 
 /**
  * A channel to the first manager that has a quorum, or else to one that answers at all. It moves to the next manager
  * when its connection is lost. Throws CliError `unreachable` if no manager answers, and the refusal if one refuses.
  */
-export async function openContextChannel({ name, store }: ChosenContext, isStale: boolean): Promise<RpcChannel> {
-  const context = store.read(name);
+export async function openContextChannel(
+  { name, store }: ChosenContext,
+  context: Context,
+  isStale: boolean,
+): Promise<RpcChannel> {
   const { managerAddresses } = context;
   let answering: string | undefined;
   let lastFailure = '';
@@ -57,7 +54,11 @@ function isFallbackFor(address: string, other: string): boolean {
 }
 
 /** A context outlives the managers that its bundle named. */
-function rememberManagers({ name, store }: ChosenContext, context: Context, managerAddresses: readonly string[]): void {
+export function rememberManagers(
+  { name, store }: ChosenContext,
+  context: Context | SshContext,
+  managerAddresses: readonly string[],
+): void {
   if (managerAddresses.length === 0 || managerAddresses.join() === context.managerAddresses.join()) return;
   try {
     store.write(name, { ...context, managerAddresses });

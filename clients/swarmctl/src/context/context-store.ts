@@ -17,6 +17,20 @@ export interface Context {
   readonly privateKeyPem: string;
 }
 
+/** A way into one cluster through the sockets of its machines. */
+export interface SshContext {
+  readonly transport: 'ssh';
+  readonly clusterId: string;
+  /** ssh://… of the machines that were added, in the order in which they are tried. Any of them may be a manager. */
+  readonly managerAddresses: readonly string[];
+}
+
+/** A context by name. */
+export interface ChosenContext {
+  readonly name: string;
+  readonly store: ContextStore;
+}
+
 const NAME = /^[a-z0-9][\w.+-]{0,63}$/i;
 const TEXT_FIELDS = ['user', 'clusterId', 'rootCertificatePem', 'certificatePem', 'privateKeyPem'] as const;
 
@@ -51,15 +65,16 @@ export class ContextStore {
     return existsSync(this.fileOf(name));
   }
 
-  read(name: string): Context {
+  read(name: string): Context | SshContext {
     const file = this.existingFileOf(name);
-    const context = parseContext(withFile(file, () => readFileSync(file, 'utf8')));
+    const text = withFile(file, () => readFileSync(file, 'utf8'));
+    const context = parseContext(text) ?? parseSshContext(text);
     if (context !== undefined) return context;
     const remedy = `Import its bundle again with "swarmctl context import --force ${name} FILE".`;
     throw new CliError('failed', `The context file ${file} is damaged. ${remedy}`);
   }
 
-  write(name: string, context: Context): void {
+  write(name: string, context: Context | SshContext): void {
     replaceFile(this.fileOf(name), `${JSON.stringify(context, undefined, 2)}\n`);
   }
 
@@ -100,6 +115,18 @@ export function parseContext(text: string): Context | undefined {
       addresses.every((one) => /^[\w.:[\]-]+:\d{1,5}$/.test(one as string));
     const hasTexts = TEXT_FIELDS.every((field) => typeof context[field] === 'string');
     return hasAddresses && hasTexts ? (context as Context) : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+function parseSshContext(text: string): SshContext | undefined {
+  try {
+    const context = JSON.parse(text) as SshContext;
+    const { transport, clusterId, managerAddresses } = context as Record<keyof SshContext, unknown>;
+    const hasAddresses =
+      Array.isArray(managerAddresses) && managerAddresses.every((one) => /^ssh:/.test(one as string));
+    return transport === 'ssh' && typeof clusterId === 'string' && hasAddresses ? context : undefined;
   } catch {
     return undefined;
   }

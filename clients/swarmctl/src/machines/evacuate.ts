@@ -31,6 +31,8 @@ const TRANSIENT_CODES = ['unavailable', 'deadline-exceeded', 'aborted'];
 interface EvacuationOptions {
   readonly timeoutMs: number;
   readonly report: (line: string) => void;
+  /** Names of services whose tasks are not waited for. */
+  readonly ignored?: readonly string[];
 }
 
 /** The services that will be down while the node reboots after an evacuation, by name. Changes nothing. */
@@ -89,12 +91,12 @@ async function mustSupportEvacuation({ control }: Connection, nodeId: string): P
 }
 
 async function awaitDepartures(connection: Connection, node: Node, options: EvacuationOptions): Promise<void> {
-  const { timeoutMs, report } = options;
+  const { timeoutMs, report, ignored = [] } = options;
   const endMs = performance.now() + timeoutMs;
   const startedAtMs = node.evacuation?.startedAtMs ?? 0;
   const reported = new Map<string, string>();
   for (;;) {
-    const { departures, nodes } = await acrossElections(() => findAwaited(connection, node));
+    const { departures, nodes } = await acrossElections(() => findAwaited(connection, node, ignored));
     const nameOf = nodeNamer(nodes);
     const [first] = departures;
     if (first === undefined) return;
@@ -118,8 +120,10 @@ async function awaitDepartures(connection: Connection, node: Node, options: Evac
 async function findAwaited(
   connection: Connection,
   marked: Node,
+  ignored: readonly string[],
 ): Promise<{ readonly departures: readonly Departure[]; readonly nodes: readonly Node[] }> {
-  const departures = computeDepartures(await survey(connection, marked.id));
+  const all = computeDepartures(await survey(connection, marked.id));
+  const departures = all.filter(({ task }) => !ignored.includes(task.serviceName));
   const plan =
     departures.length === 0 || departures.some(isUnderWay) ? undefined : await planLoss(connection, marked.id);
   const { nodes } = await listNodes(connection.control);

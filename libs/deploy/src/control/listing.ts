@@ -36,9 +36,12 @@ export interface ListedService {
   readonly status: ServiceStatus;
 }
 
-export async function listServices(control: Control): Promise<readonly ListedService[]> {
+export async function listServices(
+  control: Control,
+  options: { readonly withStates?: true } = {},
+): Promise<readonly ListedService[]> {
   const pages = await readPages((pageToken) =>
-    control.listServices({ references: [], labels: {}, pageSize: 0, pageToken }, READ),
+    control.listServices({ references: [], labels: {}, pageSize: 0, pageToken, ...options }, READ),
   );
   return pages.flatMap((page) =>
     page.services.map((service, index) => ({

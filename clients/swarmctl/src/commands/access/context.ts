@@ -8,9 +8,9 @@ import { ContextStore, DEFAULT_CONTEXT } from '../../context/context-store.ts';
 import { checkListFormat, LIST_FORMATS, type ListFlags, printListing } from '../../output/format.ts';
 
 const HELP = `
-A context holds a user's credentials and the addresses of a cluster's managers. A command uses --host or --context,
-else SKEP_HOST, else SKEP_CONTEXT, else the current context. The context "default" is the local socket.
-Contexts are stored in $SKEP_CONFIG, which defaults to ~/.config/skep.
+A context holds a user's credentials and the addresses of a cluster's managers, or the SSH addresses that
+"node add" has saved. A command uses --host or --context, else SKEP_HOST, else SKEP_CONTEXT, else the current context.
+The context "default" is the local socket. Contexts are stored in $SKEP_CONFIG, which defaults to ~/.config/skep.
 
 Examples:
   swarmctl context import prod ci.tar
@@ -70,7 +70,7 @@ function addLs(parent: Command, terminal: Terminal): void {
       const current = terminal.environment['SKEP_CONTEXT'] || store.current();
       const local = { user: 'local', clusterId: '', managerAddresses: [`unix://${MANAGER_SOCKET}`] };
       const objects = [DEFAULT_CONTEXT, ...store.names()].map((name) => {
-        const { user, clusterId, managerAddresses } = name === DEFAULT_CONTEXT ? local : store.read(name);
+        const { user, clusterId, managerAddresses } = { ...local, ...(name !== DEFAULT_CONTEXT && store.read(name)) };
         return { name, current: name === current, user, clusterId, managerAddresses };
       });
       printListing(terminal.out, flags, {

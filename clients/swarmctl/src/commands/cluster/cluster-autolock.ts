@@ -22,10 +22,12 @@ Reads the unlock key from standard input, or prompts for it on a terminal.
 
 Examples:
   swarmctl cluster unlock
-  swarmctl cluster unlock < unlock-key.txt`,
+  swarmctl --host ssh://admin@m1 cluster unlock < unlock-key.txt`,
   );
   command.action(async () => {
-    await withConnection(localManagerAddress(command, terminal), async ({ localNode }) => {
+    const { address } = addressFor(command, terminal);
+    const manager = address.startsWith('ssh:') ? address : localManagerAddress(command, terminal);
+    await withConnection(manager, async ({ localNode }) => {
       const { locked } = await localNode.getLocalStatus({}, READ);
       if (locked !== true) throw new CliError('failed', 'This manager is not locked, so it needs no key.');
       await localNode.unlock({ unlockKey: await readKey(terminal) }, { deadlineMs: UNLOCK_DEADLINE_MS });

@@ -1,14 +1,11 @@
 import type { Command } from 'commander';
-import { writeBackup } from '../../backup/backup-file.ts';
+import { saveBackup } from '../../backup/backup-file.ts';
 import { addPassphraseFlag, type PassphraseFlags, readPassphrase } from '../../backup/passphrase.ts';
 import { withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { checkFormat, printJson } from '../../output/format.ts';
 import { renderPairs } from '../../output/table.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
-
-/** The largest store a manager holds, over a slow disk. */
-const BACKUP_DEADLINE_MS = 30 * 60_000;
 
 /** `swarmctl cluster backup FILE`, and `… backup verify FILE`. */
 export function addClusterBackup(parent: Command, terminal: Terminal): void {
@@ -31,9 +28,8 @@ Examples:
   );
   command.action(async (file: string, flags: PassphraseFlags) => {
     const passphrase = await readPassphrase(flags, terminal, 'new');
-    await withConnection(addressFor(command, terminal), async ({ control }) => {
-      const messages = control.backUpCluster({}, { signal: AbortSignal.timeout(BACKUP_DEADLINE_MS) });
-      const { header, sizeBytes } = await writeBackup(file, passphrase, messages);
+    await withConnection(addressFor(command, terminal), async (connection) => {
+      const { header, sizeBytes } = await saveBackup(connection, file, passphrase);
       const which = `cluster ${header.clusterId} at log index ${header.appliedIndex}`;
       printLine(terminal.out, `Saved ${which} to ${file}: ${sizeBytes} bytes of state.`);
       if (header.stale)

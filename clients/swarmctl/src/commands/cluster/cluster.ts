@@ -13,6 +13,7 @@ import { addClusterDataKey } from './cluster-data-key.ts';
 import { addClusterRebalance } from './cluster-rebalance.ts';
 import { addClusterRecover } from './cluster-recover.ts';
 import { addClusterRestore } from './cluster-restore.ts';
+import { addClusterReboot, addClusterUpgrade } from './cluster-rolling.ts';
 import { addClusterUpdate } from './cluster-update.ts';
 
 /** `swarmctl cluster …` */
@@ -20,6 +21,8 @@ export function addCluster(program: Command, terminal: Terminal): void {
   const cluster = program.command('cluster').description('Manage, back up and recover the cluster');
   addClusterInspect(cluster, terminal);
   addClusterUpdate(cluster, terminal);
+  addClusterUpgrade(cluster, terminal);
+  addClusterReboot(cluster, terminal);
   addClusterRebalance(cluster, terminal);
   addClusterBackup(cluster, terminal);
   addClusterRestore(cluster, terminal);

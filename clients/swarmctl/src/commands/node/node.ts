@@ -20,6 +20,7 @@ import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { warn } from '../../cli/warning.ts';
 import { addImageCollectionFlags, changeImageCollection } from '../cluster/cluster-update.ts';
 import { listPinnedVolumes, moveVolumesAway, warnOfWaitingVolumes } from './node-volumes.ts';
+import { addNodeAdd } from './node-add.ts';
 import { addNodeRoles } from './node-roles.ts';
 
 const AVAILABILITIES: readonly NodeAvailability[] = ['active', 'pause', 'drain'];
@@ -37,6 +38,7 @@ const FILTERS = {
 /** `swarmctl node …` */
 export function addNode(program: Command, terminal: Terminal): void {
   const node = program.command('node').description('Manage nodes');
+  addNodeAdd(node, terminal);
   addNodeLs(node, terminal);
   addNodePs(node, terminal);
   addNodeInspect(node, terminal);

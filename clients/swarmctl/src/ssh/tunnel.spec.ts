@@ -4,13 +4,23 @@ import path from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { runCommandLine } from '../../testing/captured-terminal.ts';
 import { FakeManager } from '../../testing/fake-manager.ts';
-import { SshRelay } from './ssh-relay.ts';
+import { ContextStore } from '../context/context-store.ts';
+import { Relay } from './relay.ts';
+import { dialForwarded } from './tunnel.ts';
 
-/** Stands for ssh: keeps what it was asked for, and leads connections to its end of the tunnel to the other. */
+/** Stands for ssh to an account that may only forward. It keeps what it was asked for. */
 const FAKE_SSH = `#!${process.execPath}
 const { connect, createServer } = require('node:net');
 const args = process.argv.slice(2);
 require('node:fs').writeFileSync(__dirname + '/asked', args.join(' '));
+if (args.includes('root@down')) {
+  console.error('ssh: connect to host down port 22: No route to host');
+  process.exit(255);
+}
+if (args[0] === '-o') {
+  console.error('This account is currently not available.');
+  process.exit(1);
+}
 if (args[0] === '-W') {
   process.stdin.pipe(connect(args[1]).on('error', () => process.exit(255))).pipe(process.stdout);
   return;
@@ -42,7 +52,7 @@ afterEach(async () => {
 const socketPath = (): string => manager.address.slice('unix://'.length);
 
 describe('a manager on another machine', () => {
-  it('is reached through ssh', async () => {
+  it('is reached by forwarding if the account has no root shell', async () => {
     const host = `ssh://root@m1:2222${socketPath()}`;
     const { code, out } = await runCommandLine(['--host', host, 'node', 'ls', '--format', '{{.Hostname}}']);
     expect({ code, out }).toEqual({ code: 0, out: 'node-1\n' });
@@ -52,7 +62,7 @@ describe('a manager on another machine', () => {
   it('that does not answer is told apart from one that does', async () => {
     const { code, err } = await runCommandLine(['--host', 'ssh://root@m1/nowhere/manager.sock', 'node', 'ls']);
     expect(code).toBe(4);
-    expect(err).toMatch(/^Cannot reach ssh:\/\/root@m1\/nowhere\/manager\.sock: the remote socket is not listening/);
+    expect(err).toMatch(/^Cannot reach ssh:\/\/root@m1: the remote socket is not listening.*\nCannot become root/);
   });
 
   it('is not where a machine joins or leaves', async () => {
@@ -70,9 +80,9 @@ describe('a manager on another machine', () => {
 
 describe('the relay for Windows', () => {
   const open = (remoteSocket: string) =>
-    SshRelay.open(path.join(directory, 'pipe'), ['-W', remoteSocket, 'root@m1'], 'ssh://root@m1', {
-      timeoutMs: 10_000,
-    });
+    Relay.open(path.join(directory, 'pipe'), () =>
+      dialForwarded({ address: { user: 'root', host: 'm1', port: '' }, socketPath: remoteSocket }),
+    );
 
   it('carries the connections of a command', async () => {
     const relay = await open(socketPath());
@@ -86,7 +96,41 @@ describe('the relay for Windows', () => {
 
   it('reports that ssh ended without an answer', async () => {
     await expect(open('/nowhere/manager.sock')).rejects.toThrow(
-      /^Cannot reach ssh:\/\/root@m1: ssh exited with code 255/,
+      /^Cannot reach ssh:\/\/root@m1: forwarding to its socket failed/,
     );
+  });
+});
+
+describe('a context of SSH addresses', () => {
+  const save = (clusterId: string, ...hosts: string[]) => {
+    const environment = { SKEP_CONFIG: directory };
+    const store = new ContextStore(environment);
+    const managerAddresses = hosts.map((host) => `ssh://root@${host}${socketPath()}`);
+    store.write('prod', { transport: 'ssh', clusterId, managerAddresses });
+    store.use('prod');
+    manager.localNode.getLocalStatus = async () => ({
+      process: 'manager',
+      nodeId: 'n1',
+      clusterId: 'ours',
+      role: 'manager',
+      version: '1',
+    });
+    return (...words: string[]) => runCommandLine(words, { environment });
+  };
+
+  it('goes on to the next machine', async () => {
+    const run = save('ours', 'down', 'm1');
+    expect(await run('node', 'ls', '--format', '{{.Hostname}}')).toMatchObject({ code: 0, out: 'node-1\n' });
+  });
+
+  it('does not use another cluster that has taken the address', async () => {
+    const { code, err } = await save('former', 'm1')('node', 'ls');
+    expect({ code, err }).toEqual({ code: 4, err: expect.stringContaining('is not a manager of cluster former') });
+  });
+
+  it('keeps "node add" from creating a second cluster while it is out of reach', async () => {
+    const run = save('ours', 'down');
+    expect(await run('node', 'add', 'root@new')).toMatchObject({ code: 4, err: expect.stringContaining('No route') });
+    expect(await readFile(path.join(directory, 'asked'), 'utf8')).not.toContain('root@new');
   });
 });

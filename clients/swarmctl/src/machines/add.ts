@@ -1,0 +1,271 @@
+import { mustExist } from '@skep/base';
+import type { Node, NodeRole, NodeSpec } from '@skep/contracts';
+import { withFreshRead } from '@skep/deploy/control';
+import { hostnameOf } from '@skep/objects';
+import { CliError } from '../cli/cli-error.ts';
+import { type Connection, type ManagerEndpoint, withConnection } from '../client/connection.ts';
+import { listNodes, READ } from '../client/listing.ts';
+import { rememberManagers } from '../context/context-channel.ts';
+import type { ChosenContext } from '../context/context-store.ts';
+import { quote } from '../ssh/root-shell.ts';
+import { describeFinding, findNetworkErrors } from './cluster-health.ts';
+import { installPackage, installWireguard, packageFor, runsPackage, stagePackage, untilAptIsFree } from './install.ts';
+import { type Machine, SWARMCTL } from './machine.ts';
+import { CACHE, JOINING_NOTE, type MachineFacts } from './machine-facts.ts';
+import { findWrongMachine, SSH_LABEL } from './node-address.ts';
+import { LEVEL_UNSTATED_MAX, type Packages } from './packages.ts';
+import { type Steps, waitUntil } from './steps.ts';
+
+/** Longer than `init` and `join` take to check the machine and to give up. */
+const ENROL = { timeoutMs: 5 * 60_000 };
+/** Tunnels and Raft's connections are up within seconds. What does not answer after this long is closed. */
+const CONNECT_MS = 30_000;
+
+export interface AddOptions extends Steps {
+  readonly packages: Packages | undefined;
+  readonly role: NodeRole | undefined;
+  readonly advertiseAddress: string | undefined;
+}
+
+/** Makes a machine the first manager of a cluster, and saves the context. Of a manager it only saves the context. */
+export async function createCluster(machine: Machine, chosen: ChosenContext, options: AddOptions): Promise<void> {
+  const { name, store } = chosen;
+  if (options.role === 'worker') {
+    throw new CliError('usage', 'There is no cluster to join, and the first machine is a manager. Leave out --role.');
+  }
+  const saved = store.has(name) ? store.read(name) : undefined;
+  let facts = await machine.readFacts();
+  if (saved !== undefined && saved.clusterId !== facts.identity?.clusterId) {
+    throw new CliError('failed', `The context "${name}" already exists. Choose another name.`);
+  }
+  if (facts.identity?.role === 'worker') {
+    const problem = `${machine.name} is a worker of cluster ${facts.identity.clusterId}, so no cluster was created.`;
+    throw new CliError('failed', `${problem} To use that cluster, add one of its managers first.`);
+  }
+  if (facts.identity === undefined) {
+    await install(machine, facts, options, { isEncrypted: true });
+    options.progress.note(`${facts.hostname}: creating the cluster`);
+    await enrol(machine, 'create the cluster', `${SWARMCTL} init --encrypt`, options);
+    facts = await machine.readFacts();
+  } else if (facts.isJoining) {
+    // This finishes an `init` that was cut off, and changes nothing after one that was not.
+    await machine.attempt(`${SWARMCTL} init --encrypt`, ENROL);
+  } else {
+    options.progress.note(`${facts.hostname} already manages cluster ${facts.identity.clusterId}.`);
+  }
+  const address = `ssh://${machine.name}`;
+  if (saved === undefined) {
+    const { clusterId } = mustExist(facts.identity, 'the identity of a new manager');
+    store.write(name, { transport: 'ssh', clusterId, managerAddresses: [address] });
+  }
+  store.use(name);
+  options.progress.note(`Saved the cluster as the context "${name}", which is now current.`);
+  await withConnection(address, (connection) => admit(connection, machine, facts, options));
+}
+
+/** Makes a machine a node of a cluster, unless it is one. */
+export function joinCluster(machine: Machine, endpoint: ManagerEndpoint, options: AddOptions): Promise<void> {
+  return withConnection(endpoint, async (connection) => {
+    const { control } = connection;
+    const [{ cluster }, { tokens }, { nodes }] = await Promise.all([
+      control.getCluster({}, READ),
+      control.getJoinTokens({}, READ),
+      listNodes(control),
+    ]);
+    let facts = await machine.readFacts();
+    if (facts.identity === undefined) {
+      const managers = nodes.flatMap(({ manager }) => (manager?.reachability === 'reachable' ? [manager.address] : []));
+      await mustReach(machine, managers);
+      await install(machine, facts, options, { isEncrypted: cluster.encryption?.enabled === true });
+      options.progress.note(`${facts.hostname}: joining the cluster`);
+      // Also a manager begins as a worker: Raft gets no member that the others may be unable to reach.
+      const join = `SKEP_JOIN_TOKEN=${quote(tokens.worker)} ${SWARMCTL} join --paused ${managers.map(quote).join(' ')}`;
+      await enrol(machine, 'join the cluster', join, options);
+      facts = await machine.readFacts();
+    } else {
+      mustBeMember(machine, facts, cluster.id, nodes);
+    }
+    rememberMachine(endpoint, machine);
+    await admit(connection, machine, facts, options);
+  });
+}
+
+function mustBeMember(machine: Machine, facts: MachineFacts, clusterId: string, nodes: readonly Node[]): void {
+  const node = nodes.find(({ id }) => id === facts.identity?.nodeId);
+  const wrong = node && findWrongMachine(node, facts);
+  if (node !== undefined && wrong === undefined) return;
+  const problem =
+    node !== undefined
+      ? `is not node ${hostnameOf(node)}: ${wrong}`
+      : facts.identity?.clusterId === clusterId
+        ? 'has the state of a node that was removed from this cluster'
+        : `belongs to another cluster, ${facts.identity?.clusterId}`;
+  const remedy = 'Nothing was changed. To give up its state and its tasks, run "swarmctl leave" on it.';
+  throw new CliError('failed', `${machine.name} ${problem}. ${remedy}`);
+}
+
+/** Names a manager's port that is closed, before anything is installed. */
+async function mustReach(machine: Machine, managers: readonly string[]): Promise<void> {
+  for (const manager of managers) {
+    const [, host = '', port = ''] = /^\[?(.*?)]?:(\d+)$/.exec(manager) ?? [];
+    const { code } = await machine.attempt(`timeout 10 bash -c ': < "/dev/tcp/$0/$1"' ${quote(host)} ${port}`);
+    // Without bash, the join finds out.
+    if (code === 0 || code === 127) continue;
+    const remedy = `Open ${port}/tcp on that manager for this machine, and in any firewall between them.`;
+    throw new CliError('failed', `${machine.name} cannot reach the manager at ${manager}. ${remedy}`);
+  }
+}
+
+async function install(
+  machine: Machine,
+  facts: MachineFacts,
+  options: AddOptions,
+  { isEncrypted }: { readonly isEncrypted: boolean },
+): Promise<void> {
+  const { packages, progress } = options;
+  const subject = facts.hostname;
+  const chosen = packages && packageFor(machine.name, facts, packages);
+  const build = chosen ?? facts.installed;
+  if (build === undefined) {
+    throw new CliError('usage', `Skep is not installed on ${machine.name}. Name its package with --package.`);
+  }
+  if (build.featureLevel <= LEVEL_UNSTATED_MAX) {
+    const what = chosen?.file ?? `The Skep on ${machine.name}`;
+    throw new CliError('usage', `${what} is too old for "node add". Name a current package with --package.`);
+  }
+  if (chosen !== undefined && !runsPackage(facts, chosen)) {
+    const staged = await stagePackage(machine, chosen, { subject, isNew: true }, options);
+    progress.note(`${subject}: installing Skep ${chosen.version} and what it needs`);
+    await installPackage(machine, staged);
+  }
+  await untilAptIsFree(machine, subject, options);
+  if (isEncrypted) await installWireguard(machine);
+  await machine.run('start Skep', 'systemctl enable --quiet --now skep-worker');
+}
+
+/** Runs `init` or `join`, and passes on its warnings. */
+async function enrol(machine: Machine, what: string, command: string, options: AddOptions): Promise<void> {
+  const { advertiseAddress, progress } = options;
+  const flag = advertiseAddress === undefined ? '' : ` --advertise-addr ${quote(advertiseAddress)}`;
+  const script = `mkdir -p ${CACHE}; touch ${JOINING_NOTE}; ${command}${flag} 2>&1 > /dev/null`;
+  const warnings = await machine.run(what, script, ENROL);
+  for (const warning of warnings.split('\n').filter(Boolean)) progress.note(warning);
+}
+
+/** A context that reaches the cluster over SSH gets another way in, for when this machine is a manager. */
+function rememberMachine({ context }: ManagerEndpoint, machine: Machine): void {
+  const saved = context?.store.read(context.name);
+  if (context === undefined || saved === undefined || !('transport' in saved)) return;
+  rememberManagers(context, saved, [...new Set([...saved.managerAddresses, `ssh://${machine.name}`])]);
+}
+
+/** Takes a member to Ready with its role. A new one gets tasks only when it and the other nodes reach each other. */
+async function admit(
+  connection: Connection,
+  machine: Machine,
+  facts: MachineFacts,
+  options: AddOptions,
+): Promise<void> {
+  const { nodeId } = mustExist(facts.identity, 'the identity of a member');
+  const readNode = async (): Promise<Node> => (await connection.control.getNode({ reference: nodeId }, READ)).node;
+  const { hostname: subject, isJoining } = facts;
+  const member = await readNode();
+  if (!isJoining) mustHaveSettings(member, facts, options);
+  await changeSpec(connection, nodeId, ({ labels, ...spec }) => ({
+    ...spec,
+    labels: { ...labels, [SSH_LABEL]: machine.name },
+    // An older manager does not know that a node can join paused.
+    ...(isJoining && member.role === 'worker' && { availability: 'pause' }),
+  }));
+  const outlook = isJoining && member.role === 'worker' ? 'It has joined, but is paused and gets no tasks. ' : '';
+  const failure = (missing: string): CliError =>
+    new CliError('failed', `${subject} is not ready:\n${missing}\n${outlook}Fix that, and run this command again.`);
+  await waitUntil(options, { subject, failure, look: async () => whyNotReady(await readNode()) });
+  options.progress.note(`${subject}: checking the network`);
+  const connecting = { ...options, timeoutMs: Math.min(options.timeoutMs, CONNECT_MS) };
+  await waitUntil(connecting, { subject, failure, look: () => findClosedPaths(connection, nodeId) });
+  if (options.role === 'manager' && member.role === 'worker')
+    await promote(connection, nodeId, subject, options, failure);
+  if (isJoining) {
+    await changeSpec(connection, nodeId, (spec) => ({ ...spec, availability: 'active' }));
+    await machine.run('note that it has joined', `rm -f ${JOINING_NOTE}`);
+  }
+  const { role, status, spec } = await readNode();
+  const availability = spec.availability === 'active' ? '' : ` Its availability is ${spec.availability}.`;
+  options.progress.note(`${subject} is ready, as a ${role} at ${status.address}: node ${nodeId}.${availability}`);
+}
+
+/** Flags that ask a finished node to change are refused, and not ignored. */
+function mustHaveSettings(
+  node: Node,
+  facts: MachineFacts,
+  { role, advertiseAddress, packages, progress }: AddOptions,
+): void {
+  const name = hostnameOf(node);
+  if (role !== undefined && role !== node.role) {
+    const command = `swarmctl node ${role === 'manager' ? 'promote' : 'demote'} ${name}`;
+    throw new CliError('failed', `${name} is already a ${node.role} of the cluster. To change that, run "${command}".`);
+  }
+  if (advertiseAddress !== undefined && ![node.status.address, node.manager?.address].includes(advertiseAddress)) {
+    const remedy = 'To change that, run "swarmctl set-address" on it.';
+    throw new CliError('failed', `${name} is already a node at ${node.status.address}. ${remedy}`);
+  }
+  if (packages !== undefined && !runsPackage(facts, packages.choose(facts.architecture, name))) {
+    progress.note(`${name} is already a node, and keeps its build of Skep. See "swarmctl cluster upgrade".`);
+  }
+}
+
+function whyNotReady({ status, description }: Node): readonly string[] {
+  if (status.state !== 'ready') return [`Its state is ${status.state}. See "journalctl -u skep-worker" there.`];
+  const faults = description?.faults?.items.filter(({ blocksTasks }) => blocksTasks) ?? [];
+  return [description?.engine.problem ?? '', ...faults.map(({ message }) => message)].filter(Boolean);
+}
+
+/** The errors of the network that involve a node. A manager that is down is not that node's fault. */
+async function findClosedPaths(connection: Connection, nodeId: string): Promise<readonly string[]> {
+  const [errors, { nodes }] = await Promise.all([findNetworkErrors(connection), listNodes(connection.control)]);
+  const managers = nodes.flatMap(({ id, manager }) => (manager ? [{ id, ...manager }] : []));
+  return errors
+    .filter((error) => {
+      const isOwn = error.nodeId === nodeId || error.peerNodeId === nodeId;
+      if (error.code !== 'manager-unreachable') return isOwn;
+      const manager = managers.find(({ address }) => error.message.includes(` ${address}:`));
+      return manager?.id === nodeId || (isOwn && manager?.reachability === 'reachable');
+    })
+    .map(describeFinding);
+}
+
+async function promote(
+  connection: Connection,
+  nodeId: string,
+  subject: string,
+  steps: Steps,
+  failure: (missing: string) => CliError,
+): Promise<void> {
+  const { control } = connection;
+  steps.progress.note(`${subject}: making it a manager`);
+  await control.promoteNode({ reference: nodeId }, READ);
+  const endMs = performance.now() + CONNECT_MS;
+  const look = async (): Promise<readonly string[]> => {
+    const { members } = await control.getManagerStatus({}, READ);
+    const closed = await findClosedPaths(connection, nodeId);
+    const isVoter = members.some((member) => member.nodeId === nodeId && member.voter);
+    if (isVoter || closed.length === 0) return isVoter ? closed : ['Its manager has not caught up.'];
+    if (performance.now() < endMs) return closed;
+    throw failure(`  ${closed.join('\n  ')}`);
+  };
+  try {
+    await waitUntil(steps, { subject, failure, look });
+  } catch (error) {
+    // The first error matters more. A demotion that fails leaves a learner, which has no vote.
+    await withFreshRead(() => control.demoteNode({ reference: nodeId }, READ)).catch(() => undefined);
+    throw error;
+  }
+}
+
+function changeSpec({ control }: Connection, nodeId: string, change: (spec: NodeSpec) => NodeSpec): Promise<unknown> {
+  return withFreshRead(async () => {
+    const { node } = await control.getNode({ reference: nodeId }, READ);
+    return control.updateNode({ nodeId, versionIndex: node.meta.versionIndex, spec: change(node.spec) }, READ);
+  });
+}

@@ -1,0 +1,93 @@
+import { isProxyNode } from '@skep/assignments';
+import type { Activity, Cluster, GetManagerStatusResponse, NetworkFinding, Node, Problem } from '@skep/contracts';
+import { hostnameOf, isJob } from '@skep/objects';
+import { failedWith } from '../cli/cli-error.ts';
+import type { Connection } from '../client/connection.ts';
+import { type ListedService, listNodes, listServices, READ } from '../client/listing.ts';
+
+const PROBE_MS = 3_000;
+const PROBE_DEADLINE_MS = 30_000;
+
+/** What decides whether the cluster can spare a machine. */
+export interface ClusterHealth {
+  readonly cluster: Cluster;
+  readonly managers: GetManagerStatusResponse;
+  readonly nodes: readonly Node[];
+  readonly services: readonly ListedService[];
+  readonly problems: readonly Problem[];
+  readonly activities: readonly Activity[];
+}
+
+export async function readHealth({ control, problems }: Connection): Promise<ClusterHealth> {
+  const [{ cluster }, managers, { nodes }, services, listed] = await Promise.all([
+    control.getCluster({}, READ),
+    control.getManagerStatus({}, READ),
+    listNodes(control),
+    listServices(control, { withStates: true }),
+    problems.listProblems({ newerKinds: true }, READ).catch((error: unknown) => {
+      if (failedWith(error, 'unimplemented')) return undefined;
+      throw error;
+    }),
+  ]);
+  const activities = listed?.activities?.items ?? [];
+  return { cluster, managers, nodes, services, problems: listed?.problems ?? [], activities };
+}
+
+/** A drained worker that is down was switched off on purpose. */
+export function isSwitchedOff({ spec, status, manager }: Node): boolean {
+  return spec.availability === 'drain' && status.state === 'down' && manager === undefined;
+}
+
+/** What is not healthy, a sentence each, with causes before their effects. `ignored` are names of services. */
+export function findObstacles(health: ClusterHealth, ignored: readonly string[]): readonly string[] {
+  const services = health.services.filter(({ service }) => !ignored.includes(service.spec.annotations.name));
+  const activities = health.activities.filter(({ subject }) => subject !== 'service');
+  return [
+    ...findNodeObstacles(health),
+    ...services.flatMap((service) => serviceObstacle(service) ?? []),
+    ...activities.map(({ title }) => `In progress: ${title}.`),
+  ];
+}
+
+export function findNodeObstacles(health: ClusterHealth): readonly string[] {
+  const inUse = health.nodes.filter((node) => !isSwitchedOff(node));
+  const problems = health.problems.filter(({ subject, severity }) => subject === 'node' && severity === 'error');
+  return [...inUse.flatMap((node) => nodeObstacle(node, health) ?? []), ...problems.map(({ title }) => `${title}.`)];
+}
+
+function nodeObstacle(node: Node, { cluster, managers }: ClusterHealth): string | undefined {
+  const { status, manager, description } = node;
+  const name = hostnameOf(node);
+  const member = managers.members.find(({ nodeId }) => nodeId === node.id);
+  if (manager !== undefined && (manager.reachability !== 'reachable' || member?.voter !== true)) {
+    return `Manager ${name} is not reachable.`;
+  }
+  const hasNoWorker = manager !== undefined && status.address === '';
+  if (hasNoWorker) return undefined;
+  if (status.state !== 'ready') return `Node ${name} is ${status.state}.`;
+  const { proxy } = description ?? {};
+  const isProxyLate = isProxyNode(cluster.proxy, node) && proxy !== undefined && proxy.serving !== true;
+  return isProxyLate ? `The proxy on ${name} does not serve yet.` : undefined;
+}
+
+function serviceObstacle({ service, status }: ListedService): string | undefined {
+  const { runningTasks, desiredTasks, completedTasks = 0, state } = status;
+  if (isJob(service.spec.mode) || status.completed === true) return undefined;
+  const { name } = service.spec.annotations;
+  const update = service.updateStatus?.state;
+  if (update === 'updating' || update === 'rollback-started') return `Service ${name} is being updated.`;
+  const serving = Math.min(runningTasks, state?.servingCount ?? runningTasks) + completedTasks;
+  if (serving < desiredTasks) return `Service ${name} serves with ${serving} of ${desiredTasks} tasks.`;
+  return state?.unstable === true ? `Service ${name} keeps exiting.` : undefined;
+}
+
+/** Probes the paths between all nodes, and to the managers. */
+export async function findNetworkErrors({ control }: Connection): Promise<readonly NetworkFinding[]> {
+  const request = { durationMs: PROBE_MS, nodes: [] };
+  const { findings } = await control.diagnoseNetwork(request, { deadlineMs: PROBE_DEADLINE_MS });
+  return findings.filter(({ severity }) => severity === 'error');
+}
+
+export function describeFinding({ message, remedy }: NetworkFinding): string {
+  return `${message} ${remedy}`;
+}

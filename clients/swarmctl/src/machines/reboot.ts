@@ -1,0 +1,133 @@
+import { readFileSync } from 'node:fs';
+import { PLAN_DEADLINE_MS } from '@skep/deploy/control';
+import { hostnameOf } from '@skep/objects';
+import { CliError } from '../cli/cli-error.ts';
+import { type Connection, withConnection } from '../client/connection.ts';
+import { quote, SshError } from '../ssh/root-shell.ts';
+import { describeFinding, findNetworkErrors, findNodeObstacles, readHealth } from './cluster-health.ts';
+import { endEvacuation, evacuate, outagesOf } from './evacuate.ts';
+import { untilAptIsFree } from './install.ts';
+import type { Target } from './machine.ts';
+import { CACHE, REBOOT_NOTE } from './machine-facts.ts';
+import type { Operation, RollingOptions, Survey } from './rolling.ts';
+import { waitUntil } from './steps.ts';
+
+/** ufw's "limit" refuses more than six logins in 30 s. */
+const LOGIN_PERIOD_MS = 6_000;
+/** Far less than an evacuation lasts once its tasks have moved. */
+const LAST_CHECK_MS = 60_000;
+
+export interface RebootOptions extends RollingOptions {
+  readonly isOnlyIfRequired: boolean;
+}
+
+/** The machines to reboot. An unfinished reboot of all has left on each the boot IDs that they had then. */
+export function selectForReboot(targets: readonly Target[], isOnlyIfRequired: boolean): readonly Target[] {
+  const before = targets.flatMap(({ facts }) => facts.rebootingFrom);
+  const isDue = (bootId: string): boolean => !isOnlyIfRequired && (before.length === 0 || before.includes(bootId));
+  return targets.filter(({ facts }) => facts.isRebootRequired || isDue(facts.bootId));
+}
+
+export function planReboot({ targets }: Survey, options: RebootOptions): Operation {
+  const { isOnlyIfRequired, progress } = options;
+  const pending = selectForReboot(targets, isOnlyIfRequired);
+  for (const target of pending) mustBeRebootable(target);
+  const isContinued = !isOnlyIfRequired && targets.some(({ facts }) => facts.rebootingFrom.length > 0);
+  const done = targets.filter((target) => !pending.includes(target)).map(({ name }) => name);
+  if (isContinued) progress.note(`Continuing an unfinished reboot. Already rebooted: ${done.join(', ') || 'none'}.`);
+  const rebootedFrom = new Set<string | undefined>();
+  const onAll = async (what: string, script: string): Promise<void> => {
+    for (const { machine } of isOnlyIfRequired ? [] : targets) await machine.run(what, script);
+  };
+  return {
+    noun: 'reboot',
+    pending,
+    describe: async ({ node }, connection) => [
+      'reboot',
+      ...(await outagesOf(connection, node.id)).map(({ service, reason }) => `${service} will be down: ${reason}.`),
+    ],
+    check: async (connection, { nodes }) => {
+      // Until its new worker has registered, the cluster may describe a machine as it was.
+      const late = nodes.filter(({ description }) => rebootedFrom.has(description?.bootId));
+      if (late.length > 0) return late.map((node) => `The worker on ${hostnameOf(node)} has not registered.`);
+      // A reboot can load a firewall that closes a port. The next machine's tasks must not move behind it.
+      return (await findNetworkErrors(connection)).filter(({ peerNodeId }) => peerNodeId !== '').map(describeFinding);
+    },
+    prepare: () => {
+      const bootIds = quote(pending.map(({ facts }) => facts.bootId).join(' '));
+      return onAll('note the reboot', `mkdir -p ${CACHE}; echo ${bootIds} > ${REBOOT_NOTE}; sync ${REBOOT_NOTE}`);
+    },
+    act: async (target) => void rebootedFrom.add(await rebootMachine(target, options)),
+    finish: async (connection) => {
+      await onAll('note the end of the reboot', `rm -f ${REBOOT_NOTE}`);
+      if (pending.length === 0) return 'No machine needed a reboot. The cluster is healthy.';
+      const verdict = `Rebooted ${pending.length} of ${targets.length} machines. The cluster is healthy.`;
+      return `${verdict}${await rebalanceHint(connection)}`;
+    },
+  };
+}
+
+function mustBeRebootable({ node, name, facts }: Target): void {
+  if (!facts.hasSystemd)
+    throw new CliError('failed', `Node ${name} does not run systemd. Drain and reboot it by hand.`);
+  if (node.status.address !== '' && node.description?.bootId === undefined) {
+    const remedy = 'Run "swarmctl cluster upgrade" first.';
+    throw new CliError('failed', `Node ${name} or a manager runs a Skep that cannot prepare a reboot. ${remedy}`);
+  }
+  if (facts.bootId === ownBootId()) {
+    const remedy = 'Run it on a machine outside the cluster.';
+    throw new CliError('usage', `This command runs on node ${name}, and would not survive its reboot. ${remedy}`);
+  }
+}
+
+function ownBootId(): string | undefined {
+  return process.platform === 'linux' ? readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim() : undefined;
+}
+
+/** Returns the boot ID that the machine had. */
+async function rebootMachine({ node, name, machine }: Target, options: RebootOptions): Promise<string> {
+  const { endpoint, progress, timeoutMs } = options;
+  const { bootId } = await machine.readFacts();
+  const report = (line: string): void => progress.note(`${name}: ${line}`);
+  await withConnection(endpoint, async (connection) => {
+    const hasWorker = node.status.address !== '';
+    if (hasWorker) await evacuate(connection, node.id, { timeoutMs, report, ignored: options.ignored });
+    try {
+      // The evacuation may have taken minutes.
+      const steps = { progress, timeoutMs: Math.min(timeoutMs, LAST_CHECK_MS) };
+      await untilAptIsFree(machine, name, steps);
+      await waitUntil(steps, {
+        subject: name,
+        look: async () => findNodeObstacles(await readHealth(connection)),
+        failure: (missing) => new CliError('not-converged', `The cluster cannot spare ${name} now:\n${missing}`),
+      });
+      report('rebooting');
+      await machine.run('start the reboot', 'systemctl reboot');
+    } catch (error) {
+      // The shutdown may end the connection before the answer.
+      if (error instanceof SshError && error.stage === 'lost') return;
+      if (hasWorker) await endEvacuation(connection, node.id);
+      throw error;
+    }
+  });
+  await waitUntil(options, {
+    subject: name,
+    pollMs: LOGIN_PERIOD_MS,
+    look: async () => {
+      machine.close();
+      const now = await machine.attempt('cat /proc/sys/kernel/random/boot_id').catch((error: unknown) => {
+        if (!(error instanceof SshError)) throw error;
+      });
+      if (now === undefined || now.code !== 0) return ['It does not answer over SSH.'];
+      return now.stdout.trim() === bootId ? ['It has not shut down.'] : [];
+    },
+    failure: (missing) => new CliError('failed', `${name} has not come back:\n${missing}\nLook at its console.`),
+  });
+  return bootId;
+}
+
+async function rebalanceHint({ control }: Connection): Promise<string> {
+  const plan = await control.planChanges({ changes: [{ kind: 'rebalancing' }] }, { deadlineMs: PLAN_DEADLINE_MS });
+  const isUneven = plan.services.some(({ tasks }) => tasks.some(({ deed }) => deed === 'move'));
+  return isUneven ? ' To spread the tasks again, run "swarmctl cluster rebalance".' : '';
+}
