@@ -11,6 +11,8 @@ export default defineConfig({
   ssr: { resolve: { conditions: ['@skep/source'] } },
   test: {
     include: ['src/**/*.spec.ts'],
+    // These are a separate command: see vitest.machines.config.ts.
+    exclude: ['src/machines/**'],
     globalSetup: ['src/global-setup.ts'],
     sequence: { sequencer: SlowestFirst },
     setupFiles: ['src/setup.ts'],

@@ -54,7 +54,7 @@ beforeAll(async () => {
   importImages = [...new Set(PAGE.match(/nginx:[\d.]+/g))]
     .map((tag) => `docker import ${changes} /mnt/image.tar ${tag}`)
     .join('\n');
-  const root = await suiteRoot((await mustRunCommand(['dpkg-deb', '--field', deb, 'Depends'])).trim());
+  const root = await suiteRoot(deb);
   network = await PrivateNetwork.create();
   for (const [name, address] of Object.entries(ADDRESSES)) {
     const machine = await SuiteMachine.boot({
@@ -66,7 +66,7 @@ beforeAll(async () => {
       directory: `${directory}/${name}`,
     });
     machines.set(name, machine);
-    // The machines cannot reach a mirror, and have only the required packages in apt's cache.
+    // The guide needs none of the recommended packages, which take time to install.
     await machine.run(`echo 'APT::Install-Recommends "false";' > /etc/apt/apt.conf.d/offline`);
   }
 }, 1_200_000);

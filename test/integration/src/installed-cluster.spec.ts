@@ -27,7 +27,7 @@ beforeAll(async () => {
   const image = await buildTestImage();
   writeFileSync(`${shared}/image.tar`, image.archive);
   importImage = `docker import ${image.changes.map((change) => `-c '${change}'`).join(' ')} /mnt/image.tar ${IMAGE}`;
-  const root = await suiteRoot((await mustRunCommand(['dpkg-deb', '--field', `${shared}/skep.deb`, 'Depends'])).trim());
+  const root = await suiteRoot(`${shared}/skep.deb`);
   const net = (network = await PrivateNetwork.create());
   const boot = async (name: string, address: string) => {
     const machine = await SuiteMachine.boot({

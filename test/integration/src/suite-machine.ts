@@ -134,8 +134,8 @@ export class SuiteMachine {
   }
 
   /** Runs a shell script as root. It stops at the first command that fails. */
-  attempt(script: string): Promise<CommandResult> {
-    return runCommand(this.enter(script), { timeoutMs: COMMAND_TIMEOUT_MS });
+  attempt(script: string, timeoutMs = COMMAND_TIMEOUT_MS): Promise<CommandResult> {
+    return runCommand(this.enter(script), { timeoutMs });
   }
 
   /** Like `attempt`, but throws if the script fails. Returns its output, trimmed. */

@@ -9,16 +9,28 @@ import {
   NEWEST_SUITE,
 } from '@skep/testing';
 
-/** Enough to boot, and the clients that tests use. No Docker Engine and none of the tools that Skep runs. */
-const BASE_PACKAGES = ['systemd', 'systemd-sysv', 'dbus', 'docker-cli', 'curl'];
+/** Enough to boot and log in, and the clients that tests use. No Docker Engine and none of the tools that Skep runs. */
+const BASE_PACKAGES = [
+  'systemd',
+  'systemd-sysv',
+  'dbus',
+  'openssh-server',
+  'openssh-client',
+  'sudo',
+  'passwd',
+  'docker-cli',
+  'curl',
+];
 
 const BOOTSTRAP_TIMEOUT_MS = 15 * 60_000;
 
 /**
- * A root file system of Debian's newest suite, built once and cached. The packages that satisfy `depends` (a Depends
- * field) are downloaded but not installed, so apt can install them on a machine that has no route to a mirror.
+ * A root file system of Debian's newest suite, built once and cached. The packages that a .deb needs or recommends are
+ * downloaded but not installed, so apt can install them on a machine that has no route to a mirror.
  */
-export async function suiteRoot(depends: string): Promise<string> {
+export async function suiteRoot(deb: string): Promise<string> {
+  const fields = '--showformat=${Depends}, ${Recommends}, ca-certificates, git, xz-utils, wireguard-go';
+  const depends = await mustRunCommand(['dpkg-deb', fields, '--show', deb]);
   const key = createHash('sha256').update(`${BASE_PACKAGES.join()} ${depends}`).digest('hex').slice(0, 12);
   const root = `${LAB_CACHE}/root-${NEWEST_SUITE}-${key}`;
   if (existsSync(root)) return root;

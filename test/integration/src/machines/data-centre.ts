@@ -1,0 +1,116 @@
+import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  buildTestImage,
+  type CommandResult,
+  CURRENT_RELEASE,
+  ensureDebianPackages,
+  mustRunCommand,
+  nodeBinary,
+} from '@skep/testing';
+import { cachedRelease, type Release, ROOT } from '../compatibility/releases.ts';
+import { PrivateNetwork, SuiteMachine } from '../suite-machine.ts';
+import { suiteRoot } from '../suite-root.ts';
+
+const BUILD = { timeoutMs: 300_000 };
+const SWARMCTL_TIMEOUT_MS = 900_000;
+
+export const IMAGE = 'skep/web:1';
+
+/** As a cloud image has it: a user with sudo, no login for root, no forwarding, and output before every command. */
+const SERVER = `
+useradd --create-home --shell /bin/bash admin
+install -d -o admin /home/admin/.ssh
+install -o admin /mnt/key.pub /home/admin/.ssh/authorized_keys
+echo 'printf "Welcome, without a line end"' > /home/admin/.bashrc
+echo 'admin ALL=(ALL) NOPASSWD: ALL' > /etc/sudoers.d/admin
+echo "127.0.1.1 $(uname -n)" >> /etc/hosts
+echo 'Authorised use only' > /etc/issue.net
+printf 'DisableForwarding yes\\nPermitRootLogin no\\nBanner /etc/issue.net\\n' > /etc/ssh/sshd_config.d/cloud.conf
+systemctl restart ssh`;
+
+const LAPTOP = `
+install -D -m 600 /mnt/key /root/.ssh/id_ed25519
+printf 'StrictHostKeyChecking accept-new\\nLogLevel ERROR\\n' > /root/.ssh/config
+ln -s /mnt/release/bin/swarmctl /usr/bin/swarmctl`;
+
+/** Fresh servers with sshd on one network, and a laptop that has swarmctl, the package in /mnt/dist, and their key. */
+export class DataCentre {
+  readonly #directory: string;
+  readonly #root: string;
+  readonly #network: PrivateNetwork;
+  readonly #machines: SuiteMachine[] = [];
+  #laptop: SuiteMachine | undefined;
+
+  private constructor(directory: string, root: string, network: PrivateNetwork) {
+    this.#directory = directory;
+    this.#root = root;
+    this.#network = network;
+  }
+
+  static async create(): Promise<DataCentre> {
+    await ensureDebianPackages(['systemd-container', 'iproute2', 'busybox-static', 'openssh-client']);
+    const directory = mkdtempSync('/var/tmp/skep-machines-');
+    const shared = `${directory}/shared`;
+    const [deb = ''] = await buildDeb(ROOT, `${shared}/dist`);
+    cpSync(CURRENT_RELEASE, `${shared}/release`, { recursive: true });
+    await mustRunCommand(['ssh-keygen', '-q', '-t', 'ed25519', '-N', '', '-f', `${shared}/key`]);
+    const { archive, changes } = await buildTestImage();
+    writeFileSync(`${shared}/image.tar`, archive);
+    const flags = changes.map((change) => `-c '${change}'`).join(' ');
+    writeFileSync(`${shared}/import-image.sh`, `docker import ${flags} /mnt/image.tar ${IMAGE}\n`);
+    const centre = new DataCentre(directory, await suiteRoot(deb), await PrivateNetwork.create());
+    centre.#laptop = await centre.#boot('laptop', 200, LAPTOP);
+    return centre;
+  }
+
+  get laptop(): SuiteMachine {
+    if (this.#laptop === undefined) throw new Error('the laptop has not booted');
+    return this.#laptop;
+  }
+
+  /** Boots a server at 10.77.0.`number`. */
+  rent(name: string, number: number): Promise<SuiteMachine> {
+    return this.#boot(name, number, SERVER);
+  }
+
+  /** Runs swarmctl on the laptop. */
+  swarmctl(words: string): Promise<CommandResult> {
+    return this.laptop.attempt(`cd; SKEP_BACKUP_PASSPHRASE=secret swarmctl ${words}`, SWARMCTL_TIMEOUT_MS);
+  }
+
+  /** Packages an earlier release with its own scripts and units, into /mnt/NAME of every machine. */
+  async addPackageOf(release: Release): Promise<void> {
+    const checkout = `${this.#directory}/${release.name}`;
+    mkdirSync(`${checkout}/deploy/dist`, { recursive: true });
+    const extract = 'git archive "$0" tools/package deploy package.json LICENSE README.md | tar --extract -C "$1"';
+    await mustRunCommand(['sh', '-ec', extract, release.commit, checkout], { cwd: ROOT });
+    cpSync(await cachedRelease(release), `${checkout}/deploy/dist/release`, { recursive: true });
+    symlinkSync(`${ROOT}/node_modules`, `${checkout}/node_modules`);
+    await buildDeb(checkout, `${this.#directory}/shared/${release.name}`);
+  }
+
+  async destroy(): Promise<void> {
+    await Promise.all(this.#machines.map((machine) => machine.destroy()));
+    await this.#network.destroy();
+    rmSync(this.#directory, { recursive: true, force: true });
+  }
+
+  async #boot(name: string, number: number, setUp: string): Promise<SuiteMachine> {
+    const machine = await SuiteMachine.boot({
+      name,
+      address: `10.77.0.${number}`,
+      network: this.#network,
+      root: this.#root,
+      shared: `${this.#directory}/shared`,
+      directory: `${this.#directory}/${name}`,
+    });
+    this.#machines.push(machine);
+    await machine.run(setUp);
+    return machine;
+  }
+}
+
+async function buildDeb(checkout: string, output: string): Promise<readonly string[]> {
+  const command = [nodeBinary(), `${checkout}/tools/package/src/main.ts`, '--output', output, 'deb-amd64'];
+  return (await mustRunCommand(command, BUILD)).trim().split('\n');
+}
