@@ -1,5 +1,5 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { buildTestImage, ensureDebianPackages, eventually, mustRunCommand } from '@skep/testing';
+import { buildTestImage, ensureDebianPackages, eventually } from '@skep/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { CHECKOUT, copyDeb } from './packages.ts';
 import { PrivateNetwork, SuiteMachine } from './suite-machine.ts';

@@ -75,7 +75,8 @@ export async function stagePackage(
   const isWhole = `echo '${chosen.sha256}  ${FILE}' | sha256sum --check --status`;
   if ((await machine.attempt(isWhole)).code !== 0) {
     // The whole input is read also if the disk is full: the shell would take the rest for commands.
-    const receive = `head -c ${chosen.sizeBytes} | { { mkdir -p ${CACHE} && cat > ${FILE}; } || { cat > /dev/null; exit 1; }; }`;
+    const store = `mkdir -p ${CACHE} && cat > ${FILE} || { cat > /dev/null; rm -f ${FILE}; exit 1; }`;
+    const receive = `head -c ${chosen.sizeBytes} | { ${store}; }`;
     const check = `${isWhole} || { echo 'The copy is damaged.' >&2; exit 1; }`;
     const input = withProgress(chosen, subject, steps);
     await machine.run('store the package', `${receive}\n${check}`, { ...TRANSFER, input });
@@ -111,10 +112,9 @@ async function* withProgress(chosen: DebianPackage, subject: string, { progress 
 /** Installs the staged package, which restarts Skep's daemons. Throws CliError unless the machine then runs it. */
 export async function installPackage(machine: Machine, chosen: StagedPackage): Promise<void> {
   await runApt(machine, chosen.command);
-  // A policy-rc.d can forbid the package to start its units.
-  const start = 'systemctl is-active --quiet skep-worker || /usr/lib/skep/start-units.sh install';
-  const restart = (await machine.readFacts()).runsReplacedFiles ? '/usr/lib/skep/start-units.sh upgrade' : start;
-  await machine.run('start Skep', `${restart}; rm -f ${FILE}`, { timeoutMs: 180_000 });
+  // A policy-rc.d can forbid the package to restart its units.
+  const restart = (await machine.readFacts()).runsReplacedFiles ? '/usr/lib/skep/start-units.sh upgrade' : '';
+  await machine.run('restart Skep', `rm -f ${FILE}; ${restart}`, { timeoutMs: 180_000 });
   if (runsPackage(await machine.readFacts(), chosen)) return;
   throw new CliError('failed', `${machine.name} does not run ${chosen.file} after its installation. See ${LOG} there.`);
 }

@@ -12,7 +12,8 @@ export const FACTS_SCRIPT = `
 set +e
 fact() { name=$1; shift; printf '%s=%s\\n' "$name" "$("$@" 2> /dev/null | tr '\\n' ' ')"; }
 exists() { [ ! -e "$1" ] || echo yes; }
-status() { [ ! -S /run/skep/$1.sock ] || timeout 20 /usr/lib/skep/bin/swarmctl -H unix:///run/skep/$1.sock "$2" --format json; }
+socket=/run/skep/manager.sock
+manager() { [ ! -S $socket ] || timeout 20 /usr/lib/skep/bin/swarmctl -H unix://$socket info --format json; }
 digest() { dpkg-query --control-show skep md5sums | sha256sum | cut -c 1-64; }
 replaced() {
   for pid in $(systemctl show --property MainPID --value skep-worker skep-manager); do readlink /proc/$pid/exe; done |
@@ -36,7 +37,7 @@ fact replaced replaced
 fact holder holder
 fact rebootRequired exists /run/reboot-required
 fact identity cat "\${state:-/var/lib/skep}/node.json"
-fact manager status manager info
+fact manager manager
 fact joining exists ${JOINING_NOTE}
 fact rebooting find ${REBOOT_NOTE} -mmin -1440 -exec cat {} +
 `;
@@ -86,7 +87,7 @@ export function parseFacts(output: string): MachineFacts {
     identity: nodeId
       ? { nodeId, clusterId: inJson('identity', 'clusterId'), role: inJson('identity', 'role') }
       : undefined,
-    hasManager: fact('manager') !== '',
+    hasManager: inJson('manager', 'process') === 'manager',
     isLocked: /"locked": *true/.test(fact('manager')),
     isJoining: fact('joining') !== '',
     rebootingFrom: fact('rebooting').split(' ').filter(Boolean),

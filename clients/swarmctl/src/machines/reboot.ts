@@ -4,7 +4,13 @@ import { hostnameOf } from '@skep/objects';
 import { CliError } from '../cli/cli-error.ts';
 import { type Connection, withConnection } from '../client/connection.ts';
 import { quote, SshError } from '../ssh/root-shell.ts';
-import { describeFinding, findNetworkErrors, findNodeObstacles, readHealth } from './cluster-health.ts';
+import {
+  type ClusterHealth,
+  describeFinding,
+  findNetworkErrors,
+  findNodeObstacles,
+  readHealth,
+} from './cluster-health.ts';
 import { endEvacuation, evacuate, outagesOf } from './evacuate.ts';
 import { untilAptIsFree } from './install.ts';
 import type { Target } from './machine.ts';
@@ -57,12 +63,15 @@ export function planReboot({ targets }: Survey, options: RebootOptions): Operati
       const bootIds = quote(pending.map(({ facts }) => facts.bootId).join(' '));
       return onAll('note the reboot', `mkdir -p ${CACHE}; echo ${bootIds} > ${REBOOT_NOTE}; sync ${REBOOT_NOTE}`);
     },
-    act: async (target) => void rebootedFrom.add(await rebootMachine(target, options)),
+    act: async (target) => {
+      rebootedFrom.add(target.facts.bootId);
+      // It may have been on its way down when this command began.
+      if ((await target.machine.readFacts()).bootId === target.facts.bootId) await rebootMachine(target, options);
+    },
     finish: async (connection) => {
       await onAll('note the end of the reboot', `rm -f ${REBOOT_NOTE}`);
-      if (pending.length === 0) return 'No machine needed a reboot. The cluster is healthy.';
-      const verdict = `Rebooted ${pending.length} of ${targets.length} machines. The cluster is healthy.`;
-      return `${verdict}${await rebalanceHint(connection)}`;
+      if (pending.length === 0) return ['No machine needed a reboot.'];
+      return [`Rebooted ${pending.length} of ${targets.length} machines.`, ...(await rebalanceAdvice(connection))];
     },
   };
 }
@@ -84,10 +93,8 @@ function ownBootId(): string | undefined {
   return process.platform === 'linux' ? readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim() : undefined;
 }
 
-/** Returns the boot ID that the machine had. */
-async function rebootMachine({ node, name, machine }: Target, options: RebootOptions): Promise<string> {
+async function rebootMachine({ node, name, machine, facts }: Target, options: RebootOptions): Promise<void> {
   const { endpoint, progress, timeoutMs } = options;
-  const { bootId } = await machine.readFacts();
   const report = (line: string): void => progress.note(`${name}: ${line}`);
   await withConnection(endpoint, async (connection) => {
     const hasWorker = node.status.address !== '';
@@ -98,7 +105,7 @@ async function rebootMachine({ node, name, machine }: Target, options: RebootOpt
       await untilAptIsFree(machine, name, steps);
       await waitUntil(steps, {
         subject: name,
-        look: async () => findNodeObstacles(await readHealth(connection)),
+        look: async () => findLastObstacles(await readHealth(connection), node.id),
         failure: (missing) => new CliError('not-converged', `The cluster cannot spare ${name} now:\n${missing}`),
       });
       report('rebooting');
@@ -119,15 +126,19 @@ async function rebootMachine({ node, name, machine }: Target, options: RebootOpt
         if (!(error instanceof SshError)) throw error;
       });
       if (now === undefined || now.code !== 0) return ['It does not answer over SSH.'];
-      return now.stdout.trim() === bootId ? ['It has not shut down.'] : [];
+      return now.stdout.trim() === facts.bootId ? ['It has not shut down.'] : [];
     },
     failure: (missing) => new CliError('failed', `${name} has not come back:\n${missing}\nLook at its console.`),
   });
-  return bootId;
 }
 
-async function rebalanceHint({ control }: Connection): Promise<string> {
+function findLastObstacles(health: ClusterHealth, nodeId: string): readonly string[] {
+  const others = health.nodes.filter(({ id, evacuation }) => id !== nodeId && evacuation !== undefined);
+  return [...findNodeObstacles(health), ...others.map((node) => `Another command is rebooting ${hostnameOf(node)}.`)];
+}
+
+async function rebalanceAdvice({ control }: Connection): Promise<readonly string[]> {
   const plan = await control.planChanges({ changes: [{ kind: 'rebalancing' }] }, { deadlineMs: PLAN_DEADLINE_MS });
   const isUneven = plan.services.some(({ tasks }) => tasks.some(({ deed }) => deed === 'move'));
-  return isUneven ? ' To spread the tasks again, run "swarmctl cluster rebalance".' : '';
+  return isUneven ? ['To spread the tasks again, run "swarmctl cluster rebalance".'] : [];
 }

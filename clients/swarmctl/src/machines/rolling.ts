@@ -38,8 +38,8 @@ export interface Operation extends Settled {
   prepare(): Promise<void>;
   /** Resolves when the machine's daemons have started again. */
   act(target: Target): Promise<void>;
-  /** After the last machine, with a healthy cluster. Returns the verdict. */
-  finish(connection: Connection): Promise<string>;
+  /** After the last machine, with a healthy cluster. Returns what was done, and then any advice. */
+  finish(connection: Connection): Promise<readonly string[]>;
 }
 
 /**
@@ -47,7 +47,7 @@ export interface Operation extends Settled {
  * healthy again. It reads what is left to do from the machines, so running it again continues.
  */
 export async function roll(options: RollingOptions, plan: (survey: Survey) => Operation): Promise<void> {
-  const { endpoint, progress } = options;
+  const { endpoint, progress, ignored } = options;
   const machines: Machine[] = [];
   try {
     const survey = await surveyCluster(options, machines);
@@ -64,7 +64,9 @@ export async function roll(options: RollingOptions, plan: (survey: Survey) => Op
       });
       left = rest;
     }
-    progress.note(await withConnection(endpoint, (connection) => operation.finish(connection)));
+    const verdict = ignored.length === 0 ? 'is healthy' : `is healthy, not counting ${ignored.join(', ')}`;
+    const [done, ...advice] = await withConnection(endpoint, (connection) => operation.finish(connection));
+    progress.note([done, `The cluster ${verdict}.`, ...advice].join(' '));
     for (const node of health.nodes.filter(isSwitchedOff)) progress.note(describeSkipped(node));
   } finally {
     for (const machine of machines) machine.close();

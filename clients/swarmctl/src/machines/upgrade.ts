@@ -47,9 +47,8 @@ export function planUpgrade({ health, targets }: Survey, options: UpgradeOptions
       await installPackage(target.machine, mustExist(staged.get(target), 'a staged package'));
     },
     finish: () => {
-      const count = `${pending.length} of ${targets.length} machines`;
-      const done = pending.length === 0 ? 'No machine needed the upgrade.' : `Upgraded ${count}.`;
-      return Promise.resolve(`${done} The cluster runs Skep ${version}, and is healthy.`);
+      const done = `Upgraded ${pending.length} of ${targets.length} machines to Skep ${version}.`;
+      return Promise.resolve([pending.length > 0 ? done : `No machine needed the upgrade to Skep ${version}.`]);
     },
   };
 }

@@ -56,7 +56,7 @@ export class Relay {
   }
 }
 
-/** Whether the other end sends something before it closes. A manager does at once: in HTTP/2 the server speaks first. */
+/** Whether the other end sends something before it closes. A manager does, as every HTTP/2 server speaks first. */
 export function speaksFirst(stream: Duplex, timeoutMs: number): Promise<boolean> {
   return new Promise((resolve) => {
     const finish = (): void => {

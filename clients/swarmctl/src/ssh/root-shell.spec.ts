@@ -79,7 +79,7 @@ describe('a root shell', () => {
 
 describe('an SSH address', () => {
   it.each(['m1', 'admin@m1.example.com:2222', 'root@[2001:db8::1]:22', 'me@example.com@m1'])('can be %s', (text) => {
-    expect(formatSshAddress(parseSshAddress(text)!)).toBe(text);
+    expect(formatSshAddress(parseSshAddress(text))).toBe(text);
   });
 
   it.each(['', '-oProxyCommand=x', 'a@-b', '-a@b', 'a b', 'a@`id`', '$(id)', 'm1:ssh', 'm1\n'])('is not %j', (text) => {

@@ -15,7 +15,8 @@ const LOOK_PERIOD_MS = 20;
 const NODE = '/usr/lib/skep/bin/node';
 /** Connects its input and output to a socket, once it has read one byte. */
 const RELAY_PROGRAM = `process.stdin.once('data', () => {
-  const socket = require('net').connect(process.argv[1]).on('error', () => {}).on('close', () => process.stdin.destroy());
+  const socket = require('net').connect(process.argv[1]);
+  socket.on('error', () => {}).on('close', () => process.stdin.destroy());
   process.stdin.pipe(socket).pipe(process.stdout);
 })`;
 

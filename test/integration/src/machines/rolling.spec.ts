@@ -4,7 +4,7 @@ import { RELEASES } from '../compatibility/releases.ts';
 import type { SuiteMachine } from '../suite-machine.ts';
 import { DataCentre, IMAGE } from './data-centre.ts';
 
-const OLD = RELEASES.find(({ name }) => name === 'cf003ee5')!;
+const OLD = RELEASES.find(({ name }) => name === 'cf003ee5');
 const UPGRADE = 'cluster upgrade --package /mnt/dist';
 const CREATE = 'swarmctl service create --quiet --no-resolve-image';
 

@@ -1,3 +1,4 @@
+import path from 'node:path';
 import type { Command } from 'commander';
 import { addPassphraseFlag, type PassphraseFlags, readPassphrase } from '../../backup/passphrase.ts';
 import { CliError } from '../../cli/cli-error.ts';
@@ -16,7 +17,7 @@ interface RollingFlags extends StepFlags {
 
 interface UpgradeFlags extends RollingFlags, PassphraseFlags {
   readonly package: string;
-  readonly backup?: string;
+  readonly backupDir: string;
 }
 
 const LOOP_HELP = `
@@ -30,7 +31,7 @@ export function addClusterUpgrade(parent: Command, terminal: Terminal): void {
     .command('upgrade')
     .description('Install a newer Skep on every machine over SSH, one at a time')
     .requiredOption(...PACKAGE_FLAG)
-    .option('--backup <file>', 'Where to save the backup that is taken first (default skep-TIME.backup)');
+    .option('--backup-dir <directory>', 'Where to save the backup that is taken first, as skep-TIME.backup', '.');
   addRollingFlags(addPassphraseFlag(command));
   command.addHelpText(
     'after',
@@ -51,7 +52,7 @@ Examples:
     const options = {
       ...readRollingFlags(command, flags, terminal),
       packages: await Packages.read(flags.package),
-      backupFile: flags.backup ?? `skep-${time}.backup`,
+      backupFile: path.join(flags.backupDir, `skep-${time}.backup`),
       readPassphrase: () => readPassphrase(flags, terminal, 'new'),
     };
     await roll(options, (survey) => planUpgrade(survey, options));

@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs';
+import path from 'node:path';
 import type { Command } from 'commander';
 import { CliError } from '../../cli/cli-error.ts';
 import type { Terminal } from '../../cli/terminal.ts';
@@ -12,8 +13,8 @@ import { addTimeoutFlag, PACKAGE_FLAG, readSteps, type StepFlags } from '../mach
 
 /** The context of the first cluster. */
 const FIRST_CONTEXT = 'skep';
-/** Exists on a node, also while its daemons are stopped. */
-const STATE_DIRECTORY = '/var/lib/skep';
+/** Exists on a node, also while its daemons are stopped. Only root can look for it where Skep is installed. */
+const IDENTITY_FILE = '/var/lib/skep/node.json';
 
 type AddFlags = StepFlags & {
   readonly package?: string;
@@ -24,8 +25,8 @@ type AddFlags = StepFlags & {
 
 const HELP = `
 It logs in with your ssh, as root or with sudo, and installs Skep and Docker on a Debian or Ubuntu machine. Without any
-context, the machine becomes the first manager of a new, encrypted cluster, which is saved as the context "${FIRST_CONTEXT}".
-Otherwise it joins the current context's cluster, and takes tasks once all nodes reach each other.
+context, the machine becomes the first manager of a new, encrypted cluster, which is saved as the context
+"${FIRST_CONTEXT}". Otherwise it joins the current context's cluster, and takes tasks once all nodes reach each other.
 
 It never resets a machine. For a node of the cluster it saves the SSH address, and finishes what an earlier run began.
 
@@ -87,9 +88,11 @@ function existingCluster(
   }
   const chosen = chosenEndpoint(command, terminal);
   if (chosen !== undefined) return chosen;
-  if (existsSync(STATE_DIRECTORY)) return { address: `unix://${MANAGER_SOCKET}` };
+  if (existsSync(IDENTITY_FILE)) return { address: `unix://${MANAGER_SOCKET}` };
   const names = store.names();
-  if (names.length === 0) return undefined;
-  const remedy = `Choose one with --context (${names.join(', ')}), or create another with --new-cluster NAME.`;
+  const mayBeNode = existsSync(path.dirname(IDENTITY_FILE)) && process.getuid?.() !== 0;
+  if (names.length === 0 && !mayBeNode) return undefined;
+  const choice = names.length > 0 ? `Choose one with --context (${names.join(', ')})` : "Use sudo for this machine's";
+  const remedy = `${choice}, or create another with --new-cluster NAME.`;
   throw new CliError('usage', `No context is current, so it is not clear which cluster is meant. ${remedy}`);
 }
