@@ -278,6 +278,15 @@ describe("the encryption of all containers' traffic", () => {
     expect(load).toMatchObject({ lost: 0, failed: 0 });
   });
 
+  it("is turned off again if a node's firewall drops the traffic inside the tunnels", async () => {
+    const rule = 'iifname "skw*" udp dport 7789 drop';
+    await run('w2', 'nft', `table ip inner { chain input { type filter hook input priority 0; ${rule}; }; }`);
+    const { code, stderr } = await fixture.cluster.swarmctl(['cluster', 'update', '--encrypt']);
+    await run('w2', 'nft', 'delete table ip inner');
+    expect([code, stderr]).toEqual([1, expect.stringMatching(/turned off again[^]*to w2 .* devices skw\*/)]);
+    expect(await encryption()).toBe('off');
+  });
+
   it('is turned on under load, and keeps open connections and the address of the client', async () => {
     const finishTransfers = await openTransfers();
     const load = await underLoad(() => swarmctl('cluster', 'update', '--encrypt'));
@@ -344,6 +353,20 @@ describe("the encryption of all containers' traffic", () => {
       });
     });
     expect(seen).toEqual(NOTHING_SEEN);
+  });
+
+  it('loses no packet when a worker restarts', async () => {
+    const load = await underLoad(async () => {
+      const before = await nodeNamed('w2');
+      await restart('w2', CURRENT_RELEASE);
+      await until('the new worker', async () => {
+        const { status, description } = await nodeNamed('w2');
+        expect(status.sinceAtMs).toBeGreaterThan(before.status.sinceAtMs);
+        expect([status.state, description.encryptionProgress.stage]).toEqual(['ready', 3]);
+      });
+      await askAll();
+    });
+    expect(load).toMatchObject({ lost: 0, failed: 0 });
   });
 
   it('gives no task to a node that has lost WireGuard, and says why', async () => {

@@ -35,6 +35,21 @@ function described(problem?: string): NodeDescription {
 }
 
 describe('a node that registers', () => {
+  it('keeps its WireGuard keys until its new worker reports them', () => {
+    const store = aStore();
+    let index = 1;
+    const keysAfter = (description) => {
+      const change = registrationOf(store, 'n1', { description, advertiseAddress: '10.0.0.1' }, NOW_MS);
+      store.apply((index += 1), { ...change, atMs: NOW_MS });
+      return store.get('node', 'n1').description.encryption?.keys;
+    };
+    const keys = [{ slot: 0, publicKey: 'key', listenPort: 7790 }];
+    expect(keysAfter({ ...described(), encryption: { keys, problem: '' } })).toEqual(keys);
+    expect(keysAfter(described())).toEqual(keys);
+    expect(reportOf(store, 'n1', { kind: 'description-changed', description: described() })).toBeUndefined();
+    expect(keysAfter({ ...described(), encryption: { keys: [], problem: 'no wg' } })).toEqual([]);
+  });
+
   it("must use the cluster's reserved range", () => {
     const store = aStore();
     const reserved = { reservedRange: '10.200.0.0/14' };

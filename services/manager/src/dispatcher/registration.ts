@@ -1,4 +1,4 @@
-import type { ContainerAttachmentReport, DescriptionChanged, Node, Register } from '@skep/contracts';
+import type { ContainerAttachmentReport, DescriptionChanged, Node, NodeDescription, Register } from '@skep/contracts';
 import { deepEqual, toReservedRanges } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import type { Change, StoreView } from '@skep/store';
@@ -36,7 +36,8 @@ export function registrationOf(view: StoreView, nodeId: string, register: Regist
     sinceAtMs: nowMs,
     ...(register.ipv6Address === undefined ? {} : { ipv6Address: register.ipv6Address }),
   } as const;
-  const object = endEvacuationAfterReboot({ ...node, ...comeback, description: register.description, status });
+  const description = withKnownKeys(register.description, node);
+  const object = endEvacuationAfterReboot({ ...node, ...comeback, description, status });
   return {
     preconditions: [{ kind: 'node', id: nodeId, versionIndex: node.meta.versionIndex }],
     actions: [{ action: 'update', kind: 'node', object }],
@@ -56,7 +57,14 @@ export function reportOf(view: StoreView, nodeId: string, report: NodeReport): C
 }
 
 function describe(node: Node, { description }: DescriptionChanged): Node {
-  return { ...node, description, status: { ...node.status, message: description.engine.problem ?? '' } };
+  const status = { ...node.status, message: description.engine.problem ?? '' };
+  return { ...node, description: withKnownKeys(description, node), status };
+}
+
+/** A worker that has just started reports no WireGuard keys yet. Its tunnels still run, so its peers must keep them. */
+function withKnownKeys(description: NodeDescription, node: Node): NodeDescription {
+  const encryption = description.encryption ?? node.description?.encryption;
+  return encryption === undefined ? description : { ...description, encryption };
 }
 
 /** Drops attachments to networks that are not attachable. */

@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Cluster, Node } from '@skep/contracts';
+import type { Cluster, NetworkFinding, Node } from '@skep/contracts';
 import { withFreshRead } from '@skep/deploy/control';
 import { describeObstacles, ENCRYPTION_STAGE, findAwayNodes, findNodesBehind, hostnameOf } from '@skep/objects';
 import { CliError } from '../../cli/cli-error.ts';
@@ -7,6 +7,7 @@ import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { warn } from '../../cli/warning.ts';
 import type { Connection } from '../../client/connection.ts';
 import { listNodes, READ } from '../../client/listing.ts';
+import { describeFinding, findNetworkErrors } from '../../client/network-errors.ts';
 
 /** How long one stage may take. It allows for five repetitions of a WireGuard handshake. */
 const STAGE_DEADLINE_MS = 30_000;
@@ -17,6 +18,7 @@ const POLL_PERIOD_MS = 250;
  * CliError `failed` with the nodes that are behind. If the tunnels cannot be made, it withdraws the request.
  */
 export async function setEncryption(connection: Connection, terminal: Terminal, enabled: boolean): Promise<void> {
+  const wasOff = (await connection.control.getCluster({}, READ)).cluster.encryption?.enabled !== true;
   const asked = await request(connection, enabled);
   if (enabled && asked.encryption?.enabled !== true) {
     throw new CliError('failed', 'Encryption cannot be turned on yet. Upgrade all managers first.');
@@ -32,7 +34,10 @@ export async function setEncryption(connection: Connection, terminal: Terminal, 
     }
     const stage = encryption?.stage ?? ENCRYPTION_STAGE.off;
     const behind = findNodesBehind(encryption, nodes);
-    if (stage === goal && behind.length === 0) return report(terminal, enabled, nodes);
+    if (stage === goal && behind.length === 0) {
+      if (enabled && nodes.length > 1) await mustCarryTraffic(connection, terminal, wasOff);
+      return report(terminal, enabled, nodes);
+    }
     if (stage !== seen.stage) seen = { stage, atMs: terminal.now() };
     if (terminal.now() - seen.atMs < STAGE_DEADLINE_MS) continue;
     const why = describeObstacles(behind);
@@ -43,6 +48,19 @@ export async function setEncryption(connection: Connection, terminal: Terminal, 
     const next = 'The cluster continues by itself. Run this command again to wait for it.';
     throw new CliError('failed', `Encryption is not yet ${word} on every node. ${why} ${next}`);
   }
+}
+
+/** A handshake does not show that a node's firewall lets VXLAN out of the tunnel. */
+async function mustCarryTraffic(connection: Connection, terminal: Terminal, wasOff: boolean): Promise<void> {
+  const findBroken = async (): Promise<readonly NetworkFinding[]> =>
+    (await findNetworkErrors(connection)).filter(({ code }) => code === 'path-broken' || code === 'tunnel-broken');
+  // Twice, because a busy node can miss the probes of one round.
+  const broken = (await findBroken()).length === 0 ? [] : await findBroken();
+  if (broken.length === 0) return;
+  if (wasOff) await setEncryption(connection, terminal, false);
+  const outcome = wasOff ? 'Encryption was turned off again, because' : 'Encryption is on, but';
+  const lines = [`${outcome} the tunnels do not carry all traffic:`, ...broken.map(describeFinding)];
+  throw new CliError('failed', lines.join('\n  '));
 }
 
 function request({ control }: Connection, encrypt: boolean): Promise<Cluster> {

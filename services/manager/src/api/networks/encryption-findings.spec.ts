@@ -54,6 +54,11 @@ describe('a diagnosis with encryption', () => {
     expect(diagnose(['path-broken']).findings).toMatchObject([{ remedy: expect.stringContaining('devices skw*') }]);
   });
 
+  it("blames a node's firewall, and not the ports, if the tunnel has a handshake", () => {
+    const { findings } = diagnose(['tunnel-broken', 'path-broken', 'firewall']);
+    expect(findings.map(({ code }) => code)).toEqual(['path-broken', 'firewall']);
+  });
+
   it('reports a spare port that heard nothing, unless nothing listened on it', () => {
     expect(diagnose([], { heardNodeIds: [] }).findings).toMatchObject([{ code: 'tunnel-port-closed', nodeId: 'a' }]);
     expect(diagnose([], { heardNodeIds: [], sparePort: undefined }).findings).toEqual([]);

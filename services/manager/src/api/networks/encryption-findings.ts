@@ -12,6 +12,9 @@ const PRIVATE_RANGES = [
   '169.254.0.0/16',
 ].flatMap((range) => parseIpRange(range) ?? []);
 
+/** How long a handshake's keys last. */
+const SESSION_MS = 180_000;
+
 /** The most nodes that the warning about public addresses names. */
 const NAMED_NODES_MAX = 5;
 
@@ -35,9 +38,20 @@ export function withEncryptionFindings(
   if (encryption === undefined) return { ...diagnosis, findings: [...diagnosis.findings, ...exposureFindings(nodes)] };
   const byId = new Map(answers.map((answer) => [answer.node.id, answer]));
   const pairOf = (a: string, b: string): string => [a, b].sort().join();
-  const silent = new Set(
-    diagnosis.findings.filter(({ code }) => code === 'tunnel-broken').map((one) => pairOf(one.nodeId, one.peerNodeId)),
-  );
+  const handshakeAgeOf = (from: string, to: string): number | undefined =>
+    byId.get(from)?.report?.tunnels?.handshakes.find(({ nodeId }) => nodeId === to)?.ageMs;
+  // A node's own firewall can drop the probes inside a tunnel that works.
+  const isTunnelUp = ({ nodeId, peerNodeId }: NetworkFinding): boolean => {
+    const ends = [nodeId, peerNodeId];
+    const isBetween = (path: PathDiagnosis): boolean => ends.includes(path.fromNodeId) && ends.includes(path.toNodeId);
+    const between = diagnosis.paths.filter(isBetween);
+    const isInUse = encryption.stage >= ENCRYPTION_STAGE.sending && between.length > 0;
+    const hasFirewall = diagnosis.findings.some((one) => one.code === 'firewall' && ends.includes(one.nodeId));
+    if (isInUse && between.every(({ smallPackets }) => smallPackets)) return true;
+    return hasFirewall && (handshakeAgeOf(nodeId, peerNodeId) ?? Infinity) < SESSION_MS;
+  };
+  const broken = diagnosis.findings.filter((one) => one.code === 'tunnel-broken' && !isTunnelUp(one));
+  const silent = new Set(broken.map((one) => pairOf(one.nodeId, one.peerNodeId)));
   const closed = diagnosis.paths.flatMap(({ fromNodeId, toNodeId }): NetworkFinding[] => {
     const [from, to] = [byId.get(fromNodeId), byId.get(toNodeId)];
     if (from === undefined || to === undefined) return [];
@@ -53,8 +67,7 @@ export function withEncryptionFindings(
     return [{ ...finding, remedy: `On both nodes, let ${vxlanPort}/udp pass on the WireGuard devices skw*.` }];
   });
   const paths = diagnosis.paths.map((path): PathDiagnosis => {
-    const handshakes = byId.get(path.fromNodeId)?.report?.tunnels?.handshakes;
-    return { ...path, handshakeAgeMs: handshakes?.find(({ nodeId }) => nodeId === path.toNodeId)?.ageMs ?? -1 };
+    return { ...path, handshakeAgeMs: handshakeAgeOf(path.fromNodeId, path.toNodeId) ?? -1 };
   });
   return { ...diagnosis, paths, findings: [...closed, ...others] };
 }
