@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, linkSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { CliError } from '../cli/cli-error.ts';
 import type { Terminal } from '../cli/terminal.ts';
@@ -20,6 +20,7 @@ export interface Context {
 /** A way into one cluster through the sockets of its machines. */
 export interface SshContext {
   readonly transport: 'ssh';
+  /** Empty while `node add` creates the cluster. */
   readonly clusterId: string;
   /** ssh://… of the machines that were added, in the order in which they are tried. Any of them may be a manager. */
   readonly managerAddresses: readonly string[];
@@ -78,6 +79,11 @@ export class ContextStore {
     replaceFile(this.fileOf(name), `${JSON.stringify(context, undefined, 2)}\n`);
   }
 
+  /** Returns false, and changes nothing, if the context exists. */
+  create(name: string, context: SshContext): boolean {
+    return replaceFile(this.fileOf(name), `${JSON.stringify(context, undefined, 2)}\n`, { isNew: true });
+  }
+
   remove(name: string): void {
     const file = this.existingFileOf(name);
     if (this.current() === name) this.use(DEFAULT_CONTEXT);
@@ -132,12 +138,21 @@ function parseSshContext(text: string): SshContext | undefined {
   }
 }
 
-function replaceFile(file: string, text: string): void {
-  withFile(file, () => {
+/** Returns false if the file must be new and is not. */
+function replaceFile(file: string, text: string, { isNew = false } = {}): boolean {
+  return withFile(file, () => {
     mkdirSync(path.dirname(file), { recursive: true, mode: 0o700 });
     const unfinished = `${file}.${process.pid}`;
     writeFileSync(unfinished, text, { mode: 0o600 });
-    renameSync(unfinished, file);
+    try {
+      (isNew ? linkSync : renameSync)(unfinished, file);
+      return true;
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code === 'EEXIST') return false;
+      throw error;
+    } finally {
+      rmSync(unfinished, { force: true });
+    }
   });
 }
 

@@ -5,10 +5,10 @@ import { hostnameOf } from '@skep/objects';
 import { CliError } from '../cli/cli-error.ts';
 import { type Connection, type ManagerEndpoint, withConnection } from '../client/connection.ts';
 import { listNodes, READ } from '../client/listing.ts';
+import { describeFinding, findNetworkErrors } from '../client/network-errors.ts';
 import { rememberManagers } from '../context/context-channel.ts';
 import type { ChosenContext } from '../context/context-store.ts';
-import { quote } from '../ssh/root-shell.ts';
-import { describeFinding, findNetworkErrors } from './cluster-health.ts';
+import { quote, SshError } from '../ssh/root-shell.ts';
 import { installPackage, installWireguard, packageFor, runsPackage, stagePackage, untilAptIsFree } from './install.ts';
 import { type Machine, SWARMCTL } from './machine.ts';
 import { CACHE, JOINING_NOTE, type MachineFacts } from './machine-facts.ts';
@@ -33,19 +33,23 @@ export async function createCluster(machine: Machine, chosen: ChosenContext, opt
   if (options.role === 'worker') {
     throw new CliError('usage', 'There is no cluster to join, and the first machine is a manager. Leave out --role.');
   }
-  const saved = store.has(name) ? store.read(name) : undefined;
   let facts = await machine.readFacts();
-  if (saved !== undefined && saved.clusterId !== facts.identity?.clusterId) {
-    throw new CliError('failed', `The context "${name}" already exists. Choose another name.`);
-  }
   if (facts.identity?.role === 'worker') {
     const problem = `${machine.name} is a worker of cluster ${facts.identity.clusterId}, so no cluster was created.`;
     throw new CliError('failed', `${problem} To use that cluster, add one of its managers first.`);
   }
+  const address = `ssh://${machine.name}`;
+  const claim = { transport: 'ssh', clusterId: '', managerAddresses: [address] } as const;
+  if (store.has(name)) mustBeClaimedFor(address, facts, chosen);
   if (facts.identity === undefined) {
     await install(machine, facts, options, { isEncrypted: true });
+    // Before the cluster exists, so that no command beside or after this one creates a second.
+    if (!store.create(name, claim)) mustBeClaimedFor(address, facts, chosen);
     options.progress.note(`${facts.hostname}: creating the cluster`);
-    await enrol(machine, 'create the cluster', `${SWARMCTL} init --encrypt`, options);
+    await enrol(machine, 'create the cluster', `${SWARMCTL} init --encrypt`, options).catch(async (error: unknown) => {
+      if (!(error instanceof SshError) && (await machine.readFacts()).identity === undefined) store.remove(name);
+      throw error;
+    });
     facts = await machine.readFacts();
   } else if (facts.isJoining) {
     // This finishes an `init` that was cut off, and changes nothing after one that was not.
@@ -53,14 +57,23 @@ export async function createCluster(machine: Machine, chosen: ChosenContext, opt
   } else {
     options.progress.note(`${facts.hostname} already manages cluster ${facts.identity.clusterId}.`);
   }
-  const address = `ssh://${machine.name}`;
-  if (saved === undefined) {
-    const { clusterId } = mustExist(facts.identity, 'the identity of a new manager');
-    store.write(name, { transport: 'ssh', clusterId, managerAddresses: [address] });
-  }
+  const { clusterId } = mustExist(facts.identity, 'the identity of a new manager');
+  if (!store.has(name) || store.read(name).clusterId === '') store.write(name, { ...claim, clusterId });
   store.use(name);
   options.progress.note(`Saved the cluster as the context "${name}", which is now current.`);
   await withConnection(address, (connection) => admit(connection, machine, facts, options));
+}
+
+/** Throws CliError unless an existing context is that of this machine's cluster, or of the one that it is to create. */
+function mustBeClaimedFor(address: string, { identity }: MachineFacts, { name, store }: ChosenContext): void {
+  const { clusterId, managerAddresses } = store.read(name);
+  if (clusterId === '' ? managerAddresses.includes(address) : clusterId === identity?.clusterId) return;
+  const remedy =
+    clusterId === ''
+      ? `Its cluster is being created on ${managerAddresses.join()}. Let that command finish or repeat it, or give it ` +
+        `up with "swarmctl context rm ${name}".`
+      : `To join its cluster, use "swarmctl --context ${name} node add".`;
+  throw new CliError('failed', `The context "${name}" already exists, so no cluster was created. ${remedy}`);
 }
 
 /** Makes a machine a node of a cluster, unless it is one. */

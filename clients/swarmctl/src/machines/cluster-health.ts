@@ -1,12 +1,9 @@
 import { isProxyNode } from '@skep/assignments';
-import type { Activity, Cluster, GetManagerStatusResponse, NetworkFinding, Node, Problem } from '@skep/contracts';
+import type { Activity, Cluster, GetManagerStatusResponse, Node, Problem } from '@skep/contracts';
 import { hostnameOf, isJob } from '@skep/objects';
 import { failedWith } from '../cli/cli-error.ts';
 import type { Connection } from '../client/connection.ts';
 import { type ListedService, listNodes, listServices, READ } from '../client/listing.ts';
-
-const PROBE_MS = 3_000;
-const PROBE_DEADLINE_MS = 30_000;
 
 /** What decides whether the cluster can spare a machine. */
 export interface ClusterHealth {
@@ -41,18 +38,19 @@ export function isSwitchedOff({ spec, status, manager }: Node): boolean {
 /** What is not healthy, a sentence each, with causes before their effects. `ignored` are names of services. */
 export function findObstacles(health: ClusterHealth, ignored: readonly string[]): readonly string[] {
   const services = health.services.filter(({ service }) => !ignored.includes(service.spec.annotations.name));
-  const activities = health.activities.filter(({ subject }) => subject !== 'service');
-  return [
-    ...findNodeObstacles(health),
-    ...services.flatMap((service) => serviceObstacle(service) ?? []),
-    ...activities.map(({ title }) => `In progress: ${title}.`),
-  ];
+  return [...findClusterObstacles(health), ...services.flatMap((service) => serviceObstacle(service) ?? [])];
 }
 
-export function findNodeObstacles(health: ClusterHealth): readonly string[] {
+/** The obstacles other than services, whose tasks are on the move during an evacuation. */
+export function findClusterObstacles(health: ClusterHealth): readonly string[] {
   const inUse = health.nodes.filter((node) => !isSwitchedOff(node));
   const problems = health.problems.filter(({ subject, severity }) => subject === 'node' && severity === 'error');
-  return [...inUse.flatMap((node) => nodeObstacle(node, health) ?? []), ...problems.map(({ title }) => `${title}.`)];
+  const activities = health.activities.filter(({ subject }) => subject !== 'service');
+  return [
+    ...inUse.flatMap((node) => nodeObstacle(node, health) ?? []),
+    ...problems.map(({ title }) => `${title}.`),
+    ...activities.map(({ title }) => `In progress: ${title}.`),
+  ];
 }
 
 function nodeObstacle(node: Node, { cluster, managers }: ClusterHealth): string | undefined {
@@ -79,15 +77,4 @@ function serviceObstacle({ service, status }: ListedService): string | undefined
   const serving = Math.min(runningTasks, state?.servingCount ?? runningTasks) + completedTasks;
   if (serving < desiredTasks) return `Service ${name} serves with ${serving} of ${desiredTasks} tasks.`;
   return state?.unstable === true ? `Service ${name} keeps exiting.` : undefined;
-}
-
-/** Probes the paths between all nodes, and to the managers. */
-export async function findNetworkErrors({ control }: Connection): Promise<readonly NetworkFinding[]> {
-  const request = { durationMs: PROBE_MS, nodes: [] };
-  const { findings } = await control.diagnoseNetwork(request, { deadlineMs: PROBE_DEADLINE_MS });
-  return findings.filter(({ severity }) => severity === 'error');
-}
-
-export function describeFinding({ message, remedy }: NetworkFinding): string {
-  return `${message} ${remedy}`;
 }

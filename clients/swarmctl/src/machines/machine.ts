@@ -21,6 +21,8 @@ export interface Target {
 export class Machine {
   readonly address: SshAddress;
   #shell: RootShell | undefined;
+  #turn: Promise<unknown> = Promise.resolve();
+  #isClosed = false;
 
   constructor(address: SshAddress) {
     this.address = address;
@@ -30,9 +32,19 @@ export class Machine {
     return formatSshAddress(this.address);
   }
 
-  async attempt(script: string, options?: ScriptOptions): Promise<ScriptResult> {
-    if (this.#shell?.isOpen !== true) this.#shell = await RootShell.open(this.address);
-    return this.#shell.run(script, options);
+  get isConnected(): boolean {
+    return this.#shell?.isOpen === true;
+  }
+
+  /** Scripts run in the order of these calls. */
+  attempt(script: string, options?: ScriptOptions): Promise<ScriptResult> {
+    const result = this.#turn.then(async () => {
+      if (this.#isClosed) throw new CliError('failed', `The work on ${this.name} has ended.`);
+      if (this.#shell?.isOpen !== true) this.#shell = await RootShell.open(this.address);
+      return this.#shell.run(script, options);
+    });
+    this.#turn = result.catch(() => undefined);
+    return result;
   }
 
   /** Returns the script's output. If it fails, throws CliError "Cannot `what` on NAME". */
@@ -54,7 +66,13 @@ export class Machine {
     });
   }
 
-  close(): void {
+  /** The next script logs in again. */
+  hangUp(): void {
     this.#shell?.close();
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.hangUp();
   }
 }

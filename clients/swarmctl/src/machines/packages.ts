@@ -75,10 +75,11 @@ export class Packages {
 
 export function parsePackage(file: string, bytes: Buffer): DebianPackage {
   const members = membersOfAr(bytes);
-  const packed = members?.get('control.tar.gz');
-  if (packed === undefined || ![...(members?.keys() ?? [])].some((name) => name.startsWith('data.tar'))) {
+  if (![...(members?.keys() ?? [])].some((name) => name.startsWith('data.tar'))) {
     throw new Error(`${file} is not a complete package of Skep`);
   }
+  const packed = members?.get('control.tar.gz');
+  if (packed === undefined) throw new Error(`${file} is not compressed with gzip, as Skep's packages are`);
   const files = filesOfTar(gunzipSync(packed, { maxOutputLength: CONTROL_BYTES_MAX }));
   const field = (name: string): string =>
     new RegExp(`^${name}: *(\\S+)`, 'm').exec(files.get('./control') ?? '')?.[1] ?? '';

@@ -1,16 +1,12 @@
 import { readFileSync } from 'node:fs';
 import { PLAN_DEADLINE_MS } from '@skep/deploy/control';
-import { hostnameOf } from '@skep/objects';
+import { hostnameOf, isJob, isTerminal } from '@skep/objects';
 import { CliError } from '../cli/cli-error.ts';
 import { type Connection, withConnection } from '../client/connection.ts';
+import { listServices, listTasks } from '../client/listing.ts';
+import { describeFinding, findNetworkErrors } from '../client/network-errors.ts';
 import { quote, SshError } from '../ssh/root-shell.ts';
-import {
-  type ClusterHealth,
-  describeFinding,
-  findNetworkErrors,
-  findNodeObstacles,
-  readHealth,
-} from './cluster-health.ts';
+import { findClusterObstacles, readHealth } from './cluster-health.ts';
 import { endEvacuation, evacuate, outagesOf } from './evacuate.ts';
 import { untilAptIsFree } from './install.ts';
 import type { Target } from './machine.ts';
@@ -22,6 +18,8 @@ import { waitUntil } from './steps.ts';
 const LOGIN_PERIOD_MS = 6_000;
 /** Far less than an evacuation lasts once its tasks have moved. */
 const LAST_CHECK_MS = 60_000;
+const LIST_OWN_CONTAINERS = `timeout 10 docker ps --format '{{.Label "com.docker.swarm.task.id"}}/{{.Names}}' |
+  sed -n 's,^/,,p'`;
 
 export interface RebootOptions extends RollingOptions {
   readonly isOnlyIfRequired: boolean;
@@ -48,10 +46,7 @@ export function planReboot({ targets }: Survey, options: RebootOptions): Operati
   return {
     noun: 'reboot',
     pending,
-    describe: async ({ node }, connection) => [
-      'reboot',
-      ...(await outagesOf(connection, node.id)).map(({ service, reason }) => `${service} will be down: ${reason}.`),
-    ],
+    describe: (target, connection) => describeReboot(target, connection, options),
     check: async (connection, { nodes }) => {
       // Until its new worker has registered, the cluster may describe a machine as it was.
       const late = nodes.filter(({ description }) => rebootedFrom.has(description?.bootId));
@@ -76,6 +71,34 @@ export function planReboot({ targets }: Survey, options: RebootOptions): Operati
   };
 }
 
+async function describeReboot(
+  { node, machine }: Target,
+  connection: Connection,
+  { ignored }: RebootOptions,
+): Promise<readonly string[]> {
+  const outages = await outagesOf(connection, node.id);
+  const jobs = await findRunningJobs(connection, node.id);
+  const containers = (await machine.attempt(LIST_OWN_CONTAINERS)).stdout.split('\n').filter(Boolean);
+  return [
+    'reboot',
+    ...outages.map(({ service, reason }) => `${service} will be down: ${reason}.`),
+    ...jobs.map(
+      (job) => `Job ${job} runs here. ${ignored.includes(job) ? 'It will be stopped' : 'The reboot waits for it'}.`,
+    ),
+    ...containers.map((container) => `Container ${container} will be down: it is not a task, so it cannot move.`),
+  ];
+}
+
+/** The names of the jobs that have an unfinished task on a node. */
+async function findRunningJobs({ control }: Connection, nodeId: string): Promise<readonly string[]> {
+  const [services, tasks] = await Promise.all([listServices(control), listTasks(control, { nodes: [nodeId] })]);
+  const running = tasks.filter(({ status }) => !isTerminal(status.state) && status.state !== 'ready');
+  return services
+    .map(({ service }) => service)
+    .filter((service) => isJob(service.spec.mode) && running.some(({ serviceId }) => serviceId === service.id))
+    .map(({ spec }) => spec.annotations.name);
+}
+
 function mustBeRebootable({ node, name, facts }: Target): void {
   if (!facts.hasSystemd)
     throw new CliError('failed', `Node ${name} does not run systemd. Drain and reboot it by hand.`);
@@ -94,19 +117,26 @@ function ownBootId(): string | undefined {
 }
 
 async function rebootMachine({ node, name, machine, facts }: Target, options: RebootOptions): Promise<void> {
-  const { endpoint, progress, timeoutMs } = options;
+  const { endpoint, progress, timeoutMs, ignored } = options;
   const report = (line: string): void => progress.note(`${name}: ${line}`);
   await withConnection(endpoint, async (connection) => {
     const hasWorker = node.status.address !== '';
-    if (hasWorker) await evacuate(connection, node.id, { timeoutMs, report, ignored: options.ignored });
+    const failure = (missing: string): CliError =>
+      new CliError('not-converged', `The cluster cannot spare ${name} now:\n${missing}`);
+    const findJobs = async (): Promise<readonly string[]> =>
+      (await findRunningJobs(connection, node.id))
+        .filter((job) => !ignored.includes(job))
+        .map((job) => `Job ${job} runs there.\nTo stop it with the reboot, add --ignore-service ${job}.`);
+    await waitUntil(options, { subject: name, failure, look: findJobs });
+    if (hasWorker) await evacuate(connection, node.id, { timeoutMs, report, ignored });
     try {
       // The evacuation may have taken minutes.
       const steps = { progress, timeoutMs: Math.min(timeoutMs, LAST_CHECK_MS) };
       await untilAptIsFree(machine, name, steps);
       await waitUntil(steps, {
         subject: name,
-        look: async () => findLastObstacles(await readHealth(connection), node.id),
-        failure: (missing) => new CliError('not-converged', `The cluster cannot spare ${name} now:\n${missing}`),
+        failure,
+        look: async () => [...findClusterObstacles(await readHealth(connection)), ...(await findJobs())],
       });
       report('rebooting');
       await machine.run('start the reboot', 'systemctl reboot');
@@ -121,7 +151,7 @@ async function rebootMachine({ node, name, machine, facts }: Target, options: Re
     subject: name,
     pollMs: LOGIN_PERIOD_MS,
     look: async () => {
-      machine.close();
+      machine.hangUp();
       const now = await machine.attempt('cat /proc/sys/kernel/random/boot_id').catch((error: unknown) => {
         if (!(error instanceof SshError)) throw error;
       });
@@ -130,11 +160,6 @@ async function rebootMachine({ node, name, machine, facts }: Target, options: Re
     },
     failure: (missing) => new CliError('failed', `${name} has not come back:\n${missing}\nLook at its console.`),
   });
-}
-
-function findLastObstacles(health: ClusterHealth, nodeId: string): readonly string[] {
-  const others = health.nodes.filter(({ id, evacuation }) => id !== nodeId && evacuation !== undefined);
-  return [...findNodeObstacles(health), ...others.map((node) => `Another command is rebooting ${hostnameOf(node)}.`)];
 }
 
 async function rebalanceAdvice({ control }: Connection): Promise<readonly string[]> {

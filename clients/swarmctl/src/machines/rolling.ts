@@ -8,6 +8,7 @@ import { parseSshUrl } from '../ssh/address.ts';
 import { type ClusterHealth, findObstacles, isSwitchedOff, readHealth } from './cluster-health.ts';
 import { type GateOptions, HealthGate, type Settled } from './health-gate.ts';
 import { untilAptIsFree } from './install.ts';
+import { Lease } from './lease.ts';
 import { Machine, type Target } from './machine.ts';
 import type { MachineFacts } from './machine-facts.ts';
 import { findWrongMachine, sshAddressOf } from './node-address.ts';
@@ -49,8 +50,9 @@ export interface Operation extends Settled {
 export async function roll(options: RollingOptions, plan: (survey: Survey) => Operation): Promise<void> {
   const { endpoint, progress, ignored } = options;
   const machines: Machine[] = [];
+  const lease = new Lease();
   try {
-    const survey = await surveyCluster(options, machines);
+    const survey = await surveyCluster(options, machines, lease);
     const operation = plan(survey);
     await withConnection(endpoint, (connection) => announce(connection, survey, operation, options));
     if (options.isDryRun) return;
@@ -69,6 +71,7 @@ export async function roll(options: RollingOptions, plan: (survey: Survey) => Op
     progress.note([done, `The cluster ${verdict}.`, ...advice].join(' '));
     for (const node of health.nodes.filter(isSwitchedOff)) progress.note(describeSkipped(node));
   } finally {
+    lease.end();
     for (const machine of machines) machine.close();
   }
 }
@@ -82,13 +85,17 @@ export function inOrder(targets: readonly Target[], { nodes }: Pick<ClusterHealt
   return sortByName(targets, ({ name }) => name).toSorted((a, b) => rankOf(a) - rankOf(b));
 }
 
-/** Logs in to every machine, and makes sure that it is its node. */
-async function surveyCluster(options: RollingOptions, machines: Machine[]): Promise<Survey> {
+/** Logs in to every machine, makes sure that it is its node, and takes its lease. */
+async function surveyCluster(options: RollingOptions, machines: Machine[], lease: Lease): Promise<Survey> {
   const { endpoint, sshUser, ignored } = options;
   const { health, reachedAt } = await withConnection(endpoint, async (connection) => {
     // Before any login: a user who may not do this needs no other error.
     await connection.control.getJoinTokens({}, READ);
     return { health: await readHealth(connection), reachedAt: connection.address };
+  }).catch((cause: unknown) => {
+    if (!isFailedCall(cause) || cause.code === 'permission-denied') throw cause;
+    const remedy = 'If a manager is locked since its restart, run "swarmctl --host ssh://USER@HOST cluster unlock".';
+    throw new CliError('failed', `${cause.message}\n${remedy}`, { cause });
   });
   const unknown = ignored.find(
     (name) => !health.services.some(({ service }) => service.spec.annotations.name === name),
@@ -103,7 +110,12 @@ async function surveyCluster(options: RollingOptions, machines: Machine[]): Prom
     machines.push(machine);
     targets.push({ node, name: hostnameOf(node), machine, facts: await readFactsOf(node, machine) });
   }
-  return { health, targets };
+  if (options.isDryRun) return { health, targets };
+  for (const { machine } of targets) await lease.take(machine, options);
+  // The command that held the lease may have changed the machines.
+  const leased: Target[] = [];
+  for (const target of targets) leased.push({ ...target, facts: await target.machine.readFacts() });
+  return { health, targets: leased };
 }
 
 async function readFactsOf(node: Node, machine: Machine): Promise<MachineFacts> {
@@ -163,14 +175,18 @@ async function rollOne(target: Target, operation: Operation, gate: HealthGate, s
   const wait = { subject, timeoutMs: steps.timeoutMs, problem: 'The cluster did not become healthy in time' };
   await untilAptIsFree(machine, subject, steps);
   // Preparations take time, in which another machine may have failed.
-  await gate.wait(wait);
+  const health = await gate.wait(wait);
   // Read now: once the manager has restarted, there may be no quorum to ask.
   const key = node.manager === undefined ? '' : await gate.readUnlockKey();
+  if (key !== '' && health.managers.members.length < 3) {
+    const command = `swarmctl --host ssh://${machine.name} cluster unlock`;
+    steps.progress.note(`${subject}: if this command ends early, the cluster has no quorum until you run "${command}"`);
+  }
   await operation.act(target);
   if (key !== '') await gate.unlock(target, key);
-  const health = await gate.wait({ ...wait, settled: operation });
+  const after = await gate.wait({ ...wait, settled: operation });
   steps.progress.note(`${subject}: healthy`);
-  return health;
+  return after;
 }
 
 function stoppedAt(target: Target, rest: readonly Target[], { noun }: Operation, error: unknown): unknown {

@@ -123,6 +123,13 @@ describe('a context of SSH addresses', () => {
     expect(await run('node', 'ls', '--format', '{{.Hostname}}')).toMatchObject({ code: 0, out: 'node-1\n' });
   });
 
+  it('is claimed by one of two commands that create a cluster', () => {
+    const store = new ContextStore({ SKEP_CONFIG: directory });
+    const claim = (host) => store.create('skep', { transport: 'ssh', clusterId: '', managerAddresses: [host] });
+    expect([claim('ssh://a'), claim('ssh://b')]).toEqual([true, false]);
+    expect(store.read('skep').managerAddresses).toEqual(['ssh://a']);
+  });
+
   it('does not use another cluster that has taken the address', async () => {
     const { code, err } = await save('former', 'm1')('node', 'ls');
     expect({ code, err }).toEqual({ code: 4, err: expect.stringContaining('is not a manager of cluster former') });

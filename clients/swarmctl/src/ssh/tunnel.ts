@@ -12,12 +12,14 @@ import { Relay, speaksFirst } from './relay.ts';
 import { LOGIN_TIMEOUT_MS, quote, RootShell, SshError } from './root-shell.ts';
 
 const LOOK_PERIOD_MS = 20;
+/** A manager that takes longer than this to greet has stalled. */
+const GREETING_TIMEOUT_MS = 15_000;
 const NODE = '/usr/lib/skep/bin/node';
 /** Connects its input and output to a socket, once it has read one byte. */
 const RELAY_PROGRAM = `process.stdin.once('data', () => {
   const socket = require('net').connect(process.argv[1]);
   socket.on('error', () => {}).on('close', () => process.stdin.destroy());
-  process.stdin.pipe(socket).pipe(process.stdout);
+  process.stdin.on('end', () => process.exit()).pipe(socket).pipe(process.stdout);
 })`;
 
 /** A local socket that leads to a remote one. */
@@ -68,7 +70,7 @@ async function dialAsRoot(there: FarEnd): Promise<Duplex> {
   }
   const stream = await shell.exec(`${NODE} -e ${quote(RELAY_PROGRAM)} ${quote(there.socketPath)}`);
   stream.write('\n');
-  if (await speaksFirst(stream, LOGIN_TIMEOUT_MS)) return stream;
+  if (await speaksFirst(stream, GREETING_TIMEOUT_MS)) return stream;
   throw unreachable(there, `no manager answers on ${there.socketPath}. Name a manager, or start skep-manager there`);
 }
 

@@ -67,7 +67,13 @@ describe('node add, from a laptop', () => {
     );
     await adding;
 
-    expect(await succeeds(`${ADD} admin@10.77.0.1`)).toMatch(/one is ready, as a manager at 10\.77\.0\.1/);
+    const creating = succeeds(`${ADD} admin@10.77.0.1`);
+    await eventually(async () => expect(await succeeds('context ls --quiet')).toContain('skep'), {
+      what: 'the claim of the context',
+      timeoutMs: 120_000,
+    });
+    await fails(`${ADD} --new-cluster skep admin@10.77.0.2`, 1, /already exists, so no cluster was created/);
+    expect(await creating).toMatch(/one is ready, as a manager at 10\.77\.0\.1/);
     expect(await succeeds('node ls')).toMatch(/one +Ready +Active +Leader/);
     expect(await succeeds('cluster inspect --format {{.encryption.enabled}}')).toBe('true\n');
     await one.run('sh /mnt/import-image.sh');

@@ -131,6 +131,24 @@ describe(`a cluster of ${OLD.name} with autolock, from a laptop`, () => {
     expect(await succeeds('node ls')).toMatch(/four +Ready +Active/);
   });
 
+  it('waits for a job before a reboot, and refuses a second command meanwhile', async () => {
+    const before = await boots();
+    await four.run(`touch /run/reboot-required; sh /mnt/import-image.sh; docker run --detach --name own ${IMAGE}`);
+    await one.run(`${CREATE} --detach --name dump --mode replicated-job --constraint node.hostname==four ${IMAGE}`);
+    await soon('the job', async () =>
+      expect(await succeeds('cluster reboot --if-required --plan')).toMatch(/Job dump runs here.*\n +Container own/),
+    );
+    const first = fails('cluster reboot --if-required --timeout 40s', 3, /Job dump runs there/);
+    await soon('the lease', () =>
+      onAll('test -s /run/skep-rolling && test -e /proc/$(cut -d" " -f2 /run/skep-rolling)'),
+    );
+    await fails('cluster reboot --timeout 2s', 1, /^Another upgrade or reboot is running/);
+    await first;
+    expect(await boots()).toEqual(before);
+    await one.run('swarmctl service rm dump');
+    await four.run('rm /run/reboot-required');
+  });
+
   it('reboots the machines that need it, with no failed request to a service of one replica', async () => {
     const host = (await succeeds('service ps single --filter desired-state=running --format {{.Node}}')).trim();
     const due = servers.filter(({ name }) => name === host || name === 'two');

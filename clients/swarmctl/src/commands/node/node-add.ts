@@ -89,7 +89,7 @@ function existingCluster(
   const chosen = chosenEndpoint(command, terminal);
   if (chosen !== undefined) return chosen;
   if (existsSync(IDENTITY_FILE)) return { address: `unix://${MANAGER_SOCKET}` };
-  const names = store.names();
+  const names = store.names().filter((name) => name !== FIRST_CONTEXT || store.read(name).clusterId !== '');
   const mayBeNode = existsSync(path.dirname(IDENTITY_FILE)) && process.getuid?.() !== 0;
   if (names.length === 0 && !mayBeNode) return undefined;
   const choice = names.length > 0 ? `Choose one with --context (${names.join(', ')})` : "Use sudo for this machine's";
