@@ -14,8 +14,8 @@ const STATUS_DEADLINE_MS = 3_000;
 interface ManagerVersion {
   readonly version: string;
   /**
-   * leader or follower, or worker for a worker's socket; empty when it belongs to no cluster, as then has its node's
-   * id.
+   * leader, follower or locked, or worker for a worker's socket. Empty, like the node's ID, when it belongs to no
+   * cluster.
    */
   readonly role: string;
   readonly nodeId: string;
@@ -60,7 +60,8 @@ async function managerVersion(endpoint: ManagerEndpoint): Promise<ManagerVersion
   try {
     return await withConnection(endpoint, async (connection) => {
       const options = { deadlineMs: STATUS_DEADLINE_MS };
-      const { process, nodeId: localNodeId, version } = await readNodeStatus(connection, options);
+      const { process, nodeId: localNodeId, version, locked } = await readNodeStatus(connection, options);
+      if (locked === true) return { version, role: 'locked', nodeId: localNodeId };
       if (localNodeId === '') return { version, role: '', nodeId: '' };
       if (process !== 'manager') return { version, role: process, nodeId: localNodeId };
       const { role, nodeId } = await connection.control.getManagerStatus({}, options);

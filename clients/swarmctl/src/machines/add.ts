@@ -9,6 +9,7 @@ import { describeFinding, findNetworkErrors } from '../client/network-errors.ts'
 import { rememberManagers } from '../context/context-channel.ts';
 import type { ChosenContext } from '../context/context-store.ts';
 import { quote, SshError } from '../ssh/root-shell.ts';
+import { mustBeAdmin } from './admin.ts';
 import { installPackage, installWireguard, packageFor, runsPackage, stagePackage, untilAptIsFree } from './install.ts';
 import { type Machine, SWARMCTL } from './machine.ts';
 import { CACHE, JOINING_NOTE, type MachineFacts } from './machine-facts.ts';
@@ -80,6 +81,7 @@ function mustBeClaimedFor(address: string, { identity }: MachineFacts, { name, s
 export function joinCluster(machine: Machine, endpoint: ManagerEndpoint, options: AddOptions): Promise<void> {
   return withConnection(endpoint, async (connection) => {
     const { control } = connection;
+    await mustBeAdmin(connection);
     const [{ cluster }, { tokens }, { nodes }] = await Promise.all([
       control.getCluster({}, READ),
       control.getJoinTokens({}, READ),

@@ -111,7 +111,9 @@ async function* withProgress(chosen: DebianPackage, subject: string, { progress 
 
 /** Installs the staged package, which restarts Skep's daemons. Throws CliError unless the machine then runs it. */
 export async function installPackage(machine: Machine, chosen: StagedPackage): Promise<void> {
-  await runApt(machine, chosen.command);
+  // apt cannot reinstall a package whose last installation has failed halfway.
+  const finish = `! dpkg -s skep | grep -Eq '^Status: .*(half-configured|unpacked)' || dpkg --configure skep`;
+  await runApt(machine, `{ ${finish}; ${chosen.command}; }`);
   // A policy-rc.d can forbid the package to restart its units.
   const restart = (await machine.readFacts()).runsReplacedFiles ? '/usr/lib/skep/start-units.sh upgrade' : '';
   await machine.run('restart Skep', `rm -f ${FILE}; ${restart}`, { timeoutMs: 180_000 });

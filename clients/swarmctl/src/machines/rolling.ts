@@ -2,9 +2,9 @@ import type { Node } from '@skep/contracts';
 import { hostnameOf } from '@skep/objects';
 import { CliError, isFailedCall } from '../cli/cli-error.ts';
 import { type Connection, withConnection } from '../client/connection.ts';
-import { READ } from '../client/listing.ts';
 import { sortByName } from '../output/selection.ts';
 import { parseSshUrl } from '../ssh/address.ts';
+import { mustBeAdmin } from './admin.ts';
 import { type ClusterHealth, findObstacles, isSwitchedOff, readHealth } from './cluster-health.ts';
 import { type GateOptions, HealthGate, type Settled } from './health-gate.ts';
 import { untilAptIsFree } from './install.ts';
@@ -89,8 +89,7 @@ export function inOrder(targets: readonly Target[], { nodes }: Pick<ClusterHealt
 async function surveyCluster(options: RollingOptions, machines: Machine[], lease: Lease): Promise<Survey> {
   const { endpoint, sshUser, ignored } = options;
   const { health, reachedAt } = await withConnection(endpoint, async (connection) => {
-    // Before any login: a user who may not do this needs no other error.
-    await connection.control.getJoinTokens({}, READ);
+    await mustBeAdmin(connection);
     return { health: await readHealth(connection), reachedAt: connection.address };
   }).catch((cause: unknown) => {
     if (!isFailedCall(cause) || cause.code === 'permission-denied') throw cause;

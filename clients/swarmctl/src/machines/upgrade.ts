@@ -30,7 +30,9 @@ export function planUpgrade({ health, targets }: Survey, options: UpgradeOptions
   return {
     noun: 'upgrade',
     pending,
-    describe: ({ facts: { installed } }) => {
+    describe: ({ facts: { installed, runsReplacedFiles } }) => {
+      const isUnfinished = installed?.version === version && (installed.digest === '' || runsReplacedFiles);
+      if (isUnfinished) return Promise.resolve([`install ${version} again`]);
       const to = installed?.version === version ? `another build of ${version}` : version;
       return Promise.resolve([`upgrade from ${installed?.version ?? 'an unknown version'} to ${to}`]);
     },

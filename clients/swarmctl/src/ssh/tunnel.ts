@@ -71,7 +71,7 @@ async function dialAsRoot(there: FarEnd): Promise<Duplex> {
   const stream = await shell.exec(`${NODE} -e ${quote(RELAY_PROGRAM)} ${quote(there.socketPath)}`);
   stream.write('\n');
   if (await speaksFirst(stream, GREETING_TIMEOUT_MS)) return stream;
-  throw unreachable(there, `no manager answers on ${there.socketPath}. Name a manager, or start skep-manager there`);
+  throw unreachable(there, `no manager answers on ${there.socketPath}. Name a manager, or check its skep-manager`);
 }
 
 /** Through "ssh -W", which reaches a socket from OpenSSH 9.4 on. */

@@ -124,6 +124,19 @@ describe(`a cluster of ${OLD.name} with autolock, from a laptop`, () => {
     await fails(`cluster upgrade --package /mnt/${OLD.name}`, 1, /cannot be downgraded/);
   });
 
+  it('continues after an installation that failed halfway', async () => {
+    await centre.laptop.run(`cd /root; dpkg-deb --raw-extract /mnt/dist/*.deb next
+      sed -i 's/^Version: .*/&+next/' next/DEBIAN/control; sed -i '2i test ! -e /run/fail || exit 1' next/DEBIAN/postinst
+      dpkg-deb -Zgzip -z1 --build next next.deb`);
+    await onAll('touch /run/fail');
+    await fails('cluster upgrade --package next.deb', 1, /^Cannot install packages on [^]*Not begun: \w+, \w+\./);
+    await onAll('rm /run/fail');
+    expect(await succeeds('cluster upgrade --package next.deb')).toMatch(/Upgraded 3 of 3 machines/);
+    expect(await onAll('cat /var/cache/skep/install.log')).not.toContainEqual(
+      expect.stringContaining('not responding'),
+    );
+  });
+
   it('takes another machine', async () => {
     four = await centre.rent('four', 4);
     await succeeds('node add --package /mnt/dist admin@10.77.0.4');
