@@ -138,7 +138,7 @@ describe('usage', () => {
       /Invalid value "table" for --format. Expected json, or a template such as/,
     ],
     [['nodes'], /unknown command 'nodes' \(Did you mean node\?\)/],
-    [['--host', 'tcp://10.0.0.1:2377', 'node', 'ls'], /or ssh:\/\/root@HOST for a remote manager/],
+    [['--host', 'tcp://10.0.0.1:2377', 'node', 'ls'], /or ssh:\/\/USER@HOST for a remote manager/],
   ])('%j ends with 2', async (args, message) => {
     const { code, out, err } = await swarmctl(args);
     expect({ code, out }).toEqual({ code: 2, out: '' });

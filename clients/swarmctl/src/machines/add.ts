@@ -71,8 +71,8 @@ function mustBeClaimedFor(address: string, { identity }: MachineFacts, { name, s
   if (clusterId === '' ? managerAddresses.includes(address) : clusterId === identity?.clusterId) return;
   const remedy =
     clusterId === ''
-      ? `Its cluster is being created on ${managerAddresses.join()}. Let that command finish or repeat it, or give it ` +
-        `up with "swarmctl context rm ${name}".`
+      ? `Its cluster is being created on ${managerAddresses.join()}. Let that command finish or repeat it, ` +
+        `or give it up with "swarmctl context rm ${name}".`
       : `To join its cluster, use "swarmctl --context ${name} node add".`;
   throw new CliError('failed', `The context "${name}" already exists, so no cluster was created. ${remedy}`);
 }

@@ -126,7 +126,8 @@ describe(`a cluster of ${OLD.name} with autolock, from a laptop`, () => {
 
   it('continues after an installation that failed halfway', async () => {
     await centre.laptop.run(`cd /root; dpkg-deb --raw-extract /mnt/dist/*.deb next
-      sed -i 's/^Version: .*/&+next/' next/DEBIAN/control; sed -i '2i test ! -e /run/fail || exit 1' next/DEBIAN/postinst
+      sed -i 's/^Version: .*/&+next/' next/DEBIAN/control
+      sed -i '2i test ! -e /run/fail || exit 1' next/DEBIAN/postinst
       dpkg-deb -Zgzip -z1 --build next next.deb`);
     await onAll('touch /run/fail');
     await fails('cluster upgrade --package next.deb', 1, /^Cannot install packages on [^]*Not begun: \w+, \w+\./);
