@@ -1,3 +1,6 @@
+const MANAGER = '^services/manager/src/';
+const API = `${MANAGER}api/`;
+const SPEC = '\\.spec\\.ts$';
 const NETWORK_LAYERS = ['model', 'host', 'mesh', 'dns', 'encryption', 'filter', 'doctor'];
 
 /** @type {import('dependency-cruiser').IConfiguration} */
@@ -21,54 +24,49 @@ module.exports = {
       name: 'operator-api-knows-no-transport',
       comment: 'The operator API is served over gRPC and HTTP, and depends on neither.',
       severity: 'error',
-      from: { path: '^services/manager/src/api/', pathNot: '\\.spec\\.ts$' },
-      to: { path: '^libs/adapters/(grpc|http)/' },
+      from: { path: `${API}operator/`, pathNot: SPEC },
+      to: { path: `^libs/adapters/(grpc|http)/|${API}(?!operator/|audit/)` },
     },
     {
       name: 'use-cases-only-through-the-pipeline',
       comment: 'A use case that is reached without operator-api.ts is reached without authorisation.',
       severity: 'error',
-      from: { path: '^services/manager/src/', pathNot: '^services/manager/src/api/|\\.spec\\.ts$' },
-      to: { path: '^services/manager/src/api/(control-handlers\\.ts|(?!base/)[^/]+/)' },
+      from: { path: MANAGER, pathNot: `${API}operator/|${SPEC}` },
+      to: { path: `${API}operator/(control-handlers\\.ts|(?!base/)[^/]+/)` },
     },
     {
-      name: 'http-is-an-edge',
+      name: 'docker-api-is-an-edge',
       comment:
         'A route maps JSON and calls the operator API, an operation or an engine. Only access checks read the store.',
       severity: 'error',
-      from: { path: '^services/manager/src/http/(?!access/|backend\\.ts)', pathNot: '\\.spec\\.ts$' },
+      from: { path: `${API}docker/(?!access/|backend\\.ts)`, pathNot: SPEC },
       to: {
-        path: '^(libs/core/store|services/manager/src)/',
-        pathNot: '^services/manager/src/(http/|pool/|engine-operations/)',
+        path: `^libs/core/store/|${MANAGER}`,
+        pathNot: `${API}(docker|engine-operations)/|${MANAGER}engines/`,
       },
     },
     {
       name: 'routes-decide-no-access',
       comment: 'A route gets its objects from the scope of its operation, already found and checked.',
       severity: 'error',
-      from: {
-        path: '^services/manager/src/(http/(?!access/)[^/]+/|http/proxy\\.ts|engine-operations/)',
-        pathNot: '\\.spec\\.ts$',
-      },
-      to: {
-        path: '^services/manager/src/(http/(access/|backend\\.ts)|pool/engine-access\\.ts)|/container-locator\\.ts$',
-      },
+      from: { path: `${API}(docker/(?!access/)[^/]+/|docker/proxy\\.ts|engine-operations/)`, pathNot: SPEC },
+      to: { path: `${API}docker/(access/|backend\\.ts)|/(engine-access|container-locator)\\.ts$` },
     },
     {
       name: 'only-operations-act-as-the-manager',
       comment: 'That context has all rights. It is for the records that an authorised operation keeps.',
       severity: 'error',
-      from: { pathNot: '^services/manager/src/engine-operations/' },
-      to: { path: '^services/manager/src/engine-operations/as-manager\\.ts$' },
+      from: { pathNot: `${API}engine-operations/` },
+      to: { path: `${API}engine-operations/as-manager\\.ts$` },
     },
     {
       name: 'engine-operations-know-no-edge',
       comment: 'Operations run in unit tests without HTTP, and read the store only through the operator API.',
       severity: 'error',
-      from: { path: '^services/manager/src/engine-operations/', pathNot: '\\.spec\\.ts$' },
+      from: { path: `${API}engine-operations/`, pathNot: SPEC },
       to: {
-        path: '^(libs/core/store|services/manager/src)/|^(node:)?http2?$',
-        pathNot: '^services/manager/src/(engine-operations/|pool/|api/operator-api\\.ts)',
+        path: `^libs/core/store/|${MANAGER}|^(node:)?http2?$`,
+        pathNot: `${API}(engine-operations/|operator/operator-api\\.ts)|${MANAGER}engines/`,
       },
     },
     ...NETWORK_LAYERS.map((layer, index) => ({

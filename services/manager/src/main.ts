@@ -8,9 +8,9 @@ import { X509Signer } from '@skep/adapter-x509';
 import { messageOf } from '@skep/base';
 import { ManagerProcess } from './process/manager-process.ts';
 import { MANAGER_HELP, type ManagerSettings, parseSettings } from './settings.ts';
-import { watchLock } from './telemetry/locked-gauge.ts';
-import { ManagerMetrics } from './telemetry/manager-metrics.ts';
-import { watchOwnCertificate } from './telemetry/own-certificate.ts';
+import { watchLock } from './monitoring/metrics/locked-gauge.ts';
+import { ManagerMetrics } from './monitoring/metrics/manager-metrics.ts';
+import { watchOwnCertificate } from './monitoring/metrics/own-certificate.ts';
 import { PRODUCT_VERSION } from './version.ts';
 
 /** Beyond this a process that was told to end is stuck, and whoever told it would kill it. */

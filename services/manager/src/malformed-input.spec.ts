@@ -14,18 +14,18 @@ import { Store } from '@skep/store';
 import { checkParser, inChunks, malformedBytes, malformedJson, malformedText } from '@skep/testing/malformed';
 import { Header } from 'tar';
 import { expect, it } from 'vitest';
-import { PagedView } from './api/base/paging.ts';
+import { PagedView } from './api/operator/base/paging.ts';
 import {
   describeErrors,
   parseLocks,
   parseProgress,
   parseSnapshots,
   parseSummary,
-} from './backups/restic/restic-output.ts';
-import { readAnswer } from './controllers/autoscaling/prometheus-query.ts';
-import { decodeBuild, decodeFrontendOptions, decodeResultDigests } from './http/images/buildkit.ts';
-import { scanContext } from './http/images/context-scan.ts';
-import { demultiplex, ErrorLines } from './volume-data/helper-containers/helper-output.ts';
+} from './volumes/backups/restic/restic-output.ts';
+import { readAnswer } from './orchestration/autoscaling/prometheus-query.ts';
+import { decodeBuild, decodeFrontendOptions, decodeResultDigests } from './api/docker/images/buildkit.ts';
+import { scanContext } from './api/docker/images/context-scan.ts';
+import { demultiplex, ErrorLines } from './volumes/local-volumes/helper-containers/helper-output.ts';
 
 /** A protobuf field of less than 128 bytes. */
 const field = (number, text) => String.fromCharCode(number * 8 + 2, text.length) + text;

@@ -1,8 +1,8 @@
 import { hostname } from 'node:os';
 import { dirname, join } from 'node:path';
 import { LOG_LEVEL_OPTION, type LogLevel, type ProcessOption, readProcessOptions } from '@skep/adapter-system';
-import { KEEP_OLD_SNAPSHOTS, SNAPSHOT_BYTES, SNAPSHOT_ENTRIES } from './raft-node/limits.ts';
-import type { SnapshotSettings } from './raft-node/options.ts';
+import { KEEP_OLD_SNAPSHOTS, SNAPSHOT_BYTES, SNAPSHOT_ENTRIES } from './cluster/raft/limits.ts';
+import type { SnapshotSettings } from './cluster/raft/options.ts';
 
 /** What a manager process is told when it starts. */
 export interface ManagerSettings {

@@ -3,12 +3,12 @@ import type { ControlMethods } from '@skep/contracts';
 import { aCluster, aNetwork, aNode, anId } from '@skep/objects/testing';
 import { type CallContext, type Clock, RpcError, type RpcHandlers, type StreamOutput } from '@skep/ports';
 import { SimRandom } from '@skep/testing';
-import { AccessGuard } from '../src/api/access.ts';
-import { AuditLog, type AuditLogOptions } from '../src/audit/audit-log.ts';
-import type { ControlDependencies } from '../src/api/base/control-dependencies.ts';
-import { createControlHandlers } from '../src/api/control-handlers.ts';
-import { createOperatorApi, type OperatorApi, type OperatorApiDependencies } from '../src/api/operator-api.ts';
-import { EnginePool } from '../src/pool/engine-pool.ts';
+import { AccessGuard } from '../src/api/operator/access.ts';
+import { AuditLog, type AuditLogOptions } from '../src/api/audit/audit-log.ts';
+import type { ControlDependencies } from '../src/api/operator/base/control-dependencies.ts';
+import { createControlHandlers } from '../src/api/operator/control-handlers.ts';
+import { createOperatorApi, type OperatorApi, type OperatorApiDependencies } from '../src/api/operator/operator-api.ts';
+import { EnginePool } from '../src/engines/pool/engine-pool.ts';
 import { MemoryReplicatedStore } from './memory-replicated-store.ts';
 import { silentLogger } from './silent-logger.ts';
 

@@ -5,11 +5,11 @@ import type { Control } from '@skep/deploy/control';
 import { emptyServiceSpec, isTerminal, STACK_LABEL } from '@skep/objects';
 import { aCluster, aNode, anId } from '@skep/objects/testing';
 import { FEATURE_LEVEL_SUPPORTED } from '@skep/store';
-import { resolveService } from '../src/api/base/references.ts';
-import { serviceStatus } from '../src/api/base/service-status.ts';
-import { createControlHandlers } from '../src/api/control-handlers.ts';
-import { createDecisions } from '../src/controllers/controllers.ts';
-import { planOf } from '../src/reconcile/keyed-controller.ts';
+import { resolveService } from '../src/state/references.ts';
+import { serviceStatus } from '../src/state/service-status.ts';
+import { createControlHandlers } from '../src/api/operator/control-handlers.ts';
+import { createDecisions } from '../src/orchestration/controllers.ts';
+import { planOf } from '../src/state/reconcile/keyed-controller.ts';
 import { aCall, controlFixture } from './control-fixture.ts';
 
 const ROUNDS_MAX = 2_000;

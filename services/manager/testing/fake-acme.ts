@@ -8,7 +8,7 @@ import {
   type Clock,
   type RenewalWindow,
 } from '@skep/ports';
-import type { AcmeAdapter } from '../src/route-certificates/certificate-context.ts';
+import type { AcmeAdapter } from '../src/routes/certificate-context.ts';
 
 interface FakeOrder {
   readonly host: string;

@@ -1,6 +1,6 @@
 import type { RepositorySnapshot } from '@skep/objects';
-import { type Restic, type ResticCall, ResticFailure } from '../src/backups/restic/restic.ts';
-import { MISSING_REPOSITORY } from '../src/backups/restic/restic-output.ts';
+import { type Restic, type ResticCall, ResticFailure } from '../src/volumes/backups/restic/restic.ts';
+import { MISSING_REPOSITORY } from '../src/volumes/backups/restic/restic-output.ts';
 import type { VolumeWorld } from './volume-world.ts';
 
 interface FakeSnapshot extends RepositorySnapshot {

@@ -1,4 +1,4 @@
-import type { ManagerMember } from '../src/replicated-store.ts';
+import type { ManagerMember } from '../src/state/replicated-store.ts';
 
 /** Members r0, r1, … by a letter each: '+' is a voter that answers, '-' one that does not, 'l' a learner that does. */
 export function membersOf(pattern: string): ManagerMember[] {

@@ -16,7 +16,7 @@ import {
   type RaftPosition,
   type ReplicatedStore,
   ReplicationError,
-} from '../src/replicated-store.ts';
+} from '../src/state/replicated-store.ts';
 
 const LEADING: Leadership = {
   role: 'leader',

@@ -16,7 +16,7 @@ import {
   type StoreAction,
   toTransaction,
 } from '@skep/store';
-import { AppliedState } from '../src/raft-node/applied-state.ts';
+import { AppliedState } from '../src/cluster/raft/applied-state.ts';
 
 const RECORDED_KEY = new Uint8Array(32).fill(5);
 const MEMBER = { raftId: '00000000000000a1', nodeId: anId('boss'), address: 'böss.example:2377' };

@@ -1,6 +1,6 @@
-import { deploy } from '../src/dashboard/stack-files.ts';
-import { RevisionController } from '../src/revisions/revision-controller.ts';
-import { revisionsOf } from '../src/revisions/revision-history.ts';
+import { deploy } from '../src/api/dashboard/stack-files.ts';
+import { RevisionController } from '../src/orchestration/revisions/revision-controller.ts';
+import { revisionsOf } from '../src/orchestration/revisions/revision-history.ts';
 import { aCall, operatorApiOf } from './control-fixture.ts';
 import { DeployWorld } from './deploy-world.ts';
 import { silentLogger } from './silent-logger.ts';

@@ -5,17 +5,17 @@ import { SeededRandom } from '@skep/base';
 import type { RaftTransportEvents } from '@skep/ports';
 import { LoopClock, SimRandom } from '@skep/testing';
 import { silentLogger } from './silent-logger.ts';
-import { addMember } from '../src/raft-node/membership.ts';
+import { addMember } from '../src/cluster/raft/membership.ts';
 import { MemoryNetwork } from './memory-network.ts';
 import {
   type MemberDirectory,
   RAFT_DEFAULTS,
   type RaftNodeOptions,
   type SnapshotSettings,
-} from '../src/raft-node/options.ts';
-import { RaftNode } from '../src/raft-node/raft-node.ts';
-import { raftDirectoryOf } from '../src/raft-node/recovered-member.ts';
-import { createLogStore } from '../src/raft-node/sealed-log-store.ts';
+} from '../src/cluster/raft/options.ts';
+import { RaftNode } from '../src/cluster/raft/raft-node.ts';
+import { raftDirectoryOf } from '../src/cluster/raft/recovered-member.ts';
+import { createLogStore } from '../src/cluster/raft/sealed-log-store.ts';
 
 /** Seals the logs of all members. */
 export const DATA_KEY = new Uint8Array(32).fill(3);

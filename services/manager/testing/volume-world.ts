@@ -2,19 +2,19 @@ import type { Service, Task, VolumeOperation, VolumePin } from '@skep/contracts'
 import { DockerError } from '@skep/docker-api';
 import { EMPTY_META, isTerminal, localVolumesOf, TASK_ID_LABEL } from '@skep/objects';
 import { aCluster, anId, aNode, aService, aTask, SimRandom, VirtualClock } from '@skep/testing';
-import type { EnginePool } from '../src/pool/engine-pool.ts';
-import type { EngineRequest } from '../src/pool/node-engine.ts';
-import { CopyController } from '../src/volume-data/copies/copy-controller.ts';
-import type { HelperSpec } from '../src/volume-data/helper-containers/helper-spec.ts';
-import { OperationProgress } from '../src/volume-data/operation-progress.ts';
-import { OperationController } from '../src/volume-data/operations/operation-controller.ts';
+import type { EnginePool } from '../src/engines/pool/engine-pool.ts';
+import type { EngineRequest } from '../src/engines/pool/node-engine.ts';
+import { CopyController } from '../src/volumes/local-volumes/copies/copy-controller.ts';
+import type { HelperSpec } from '../src/volumes/local-volumes/helper-containers/helper-spec.ts';
+import { OperationProgress } from '../src/volumes/local-volumes/operation-progress.ts';
+import { OperationController } from '../src/volumes/local-volumes/operations/operation-controller.ts';
 import {
   type OperationRequest,
   operationsOf,
   startOperation,
-} from '../src/volume-data/operations/operation-records.ts';
-import { OperationRun, type OperationRunner } from '../src/volume-data/operations/operation-run.ts';
-import type { VolumeDataContext } from '../src/volume-data/volume-data-context.ts';
+} from '../src/volumes/local-volumes/operations/operation-records.ts';
+import { OperationRun, type OperationRunner } from '../src/volumes/local-volumes/operations/operation-run.ts';
+import type { VolumeDataContext } from '../src/volumes/local-volumes/volume-data-context.ts';
 import { MemoryReplicatedStore } from './memory-replicated-store.ts';
 import { silentLogger } from './silent-logger.ts';
 

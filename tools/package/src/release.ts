@@ -65,7 +65,7 @@ async function bundlePrograms(outdir: string): Promise<string[]> {
       chunkNames: 'manager-[hash]',
     }),
     // The manager runs it in a worker thread.
-    bundle('services/manager/dist/dashboard/stack-reader.js', { outdir, entryNames: 'stack-reader' }),
+    bundle('services/manager/dist/api/dashboard/stack-reader.js', { outdir, entryNames: 'stack-reader' }),
     bundleDashboard(path.join(outdir, 'dashboard')),
     // Split, so that it answers DNS queries before most of it is loaded.
     bundle('services/worker/dist/main.js', {

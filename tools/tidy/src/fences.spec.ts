@@ -58,8 +58,8 @@ describe('first fence: Nx tags', () => {
   });
 
   it('refuses the worker in the manager', async () => {
-    const text = "import { probe } from '../../worker/src/main.ts';\nexport const copy: unknown = probe;\n";
-    expect(await complaints('services/manager/src/replicated-store.ts', text)).toContain(
+    const text = "import { probe } from '../../../worker/src/main.ts';\nexport const copy: unknown = probe;\n";
+    expect(await complaints('services/manager/src/state/replicated-store.ts', text)).toContain(
       '@nx/enforce-module-boundaries',
     );
   });

@@ -3,12 +3,12 @@ import { SnapshotFormatError } from '@skep/adapter-manager-state';
 import { LOCKED_MESSAGE, type NodeState } from '@skep/adapter-state-dir';
 import { LogStoreError } from '@skep/ports';
 import { type Change, FeatureLevelError, StoreFormatError } from '@skep/store';
-import { isMemberRefusal } from '../cluster-operations/ask-to-join.ts';
-import { becomeWorker, type FormerMemberOptions, untilRemoved } from '../cluster-operations/former-member.ts';
-import { describeLossOfManager } from '../cluster-operations/loss-of-manager.ts';
-import { chooseClusterPort, isAddressTaken } from '../local-node/cluster-port.ts';
-import type { Joined } from '../raft-node/membership.ts';
-import { RaftNode } from '../raft-node/raft-node.ts';
+import { isMemberRefusal } from '../cluster/recovery/ask-to-join.ts';
+import { becomeWorker, type FormerMemberOptions, untilRemoved } from '../cluster/recovery/former-member.ts';
+import { describeLossOfManager } from '../cluster/recovery/loss-of-manager.ts';
+import { chooseClusterPort, isAddressTaken } from '../cluster/local-node/cluster-port.ts';
+import type { Joined } from '../cluster/raft/membership.ts';
+import { RaftNode } from '../cluster/raft/raft-node.ts';
 import { ClusterRuntime } from './cluster-runtime.ts';
 import type { ClusterRuntimeOptions } from './runtime-options.ts';
 

@@ -1,6 +1,6 @@
 import type { HealthMethods } from '@skep/contracts';
 import type { RpcHandlers } from '@skep/ports';
-import type { ReplicatedStore } from '../replicated-store.ts';
+import type { ReplicatedStore } from '../state/replicated-store.ts';
 
 /** Why a manager can't do its work, or empty when it can: it must know a leader to serve anything but stale reads. */
 export function managerHealth(store: ReplicatedStore | undefined): string {

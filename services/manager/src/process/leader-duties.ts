@@ -1,6 +1,6 @@
 import { RunnableGroup, until } from '@skep/adapter-system';
 import type { Clock, Logger, Runnable } from '@skep/ports';
-import type { ReplicatedStore } from '../replicated-store.ts';
+import type { ReplicatedStore } from '../state/replicated-store.ts';
 
 /** After a part failed: time for another manager to take over before this one would try again. */
 const PAUSE_AFTER_FAILURE_MS = 1_000;

@@ -1,6 +1,6 @@
 import { type NodeCredentials, RpcChannel } from '@skep/adapter-grpc';
 import type { RpcClient } from '@skep/ports';
-import type { ReplicatedStore } from '../replicated-store.ts';
+import type { ReplicatedStore } from '../state/replicated-store.ts';
 
 /**
  * The connection to whichever manager leads, created again when the leader changes. Everything that clients of this

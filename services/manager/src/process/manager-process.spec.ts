@@ -6,8 +6,8 @@ import { StateDirectory } from '@skep/adapter-state-dir';
 import { X509Signer } from '@skep/adapter-x509';
 import { LoopClock, SimRandom } from '@skep/testing';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { createClusterObjects } from '../ca/bootstrap.ts';
-import { ManagerMetrics } from '../telemetry/manager-metrics.ts';
+import { createClusterObjects } from '../cluster/ca/bootstrap.ts';
+import { ManagerMetrics } from '../monitoring/metrics/manager-metrics.ts';
 import { silentLogger } from '../../testing/silent-logger.ts';
 import { ManagerProcess } from './manager-process.ts';
 

@@ -1,10 +1,10 @@
 import type { NodeCredentials } from '@skep/adapter-grpc';
 import type { NodeState, StateDirectory } from '@skep/adapter-state-dir';
 import type { Clock, Logger, Random, Signer } from '@skep/ports';
-import type { DashboardServer } from '../dashboard/dashboard-server.ts';
-import type { DockerServer } from '../http/docker-server.ts';
-import type { SnapshotSettings } from '../raft-node/options.ts';
-import type { ManagerMetrics } from '../telemetry/manager-metrics.ts';
+import type { DashboardServer } from '../api/dashboard/dashboard-server.ts';
+import type { DockerServer } from '../api/docker/docker-server.ts';
+import type { SnapshotSettings } from '../cluster/raft/options.ts';
+import type { ManagerMetrics } from '../monitoring/metrics/manager-metrics.ts';
 
 export interface ClusterRuntimeOptions {
   readonly stateDirectory: StateDirectory;

@@ -4,9 +4,9 @@ import type { NodeState } from '@skep/adapter-state-dir';
 import { systemAddresses } from '@skep/adapter-system';
 import type { Cluster } from '@skep/contracts';
 import { type Clock, type Logger, RpcError, type Runnable, type Signer } from '@skep/ports';
-import { chainOf, clientRootsOf, signingRootOf } from '../ca/trust.ts';
-import type { ReplicatedStore } from '../replicated-store.ts';
-import type { TlsListener } from '../http/listener.ts';
+import { chainOf, clientRootsOf, signingRootOf } from '../cluster/ca/trust.ts';
+import type { ReplicatedStore } from '../state/replicated-store.ts';
+import type { TlsListener } from '../api/docker/listener.ts';
 
 /** How often a taken port is tried again, and the machine's addresses are compared with the certificate. */
 const CHECK_PERIOD_MS = 10_000;

@@ -1,0 +1,56 @@
+import { decode, encode } from '@skep/adapter-grpc';
+import { mustExist } from '@skep/base';
+import { services, type SubscribeLogsRequest, type WatchRequest } from '@skep/contracts';
+import { describeObject, EVENTS_MAX, FORWARDED_METHODS, type OwnCalls } from '@skep/dashboard-model';
+import { watchOf } from '@skep/objects';
+import { RpcError } from '@skep/ports';
+import type { AnyHandler } from '../operator/forwarding.ts';
+import { live } from './live-feed.ts';
+import type { PageCall, PageHandler } from './page-call.ts';
+import { terminal } from './terminal.ts';
+
+type AnyPageHandler = (request: unknown, call: PageCall) => Promise<void>;
+
+const OWN_HANDLERS: { readonly [M in Exclude<keyof OwnCalls, 'logOut'>]: PageHandler<M> } = {
+  live,
+  terminal,
+  // Most pages never deploy.
+  planStack: async (...call) => (await import('./stack-files.ts')).plan(...call),
+  deployStack: async (...call) => (await import('./stack-files.ts')).deploy(...call),
+
+  events: ({ sinceAtMs }, { api, context, send }) =>
+    api.Control.watch(checked<WatchRequest>('WatchRequest', { ...watchOf({}), sinceAtMs, tail: EVENTS_MAX }), context, {
+      write: ({ events, atMs }) =>
+        send(
+          events.map(({ action, object: changed }) => {
+            const { kind, object } = changed;
+            return { atMs: atMs ?? object.meta.updatedAtMs, action, kind, id: object.id, ...describeObject(changed) };
+          }),
+        ),
+    }),
+
+  logs: (request, { api, context, send }) =>
+    api.Logs.subscribeLogs(checked<SubscribeLogsRequest>('SubscribeLogsRequest', request), context, {
+      write: ({ lines, warning }) =>
+        send({ warning, lines: lines.map(({ data, ...line }) => ({ ...line, text: Buffer.from(data).toString() })) }),
+    }),
+};
+
+/** Throws RpcError for a method that the page may not call. */
+export function handlerOf(method: string): AnyPageHandler {
+  if (Object.hasOwn(OWN_HANDLERS, method)) return OWN_HANDLERS[method as keyof typeof OWN_HANDLERS] as AnyPageHandler;
+  if (!Object.hasOwn(FORWARDED_METHODS, method))
+    throw new RpcError('unimplemented', 'Reload the page: it is out of date.');
+  const service = FORWARDED_METHODS[method as keyof typeof FORWARDED_METHODS];
+  const shape = mustExist(services[service]?.[method], method);
+  return async (request, { api, context, send }) => {
+    const handler = mustExist((api[service] as unknown as Readonly<Record<string, AnyHandler>>)[method], method);
+    if (shape.responseStream) await handler(checked(shape.request, request), context, { write: send });
+    else await send(await handler(checked(shape.request, request), context));
+  };
+}
+
+/** The use cases rely on what the codec guarantees, so JSON passes through it like any other request. */
+function checked<T>(message: string, request: unknown): T {
+  return decode(message, encode(message, request)) as T;
+}

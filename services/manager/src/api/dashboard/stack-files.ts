@@ -1,0 +1,108 @@
+import { randomUUID } from 'node:crypto';
+import type { StackFileRequest, StackOutcome } from '@skep/dashboard-model';
+import {
+  DeployError,
+  deployStack,
+  findMissingVolumes,
+  type ImageResolver,
+  planStack,
+  type StackRequest,
+  type Stacks,
+} from '@skep/deploy';
+import { type Control, pinImage } from '@skep/deploy/control';
+import { isBuildName, parseImageReference, withDefaultTag } from '@skep/objects';
+import { RpcError } from '@skep/ports';
+import type { AnyHandler } from '../operator/forwarding.ts';
+import type { PageCall, PageHandler } from './page-call.ts';
+import { StackReaders, withoutDirectory } from './stack-readers.ts';
+
+/** The default of "stack deploy --timeout". */
+const DEPLOY_TIMEOUT_MS = 2 * 60_000;
+
+const readers = new StackReaders();
+
+type StackCall = PageCall<StackOutcome>;
+
+export const plan: PageHandler<'planStack'> = (request, call) =>
+  withStack(request, call, async (control, stack) => ({
+    plan: await planStack(control, stack, clientOf<Stacks>(call, 'Stacks')),
+  }));
+
+export const deploy: PageHandler<'deployStack'> = (request, call) =>
+  withStack(request, call, async (control, stack, warnings, file) => {
+    await deployStack(control, stack, {
+      revision: {
+        ...{ stacks: clientOf(call, 'Stacks'), token: randomUUID(), file, rollbackOnFailure: false },
+        timeoutMs: DEPLOY_TIMEOUT_MS,
+        sleep: (durationMs, signal) => call.clock.sleep(durationMs, signal),
+        onBusy: ({ user }, migration) => {
+          const work = migration
+            ? `The migration ${migration} is running`
+            : `${user || 'The leader'} is deploying this stack`;
+          const message = `${work}. Try again when that has ended.`;
+          throw new DeployError([{ kind: 'refused', message }]);
+        },
+      },
+      onStep: (step) => void (step.kind === 'warning' && warnings.push(step.message)),
+    });
+    return {};
+  });
+
+async function withStack(
+  request: StackFileRequest,
+  call: StackCall,
+  use: (control: Control, stack: StackRequest, warnings: string[], file: object) => Promise<Pick<StackOutcome, 'plan'>>,
+): Promise<void> {
+  // An empty plan is refused, and audited, for a role that may not deploy.
+  const caller = await call.api.Users.getCaller({}, call.context);
+  if (caller.role === 'viewer') await call.api.Control.planChanges({ changes: [] }, call.context);
+  checkRequest(request);
+  const { stack, file = {}, ...read } = await readers.read(request, caller.name, call.clock, call.context.signal);
+  if (stack === undefined) return call.send(read);
+  const warnings = [...read.warnings];
+  try {
+    const resolveImage = request.pinImages ? { resolveImage: imageResolver(call, warnings) } : {};
+    const missing = await findMissingVolumes(clientOf(call, 'VolumePins'), stack.desired.services, (one) =>
+      warnings.push(one),
+    );
+    const problems = [...(stack.problems ?? []), ...missing];
+    const outcome = await use(clientOf(call, 'Control'), { ...stack, ...resolveImage, problems }, warnings, file);
+    await call.send({ problems: [], warnings, ...outcome });
+  } catch (error) {
+    if (!(error instanceof DeployError)) throw error;
+    const problems = error.problems.map(({ message }) => withoutDirectory(message));
+    await call.send({ problems, warnings });
+  }
+}
+
+function checkRequest({ stack, text, attachments }: Partial<Record<keyof StackFileRequest, unknown>>): void {
+  const isAttachment = (one: Readonly<Record<string, unknown>> | null): boolean =>
+    typeof one?.['name'] === 'string' && typeof one['content'] === 'string';
+  if (typeof text !== 'string' || !Array.isArray(attachments) || !attachments.every(isAttachment)) {
+    throw new RpcError('invalid-argument', 'The request needs the text of a stack file, and a list of attachments.');
+  }
+  if (typeof stack === 'string' && /^[a-z0-9][\w-]*$/i.test(stack)) return;
+  throw new RpcError('invalid-argument', 'Invalid stack name. Use only letters, digits, "-" and "_".');
+}
+
+function imageResolver({ api, context }: StackCall, warnings: string[]): ImageResolver {
+  return async (service, current) => {
+    const { spec } = service;
+    const { image } = spec.task.container;
+    // An image that the cluster has built is in no registry.
+    if (parseImageReference(image)?.digest !== '' || isBuildName(image)) return service;
+    const request = { image: withDefaultTag(image), serviceName: spec.annotations.name };
+    const found = await api.Images.resolveImage(request, context).catch((error: unknown) => {
+      if (!(error instanceof RpcError) || error.code !== 'failed-precondition') throw error;
+      warnings.push(`Cannot pin ${image} to a digest: ${error.message}`);
+    });
+    return { ...service, spec: pinImage(spec, request.image, found?.digest ? found : undefined, current) };
+  };
+}
+
+/** The handlers of a service as a client that calls with the page's rights. */
+function clientOf<Client>({ api, context }: StackCall, service: 'Control' | 'Stacks' | 'VolumePins'): Client {
+  const handlers = Object.entries(api[service] as unknown as Readonly<Record<string, AnyHandler>>);
+  const methods = handlers.map(([name, run]) => [name, (request: unknown) => run(request, context)]);
+  return Object.fromEntries(methods) as Client;
+}

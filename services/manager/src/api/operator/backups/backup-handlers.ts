@@ -1,0 +1,153 @@
+import { isInScope, volumeScopeDenial } from '@skep/access';
+import type { BackupSettings, BackupsMethods, Node, VolumeOperation } from '@skep/contracts';
+import { repositoryDirectoryOf, shortSnapshotId } from '@skep/objects';
+import { type CallContext, RpcError, type RpcHandlers } from '@skep/ports';
+import { LEVEL_OF_TASK_PINS, LEVEL_OF_VOLUME_COPIES, type StoreView } from '@skep/store';
+import { volumesWithPolicies } from '../../../volumes/backups/volume-policies.ts';
+import { OperationFailure } from '../../../volumes/local-volumes/operation-errors.ts';
+import { kindOf } from '../../../volumes/local-volumes/operations/phases.ts';
+import { VolumeNode } from '../../../volumes/local-volumes/volume-node.ts';
+import type { ControlDependencies } from '../base/control-dependencies.ts';
+import { deny, refuseBelowLevel } from '../base/errors.ts';
+import { resolveNode } from '../../../state/references.ts';
+import type { ReviewedContext, StoreAccess } from '../base/store-access.ts';
+import type { VolumeDataDependencies } from '../base/volume-data-dependencies.ts';
+import { resolvePin } from '../local-volumes/resolve-pin.ts';
+import { planBackup } from './backup-plan.ts';
+import { fileFetcher } from './file-fetch.ts';
+import { enginesFor, RepositoryQueries } from './repository-queries.ts';
+import { checkRestoredVolume, planRestore, refuseDoubtfulDefault, resolveSnapshot } from './restore-plan.ts';
+import { restoreTargets } from './restore-target.ts';
+import { computeSettings, hasSameAccess, planSettings } from './settings-plan.ts';
+import { planUndo } from './undo-plan.ts';
+import { planVerification, withVerdict } from './verification-plan.ts';
+
+export function backupHandlers(
+  access: StoreAccess,
+  dependencies: ControlDependencies & VolumeDataDependencies,
+): RpcHandlers<BackupsMethods> {
+  const { store, clock, random, guard, pool, selfNodeId } = dependencies;
+  const queries = new RepositoryQueries(dependencies);
+  /** Restic's failures and malformed secrets become errors of the call. */
+  const handle =
+    <Request, Response>(run: (request: Request, context: CallContext, view: StoreView) => Promise<Response>) =>
+    async (request: Request, context: CallContext): Promise<Response> => {
+      const view = await access.read(context);
+      refuseBelowLevel(view, LEVEL_OF_TASK_PINS, 'use backups');
+      try {
+        return await run(request, context, view);
+      } catch (error) {
+        throw error instanceof OperationFailure ? new RpcError('failed-precondition', error.message) : error;
+      }
+    };
+  return {
+    fetchBackupFiles: fileFetcher(access, dependencies, queries),
+
+    updateBackupSettings: handle(async (request, context, view) => {
+      const nowMs = clock.wallTimeMs();
+      const before = view.cluster()?.backups;
+      const checked = computeSettings(view, request, nowMs);
+      const isNamed = (request.repository ?? request.passwordSecret ?? request.credentialsSecret) !== undefined;
+      const found =
+        checked !== undefined && isNamed ? await queries.check(checked, pool.engines(), context.signal) : [];
+      await access.write(context, (now) => {
+        const after = computeSettings(now, request, nowMs);
+        if (hasSameAccess(after, checked)) return planSettings(now, after);
+        throw new RpcError('aborted', 'The backup settings or secrets were changed at the same time. Try again.');
+      });
+      return { warnings: [...found, ...(isNamed ? settingsWarnings(store.view, before, checked) : [])] };
+    }),
+
+    backUpVolume: handle((request, context) => {
+      const facts = { principal: guard.principalOf(context), id: random.objectId(), nowMs: clock.wallTimeMs() };
+      return access.write(context, (view) => planBackup(view, request, facts));
+    }),
+
+    listVolumeBackups: handle(async ({ name }, context, view) => {
+      const pin = view.get('pin', name);
+      const { snapshots } = await queries.list(name, enginesFor(pool, pin), context.signal);
+      const principal = guard.principalOf(context);
+      const isFailure = (one: VolumeOperation): boolean =>
+        kindOf(one) === 'backup' && one.state === 'failed' && one.endedAtMs > (pin?.backup?.succeededAtMs ?? 0);
+      return {
+        snapshots: snapshots.filter(({ stack }) => isInScope(principal, stack)).map((one) => withVerdict(view, one)),
+        failures: isInScope(principal, pin?.stack) ? (pin?.history?.items ?? []).filter(isFailure) : [],
+      };
+    }),
+
+    undoVolumeRestore: handle(({ name }, context) => {
+      const facts = { principal: guard.principalOf(context), id: random.objectId(), nowMs: clock.wallTimeMs() };
+      return access.write(context, (view) => planUndo(view, name, facts));
+    }),
+
+    verifyVolume: handle(async ({ name, snapshot: reference }, context, view) => {
+      refuseBelowLevel(view, LEVEL_OF_VOLUME_COPIES, 'verify a backup');
+      const principal = guard.principalOf(context);
+      const engines = enginesFor(pool, resolvePin(view, principal, name)).filter(
+        ({ node }) => node.spec.availability === 'active',
+      );
+      const { snapshots, engine } = await queries.list(name, engines, context.signal);
+      const facts = { principal, id: random.objectId(), nowMs: clock.wallTimeMs() };
+      return access.write(context, (now) => {
+        const snapshot = resolveSnapshot(
+          now,
+          principal,
+          { name, snapshot: reference, node: '', source: '' },
+          snapshots,
+        );
+        return planVerification(now, { snapshot, targetNodeId: engine.nodeId }, facts);
+      });
+    }),
+
+    restoreVolume: handle(async (request, context: ReviewedContext, view) => {
+      const { name, node } = request;
+      context.review?.note(`from volume ${request.source || name}`);
+      const targetsIn = (now: StoreView, wanted: Node | undefined): readonly Node[] => {
+        checkRestoredVolume(now, guard.principalOf(context), name);
+        return restoreTargets(
+          now,
+          name,
+          wanted,
+          pool.engines().map((engine) => engine.node),
+        );
+      };
+      const targets = targetsIn(view, node === '' ? undefined : resolveNode(view, node, selfNodeId));
+      const engines = targets.map(({ id }) => pool.engine(id));
+      // The node that could read the repository is the one that restores.
+      const { snapshots, engine } = await queries.list('', engines, context.signal);
+      const existing = await new VolumeNode(engine, context.signal).inspect(name);
+      const id = random.objectId();
+      return access.write(context, (now) => {
+        const principal = guard.principalOf(context);
+        targetsIn(now, engine.node);
+        if (existing !== undefined && now.get('pin', name) === undefined) {
+          deny(volumeScopeDenial(now, principal, { Name: name, Labels: existing.labels }));
+        }
+        const snapshot = resolveSnapshot(now, principal, request, snapshots);
+        refuseDoubtfulDefault(now, request, snapshot);
+        context.review?.note(`from backup ${shortSnapshotId(snapshot.id)} of volume ${snapshot.volume}`);
+        const choice = { name, snapshot, snapshots, targetNodeId: engine.nodeId };
+        return planRestore(now, choice, { principal, id, nowMs: clock.wallTimeMs() });
+      });
+    }),
+  };
+}
+
+function settingsWarnings(
+  view: StoreView,
+  before: BackupSettings | undefined,
+  settings: BackupSettings | undefined,
+): readonly string[] {
+  if (settings === undefined) {
+    const { size } = volumesWithPolicies(view);
+    return [
+      ...(size === 0 ? [] : [`Backups of the volumes that have a policy (${size}) fail until a repository is set.`]),
+      ...(before?.state === undefined ? [] : ["The schedule for the cluster's state was removed with the repository."]),
+    ];
+  }
+  if (repositoryDirectoryOf(settings.repository) === undefined) return [];
+  return [
+    `${settings.repository} is a directory on each node, so a backup does not survive its node. ` +
+      'Use remote storage, or mount shared storage there on every node.',
+  ];
+}

@@ -1,0 +1,76 @@
+import { Permits } from '@skep/adapter-system';
+import type { BackupSettings, VolumePin, VolumeSnapshot } from '@skep/contracts';
+import { toVolumeSnapshots } from '@skep/objects';
+import { onAnyNode, ResticUnavailable } from '../../../volumes/backups/restic/any-node.ts';
+import { repositoryOf } from '../../../volumes/backups/restic/repository.ts';
+import { Restic, ResticFailure } from '../../../volumes/backups/restic/restic.ts';
+import type { EnginePool } from '../../../engines/pool/engine-pool.ts';
+import type { NodeEngine } from '../../../engines/pool/node-engine.ts';
+import type { ControlDependencies } from '../base/control-dependencies.ts';
+
+/** Each runs a container, and viewers can ask for them. The others wait until their calls' deadlines. */
+const PARALLEL_QUERIES_MAX = 2;
+
+/** What the API asks the repository while its caller waits. Rejects with OperationFailure. */
+export class RepositoryQueries {
+  private readonly dependencies: Pick<ControlDependencies, 'store' | 'random'>;
+  private readonly turns = new Permits(PARALLEL_QUERIES_MAX);
+
+  constructor(dependencies: RepositoryQueries['dependencies']) {
+    this.dependencies = dependencies;
+  }
+
+  /** The backups of one volume or of all, as the first of the engines that can run restic sees them. */
+  list(
+    volume: string,
+    engines: readonly NodeEngine[],
+    signal: AbortSignal,
+  ): Promise<{ readonly snapshots: readonly VolumeSnapshot[]; readonly engine: NodeEngine }> {
+    return this.ask(undefined, engines, signal, async (restic) => {
+      try {
+        const all = toVolumeSnapshots(await restic.snapshots());
+        return { snapshots: all.filter((one) => volume === '' || one.volume === volume), engine: restic.engine };
+      } catch (error) {
+        const isElsewhere = restic.repository.isDirectory && error instanceof ResticFailure && error.mayLackRepository;
+        throw isElsewhere ? new ResticUnavailable(error.message) : error;
+      }
+    });
+  }
+
+  /** Opens the repository, or creates it. Returns warnings. */
+  async check(
+    settings: BackupSettings,
+    engines: readonly NodeEngine[],
+    signal: AbortSignal,
+  ): Promise<readonly string[]> {
+    try {
+      const found = await this.ask(settings, engines, signal, (restic) => restic.open());
+      if (found !== undefined) return [];
+      return [
+        `Created a new repository at ${settings.repository}. ` +
+          'Keep its password outside the cluster: no restore works without it.',
+      ];
+    } catch (error) {
+      if (!(error instanceof ResticUnavailable)) throw error;
+      return [`The repository could not be checked. ${error.message}`];
+    }
+  }
+
+  private ask<T>(
+    settings: BackupSettings | undefined,
+    engines: readonly NodeEngine[],
+    signal: AbortSignal,
+    work: (restic: Restic) => Promise<T>,
+  ): Promise<T> {
+    const { store, random } = this.dependencies;
+    const repository = repositoryOf(store.view, settings);
+    return this.turns.hold(signal, () =>
+      onAnyNode(engines, (engine) => work(new Restic(engine, repository, random.objectId(), { signal }))),
+    );
+  }
+}
+
+/** The engines to ask about a volume's backups: its own node first. */
+export function enginesFor(pool: EnginePool, pin: VolumePin | undefined): readonly NodeEngine[] {
+  return pool.engines().toSorted((a, b) => Number(b.nodeId === pin?.nodeId) - Number(a.nodeId === pin?.nodeId));
+}

@@ -1,0 +1,217 @@
+import {
+  isInScope,
+  objectDenial,
+  type Principal,
+  scopeDenial,
+  serviceCommandDenial,
+  volumeNameDenial,
+} from '@skep/access';
+import type { RestoreVolumeRequest, RestoreVolumeResponse, Service, VolumePin, VolumeSnapshot } from '@skep/contracts';
+import {
+  chooseSnapshot,
+  currentCopyOf,
+  EMPTY_META,
+  mountsVolume,
+  STACK_LABEL,
+  setOf,
+  shortSnapshotId,
+} from '@skep/objects';
+import { RpcError } from '@skep/ports';
+import { newerCopyOffer, servicesMounting } from '@skep/scheduling';
+import type { StoreView } from '@skep/store';
+import { backupSetOf, companionsOf, dumpCompanionsOf, hasSets, isPlain } from '../../../volumes/backups/backup-sets.ts';
+import { fromRestoreParameters } from '../../../volumes/backups/operation-parameters.ts';
+import { policyOf } from '../../../volumes/backups/volume-policies.ts';
+import { memberWarnings } from '../../../volumes/local-volumes/moves/members.ts';
+import { isAway } from '../../../volumes/local-volumes/moves/move-refusals.ts';
+import { busyRefusal, startOperation } from '../../../volumes/local-volumes/operations/operation-records.ts';
+import { deny } from '../base/errors.ts';
+import type { WritePlan } from '../base/store-access.ts';
+import { resolvePin } from '../local-volumes/resolve-pin.ts';
+import type { OperationFacts } from './backup-plan.ts';
+import { separationWarnings } from './restore-target.ts';
+import { withVerdict } from './verification-plan.ts';
+
+/** The Docker Engine's rule. */
+const VOLUME_NAME = /^[a-zA-Z0-9][a-zA-Z0-9_.-]{1,254}$/;
+
+/** Throws RpcError unless the caller may replace the volume's data. A volume without a pin is judged by its users. */
+export function checkRestoredVolume(view: StoreView, principal: Principal, name: string): void {
+  if (view.get('pin', name) !== undefined) return void resolvePin(view, principal, name);
+  if (!VOLUME_NAME.test(name)) {
+    throw new RpcError(
+      'invalid-argument',
+      `Invalid volume name "${name}". Use 2 to 255 letters, digits, "_", "." and "-".`,
+    );
+  }
+  const users = servicesMounting(view, name);
+  if (users.length === 0) deny(volumeNameDenial(view, principal, name));
+  for (const { service } of users) deny(objectDenial(view, principal, { kind: 'service', object: service }));
+}
+
+/** To the caller, a snapshot outside its stacks does not exist. The audit log has the denial. */
+export function resolveSnapshot(
+  view: StoreView,
+  principal: Principal,
+  request: RestoreVolumeRequest,
+  snapshots: readonly VolumeSnapshot[],
+): VolumeSnapshot {
+  const volume = request.source || request.name;
+  const all = snapshots.filter((one) => one.volume === volume);
+  const visible = all.filter((one) => isInScope(principal, one.stack));
+  // Another stack may once have had a volume of this name.
+  const own = visible.filter(({ stack }) => stack === view.get('pin', volume)?.stack);
+  const candidates = request.snapshot === '' && own.length > 0 ? own : visible;
+  const query = {
+    volume,
+    reference: request.snapshot,
+    clusterId: view.cluster()?.id ?? '',
+    identity: currentCopyOf(view.get('pin', volume))?.identity,
+  };
+  const chosen = chooseSnapshot(candidates, query);
+  if (!('problem' in chosen)) return chosen;
+  if (chosen.isAmbiguous === true) throw new RpcError('failed-precondition', chosen.problem);
+  const meant = all.find((one) => !('problem' in chooseSnapshot([one], query)));
+  const denial = meant && scopeDenial(principal, meant.stack, `backup of volume "${volume}"`);
+  const cause = denial && new RpcError('permission-denied', denial);
+  throw new RpcError('not-found', chosen.problem, { cause });
+}
+
+/** Throws RpcError if the default backup has failed its verification, or a copy has newer data. */
+export function refuseDoubtfulDefault(
+  view: StoreView,
+  { name, source, snapshot: reference }: RestoreVolumeRequest,
+  snapshot: VolumeSnapshot,
+): void {
+  const pin = view.get('pin', name);
+  if (pin === undefined || source !== '' || reference !== '') return;
+  const remedy = `To restore the latest backup all the same, run "swarmctl volume restore --snapshot latest ${name}".`;
+  if (withVerdict(view, snapshot).verified === false) {
+    throw new RpcError(
+      'failed-precondition',
+      `The latest backup of volume "${name}" has failed its verification. Choose another from ` +
+        `"swarmctl volume backups ${name}" with --snapshot ID. ${remedy}`,
+    );
+  }
+  const node = view.get('node', pin.nodeId);
+  const isLost = node === undefined || isAway(node) || pin.missing === true;
+  const offer = pin.doubt?.conflict
+    ? `${pin.doubt.conflict} `
+    : isLost
+      ? newerCopyOffer(view, pin, snapshot.takenAtMs)
+      : '';
+  if (offer === '') return;
+  throw new RpcError('failed-precondition', `The volume "${name}" has newer data than its backup. ${offer}${remedy}`);
+}
+
+export interface RestoreChoice {
+  readonly name: string;
+  readonly snapshot: VolumeSnapshot;
+  /** All backups in the repository. */
+  readonly snapshots: readonly VolumeSnapshot[];
+  readonly targetNodeId: string;
+}
+
+/** The change that starts a restore. Throws RpcError if it cannot start. */
+export function planRestore(
+  view: StoreView,
+  choice: RestoreChoice,
+  { principal, id, nowMs }: OperationFacts,
+): WritePlan<RestoreVolumeResponse> {
+  const { name, snapshot, targetNodeId } = choice;
+  const pinOf = (volume: string, of: VolumeSnapshot): VolumePin =>
+    view.get('pin', volume) ?? provisionalPin(volume, targetNodeId, stackFor(view, principal, volume, of));
+  const pin = pinOf(name, snapshot);
+  const loader = snapshot.method === 'dump' ? loaderOf(view, principal, name, snapshot) : undefined;
+  const others = restoredWith(view, choice, loader !== undefined)
+    .map((other) => pinOf(other, { ...snapshot, volume: other }))
+    .filter((other) => isPlain(view, other) && other.stack === pin.stack)
+    .filter(({ nodeId }) => [pin.nodeId, targetNodeId, ''].includes(nodeId));
+  for (const other of others) {
+    checkRestoredVolume(view, principal, other.id);
+    const refusal = other.operation && busyRefusal(other);
+    if (refusal !== undefined) throw new RpcError('failed-precondition', refusal);
+  }
+  const parameters = fromRestoreParameters(pin, snapshot, loader?.id ?? '');
+  const { operation, change } = startOperation([pin, ...others], {
+    id,
+    kind: 'restore',
+    nowMs,
+    targetNodeId,
+    parameters,
+  });
+  const warnings = [
+    ...(withVerdict(view, snapshot).verified === false ? ['This backup has failed its verification.'] : []),
+    ...others.map((other) => `The volume "${other.id}" belongs to the same service, and is restored too.`),
+    ...(loader === undefined ? setWarnings(view, pin, operation.volumes) : loaderWarnings(loader, operation.volumes)),
+    ...(targetNodeId === pin.nodeId ? [] : memberWarnings(view, operation.volumes, targetNodeId)),
+    ...separationWarnings(view, operation.volumes, targetNodeId),
+  ];
+  return { kind: 'change', change, result: () => ({ operation, snapshot, warnings }) };
+}
+
+/** A volume of the backup's set that has since gone to another service is left alone. */
+function restoredWith(
+  view: StoreView,
+  { name, snapshot, snapshots }: RestoreChoice,
+  isLoaded: boolean,
+): readonly string[] {
+  if (isLoaded) return dumpCompanionsOf(view, name);
+  if (name !== snapshot.volume || !hasSets(view)) return [];
+  const companions = companionsOf(view, name);
+  const isUnused = (volume: string): boolean => servicesMounting(view, volume).length === 0;
+  return setOf(snapshots, snapshot)
+    .map(({ volume }) => volume)
+    .filter((volume) => companions.includes(volume) || (volume !== name && isUnused(volume) && isUnused(name)));
+}
+
+function setWarnings(view: StoreView, pin: VolumePin, restored: readonly string[]): readonly string[] {
+  return backupSetOf(view, pin, 'stop')
+    .filter(({ id }) => !restored.includes(id))
+    .map(({ id }) => `The volume "${id}" belongs to the same service, but is not in this backup. It stays as it is.`);
+}
+
+function loaderWarnings(service: Service, restored: readonly string[]): readonly string[] {
+  return service.spec.task.container.mounts
+    .filter((mount) => mount.type !== 'tmpfs' && mount.source !== '' && !mount.readOnly)
+    .filter((mount) => !restored.some((name) => mountsVolume(service, mount, name)))
+    .map(
+      ({ target }) =>
+        `The restore command cannot change ${target}. ` +
+        'If the database keeps files there, give that volume the same x-backup.',
+    );
+}
+
+/** It only carries the operation. If the restore fails, it binds nobody. */
+function provisionalPin(id: string, nodeId: string, stack: string | undefined): VolumePin {
+  const meta = EMPTY_META;
+  return { id, meta, nodeId, unused: true, ...(stack !== undefined && { stack }) };
+}
+
+function stackFor(view: StoreView, { stacks }: Principal, name: string, snapshot: VolumeSnapshot): string | undefined {
+  const [user] = servicesMounting(view, name);
+  if (user !== undefined) return user.service.spec.annotations.labels[STACK_LABEL];
+  if (name === snapshot.volume) return snapshot.stack;
+  return [snapshot.stack, ...stacks].find((stack) => stack !== undefined && name.startsWith(`${stack}_`));
+}
+
+/** The service that loads a dump. None if the dump goes into a new volume as a file. */
+function loaderOf(
+  view: StoreView,
+  principal: Principal,
+  name: string,
+  { id, volume }: VolumeSnapshot,
+): Service | undefined {
+  const { service, policy } = policyOf(view, name) ?? {};
+  if (service === undefined || policy?.restoreCommand.length === 0) {
+    if (name !== volume && servicesMounting(view, name).length === 0) return undefined;
+    throw new RpcError(
+      'failed-precondition',
+      `The backup ${shortSnapshotId(id)} is a dump, and no service has a restore command for the volume ` +
+        `"${name}". Deploy the stack with x-backup.restore first. ` +
+        `To get the dump as a file, run "swarmctl volume restore --from ${volume} NEW_VOLUME".`,
+    );
+  }
+  deny(serviceCommandDenial(view, principal, service));
+  return service;
+}

@@ -1,0 +1,139 @@
+import type { BackupSettings, StateBackups, UpdateBackupSettingsRequest } from '@skep/contracts';
+import {
+  containerFilesOf,
+  deepEqual,
+  findRepositoryProblem,
+  isBackupSecret,
+  isTerminal,
+  toBackupRetention,
+  usesSecret,
+  validateStateBackups,
+} from '@skep/objects';
+import { RpcError } from '@skep/ports';
+import type { StoreView } from '@skep/store';
+import { readPassword, repositoryOf } from '../../../volumes/backups/restic/repository.ts';
+import { refuseProblems } from '../base/errors.ts';
+import { resolveSecret } from '../../../state/references.ts';
+import type { WritePlan } from '../base/store-access.ts';
+import { mustHaveCluster } from '../cluster/cluster.ts';
+
+/** The settings after the request; undefined for none. Throws RpcError or OperationFailure for an invalid request. */
+export function computeSettings(
+  view: StoreView,
+  request: UpdateBackupSettingsRequest,
+  nowMs: number,
+): BackupSettings | undefined {
+  const before = mustHaveCluster(view).backups;
+  const { repository = before?.repository ?? '', ...others } = request;
+  if (repository === '') {
+    if (Object.keys(others).length === 0) return undefined;
+    throw invalid('These settings need a repository. Add --backup-repository URL.');
+  }
+  const problem = findRepositoryProblem(repository);
+  if (problem !== undefined) throw invalid(`repository: ${problem}`);
+  // One repository's secrets are never sent to another unasked.
+  const kept = repository === before?.repository ? before : undefined;
+  const passwordSecretId = secretIdOf(view, request.passwordSecret ?? kept?.passwordSecretId);
+  if (passwordSecretId === '') throw invalid('A repository needs a password. Add --backup-password-secret NAME.');
+  const state = computeState(view, request, before?.state);
+  const setAtMs = request.repository === undefined ? kept?.setAtMs : nowMs;
+  const settings = {
+    repository,
+    passwordSecretId,
+    credentialsSecretId: secretIdOf(view, request.credentialsSecret ?? kept?.credentialsSecretId),
+    ...(state && { state }),
+    prunedAtMs: kept?.prunedAtMs ?? nowMs,
+    pruneError: kept?.pruneError ?? '',
+    ...(setAtMs !== undefined && { setAtMs }),
+  };
+  const { environment } = repositoryOf(view, settings);
+  if (state !== undefined && readPassword(view, state.passphraseSecretId) === environment['RESTIC_PASSWORD']) {
+    throw invalid(
+      "The state's passphrase is the repository's password, which workers receive. " +
+        "With it they could read the cluster's keys. Create another secret for --backup-state-passphrase-secret.",
+    );
+  }
+  return settings;
+}
+
+function computeState(
+  view: StoreView,
+  request: UpdateBackupSettingsRequest,
+  before: StateBackups | undefined,
+): StateBackups | undefined {
+  const {
+    stateCron: cron = before?.schedule.cron ?? '',
+    stateTimeZone,
+    stateRetention,
+    statePassphraseSecret,
+  } = request;
+  if (cron === '') {
+    if ((stateTimeZone ?? stateRetention ?? statePassphraseSecret) === undefined) return undefined;
+    throw invalid("Backups of the cluster's state need a schedule. Add --backup-state-schedule CRON.");
+  }
+  const state = {
+    runs: [],
+    ...before,
+    schedule: { cron, timeZone: stateTimeZone ?? before?.schedule.timeZone ?? '' },
+    retention: toBackupRetention(stateRetention ?? before?.retention),
+    passphraseSecretId: secretIdOf(view, statePassphraseSecret ?? before?.passphraseSecretId),
+  };
+  refuseProblems(validateStateBackups(state));
+  if (state.passphraseSecretId !== '') return state;
+  throw invalid(
+    "The cluster's state contains its keys, and needs a passphrase. Add --backup-state-passphrase-secret NAME.",
+  );
+}
+
+function secretIdOf(view: StoreView, reference = ''): string {
+  if (reference === '') return '';
+  const { id, spec } = resolveSecret(view, reference);
+  const subject = `The secret "${spec.annotations.name}"`;
+  if (spec.templateDriver !== undefined)
+    throw invalid(`${subject} is a template, which only a task can render. Use a plain secret.`);
+  const user = isBackupSecret(view.cluster(), id) ? undefined : userOfSecret(view, id);
+  if (user === undefined) return id;
+  throw new RpcError(
+    'failed-precondition',
+    `${subject} is used by ${user}, where others can read it. Create a secret for backups alone.`,
+  );
+}
+
+function userOfSecret(view: StoreView, id: string): string | undefined {
+  const service = view.list('service').find(({ id: serviceId, spec }) => {
+    const live = view.tasksOfService(serviceId).filter(({ status }) => !isTerminal(status.state));
+    const specs = new Set([spec.task, ...live.map((task) => task.spec)]);
+    return [...specs].some(({ container }) => containerFilesOf(container).some((file) => file.id === id));
+  });
+  if (service !== undefined) return `service ${service.spec.annotations.name}`;
+  const volume = view.list('volume').find(({ spec }) => usesSecret(spec, id));
+  return volume && `volume ${volume.spec.annotations.name}`;
+}
+
+/** Whether both open the same repository in the same way. */
+export function hasSameAccess(a: BackupSettings | undefined, b: BackupSettings | undefined): boolean {
+  return (['repository', 'passwordSecretId', 'credentialsSecretId'] as const).every((key) => a?.[key] === b?.[key]);
+}
+
+export function planSettings(view: StoreView, after: BackupSettings | undefined): WritePlan<undefined> {
+  const { backups: before, ...cluster } = mustHaveCluster(view);
+  if (deepEqual(after, before)) return { kind: 'unchanged', result: undefined };
+  const secrets = [after?.passwordSecretId, after?.credentialsSecretId, after?.state?.passphraseSecretId].flatMap(
+    (id = '') => view.get('secret', id) ?? [],
+  );
+  return {
+    kind: 'change',
+    change: {
+      preconditions: [
+        { kind: 'cluster', id: cluster.id, versionIndex: cluster.meta.versionIndex },
+        ...secrets.map(({ id, meta }) => ({ kind: 'secret', id, versionIndex: meta.versionIndex }) as const),
+      ],
+      actions: [{ action: 'update', kind: 'cluster', object: { ...cluster, ...(after && { backups: after }) } }],
+    },
+    result: () => undefined,
+  };
+}
+
+function invalid(message: string): RpcError {
+  return new RpcError('invalid-argument', message);
+}

@@ -1,0 +1,35 @@
+import { serviceCommandDenial } from '@skep/access';
+import type { VerifyVolumeResponse, VolumeSnapshot } from '@skep/contracts';
+import { isSnapshot } from '@skep/objects';
+import { RpcError } from '@skep/ports';
+import type { StoreView } from '@skep/store';
+import { verifiedSetOf } from '../../../volumes/backups/backup-sets.ts';
+import { verifiedServiceOf } from '../../../volumes/backups/verification-runner.ts';
+import { firstBusyRefusal, startOperation } from '../../../volumes/local-volumes/operations/operation-records.ts';
+import { deny } from '../base/errors.ts';
+import type { WritePlan } from '../base/store-access.ts';
+import { resolvePin } from '../local-volumes/resolve-pin.ts';
+import type { OperationFacts } from './backup-plan.ts';
+
+/** The change that starts a verification on a node. Throws RpcError if it cannot start. */
+export function planVerification(
+  view: StoreView,
+  { snapshot, targetNodeId }: { readonly snapshot: VolumeSnapshot; readonly targetNodeId: string },
+  { principal, id, nowMs }: OperationFacts,
+): WritePlan<VerifyVolumeResponse> {
+  const pin = resolvePin(view, principal, snapshot.volume);
+  const service = verifiedServiceOf(view, pin.id);
+  deny(service && serviceCommandDenial(view, principal, service));
+  const set = verifiedSetOf(view, pin, snapshot.method);
+  const refusal = firstBusyRefusal(set);
+  if (refusal !== undefined) throw new RpcError('failed-precondition', refusal);
+  const parameters = { volume: pin.id, snapshot: snapshot.id };
+  const { operation, change } = startOperation(set, { id, kind: 'verification', nowMs, targetNodeId, parameters });
+  return { kind: 'change', change, result: () => ({ operation, snapshot }) };
+}
+
+/** The repository records only the verifications that have succeeded. */
+export function withVerdict(view: StoreView, snapshot: VolumeSnapshot): VolumeSnapshot {
+  const { failedSnapshotId } = view.get('pin', snapshot.volume)?.backup?.verification ?? {};
+  return isSnapshot(snapshot, failedSnapshotId) ? { ...snapshot, verified: false } : snapshot;
+}

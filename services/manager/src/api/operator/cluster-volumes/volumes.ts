@@ -1,0 +1,184 @@
+import { isUtf8 } from 'node:buffer';
+import type { ControlMethods, UpdateVolumeRequest, Volume, VolumeSpec } from '@skep/contracts';
+import { deepEqual, EMPTY_META, isTerminal, validateVolumeSpec } from '@skep/objects';
+import { RpcError, type RpcHandlers } from '@skep/ports';
+import { LEVEL_OF_VOLUMES, type Precondition, type StoreView } from '@skep/store';
+import type { ControlDependencies } from '../base/control-dependencies.ts';
+import { refuseBelowLevel, refuseProblems, versionMismatch } from '../base/errors.ts';
+import { resolveSecret, resolveVolume } from '../../../state/references.ts';
+import { objectIn, type StoreAccess, type WritePlan } from '../base/store-access.ts';
+
+/** Of all that a plugin gets to know with a call: nodes get it with each volume. */
+const SECRETS_BYTES_MAX = 16 * 1024;
+
+/** In an error, more names would help nobody. */
+const USERS_NAMED_MAX = 5;
+
+type VolumeMethod = 'createVolume' | 'getVolume' | 'listVolumes' | 'updateVolume' | 'removeVolume';
+
+/** Cluster volumes. What plugins do about them is up to the VolumeController. */
+export function volumeHandlers(
+  access: StoreAccess,
+  { random }: ControlDependencies,
+): RpcHandlers<Pick<ControlMethods, VolumeMethod>> {
+  return {
+    createVolume: ({ spec }, context) => {
+      const id = random.objectId();
+      return access.write(context, (view) => planCreate(view, spec, id));
+    },
+
+    getVolume: async (request, context) => {
+      const view = await access.read(context, request);
+      const volume = resolveVolume(view, request.reference);
+      return { volume, users: usersOf(view, volume), ...access.mark(request) };
+    },
+
+    listVolumes: async (request, context) => {
+      const page = await access.readPage(context, request);
+      const { items, nextPageToken } = page.cut(page.view.list('volume'));
+      return { volumes: items, nextPageToken, ...access.mark(request) };
+    },
+
+    updateVolume: (request, context) => access.write(context, (view) => planUpdate(view, request)),
+
+    removeVolume: ({ reference, force }, context) =>
+      access.write(context, (view) => planRemoval(resolveVolume(view, reference), view, force)),
+  };
+}
+
+function planCreate(view: StoreView, spec: VolumeSpec, id: string): WritePlan<{ volume: Volume }> {
+  const object = newVolume(view, spec, id);
+  // What the plugin needs can't go while the volume is written.
+  const preconditions = [...new Set(Object.values(object.spec.secrets?.items ?? {}))].map((secretId): Precondition => {
+    return { kind: 'secret', id: secretId, versionIndex: view.get('secret', secretId)?.meta.versionIndex ?? 0 };
+  });
+  return {
+    kind: 'change',
+    change: { preconditions, actions: [{ action: 'create', kind: 'volume', object }] },
+    result: (commit) => ({ volume: objectIn(commit, 'volume', id) }),
+  };
+}
+
+/** A volume that no plugin knows of yet. Throws what creating it is refused with. */
+export function newVolume(view: StoreView, spec: VolumeSpec, id: string): Volume {
+  refuseProblems(validateVolumeSpec(spec));
+  refuseBelowLevel(view, LEVEL_OF_VOLUMES, 'create a volume');
+  const { name } = spec.annotations;
+  const holder = view.byName('volume', name);
+  if (holder !== undefined) {
+    throw new RpcError(
+      'already-exists',
+      `The name "${name}" is already used by volume ${holder.id}. Choose another name.`,
+    );
+  }
+  return {
+    id,
+    meta: EMPTY_META,
+    spec: withKnownSecrets(view, spec),
+    attachments: [],
+    creating: false,
+    removing: false,
+    problem: '',
+  };
+}
+
+/** The spec with its secrets by id, whatever they were called by. Throws RpcError when they can't be a plugin's. */
+function withKnownSecrets(view: StoreView, spec: VolumeSpec): VolumeSpec {
+  const { secrets, ...rest } = spec;
+  const found = Object.entries(secrets?.items ?? {}).map(([key, reference]) => {
+    const secret = resolveSecret(view, reference);
+    const data = Buffer.from(secret.spec.data, 'base64');
+    if (!isUtf8(data)) {
+      throw new RpcError(
+        'invalid-argument',
+        `secrets.${key}: the secret "${reference}" is binary. Use a secret that contains text.`,
+      );
+    }
+    return { key, id: secret.id, bytes: data.length };
+  });
+  const bytes = found.reduce((sum, one) => sum + one.bytes, 0);
+  if (bytes > SECRETS_BYTES_MAX) {
+    throw new RpcError(
+      'invalid-argument',
+      `secrets: ${bytes} bytes in total exceed the limit of ${SECRETS_BYTES_MAX}. Use fewer or smaller secrets.`,
+    );
+  }
+  if (found.length === 0) return rest;
+  return { ...rest, secrets: { items: Object.fromEntries(found.map(({ key, id }) => [key, id])) } };
+}
+
+export function planUpdate(view: StoreView, request: UpdateVolumeRequest): WritePlan<{ volume: Volume }> {
+  const { volumeId: id, versionIndex } = request;
+  const before = view.get('volume', id);
+  if (before === undefined) throw new RpcError('not-found', `There is no volume with the ID "${id}".`);
+  const found = before.meta.versionIndex;
+  if (found !== versionIndex) throw versionMismatch({ objectKind: 'volume', id, wanted: versionIndex, found });
+  refuseProblems(validateVolumeSpec(request.spec));
+  const spec = withKnownSecrets(view, request.spec);
+  const { availability, annotations } = spec;
+  const allowed = {
+    ...before.spec,
+    availability,
+    annotations: { ...before.spec.annotations, labels: annotations.labels },
+  };
+  if (!deepEqual(allowed, spec)) {
+    const fields = (Object.keys(spec) as (keyof VolumeSpec)[]).filter(
+      (field) => !deepEqual(allowed[field], spec[field]),
+    );
+    throw new RpcError(
+      'failed-precondition',
+      `These fields of volume "${before.spec.annotations.name}" cannot be changed: ${fields.join(', ')}. ` +
+        'Only labels and availability can. Create a new volume instead.',
+    );
+  }
+  if (deepEqual(spec, before.spec)) return { kind: 'unchanged', result: { volume: before } };
+  return {
+    kind: 'change',
+    change: {
+      preconditions: [{ kind: 'volume', id, versionIndex }],
+      actions: [{ action: 'update', kind: 'volume', object: { ...before, spec } }],
+    },
+    result: (commit) => ({ volume: objectIn(commit, 'volume', id) }),
+  };
+}
+
+function planRemoval(volume: Volume, view: StoreView, force: boolean): WritePlan<{ volumeId: string }> {
+  const { id, meta, removing, spec } = volume;
+  const result = { volumeId: id };
+  const preconditions = [{ kind: 'volume', id, versionIndex: meta.versionIndex }] as const;
+  if (force) {
+    const change = { preconditions, actions: [{ action: 'remove', kind: 'volume', id }] } as const;
+    return { kind: 'change', change, result: () => result };
+  }
+  const users = usersOf(view, volume);
+  if (users.length > 0) {
+    const more = users.length - USERS_NAMED_MAX;
+    const named = users.slice(0, USERS_NAMED_MAX).join(', ');
+    throw new RpcError(
+      'failed-precondition',
+      `Volume "${spec.annotations.name}" is in use by ${named}${more > 0 ? ` and ${more} more` : ''}. ` +
+        'Remove them, or their mounts of it, first.',
+    );
+  }
+  if (removing) return { kind: 'unchanged', result };
+  const object = { ...volume, removing: true };
+  const change = { preconditions, actions: [{ action: 'update', kind: 'volume', object }] } as const;
+  return { kind: 'change', change, result: () => result };
+}
+
+/** Services that ask for the volume by name, and tasks that have it, of other services or not yet ended. */
+function usersOf(view: StoreView, { id, spec }: Volume): string[] {
+  const name = spec.annotations.name.toLowerCase();
+  const services = view.list('service').filter(({ spec: { task } }) => {
+    return task.container.mounts.some(({ type, source }) => type === 'cluster' && source.toLowerCase() === name);
+  });
+  const named = new Set(services.map((service) => service.id));
+  const tasks = view.tasksWithVolumes().filter((task) => {
+    const hasIt = task.volumes?.items.some(({ volumeId }) => volumeId === id) === true;
+    return hasIt && !isTerminal(task.status.state) && !named.has(task.serviceId);
+  });
+  return [
+    ...services.map((service) => `service ${service.spec.annotations.name}`),
+    ...tasks.map((task) => `task ${task.id} of service ${task.serviceName}`),
+  ];
+}

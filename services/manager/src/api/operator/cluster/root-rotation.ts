@@ -1,0 +1,60 @@
+import type { Cluster, ControlMethods, RootRotation } from '@skep/contracts';
+import { hasOutdatedWorker, hostnameOf } from '@skep/objects';
+import { RpcError, type RpcHandlers } from '@skep/ports';
+import { featureLevelOf, LEVEL_OF_ROOT_ROTATION, type StoreView } from '@skep/store';
+import { redactCluster } from '../../../state/presentation.ts';
+import type { ControlDependencies } from '../base/control-dependencies.ts';
+import { objectIn, type StoreAccess, type WritePlan } from '../base/store-access.ts';
+import { mustHaveCluster } from './cluster.ts';
+
+const NAMES_SHOWN_MAX = 10;
+
+/** Starts a rotation of the root. The leader's RootRotator does the rest. */
+export function rootRotationHandlers(
+  access: StoreAccess,
+  { createRotation }: ControlDependencies,
+): RpcHandlers<Pick<ControlMethods, 'rotateRoot'>> {
+  return {
+    rotateRoot: async (_request, context) => {
+      const signer = mustBeRotatable(await access.read(context));
+      const rotation = await createRotation(signer);
+      return { cluster: redactCluster(await access.write(context, (view) => plan(view, signer, rotation))) };
+    },
+  };
+}
+
+function plan(view: StoreView, signer: Cluster, rotation: RootRotation): WritePlan<Cluster> {
+  const cluster = mustBeRotatable(view);
+  const { id, meta } = cluster;
+  if (cluster.rootCa.certificate !== signer.rootCa.certificate) {
+    throw new RpcError('aborted', 'Another rotation has just replaced the root. Try again.');
+  }
+  const rootCa = { ...cluster.rootCa, rotation, rotationCount: (cluster.rootCa.rotationCount ?? 0) + 1 };
+  return {
+    kind: 'change',
+    change: {
+      preconditions: [{ kind: 'cluster', id, versionIndex: meta.versionIndex }],
+      actions: [{ action: 'update', kind: 'cluster', object: { ...cluster, rootCa } }],
+    },
+    result: (commit) => objectIn(commit, 'cluster', id),
+  };
+}
+
+function mustBeRotatable(view: StoreView): Cluster {
+  const cluster = mustHaveCluster(view);
+  if (featureLevelOf(cluster) < LEVEL_OF_ROOT_ROTATION) {
+    throw refusal(`it needs feature level ${LEVEL_OF_ROOT_ROTATION}. Upgrade all managers first`);
+  }
+  if (cluster.rootCa.rotation !== undefined) {
+    throw refusal('a rotation is already in progress. Run "swarmctl cluster ca" to see which nodes it waits for');
+  }
+  const outdated = view.list('node').filter(hasOutdatedWorker);
+  if (outdated.length === 0) return cluster;
+  const names = outdated.slice(0, NAMES_SHOWN_MAX).map(hostnameOf);
+  const more = outdated.length > names.length ? ` and ${outdated.length - names.length} more` : '';
+  throw refusal(`the worker is too old on ${names.join(', ')}${more}. Upgrade Skep there first`);
+}
+
+function refusal(reason: string): RpcError {
+  return new RpcError('failed-precondition', `Cannot rotate the root certificate: ${reason}.`);
+}

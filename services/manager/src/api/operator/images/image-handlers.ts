@@ -1,0 +1,82 @@
+import type { ImagesMethods, Node, ResolveImageRequest, ResolveImageResponse } from '@skep/contracts';
+import { credentialsFor, hostnameOf, listedImageName, parseImageReference, registryOf } from '@skep/objects';
+import { type CallContext, type Clock, RpcError, type RpcHandlers } from '@skep/ports';
+import type { StoreView } from '@skep/store';
+import type { ControlDependencies } from '../base/control-dependencies.ts';
+import { StoreAccess } from '../base/store-access.ts';
+import type { ReplicatedStore } from '../../../state/replicated-store.ts';
+import { imageNameHandlers } from './image-names.ts';
+
+/** For all nodes together. A registry that is slower counts as one that does not answer. */
+const RESOLVE_DEADLINE_MS = 10_000;
+/** One node may lack a route or a certificate for the registry. */
+const NODES_ASKED_MAX = 3;
+
+export interface ImageHandlersOptions {
+  readonly store: ReplicatedStore;
+  readonly clock: Clock;
+  readonly askNode: ControlDependencies['askNode'];
+}
+
+/** The leader resolves tags, because the nodes' sessions are with it. */
+export function createImageHandlers(options: ImageHandlersOptions): RpcHandlers<ImagesMethods> {
+  return {
+    ...imageNameHandlers(new StoreAccess(options.store, options.clock)),
+    resolveImage: async (request, context) => {
+      if (parseImageReference(request.image) === undefined) {
+        throw new RpcError(
+          'invalid-argument',
+          `"${request.image}" is not an image reference. Use [registry/]name[:tag].`,
+        );
+      }
+      // Whatever a registry has under this name is somebody else's image.
+      const known = options.store.view.get('image', listedImageName(request.image) ?? '');
+      if (known !== undefined && known.imageId !== '' && !known.inRegistry) {
+        throw new RpcError('failed-precondition', `${known.id} was built or loaded in the cluster, and has no digest`);
+      }
+      return resolveOnNodes(request, context, options);
+    },
+  };
+}
+
+async function resolveOnNodes(
+  request: ResolveImageRequest,
+  { signal }: CallContext,
+  { store, clock, askNode }: ImageHandlersOptions,
+): Promise<ResolveImageResponse> {
+  const endsAtMs = clock.monotonicMs() + RESOLVE_DEADLINE_MS;
+  const auth = registryAuthFor(request, store.view);
+  let firstFailure: string | undefined;
+  for (const node of nodesToAsk(store.view)) {
+    const leftMs = Math.floor(endsAtMs - clock.monotonicMs());
+    if (leftMs <= 0) break;
+    const name = hostnameOf(node);
+    const registryAuth = node.role === 'manager' ? auth : '';
+    try {
+      const answer = await askNode(node.id, { kind: 'find-image', image: request.image, registryAuth }, leftMs, signal);
+      if (answer.foundImage !== undefined) return answer.foundImage;
+      const hint = registryAuth === auth ? '' : ' (without credentials, which are sent only to managers)';
+      firstFailure ??= `node ${name}${hint}: ${answer.error}`;
+    } catch (error) {
+      if (!(error instanceof RpcError) || signal.aborted) throw error;
+      firstFailure ??= `node ${name}: ${error.message}`;
+    }
+  }
+  throw new RpcError('failed-precondition', firstFailure ?? 'no ready node has a worker that can resolve tags');
+}
+
+/** Managers first. An older worker would not understand the question. */
+function nodesToAsk(view: StoreView): readonly Node[] {
+  return view
+    .list('node')
+    .filter(({ status, description }) => status.state === 'ready' && description?.resolvesImages === true)
+    .sort((a, b) => Number(b.role === 'manager') - Number(a.role === 'manager'))
+    .slice(0, NODES_ASKED_MAX);
+}
+
+/** Credentials go only to the registry that they are for. */
+function registryAuthFor({ image, credentials, serviceName }: ResolveImageRequest, view: StoreView): string {
+  const service = view.byName('service', serviceName);
+  const found = credentials ?? (service && credentialsFor(service, image));
+  return found?.registry === registryOf(image) ? found.registryAuth : '';
+}

@@ -1,0 +1,106 @@
+import { mustExist } from '@skep/base';
+import type { RpcHandlers } from '@skep/ports';
+import { auditHandlers } from './audit/audit-handlers.ts';
+import type { AuditLog } from '../audit/audit-log.ts';
+import { computeActivities } from '../../monitoring/problems/activities.ts';
+import { withEarlierKind } from '../../monitoring/problems/problem.ts';
+import { problemsOf } from '../../monitoring/problems/problems.ts';
+import { countUnscheduledVolumes } from '../../monitoring/problems/unscheduled-volumes.ts';
+import { backupHandlers } from './backups/backup-handlers.ts';
+import type { ControlDependencies } from './base/control-dependencies.ts';
+import { StoreAccess } from './base/store-access.ts';
+import type { VolumeDataDependencies } from './base/volume-data-dependencies.ts';
+import { type ArchiveSettingsDependencies, archiveSettingsHandlers } from './cluster/archive-settings.ts';
+import { tunnelRequester } from './cluster/tunnels.ts';
+import { type ContainerDependencies, createContainerHandlers } from './containers/container-handlers.ts';
+import { createControlHandlers } from './control-handlers.ts';
+import { swarmSecretImporter } from './files/swarm-secrets.ts';
+import type { AnyHandler } from './forwarding.ts';
+import { createImageHandlers } from './images/image-handlers.ts';
+import { OPERATOR_METHODS, type OperatorMethod, type OperatorServices } from './methods.ts';
+import { notificationHandlers } from './notifications/notification-handlers.ts';
+import { Pipeline, type PipelineDependencies } from './pipeline/pipeline.ts';
+import { type ProxyDependencies, proxyHandlers } from './routes/proxy-handlers.ts';
+import { type SessionDependencies, sessionHandlers } from './sessions/session-handlers.ts';
+import { stackHandlers } from './stacks/stack-handlers.ts';
+import { type UserDependencies, userHandlers } from './users/user-handlers.ts';
+import { volumeOperationHandlers } from './local-volumes/operation-handlers.ts';
+import { volumePinHandlers } from './local-volumes/pin-handlers.ts';
+import { withVolumeWarnings } from './local-volumes/service-warnings.ts';
+
+/** Everything that an operator can ask of a cluster, independent of the transport. */
+export type OperatorApi = { readonly [S in keyof OperatorServices]: RpcHandlers<OperatorServices[S]> };
+
+export interface OperatorApiDependencies
+  extends ControlDependencies,
+    ArchiveSettingsDependencies,
+    ContainerDependencies,
+    VolumeDataDependencies,
+    UserDependencies,
+    SessionDependencies,
+    ProxyDependencies,
+    PipelineDependencies {
+  readonly audit: AuditLog;
+  /** Serves a log subscription on the leader. */
+  readonly subscribeLogs: OperatorApi['Logs']['subscribeLogs'];
+  /** Serves the usage of tasks on the leader. */
+  readonly watchUsage: OperatorApi['Usage']['watchUsage'];
+  /** Relays a byte stream to a node. */
+  readonly dialNode: OperatorApi['Engines']['dialNode'];
+  readonly dialDockerApi: OperatorApi['DockerApi']['dialDockerApi'];
+}
+
+/**
+ * The only entry to the use cases. Every call passes through the Pipeline. An edge (gRPC, HTTP)
+ * only establishes the caller's identity and translates messages and errors.
+ */
+export function createOperatorApi(dependencies: OperatorApiDependencies): OperatorApi {
+  const access = new StoreAccess(dependencies.store, dependencies.clock, dependencies.selfNodeId);
+  const control = createControlHandlers(dependencies);
+  const useCases: OperatorApi = {
+    Control: withVolumeWarnings(control, dependencies),
+    Stacks: stackHandlers(access, { ...dependencies, planChanges: control.planChanges }),
+    Containers: createContainerHandlers(dependencies),
+    VolumePins: volumePinHandlers(access, dependencies),
+    VolumeOperations: volumeOperationHandlers(access, dependencies),
+    Backups: backupHandlers(access, dependencies),
+    Proxy: proxyHandlers(access, dependencies),
+    Notifications: notificationHandlers(access, dependencies),
+    Problems: {
+      listProblems: async ({ newerKinds }, context) => {
+        const { store, clock, guard } = dependencies;
+        const unscheduledVolumeCount = countUnscheduledVolumes(store.view, guard.principalOf(context));
+        const problems = problemsOf(store, clock.wallTimeMs());
+        const items = computeActivities(store.view, problems, clock.wallTimeMs());
+        return {
+          problems: newerKinds === true ? problems : problems.map(withEarlierKind),
+          ...(items.length > 0 && { activities: { items } }),
+          ...(unscheduledVolumeCount > 0 && { unscheduledVolumeCount }),
+        };
+      },
+    },
+    Usage: { watchUsage: dependencies.watchUsage },
+    ArchiveSettings: archiveSettingsHandlers(access, dependencies),
+    Users: userHandlers(access, dependencies),
+    Audit: auditHandlers(access, dependencies.audit, dependencies.history),
+    Dashboard: sessionHandlers(access, dependencies),
+    Logs: { subscribeLogs: dependencies.subscribeLogs },
+    DockerApi: { dialDockerApi: dependencies.dialDockerApi },
+    Images: createImageHandlers(dependencies),
+    Engines: {
+      dialNode: dependencies.dialNode,
+      requestTunnel: tunnelRequester(dependencies),
+      importSwarmSecret: swarmSecretImporter(dependencies, control.createSecret),
+    },
+  };
+  const pipeline = new Pipeline(dependencies);
+  const wrapService = <S extends keyof OperatorServices>(service: S): OperatorApi[S] => {
+    const handlers = useCases[service] as unknown as Readonly<Record<string, AnyHandler>>;
+    const wrapped = Object.entries(OPERATOR_METHODS[service] as Readonly<Record<string, OperatorMethod>>).map(
+      ([name, row]) => [name, pipeline.wrap({ ...row, service, name }, mustExist(handlers[name], name))],
+    );
+    return Object.fromEntries(wrapped) as OperatorApi[S];
+  };
+  const services = Object.keys(OPERATOR_METHODS) as (keyof OperatorServices)[];
+  return Object.fromEntries(services.map((service) => [service, wrapService(service)])) as OperatorApi;
+}

@@ -1,0 +1,298 @@
+import { objectDenial } from '@skep/access';
+import { assertNever, type Steps } from '@skep/base';
+import type {
+  Annotations,
+  ControlMethods,
+  HypotheticalChange,
+  NetworkSpec,
+  PlanChangesRequest,
+  PlanRefusal,
+  ServiceMode,
+  ServiceSpec,
+  ServiceWanted,
+  VolumeSpec,
+} from '@skep/contracts';
+import { type FileKind, validateFileAnnotations } from '@skep/objects';
+import { RpcError, type RpcHandlers } from '@skep/ports';
+import { explainTask, PlacementIndex } from '@skep/scheduling';
+import type { Change } from '@skep/store';
+import {
+  plannedFiles,
+  plannedNetworks,
+  plannedNodes,
+  plannedServices,
+  plannedVolumes,
+  serviceChangesOf,
+  withWarnings,
+} from './planned-changes.ts';
+import { copyOf, DryRun } from './dry-run.ts';
+import type { ControlDependencies } from '../base/control-dependencies.ts';
+import { deny, refuseProblems } from '../base/errors.ts';
+import { planFileCreate, planFileUpdate } from '../files/file-plans.ts';
+import { timeSliced } from '../../../state/reconcile/time-slice.ts';
+import { planCreate as planNetwork, planUpdate as planLabels } from '../networks/networks.ts';
+import { planRebalance } from '../cluster/cluster.ts';
+import { withNodeSpec } from '../cluster/nodes.ts';
+import { resolveNode, resolveService, resolveTask } from '../../../state/references.ts';
+import { planCreate, planUpdate } from '../services/services.ts';
+import { computeVolumeChangeWarnings, toSentences } from '../services/volume-changes.ts';
+import type { StackFile } from '../services/volume-writers.ts';
+import {
+  refuseNewerStore,
+  type StoreAccess,
+  type WritePlan,
+  type ReviewedContext,
+  type WriteReview,
+} from '../base/store-access.ts';
+import { newVolume, planUpdate as planVolumeUpdate } from '../cluster-volumes/volumes.ts';
+
+/** Changes in one plan. */
+const CHANGES_MAX = 1_000;
+/** Changes in a plan that lists its refusals, which must cover a whole stack. */
+const CHECKED_CHANGES_MAX = 10_000;
+/** Steps of one dry run: an update of a thousand replicas, one by one, takes about three for each. */
+const STEPS_MAX = 10_000;
+/** A plan that has taken this long is given as far as it has come. */
+const PLAN_MS_MAX = 10_000;
+
+/** What would be, and why something is. */
+export function planHandlers(
+  access: StoreAccess,
+  { clock, selfNodeId }: ControlDependencies,
+): RpcHandlers<Pick<ControlMethods, 'explainTask' | 'planChanges'>> {
+  return {
+    explainTask: async (request, context) => {
+      const view = await access.read(context, request);
+      const task = resolveTask(view, request.reference);
+      const limit = { clock, endsAtMs: clock.monotonicMs() + PLAN_MS_MAX, signal: context.signal };
+      const index = await timeSliced(PlacementIndex.build(view.list('node'), view.list('task')), limit);
+      if (index === undefined) throw tooBusy();
+      return { task, ...explainTask(view, task, clock.wallTimeMs(), index), ...access.mark(request) };
+    },
+
+    planChanges: async (request, context: ReviewedContext) => {
+      const { changes, checkIndex, listRefusals = false, validateOnly = false } = request;
+      const changesMax = listRefusals ? CHECKED_CHANGES_MAX : CHANGES_MAX;
+      if (changes.length > changesMax) {
+        throw new RpcError(
+          'invalid-argument',
+          `changes: ${changes.length} is too many. Plan at most ${changesMax} at once.`,
+        );
+      }
+      const view = await access.read(context);
+      refuseNewerStore(view, checkIndex);
+      const { versionIndex } = view;
+      const limit = { clock, endsAtMs: clock.monotonicMs() + PLAN_MS_MAX, signal: context.signal };
+      // Both of this version: the store goes on while they are made, and while the dry run runs.
+      const copies = [copyOf(view), copyOf(view)] as const;
+      const before = await timeSliced(copies[0], limit);
+      const store = await timeSliced(copies[1], limit);
+      if (before === undefined || store === undefined) throw tooBusy();
+      const dryRun = new DryRun(store, clock.wallTimeMs());
+      const file = stackFileOf(request);
+      const circumstances = { selfNodeId, nowMs: clock.wallTimeMs(), listRefusals, review: context.review, file };
+      const items = await timeSliced(performAll(dryRun, changes, circumstances), limit);
+      if (items === undefined) throw tooBusy();
+      const refusals = listRefusals ? { refusals: { items } } : {};
+      const warnings = computeVolumeChangeWarnings(before, serviceChangesOf(before, dryRun.store), file);
+      const incomplete =
+        !validateOnly && items.length === 0 && (await timeSliced(dryRun.run(STEPS_MAX), limit)) !== true;
+      const after = dryRun.store;
+      const services = await timeSliced(plannedServices(before, dryRun), {
+        clock,
+        signal: context.signal,
+      });
+      if (services === undefined) throw tooBusy();
+      const waiting = services.flatMap(({ tasks }) => tasks.filter(({ deed }) => deed === 'wait'));
+      const networks = plannedNetworks(before, after);
+      const nodes = plannedNodes(before, after);
+      const [secrets, configs] = [plannedFiles(before, after, 'secret'), plannedFiles(before, after, 'config')];
+      const objects = { networks, nodes, secrets, configs, volumes: plannedVolumes(before, after) };
+      return {
+        ...{ versionIndex, services: withWarnings(services, warnings), waitingTasks: waiting.length, incomplete },
+        ...objects,
+        ...refusals,
+        ...(file && { volumeWarnings: { items: toSentences(warnings) } }),
+      };
+    },
+  };
+}
+
+function stackFileOf({ deployedStack: stack, changes }: PlanChangesRequest): StackFile | undefined {
+  const names = changes.flatMap((change) =>
+    change.kind === 'service' ? change.spec.annotations.name.toLowerCase() : [],
+  );
+  return stack === undefined ? undefined : { stack, names: new Set(names) };
+}
+
+function tooBusy(): RpcError {
+  return new RpcError('deadline-exceeded', 'This manager is too busy to compute the plan in time. Try again.');
+}
+
+interface Circumstances {
+  readonly selfNodeId: string;
+  readonly nowMs: number;
+  readonly listRefusals: boolean;
+  readonly review: WriteReview | undefined;
+  readonly file: StackFile | undefined;
+}
+
+function* performAll(
+  dryRun: DryRun,
+  changes: readonly HypotheticalChange[],
+  circumstances: Circumstances,
+): Steps<readonly PlanRefusal[]> {
+  const refusals: PlanRefusal[] = [];
+  const refusedServices = new Set<string>();
+  for (const [changeIndex, change] of changes.entries()) {
+    try {
+      perform(dryRun, withoutDependencies(change, refusedServices), circumstances);
+    } catch (error) {
+      if (!(error instanceof RpcError)) throw error;
+      circumstances.review?.noteRefusal(...subjectOf(change), error);
+      if (!circumstances.listRefusals) throw error;
+      refusals.push({ changeIndex, message: error.message });
+      if (change.kind === 'service') refusedServices.add(change.spec.annotations.name);
+    }
+    yield;
+  }
+  return refusals;
+}
+
+/** The kind and the name of a change's object. */
+function subjectOf(change: HypotheticalChange): [string, string] {
+  if (change.kind === 'rebalancing') return ['cluster', ''];
+  return [change.kind.replace(/-.*/, ''), 'spec' in change ? change.spec.annotations.name : change.reference];
+}
+
+/** A service must not be refused only because one that it depends on was. */
+function withoutDependencies(change: HypotheticalChange, names: ReadonlySet<string>): HypotheticalChange {
+  if (change.kind !== 'service' || change.spec.dependsOn === undefined) return change;
+  const services = change.spec.dependsOn.services.filter(({ service }) => !names.has(service));
+  return { ...change, spec: { ...change.spec, dependsOn: { services } } };
+}
+
+/** Makes the change on the dry run's store as the API would on the real one; refuses what the API would refuse. */
+function perform(dryRun: DryRun, change: HypotheticalChange, circumstances: Circumstances): void {
+  const planned = storeChange(dryRun, change, circumstances);
+  if (planned === undefined) return;
+  // What a drain, a lost node or a rebalance would do may be asked by those who could not cause it.
+  const isAboutNodes = ['node-availability', 'node-loss', 'rebalancing'].includes(change.kind);
+  if (!isAboutNodes) circumstances.review?.authorise(dryRun.store, planned);
+  if (!dryRun.change(planned)) {
+    throw new RpcError(
+      'failed-precondition',
+      'Two of the changes conflict. Give changes that can be applied one after the other.',
+    );
+  }
+}
+
+function storeChange(dryRun: DryRun, change: HypotheticalChange, circumstances: Circumstances): Change | undefined {
+  const { store } = dryRun;
+  switch (change.kind) {
+    case 'service':
+      return changeOf(wantedService(dryRun, change, circumstances));
+    case 'network':
+      return changeOf(wantedNetwork(dryRun, change.spec));
+    case 'secret':
+    case 'config':
+      return changeOf(wantedFile(dryRun, change.kind, change.spec.annotations));
+    case 'volume':
+      return wantedVolume(dryRun, change.spec);
+    case 'service-removal': {
+      const { id } = resolveService(store, change.reference);
+      return { preconditions: [], actions: [{ action: 'remove', kind: 'service', id }] };
+    }
+    case 'service-scaling': {
+      const { spec } = resolveService(store, change.reference);
+      const scaled: ServiceSpec = { ...spec, mode: scaledMode(spec.mode, change.replicas) };
+      return changeOf(wantedService(dryRun, { spec: scaled }, circumstances));
+    }
+    case 'node-availability': {
+      const node = resolveNode(store, change.reference, circumstances.selfNodeId);
+      const object = withNodeSpec(node, { ...node.spec, availability: change.availability }, circumstances.nowMs);
+      return { preconditions: [], actions: [{ action: 'update', kind: 'node', object }] };
+    }
+    case 'node-loss': {
+      const node = resolveNode(store, change.reference, circumstances.selfNodeId);
+      const status = { ...node.status, state: 'down', sinceAtMs: circumstances.nowMs } as const;
+      return { preconditions: [], actions: [{ action: 'update', kind: 'node', object: { ...node, status } }] };
+    }
+    case 'rebalancing':
+      return changeOf(planRebalance(store, circumstances.nowMs));
+    default:
+      return assertNever(change, 'hypothetical change');
+  }
+}
+
+/** As "service scale" does it: of a job the tasks that are to complete. */
+function scaledMode(mode: ServiceMode, replicas: number): ServiceMode {
+  if (mode.kind === 'replicated') return { ...mode, replicas };
+  if (mode.kind === 'replicated-job') return { ...mode, totalCompletions: replicas };
+  throw new RpcError(
+    'invalid-argument',
+    `mode: a "${mode.kind}" service cannot be scaled. Only replicated and replicated-job services can.`,
+  );
+}
+
+function wantedNetwork(dryRun: DryRun, spec: NetworkSpec): WritePlan<unknown> {
+  const { store } = dryRun;
+  const before = store.byName('network', spec.annotations.name);
+  if (before === undefined) return planNetwork(store, spec, dryRun.newId());
+  const annotations = { ...spec.annotations, name: before.spec.annotations.name };
+  const request = { networkId: before.id, versionIndex: before.meta.versionIndex, spec: { ...spec, annotations } };
+  return planLabels(store, request);
+}
+
+/** A new volume is one that its plugin has made, where it was to: else all tasks that want it would wait. */
+function wantedVolume(dryRun: DryRun, spec: VolumeSpec): Change | undefined {
+  const { store } = dryRun;
+  const before = store.byName('volume', spec.annotations.name);
+  if (before === undefined) {
+    const pluginVolume = { handle: '', capacityBytes: 0, context: {}, accessibleTopologies: spec.requiredTopologies };
+    const object = { ...newVolume(store, spec, dryRun.newId()), creating: true, pluginVolume };
+    return { preconditions: [], actions: [{ action: 'create', kind: 'volume', object }] };
+  }
+  const annotations = { ...spec.annotations, name: before.spec.annotations.name };
+  const request = { volumeId: before.id, versionIndex: before.meta.versionIndex, spec: { ...spec, annotations } };
+  return changeOf(planVolumeUpdate(store, request));
+}
+
+/** What it holds is not asked for, and plays no part. */
+function wantedFile(dryRun: DryRun, kind: FileKind, annotations: Annotations): WritePlan<unknown> {
+  const { store } = dryRun;
+  const before = store.byName(kind, annotations.name);
+  const spec = { annotations, data: '' };
+  if (before === undefined) {
+    refuseProblems(validateFileAnnotations(annotations));
+    return planFileCreate(store, { kind, id: dryRun.newId(), spec });
+  }
+  const named = { ...spec, annotations: { ...annotations, name: before.spec.annotations.name } };
+  return planFileUpdate(store, { kind, id: before.id, versionIndex: before.meta.versionIndex, spec: named });
+}
+
+function wantedService(
+  dryRun: DryRun,
+  { spec, retry }: ServiceWanted,
+  { nowMs, file, review }: Circumstances,
+): WritePlan<unknown> {
+  const { store } = dryRun;
+  const before = store.byName('service', spec.annotations.name);
+  const principal = review?.principal();
+  if (before === undefined)
+    return planCreate(store, { spec, id: dryRun.newId(), registryCredentials: undefined, principal }, nowMs, file);
+  // An update's errors, and whether it changes anything, tell what the stored spec has.
+  deny(principal && objectDenial(store, principal, { kind: 'service', object: before }));
+  // As apply does it: the name as it is, and what counts replacements by force is not the file's to say.
+  const kept: ServiceSpec = {
+    ...spec,
+    annotations: { ...spec.annotations, name: before.spec.annotations.name },
+    task: { ...spec.task, forceUpdate: before.spec.task.forceUpdate },
+  };
+  const request = { serviceId: before.id, versionIndex: before.meta.versionIndex, spec: kept, retry, principal };
+  return planUpdate(store, request, nowMs, file);
+}
+
+function changeOf(plan: WritePlan<unknown>): Change | undefined {
+  return plan.kind === 'change' ? plan.change : undefined;
+}

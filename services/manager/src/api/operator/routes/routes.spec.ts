@@ -1,0 +1,427 @@
+import { formatRoute, parseRoute } from '@skep/compose/values';
+import { deployStack } from '@skep/deploy';
+import { emptyPlacement, emptyServiceSpec, ROUTES_LABEL, STACK_LABEL } from '@skep/objects';
+import { aNode, aTask } from '@skep/objects/testing';
+import { FEATURE_LEVEL_SUPPORTED } from '@skep/store';
+import { describe, expect, it } from 'vitest';
+import { aCall, controlFixture, operatorApiOf } from '../../../../testing/control-fixture.ts';
+import { directoryOf, routesByHost } from '../../../routes/wanted-certificates.ts';
+
+const HASH = `$2y$05$${'a'.repeat(53)}`;
+const SETTINGS = { enabled: true, email: '', constraints: [], trustedProxies: [], accessLog: false };
+
+const base64 = (text) => Buffer.from(text).toString('base64');
+const routes = (...texts) => ({ routes: { items: texts.map((text) => parseRoute(text).value) } });
+const ports = (publishedPort, publishMode) => ({
+  endpoint: { ports: [{ name: '', targetPort: 80, publishedPort, publishMode }] },
+});
+
+function specOf(name, { labels = {}, ...rest } = {}) {
+  const stack = name.includes('_') ? { [STACK_LABEL]: name.split('_')[0] } : {};
+  return { ...emptyServiceSpec(name, 'web:1'), annotations: { name, labels: { ...stack, ...labels } }, ...rest };
+}
+
+function cluster(featureLevel = FEATURE_LEVEL_SUPPORTED) {
+  const { dependencies, store } = controlFixture();
+  let made = 0;
+  const objectId = () => String((made += 1)).padStart(25, 'x');
+  const user = { annotations: { name: 'ci', labels: {} }, role: 'operator', stacks: ['shop'] };
+  store.seed(
+    { action: 'update', kind: 'cluster', object: { ...store.view.cluster(), featureLevel } },
+    { action: 'create', kind: 'user', object: { id: 'ci', spec: user, certificateFingerprint: '' } },
+  );
+  const api = operatorApiOf({ ...dependencies, dashboardPort: 2378, random: { ...dependencies.random, objectId } });
+  const as = (userId) => aCall(userId && { caller: { kind: 'user', userId, fingerprint: '', address: 'a:1' } });
+  const control = Object.fromEntries(
+    Object.entries(api.Control).map(([method, run]) => [method, (request) => run(request, as())]),
+  );
+  const stored = (name) => store.view.byName('service', name);
+  return {
+    store,
+    control,
+    stored,
+    create: (name, fields, userId) => api.Control.createService({ spec: specOf(name, fields) }, as(userId)),
+    update: (name, fields) =>
+      control.updateService({
+        serviceId: stored(name).id,
+        versionIndex: stored(name).meta.versionIndex,
+        spec: specOf(name, fields),
+      }),
+    secret: (name, text, labels = {}) =>
+      control.createSecret({ spec: { annotations: { name, labels }, data: base64(text) } }),
+    routesOf: (name) => stored(name).spec.routes?.items.map(formatRoute),
+    enable: (changes) =>
+      api.Proxy.updateProxy(
+        { settings: { ...SETTINGS, ...changes }, versionIndex: store.view.cluster().meta.versionIndex },
+        as(),
+      ),
+    retry: (name, userId) => api.Proxy.retryCertificate({ name }, as(userId)),
+    getProxy: () => api.Proxy.getProxy({}, as()),
+    list: async (userId) => (await api.Proxy.listRoutes({}, as(userId))).routes,
+    deploy: (fields, users) => {
+      const annotations = { name: 'shop_users', labels: { [STACK_LABEL]: 'shop' } };
+      const files = users === undefined ? [] : [{ kind: 'secret', spec: { annotations, data: base64(users) } }];
+      const services = [{ spec: specOf('shop_web', fields), modePlace: '' }];
+      const request = { stack: 'shop', prune: true, desired: { networks: [], volumes: [], files, services } };
+      return deployStack(control, request, { onStep: () => undefined });
+    },
+  };
+}
+
+describe("a service's routes", () => {
+  it('survive an update from a client that does not know them, as its backup policies do', async () => {
+    const { create, update, stored, routesOf } = cluster();
+    const { task } = specOf('web');
+    const mounts = [{ type: 'volume', source: 'data', target: '/data', readOnly: false, tmpfsSizeBytes: 0 }];
+    const mounted = { task: { ...task, container: { ...task.container, mounts } } };
+    const retention = { last: 1, hourly: 0, daily: 0, weekly: 0, monthly: 0, yearly: 0 };
+    const backups = { items: [{ volume: 'data', method: 'stop', retention, dumpCommand: [], restoreCommand: [] }] };
+    await create('web', { ...mounted, ...routes('a.test'), backups });
+    await update('web', { ...mounted, mode: { kind: 'replicated', replicas: 2 } });
+    expect([routesOf('web'), stored('web').spec.backups]).toEqual([['a.test'], backups]);
+    await update('web', { ...mounted, ...routes(), backups: { items: [] } });
+    expect([routesOf('web'), stored('web').spec.backups]).toEqual([undefined, undefined]);
+    expect(stored('web').updateStatus).toBeUndefined();
+  });
+
+  it('follow their Compose file, and the versions of its secrets', async () => {
+    const { deploy, routesOf, control } = cluster();
+    const guarded = routes('a.test,basic-auth=shop_users');
+    await deploy(guarded, `ann:${HASH}`);
+    await deploy(guarded, `bob:${HASH}`);
+    expect(routesOf('shop_web')).toEqual(['a.test,basic-auth=shop_users.v2']);
+    await expect(control.removeSecret({ reference: 'shop_users.v2' })).rejects.toThrow('in use by service shop_web');
+    await deploy({});
+    expect(routesOf('shop_web')).toBeUndefined();
+  });
+
+  it('follow the label while there is one', async () => {
+    const { deploy, update, routesOf } = cluster();
+    const labelled = (text) => ({ labels: { [ROUTES_LABEL]: text } });
+    await deploy(labelled('a.test:81\n b.test,basic-auth=users'), `ann:${HASH}`);
+    expect(routesOf('shop_web')).toEqual(['a.test:81', 'b.test,basic-auth=shop_users']);
+    await deploy(labelled('b.test,basic-auth=users'), `bob:${HASH}`);
+    expect(routesOf('shop_web')).toEqual(['b.test,basic-auth=shop_users.v2']);
+    await expect(update('shop_web', labelled('a.test,tls=on'))).rejects.toThrow(`labels.${ROUTES_LABEL}: invalid`);
+    await expect(update('shop_web', { ...labelled('a.test'), ...routes('c.test') })).rejects.toThrow('its label');
+    await update('shop_web', {});
+    expect(routesOf('shop_web')).toBeUndefined();
+  });
+
+  it('keep a host in one stack, and a path in one service', async () => {
+    const { create, enable } = cluster();
+    await enable({ dashboard: parseRoute('ui.test').value });
+    await create('blog_web', routes('a.test', '*.b.test,tls=internal'));
+    await expect(create('shop_web', routes('a.test/shop'))).rejects.toThrow('used by service "blog_web"');
+    await expect(create('shop_web', routes('a.test/shop'), 'ci')).rejects.toThrow('belongs to another stack');
+    await expect(create('shop_web', routes('x.b.test'), 'ci')).rejects.toThrow('host x.b.test');
+    await expect(create('web', routes('ui.test/x'))).rejects.toThrow("is the dashboard's");
+    await expect(create('blog_api', routes('a.test:81'))).rejects.toThrow('already leads to service "blog_web"');
+    expect((await create('blog_api', routes('a.test/api'))).warnings).toBeUndefined();
+    expect((await create('blog_old', routes('a.test/old,tls=off'))).warnings.items[0]).toContain('other TLS options');
+  });
+
+  it('are refused with a secret that is missing, foreign, or not what they need', async () => {
+    const { create, secret } = cluster();
+    await secret('plain', 'ann:hunter2');
+    await secret('blog_users', `ann:${HASH}`, { [STACK_LABEL]: 'blog' });
+    await expect(create('web', routes('a.test,cert=none'))).rejects.toThrow('routes.items[0].certificate');
+    await expect(create('web', routes('a.test,cert=plain'))).rejects.toThrow('cannot use the secret "plain"');
+    await expect(create('web', routes('a.test,basic-auth=plain'))).rejects.toThrow(/^(?!.*hunter2).*line 1 has no/);
+    await expect(create('shop_web', routes('a.test,basic-auth=blog_users'), 'ci')).rejects.toThrow('secret');
+  });
+
+  it('need every manager to know them, and warn while the proxy is off', async () => {
+    await expect(cluster(8).create('web', routes('a.test'))).rejects.toThrow('give a service a route');
+    await expect(cluster(8).enable()).rejects.toThrow('use the proxy');
+    expect((await cluster().create('web', routes('a.test'))).warnings.items[0]).toContain('swarmctl proxy enable');
+  });
+
+  it('can be claimed within the stack while it is retiring, and are listed once', async () => {
+    const { create, update, list, store, stored } = cluster();
+    await create('shop_web', routes('a.test'));
+    store.seed({ action: 'update', kind: 'service', object: { ...stored('shop_web'), retiring: true } });
+    await expect(create('blog_web', routes('a.test'))).rejects.toThrow('a host belongs to one stack');
+    await create('shop_next', routes('a.test,tls=internal'));
+    expect(await list()).toMatchObject([{ serviceName: 'shop_next' }]);
+    expect(routesByHost(store.view).get('a.test').tls).toBe('internal');
+    expect((await update('shop_web', routes('a.test:81'))).service.retiring).toBe(true);
+    expect(await list()).toMatchObject([{ serviceName: 'shop_next' }]);
+  });
+
+  it('are listed for those who see the service', async () => {
+    const { create, enable, list } = cluster();
+    await enable({ dashboard: parseRoute('ui.test').value });
+    await create('shop_web', routes('b.test,tls=off'));
+    await create('blog_web', routes('a.test'));
+    expect(await list()).toMatchObject([
+      { serviceName: 'blog_web', healthyBackends: 0, desiredBackends: 1, certificate: { state: 'pending' } },
+      { serviceName: 'shop_web', stack: 'shop', certificate: { state: 'none' } },
+      { serviceName: '', route: { host: 'ui.test', port: 2378 } },
+    ]);
+    expect((await list('ci')).map(({ route }) => route.host)).toEqual(['b.test', 'ui.test']);
+  });
+});
+
+describe('exact, hsts, protocol=https and the PROXY protocol', () => {
+  const BALANCERS = { proxyProtocolFrom: { items: ['10.0.0.0/24'] } };
+  const addNode = (store, id, proxy, state = 'ready') => {
+    const object = aNode({ id, status: { state, address: '10.0.0.1' }, description: { hostname: id, proxy } });
+    store.seed({ action: 'create', kind: 'node', object });
+  };
+
+  it.each(['exact', 'hsts', 'protocol=https'])('need level 10 and proxies that know %s', async (option) => {
+    const wanted = routes(`a.test,${option}`);
+    await expect(cluster(9).create('web', wanted)).rejects.toThrow('level 10 is required');
+    const { store, create, update, enable, getProxy } = cluster();
+    await enable();
+    addNode(store, 'gone', { problem: '' }, 'down');
+    addNode(store, 'new', { problem: '', serving: true, extendedOptions: true });
+    await create('web', wanted);
+    addNode(store, 'old', { problem: '', serving: true });
+    await expect(create('api', routes(`b.test,${option}`))).rejects.toThrow('the proxy on old is too old');
+    await update('web', { ...wanted, labels: { a: 'b' } });
+    expect((await getProxy()).nodes.slice(-2)).toMatchObject([
+      { problem: '' },
+      { problem: expect.stringContaining(`too old for ${option}`) },
+    ]);
+  });
+
+  it('come with a warning, as any route does, while a proxy is behind', async () => {
+    const { store, create, enable } = cluster();
+    await enable();
+    const status = { state: 'disconnected', address: '10.0.0.1', proxyBehind: true };
+    store.seed({
+      action: 'create',
+      kind: 'node',
+      object: aNode({ id: 'n9', status, description: { hostname: 'n9' } }),
+    });
+    expect((await create('web', routes('a.test'))).warnings.items).toEqual([expect.stringContaining('n9 is behind')]);
+  });
+
+  it('do not come back by a rollback while a proxy is too old', async () => {
+    const { store, create, update, enable, control } = cluster();
+    await enable();
+    await create('web', routes('a.test,protocol=https'));
+    await update('web', { routes: { items: [{ ...parseRoute('a.test').value, exact: false }] } });
+    addNode(store, 'old', { problem: '' });
+    await expect(control.rollBackService({ reference: 'web', toVersion: 1 })).rejects.toThrow(
+      'the proxy on old is too old',
+    );
+  });
+
+  it('need the same as settings', async () => {
+    await expect(cluster(9).enable(BALANCERS)).rejects.toThrow('level 10 is required');
+    await cluster(9).enable({ proxyProtocolFrom: { items: [] } });
+    const { store, enable } = cluster();
+    addNode(store, 'old', { problem: '' });
+    await expect(enable(BALANCERS)).rejects.toThrow('Cannot use --proxy-protocol-from: the proxy on old');
+    await expect(enable({ dashboard: parseRoute('ui.test,hsts').value })).rejects.toThrow('Cannot use hsts');
+    await enable({ ...BALANCERS, constraints: ['node.hostname!=old'] });
+  });
+
+  it('survive an older client that writes the settings back', async () => {
+    const { enable, getProxy } = cluster();
+    const dashboard = parseRoute('ui.test:2378').value;
+    await enable({ ...BALANCERS, dashboard: { ...dashboard, hsts: true } });
+    await enable({ dashboard });
+    expect((await getProxy()).settings).toMatchObject({ ...BALANCERS, dashboard: { hsts: true } });
+    await enable({ proxyProtocolFrom: { items: [] }, dashboard: { ...dashboard, hsts: false } });
+    expect((await getProxy()).settings).toEqual({ ...SETTINGS, dashboard });
+  });
+
+  it('survive an older client that writes the routes back, and go when a file drops them', async () => {
+    const { deploy, update, routesOf } = cluster();
+    await deploy(routes('a.test/x:81,exact', 'a.test/x,hsts,protocol=https'));
+    await update('shop_web', routes('a.test/x:81', 'a.test/x'));
+    expect(routesOf('shop_web')).toEqual(['a.test/x:81,exact=true', 'a.test/x,protocol=https,hsts=true']);
+    await expect(update('shop_web', routes('a.test/x:81'))).rejects.toThrow('Upgrade the client');
+    await deploy(routes('a.test/x:81,exact'));
+    await deploy(routes('a.test/x:81'));
+    expect(routesOf('shop_web')).toEqual(['a.test/x:81']);
+  });
+
+  it('survive an older client while they come from the label', async () => {
+    const { create, update, routesOf } = cluster();
+    const labels = { [ROUTES_LABEL]: 'a.test,exact' };
+    await create('web', { labels });
+    await update('web', { labels, ...routes('a.test') });
+    expect(routesOf('web')).toEqual(['a.test,exact=true']);
+  });
+
+  it('give a path to two services, once exactly and once as a prefix', async () => {
+    const { create, list } = cluster();
+    await create('shop_a', routes('a.test/x,exact'));
+    await create('shop_b', routes('a.test/x'));
+    await expect(create('shop_c', routes('a.test/x$'))).rejects.toThrow('a.test/x$ already leads to service "shop_a"');
+    expect(await list()).toMatchObject([{ serviceName: 'shop_b' }, { serviceName: 'shop_a' }]);
+  });
+
+  it('allow hsts without TLS only behind a trusted proxy', async () => {
+    const { create, enable } = cluster();
+    const plain = routes('a.test,tls=off,hsts');
+    await expect(create('web', plain)).rejects.toThrow('hsts has no effect');
+    await enable({ trustedProxies: ['10.0.0.1'] });
+    await create('web', plain);
+    expect((await enable()).warnings.at(-1)).toContain('hsts has no effect');
+  });
+});
+
+describe('the proxy', () => {
+  it('and a published port 80 or 443 exclude each other, whichever comes first', async () => {
+    const { create, enable, control } = cluster();
+    await create('old', ports(443));
+    await expect(enable()).rejects.toThrow('Port 443/tcp is already published by service "old"');
+    await control.removeService({ reference: 'old' });
+    await enable();
+    await expect(create('web', ports(80))).rejects.toThrow("Port 80/tcp is used by the cluster's proxy");
+    await expect(create('web', ports(80, 'host'))).rejects.toThrow("cluster's proxy");
+    await enable({ constraints: ['node.labels.edge==true'] });
+    await create('web', ports(80, 'host'));
+  });
+
+  it.each([
+    [{ email: 'a b@c' }, 'email'],
+    [{ acmeDirectory: 'http://ca.test/dir' }, 'acmeDirectory'],
+    [{ acmeCa: 'text' }, 'acmeCa'],
+    [{ constraints: ['edge'] }, 'constraints[0]'],
+    [{ trustedProxies: ['lb.test'] }, 'trustedProxies[0]'],
+    [{ proxyProtocolFrom: { items: ['lb.test'] } }, 'proxyProtocolFrom.items[0]'],
+    [{ dashboard: parseRoute('ui.test,exact').value }, 'dashboard.exact'],
+    [{ dashboard: parseRoute('ui.test,tls=off').value }, 'dashboard.tls'],
+  ])('refuses %j', async (changes, place) => {
+    await expect(cluster().enable(changes)).rejects.toThrow(`${place}: invalid value`);
+  });
+
+  it('says why each of its nodes does not serve', async () => {
+    const { store, enable, getProxy } = cluster();
+    const proxies = {
+      a: { problem: '', serving: true },
+      b: { problem: '' },
+      c: { problem: 'No haproxy.' },
+      d: undefined,
+    };
+    for (const [id, proxy] of Object.entries(proxies)) {
+      const object = aNode({
+        id,
+        status: { address: '10.0.0.1' },
+        spec: { labels: { edge: '1' } },
+        description: { hostname: id, proxy },
+      });
+      store.seed({ action: 'create', kind: 'node', object });
+    }
+    expect((await enable({ constraints: ['node.labels.edge==2'] })).warnings[0]).toContain('No node meets');
+    await enable({ constraints: ['node.labels.edge==1'] });
+    expect((await getProxy()).nodes).toMatchObject([
+      { problem: '', starting: false },
+      { starting: true },
+      { problem: 'No haproxy.', starting: false },
+      { problem: expect.stringContaining('too old') },
+    ]);
+  });
+});
+
+describe('an update of a routed service', () => {
+  const { task } = specOf('web');
+  const updating = (config) => ({ update: { maxFailureRatio: 0, ...config } });
+  const replicas = (count, config) => ({ mode: { kind: 'replicated', replicas: count }, ...updating(config) });
+  const volume = (readOnly) => {
+    const mounts = [{ type: 'volume', source: 'data', target: '/data', readOnly, tmpfsSizeBytes: 0 }];
+    return { task: { ...task, container: { ...task.container, mounts } } };
+  };
+  const placed = (rules) => ({ task: { ...task, placement: { ...emptyPlacement(), ...rules } } });
+  const START_FIRST = updating({ order: 'start-first' });
+
+  /** The warning of the plan, which must also be that of the write. */
+  async function warningOf(given, change = {}, state = 'running') {
+    const { store, control, create, update, stored, enable } = cluster();
+    const fields = { task, ...routes('a.test'), ...given };
+    await enable();
+    await create('web', fields);
+    const { id: serviceId, spec } = stored('web');
+    store.seed({ action: 'create', kind: 'node', object: aNode({ id: 'n1', meshIndex: 9 }) });
+    for (let slot = 1; slot <= (spec.mode.replicas ?? 1); slot += 1) {
+      const one = aTask({ id: `t${slot}`, serviceId, slot, nodeId: 'n1', desiredState: 'running', status: { state } });
+      store.seed({ action: 'create', kind: 'task', object: { ...one, spec: spec.task } });
+    }
+    const container = { ...fields.task.container, env: ['A=1'] };
+    const next = { ...fields, task: { ...fields.task, container }, ...change };
+    const { services } = await control.planChanges({ changes: [{ kind: 'service', spec: specOf('web', next) }] });
+    const { warnings } = await update('web', next);
+    expect(warnings?.items[0]).toBe(services[0].warning);
+    return services[0].warning;
+  }
+
+  it.each([
+    ['one replica', {}, {}, /its only task first, so a.test will be down.*"update_config: { order: start-first }"/],
+    ['a read-only volume', volume(true), {}, /order: start-first/],
+    ['scaling down to one', replicas(3), replicas(1), /order: start-first/],
+    ['no limit on parallelism', replicas(3, { parallelism: 0 }), {}, /all 3 tasks.*parallelism: 1/],
+    ['a parallelism of all replicas', replicas(2, { parallelism: 2 }), {}, /all 2 tasks.*parallelism: 1/],
+    ['a writable volume', volume(false), {}, /no remedy.*write to \/data/],
+    ['a host port', { ...ports(81, 'host'), ...START_FIRST }, {}, /no remedy.*host port/],
+    ['no room', { ...placed({ maxReplicasPerNode: 1, constraints: ['node.id==n1'] }), ...START_FIRST }, {}, /no node/],
+  ])('warns of downtime with %s', async (_, given, change, warning) => {
+    expect(await warningOf(given, change)).toMatch(warning);
+  });
+
+  it.each([
+    ['start-first', {}, START_FIRST],
+    ['two replicas', replicas(2)],
+    ['a canary', replicas(2, { parallelism: 0, canary: 1 })],
+    ['a change that keeps the task', {}, { task, labels: { a: 'b' } }],
+    ['a constraint that its node meets', {}, placed({ constraints: ['node.id==n1'] })],
+    ['scaling to zero', {}, replicas(0)],
+    ['its first route', routes(), routes('a.test')],
+    ['only a redirect', routes('a.test,redirect=b.test')],
+    ['no running task', {}, {}, 'starting'],
+  ])('does not warn with %s', async (_, ...parts) => {
+    expect(await warningOf(...parts)).toBeUndefined();
+  });
+});
+
+it('lets a name reach starting tasks from feature level 10', async () => {
+  const fields = { labels: { 'com.skep.reach-starting': 'true' } };
+  await expect(cluster(9).create('shop_kv', fields)).rejects.toThrow('level 10 is required');
+  await expect(cluster(10).create('shop_kv', fields, 'ci')).resolves.toBeDefined();
+});
+
+describe('ACME', () => {
+  it.each([
+    [{ email: 'admin@Example.com' }, true],
+    [{ email: 'admin@shop.test' }, true],
+    [{ email: 'admin@notexample.com' }, false],
+    [{ email: 'admin@example.com', acmeDirectory: 'https://ca.test' }, false],
+  ])("warns of an address that Let's Encrypt refuses, with %o: %s", async (settings, warns) => {
+    const { warnings } = await cluster().enable(settings);
+    expect(warnings.some((warning) => warning.includes('--email'))).toBe(warns);
+  });
+
+  it('lets only an admin retry an order, and records it', async () => {
+    const { store, create, enable, retry } = cluster();
+    await create('shop_web', routes('app.test:80'));
+    await enable();
+    await expect(retry('app.test', 'ci')).rejects.toMatchObject({ code: 'permission-denied' });
+    expect(await retry('app.test')).toEqual({ wasOrdering: false });
+    expect(store.view.get('certificate', 'app.test').acme.retryRequested).toBe(true);
+    expect(JSON.stringify(store.view.list('audit'))).toMatch(/retryCertificate[^}]*app\.test[^}]*succeeded/);
+  });
+
+  it('refuses a retry that would order nothing', async () => {
+    const { store, create, enable, retry } = cluster();
+    await create('web', routes('app.test:80', 'own.test:80,tls=internal', 'plain.test:80,tls=off'));
+    await expect(retry('app.test')).rejects.toThrow('The proxy is disabled');
+    await enable();
+    await expect(retry('other.test')).rejects.toMatchObject({ code: 'not-found' });
+    await expect(retry('own.test')).rejects.toThrow('own.test has tls=internal');
+    await expect(retry('plain.test')).rejects.toThrow('plain.test has tls=off');
+    await expect(cluster(9).retry('app.test')).rejects.toThrow('retry an order');
+    const acme = {
+      directory: directoryOf(undefined),
+      orderedAtMs: Array(280).fill(store.view.cluster().meta.updatedAtMs),
+    };
+    store.seed({ action: 'create', kind: 'certificate', object: { id: 'busy.test', error: '', acme } });
+    await expect(retry('app.test')).rejects.toThrow('280 orders in three hours');
+    expect(store.view.get('certificate', 'app.test')).toBeUndefined();
+  });
+});

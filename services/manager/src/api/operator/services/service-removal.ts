@@ -1,0 +1,43 @@
+import type { RemoveServiceRequest, RemoveServiceResponse, Service } from '@skep/contracts';
+import { STACK_LABEL } from '@skep/objects';
+import { featureLevelOf, LEVEL_OF_VERDICTS, type StoreView } from '@skep/store';
+import { revisionsOf } from '../../../orchestration/revisions/revision-history.ts';
+import { resolveService } from '../../../state/references.ts';
+import type { WritePlan } from '../base/store-access.ts';
+
+/** Removes the service alone. Its tasks are then without one, and the orchestrator stops and removes them. */
+export function planRemoval(
+  view: StoreView,
+  { reference, retire }: RemoveServiceRequest,
+): WritePlan<RemoveServiceResponse> {
+  const service = resolveService(view, reference);
+  const { id, meta } = service;
+  if (retire !== true || !mayRetire(view, service)) {
+    const change = { preconditions: [], actions: [{ action: 'remove', kind: 'service', id }] } as const;
+    return { kind: 'change', change, result: () => ({ serviceId: id }) };
+  }
+  return {
+    kind: 'change',
+    change: {
+      preconditions: [{ kind: 'service', id, versionIndex: meta.versionIndex }],
+      actions: [{ action: 'update', kind: 'service', object: { ...service, retiring: true } }],
+    },
+    result: () => ({ serviceId: id, retiring: true }),
+  };
+}
+
+/** A service that has never started serves nobody, and must not start now. */
+function mayRetire(view: StoreView, { id, spec }: Service): boolean {
+  const [newest] = revisionsOf(view, spec.annotations.labels[STACK_LABEL] ?? '');
+  const hasStarted = view
+    .tasksOfService(id)
+    .some(
+      ({ status }) =>
+        status.runningSinceMs !== undefined || ['starting', 'running', 'failed', 'complete'].includes(status.state),
+    );
+  return featureLevelOf(view.cluster()) >= LEVEL_OF_VERDICTS && newest?.state === 'applying' && hasStarted;
+}
+
+export function withoutRetirement({ retiring: _, ...service }: Service): Service {
+  return service;
+}

@@ -1,0 +1,90 @@
+import type { ControlMethods, Service } from '@skep/contracts';
+import { formerVersions } from '@skep/objects';
+import {
+  computePolicyHandover,
+  downtimeWarning,
+  historyOf,
+  rollbackTarget,
+  steerUpdate,
+  withRollback,
+} from '@skep/orchestration';
+import { RpcError, type RpcHandlers } from '@skep/ports';
+import type { StoreView } from '@skep/store';
+import { redactService } from '../../../state/presentation.ts';
+import { filesPresent } from '../files/container-files.ts';
+import type { ControlDependencies } from '../base/control-dependencies.ts';
+import { resolveService } from '../../../state/references.ts';
+import { checkFormerSpec } from './service-draft.ts';
+import { refuseSecondServer } from './volume-writers.ts';
+import { objectIn, type StoreAccess, type WritePlan } from '../base/store-access.ts';
+
+/** What operators do about updates: go back to former versions, pause, resume, abort and promote. */
+export function serviceUpdateHandlers(
+  access: StoreAccess,
+  { clock }: ControlDependencies,
+): RpcHandlers<Pick<ControlMethods, 'rollBackService' | 'steerUpdate'>> {
+  return {
+    rollBackService: ({ reference, toVersion }, context) =>
+      access.write(context, (view) => planRollback(view, reference, toVersion, clock.wallTimeMs())),
+
+    steerUpdate: ({ reference, steering }, context) =>
+      access.write(context, (view) => {
+        const before = resolveService(view, reference);
+        const verdict = steerUpdate(before, steering, clock.wallTimeMs());
+        if (verdict.kind === 'refused') throw new RpcError('failed-precondition', verdict.reason);
+        return planWrite(view, before, verdict.service);
+      }),
+  };
+}
+
+function planRollback(
+  view: StoreView,
+  reference: string,
+  toVersion: number | undefined,
+  now: number,
+): WritePlan<{ service: Service }> {
+  const before = resolveService(view, reference);
+  const { version } = historyOf(before);
+  const former = formerVersions(before);
+  const name = before.spec.annotations.name;
+  const target = toVersion === undefined ? rollbackTarget(before) : former.find((known) => known.version === toVersion);
+  if (target === undefined) {
+    const numbers = former.map((known) => known.version).join(', ');
+    const choice = numbers === '' ? 'It has no previous versions' : `Choose one of its previous versions: ${numbers}`;
+    const found =
+      toVersion === undefined
+        ? `Service ${name} has no previous version that was fully rolled out`
+        : `Service ${name} cannot be rolled back to version ${toVersion}` +
+          (toVersion === version ? ', which is the current version' : ', which is not in its history');
+    throw new RpcError('failed-precondition', `${found}. ${choice}.`);
+  }
+  checkFormerSpec(view, target.spec, before.id);
+  const message = `rolled back to version ${target.version} by an operator`;
+  return planWrite(view, before, withRollback(before, target, { now, message }));
+}
+
+function planWrite(view: StoreView, before: Service, wanted: Service): WritePlan<{ service: Service }> {
+  const { id } = before;
+  const { rolledBack: after, heirs } = computePolicyHandover(view, before, wanted);
+  refuseSecondServer(view, after);
+  const downtime = downtimeWarning(view, after);
+  return {
+    kind: 'change',
+    change: {
+      preconditions: [
+        { kind: 'service', id, versionIndex: before.meta.versionIndex },
+        ...heirs.map(({ before: { id, meta } }) => ({ kind: 'service', id, versionIndex: meta.versionIndex }) as const),
+        ...filesPresent(view, after.spec),
+      ],
+      actions: [after, ...heirs.map((heir) => heir.after)].map((object) => ({
+        action: 'update',
+        kind: 'service',
+        object,
+      })),
+    },
+    result: (commit) => ({
+      service: redactService(objectIn(commit, 'service', id)),
+      ...(downtime !== undefined && { warnings: { items: [downtime] } }),
+    }),
+  };
+}

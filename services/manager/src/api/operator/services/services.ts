@@ -1,0 +1,317 @@
+import type { Principal } from '@skep/access';
+import type {
+  ControlMethods,
+  FailureRetry,
+  RegistryCredentials,
+  Service,
+  ServiceRestore,
+  ServiceSpec,
+  ServiceState,
+  ServiceWarnings,
+} from '@skep/contracts';
+import {
+  applyChanges,
+  changesOf,
+  deepEqual,
+  EMPTY_META,
+  NO_BACKUP_REPOSITORY,
+  withSortedCredentials,
+  withKeptSavedMounts,
+} from '@skep/objects';
+import {
+  downtimeWarning,
+  isRolledOut,
+  isSameVersion,
+  judgeChanges,
+  judgeService,
+  withAdvice,
+  withRestoredSpec,
+  withResumedRollback,
+  withResumedWait,
+  withRetry,
+  withSkippedRun,
+  withSpec,
+} from '@skep/orchestration';
+import { RpcError, type RpcHandlers } from '@skep/ports';
+import {
+  featureLevelOf,
+  labelFilterOf,
+  LEVEL_OF_FORMER_CREDENTIALS,
+  LEVEL_OF_REVISIONS,
+  type StoreView,
+} from '@skep/store';
+import { redactService } from '../../../state/presentation.ts';
+import { filesPresent } from '../files/container-files.ts';
+import type { ControlDependencies } from '../base/control-dependencies.ts';
+import { refuseBelowLevel, versionMismatch } from '../base/errors.ts';
+import { mergeById } from '../base/paging.ts';
+import { resolveService } from '../../../state/references.ts';
+import { findSuccessor, routeWarnings } from '../routes/route-draft.ts';
+import { rollbackOffer } from './rollback-offer.ts';
+import { prepareSpec } from './service-draft.ts';
+import { withRolledBackImages } from './service-image.ts';
+import { planRemoval, withoutRetirement } from './service-removal.ts';
+import { refuseVolumeHazards } from './volume-changes.ts';
+import type { StackFile } from './volume-writers.ts';
+import { serviceStatus } from '../../../state/service-status.ts';
+import {
+  objectIn,
+  refuseNewerStore,
+  type ReviewedContext,
+  type StoreAccess,
+  type WritePlan,
+} from '../base/store-access.ts';
+
+type ServiceMethod =
+  | 'createService'
+  | 'getService'
+  | 'listServices'
+  | 'updateService'
+  | 'removeService'
+  | 'judgeServices';
+
+const JUDGED_CHANGES_MAX = 10_000;
+
+/** Services: what users ask for. Tasks follow from them, made by the orchestrator. */
+export function serviceHandlers(
+  access: StoreAccess,
+  { random, clock }: ControlDependencies,
+): RpcHandlers<Pick<ControlMethods, ServiceMethod>> {
+  return {
+    createService: ({ spec, registryCredentials, checkIndex, restore }, context: ReviewedContext) => {
+      // Chosen once: a plan that is made again is for the same service.
+      const id = random.objectId();
+      return access.write(context, (view) => {
+        refuseNewerStore(view, checkIndex);
+        const principal = context.review?.principal();
+        return planCreate(view, { spec, id, registryCredentials, restore, principal }, clock.wallTimeMs());
+      });
+    },
+
+    getService: async (request, context) => {
+      const view = await access.read(context, request);
+      const service = resolveService(view, request.reference);
+      const status = serviceStatus(view, service, clock.wallTimeMs());
+      return { service: redactService(service), status, ...rollbackOffer(service), ...access.mark(request) };
+    },
+
+    listServices: async (request, context) => {
+      const page = await access.readPage(context, request);
+      const { view } = page;
+      const wanted = request.references.map((reference) => [resolveService(view, reference)]);
+      const candidates = wanted.length === 0 ? view.list('service') : mergeById(wanted);
+      const hasLabels = labelFilterOf(request.labels);
+      const { items, nextPageToken } = page.cut(candidates, (object) => hasLabels({ kind: 'service', object }));
+      const nowMs = clock.wallTimeMs();
+      const stateOf = (service: Service): ServiceState => {
+        const state = judgeService(view, service, nowMs);
+        return wanted.length === 1 ? withAdvice(view, service, state) : state;
+      };
+      const statuses = (request.withoutStatuses === true ? [] : items).map((service) => ({
+        ...serviceStatus(view, service, nowMs),
+        ...(request.withStates === true && { state: stateOf(service) }),
+      }));
+      return { services: items.map(redactService), statuses, nextPageToken, ...access.mark(request) };
+    },
+
+    updateService: (request, context: ReviewedContext) =>
+      access.write(context, (view) => {
+        refuseNewerStore(view, request.checkIndex);
+        return planUpdate(view, { ...request, principal: context.review?.principal() }, clock.wallTimeMs());
+      }),
+
+    removeService: (request, context) => access.write(context, (view) => planRemoval(view, request)),
+
+    judgeServices: async (request, context) => {
+      const { changes, timeoutMs } = request;
+      const ids = new Set(changes.map(({ serviceId }) => serviceId));
+      if (changes.length > Math.min(ids.size, JUDGED_CHANGES_MAX) || timeoutMs < 0) {
+        const wanted = `at most ${JUDGED_CHANGES_MAX} changes, one for each service, and a timeout of 0 or more`;
+        throw new RpcError('invalid-argument', `A verdict needs ${wanted}.`);
+      }
+      return judgeChanges(await access.read(context), request, clock.wallTimeMs());
+    },
+  };
+}
+
+export function planCreate(
+  view: StoreView,
+  request: {
+    readonly spec: ServiceSpec;
+    readonly id: string;
+    readonly registryCredentials: RegistryCredentials | undefined;
+    readonly restore?: ServiceRestore | undefined;
+    readonly principal?: Principal | undefined;
+  },
+  now: number,
+  file?: StackFile,
+): WritePlan<{ service: Service }> {
+  const { spec: given, id, registryCredentials, restore, principal } = request;
+  refuseEarlyRestore(view, restore);
+  // Before the ports: who creates a service twice should hear of its name, not of the ports it publishes.
+  const holder = view.byName('service', given.annotations.name);
+  if (holder !== undefined) {
+    const { name } = holder.spec.annotations;
+    throw new RpcError(
+      'already-exists',
+      `The name "${name}" is already used by service ${holder.id}. Choose another name.`,
+    );
+  }
+  const spec = prepareSpec(view, given, { serviceId: '', isRestored: restore !== undefined, nowMs: now, principal });
+  const fresh: Service = {
+    id,
+    meta: EMPTY_META,
+    spec,
+    specVersion: 1,
+    endpoint: { ports: [], virtualIps: [] },
+    ...(registryCredentials === undefined ? {} : { registryCredentials }),
+  };
+  refuseVolumeHazards(view, fresh, file);
+  const service = restore?.skipRun === true ? withSkippedRun(view, fresh, now) : fresh;
+  return {
+    kind: 'change',
+    change: {
+      preconditions: filesPresent(view, spec),
+      actions: [{ action: 'create', kind: 'service', object: service }],
+    },
+    result: (commit) => ({ service: redactService(objectIn(commit, 'service', id)), ...warningsOf(view, spec) }),
+  };
+}
+
+/**
+ * The new spec takes the old one's place, which stays as one to roll back to. When tasks must be replaced for it, an
+ * update that was under way, or paused, is over with that: the updater starts afresh when it finds tasks of an older
+ * spec version.
+ */
+export function planUpdate(
+  view: StoreView,
+  request: {
+    readonly serviceId: string;
+    readonly versionIndex: number;
+    readonly spec: ServiceSpec;
+    readonly registryCredentials?: RegistryCredentials;
+    readonly clearFinishedUpdate?: boolean;
+    readonly restore?: ServiceRestore | undefined;
+    readonly retry?: FailureRetry | undefined;
+    readonly principal?: Principal | undefined;
+  },
+  now: number,
+  file?: StackFile,
+): WritePlan<{ service: Service }> {
+  const { serviceId, versionIndex, restore, retry, principal } = request;
+  refuseEarlyRestore(view, restore);
+  const before = view.get('service', serviceId);
+  if (before === undefined) throw new RpcError('not-found', `There is no service with the ID "${serviceId}".`);
+  const found = before.meta.versionIndex;
+  if (found !== versionIndex) {
+    throw versionMismatch({ objectKind: 'service', id: serviceId, wanted: versionIndex, found });
+  }
+  refuseIdentityChange(before.spec, request.spec);
+  const isDeploy = restore === undefined && (retry === 'always' || request.spec.task.container.imageId === '');
+  const requested = isDeploy ? withKeptSavedMounts(request.spec, before.spec) : request.spec;
+  const prepared = prepareSpec(view, requested, {
+    serviceId,
+    isRestored: restore !== undefined,
+    nowMs: now,
+    principal,
+  });
+  // Shares with the former spec what is equal, so that whoever compares the two need not look at that again.
+  const wanted = applyChanges(before.spec, changesOf(before.spec, prepared));
+  const retries =
+    restore === undefined && (retry === 'always' || (retry === 'if-unchanged' && deepEqual(wanted, before.spec)));
+  const spec = retries ? withRetry(view, before, wanted) : wanted;
+  const given = request.registryCredentials;
+  const onlyScales = !isDeploy && restore === undefined && before.retiring === true && isSameVersion(spec, before.spec);
+  const successor = before.retiring === true ? findSuccessor(view, spec)?.spec.annotations.name : undefined;
+  if (successor !== undefined && (retry === 'always' || restore !== undefined)) {
+    const remedy = 'Deploy with --prune, or remove the route there first';
+    throw new RpcError('failed-precondition', `One of its routes already leads to service "${successor}". ${remedy}.`);
+  }
+  const finished = (updated: Service): Service => {
+    const service = onlyScales || successor !== undefined ? updated : withoutRetirement(updated);
+    if (restore?.skipRun === true) return withSkippedRun(view, service, now);
+    if (restore !== undefined) return withResumedRollback(service, now);
+    const resumed = retries ? withResumedWait(service, now) : service;
+    return request.clearFinishedUpdate ? withoutFinishedUpdate(resumed) : resumed;
+  };
+  if (deepEqual(spec, before.spec)) return planRenewal(before, finished(withSortedCredentials(before, given)));
+  const changed =
+    restore === undefined
+      ? withSpec(before, spec, { now, isRolledOut: isRolledOut(view, before) })
+      : withRestoredSpec(before, spec, now);
+  const after = finished(withCredentials(view, withRolledBackImages(view, changed), given));
+  refuseVolumeHazards(view, after, file);
+  const downtime = downtimeWarning(view, after);
+  return {
+    kind: 'change',
+    change: {
+      preconditions: [{ kind: 'service', id: serviceId, versionIndex }, ...filesPresent(view, spec)],
+      actions: [{ action: 'update', kind: 'service', object: after }],
+    },
+    result: (commit) => ({
+      service: withoutFormer(redactService(objectIn(commit, 'service', serviceId))),
+      ...warningsOf(view, spec, downtime),
+    }),
+  };
+}
+
+function refuseEarlyRestore(view: StoreView, restore: ServiceRestore | undefined): void {
+  if (restore !== undefined) refuseBelowLevel(view, LEVEL_OF_REVISIONS, 'restore a service');
+}
+
+function warningsOf(view: StoreView, spec: ServiceSpec, downtime?: string): { readonly warnings?: ServiceWarnings } {
+  const unsaved = view.cluster()?.backups === undefined ? (spec.backups?.items ?? []) : [];
+  const items = [
+    ...unsaved.map(({ volume }) => `The volume "${volume}" cannot be backed up. ${NO_BACKUP_REPOSITORY}`),
+    ...routeWarnings(view, spec),
+    ...(downtime === undefined ? [] : [downtime]),
+  ];
+  return items.length === 0 ? {} : { warnings: { items } };
+}
+
+function withoutFinishedUpdate(service: Service): Service {
+  const { updateStatus, ...rest } = service;
+  return updateStatus?.state === 'completed' || updateStatus?.state === 'rollback-completed' ? rest : service;
+}
+
+/** Who updates a service knows what it was; its former versions would be most of the answer. */
+function withoutFormer(service: Service): Service {
+  return service.history === undefined ? service : { ...service, history: { ...service.history, former: [] } };
+}
+
+/** Writes a service whose spec stays as it is, if anything else about it has changed. */
+function planRenewal(before: Service, renewed: Service): WritePlan<{ service: Service }> {
+  const { id, meta } = before;
+  if (deepEqual(renewed, before)) return { kind: 'unchanged', result: { service: redactService(before) } };
+  return {
+    kind: 'change',
+    change: {
+      preconditions: [{ kind: 'service', id, versionIndex: meta.versionIndex }],
+      actions: [{ action: 'update', kind: 'service', object: renewed }],
+    },
+    result: (commit) => ({ service: redactService(objectIn(commit, 'service', id)) }),
+  };
+}
+
+/** New credentials replace those for their registry. Former versions keep theirs, once all managers redact them. */
+function withCredentials(view: StoreView, service: Service, given: RegistryCredentials | undefined): Service {
+  const hasCredentials = (given ?? service.registryCredentials) !== undefined;
+  const keepsFormer = hasCredentials && featureLevelOf(view.cluster()) >= LEVEL_OF_FORMER_CREDENTIALS;
+  return withSortedCredentials(keepsFormer ? { formerCredentials: { items: [] }, ...service } : service, given);
+}
+
+function refuseIdentityChange(before: ServiceSpec, after: ServiceSpec): void {
+  if (after.annotations.name !== before.annotations.name) {
+    throw new RpcError(
+      'invalid-argument',
+      `annotations.name: service "${before.annotations.name}" cannot be renamed to "${after.annotations.name}". ` +
+        'Create a new service instead.',
+    );
+  }
+  if (after.mode.kind !== before.mode.kind) {
+    throw new RpcError(
+      'invalid-argument',
+      `mode: cannot be changed from "${before.mode.kind}" to "${after.mode.kind}". Create a new service instead.`,
+    );
+  }
+}

@@ -1,0 +1,326 @@
+// Deploys and rollbacks beside data: one server for a volume, and policies that belong to their volumes.
+import { randomUUID } from 'node:crypto';
+import { computeChangeDenial } from '@skep/access';
+import { readStackFile } from '@skep/compose';
+import { deployStack, planStack } from '@skep/deploy';
+import { formerVersions, isTerminal } from '@skep/objects';
+import { describe, expect, it } from 'vitest';
+import { aCall } from '../../../../testing/control-fixture.ts';
+import { ReleaseWorld } from '../../../../testing/release-world.ts';
+import { policyOf } from '../../../volumes/backups/volume-policies.ts';
+
+class World extends ReleaseWorld {
+  /** The most tasks that have run at once. */
+  peak = 0;
+
+  client(name) {
+    return new Proxy({}, { get: (_, method) => (request) => this.api[name][method](request, aCall()) });
+  }
+
+  request(services, { stack = 'shop', prune = false, data = {} }) {
+    const bytes = Buffer.from(JSON.stringify({ services, volumes: { data, other: {} } }));
+    const read = readStackFile([{ name: '/compose.yml', bytes }], {
+      stack,
+      environment: {},
+      readBytes: () => Buffer.alloc(0),
+    });
+    return { stack, prune, desired: { networks: read.networks, volumes: [], files: [], services: read.services } };
+  }
+
+  /** Returns the warnings, without those about the missing repository. */
+  async release(services, options = {}) {
+    const warnings = [];
+    const revision = {
+      ...{ stacks: this.client('Stacks'), token: randomUUID(), file: {}, timeoutMs: 20_000, onBusy() {} },
+      rollbackOnFailure: options.rollbackOnFailure ?? false,
+      sleep: (_, signal) => new Promise((resolve) => signal.addEventListener('abort', resolve)),
+    };
+    const onStep = ({ kind, message }) => kind === 'warning' && warnings.push(message);
+    await deployStack(this.client('Control'), this.request(services, options), { revision, onStep });
+    await this.pass(options.seconds ?? 15);
+    return warnings.filter((text) => !text.includes('cannot be backed up'));
+  }
+
+  async preview(services, options = {}) {
+    const plan = await planStack(this.client('Control'), this.request(services, options));
+    return plan.services.flatMap(({ warning }) => warning ?? []);
+  }
+
+  async rollBack(service, request = {}) {
+    const { warnings } = await (service === undefined
+      ? this.api.Stacks.rollBackStack({ stack: 'shop', ...request }, aCall())
+      : this.api.Control.rollBackService({ reference: service, ...request }, aCall()));
+    await this.pass(15);
+    return warnings?.items ?? [];
+  }
+
+  /** Changes a service without any check, as an earlier release may have stored it. */
+  force(name, fields) {
+    const service = this.service(name);
+    this.store.seed({
+      action: 'update',
+      kind: 'service',
+      object: { ...service, spec: { ...service.spec, ...fields } },
+    });
+  }
+
+  nextState(task) {
+    const running = this.store.view.list('task').filter(({ status }) => status.state === 'running');
+    this.peak = Math.max(this.peak, running.length);
+    const state = super.nextState(task);
+    // A container takes its time to stop.
+    if (state === 'shutdown' && !isTerminal(task.status.state) && this.random.chance(0.9)) return task.status.state;
+    return state;
+  }
+
+  policy(volume = 'shop_data') {
+    const found = policyOf(this.store.view, volume);
+    return found && `${found.service.spec.annotations.name} ${found.policy.schedule?.cron}`;
+  }
+}
+
+const server = (image = 'pg:16', mount = 'data:/data', more = {}) => ({ image, volumes: [mount], ...more });
+const scheduled = (schedule, more = {}) => ({ data: { 'x-backup': { schedule, ...more } } });
+
+async function worldWith(services, options) {
+  const world = new World();
+  await world.release(services, options);
+  return world;
+}
+
+describe('a new writer of a pinned volume', () => {
+  it('is refused beside a service that has left the file, in a plan too, and nothing changes', async () => {
+    const world = await worldWith({ db: server() });
+    const refusal = /shop_postgres: .*"shop_data" beside service "shop_db".*--prune/;
+    await expect(world.release({ postgres: server('pg:17') })).rejects.toThrow(refusal);
+    await expect(world.preview({ postgres: server() })).rejects.toThrow(refusal);
+    expect(world.store.view.list('service')).toHaveLength(1);
+  });
+
+  it('is refused if it is an existing service that gains the mount', async () => {
+    const world = await worldWith({ db: server(), app: server('app', 'data:/data:ro') });
+    await expect(world.release({ app: server('app') })).rejects.toThrow('no longer in the file');
+  });
+
+  it('replaces a pruned service, and is rolled back, without ever running beside it', async () => {
+    const world = await worldWith({ db: server() });
+    expect(await world.release({ postgres: server() }, { prune: true })).toEqual([]);
+    expect(world.status('shop_postgres').runningTasks).toBe(1);
+    expect(await world.rollBack()).toEqual([]);
+    expect([world.status('shop_db').runningTasks, world.peak]).toEqual([1, 1]);
+  });
+
+  const subpath = (path) => ({ type: 'volume', source: 'data', target: '/data', volume: { subpath: path } });
+  it.each([
+    ['in one file', { db: server() }, { db: server(), twin: server() }, {}],
+    ['if it only reads', { db: server() }, { report: server('pg:16', 'data:/data:ro') }, {}],
+    ['if the volume is external', { db: server() }, { twin: server() }, { external: true }],
+    ['if each node has a copy', { db: server() }, { twin: server() }, { 'x-pin': false }],
+    ['in another directory', { db: server('pg', subpath('a')) }, { twin: server('pg', subpath('ab')) }, {}],
+  ])('is free %s', async (_, first, second, data) => {
+    const world = await worldWith(first, { data });
+    expect(await world.release(second, { data })).toEqual([]);
+  });
+
+  it('only gets a warning beside a service without replicas', async () => {
+    const world = await worldWith({ db: server('pg:16', 'data:/data', { scale: 0 }) });
+    expect(await world.release({ postgres: server() })).toEqual([expect.stringContaining('beside service "shop_db"')]);
+  });
+
+  it("is refused beside another stack's same image and command, and warned of any other", async () => {
+    const world = await worldWith({ db: server() });
+    const options = { stack: 'copy', data: { name: 'shop_data' } };
+    const pinned = `pg:16@sha256:${'a'.repeat(64)}`;
+    await expect(world.release({ db: server(pinned) }, options)).rejects.toThrow(/of stack "shop".*external: true/);
+    const tool = { db: server('pg:16', 'data:/data', { command: 'vacuum' }) };
+    expect(await world.release(tool, options)).toEqual([expect.stringContaining('beside service "shop_db"')]);
+    expect(await world.release(tool, options)).toEqual([]);
+  });
+
+  it('is judged without a file too, as when the Docker CLI deploys', async () => {
+    const world = await worldWith({ db: server() });
+    const create = (stack) => {
+      const [{ spec }] = world.request({ twin: server() }, { stack, data: { name: 'shop_data' } }).desired.services;
+      return world.api.Control.createService({ spec: { ...spec, task: { ...spec.task, networks: [] } } }, aCall());
+    };
+    await expect(create('copy')).rejects.toThrow('same image and command');
+    expect((await create('shop')).warnings.items).toEqual([expect.stringContaining('beside service "shop_db"')]);
+  });
+
+  it('is refused in a rollback, if another stack has taken the volume over', async () => {
+    const world = await worldWith({ db: server() });
+    await world.release({ db: server('pg:16', 'other:/data') });
+    await world.release({ db: server() }, { stack: 'copy', data: { name: 'shop_data' } });
+    await expect(world.rollBack()).rejects.toThrow('same image and command');
+    await expect(world.rollBack('shop_db')).rejects.toThrow('same image and command');
+  });
+
+  it('does not keep writers that already share from being deployed', async () => {
+    const world = await worldWith({ db: server(), twin: server() });
+    expect(await world.release({ twin: server('pg:17') })).toEqual([]);
+  });
+});
+
+describe('a backup policy', () => {
+  it.each([[undefined], ['shop_db']])('stays in a rollback of %s, which says so', async (service) => {
+    for (const [first, second, kept] of [
+      [{}, scheduled('@daily'), 'shop_db @daily'],
+      [scheduled('@weekly'), scheduled('@daily'), 'shop_db @daily'],
+      [scheduled('@weekly'), {}, undefined],
+    ]) {
+      const world = await worldWith({ db: server() }, first);
+      await world.release({ db: server('pg:17') }, second);
+      expect(await world.rollBack(service)).toEqual([expect.stringContaining('"shop_data" is not rolled back')]);
+      expect([world.service('shop_db').spec.task.container.image, world.policy()]).toEqual(['pg:16', kept]);
+    }
+  });
+
+  it('does not stop repeated rollbacks of a service from going further back', async () => {
+    const world = await worldWith({ db: server('pg:15') });
+    await world.release({ db: server() });
+    await world.release({ db: server() }, scheduled('@daily'));
+    const imageAfterRollback = () =>
+      world.rollBack('shop_db').then(() => world.service('shop_db').spec.task.container.image);
+    expect([await imageAfterRollback(), await imageAfterRollback()]).toEqual(['pg:16', 'pg:15']);
+  });
+
+  const rollsBack = { deploy: { update_config: { failure_action: 'rollback' } } };
+  it.each([
+    ['service', rollsBack, false],
+    ['stack', {}, true],
+  ])('stays in an automatic rollback of the %s', async (_, more, rollbackOnFailure) => {
+    const world = await worldWith({ db: server() });
+    await world.release(
+      { db: server('bad', 'data:/data', more) },
+      { ...scheduled('@daily'), rollbackOnFailure, seconds: 60 },
+    );
+    expect([world.service('shop_db').spec.task.container.image, world.policy()]).toEqual(['pg:16', 'shop_db @daily']);
+  });
+
+  it('stays in a rollback across a rename, and passing it on is no news', async () => {
+    const world = await worldWith({ db: server() }, scheduled('@weekly'));
+    expect(await world.release({ postgres: server() }, { ...scheduled('@daily'), prune: true })).toEqual([]);
+    await world.rollBack();
+    expect(world.policy()).toBe('shop_db @daily');
+  });
+
+  it('passes to another user when its service is rolled back to a version without the volume', async () => {
+    for (const image of ['app:2', 'bad']) {
+      const world = await worldWith({ app: { image: 'app:1' }, db: server() }, scheduled('@weekly'));
+      await world.release(
+        { app: server(image, 'data:/data', rollsBack), db: server() },
+        { ...scheduled('@daily'), seconds: 40 },
+      );
+      if (image !== 'bad') await world.rollBack('shop_app');
+      expect(world.policy()).toBe('shop_db @daily');
+      expect(formerVersions(world.service('shop_db'))[0].spec.backups.items[0].schedule.cron).toBe('@weekly');
+    }
+  });
+
+  it('is not displaced by a service that a rollback returns to the volume', async () => {
+    const world = await worldWith({ app: server('app'), db: server() }, scheduled('@weekly'));
+    await world.release({ app: { image: 'app' }, db: server() }, scheduled('@daily'));
+    await world.rollBack('shop_app');
+    expect([world.policy(), world.service('shop_app').spec.backups]).toEqual(['shop_db @daily', undefined]);
+  });
+
+  it('does not carry commands into a version with more privileges', async () => {
+    const privileged = { image: 'pg:16', volumes: ['data:/data', '/etc:/host'] };
+    const world = await worldWith({ db: privileged }, scheduled('@daily'));
+    const before = world.service('shop_db');
+    const denialOf = (backup) => {
+      const [{ spec }] = world.request({ db: server() }, scheduled('@daily', backup)).desired.services;
+      const change = {
+        preconditions: [],
+        actions: [{ action: 'update', kind: 'service', object: { ...before, spec } }],
+      };
+      return computeChangeDenial(world.store.view, { name: 'ci', role: 'operator', stacks: [] }, change);
+    };
+    expect([denialOf({}), denialOf({ check: 'id' })]).toEqual([undefined, expect.stringContaining('earlier version')]);
+    await world.release({ postgres: server() }, { ...scheduled('@hourly', { dump: 'id' }), prune: true });
+    await world.rollBack();
+    expect(world.service('shop_db').spec.backups.items).toMatchObject([
+      { schedule: { cron: '@hourly' }, method: 'stop', dumpCommand: [] },
+    ]);
+  });
+
+  it.each([
+    [{}, 'loses its backup schedule "@daily"'],
+    [scheduled('@daily', { keep: { last: 1, daily: 9 } }), 'shorter retention (last from 3 to 1, weekly from 4 to 0'],
+  ])('that a deploy reduces to %j is reported once, in the plan too', async (options, text) => {
+    const world = await worldWith({ db: server() }, scheduled('@daily'));
+    expect(await world.preview({ db: server() }, options)).toEqual([expect.stringContaining(text)]);
+    expect(await world.release({ db: server() }, options)).toEqual([expect.stringContaining(text)]);
+  });
+
+  it('that a prune ends is reported', async () => {
+    const world = await worldWith({ db: server() }, scheduled('@daily'));
+    expect(await world.release({ web: { image: 'web' } }, { prune: true })).toEqual([
+      expect.stringContaining('loses its backup'),
+    ]);
+  });
+
+  const reader = { report: server('report', 'data:/data:ro') };
+  const borrowed = (declaration) => ({
+    stack: 'spy',
+    data: { name: 'shop_data', 'x-pin': true, ...declaration, ...scheduled('@hourly').data },
+  });
+
+  it.each([{}, { external: true }])(
+    'cannot be set by another stack that declares the volume as %j',
+    async (declaration) => {
+      const world = await worldWith({ db: server() });
+      await expect(world.release(reader, borrowed(declaration))).rejects.toThrow('belongs to stack "shop"');
+    },
+  );
+
+  it('that another stack has stored earlier is ignored, and does not block its deploys', async () => {
+    const world = await worldWith({ db: server() });
+    await world.release(reader, { stack: 'spy', data: { name: 'shop_data', 'x-pin': true } });
+    world.force('spy_report', { backups: world.request(reader, borrowed()).desired.services[0].spec.backups });
+    expect(await world.release(reader, borrowed())).toEqual([expect.stringContaining('is ignored')]);
+    expect(world.policy()).toBeUndefined();
+    await world.release({ db: server() }, scheduled('@daily'));
+    expect(world.policy()).toBe('shop_db @daily');
+  });
+
+  it('of an external volume without a stack is set by the first stack that asks', async () => {
+    const data = { name: 'shared', external: true };
+    const world = await worldWith({ db: server() }, { data });
+    const options = { data: { ...data, ...scheduled('@daily').data } };
+    await world.release({ app: server('app') }, { ...options, stack: 'blog' });
+    expect(world.policy('shared')).toBe('blog_app @daily');
+    await expect(world.release({ db: server() }, options)).rejects.toThrow('has its policy from service "blog_app"');
+  });
+
+  it('of a removed stack can be set by the stack that writes to the volume now', async () => {
+    const world = await worldWith({ db: server() });
+    await world.control.removeService({ reference: 'shop_db' });
+    await expect(world.release(reader, borrowed({ external: true }))).rejects.toThrow('belongs to stack "shop"');
+    await world.release({ db: server() }, borrowed({ external: true }));
+    expect(world.policy()).toBe('spy_db @hourly');
+  });
+
+  it('has no verification below feature level 10', async () => {
+    const world = new World(1, 9);
+    await expect(world.release({ db: server() }, scheduled('@daily', { verify: '@weekly' }))).rejects.toThrow(
+      'level 10',
+    );
+  });
+});
+
+describe('another volume at a path', () => {
+  const switched = (to, from) => [expect.stringContaining(`volume "shop_${to}" instead of volume "shop_${from}"`)];
+
+  it.each([
+    ['db', undefined],
+    ['db', 'shop_db'],
+    ['postgres', undefined],
+  ])('is named by the plan and the deploy of %s, and by the rollback of %s', async (name, rolledBack) => {
+    const world = await worldWith({ db: server() });
+    const services = { [name]: server('pg:16', 'other:/data') };
+    expect(await world.preview(services, { prune: true })).toEqual(switched('other', 'data'));
+    expect(await world.release(services, { prune: true })).toEqual(switched('other', 'data'));
+    expect(await world.rollBack(rolledBack)).toEqual(switched('data', 'other'));
+  });
+});

@@ -1,0 +1,139 @@
+// What a change of services does to their volumes. Writes, plans, deploys and rollbacks all ask here.
+import type { Mount, Service, ServiceSpec, VolumeBackupPolicy } from '@skep/contracts';
+import { deepEqual, isLocalVolume, policyAmong, RETENTION_PERIODS, STACK_LABEL } from '@skep/objects';
+import { RpcError } from '@skep/ports';
+import type { StoreView } from '@skep/store';
+import { whyForeignPolicy } from '../../../volumes/backups/volume-policies.ts';
+import { refuseSecondServer, type StackFile, writerWarnings } from './volume-writers.ts';
+
+/** A service that is created, updated or removed. */
+export interface ServiceChange {
+  readonly before: Service | undefined;
+  readonly after: Service | undefined;
+}
+
+export interface VolumeWarning {
+  /** The name of the service, which the text does not repeat. */
+  readonly name: string;
+  readonly text: string;
+}
+
+/** Throws RpcError if writing the service would endanger a volume or its backups. What it already has is accepted. */
+export function refuseVolumeHazards(view: StoreView, service: Service, file?: StackFile): void {
+  refuseSecondServer(view, service, file);
+  const stored = view.get('service', service.id)?.spec.backups?.items ?? [];
+  for (const policy of service.spec.backups?.items ?? []) {
+    const why = stored.some((one) => deepEqual(one, policy))
+      ? undefined
+      : whyForeignPolicy(view, service, policy.volume);
+    if (why === undefined) continue;
+    throw new RpcError(
+      'failed-precondition',
+      `It cannot set the backup policy of volume "${policy.volume}", which ${why}. ` +
+        'Remove "x-backup" from the volume here, and set the policy there.',
+    );
+  }
+}
+
+/** Judges the changes as a whole, so a policy that passes from one service to another is no news. */
+export function computeVolumeChangeWarnings(
+  view: StoreView,
+  changes: readonly ServiceChange[],
+  file?: StackFile,
+): readonly VolumeWarning[] {
+  const relevant = changes.filter(({ before, after }) =>
+    [before, after].some((one) => one?.spec.task.container.mounts.some(isLocalVolume)),
+  );
+  if (relevant.length === 0) return [];
+  const changedIds = new Set(changes.flatMap(({ before, after }) => [before?.id, after?.id]));
+  const resulting = [
+    ...view.list('service').filter(({ id }) => !changedIds.has(id)),
+    ...changes.flatMap(({ after }) => after ?? []),
+  ];
+  const removed = relevant.flatMap(({ before, after }) => (after === undefined && before ? [before] : []));
+  return relevant.flatMap(({ before, after }) => {
+    const texts = before === undefined ? [] : [...policyWarnings(view, before, resulting)];
+    if (after !== undefined) {
+      const predecessors = before ? [before] : removed.filter((one) => stackOf(one) === stackOf(after));
+      texts.push(...switchWarnings(predecessors, after), ...writerWarnings(view, { before, after }, resulting, file));
+    }
+    return texts.map((text) => ({ name: (after ?? before)?.spec.annotations.name ?? '', text }));
+  });
+}
+
+/** The stored policies of a service that count for nothing. */
+export function foreignPolicyWarnings(view: StoreView, service: Service): readonly string[] {
+  return (service.spec.backups?.items ?? []).flatMap(({ volume }) => {
+    const why = whyForeignPolicy(view, service, volume);
+    return why === undefined ? [] : `Its backup policy for volume "${volume}" is ignored, because the volume ${why}.`;
+  });
+}
+
+/** Names the policies in which a rollback departs from the specs that it restores. */
+export function keptPolicyWarnings(
+  recorded: readonly ServiceSpec[],
+  restored: readonly ServiceSpec[],
+): readonly string[] {
+  const volumes = [...recorded, ...restored].flatMap(({ backups }) => backups?.items.map(({ volume }) => volume) ?? []);
+  return [...new Set(volumes)]
+    .filter((volume) => !deepEqual(policyAmong(recorded, volume)?.policy, policyAmong(restored, volume)?.policy))
+    .map((volume) => `The backup policy of volume "${volume}" is not rolled back. To change it, deploy "x-backup".`);
+}
+
+export function toSentences(warnings: readonly VolumeWarning[]): readonly string[] {
+  return warnings.map(({ name, text }) => `service ${name}: ${text}`);
+}
+
+/** A new service is compared with the removed ones, one of which it may be under another name. */
+function switchWarnings(predecessors: readonly Service[], { spec }: Service): readonly string[] {
+  const pathOf = ({ target }: Mount): string => target.replace(/(.)\/+$/, '$1');
+  const describe = ({ type, source }: Mount): string => {
+    if (source === '') return type === 'volume' ? 'an anonymous volume' : `a ${type} mount`;
+    return type === 'bind' ? `the directory "${source}"` : `volume "${source}"`;
+  };
+  const former = predecessors.flatMap((one) => one.spec.task.container.mounts);
+  return spec.task.container.mounts.flatMap((mount) => {
+    const there = former.filter((one) => pathOf(one) === pathOf(mount));
+    const old = there.find(({ source }) => source !== '');
+    if (old === undefined || ![old, mount].some(isLocalVolume)) return [];
+    if (there.some(({ source }) => source === mount.source)) return [];
+    return (
+      `At ${pathOf(mount)} it gets ${describe(mount)} instead of ${describe(old)}. ` +
+      `No data is copied: what was written to "${old.source}" stays there.`
+    );
+  });
+}
+
+function policyWarnings(view: StoreView, before: Service, resulting: readonly Service[]): readonly string[] {
+  const policies = before.spec.backups?.items ?? [];
+  if (policies.length === 0) return [];
+  const specs = resulting.filter((one) => stackOf(one) === stackOf(before)).map(({ spec }) => spec);
+  return policies
+    .filter(({ volume }) => whyForeignPolicy(view, before, volume) === undefined)
+    .flatMap((policy) => lossesOf(policy, policyAmong(specs, policy.volume)?.policy));
+}
+
+function lossesOf(before: VolumeBackupPolicy, after: VolumeBackupPolicy | undefined): readonly string[] {
+  const subject = `Volume "${before.volume}"`;
+  const losses: string[] = [];
+  if (before.schedule !== undefined && after?.schedule === undefined) {
+    losses.push(`${subject} loses its backup schedule "${before.schedule.cron}". Its existing backups are kept.`);
+  }
+  if (before.verification?.schedule !== undefined && after?.verification?.schedule === undefined) {
+    losses.push(`${subject} loses its verification schedule "${before.verification.schedule.cron}".`);
+  }
+  const shorter = RETENTION_PERIODS.flatMap((period) => {
+    const [from, to] = [before.retention[period], after?.retention[period] ?? Infinity];
+    return to < from ? `${period} from ${from} to ${to}` : [];
+  });
+  if (shorter.length > 0) {
+    losses.push(
+      `${subject} gets a shorter retention (${shorter.join(', ')}), so its next backup may delete older ones.`,
+    );
+  }
+  return losses;
+}
+
+function stackOf({ spec }: Service): string | undefined {
+  return spec.annotations.labels[STACK_LABEL];
+}

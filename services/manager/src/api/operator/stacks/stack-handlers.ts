@@ -1,0 +1,250 @@
+import { hasRole, type Principal, redactServiceSpec } from '@skep/access';
+import type {
+  AdvanceDeployRequest,
+  BeginDeployResponse,
+  ControlMethods,
+  ServiceSpec,
+  StackRevision,
+  StacksMethods,
+} from '@skep/contracts';
+import { isStackName, STACK_LABEL } from '@skep/objects';
+import { type CallContext, type Clock, RpcError, type RpcHandlers } from '@skep/ports';
+import { LEVEL_OF_REVISIONS, type StoreView } from '@skep/store';
+import {
+  computeRestoreSteps,
+  type RestoreSteps,
+  restoreWarnings,
+} from '../../../orchestration/revisions/restore-steps.ts';
+import { asService, withPresentPolicies } from '../../../orchestration/revisions/restored-policies.ts';
+import { changesOfRevision, changesOfRollback } from '../../../orchestration/revisions/revision-changes.ts';
+import { contentOf, type RecordedService } from '../../../orchestration/revisions/revision-content.ts';
+import { isLeased, LEASE_MS, RevisionHistory, revisionsOf } from '../../../orchestration/revisions/revision-history.ts';
+import { refuseBelowLevel } from '../base/errors.ts';
+import type { StoreAccess, WritePlan } from '../base/store-access.ts';
+import { callerNameOf } from '../identity.ts';
+import { computeVolumeChangeWarnings, keptPolicyWarnings, toSentences } from '../services/volume-changes.ts';
+
+const TOKEN_LENGTH_MAX = 100;
+
+export interface StackDependencies {
+  readonly clock: Clock;
+  readonly guard: { principalOf(context: CallContext): Principal };
+  /** The use case, which checks each change with the rights in the call's context. */
+  readonly planChanges: RpcHandlers<ControlMethods>['planChanges'];
+}
+
+export function stackHandlers(access: StoreAccess, dependencies: StackDependencies): RpcHandlers<StacksMethods> {
+  const { clock } = dependencies;
+  const historyIn = (view: StoreView, stack: string): RevisionHistory => {
+    refuseBelowLevel(view, LEVEL_OF_REVISIONS, 'keep the history of a stack');
+    if (isStackName(stack)) return new RevisionHistory(view, stack, clock.wallTimeMs());
+    throw new RpcError('invalid-argument', 'stack: use at most 63 letters, digits, "-" and "_".');
+  };
+
+  /** The leader restores with all rights, so the caller's are checked first, with everything else that could fail. */
+  const checkRestore = async (view: StoreView, target: StackRevision, context: CallContext): Promise<RestoreSteps> => {
+    const { removed, restored } = computeRestoreSteps(view, target, revisionsOf(view, target.stack)[0]);
+    const changes = [
+      ...removed.map(({ id }) => ({ kind: 'service-removal', reference: id }) as const),
+      ...restored.map(({ spec }) => ({ kind: 'service', spec }) as const),
+    ];
+    await dependencies.planChanges({ changes, validateOnly: true }, context).catch((error: unknown) => {
+      if (!(error instanceof RpcError) || error.code === 'unavailable') throw error;
+      const message = `Cannot restore revision ${target.number} of stack "${target.stack}": ${error.message}`;
+      throw new RpcError(error.code === 'permission-denied' ? error.code : 'invalid-argument', message);
+    });
+    return { removed, restored };
+  };
+
+  return {
+    beginDeploy: async ({ stack, ...watch }, context) => {
+      if (watch.token === '' || watch.token.length > TOKEN_LENGTH_MAX || watch.timeoutMs < 0) {
+        const wanted = `a token of 1 to ${TOKEN_LENGTH_MAX} characters, and a timeout that is not negative`;
+        throw new RpcError('invalid-argument', `A deploy needs ${wanted}.`);
+      }
+      const draft = (view: StoreView): { history: RevisionHistory; busyWith?: StackRevision } => {
+        const history = historyIn(view, stack);
+        const { newest } = history;
+        if (newest?.watch?.token === watch.token) return { history };
+        if (
+          newest &&
+          (newest.state === 'applying' ||
+            isLeased(newest, clock.wallTimeMs()) ||
+            history.protectedMigrations.length > 0)
+        ) {
+          return { history, busyWith: newest };
+        }
+        history.beginDeploy(callerNameOf(view, context.caller), watch);
+        return { history };
+      };
+      let checked: number | undefined;
+      if (watch.rollbackOnFailure) {
+        const view = await access.read(context);
+        const { history, busyWith } = draft(view);
+        const fallback = busyWith === undefined ? history.lastGood() : undefined;
+        if (fallback !== undefined) await checkRestore(view, fallback, context);
+        checked = fallback?.number;
+      }
+      return access.write<BeginDeployResponse>(context, (view) => {
+        const { history, busyWith } = draft(view);
+        if (busyWith !== undefined) {
+          const migration = history.protectedMigrations[0]?.spec.annotations.name;
+          return { kind: 'unchanged', result: { busyWith: present(busyWith), ...(migration && { migration }) } };
+        }
+        const fallbackNumber = history.lastGood()?.number;
+        // The history moved on during the check. The caller tries again, as after any other deploy.
+        const [previous] = revisionsOf(view, stack);
+        if (watch.rollbackOnFailure && fallbackNumber !== checked && previous !== undefined) {
+          return { kind: 'unchanged', result: { busyWith: present(previous) } };
+        }
+        return planOf(history, fallbackNumber === undefined ? {} : { fallbackNumber });
+      });
+    },
+
+    advanceDeploy: (request, context) =>
+      access.write(context, (view) => {
+        const history = historyIn(view, request.stack);
+        refuseForeignServices(view, request);
+        advance(history, request, clock.wallTimeMs());
+        return planOf(history, history.newest === undefined ? {} : { newest: present(history.newest) });
+      }),
+
+    rollBackStack: async ({ stack, toNumber, timeoutMs }, context) => {
+      if ((timeoutMs ?? 0) < 0) throw new RpcError('invalid-argument', 'timeout_ms: must not be negative.');
+      const before = await access.read(context);
+      const checked = historyIn(before, stack);
+      if (checked.newest && holdsUpRollback(checked)) return { busyWith: present(checked.newest) };
+      const target = chooseTarget(checked, stack, toNumber);
+      const steps = await checkRestore(before, target, context);
+      const items = [
+        ...restoreWarnings(before, target, steps, clock.wallTimeMs()),
+        ...volumeWarnings(before, target, steps),
+      ];
+      return access.write(context, (view) => {
+        const history = historyIn(view, stack);
+        if (holdsUpRollback(history) || history.newest?.number !== checked.revisions[0]?.number) {
+          throw new RpcError('aborted', `Stack "${stack}" was deployed meanwhile. Check its history, and try again.`);
+        }
+        history.recordPresent();
+        history.beginRollback(callerNameOf(view, context.caller), target, timeoutMs);
+        return planOf(
+          history,
+          history.newest === undefined ? {} : { revision: present(history.newest), warnings: { items } },
+        );
+      });
+    },
+
+    listRevisions: async (request, context) => ({
+      revisions: revisionsOf(await access.read(context, request), request.stack).map(present),
+    }),
+
+    getRevisionChanges: async ({ stack, number, asRollback }, context) => {
+      const view = await access.read(context);
+      const revisions = revisionsOf(view, stack);
+      const revision = mustFind(revisions, stack, number);
+      const isOperator = hasRole(dependencies.guard.principalOf(context), 'operator');
+      const shown = (spec: ServiceSpec): ServiceSpec => (isOperator ? spec : redactServiceSpec(spec));
+      return asRollback
+        ? changesOfRollback(view, revisions, revision, shown)
+        : changesOfRevision(revisions, revision, shown);
+    },
+
+    getRevisionFile: async ({ stack, number }, context) => {
+      const file = contentOf(mustFind(revisionsOf(await access.read(context), stack), stack, number))?.file;
+      if (file) return { file };
+      const problem = `Revision ${number} of stack "${stack}" has no Compose file`;
+      throw new RpcError('failed-precondition', `${problem}: it was not deployed from one, or that was too large.`);
+    },
+  };
+}
+
+function volumeWarnings(
+  view: StoreView,
+  target: StackRevision,
+  { removed, restored }: RestoreSteps,
+): readonly string[] {
+  const changes = [
+    ...removed.map((before) => ({ before, after: undefined })),
+    ...restored.map(({ spec }) => {
+      const before = view.byName('service', spec.annotations.name);
+      return { before: before && removed.includes(before) ? undefined : before, after: asService(view, spec) };
+    }),
+  ];
+  const specsOf = (services: readonly RecordedService[] = []): readonly ServiceSpec[] =>
+    services.map(({ spec }) => spec);
+  return [
+    ...toSentences(computeVolumeChangeWarnings(view, changes)),
+    ...keptPolicyWarnings(specsOf(contentOf(target)?.services), specsOf(withPresentPolicies(view, target))),
+  ];
+}
+
+/** A user may take over from an automatic rollback that waits for a migration. */
+function holdsUpRollback({ newest, protectedMigrations }: RevisionHistory): boolean {
+  return newest?.state === 'applying' && !(newest.user === '' && protectedMigrations.length > 0);
+}
+
+/** The verdict would tell the caller how another stack's service stands. */
+function refuseForeignServices(view: StoreView, { stack, written }: AdvanceDeployRequest): void {
+  for (const { serviceId } of written?.items ?? []) {
+    const labels = view.get('service', serviceId)?.spec.annotations.labels;
+    if (labels === undefined || labels[STACK_LABEL] === stack) continue;
+    throw new RpcError('invalid-argument', `written: service ${serviceId} is not in stack "${stack}".`);
+  }
+}
+
+function advance(
+  history: RevisionHistory,
+  { stack, token, step, file, error, written }: AdvanceDeployRequest,
+  nowMs: number,
+): void {
+  const { newest } = history;
+  if (token === '' || newest?.watch?.token !== token) {
+    const cause = newest?.cause === 'rollback' ? 'was rolled back' : 'has lost its lease';
+    throw new RpcError('aborted', `The deploy ${cause}. See "swarmctl stack history ${stack}".`);
+  }
+  const isApplying = newest.state === 'applying';
+  if (step === 'superseded') return history.supersede(error);
+  if (step === 'unchanged' && isApplying) return history.dropNewest();
+  if (step === 'applied' && isApplying) history.markApplied(file, written);
+  const isReport = step === 'failed' || (step === 'succeeded' && !isApplying);
+  history.renew(step === 'detached' || isReport ? 0 : nowMs + LEASE_MS);
+  if (!isReport) return;
+  if (newest.watch.release === undefined) return step === 'failed' ? history.fail(error, file) : history.succeed();
+  // An older client has judged by its own rules. Its timeout counts only where the leader has no verdict yet.
+  const verdict = history.judge(0);
+  history.conclude(step === 'failed' && verdict.verdict === 'progressing' ? { verdict: 'failed', error } : verdict);
+}
+
+function chooseTarget(history: RevisionHistory, stack: string, number: number | undefined): StackRevision {
+  const { revisions, newest } = history;
+  const target = number === undefined ? history.previous() : mustFind(revisions, stack, number);
+  if (target?.content) return target;
+  if (newest === undefined) throw noHistory(stack);
+  const problem =
+    target === undefined
+      ? `Stack "${stack}" has no earlier revision that succeeded. Choose one with --to`
+      : `Revision ${target.number} of stack "${stack}" was too large to be recorded. Deploy its Compose file again`;
+  throw new RpcError('failed-precondition', `${problem}, and see "swarmctl stack history ${stack}".`);
+}
+
+function mustFind(revisions: readonly StackRevision[], stack: string, number: number): StackRevision {
+  const found = revisions.find((revision) => revision.number === number);
+  if (found !== undefined) return found;
+  if (revisions.length === 0) throw noHistory(stack);
+  const numbers = revisions.map((revision) => revision.number).join(', ');
+  throw new RpcError('not-found', `Stack "${stack}" has no revision ${number}. Choose one of ${numbers}.`);
+}
+
+function noHistory(stack: string): RpcError {
+  return new RpcError('not-found', `Stack "${stack}" has no history. It starts with a "swarmctl stack deploy".`);
+}
+
+function planOf<T>(history: RevisionHistory, result: T): WritePlan<T> {
+  const change = history.toChange();
+  return change === undefined ? { kind: 'unchanged', result } : { kind: 'change', change, result: () => result };
+}
+
+/** The content has registry credentials and the values of environment variables. */
+function present({ watch, ...revision }: StackRevision): StackRevision {
+  return { ...revision, content: '', ...(watch && { watch: { ...watch, token: '' } }) };
+}

@@ -1,0 +1,36 @@
+import { aCluster, aNode } from '@skep/objects/testing';
+import { expect, it } from 'vitest';
+import { aCall } from '../../../testing/control-fixture.ts';
+import { dialAsCaller } from './tunnel-access.ts';
+
+const CONTAINER = 'c'.repeat(64);
+
+it.each([
+  { role: 'operator', target: { transfer: {} }, outcome: 'image.begin-transfer' },
+  { role: 'operator', target: { transfer: { sentImageId: 'app' } }, outcome: 'permission-denied' },
+  { role: 'operator', target: { transfer: { sentImageId: '' } }, outcome: 'permission-denied' },
+  {
+    role: 'operator',
+    target: { transfer: { sentImageId: 'app' }, containerId: CONTAINER },
+    outcome: 'invalid-argument',
+  },
+  { role: 'admin', target: { transfer: { sentImageId: 'app' } }, outcome: 'image.begin-transfer' },
+  { role: 'operator', target: { transfer: {} }, featureLevel: 9, outcome: 'failed-precondition' },
+  { role: 'operator', target: { transfer: {} }, description: {}, outcome: 'failed-precondition' },
+])('answers $outcome to an $role who dials $target', async ({ role, target, outcome, ...given }) => {
+  const { featureLevel = 10, description = { transfersLayers: true } } = given;
+  const view = { cluster: () => aCluster({ featureLevel }), get: () => aNode({ description }) };
+  let action = '';
+  const cluster = {
+    store: { view },
+    guard: { principalOf: () => ({ name: 'user', role, stacks: [] }) },
+    audit: { record: (_context, entry) => (action = entry.action) },
+  };
+  const dialled = dialAsCaller(cluster, { nodeId: 'n', ...target }, aCall(), async () => undefined);
+  expect(
+    await dialled.then(
+      () => action,
+      ({ code }) => code,
+    ),
+  ).toBe(outcome);
+});

@@ -1,0 +1,74 @@
+import { hasRole, roleDenial } from '@skep/access';
+import type { TunnelTarget } from '@skep/contracts';
+import { DockerError } from '@skep/docker-api';
+import { hostnameIn } from '@skep/objects';
+import { type CallContext, RpcError } from '@skep/ports';
+import { featureLevelOf, LEVEL_OF_LAYER_TRANSFERS, type StoreView } from '@skep/store';
+import { outcomeOf } from '../audit/audit-log.ts';
+import type { ActiveCluster } from '../docker/backend.ts';
+import { findContainerDenial } from '../../engines/pool/engine-access.ts';
+
+type Cluster = Pick<ActiveCluster, 'guard' | 'audit' | 'pool' | 'store'>;
+
+/** Dials if the caller may reach the target, and records the outcome. The pipeline records a denial. */
+export async function dialAsCaller<T>(
+  cluster: Cluster,
+  target: TunnelTarget,
+  context: CallContext,
+  dial: () => Promise<T>,
+): Promise<T> {
+  if (target.transfer !== undefined) requireTransfer(cluster.store.view, target);
+  const denial = await findDenial(cluster, target, context).catch((error: unknown) => {
+    if (!(error instanceof DockerError)) throw error;
+    throw new RpcError(error.status === 404 ? 'not-found' : 'unavailable', error.message);
+  });
+  if (denial !== undefined) throw new RpcError('permission-denied', denial);
+  const { nodeId, containerId, port, transfer } = target;
+  const entry =
+    containerId === undefined
+      ? { action: transfer === undefined ? 'dialNode' : 'image.begin-transfer', objectKind: 'node', objectName: nodeId }
+      : {
+          action: port === undefined ? 'container.attach' : 'container.port-forward',
+          objectKind: 'container',
+          objectName: containerId,
+        };
+  const tunnel = await dial().catch((error: unknown) => {
+    const result = outcomeOf(error);
+    if (result.outcome === 'failed') cluster.audit.record(context, { ...entry, ...result });
+    throw error;
+  });
+  cluster.audit.record(context, { ...entry, outcome: 'succeeded' });
+  return tunnel;
+}
+
+/** Whether images can be sent to and from the node layer by layer. */
+export function transfersLayers(view: StoreView, nodeId: string): boolean {
+  const isOn = featureLevelOf(view.cluster()) >= LEVEL_OF_LAYER_TRANSFERS;
+  return isOn && view.get('node', nodeId)?.description?.transfersLayers === true;
+}
+
+function requireTransfer(view: StoreView, { nodeId, containerId, port }: TunnelTarget): void {
+  if (containerId !== undefined || port !== undefined) {
+    throw new RpcError('invalid-argument', 'A tunnel leads to a transfer or to a container. Name only one.');
+  }
+  if (transfersLayers(view, nodeId)) return;
+  const problem = `Node ${hostnameIn(view, nodeId)} cannot transfer single layers`;
+  throw new RpcError('failed-precondition', `${problem}. Upgrade its worker and all managers.`);
+}
+
+async function findDenial(
+  { guard, pool, store }: Cluster,
+  { nodeId, containerId: id, transfer }: TunnelTarget,
+  context: CallContext,
+): Promise<string | undefined> {
+  const principal = guard.principalOf(context);
+  if (hasRole(principal, 'admin')) return undefined;
+  // Like loading an archive without names. Naming the image is checked by itself.
+  if (transfer !== undefined && transfer.sentImageId === undefined) return undefined;
+  // A name could mean another container by the time that the worker looks it up.
+  if (id === undefined || !/^[0-9a-f]{64}$/.test(id)) {
+    return roleDenial(principal, 'admin', "A tunnel to anything but a container's full ID");
+  }
+  const engine = await pool.reach(nodeId, context.signal);
+  return findContainerDenial(store.view, principal, { engine, id, enters: true }, context.signal);
+}

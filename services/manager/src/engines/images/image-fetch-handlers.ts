@@ -1,0 +1,68 @@
+import type { ContainerSpec, ImageCopiesMethods, Service, Task } from '@skep/contracts';
+import { DockerError } from '@skep/docker-api';
+import { isPrefetching, isTransferred } from '@skep/objects';
+import { type CallContext, type Clock, RpcError, type RpcHandlers } from '@skep/ports';
+import type { EnginePool } from '../pool/engine-pool.ts';
+import { computePrecedents } from './image-precedents.ts';
+import type { CopyProgress } from './image-relay.ts';
+import type { ImageSupply } from './image-supply.ts';
+
+const PROGRESS_PERIOD_MS = 1_000;
+
+export interface ImageFetchDependencies {
+  readonly pool: Pick<EnginePool, 'engine'>;
+  readonly images: Pick<ImageSupply, 'ensure' | 'copyPinned' | 'copyPrecedent'>;
+  readonly taskOf: (taskId: string, context: CallContext) => Promise<Task | undefined>;
+  readonly serviceOf: (serviceId: string) => Service | undefined;
+  readonly tasksOf: (serviceId: string) => readonly Task[];
+  readonly clock: Clock;
+}
+
+/** Serves the nodes' requests for images. A node gets only the images of its own tasks and of their services. */
+export function imageFetchHandlers(dependencies: ImageFetchDependencies): RpcHandlers<ImageCopiesMethods> {
+  const { pool, images, taskOf, serviceOf, tasksOf, clock } = dependencies;
+  return {
+    fetchImage: async ({ taskId, image: requested, acceptsUnnamed, pinnedId }, context, out) => {
+      const { caller, signal } = context;
+      const task = await taskOf(taskId, context);
+      if (caller.kind !== 'certificate' || task?.nodeId !== caller.nodeId) {
+        throw new RpcError('permission-denied', `Task ${taskId} is not assigned to this node.`);
+      }
+      const image = requested ?? task.spec.container.image;
+      const service = serviceOf(task.serviceId);
+      const isUsedBy = (container: ContainerSpec | undefined): boolean =>
+        container?.image === image && (pinnedId === undefined || pinnedId === container.imageId);
+      const isOwn = isUsedBy(task.spec.container);
+      if (!isOwn && !isUsedBy(service?.spec.task.container)) {
+        throw new RpcError('permission-denied', `Neither task ${taskId} nor its service uses image ${image}.`);
+      }
+      let dueAtMs = 0;
+      const onProgress = (progress: CopyProgress): void => {
+        const isLast = progress.transfer !== undefined && isTransferred(progress.transfer);
+        if (clock.monotonicMs() < dueAtMs && !isLast) return;
+        dueAtMs = Number.POSITIVE_INFINITY;
+        const resume = (): void => void (dueAtMs = clock.monotonicMs() + PROGRESS_PERIOD_MS);
+        out.write(progress).then(resume, () => undefined);
+      };
+      try {
+        const engine = pool.engine(task.nodeId);
+        const isLowPriority = !isOwn && isPrefetching(service?.updateStatus);
+        const options = { signal, onProgress, isForTask: true, isLowPriority };
+        if (pinnedId !== undefined) {
+          const imageId = await images.copyPinned(engine, image, pinnedId, options);
+          if (imageId !== undefined) return await out.write({ copiedBytes: 0, imageId });
+          throw new RpcError('not-found', `Image ${image} is in its registry. Ask for it by name.`);
+        }
+        // A copy cannot be given a digest as its name.
+        if (!image.includes('@') && (await images.ensure(engine, image, options))) return;
+        const precedents = acceptsUnnamed === true ? computePrecedents(tasksOf(task.serviceId), image) : [];
+        const imageId = await images.copyPrecedent(engine, image, precedents, options);
+        if (imageId !== undefined) return await out.write({ copiedBytes: 0, imageId });
+      } catch (error) {
+        if (!(error instanceof DockerError)) throw error;
+        throw new RpcError(error.status < 500 ? 'failed-precondition' : 'unavailable', error.message);
+      }
+      throw new RpcError('not-found', `The cluster has no image ${image} for this node.`);
+    },
+  };
+}

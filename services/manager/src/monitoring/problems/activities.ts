@@ -1,0 +1,33 @@
+import type { Activity, Problem } from '@skep/contracts';
+import { STACK_LABEL } from '@skep/objects';
+import { judgeService } from '@skep/orchestration';
+import type { StoreView } from '@skep/store';
+import { kindOf } from '../../volumes/local-volumes/operations/phases.ts';
+import { newestRevisions } from './stack-problems.ts';
+
+const ACTIVITIES_MAX = 1_000;
+
+/** The work in progress, oldest first. A service that has one of the `problems` is not listed again. */
+export function computeActivities(view: StoreView, problems: readonly Problem[], nowMs: number): readonly Activity[] {
+  const troubled = new Set(problems.map(({ subjectId }) => subjectId));
+  const releases = newestRevisions(view).flatMap(({ stack, number, cause, state, meta, watch }): Activity[] => {
+    const about = { subject: 'stack', subjectId: stack, stack, sinceAtMs: meta.createdAtMs } as const;
+    return watch ? [{ ...about, title: `The ${cause} of ${stack}`, reason: `revision ${number} is ${state}` }] : [];
+  });
+  const operations = view.list('pin').flatMap(({ id, stack = '', operation }): Activity[] => {
+    if (operation === undefined) return [];
+    const kind = kindOf(operation);
+    const { phase, startedAtMs: sinceAtMs } = operation;
+    return [
+      { subject: 'volume', subjectId: id, stack, title: `The ${kind} of volume ${id}`, reason: phase, sinceAtMs },
+    ];
+  });
+  const services = view.list('service').flatMap((service): Activity[] => {
+    const { name, labels } = service.spec.annotations;
+    const { wait } = judgeService(view, service, nowMs);
+    if (wait === undefined || troubled.has(service.id)) return [];
+    const about = { subject: 'service', subjectId: service.id, stack: labels[STACK_LABEL] ?? '' } as const;
+    return [{ ...about, title: name, reason: wait.text, sinceAtMs: wait.sinceAtMs }];
+  });
+  return [...releases, ...operations, ...services].sort((a, b) => a.sinceAtMs - b.sinceAtMs).slice(0, ACTIVITIES_MAX);
+}

@@ -1,0 +1,118 @@
+import type { Problem, Route, VolumePin } from '@skep/contracts';
+import { hostnameIn, minuteOf, routesOf, STACK_LABEL } from '@skep/objects';
+import type { StoreView } from '@skep/store';
+import {
+  type BackupHealth,
+  stateBackupHealth,
+  verificationHealth,
+  volumeBackupHealth,
+} from '../../volumes/backups/backup-health.ts';
+import { certificateStatusOf } from '../../routes/certificate-status.ts';
+import { holdsUsersSinceMs, kindOf, mustFinish } from '../../volumes/local-volumes/operations/phases.ts';
+import { nodeDownId, toProblem } from './problem.ts';
+
+const DAY_MS = 24 * 3_600_000;
+/** A certificate is renewed at two thirds of its life. With a sixth left, or this, that has not happened. */
+const EXPIRY_WARNING_MAX_MS = 14 * DAY_MS;
+/** A stop for a backup, a move or a restore that lasts longer is an outage. */
+const STOP_WARNING_MS = 60_000;
+
+export function backupProblems(view: StoreView, nowMs: number): readonly Problem[] {
+  const volumes = volumeBackupHealth(view, nowMs).flatMap((health) => {
+    const { name } = health;
+    const pin = view.get('pin', name);
+    const about = { subject: 'volume', subjectId: name, stack: pin?.stack ?? '' } as const;
+    const next = { command: `swarmctl volume backups ${name}`, causeId: nodeDownId(pin?.nodeId ?? '') };
+    return findingsOf(health, `backup of volume ${name}`).map((finding) =>
+      toProblem({ ...about, ...next, ...finding }),
+    );
+  });
+  const state = stateBackupHealth(view, nowMs)
+    .flatMap((health) => findingsOf(health, "backup of the cluster's state"))
+    .map((finding) => toProblem({ subject: 'cluster', command: 'swarmctl cluster inspect --pretty', ...finding }));
+  const verifications = verificationHealth(view, nowMs).flatMap((health) => {
+    const { name } = health;
+    const about = { subject: 'volume', subjectId: name, stack: view.get('pin', name)?.stack ?? '' } as const;
+    const next = { key: 'verification', command: `swarmctl volume verify ${name}` };
+    return findingsOf(health, `verification of volume ${name}`).map((one) => toProblem({ ...about, ...next, ...one }));
+  });
+  return [...volumes, ...verifications, ...state, ...view.list('pin').flatMap((pin) => pinProblems(view, pin, nowMs))];
+}
+
+/** A conflict between the volume's copies, a long pause, or a stop that has no deadline. Others are a service's. */
+function pinProblems(
+  view: StoreView,
+  { id, stack = '', nodeId, operation, doubt }: VolumePin,
+  nowMs: number,
+): readonly Problem[] {
+  const about = { kind: 'volume-wait', severity: 'error', subject: 'volume', subjectId: id, stack } as const;
+  const command = `swarmctl volume inspect --pretty ${id}`;
+  if (doubt !== undefined && doubt.conflict !== '') {
+    const title = `It is not known which copy of volume ${id} is current`;
+    return [toProblem({ ...about, key: 'doubt', title, reason: doubt.conflict, command })];
+  }
+  const sinceMs = operation && holdsUsersSinceMs(operation);
+  if (operation === undefined || sinceMs === undefined || nowMs - sinceMs < STOP_WARNING_MS) return [];
+  if (operation.volumes[0] !== id || (operation.stopsUsers && !mustFinish(operation))) return [];
+  const state = operation.stopsUsers ? 'stopped' : 'paused';
+  const node = hostnameIn(view, nodeId);
+  const remedy = mustFinish(operation)
+    ? `It must finish on node ${node}. If that node is lost for good, run "swarmctl node rm --force ${node}".`
+    : `To let them run again, run "swarmctl volume cancel ${id}".`;
+  return [
+    toProblem({
+      ...about,
+      key: 'stopped',
+      title: `The ${kindOf(operation)} of volume ${id} keeps its services ${state}`,
+      reason: `They were ${state} at ${minuteOf(sinceMs)}, and it is in the phase ${operation.phase}. ${remedy}`,
+      command: `swarmctl volume wait ${id}`,
+      causeId: nodeDownId(nodeId),
+    }),
+  ];
+}
+
+function findingsOf(
+  { error, isOverdue, succeededAtMs }: BackupHealth,
+  what: string,
+): readonly Pick<Problem, 'kind' | 'severity' | 'title' | 'reason'>[] {
+  if (error === undefined && !isOverdue) return [];
+  const last =
+    succeededAtMs === undefined ? 'None has succeeded.' : `The last good one ended at ${minuteOf(succeededAtMs)}.`;
+  const title = isOverdue ? `The ${what} is overdue` : `The last ${what} failed`;
+  const reason = [error, last].filter(Boolean).join(' ');
+  return [{ kind: 'backup', severity: isOverdue ? 'error' : 'warning', title, reason }];
+}
+
+export function certificateProblems(view: StoreView, nowMs: number): readonly Problem[] {
+  const { enabled = false, dashboard } = view.cluster()?.proxy ?? {};
+  if (!enabled) return [];
+  const byHost = new Map<string, { readonly route: Route; readonly stack: string }>();
+  for (const { spec } of view.list('service')) {
+    const stack = spec.annotations.labels[STACK_LABEL] ?? '';
+    for (const route of routesOf(spec)) if (route.tls !== 'off') byHost.set(route.host, { route, stack });
+  }
+  if (dashboard !== undefined) byHost.set(dashboard.host, { route: dashboard, stack: '' });
+  return [...byHost].flatMap(([host, { route, stack }]) => {
+    const { state, error, expiresAtMs = 0 } = certificateStatusOf(view, route, nowMs);
+    const lifetimeMs = expiresAtMs - (view.get('certificate', host)?.issued?.notBeforeMs ?? 0);
+    const isExpiring = state === 'valid' && expiresAtMs - nowMs < Math.min(lifetimeMs / 6, EXPIRY_WARNING_MAX_MS);
+    if (error === '' && state !== 'expired' && !isExpiring) return [];
+    const title = {
+      none: '',
+      pending: `${host} has no certificate`,
+      valid: `The certificate of ${host} ${error === '' ? 'expires soon' : 'cannot be renewed'}`,
+      expired: `The certificate of ${host} has expired`,
+    }[state];
+    const expiry = state === 'pending' ? '' : `It is valid until ${minuteOf(expiresAtMs)}.`;
+    return toProblem({
+      kind: 'certificate',
+      severity: state === 'valid' ? 'warning' : 'error',
+      subject: 'route',
+      subjectId: host,
+      stack,
+      title,
+      reason: [error, expiry].filter(Boolean).join(' '),
+      command: 'swarmctl route ls',
+    });
+  });
+}

@@ -1,0 +1,101 @@
+import { isProxyNode, proxyProblemOf } from '@skep/assignments';
+import type { Node, Problem, Service } from '@skep/contracts';
+import { hostnameIn, hostnameOf, routesOf } from '@skep/objects';
+import { quorumSize } from '@skep/raft';
+import { isUnconfirmed, type StoreView } from '@skep/store';
+import type { ManagerMember } from '../../state/replicated-store.ts';
+import { nodeDownId, toProblem } from './problem.ts';
+
+/** What one manager knows about the others. */
+export interface Quorum {
+  readonly hasLeader: boolean;
+  readonly members: readonly ManagerMember[];
+}
+
+export function quorumProblems(view: StoreView, { hasLeader, members }: Quorum): readonly Problem[] {
+  const voters = members.filter(({ voter }) => voter);
+  const reachable = voters.filter((member) => member.reachable).length;
+  const needed = quorumSize(voters.length);
+  const tally = `${reachable} of ${voters.length} managers answer, and a quorum needs ${needed}.`;
+  const risk = hasLeader && reachable === needed ? ' If one more fails, nothing can change.' : '';
+  const missing = members
+    .filter((member) => !member.reachable)
+    .map(({ nodeId, address }) =>
+      toProblem({
+        kind: 'quorum',
+        severity: 'warning',
+        subject: 'node',
+        subjectId: nodeId,
+        title: `Manager ${hostnameIn(view, nodeId)} is unreachable`,
+        reason: `No connection to ${address}. ${tally}${risk}`,
+        command: 'swarmctl --stale node ls',
+        causeId: nodeDownId(nodeId),
+      }),
+    );
+  if (hasLeader) return missing;
+  const leaderless = toProblem({
+    kind: 'no-leader',
+    severity: 'error',
+    subject: 'cluster',
+    title: 'The cluster has no leader',
+    reason: `${tally} Tasks keep running, but nothing can change. Start the other managers.`,
+    command: 'swarmctl --stale node ls',
+  });
+  return [leaderless, ...missing];
+}
+
+export function nodeProblems(view: StoreView, node: Node): readonly Problem[] {
+  const { id, spec, status, description, manager } = node;
+  const name = hostnameOf(node);
+  const about = {
+    subject: 'node',
+    subjectId: id,
+    command: `swarmctl node inspect --pretty ${id.slice(0, 12)}`,
+  } as const;
+  // A manager that has never run a worker is neither ready nor down.
+  if (status.address === '' && manager !== undefined) return [];
+  if (status.state === 'down' || status.state === 'disconnected') {
+    const isDown = status.state === 'down';
+    const isMaintenance = spec.availability === 'drain' || (!isDown && description?.plannedStop !== undefined);
+    const reason = status.message || 'Its worker has no connection to the leader.';
+    const title = `Node ${name} is ${status.state}`;
+    const severity = isDown ? 'error' : 'warning';
+    if (!isMaintenance) return [toProblem({ ...about, kind: 'node-down', severity, title, reason })];
+    // The proxy of a stopped worker still serves, which is expected until it misses a change.
+    const isBehind = !isDown && status.proxyBehind === true && haveRoutesChanged(view, status.sinceAtMs);
+    return isBehind ? proxyProblems(view, node) : [];
+  }
+  const engine = description?.engine.problem;
+  const faults = [
+    ...(engine === undefined ? [] : [{ kind: 'engine down', message: engine, blocksTasks: true }]),
+    ...(description?.faults?.items ?? []),
+  ];
+  // A disk that was filling and is now full is still the same problem.
+  const byKey = Map.groupBy(faults, ({ kind }) => (kind.startsWith('disk') ? 'disk' : kind));
+  const problems = [...byKey].map(([key, same]) => {
+    const worst = same.find(({ blocksTasks }) => blocksTasks) ?? same[0];
+    return toProblem({
+      ...about,
+      key,
+      kind: key === 'disk' ? 'disk' : 'node-fault',
+      severity: worst?.blocksTasks === true ? 'error' : 'warning',
+      title: `Node ${name}: ${worst?.kind}`,
+      reason: same.map(({ message }) => message).join(' '),
+      command: key === 'disk' ? 'docker system df' : 'swarmctl doctor',
+    });
+  });
+  return [...problems, ...proxyProblems(view, node)];
+}
+
+function haveRoutesChanged(view: StoreView, sinceAtMs: number): boolean {
+  const isChanged = ({ spec, meta }: Service): boolean => routesOf(spec).length > 0 && meta.updatedAtMs > sinceAtMs;
+  return view.list('task').some(isUnconfirmed) || view.list('service').some(isChanged);
+}
+
+function proxyProblems(view: StoreView, node: Node): readonly Problem[] {
+  const reason = isProxyNode(view.cluster()?.proxy, node) ? proxyProblemOf(view, node) : '';
+  if (reason === '') return [];
+  const title = `The proxy on ${hostnameOf(node)} does not serve every route`;
+  const command = 'swarmctl proxy status';
+  return [toProblem({ subject: 'node', subjectId: node.id, kind: 'proxy', severity: 'error', title, reason, command })];
+}

@@ -1,0 +1,48 @@
+import type { Problem, StackRevision } from '@skep/contracts';
+import { STACK_LABEL } from '@skep/objects';
+import { judgeService } from '@skep/orchestration';
+import type { StoreView } from '@skep/store';
+import { stayingServices } from '../../orchestration/revisions/revision-content.ts';
+import { toProblem } from './problem.ts';
+import { ROLLBACK_SHOWN_MS } from './service-problems.ts';
+
+/** How releases have ended, because nobody may have been watching. `known` are the problems of services. */
+export function stackProblems(view: StoreView, known: readonly Problem[], nowMs: number): readonly Problem[] {
+  const retiring = Map.groupBy(
+    view.list('service').filter((service) => service.retiring === true),
+    ({ spec }) => spec.annotations.labels[STACK_LABEL],
+  );
+  return newestRevisions(view).flatMap(({ stack, number, cause, state, user, meta, watch, unpromoted }) => {
+    const report = (title: string, reason: string): Problem => {
+      const about = { subject: 'stack', subjectId: stack, stack, command: `swarmctl stack history ${stack}` } as const;
+      return toProblem({ ...about, kind: 'update', severity: 'warning', title, reason });
+    };
+    const isUnsettled = (): boolean =>
+      stayingServices(view, stack).some((one) => judgeService(view, one, nowMs).wait !== undefined);
+    if (state === 'failed' && !known.some((problem) => problem.stack === stack) && isUnsettled()) {
+      return report(`The ${cause} of ${stack} failed`, `Revision ${number} has not converged.`);
+    }
+    if (
+      cause === 'rollback' &&
+      user === '' &&
+      state !== 'superseded' &&
+      nowMs - meta.createdAtMs <= ROLLBACK_SHOWN_MS
+    ) {
+      const sequel = state === 'failed' ? 'so did its rollback' : watch ? 'is being rolled back' : 'was rolled back';
+      return report(`The deploy of ${stack} failed, and ${sequel}`, `Revision ${number - 1} failed.`);
+    }
+    const names = retiring.get(stack)?.map(({ spec }) => spec.annotations.name);
+    if (names === undefined || (watch ?? unpromoted) !== undefined) return [];
+    const remedy = 'Deploy again with --prune, or roll back.';
+    return report(
+      `${stack} still runs pruned services`,
+      `They stay until a release succeeds: ${names.join(', ')}. ${remedy}`,
+    );
+  });
+}
+
+export function newestRevisions(view: StoreView): readonly StackRevision[] {
+  return view
+    .list('revision')
+    .filter(({ stack, number }) => view.get('revision', `${stack}/${number + 1}`) === undefined);
+}

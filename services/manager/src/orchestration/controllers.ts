@@ -1,0 +1,237 @@
+import type { NodeDescription, TaskSpec } from '@skep/contracts';
+import {
+  computeOrphansInSteps,
+  computeServiceInSteps,
+  findLostOwners,
+  isStepOfFirstStart,
+  servicesLosingVolume,
+  servicesOfPin,
+} from '@skep/orchestration';
+import { deepEqual, isLocalVolume } from '@skep/objects';
+import type { Clock, Logger, Random, Runnable } from '@skep/ports';
+import { computePins } from '@skep/scheduling';
+import { type ChangeEvent, type EventOf, followKinds, type StoreView } from '@skep/store';
+import type { ReplicatedStore } from '../state/replicated-store.ts';
+import { auditReaper } from '../monitoring/history/audit-reaper.ts';
+import { Dependents } from './dependents.ts';
+import { computeStageChange } from '../cluster/encryption-stage.ts';
+import { computeLevelRaise } from '../cluster/feature-level.ts';
+import { GlobalServices } from './global-services.ts';
+import { KeyedController, type KeyedDecision, type KeyedPlan } from '../state/reconcile/keyed-controller.ts';
+import { computeManagerRoles } from '../cluster/manager-roles.ts';
+import { SchedulerDecision } from './scheduler.ts';
+
+export interface ControllerDependencies {
+  readonly store: ReplicatedStore;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+}
+
+/** The one key of decisions that look at everything. */
+const EVERYTHING = ['everything'];
+/** The raft configuration changes without an event of the store; looked at this often. */
+const MANAGER_ROLES_PERIOD_MS = 500;
+
+/** Every loop that decides something on the leader, in the order in which a new service passes through them. */
+export function createControllers(dependencies: ControllerDependencies): readonly Runnable[] {
+  const { store, random } = dependencies;
+  const decisions = [
+    ...createDecisions(() => random.objectId()),
+    managerRoles(store),
+    featureLevel(store),
+    encryptionStage(),
+    auditReaper(),
+  ];
+  return decisions.map((decision) => new KeyedController({ ...dependencies, decision }));
+}
+
+/**
+ * What follows from the objects in the store alone, and so can be tried out on a copy of it. To be created again for
+ * each store: some remember what they have seen of it.
+ */
+export function createDecisions(newId: () => string): readonly KeyedDecision[] {
+  return [volumePinner(), orchestrator(newId), orphanReaper(), new SchedulerDecision()];
+}
+
+function wholeView(
+  name: string,
+  concerns: (event: ChangeEvent) => boolean,
+  compute: (view: StoreView, nowMs: number) => KeyedPlan,
+): KeyedDecision {
+  return {
+    name,
+    keysOf: (event) => (concerns(event) ? EVERYTHING : []),
+    allKeys: () => EVERYTHING,
+    compute: (view, _key, nowMs) => compute(view, nowMs),
+  };
+}
+
+function orchestrator(newId: () => string): KeyedDecision {
+  const dependents = new Dependents();
+  const globals = new GlobalServices();
+  return {
+    name: 'orchestrator',
+    hasIndependentKeys: true,
+    keysOf: (event, view) => {
+      dependents.note(event);
+      globals.note(event);
+      return [...servicesConcerned(event, view, globals), ...dependentsConcerned(event, dependents)];
+    },
+    isUrgent: (event, view) => !isStepOfFirstStart(event, view) || dependentsConcerned(event, dependents).length > 0,
+    allKeys: (view) => {
+      dependents.fill(view);
+      globals.fill(view);
+      return view.list('service').map((service) => service.id);
+    },
+    compute: (view, serviceId, nowMs) => computeServiceInSteps(view, serviceId, nowMs, newId),
+  };
+}
+
+const servicesConcerned = followKinds<Iterable<string>, [StoreView, GlobalServices]>(
+  {
+    service: ({ object }) => [object.id],
+    task: ({ object }) => [object.serviceId],
+    node: (event, view, globals) => {
+      if (nodeMattersToTasks(event)) return servicesOfNode(event.object.id, view, globals);
+      // Only global services wait for a node to be ready. After an election all nodes leave that state and return.
+      return event.action === 'updated' && event.object.status.state !== event.previous.status.state ? globals.ids : [];
+    },
+    cluster: (_event, view) => view.list('service').map((service) => service.id),
+    volume: (event, view) => servicesLosingVolume(view, event),
+    pin: (event, view) => servicesOfPin(view, event),
+  },
+  [],
+);
+
+/** Services that may have waited for what has just happened to another. */
+function dependentsConcerned(event: ChangeEvent, dependents: Dependents): readonly string[] {
+  if (event.kind === 'service') return dependents.of(event.object.spec.annotations.name);
+  return event.kind === 'task' && stateChanged(event) ? dependents.of(event.object.serviceName) : [];
+}
+
+/** A node's own services, and all global ones and global jobs, which may want to be there or must not any longer. */
+function servicesOfNode(nodeId: string, view: StoreView, globals: GlobalServices): readonly string[] {
+  return [...new Set([...view.tasksOnNode(nodeId).map((task) => task.serviceId), ...globals.ids])];
+}
+
+function volumePinner(): KeyedDecision {
+  const allKeys = (view: StoreView): readonly string[] =>
+    view.list('service').flatMap(({ id, spec }) => (hasLocalVolumes(spec.task) ? [id] : []));
+  return {
+    name: 'volume-pinner',
+    keysOf: (event, view) => {
+      if (event.kind === 'cluster') return allKeys(view);
+      if (event.kind === 'pin') return [...servicesOfPin(view, event)];
+      if (event.kind === 'service') return hasLocalVolumes(event.object.spec.task) ? [event.object.id] : [];
+      if (event.kind !== 'task' || !hasLocalVolumes(event.object.spec)) return [];
+      return event.object.status.state === 'running' && stateChanged(event) ? [event.object.serviceId] : [];
+    },
+    allKeys,
+    compute: (view, serviceId) => ({ changes: computePins(view, serviceId) }),
+  };
+}
+
+function hasLocalVolumes({ container }: TaskSpec): boolean {
+  return container.mounts.some(isLocalVolume);
+}
+
+/** By service and node: a look at all tasks for each node that registers would keep a new leader busy. */
+function orphanReaper(): KeyedDecision {
+  return {
+    name: 'orphan-keeper',
+    keysOf: (event, view) => {
+      if (event.kind === 'task') return isOrderedOnDownNode(event, view) ? [event.object.nodeId] : [];
+      return leavesTasksBehind(event) ? [event.object.id] : [];
+    },
+    allKeys: () => [],
+    initialSync: findLostOwners,
+    compute: (view, ownerId, nowMs) => computeOrphansInSteps(view, nowMs, [ownerId]),
+  };
+}
+
+function leavesTasksBehind(event: ChangeEvent): boolean {
+  if (event.kind !== 'service' && event.kind !== 'node') return false;
+  if (event.action !== 'updated' || event.kind === 'service') return event.action === 'removed';
+  return event.object.status.state === 'down' && event.previous.status.state !== 'down';
+}
+
+/** Its service may have let the node keep the task for ever; an order to stop ends that. */
+function isOrderedOnDownNode(event: EventOf<'task'>, view: StoreView): boolean {
+  const { object } = event;
+  if (event.action !== 'updated' || event.previous.desiredState === object.desiredState) return false;
+  return view.get('node', object.nodeId)?.status.state === 'down';
+}
+
+function managerRoles(store: ReplicatedStore): KeyedDecision {
+  return wholeView(
+    'manager-roles',
+    (event) => event.kind === 'node' && event.action === 'created',
+    (view, nowMs) => ({
+      changes: computeManagerRoles(view, store.members()),
+      requeueAtMs: nowMs + MANAGER_ROLES_PERIOD_MS,
+    }),
+  );
+}
+
+/** Members say what they support in the raft configuration. */
+function featureLevel(store: ReplicatedStore): KeyedDecision {
+  return wholeView(
+    'feature-level',
+    () => false,
+    (view, nowMs) => ({
+      changes: computeLevelRaise(view, store.members()),
+      requeueAtMs: nowMs + MANAGER_ROLES_PERIOD_MS,
+    }),
+  );
+}
+
+function encryptionStage(): KeyedDecision {
+  return wholeView(
+    'encryption-stage',
+    (event) => event.kind === 'cluster' || event.kind === 'node',
+    (view) => ({ changes: computeStageChange(view) }),
+  );
+}
+
+function stateChanged(event: EventOf<'task'>): boolean {
+  return (
+    event.action !== 'updated' ||
+    event.object.status.state !== event.previous.status.state ||
+    event.object.desiredState !== event.previous.desiredState ||
+    event.object.stranded !== event.previous.stranded
+  );
+}
+
+/** False for changes that leave its tasks where they are: whether it has a session, which part it has in consensus. */
+function nodeMattersToTasks(event: EventOf<'node'>): boolean {
+  if (event.action !== 'updated') return true;
+  const { object, previous } = event;
+  return (
+    (object.status.state === 'down') !== (previous.status.state === 'down') ||
+    object.status.mayBeStalled !== previous.status.mayBeStalled ||
+    object.status.evictionDelayMs !== previous.status.evictionDelayMs ||
+    object.spec !== previous.spec ||
+    object.evacuation?.startedAtMs !== previous.evacuation?.startedAtMs ||
+    object.role !== previous.role ||
+    !sameForTasks(object.description, previous.description)
+  );
+}
+
+/**
+ * Whether tasks may be on the node that is described as before. A node tells of much else (volumes, routes, keys), and
+ * each global service looks at all nodes when one changes.
+ */
+function sameForTasks(after: NodeDescription | undefined, before: NodeDescription | undefined): boolean {
+  if (after === before) return true;
+  if (after === undefined || before === undefined) return false;
+  return (
+    after.hostname === before.hostname &&
+    after.engine.problem === before.engine.problem &&
+    after.plannedStop === before.plannedStop &&
+    deepEqual(after.faults, before.faults) &&
+    deepEqual(after.engine.labels, before.engine.labels) &&
+    deepEqual(after.platform, before.platform) &&
+    deepEqual(after.resources, before.resources)
+  );
+}

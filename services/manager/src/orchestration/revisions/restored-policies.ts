@@ -1,0 +1,55 @@
+import { rootAccessOf } from '@skep/access';
+import type { Service, ServiceSpec, StackRevision, VolumeBackupPolicy } from '@skep/contracts';
+import {
+  asksForApiSocket,
+  deepEqual,
+  EMPTY_META,
+  type HeldPolicy,
+  policyAmong,
+  withCommandsOf,
+  withLatestPolicies,
+} from '@skep/objects';
+import type { StoreView } from '@skep/store';
+import { whyForeignPolicy } from '../../volumes/backups/volume-policies.ts';
+import { contentOf, type RecordedService, servicesOfStack } from './revision-content.ts';
+import { revisionsOf } from './revision-history.ts';
+
+/** A revision's services with the backup policies that their volumes have now. */
+export function withPresentPolicies(view: StoreView, target: StackRevision): readonly RecordedService[] {
+  const recorded = contentOf(target)?.services ?? [];
+  const specsOf = (services: readonly RecordedService[] = []): readonly ServiceSpec[] =>
+    services.map(({ spec }) => spec);
+  if (!recorded.some(({ spec }) => spec.task.container.mounts.length > 0)) return recorded;
+  const revisions = revisionsOf(view, target.stack);
+  const present = servicesOfStack(view, target.stack).toSorted(
+    (a, b) => Number(a.retiring === true) - Number(b.retiring === true),
+  );
+  const later = revisions
+    .filter(({ number }) => number > target.number)
+    .map((revision) => specsOf(contentOf(revision)?.services));
+  // A rollback that was interrupted may have removed a policy's service, and not yet written its heir.
+  const isUnderWay = revisions[0]?.cause === 'rollback' && revisions[0].state === 'applying';
+  const now = [...specsOf(present), ...(isUnderWay ? (later[1] ?? []) : [])];
+  const specs = withLatestPolicies(specsOf(recorded), [now, ...later], (held, heir) => inherit(view, held, heir));
+  return recorded.map((one, index) => ({ ...one, spec: specs[index] ?? one.spec }));
+}
+
+/** A service for a spec that may not be stored yet. */
+export function asService(view: StoreView, spec: ServiceSpec): Service {
+  const { name } = spec.annotations;
+  const blank = { id: name, meta: EMPTY_META, specVersion: 1, endpoint: { ports: [], virtualIps: [] } };
+  return { ...(view.byName('service', name) ?? blank), spec };
+}
+
+function inherit(view: StoreView, { holder, policy }: HeldPolicy, heir: ServiceSpec): VolumeBackupPolicy | undefined {
+  const stored = view.byName('service', heir.annotations.name)?.spec.backups?.items ?? [];
+  const isStored = stored.some((one) => deepEqual(one, policy));
+  if (!isStored && whyForeignPolicy(view, asService(view, heir), policy.volume) !== undefined) return undefined;
+  if (!needsAdmin(heir) || needsAdmin(holder)) return policy;
+  // An operator may have written these commands, and must not get them run with an admin's privileges.
+  return withCommandsOf(policy, policyAmong([heir], policy.volume)?.policy);
+}
+
+function needsAdmin({ task }: ServiceSpec): boolean {
+  return rootAccessOf(task).length > 0 || asksForApiSocket(task.container);
+}

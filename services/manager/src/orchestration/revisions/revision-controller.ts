@@ -1,0 +1,182 @@
+import { messageOf } from '@skep/base';
+import type { ControlMethods, ServiceSpec, StackRevision } from '@skep/contracts';
+import { resolveDependencies, STACK_LABEL } from '@skep/objects';
+import { isChangedByOthers, retiringInTheWay, whyRemovedFirst } from '@skep/orchestration';
+import { type Clock, type Logger, ownCall, RpcError, type RpcHandlers, type Runnable } from '@skep/ports';
+import { DirtyKeys } from '../../state/reconcile/dirty-keys.ts';
+import { proposeChanges } from '../../state/reconcile/propose-changes.ts';
+import type { ReplicatedStore } from '../../state/replicated-store.ts';
+import { computeRestoreSteps } from './restore-steps.ts';
+import { contentOf } from './revision-content.ts';
+import { isLeased, RevisionHistory } from './revision-history.ts';
+
+const CHECK_PERIOD_MS = 250;
+/** A check that comes this much later shows that the leader itself has stood still. */
+const STALL_MS = 5_000;
+/** A later attempt, perhaps by the next leader, can succeed. */
+const PASSING_FAILURES = ['unavailable', 'unknown', 'aborted', 'deadline-exceeded', 'resource-exhausted', 'cancelled'];
+
+/** What keeps a rollback from being applied. */
+type Obstacle = { readonly kind: 'changed'; readonly name: string } | { readonly kind: 'migration' };
+
+export interface RevisionControllerDependencies {
+  readonly store: ReplicatedStore;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly control: Pick<RpcHandlers<ControlMethods>, 'createService' | 'updateService' | 'removeService'>;
+}
+
+/** Applies rollbacks, judges releases, and forgets the revisions of removed stacks. */
+export class RevisionController implements Runnable {
+  readonly name = 'revision-controller';
+  private readonly dependencies: RevisionControllerDependencies;
+  /** A leader that is new, or has been stalled, gives the nodes a whole timeout to report progress. */
+  private startedAtMs = 0;
+
+  constructor(dependencies: RevisionControllerDependencies) {
+    this.dependencies = dependencies;
+  }
+
+  async run(signal: AbortSignal): Promise<void> {
+    const { store, clock } = this.dependencies;
+    this.startedAtMs = clock.wallTimeMs();
+    const dirty = new DirtyKeys();
+    const unsubscribe = store.subscribe(({ events }) => {
+      if (events.some(({ kind, action }) => kind === 'revision' || (kind === 'service' && action === 'removed'))) {
+        dirty.mark('revisions');
+      }
+    });
+    try {
+      while (!signal.aborted) {
+        dirty.take();
+        const checkedAtMs = clock.monotonicMs();
+        const isBusy = await this.reconcile(signal);
+        await dirty.wait(isBusy ? { clock, durationMs: CHECK_PERIOD_MS } : undefined, signal);
+        if (isBusy && clock.monotonicMs() - checkedAtMs > STALL_MS) this.startedAtMs = clock.wallTimeMs();
+      }
+    } finally {
+      unsubscribe();
+    }
+  }
+
+  /** Takes one step for each stack that needs one. False if none did. */
+  async reconcile(signal: AbortSignal): Promise<boolean> {
+    const { view } = this.dependencies.store;
+    const revisions = view.list('revision');
+    if (revisions.length === 0) return false;
+    const deployed = new Set(view.list('service').map(({ spec }) => spec.annotations.labels[STACK_LABEL]));
+    const open = revisions.filter(
+      ({ stack, watch, unpromoted }) => (watch ?? unpromoted) !== undefined || !deployed.has(stack),
+    );
+    for (const stack of new Set(open.map((revision) => revision.stack))) await this.reconcileStack(stack, signal);
+    return open.length > 0;
+  }
+
+  private async reconcileStack(stack: string, signal: AbortSignal): Promise<void> {
+    const { store, clock, logger } = this.dependencies;
+    const draft = (): RevisionHistory => new RevisionHistory(store.view, stack, clock.wallTimeMs());
+    let history = draft();
+    const { newest } = history;
+    if (newest === undefined) return;
+    const { watch } = newest;
+    if (isLeased(newest, clock.wallTimeMs()) && watch?.release?.awaitsClient !== false) return;
+    if (newest.state === 'applying' && newest.cause === 'rollback') {
+      const target = history.revisions.find(({ number }) => number === newest.restoredNumber);
+      const obstacle = target && (await this.restore(target, history, signal).catch(asRpcError));
+      if (obstacle instanceof RpcError && PASSING_FAILURES.includes(obstacle.code)) return;
+      history = draft();
+      if (history.newest !== newest) return;
+      if (obstacle === undefined) history.markApplied((target && contentOf(target)?.file) ?? '');
+      else if (obstacle instanceof RpcError) history.fail(messageOf(obstacle));
+      else if (obstacle.kind === 'changed')
+        history.supersede(`Service ${obstacle.name} was changed or removed meanwhile.`);
+    } else if (newest.state === 'applying') history.abandon();
+    else if (history.isRemoved) history.recordPresent();
+    else if (newest.unpromoted !== undefined) history.followCanaries();
+    else if (watch !== undefined) {
+      const verdict = history.judge(clock.wallTimeMs() - this.startedAtMs < watch.timeoutMs ? 0 : watch.timeoutMs);
+      if (verdict.verdict === 'progressing') return this.makeRoom(history, signal);
+      history.conclude(verdict);
+    }
+    const change = history.toChange();
+    if (change === undefined || !(await proposeChanges(store, [change], logger))) return;
+    const { number, cause, state } = history.newest ?? {};
+    logger.info('stack-revision-changed', { stack, number, cause, state });
+  }
+
+  private async makeRoom({ retiring, services }: RevisionHistory, signal: AbortSignal): Promise<void> {
+    const { store, clock, control } = this.dependencies;
+    for (const { id } of retiringInTheWay(store.view, retiring, services, clock.wallTimeMs())) {
+      // After a failure, the next check tries again.
+      await control.removeService({ reference: id }, ownCall(signal)).catch(asRpcError);
+    }
+  }
+
+  /**
+   * Whoever started the rollback was checked then. Each step can be repeated. It stops at a service that somebody has
+   * changed since. An automatic rollback leaves a running migration and its dependencies for later.
+   */
+  private async restore(
+    target: StackRevision,
+    { revisions: [rollback, replaced], protectedMigrations }: RevisionHistory,
+    signal: AbortSignal,
+  ): Promise<Obstacle | undefined> {
+    const { store, control } = this.dependencies;
+    const context = ownCall(signal);
+    const { removed, restored } = computeRestoreSteps(store.view, target, replaced);
+    const found = new Map(rollback?.watch?.release?.services.map((one) => [one.name, one]));
+    const modes = new Map(
+      (replaced && contentOf(replaced))?.services.map(({ spec }) => [spec.annotations.name, spec.mode.kind]),
+    );
+    const isOvertaken = ({ spec: { annotations, mode } }: { readonly spec: ServiceSpec }): boolean => {
+      const before = found.get(annotations.name);
+      // The rollback itself removes a service whose mode it changes.
+      const keepsMode = (modes.get(annotations.name) ?? mode.kind) === mode.kind;
+      const history = store.view.get('service', before?.serviceId ?? '')?.history;
+      const isOwnStep = history?.rolledBackTo !== undefined && history.version === (before?.version ?? 0) + 1;
+      return before !== undefined && keepsMode && !isOwnStep && isChangedByOthers(store.view, before);
+    };
+    const overtaken = [...removed, ...restored].find(isOvertaken);
+    if (overtaken !== undefined) return { kind: 'changed', name: overtaken.spec.annotations.name };
+    const postponed = new Set(
+      (rollback?.user === '' ? protectedMigrations : []).flatMap(({ spec }) => [
+        spec.annotations.name,
+        ...resolveDependencies(spec).map(({ service }) => service),
+      ]),
+    );
+    const successors = restored.map(({ spec }) => {
+      const current = store.view.byName('service', spec.annotations.name);
+      return { spec, current: current && !removed.includes(current) ? current.spec : undefined };
+    });
+    const removals = removed.map((service) => ({
+      service,
+      retire: whyRemovedFirst(service, successors) === undefined,
+    }));
+    if (removals.some(({ service, retire }) => !retire && postponed.has(service.spec.annotations.name))) {
+      return { kind: 'migration' };
+    }
+    for (const { service, retire } of removals) {
+      if (!retire || !service.retiring) await control.removeService({ reference: service.id, retire }, context);
+    }
+    for (const { skipRun, ...recorded } of restored) {
+      const { name } = recorded.spec.annotations;
+      if (isOvertaken(recorded)) return { kind: 'changed', name };
+      if (postponed.has(name)) continue;
+      const request = { ...recorded, restore: { skipRun } };
+      const current = store.view.byName('service', name);
+      if (current?.spec.annotations.labels[STACK_LABEL] !== target.stack) await control.createService(request, context);
+      else {
+        // The service keeps the credentials of its former versions, and may have newer ones.
+        const { registryCredentials: _, ...update } = request;
+        const { id: serviceId, meta } = current;
+        await control.updateService({ ...update, serviceId, versionIndex: meta.versionIndex }, context);
+      }
+    }
+    return postponed.size === 0 ? undefined : { kind: 'migration' };
+  }
+}
+
+function asRpcError(error: unknown): RpcError {
+  if (error instanceof RpcError) return error;
+  throw error;
+}

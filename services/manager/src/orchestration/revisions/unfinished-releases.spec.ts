@@ -1,0 +1,314 @@
+// What meets a release that has failed, or has not finished.
+import { describe, expect, it } from 'vitest';
+import { aCall } from '../../../testing/control-fixture.ts';
+import { ReleaseWorld } from '../../../testing/release-world.ts';
+import { computeProblems } from '../../monitoring/problems/problems.ts';
+import { RevisionController } from './revision-controller.ts';
+
+class Shop extends ReleaseWorld {
+  async release(services, seconds = 30) {
+    const outcome = await this.deployFromDashboard(JSON.stringify({ services, volumes: { rows: {} } }));
+    await this.pass(seconds);
+    return outcome;
+  }
+
+  async rollBack(request = {}) {
+    const { warnings } = await this.api.Stacks.rollBackStack({ stack: 'shop', ...request }, aCall());
+    await this.pass(30);
+    return warnings.items;
+  }
+
+  async update(name, change) {
+    const { id: serviceId, meta, spec } = this.service(name);
+    await this.control.updateService({
+      serviceId,
+      versionIndex: meta.versionIndex,
+      spec: { ...spec, ...change(spec) },
+    });
+    await this.pass(30);
+  }
+
+  /** The dashboard has no such option. */
+  askForRollback() {
+    const [newest] = this.revisions;
+    this.set('revision', newest, { watch: { ...newest.watch, rollbackOnFailure: true } });
+  }
+
+  set(kind, object, fields) {
+    this.store.seed({ action: 'update', kind, object: { ...object, ...fields } });
+  }
+
+  async duringBackup(act) {
+    const pin = this.store.view.get('pin', 'shop_rows');
+    this.set('pin', pin, {
+      operation: { id: 'o', kind: 'backup', stopsUsers: true, targetNodeId: '', startedAtMs: this.fixture.clock.nowMs },
+    });
+    await this.pass(5);
+    await act();
+    this.set('pin', pin, {});
+    await this.pass(30);
+  }
+
+  /** The image "sick" fails before it is healthy. */
+  nextState(task) {
+    const state = super.nextState(task);
+    return state === 'running' && task.spec.container.image.startsWith('sick') ? 'failed' : state;
+  }
+
+  get running() {
+    const tasks = this.store.view.list('task').filter(({ status }) => status.state === 'running');
+    return tasks.map(({ spec }) => spec.container.image).toSorted();
+  }
+}
+
+const startFirst = { update_config: { order: 'start-first' } };
+const routed = (image, deploy = {}) => ({ image, deploy, 'x-routes': ['a.test:80,tls=off'] });
+
+describe('a backup of a start-first service', () => {
+  const file = (image) => ({ web: { image, volumes: ['rows:/rows'], deploy: startFirst } });
+
+  it('is followed by the old version after a failed release', async () => {
+    const shop = new Shop();
+    for (const image of ['web:1', 'sick:1']) await shop.release(file(image));
+    await shop.duringBackup(() => expect(shop.running).toEqual([]));
+    expect(shop.running).toEqual(['web:1']);
+  });
+
+  it.each([
+    ['sick:1', 'web:1'],
+    ['web:2', 'web:2'],
+  ])('during which %s is deployed is followed by %s', async (image, running) => {
+    const shop = new Shop();
+    await shop.release(file('web:1'));
+    await shop.duringBackup(() => shop.release(file(image)));
+    expect(shop.running).toEqual([running]);
+  });
+});
+
+describe('a running migration', () => {
+  const file = (tag, api = 'api:1') => ({
+    api: { image: api },
+    db: { image: `db:${tag}` },
+    mig: { image: `once:${tag}`, restart: 'no', depends_on: ['db'] },
+    web: { image: `web:${tag}`, depends_on: { mig: { condition: 'service_completed_successfully' } } },
+  });
+  const stopped = expect.stringMatching(/^service shop_mig: Its migration is still running, and is stopped/);
+
+  async function migrating() {
+    const shop = new Shop();
+    await shop.release(file(1));
+    shop.outcome = 'running';
+    await shop.release(file(2, 'api:2'));
+    return shop;
+  }
+
+  async function rollingBack() {
+    const shop = await migrating();
+    shop.askForRollback();
+    shop.set('service', shop.service('shop_api'), {
+      updateStatus: { state: 'paused', startedAtMs: 0, message: '', failureReason: 'due to a test' },
+    });
+    await shop.pass(200);
+    return shop;
+  }
+
+  it('holds up the next deploy for ten minutes, which then says that it stops it', async () => {
+    const shop = await migrating();
+    expect((await shop.release(file(3), 600)).problems).toEqual([expect.stringContaining('shop_mig is running')]);
+    expect(shop.running).toContain('once:2');
+    expect((await shop.release(file(3))).warnings).toContainEqual(stopped);
+    expect(shop.running).toContain('once:3');
+  });
+
+  it('keeps its database while an automatic rollback restores the other services', async () => {
+    const shop = await rollingBack();
+    expect(shop.running).toEqual(['api:1', 'db:2', 'once:2', 'web:1']);
+    shop.outcome = 'complete';
+    await shop.pass(30);
+    expect([shop.revisions[0].state, ...shop.running]).toEqual(['succeeded', 'api:1', 'db:1', 'web:1']);
+    expect(shop.stopped.map(({ serviceName }) => serviceName)).not.toContain('shop_mig');
+  });
+
+  it('is named by a rollback to its own revision, which skips it', async () => {
+    const shop = await migrating();
+    await shop.rollBack();
+    expect(await shop.rollBack({ toNumber: 2 })).toEqual([expect.stringContaining('update --force shop_mig')]);
+  });
+
+  it.each([migrating, rollingBack])("is stopped with a warning by a user's rollback (%#)", async (start) => {
+    const shop = await start();
+    expect(await shop.rollBack()).toEqual([stopped]);
+    expect([shop.revisions[0].state, ...shop.running]).toEqual(['succeeded', 'api:1', 'db:1', 'web:1']);
+  });
+});
+
+describe('the rollback of a routed service', () => {
+  it.each([
+    [startFirst, 'start-first'],
+    [{ ...startFirst, rollback_config: { delay: '1s' } }, 'start-first'],
+    [{ ...startFirst, rollback_config: { order: 'stop-first' } }, 'stop-first'],
+    [{}, 'stop-first'],
+  ])('with %j is %s, and warns of downtime', async (deploy, order) => {
+    const shop = new Shop();
+    shop.set('cluster', shop.store.view.cluster(), { proxy: { enabled: true } });
+    for (const tag of [1, 2, 2]) await shop.release({ web: routed(`web:${tag}`, deploy) });
+    expect([shop.service('shop_web').spec.rollback.order, shop.revisions.length]).toEqual([order, 2]);
+    const expected = order === 'stop-first' ? [expect.stringContaining('This rollback stops its only task')] : [];
+    expect(await shop.rollBack()).toEqual(expected);
+    expect((await shop.control.rollBackService({ reference: 'shop_web' })).warnings?.items ?? []).toEqual(expected);
+  });
+
+  it('gets that default after an upgrade only with another change', async () => {
+    const shop = new Shop(1, 9);
+    const orders = [];
+    for (const tag of [1, 1, 2]) {
+      await shop.release({ web: routed(`web:${tag}`, startFirst) });
+      orders.push(shop.service('shop_web').spec.rollback.order);
+      shop.set('cluster', shop.store.view.cluster(), { featureLevel: 10 });
+    }
+    expect(orders).toEqual(['stop-first', 'stop-first', 'start-first']);
+  });
+});
+
+it.each([
+  [false, 'web:1'],
+  [true, 'web:2'],
+])('returns to a release with a canary only if that was promoted: %s', async (isPromoted, image) => {
+  const shop = new Shop();
+  const file = (name) => ({ web: { image: name, deploy: { replicas: 2, update_config: { canary: 1 } } } });
+  for (const name of ['web:1', 'web:2']) await shop.release(file(name));
+  if (isPromoted) await shop.control.steerUpdate({ reference: 'shop_web', steering: 'promote' });
+  await shop.pass(30);
+  await shop.release(file('sick:1'));
+  await shop.rollBack();
+  expect(shop.running).toEqual([image, image]);
+});
+
+it('tries a failed rollback again', async () => {
+  const shop = new Shop();
+  shop.outcome = 'running';
+  for (const image of ['once:1', 'web:2']) await shop.release({ web: { image } });
+  shop.outcome = 'failed';
+  await shop.rollBack();
+  expect(shop.revisions[0].state).toBe('failed');
+  shop.outcome = 'running';
+  await shop.rollBack();
+  await shop.pass(30);
+  expect([shop.revisions[0].state, ...shop.running]).toEqual(['succeeded', 'once:1']);
+});
+
+it('lets a hotfix reach the service that still answers during a rename, which it supersedes', async () => {
+  const shop = new Shop();
+  await shop.release({ web: routed('web:1') });
+  await shop.release({ site: routed('sick:1') }, 5);
+  const { id: serviceId, meta, spec } = shop.service('shop_web');
+  const task = { ...spec.task, container: { ...spec.task.container, image: 'web:fix' } };
+  const request = { serviceId, versionIndex: meta.versionIndex, spec: { ...spec, task } };
+  await expect(shop.control.updateService({ ...request, retry: 'always' })).rejects.toThrow('Deploy with --prune');
+  await shop.control.updateService(request);
+  await shop.pass(30);
+  expect([shop.revisions[0].state, ...shop.running]).toEqual(['superseded', 'web:fix']);
+  await shop.release({ site: routed('sick:2') }, 0);
+  shop.askForRollback();
+  await shop.pass(200);
+  expect([shop.revisions[0].cause, ...shop.running]).toEqual(['rollback', 'web:fix']);
+  await shop.release({ site: routed('site:2') });
+  expect(shop.running).toEqual(['site:2']);
+});
+
+it.each([
+  [{}, 'error'],
+  [startFirst, 'warning'],
+])('reports a failed update with %j as %s', async (deploy, severity) => {
+  const shop = new Shop();
+  for (const image of ['web:1', 'sick:1']) await shop.release({ web: { image, deploy } });
+  const problems = computeProblems(shop.store.view, { hasLeader: true, members: [] }, shop.fixture.clock.nowMs);
+  expect(problems.find(({ kind }) => kind === 'update')).toMatchObject({ severity });
+});
+
+it.each([
+  ['promote', 'succeeded', ['new:1', 'web:2', 'web:2']],
+  ['abort', 'superseded', ['new:1', 'old:1', 'web:1', 'web:1']],
+])('keeps a pruned service for the old replicas beside a canary, until "%s"', async (steering, state, running) => {
+  const shop = new Shop();
+  const deploy = { replicas: 2, update_config: { canary: 1 } };
+  await shop.release({ web: { image: 'web:1', deploy }, old: { image: 'old:1' } });
+  await shop.release({ web: { image: 'web:2', deploy }, new: { image: 'new:1' } });
+  expect([shop.revisions[0].state, shop.running]).toEqual(['succeeded', ['new:1', 'old:1', 'web:1', 'web:2']]);
+  await shop.control.steerUpdate({ reference: 'shop_web', steering });
+  await shop.pass(30);
+  expect([shop.revisions[0].state, shop.running]).toEqual([state, running]);
+});
+
+it.each([
+  ['kept it', { web: { image: 'web:3' } }],
+  ['renamed its service', { site: { image: 'web:3' } }],
+])('returns to a replica count that was set by hand, after a release that %s', async (_, services) => {
+  const shop = new Shop();
+  for (const image of ['web:1', 'web:2']) await shop.release({ web: { image } });
+  await shop.update('shop_web', () => ({ mode: { kind: 'replicated', replicas: 3 } }));
+  await shop.release(services);
+  for (const image of ['web:2', 'web:1']) {
+    await shop.rollBack();
+    expect(shop.running).toEqual([image, image, image]);
+  }
+});
+
+it('does not return to a count of 0 that a deploy has overridden', async () => {
+  const shop = new Shop();
+  await shop.release({ web: { image: 'web:1', deploy: { replicas: 1 } } });
+  await shop.update('shop_web', () => ({ mode: { kind: 'replicated', replicas: 0 } }));
+  await shop.release({ web: { image: 'web:2', deploy: { replicas: 1 } } });
+  await shop.rollBack();
+  expect(shop.running).toEqual(['web:1']);
+});
+
+it.each([
+  ['a label', ({ annotations }) => ({ annotations: { ...annotations, labels: { ...annotations.labels, a: 'b' } } })],
+  ['a forced update', ({ task }) => ({ task: { ...task, forceUpdate: 7 } })],
+])('does not take %s for the correction of a migration that was rolled back', async (_, change) => {
+  const shop = new Shop();
+  const file = (migration, image) => ({
+    mig: { image: migration, restart: 'no' },
+    web: { image, depends_on: { mig: { condition: 'service_completed_successfully' } } },
+  });
+  await shop.release(file('once:1', 'web:1'));
+  await shop.release(file('bad:1', 'web:2'));
+  await shop.control.rollBackService({ reference: 'shop_mig' });
+  await shop.update('shop_mig', change);
+  expect(shop.running).toEqual(['web:1']);
+});
+
+it('returns to a rename that converged after its verdict', async () => {
+  const shop = new Shop();
+  await shop.release({ web: routed('web:1') });
+  shop.outcome = 'failed';
+  await shop.release({ site: routed('once:1') }, 130);
+  shop.outcome = 'running';
+  await shop.pass(300);
+  await shop.release({ site: routed('sick:1') });
+  expect(shop.revisions.slice(1, 3)).toMatchObject([{ cause: 'found', restoredNumber: 2 }, { state: 'failed' }]);
+  await shop.rollBack();
+  expect(shop.running).toEqual(['once:1']);
+});
+
+it("does not count the leader's own stall against a release", async () => {
+  const shop = new Shop();
+  const { clock } = shop.fixture;
+  await shop.release({ web: { image: 'web:1' } }, 0);
+  const stop = new AbortController();
+  const run = new RevisionController({ ...shop.fixture, logger: shop.logger, control: shop.api.Control }).run(
+    stop.signal,
+  );
+  const stateAfter = async (stepsMs) => {
+    for (const stepMs of stepsMs) {
+      clock.pass(stepMs);
+      await new Promise(setImmediate);
+    }
+    return shop.revisions[0].state;
+  };
+  expect(await stateAfter([0, 200_000, 1_000])).toBe('converging');
+  expect(await stateAfter(Array(120).fill(1_000))).toBe('failed');
+  stop.abort();
+  await run;
+});

@@ -1,0 +1,191 @@
+import { STACK_LABEL, toBackupRetention, validateServiceSpec } from '@skep/objects';
+import { aCluster, aNode, anId, aSecret, aService, aTask } from '@skep/objects/testing';
+import { describe, expect, it } from 'vitest';
+import { controlFixture } from '../../../testing/control-fixture.ts';
+import { planBackup } from '../../api/operator/backups/backup-plan.ts';
+import { checkRestoredVolume, planRestore, resolveSnapshot } from '../../api/operator/backups/restore-plan.ts';
+import { restoreTargets } from '../../api/operator/backups/restore-target.ts';
+import { computeSettings } from '../../api/operator/backups/settings-plan.ts';
+import { prepareSpec } from '../../api/operator/services/service-draft.ts';
+import { outcomeOf } from '../../api/audit/audit-log.ts';
+import { backupSchedules } from './backup-schedules.ts';
+import { repositoryOf } from './restic/repository.ts';
+import { scratchSpecOf } from './scratch-service.ts';
+import { volumesWithPolicies } from './volume-policies.ts';
+
+const HOUR_MS = 3_600_000;
+const META = { versionIndex: 0, createdAtMs: 0, updatedAtMs: 0 };
+const SETTINGS = { repository: 's3:host/bucket', passwordSecretId: anId('password'), credentialsSecretId: '' };
+const POLICY = {
+  volume: 'shop_db',
+  method: 'dump',
+  schedule: { cron: '0 3 * * *', timeZone: '' },
+  retention: toBackupRetention(),
+  dumpCommand: ['dump'],
+  restoreCommand: ['load'],
+};
+const SNAPSHOT = {
+  id: 'ab',
+  volume: 'shop_db',
+  stack: 'shop',
+  method: 'dump',
+  clusterId: '',
+  labels: {},
+  sizeBytes: 1,
+};
+const ADMIN = { name: 'ada', role: 'admin', stacks: [] };
+const OPERATOR = { name: 'otto', role: 'operator', stacks: ['shop'] };
+
+const mount = (source, others) => ({
+  type: 'volume',
+  source,
+  target: `/${source}`,
+  readOnly: false,
+  tmpfsSizeBytes: 0,
+  ...others,
+});
+const secret = (name, text) => aSecret({ id: anId(name), spec: { annotations: { name }, data: btoa(text) } });
+
+function setUp({ mounts = [mount('shop_db')], policy = POLICY, backups = SETTINGS, featureLevel = 9 } = {}) {
+  const { store } = controlFixture();
+  const annotations = { name: 'shop_db', labels: { [STACK_LABEL]: 'shop' } };
+  const service = aService({ spec: { annotations, task: { container: { mounts } }, backups: { items: [policy] } } });
+  const put = (kind, object) =>
+    store.seed({ action: store.view.get(kind, object.id) ? 'update' : 'create', kind, object });
+  const setNode = (name, state) =>
+    put('node', aNode({ id: anId(name), description: { hostname: name }, status: { state } }));
+  put('cluster', aCluster({ featureLevel, ...(backups && { backups }) }));
+  put('secret', secret('password', 'hunter2\n'));
+  put('service', service);
+  put('pin', { id: 'shop_db', meta: META, nodeId: anId('a'), hostname: 'a', unused: false, stack: 'shop' });
+  for (const name of ['a', 'b']) setNode(name, 'ready');
+  /** Applies the schedules at an hour, and returns the pin. */
+  const tick = (hour) => {
+    const { changes } = backupSchedules(() => `op${hour}`).compute(store.view, '', hour * HOUR_MS);
+    for (const { actions } of changes) store.seed(...actions);
+    return store.view.get('pin', 'shop_db');
+  };
+  return { view: store.view, service, put, setNode, tick };
+}
+
+describe('a scheduled backup', () => {
+  it('fails once while its node is down, and starts if the node returns within the hour', () => {
+    const { tick, setNode } = setUp();
+    expect(tick(0).operation).toBeUndefined();
+    setNode('a', 'down');
+    tick(3);
+    expect(tick(3.2)).toMatchObject({
+      backup: { error: expect.stringContaining('down') },
+      history: { items: [{ state: 'failed' }] },
+    });
+    setNode('a', 'ready');
+    expect(tick(3.5).operation).toMatchObject({ kind: 'backup', parameters: { method: 'dump', scheduled: 'true' } });
+  });
+
+  it('records no failure while its node may only be stalled', () => {
+    const { tick, put, setNode } = setUp();
+    tick(0);
+    put('node', aNode({ id: anId('a'), status: { state: 'down', mayBeStalled: true } }));
+    expect(tick(3).backup.error).toBeUndefined();
+    setNode('a', 'ready');
+    expect(tick(3.01).operation).toMatchObject({ kind: 'backup' });
+  });
+
+  it('fails at once without a repository, until one is set', () => {
+    const { tick, put } = setUp({ backups: null });
+    tick(0);
+    expect(tick(0).backup.error).toContain('no backup repository');
+    put('cluster', aCluster({ backups: SETTINGS }));
+    expect(tick(1).backup.error).toBeUndefined();
+  });
+
+  it('covers the volume of each slot that has a task', () => {
+    const volume = 'db-{{.Task.Slot}}';
+    const { view, put, service } = setUp({ mounts: [mount(volume)], policy: { ...POLICY, volume } });
+    for (const slot of [1, 3]) put('task', aTask({ id: anId(`task${slot}`), serviceId: service.id, slot }));
+    expect([...volumesWithPolicies(view).keys()].sort()).toEqual(['db-1', 'db-3']);
+  });
+});
+
+describe('a backup policy', () => {
+  it('needs feature level 9, and ends with its mount', () => {
+    const { view, service } = setUp({ featureLevel: 8 });
+    expect(() => prepareSpec(view, service.spec, { serviceId: service.id })).toThrow('Upgrade every manager');
+    const { task } = service.spec;
+    const unmounted = { ...service.spec, task: { ...task, container: { ...task.container, mounts: [] } } };
+    expect(prepareSpec(view, unmounted, { serviceId: service.id }).backups).toBeUndefined();
+    expect(() => prepareSpec(view, unmounted, { serviceId: '' })).toThrow('a volume that the service mounts');
+  });
+
+  it('runs its commands only for those who could exec in the service', () => {
+    const { view } = setUp({ mounts: [mount('shop_db'), mount('/etc', { type: 'bind' })] });
+    const backUp = (principal, method) =>
+      planBackup(view, { name: 'shop_db', method }, { principal, id: 'op', nowMs: 0 });
+    const restore = () =>
+      planRestore(view, { name: 'shop_db', snapshot: SNAPSHOT, targetNodeId: anId('a') }, { principal: OPERATOR });
+    for (const attempt of [() => backUp(OPERATOR), restore]) expect(attempt).toThrow('needs the admin role');
+    expect([backUp(ADMIN).kind, backUp(OPERATOR, 'stop').kind]).toEqual(['change', 'change']);
+  });
+});
+
+describe('a restore', () => {
+  it("stays on the volume's node unless that is away", () => {
+    const { view, setNode } = setUp();
+    const nodes = (...names) => names.map((name) => view.get('node', anId(name)));
+    expect(restoreTargets(view, 'shop_db', undefined, nodes('b', 'a'))).toEqual(nodes('a'));
+    setNode('a', 'down');
+    expect(restoreTargets(view, 'shop_db', undefined, nodes('b'))).toEqual(nodes('b'));
+    expect(() => restoreTargets(view, 'shop_db', nodes('a')[0], nodes('b'))).toThrow('Node a is down');
+  });
+
+  it("does not give another stack's snapshot to a user who may use its name", () => {
+    const { view } = setUp();
+    const request = { name: 'shop_eu_db', source: '', snapshot: '' };
+    const snapshots = [{ ...SNAPSHOT, volume: request.name, stack: 'shop_eu' }];
+    checkRestoredVolume(view, OPERATOR, request.name);
+    expect(() => resolveSnapshot(view, OPERATOR, request, snapshots)).toThrow('no backup');
+    expect(resolveSnapshot(view, ADMIN, request, snapshots)).toBe(snapshots[0]);
+    expect(() => checkRestoredVolume(view, OPERATOR, 'blog_db')).toThrow('not in a stack');
+  });
+
+  it.each([
+    ['', { outcome: 'denied', reason: expect.stringContaining('backup of volume "bank_db" belongs to another stack') }],
+    ['ffffffff', { outcome: 'failed', reason: 'not-found' }],
+  ])('tells only the audit log whether another stack has the snapshot %j', async (snapshot, recorded) => {
+    const snapshots = [{ ...SNAPSHOT, volume: 'bank_db', stack: 'bank' }];
+    const request = { name: 'shop_copy', source: 'bank_db', snapshot };
+    const errorOf = (among) =>
+      Promise.try(() => resolveSnapshot(setUp().view, OPERATOR, request, among)).catch((e) => e);
+    const [error, absence] = [await errorOf(snapshots), await errorOf([])];
+    expect([error.code, error.message]).toEqual(['not-found', absence.message]);
+    expect(outcomeOf(error)).toEqual(recorded);
+  });
+
+  it("loads a dump in a copy of the service that cannot reach the original's data", () => {
+    const binds = ['/srv', '/run/docker.sock'].map((path) => mount(path, { type: 'bind' }));
+    const { view, service } = setUp({ mounts: [mount('shop_db'), mount('wal'), ...binds] });
+    const spec = scratchSpecOf(view, service, { id: 'op', targetNodeId: anId('b'), volumes: ['shop_db'] });
+    expect(validateServiceSpec(spec)).toEqual([]);
+    expect(spec.task).toMatchObject({
+      networks: [{ target: 'none' }],
+      container: { mounts: [{ source: 'skep-staging-op-0' }, { source: '' }, { source: '/srv', readOnly: true }] },
+    });
+  });
+});
+
+describe('the settings', () => {
+  it("do not send one repository's secrets to another", () => {
+    const { view } = setUp();
+    expect(computeSettings(view, { repository: SETTINGS.repository }, 0)).toMatchObject(SETTINGS);
+    expect(() => computeSettings(view, { repository: 's3:other/bucket' }, 0)).toThrow('needs a password');
+  });
+
+  it("give restic a REST server's login, and keep it out of messages", () => {
+    const { view, put } = setUp();
+    put('secret', secret('login', 'RESTIC_REST_USERNAME=me\nRESTIC_REST_PASSWORD=p@ss/word'));
+    const settings = { ...SETTINGS, repository: 'rest:https://host/', credentialsSecretId: anId('login') };
+    const { environment, redact } = repositoryOf(view, settings);
+    expect(environment.RESTIC_REPOSITORY).toBe('rest:https://me:p%40ss%2Fword@host/');
+    expect(redact(`${environment.RESTIC_REPOSITORY} hunter2`)).toBe('rest:https://me:<redacted>@host/ <redacted>');
+  });
+});

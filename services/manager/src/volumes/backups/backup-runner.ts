@@ -1,0 +1,264 @@
+import { mustExist } from '@skep/base';
+import type { BackupMethod, VolumeOperation, VolumePin, VolumeSnapshot } from '@skep/contracts';
+import {
+  currentCopyOf,
+  findTakeoverProblem,
+  findUntagged,
+  latestSnapshot,
+  minuteOf,
+  toVolumeSnapshots,
+  volumeTags,
+} from '@skep/objects';
+import { findAnonymousData } from '../local-volumes/checks/anonymous-volumes.ts';
+import { measureVolumes } from '../local-volumes/checks/free-space.ts';
+import { secureImages } from '../local-volumes/checks/service-images.ts';
+import { identifyCopies } from '../local-volumes/copies/identify.ts';
+import { OperationFailure } from '../local-volumes/operation-errors.ts';
+import type { OperationRun, OperationRunner } from '../local-volumes/operations/operation-run.ts';
+import { holdsUsersSinceMs, isInPhase } from '../local-volumes/operations/phases.ts';
+import { awaitServices } from '../local-volumes/operations/service-verdict.ts';
+import { PeerAbsent, takeStopTurn } from '../local-volumes/operations/stop-turn.ts';
+import { awaitStopped, checkStoppable, resumeUsers } from '../local-volumes/operations/volume-users.ts';
+import { dumpOutput, findDumpTask } from './dump-output.ts';
+import { type BackupParameters, toBackupParameters } from './operation-parameters.ts';
+import { unpauseUsers, whilePaused } from './paused-containers.ts';
+import type { RepositoryTurns } from './repository-turns.ts';
+import { openRepository, savedAtMs, vanished } from './restic/opening.ts';
+import { resticOf } from './restic/operation-restic.ts';
+import { type Restic, ResticFailure } from './restic/restic.ts';
+import { type Draft, DUMP_FILE, type SaveOptions, SnapshotWriter } from './restic/snapshot-writer.ts';
+import { tidyRepository } from './restic/tidying.ts';
+import { policyOf } from './volume-policies.ts';
+
+/** While an older manager could take an untagged snapshot for an unfinished one, a backup must tag its own. */
+const TAG_WAIT_MS_MAX = 10 * 60_000;
+const TAG_RETRY_MS = 5_000;
+const UNTAGGED = 'The repository is in use, so this backup is listed under another ID later. Both IDs work.';
+
+/** One volume of a backup. */
+interface Part {
+  readonly volume: string;
+  /** It was named or has a policy. The others are only saved with it, and cannot make the backup fail a check. */
+  readonly isRequested: boolean;
+  /** Its last backup, or the one that a restore would pick if it has none. */
+  readonly latest: VolumeSnapshot | undefined;
+  /** A snapshot whose unchanged files need not be read again. */
+  readonly parent: string | undefined;
+  readonly optionsFor: (method: BackupMethod) => SaveOptions;
+}
+
+/**
+ * An interrupted backup lets the volumes' users run again, and starts over. Beside those of `BackupParameters`, its
+ * parameters are `snapshot` and `size` once it counts, and `untidy` until the repository has been tidied.
+ */
+export function backupRunner(turns: RepositoryTurns): OperationRunner {
+  return {
+    kind: 'backup',
+    run: async (run) => {
+      if (run.operation.parameters['snapshot'] === undefined) {
+        await releaseUsers(run);
+        await turns.share(run.signal, () => backUp(run, turns));
+      }
+      if (!isInPhase(run.operation, 'starting')) await tidy(run, turns);
+      if (run.operation.stoppedAtMs === undefined) return;
+      await run.save({ phase: 'starting' });
+      const { unhealthy } = await awaitServices(run, false);
+      await run.save({ parameters: { judged: 'true' }, ...(unhealthy !== '' && { unhealthy }) });
+    },
+    cleanUp: unpauseUsers,
+    conclude: withBackupResult,
+  };
+}
+
+/** Notes an ended backup in the volume's status. A cancelled one changes nothing. */
+export function withBackupResult(pin: VolumePin, operation: VolumeOperation): VolumePin {
+  const { state, error, endedAtMs, sourceNodeId: nodeId, parameters } = operation;
+  const { error: _, ...status } = pin.backup ?? {};
+  if (state === 'cancelled') return pin;
+  if (state === 'failed') return { ...pin, backup: { ...status, error } };
+  const leftOver = parameters['untidy'] === 'true' && {
+    untidy: true,
+    ...(parameters['expires'] === 'true' && { retentionDue: true }),
+  };
+  return { ...pin, backup: { ...status, succeededAtMs: endedAtMs, nodeId, ...leftOver } };
+}
+
+async function releaseUsers(run: OperationRun): Promise<void> {
+  if (run.operation.stopsUsers) await resumeUsers(run);
+  if ((run.operation.parameters['paused'] ?? '') === '' && holdsUsersSinceMs(run.operation) === undefined) return;
+  await unpauseUsers(run);
+  await run.save({ holdsUsers: false, parameters: { paused: '' } });
+}
+
+async function backUp(run: OperationRun, turns: RepositoryTurns): Promise<void> {
+  const { view, operation } = run;
+  const request = toBackupParameters(operation);
+  await run.save({ phase: 'preparing' });
+  const restic = resticOf(run, operation.sourceNodeId);
+  const writer = new SnapshotWriter({ ...run.context, turns }, restic, (awaited) => run.reportWait(awaited));
+  const [found] = await Promise.all([openRepository(view, restic), identifyCopies(run)]);
+  const parts = await planParts(run, restic, toVolumeSnapshots(found ?? []), request);
+  const notes = found === undefined ? [`Created the repository ${restic.repository.address}.`] : [];
+  const drafts = request.method === 'dump' ? [await saveDump(run, writer, parts)] : await saveFiles(run, writer, parts);
+  for (const [index, { volume, isRequested, latest }] of parts.entries()) {
+    if (!isRequested || drafts[index]?.fileCount !== 0 || request.allowsEmpty) continue;
+    if ((latest?.fileCount ?? 0) === 0)
+      notes.push(`The volume "${volume}" has no files. Check where its service writes.`);
+    else throw emptied(volume, restic);
+  }
+  await run.save({ phase: 'finishing' });
+  await writer.commit(view.cluster()?.id ?? '', drafts);
+  const { snapshotId, sizeBytes } = mustExist(drafts[operation.volumes.indexOf(request.volume)], 'the named volume');
+  // A backup taken by hand after an accident must not displace that day's scheduled one.
+  const expires =
+    request.isScheduled || parts.every(({ volume }) => policyOf(view, volume)?.policy.schedule === undefined);
+  const others = operation.volumes.filter((volume) => volume !== request.volume);
+  await run.save({
+    ...(run.keepsCopyRecords && { phase: 'tidying' }),
+    parameters: { snapshot: snapshotId, size: String(sizeBytes), untidy: 'true', expires: String(expires) },
+    notes: [...notes, ...others.map((volume) => `The volume "${volume}" was saved in the same stop.`)],
+  });
+}
+
+/** Fails if a backup would hide that earlier data or backups are gone. */
+async function planParts(
+  run: OperationRun,
+  restic: Restic,
+  all: readonly VolumeSnapshot[],
+  request: BackupParameters,
+): Promise<readonly Part[]> {
+  const { view, operation } = run;
+  const clusterId = view.cluster()?.id ?? '';
+  const labels = await Promise.all(operation.volumes.map((volume) => labelsOf(run, volume)));
+  const sizes = request.method === 'dump' ? [] : await measureVolumes(run);
+  return operation.volumes.map((volume, index) => {
+    const pin = mustExist(view.get('pin', volume), 'the pin of an operation');
+    const { identity = '', generation } = currentCopyOf(pin) ?? {};
+    const snapshots = all.filter((one) => one.volume === volume && one.stack === pin.stack);
+    const query = { volume, clusterId, identity };
+    const isRequested = volume === request.volume || policyOf(view, volume) !== undefined;
+    const lastAtMs = savedAtMs(view, restic, pin);
+    if (isRequested && lastAtMs !== undefined && !all.some((one) => one.volume === volume)) {
+      throw vanished(restic, `has no backup of the volume "${volume}", although it had one at ${minuteOf(lastAtMs)}.`);
+    }
+    const takeover = findTakeoverProblem(snapshots, query);
+    if (takeover !== undefined && isRequested && request.isScheduled && pin.backup?.restoredAtMs === undefined) {
+      throw new OperationFailure(takeover);
+    }
+    // A file that changed while it was read can look unchanged afterwards, so a live copy is no parent for a safe one.
+    const parent = snapshots.findLast(
+      (one) => one.clusterId === clusterId && ['stop', 'pause', request.method].includes(one.method),
+    )?.id;
+    const facts = {
+      ...query,
+      labels: labels[index] ?? {},
+      ...(pin.stack !== undefined && { stack: pin.stack }),
+      ...(generation !== undefined && { generation }),
+      ...(operation.volumes.length > 1 && { setId: operation.id }),
+      ...(sizes[index] !== undefined && { allocatedBytes: sizes[index] }),
+    };
+    const optionsFor = (method: BackupMethod): SaveOptions => ({
+      tags: volumeTags({ ...facts, method }),
+      onProgress: run.report.bind(run),
+    });
+    return { volume, isRequested, latest: latestSnapshot(snapshots, query), parent, optionsFor };
+  });
+}
+
+async function labelsOf(run: OperationRun, volume: string): Promise<Readonly<Record<string, string>>> {
+  const node = run.node(run.operation.sourceNodeId);
+  const found = await node.inspect(volume);
+  if (found !== undefined) return found.labels;
+  throw new OperationFailure(
+    `The volume "${volume}" does not exist on node ${node.name}. Run "swarmctl volume inspect ${volume}".`,
+  );
+}
+
+function emptied(volume: string, restic: Restic): OperationFailure {
+  return new OperationFailure(
+    `The volume "${volume}" has no files on node ${restic.engine.name}, but its previous backup had some. ` +
+      `Restore it, or run "swarmctl volume backup --allow-empty ${volume}" if it is meant to be empty.`,
+  );
+}
+
+async function saveDump(run: OperationRun, writer: SnapshotWriter, [part]: readonly Part[]): Promise<Draft> {
+  const { volume, optionsFor } = mustExist(part, "the backup's volume");
+  const found = policyOf(run.view, volume);
+  if (found === undefined || found.policy.dumpCommand.length === 0) {
+    throw new OperationFailure("The volume's dump command has been removed. Try again with another method.");
+  }
+  const task = await findDumpTask(run, volume, found);
+  await run.save({ phase: 'dumping' });
+  const produce = (signal: AbortSignal): AsyncIterable<Buffer> =>
+    dumpOutput(run, task, found.policy.dumpCommand, signal);
+  return writer.saveStream(DUMP_FILE, produce, optionsFor('dump'));
+}
+
+/** A first pass uploads most of the data while the users still run. */
+async function saveFiles(run: OperationRun, writer: SnapshotWriter, parts: readonly Part[]): Promise<readonly Draft[]> {
+  const { method } = toBackupParameters(run.operation);
+  const kind = method === 'live' ? 'live' : 'first';
+  await run.save({ phase: 'copying' });
+  const firsts: Draft[] = [];
+  for (const { volume, parent, optionsFor } of parts) {
+    firsts.push(await writer.saveVolume(volume, { kind, parent }, optionsFor(method)));
+  }
+  if (method === 'live') return firsts;
+  await run.save({ phase: 'stopping' });
+  const isPaused = method === 'pause' || !(await maybeStop(run));
+  const copyRest = async (): Promise<readonly Draft[]> => {
+    const finals: Draft[] = [];
+    for (const [index, { volume, optionsFor }] of parts.entries()) {
+      const pass = { kind: 'final', first: mustExist(firsts[index], 'a first pass'), isPaused } as const;
+      finals.push(await writer.saveVolume(volume, pass, optionsFor(isPaused ? 'pause' : 'stop')));
+    }
+    return finals;
+  };
+  const drafts = await (isPaused ? whilePaused(run, copyRest) : copyRest());
+  await releaseUsers(run);
+  return drafts;
+}
+
+/** False if a stop would do harm that a pause does not. */
+async function maybeStop(run: OperationRun): Promise<boolean> {
+  const { sourceNodeId, volumes } = run.operation;
+  const [, loss] = await Promise.all([checkStoppable(run, 'stop'), findAnonymousData(run)]);
+  let obstacle = loss;
+  if (obstacle === undefined) {
+    await secureImages(run, sourceNodeId, volumes);
+    await takeStopTurn(run, 'stop').catch((error: unknown) => {
+      if (!(error instanceof PeerAbsent)) throw error;
+      obstacle = error.message;
+    });
+  }
+  if (obstacle !== undefined) {
+    await run.save({ notes: [`The volume's users were paused instead of stopped. ${obstacle}`] });
+    return false;
+  }
+  await awaitStopped(run, 'stop');
+  await run.save({ phase: 'final-copy' });
+  return true;
+}
+
+/** What it cannot do now is left to the leader's upkeep of the repository. */
+async function tidy(run: OperationRun, turns: RepositoryTurns): Promise<void> {
+  const { view, operation, context } = run;
+  const { snapshot = '', expires } = operation.parameters;
+  const restic = resticOf(run, operation.sourceNodeId);
+  const attempt = async (): Promise<boolean> => {
+    const due = expires === 'true' ? operation.volumes : [];
+    const { isComplete, snapshots } = await tidyRepository({ ...context, turns }, restic, due);
+    const own = snapshots.find(({ id, formerId = id }) => id.startsWith(snapshot) || formerId.startsWith(snapshot));
+    await run.save({ parameters: { snapshot: own?.id ?? snapshot, untidy: String(!isComplete) } });
+    return own !== undefined && !findUntagged(snapshots, view.cluster()?.id ?? '').some(({ id }) => id === own.id);
+  };
+  if (!run.keepsCopyRecords) {
+    if (await run.waitUntil(attempt, TAG_WAIT_MS_MAX, TAG_RETRY_MS)) return run.save({ phase: 'tidying' });
+    throw new OperationFailure('The repository stayed locked. Try again when no other program uses it.');
+  }
+  const notes = await attempt().then(
+    (isTagged) => (isTagged ? [] : [UNTAGGED]),
+    (error: unknown) => (error instanceof ResticFailure ? [error.message] : Promise.reject(error as Error)),
+  );
+  if (notes.length > 0) await run.save({ notes });
+}

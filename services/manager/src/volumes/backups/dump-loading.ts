@@ -1,0 +1,67 @@
+import type { Task, VolumeSnapshot } from '@skep/contracts';
+import { Interruption, OperationFailure } from '../local-volumes/operation-errors.ts';
+import type { OperationRun } from '../local-volumes/operations/operation-run.ts';
+import { TrailedCommand, writeChunk } from './trailed-command.ts';
+import type { Restic } from './restic/restic.ts';
+import { DUMP_FILE } from './restic/snapshot-writer.ts';
+import { execInContainer, type TaskExec } from './task-exec.ts';
+
+const LOAD_DEADLINE_MS = 48 * 3_600_000;
+const EXIT_WAIT_MS_MAX = 30_000;
+
+/** Feeds a dump to a restore command. Resolves if all of it was sent and the command succeeded. */
+export async function loadDump(
+  run: OperationRun,
+  restic: Restic,
+  { dump, task, command }: { readonly dump: VolumeSnapshot; readonly task: Task; readonly command: readonly string[] },
+): Promise<void> {
+  const over = new AbortController();
+  const signal = AbortSignal.any([run.signal, over.signal, AbortSignal.timeout(LOAD_DEADLINE_MS)]);
+  try {
+    const exec = await execInContainer(restic.engine, task.status.container?.containerId ?? '', command, signal);
+    exec.stdout.resume();
+    const isComplete = await sendDump(run, restic, { dump, exec }, signal);
+    exec.stdin.end();
+    const loss = await exec.ended;
+    signal.throwIfAborted();
+    await run.waitUntil(async () => loss !== undefined || (await exec.exitCode()) !== undefined, EXIT_WAIT_MS_MAX);
+    const exitCode = await exec.exitCode();
+    if (exitCode === undefined) throw loss ?? new Interruption('the restore command lost its input');
+    if (exitCode === 0 && isComplete && loss === undefined) return;
+    if (exitCode === 0 && loss !== undefined) throw loss;
+    const problem = exitCode === 0 ? 'did not read the whole dump' : `exited with code ${exitCode}`;
+    const errors = exec.errors().replace(/[.;]$/, '');
+    throw new OperationFailure(
+      `The restore command ${problem}${errors && `: ${errors}`}. ` +
+        'The live data has not changed. Correct the command in x-backup, and deploy.',
+    );
+  } finally {
+    over.abort();
+  }
+}
+
+/** False if the command stopped reading. */
+async function sendDump(
+  run: OperationRun,
+  restic: Restic,
+  { dump, exec }: { readonly dump: VolumeSnapshot; readonly exec: TaskExec },
+  signal: AbortSignal,
+): Promise<boolean> {
+  const { id: snapshotId, sizeBytes } = dump;
+  const flags = ['--no-lock', ...(run.operation.verifies === true ? ['--no-cache'] : [])];
+  const trailed = new TrailedCommand(['restic', 'dump', ...flags, snapshotId, `/${DUMP_FILE}`]);
+  const call = { purpose: 'read the dump', command: trailed.command };
+  const helper = await restic.start(call, { signal });
+  const exited = new AbortController();
+  void exec.ended.then(() => exited.abort());
+  let sentBytes = 0;
+  for await (const chunk of trailed.output(helper.stdout.iterator({ destroyOnReturn: false }))) {
+    if (!(await writeChunk(exec.stdin, chunk, exited.signal))) return false;
+    sentBytes += chunk.length;
+    run.report(sentBytes, sizeBytes);
+  }
+  helper.stdin.end();
+  const { stderr } = await helper.exited;
+  if (trailed.exitCode === 0 && sentBytes === sizeBytes) return true;
+  throw restic.failure(call, stderr || `it gave ${sentBytes} of ${sizeBytes} bytes`);
+}

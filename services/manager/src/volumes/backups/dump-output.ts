@@ -1,0 +1,68 @@
+import type { Task } from '@skep/contracts';
+import { fullTaskName } from '@skep/objects';
+import { tasksMounting } from '@skep/scheduling';
+import { Interruption, OperationFailure } from '../local-volumes/operation-errors.ts';
+import type { OperationRun } from '../local-volumes/operations/operation-run.ts';
+import { TrailedCommand } from './trailed-command.ts';
+import { execInContainer } from './task-exec.ts';
+import type { ServicePolicy } from './volume-policies.ts';
+
+/** Covers a restart or an update of the service. */
+const TASK_WAIT_MS_MAX = 60_000;
+const TASK_POLL_MS = 250;
+/** The engine's exit codes for a program that it could not start. */
+const NOT_STARTED: readonly (number | undefined)[] = [126, 127];
+
+/** A running task of the service that has the volume. */
+export async function findDumpTask(run: OperationRun, volume: string, { service }: ServicePolicy): Promise<Task> {
+  const find = (): Task | undefined =>
+    tasksMounting(run.view, volume, run.operation.sourceNodeId).find(
+      (task) => task.serviceId === service.id && task.status.state === 'running' && task.desiredState === 'running',
+    );
+  await run.waitUntil(() => find() !== undefined, TASK_WAIT_MS_MAX, TASK_POLL_MS);
+  const task = find();
+  if (task !== undefined) return task;
+  throw new OperationFailure(
+    `The service "${service.spec.annotations.name}" has no running task for the dump command. ` +
+      `Start it, or run "swarmctl volume backup --method stop ${volume}".`,
+  );
+}
+
+/** The output of a dump command. Throws at its end unless it is complete, not empty, and the command succeeded. */
+export async function* dumpOutput(
+  run: OperationRun,
+  task: Task,
+  command: readonly string[],
+  signal: AbortSignal,
+): AsyncGenerator<Buffer> {
+  const trailed = new TrailedCommand(command);
+  const exec = await execInContainer(
+    run.context.pool.engine(task.nodeId),
+    task.status.container?.containerId ?? '',
+    trailed.command,
+    signal,
+  );
+  const subject = `The dump command in task ${fullTaskName(task)}`;
+  let sizeBytes = 0;
+  try {
+    for await (const chunk of trailed.output(exec.stdout.iterator({ destroyOnReturn: false }))) {
+      sizeBytes += chunk.length;
+      run.reportActivity();
+      yield chunk;
+    }
+    // The shell now exits, after the last of the error output.
+    exec.stdin.end();
+    const loss = await exec.ended;
+    if (trailed.exitCode === undefined) {
+      if (loss !== undefined || !NOT_STARTED.includes(await exec.exitCode()))
+        throw loss ?? new Interruption('the dump was cut off');
+      throw new OperationFailure(`${subject} needs /bin/sh. Add a shell to the image, or choose another method.`);
+    }
+  } finally {
+    exec.stdin.destroy();
+  }
+  if (trailed.exitCode === 0 && sizeBytes > 0) return;
+  const problem = trailed.exitCode === 0 ? 'printed nothing' : `exited with code ${trailed.exitCode}`;
+  const errors = exec.errors().replace(/\.$/, '');
+  throw new OperationFailure(`${subject} ${problem}${errors && `: ${errors}`}. Try it with "swarmctl exec".`);
+}

@@ -1,0 +1,93 @@
+import { findAnonymousData } from '../local-volumes/checks/anonymous-volumes.ts';
+import { secureImages } from '../local-volumes/checks/service-images.ts';
+import { identifyCopies } from '../local-volumes/copies/identify.ts';
+import { OperationFailure } from '../local-volumes/operation-errors.ts';
+import { completeInstallation, type StagedVolume } from '../local-volumes/operations/installation.ts';
+import type { OperationRun, OperationRunner } from '../local-volumes/operations/operation-run.ts';
+import { isInPhase } from '../local-volumes/operations/phases.ts';
+import { stagedNameOf } from '../local-volumes/operations/staging.ts';
+import { takeStopTurn } from '../local-volumes/operations/stop-turn.ts';
+import { awaitStopped, checkStoppable } from '../local-volumes/operations/volume-users.ts';
+import { restoredLabels, toRestoreParameters } from './operation-parameters.ts';
+import type { RepositoryTurns } from './repository-turns.ts';
+import { removeScratchService } from './scratch-service.ts';
+import { fillStaging } from './staged-data.ts';
+
+/** Fills staging volumes while the present data stays in service, and then swaps the two. An undo only swaps. */
+export function restoreRunner(turns: RepositoryTurns): OperationRunner {
+  return {
+    kind: 'restore',
+    run: async (run) => {
+      if (isInPhase(run.operation, 'waiting', 'preparing', 'copying', 'loading')) await prepare(run, turns);
+      if (isInPhase(run.operation, 'stopping')) await stop(run);
+      const { staged, isUndo } = toRestoreParameters(run.operation);
+      await completeInstallation(run, (volume) => staged[run.operation.volumes.indexOf(volume)] ?? { labels: {} });
+      if (isUndo) await removeEmptiedCopies(run);
+    },
+    cleanUp: removeScratchService,
+    conclude: (pin, { state, endedAtMs }) =>
+      state === 'succeeded' ? { ...pin, backup: { ...pin.backup, restoredAtMs: endedAtMs } } : pin,
+  };
+}
+
+async function prepare(run: OperationRun, turns: RepositoryTurns): Promise<void> {
+  const { view, operation } = run;
+  const { isUndo, volume: named, staged: planned } = toRestoreParameters(operation);
+  await refuseLosses(run);
+  await identifyCopies(run);
+  if (isUndo) {
+    await mustHaveCopies(run);
+    return run.save({ phase: 'stopping' });
+  }
+  const snapshots = await fillStaging(run, turns);
+  const staged = operation.volumes.map((name, index): StagedVolume => {
+    const snapshot = snapshots.get(name);
+    if (snapshot === undefined) {
+      throw new OperationFailure(`The backup of the volume "${name}" has left the repository. Choose another backup.`);
+    }
+    const isOwn = snapshot.volume === name;
+    const labels = name === named ? planned[index]?.labels : restoredLabels(view.get('pin', name), snapshot);
+    // A backup of another volume starts a new history. A dump continues that of each volume which it fills.
+    const identity = isOwn ? (snapshot.identity ?? '') : name === named ? operation.id : undefined;
+    return { labels: labels ?? {}, identity };
+  });
+  await run.save({ phase: 'stopping', parameters: { staged: JSON.stringify(staged) } });
+}
+
+async function stop(run: OperationRun): Promise<void> {
+  if (!run.operation.stopsUsers) {
+    await secureImages(run, run.operation.targetNodeId);
+    await refuseLosses(run);
+    await takeStopTurn(run, 'stop');
+  }
+  await awaitStopped(run, 'stop');
+}
+
+async function refuseLosses(run: OperationRun): Promise<void> {
+  await checkStoppable(run, 'stop');
+  const loss = await findAnonymousData(run);
+  if (loss !== undefined) throw new OperationFailure(`${loss} To restore anyway, scale the service to 0 first.`);
+}
+
+async function mustHaveCopies(run: OperationRun): Promise<void> {
+  const { operation } = run;
+  const node = run.node(operation.targetNodeId);
+  const names = operation.volumes.map((name) => stagedNameOf(operation, name));
+  for (const name of names) {
+    if ((await node.inspect(name)) !== undefined) continue;
+    throw new OperationFailure(
+      `Node ${node.name} no longer has the replaced data, "${name}". Restore a backup instead.`,
+    );
+  }
+  const [user] = await node.usersOf(names.filter((name) => !operation.volumes.includes(name)));
+  if (user === undefined) return;
+  throw new OperationFailure(`The container ${user.name} uses the replaced data. Remove it, and try again.`);
+}
+
+async function removeEmptiedCopies(run: OperationRun): Promise<void> {
+  const { operation } = run;
+  for (const name of operation.volumes) {
+    const copy = stagedNameOf(operation, name);
+    if (copy !== name) await run.node(operation.targetNodeId).removeIfUnused(copy);
+  }
+}

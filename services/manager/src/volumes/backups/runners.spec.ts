@@ -1,0 +1,406 @@
+import { DockerError } from '@skep/docker-api';
+import { currentCopyOf, toBackupRetention, toVolumeSnapshots } from '@skep/objects';
+import { aCluster, anId, aSecret } from '@skep/objects/testing';
+import { afterEach, describe, expect, it, vi } from 'vitest';
+import { FakeRestic } from '../../../testing/fake-restic.ts';
+import { failAtEveryStep, VolumeWorld } from '../../../testing/volume-world.ts';
+import { planBackup } from '../../api/operator/backups/backup-plan.ts';
+import { planRestore, refuseDoubtfulDefault } from '../../api/operator/backups/restore-plan.ts';
+import { planUndo } from '../../api/operator/backups/undo-plan.ts';
+import { planVerification } from '../../api/operator/backups/verification-plan.ts';
+import { computeProblems } from '../../monitoring/problems/problems.ts';
+import { writePins } from '../local-volumes/operations/operation-records.ts';
+import { isCancellable } from '../local-volumes/operations/phases.ts';
+import { backupRunner } from './backup-runner.ts';
+import { backupSchedules } from './backup-schedules.ts';
+import { RepositoryTurns } from './repository-turns.ts';
+import { Restic, ResticFailure } from './restic/restic.ts';
+import { restoreRunner } from './restore-runner.ts';
+import { verificationRunner } from './verification-runner.ts';
+
+const VOLUMES = ['data', 'wal'];
+const SETTINGS = { repository: 's3:host/bucket', passwordSecretId: anId('password'), credentialsSecretId: '' };
+const policy = (others) => ({
+  backups: {
+    items: [
+      {
+        volume: 'data',
+        method: 'stop',
+        retention: toBackupRetention({ last: 1 }),
+        dumpCommand: [],
+        restoreCommand: [],
+        ...others,
+      },
+    ],
+  },
+});
+
+afterEach(() => vi.restoreAllMocks());
+
+/** The service db has both volumes, and the commands of a user. */
+function aWorld(spec = {}) {
+  const turns = new RepositoryTurns();
+  const world = new VolumeWorld(backupRunner(turns), restoreRunner(turns), verificationRunner(turns));
+  const repository = new FakeRestic(world);
+  vi.spyOn(Restic.prototype, 'run').mockImplementation(function (call) {
+    return repository.run(this, call);
+  });
+  world.put('cluster', aCluster({ featureLevel: 10, backups: SETTINGS }));
+  world.put('secret', aSecret({ id: anId('password'), spec: { data: btoa('password') } }));
+  world.addService('db', VOLUMES, spec);
+  world.changeLeader();
+  const { view } = world.store;
+  let count = 0;
+  const start = (plan) => {
+    const facts = {
+      principal: { role: 'admin', stacks: [] },
+      id: `op${(count += 1)}`,
+      nowMs: world.clock.wallTimeMs(),
+    };
+    world.store.seed(...plan(facts).change.actions);
+    return world;
+  };
+  const backups = (volume) =>
+    toVolumeSnapshots(repository.snapshots).filter((one) => (volume ?? one.volume) === one.volume);
+  const choice = (node) => ({
+    name: 'data',
+    snapshot: backups('data').at(-1),
+    snapshots: backups(),
+    targetNodeId: node.nodeId,
+  });
+  return Object.assign(world, {
+    repository,
+    backups,
+    backUp: (name = 'data', method) => start((facts) => planBackup(view, { name, method }, facts)),
+    restore: (node = world.source) => start((facts) => planRestore(view, choice(node), facts)),
+    undo: () => start((facts) => planUndo(view, 'wal', facts)),
+    verify: () => start((facts) => planVerification(view, choice(world.source), facts)),
+    write: (version) => VOLUMES.forEach((name) => world.source.volumes.set(name, `${name} ${version}`)),
+    problems: () =>
+      computeProblems(view, { hasLeader: true, members: [] }, world.clock.wallTimeMs()).map(({ title }) => title),
+  });
+}
+
+/** Version 1 is in a backup, and version 2 in service. */
+async function aBackedUpWorld(spec) {
+  const world = aWorld(spec);
+  await world.backUp().settle();
+  world.write(2);
+  return world;
+}
+
+const dataOf = (node) => VOLUMES.map((name) => node.volumes.get(name));
+const version = (number) => VOLUMES.map((name) => `${name} ${number}`);
+
+/** The service runs on this version where its pins are, and nothing temporary is left. */
+function expectServing(world, number, node = world.source) {
+  expect(world.pins.map(({ nodeId, operation }) => [nodeId, operation])).toEqual(
+    VOLUMES.map(() => [node.nodeId, undefined]),
+  );
+  expect(dataOf(node)).toEqual(version(number));
+  expect(world.running.map(({ serviceName, nodeId }) => [serviceName, nodeId])).toEqual([['db', node.nodeId]]);
+  expect(world.operation.needsCleanup).toBe(false);
+  for (const { volumes, containers } of [world.source, world.target]) {
+    expect([...volumes].filter(([name, data]) => name.includes('staging') || data === undefined)).toEqual([]);
+    expect(containers.filter(({ isPaused }) => isPaused)).toEqual([]);
+  }
+}
+
+const FAILURES = {
+  'a change of leader': (world) => world.changeLeader(),
+  'a stall of the node': (world) => world.source.stall(65_000),
+  'the loss of the node': (world) => (world.source.isUp = false),
+  'a cancellation': (world) => {
+    if (world.operation.state !== 'running' || !isCancellable(world.operation)) return;
+    const operation = { ...world.operation, cancelRequested: true };
+    world.store.seed(...writePins(world.pins.map((pin) => ({ ...pin, operation }))).actions);
+  },
+};
+
+describe.each([
+  ['a change of leader', ['succeeded']],
+  ['a stall of the node', ['succeeded']],
+  ['the loss of the node', ['failed', 'succeeded']],
+  ['a cancellation', ['cancelled', 'succeeded']],
+])('with %s at any step', { timeout: 240_000 }, (failure, states) => {
+  const fail = FAILURES[failure];
+
+  it.each(['stop', 'pause'])('a backup by %s has both volumes or none, and the service runs', async (method) => {
+    const check = (world) => {
+      expectServing(world, 1);
+      const sets = [...Map.groupBy(world.backups(), ({ setId }) => setId).values()];
+      for (const set of sets) expect([...new Set(set.map(({ volume }) => volume))].sort()).toEqual(VOLUMES);
+      if (world.operation.state === 'succeeded') expect(sets).toHaveLength(1);
+    };
+    expect(await failAtEveryStep(() => aWorld().backUp('data', method), fail, check)).toEqual(states);
+  });
+
+  it('a restore has replaced both volumes and kept their data, or has changed nothing', async () => {
+    const check = (world) => {
+      expectServing(world, world.operation.state === 'succeeded' ? 1 : 2);
+      expect([...world.source.volumes.values()]).toEqual(expect.arrayContaining(version(2)));
+    };
+    expect(await failAtEveryStep(async () => (await aBackedUpWorld()).restore(), fail, check)).toEqual(states);
+  });
+
+  it('a restore that breaks the service is taken back, or says that the service may be broken', async () => {
+    const start = async () =>
+      Object.assign(await aBackedUpWorld(), { worksWith: (data) => data !== 'data 1' }).restore();
+    const check = (world) => {
+      if (world.operation.state === 'succeeded') expect(world.operation.unhealthy).toContain('It is not known');
+      else expectServing(world, 2);
+    };
+    expect(await failAtEveryStep(start, fail, check)).toContain('failed');
+  });
+
+  it('a verification leaves the live task and its data alone', async () => {
+    let before;
+    const start = async () => {
+      const world = await aBackedUpWorld();
+      before = world.running;
+      return world.verify();
+    };
+    const check = (world) => {
+      expectServing(world, 2);
+      expect(world.running).toEqual(before);
+      expect(world.pins[0].backup.verification?.verified !== undefined).toBe(world.operation.state === 'succeeded');
+    };
+    expect(await failAtEveryStep(start, fail, check)).toEqual(states);
+  });
+});
+
+describe('a backup', () => {
+  it.each([
+    ['stop', 'db'],
+    ['pause', 'The backup of volume data keeps its services paused'],
+  ])(
+    'by %s lets the service run again when the storage stalls, and is a problem until then',
+    async (method, problem) => {
+      const world = aWorld();
+      world.repository.stalls = () => world.operation.phase === 'final-copy';
+      await world.backUp('data', method).settle(90_000);
+      expect(world.problems()).toEqual([expect.stringContaining(problem)]);
+      await world.finish();
+      expect(world.operation.error).toContain('no progress for 2 minutes');
+      expectServing(world, 1);
+    },
+  );
+
+  it('is repeated if restic fails after its node was away', async () => {
+    const world = aWorld();
+    vi.spyOn(Restic.prototype, 'run').mockImplementationOnce(async () => {
+      world.source.stall(8_000);
+      await world.clock.sleep(10_000, new AbortController().signal);
+      throw new ResticFailure('no route to host', '');
+    });
+    await world.backUp().finish();
+    expect(world.operation).toMatchObject({ state: 'succeeded', error: '' });
+  });
+
+  it("counts beside another program's backup, and is tagged by the next one", async () => {
+    const world = aWorld();
+    world.repository.lock = 'shared';
+    await world.backUp().settle();
+    const [{ id }] = world.backups('data');
+    expect(world.pins[0].backup).toMatchObject({ succeededAtMs: expect.any(Number), untidy: true });
+    world.repository.lock = undefined;
+    await world.backUp().finish();
+    expect(world.backups('data')[0].formerId).toBe(id);
+    expect(world.repository.snapshots.map(({ tags }) => tags.includes('good'))).toEqual([true, true, true, true]);
+  });
+
+  it('is not blocked by stuck backups of other volumes', async () => {
+    const world = aWorld();
+    const stuck = ['a', 'b', 'c', 'd', 'e'];
+    world.repository.stalls = ({ volumes }) => stuck.includes(volumes?.[0].name);
+    for (const name of stuck) {
+      world.addVolume(name);
+      world.backUp(name, 'live');
+    }
+    await world.backUp().settle(60_000);
+    expect(world.operation.state).toBe('succeeded');
+    await world.stop();
+  });
+
+  it('stops one service of a stack at a time', async () => {
+    const inStack = (name) => ({ annotations: { name, labels: { 'com.docker.stack.namespace': 'shop' } } });
+    const world = aWorld(inStack('db'));
+    world.addVolume('peer');
+    world.addService('peer', ['peer'], inStack('peer'));
+    const counts = new Set();
+    world.store.subscribe(() => counts.add(world.running.length));
+    await world.backUp().backUp('peer').finish();
+    expect([[...counts].sort(), world.backups().length]).toEqual([[1, 2], 3]);
+  });
+
+  it('pauses a task that has written to an anonymous volume', async () => {
+    const world = aWorld();
+    const before = world.running;
+    world.source.containers[0].Mounts = [{ Name: 'a'.repeat(64), Destination: '/real' }];
+    await world.backUp().finish();
+    expect(world.operation.notes[0]).toMatch(/paused instead of stopped.*anonymous volume at \/real/);
+    expect([world.running, world.backups()[0].method]).toEqual([before, 'pause']);
+  });
+
+  it.each([
+    ['is gone', { exists: false }, 'cannot be found'],
+    ['is empty', { snapshots: [] }, 'has no backup of the volume "data"'],
+  ])('fails if the repository %s', async (_, change, error) => {
+    const world = await aBackedUpWorld();
+    Object.assign(world.repository, change);
+    await world.backUp().finish();
+    expect(world.operation.error).toContain(error);
+    expect(world.repository).toMatchObject(change);
+  });
+
+  it('keeps the verified backup and those of a former volume, each with its set', async () => {
+    const world = await aBackedUpWorld(policy());
+    const contents = () =>
+      world.repository.snapshots.flatMap(({ data, tags }) => (tags.includes('proof') ? [] : data)).sort();
+    await world.verify().settle();
+    // As after a restore of the cluster's state.
+    for (const pin of world.pins) world.put('pin', { ...pin, backup: { ...pin.backup, verification: {} } });
+    for (const number of [2, 3]) {
+      world.write(number);
+      await world.backUp().settle();
+    }
+    expect(contents()).toEqual([...version(1), ...version(3)].sort());
+    world.source.stamps.clear();
+    for (const number of [4, 5]) {
+      world.write(number);
+      await world.backUp().settle();
+    }
+    expect(contents()).toEqual([...version(1), ...version(3), ...version(5)].sort());
+    await world.stop();
+  });
+
+  it('of an earlier release is continued, and a re-created volume is not saved unasked', async () => {
+    const world = aWorld(policy({ schedule: { cron: '* * * * *', timeZone: '' } }));
+    const tags = [
+      'volume=data',
+      `cluster=${world.store.view.cluster().id}`,
+      'stack=',
+      'method=stop',
+      'run=old',
+      'good',
+    ];
+    world.repository.snapshots.push({ id: 'e'.repeat(64), takenAtMs: 1, tags, data: 'data 0' });
+    world.put('pin', { ...world.pins[0], backup: { succeededAtMs: 1 } });
+    const aMinuteLater = async () => {
+      await world.clock.advance(60_000);
+      const { changes } = backupSchedules(() => `op${world.clock.wallTimeMs()}`).compute(
+        world.store.view,
+        '',
+        world.clock.wallTimeMs(),
+      );
+      for (const { actions } of changes) world.store.seed(...actions);
+      await world.settle();
+    };
+    await aMinuteLater();
+    await aMinuteLater();
+    expect(world.repository.snapshots.map(({ data }) => data)).toEqual(version(1));
+    world.source.stamps.clear();
+    await aMinuteLater();
+    expect(world.operation.error).toContain('was created again');
+    await world.stop();
+  });
+});
+
+describe('a restore', () => {
+  it.each(['source', 'target'])('on the %s node is undone, and the undo too', async (node) => {
+    const world = await aBackedUpWorld();
+    const { identity } = currentCopyOf(world.pins[0]);
+    await world.restore(world[node]).settle();
+    await world.undo().settle();
+    expectServing(world, 2);
+    await world.undo().finish();
+    expectServing(world, 1, world[node]);
+    expect(JSON.parse(world[node].stamps.get('data'))).toEqual({
+      version: 1,
+      identity,
+      generation: currentCopyOf(world.pins[0]).generation,
+    });
+  });
+
+  it('on another node returns to the former one if the service breaks', async () => {
+    const world = Object.assign(await aBackedUpWorld(), { worksWith: (data) => data !== 'data 1' });
+    await world.restore(world.target).finish();
+    expect(world.operation.error).toMatch(/db is not healthy: it crashed.*former data is back/);
+    expectServing(world, 2);
+    expect([...world.target.volumes.keys(), JSON.parse(world.source.stamps.get('data')).retiredAtMs]).toEqual([
+      undefined,
+    ]);
+  });
+
+  it('keeps the restored data if the service was broken before, and says that it still is', async () => {
+    const world = Object.assign(await aBackedUpWorld(), { worksWith: () => false });
+    world.put('task', { ...world.running[0], status: { ...world.running[0].status, state: 'failed' } });
+    for (const container of world.source.containers) container.isRunning = false;
+    await world.restore().finish();
+    expect(world.operation).toMatchObject({
+      state: 'succeeded',
+      unhealthy: expect.stringContaining('db is not healthy'),
+    });
+    expect(dataOf(world.source)).toEqual(version(1));
+  });
+
+  it('is judged by a service that a deploy gives the volumes during the stop', async () => {
+    const world = Object.assign(await aBackedUpWorld(), { worksWith: (data) => data !== 'data 1' });
+    world.restore();
+    world.onStep = () => {
+      if (world.operation.phase !== 'installing' || world.store.view.get('service', anId('db')) === undefined) return;
+      world.store.seed({ action: 'remove', kind: 'service', id: anId('db') });
+      world.addService('renamed', VOLUMES);
+    };
+    await world.finish();
+    expect(world.operation.unhealthy).toContain('renamed is not healthy');
+  });
+
+  it('waits for a container that still has its staging volume', async () => {
+    const world = await aBackedUpWorld();
+    const find = world.source.find.bind(world.source);
+    const freeAtMs = world.clock.monotonicMs() + 5_000;
+    world.source.find = (request) =>
+      request.method === 'DELETE' && world.clock.monotonicMs() < freeAtMs
+        ? Promise.reject(new DockerError(409, 'volume is in use'))
+        : find(request);
+    await world.restore().finish();
+    expectServing(world, 1);
+  });
+
+  it('is refused before it writes, if the data does not fit', async () => {
+    const world = await aBackedUpWorld();
+    world.source.roomBytes = 5;
+    world.onStep = () => expect([...world.source.volumes.values()]).not.toContain('partial');
+    await world.restore().finish();
+    expect(world.operation.error).toContain('to spare');
+    expectServing(world, 2);
+  });
+});
+
+it('a verification that fails is a problem until one succeeds', async () => {
+  const world = Object.assign(await aBackedUpWorld(), { worksWith: (data) => data !== 'data 1' });
+  await world.verify().settle();
+  expect(world.problems()).toEqual(VOLUMES.map((name) => `The last verification of volume ${name} failed`));
+  const restore = (snapshot) => () =>
+    refuseDoubtfulDefault(world.store.view, { name: 'data', source: '', snapshot }, world.backups('data')[0]);
+  expect(restore('')).toThrow('has failed its verification');
+  expect(restore('latest')).not.toThrow();
+  await world.backUp().settle();
+  await world.verify().finish();
+  expect([world.problems(), world.operation.notes]).toEqual([[], [expect.stringContaining('passed its health check')]]);
+});
+
+it.each([
+  ['returns', 60_000, { succeededAtMs: expect.any(Number), verified: expect.anything() }],
+  ['stays away', 200_000, { error: expect.stringContaining('was unreachable') }],
+])('a verification whose copy fails while its node is away and %s does not blame the backup', async (_, ms, want) => {
+  const world = (await aBackedUpWorld()).verify();
+  world.worksWith = () => {
+    world.worksWith = () => true;
+    world.source.stall(ms);
+    return false;
+  };
+  await world.finish();
+  expect(world.pins[0].backup.verification).toEqual(want);
+});

@@ -1,0 +1,172 @@
+// A temporary copy of a service on an operation's staging volumes. It loads a dump, or proves restored data.
+import type { Mount, Service, ServiceSpec, Task, VolumeOperation } from '@skep/contracts';
+import {
+  EMPTY_META,
+  emptyPlacement,
+  isTerminal,
+  mountsVolume,
+  normaliseServiceSpec,
+  resolveStopGracePeriodMs,
+  resolveUpdateConfig,
+  VOLUME_PIN_LABEL,
+} from '@skep/objects';
+import type { StoreAction, StoreView } from '@skep/store';
+import { proposeChanges } from '../../state/reconcile/propose-changes.ts';
+import { OPERATION_LABEL } from '../local-volumes/helper-containers/helper-spec.ts';
+import { Interruption, OperationFailure } from '../local-volumes/operation-errors.ts';
+import type { OperationRun } from '../local-volumes/operations/operation-run.ts';
+import { stagingNameOf } from '../local-volumes/operations/staging.ts';
+import { isPlain } from './backup-sets.ts';
+import { toRestoreParameters } from './operation-parameters.ts';
+
+/** For pulling the image, and for a database to initialise or recover itself. */
+const START_WAIT_MS_MAX = 15 * 60_000;
+const STOP_WAIT_MS_MAX = 15 * 60_000;
+/** After a whole dump, a database has more to write at its end than its stop grace period was chosen for. */
+const FLUSH_MS_MIN = 2 * 60_000;
+const MONITOR_MS_MAX = 60_000;
+const POLL_MS = 200;
+const KILLED = 137;
+
+/**
+ * The copy has the staging volumes in the place of the operation's. It has no network and can write to none of the
+ * original's data, so the original keeps running and no client sees the copy.
+ */
+export function scratchSpecOf(view: StoreView, service: Service, operation: VolumeOperation): ServiceSpec {
+  const { container, resources, logDriver } = service.spec.task;
+  const toMounts = (mount: Mount): readonly Mount[] => {
+    const { type, target, readOnly } = mount;
+    const empty = { type: 'volume', source: '', target, readOnly: false, tmpfsSizeBytes: 0 } as const;
+    // A socket can be used through a read-only mount too.
+    if (type === 'bind') return mount.source.endsWith('.sock') ? [] : [{ ...mount, readOnly: true }];
+    if (type === 'tmpfs') return [mount];
+    const volume = operation.volumes.find((name) => mountsVolume(service, mount, name));
+    const options = { noCopy: false, subpath: '', ...mount.volume, driver: '', driverOptions: {} };
+    const named = { ...empty, volume: { ...options, labels: { [VOLUME_PIN_LABEL]: 'false' } } };
+    if (volume !== undefined) return [{ ...named, source: stagingNameOf(operation, volume) }];
+    const pin = type === 'volume' && readOnly ? view.get('pin', mount.source) : undefined;
+    const isAtHand = pin?.nodeId === operation.targetNodeId && pin.created === true && isPlain(view, pin);
+    return [isAtHand ? { ...named, source: mount.source, readOnly } : empty];
+  };
+  const { reservations: _, ...limits } = resources ?? {};
+  return normaliseServiceSpec({
+    annotations: { name: nameOf(operation), labels: { [OPERATION_LABEL]: operation.id } },
+    mode: { kind: 'replicated', replicas: 1 },
+    task: {
+      container: { ...container, labels: {}, mounts: container.mounts.flatMap(toMounts) },
+      resources: limits,
+      ...(logDriver && { logDriver }),
+      restart: { condition: 'none', maxAttempts: 0, windowMs: 0 },
+      placement: { ...emptyPlacement(), constraints: [`node.id==${operation.targetNodeId}`] },
+      networks: [{ target: 'none', aliases: [] }],
+      forceUpdate: 0,
+    },
+  });
+}
+
+/** Resolves with its task once that runs, and has passed its health check if it has one. */
+export async function startScratchService(
+  run: OperationRun,
+  original: Service,
+  data: 'empty' | 'restored',
+): Promise<Task> {
+  const { registryCredentials } = original;
+  const object: Service = {
+    id: run.context.random.objectId(),
+    meta: EMPTY_META,
+    spec: scratchSpecOf(run.view, original, run.operation),
+    specVersion: 1,
+    endpoint: { ports: [], virtualIps: [] },
+    ...(registryCredentials && { registryCredentials }),
+  };
+  await propose(run, { action: 'create', kind: 'service', object });
+  const hasSettled = ({ status }: Task): boolean => status.state === 'running' || isTerminal(status.state);
+  const tasks = (): readonly Task[] => run.view.tasksOfService(object.id);
+  await run.waitUntil(() => tasks().some(hasSettled), START_WAIT_MS_MAX, POLL_MS);
+  const task = tasks().find(hasSettled) ?? tasks()[0];
+  if (task?.status.state === 'running') return task;
+  throw await startFailure(run, original, task, data);
+}
+
+/** Fails if the task ends within the original's monitor period. Returns whether it has a health check. */
+export async function mustKeepRunning(run: OperationRun, original: Service, task: Task): Promise<boolean> {
+  const current = (): Task | undefined => run.view.get('task', task.id);
+  const monitorMs = Math.min(resolveUpdateConfig(original.spec.update).monitorMs, MONITOR_MS_MAX);
+  await run.waitUntil(() => current()?.status.state !== 'running', monitorMs, POLL_MS);
+  const state = await run.node(task.nodeId).stateOf(task.status.container?.containerId ?? '');
+  if (current()?.status.state === 'running' && state?.isRunning === true) return state.hasHealthCheck;
+  throw await startFailure(run, original, current(), 'restored');
+}
+
+/** Stops a task that has loaded a dump. Fails if it had to be killed, because it may not have written the data. */
+export async function finishScratchTask(run: OperationRun, task: Task): Promise<void> {
+  const node = run.node(task.nodeId);
+  const id = task.status.container?.containerId ?? '';
+  const limitMs = Math.max(FLUSH_MS_MIN, resolveStopGracePeriodMs(task.spec));
+  await node.stop(id, limitMs);
+  const state = await node.stateOf(id);
+  if (state === undefined) throw new Interruption('the container that loaded the dump was removed');
+  if (state.exitCode !== KILLED || /^(SIG)?KILL$|^9$/.test(task.spec.container.stopSignal)) return;
+  throw new OperationFailure(
+    `The copy of the service that loaded the dump did not stop by itself within ${limitMs / 1000} s, or ran out of ` +
+      'memory, so its data may be incomplete. The volume has not changed. Raise stop_grace_period, or make the ' +
+      'program end on its stop signal, and try again.',
+  );
+}
+
+export async function removeScratchService(run: OperationRun): Promise<void> {
+  const service = run.view.byName('service', nameOf(run.operation));
+  if (service !== undefined) await propose(run, { action: 'remove', kind: 'service', id: service.id });
+}
+
+/** Resolves when no container, not even a stopped one, has the staging volumes. */
+export async function stopScratchService(run: OperationRun): Promise<void> {
+  const { operation, view } = run;
+  await removeScratchService(run);
+  const isGone = (): boolean =>
+    !view.tasksOnNode(operation.targetNodeId).some((task) => task.serviceName === nameOf(operation));
+  if (await run.waitUntil(isGone, STOP_WAIT_MS_MAX, POLL_MS)) return;
+  throw new OperationFailure(
+    `The copy of the service did not stop. Check node ${run.node(operation.targetNodeId).name}.`,
+  );
+}
+
+/** The copy's log goes with it, so its last lines are quoted. */
+async function startFailure(
+  run: OperationRun,
+  { spec }: Service,
+  task: Task | undefined,
+  data: 'empty' | 'restored',
+): Promise<Error> {
+  const { operation } = run;
+  if (task?.status.state === 'shutdown' || task?.status.state === 'orphaned' || task?.desiredState === 'remove') {
+    return new Interruption('the copy of the service was stopped');
+  }
+  const containerId = task?.status.container?.containerId ?? '';
+  const log = containerId === '' ? '' : await run.node(operation.targetNodeId).lastLinesOf(containerId);
+  const reason = (task?.status.error || (task?.status.message ?? 'it was removed')).replace(/\.$/, '');
+  const { volume } = toRestoreParameters(operation);
+  const [what, remedy] =
+    data === 'empty'
+      ? [
+          'start on an empty volume and without a network',
+          `To get the dump as a file, run "swarmctl volume restore --from ${volume} NEW_VOLUME".`,
+        ]
+      : [
+          'stay healthy on the restored data',
+          'Do not rely on this backup, unless the service only failed because the copy has no network.',
+        ];
+  return new OperationFailure(
+    `A copy of the service "${spec.annotations.name}" did not ${what}: ${reason}. ` +
+      `${log && `Its log ends with: ${log}. `}${remedy}`,
+  );
+}
+
+function nameOf({ id, verifies }: VolumeOperation): string {
+  return `skep-${verifies === true ? 'verify' : 'restore'}-${id}`;
+}
+
+async function propose({ context }: OperationRun, action: StoreAction): Promise<void> {
+  if (await proposeChanges(context.store, [{ preconditions: [], actions: [action] }], context.logger)) return;
+  throw new Interruption('the copy of the service could not be stored');
+}

@@ -1,0 +1,137 @@
+// Fills an operation's staging volumes from a backup, for a restore and for a verification.
+import { mustExist } from '@skep/base';
+import type { VolumeOperation, VolumeSnapshot } from '@skep/contracts';
+import { DockerError } from '@skep/docker-api';
+import { currentCopyOf, isSnapshot, latestSnapshot, setOf, shortSnapshotId, toVolumeSnapshots } from '@skep/objects';
+import { withFreeSpace } from '../local-volumes/checks/free-space.ts';
+import { ALL_XATTRS, WRITE_CAPABILITIES } from '../local-volumes/helper-containers/helper-spec.ts';
+import { Interruption, OperationFailure } from '../local-volumes/operation-errors.ts';
+import type { OperationRun } from '../local-volumes/operations/operation-run.ts';
+import { createStaging, stagingNameOf } from '../local-volumes/operations/staging.ts';
+import { loadDump } from './dump-loading.ts';
+import { toRestoreParameters } from './operation-parameters.ts';
+import type { RepositoryTurns } from './repository-turns.ts';
+import { resticOf } from './restic/operation-restic.ts';
+import type { Restic } from './restic/restic.ts';
+import { DATA_PATH, DUMP_FILE } from './restic/snapshot-writer.ts';
+import { finishScratchTask, startScratchService, stopScratchService } from './scratch-service.ts';
+import { policyOf, type ServicePolicy } from './volume-policies.ts';
+
+const RELEASE_WAIT_MS_MAX = 15_000;
+const RELEASE_POLL_MS = 250;
+const TARGET = '/restore';
+/** restic 0.15 added --sparse, and 0.18 --exclude-xattr. Each engine labels its own volumes. */
+const RESTORE_SCRIPT = `
+help=$(restic restore --help)
+case $help in *--sparse*) set -- --sparse "$@" ;; esac
+case $help in *--exclude-xattr*) set -- --exclude-xattr security.selinux "$@" ;; esac
+exec restic restore "$@"`;
+
+/** By volume, the snapshot that its staging volume was filled from. The volumes of a dump share one. */
+export type StagedSnapshots = ReadonlyMap<string, VolumeSnapshot>;
+
+/** Starts from empty staging volumes, because an earlier attempt may have left a part of the data. */
+export async function fillStaging(run: OperationRun, turns: RepositoryTurns): Promise<StagedSnapshots> {
+  const { operation } = run;
+  const restic = resticOf(run, operation.targetNodeId);
+  await run.save({ phase: 'preparing' });
+  await stopScratchService(run);
+  for (const name of operation.volumes) await removeStaging(run, stagingNameOf(operation, name));
+  await createStaging(run);
+  return turns.share(run.signal, async () => {
+    const staged = await findSnapshots(run, restic);
+    const { volume } = toRestoreParameters(operation);
+    const named = mustExist(staged.get(volume), "the named volume's snapshot");
+    const ids = operation.volumes.map((name) => (staged.get(name)?.volume === name ? staged.get(name)?.id : ''));
+    await run.save({ parameters: { snapshot: named.id, snapshots: ids.join(' ') } });
+    const sizes = [...new Set(staged.values())].map(({ sizeBytes, allocatedBytes = sizeBytes }) =>
+      Math.min(sizeBytes, allocatedBytes),
+    );
+    const neededBytes = sizes.reduce((sum, size) => sum + size, 0);
+    const loader = named.method === 'dump' ? loaderOf(run, volume) : undefined;
+    await withFreeSpace(run, neededBytes, () =>
+      loader === undefined ? restoreFiles(run, restic, staged) : loadInto(run, restic, named, loader),
+    );
+    return staged;
+  });
+}
+
+/** The volume's own backup that `fillStaging` has used. */
+export function stagedSnapshotIdOf({ volumes, parameters }: VolumeOperation, volume: string): string | undefined {
+  return parameters['snapshots']?.split(' ')[volumes.indexOf(volume)] || undefined;
+}
+
+/** A node that has just returned may still have the container of a task that the store no longer has. */
+async function removeStaging(run: OperationRun, name: string): Promise<void> {
+  const node = run.node(run.operation.targetNodeId);
+  const isRemoved = (): Promise<boolean> =>
+    node.remove(name).then(
+      () => true,
+      (error: unknown) =>
+        error instanceof DockerError && error.status === 409 ? false : Promise.reject(error as Error),
+    );
+  if (await run.waitUntil(isRemoved, RELEASE_WAIT_MS_MAX, RELEASE_POLL_MS)) return;
+  throw new Interruption(`a container on node ${node.name} still has the volume ${name}`);
+}
+
+async function findSnapshots(run: OperationRun, restic: Restic): Promise<StagedSnapshots> {
+  const { view, operation } = run;
+  const { volume, snapshotId } = toRestoreParameters(operation);
+  const all = toVolumeSnapshots(await restic.snapshots());
+  const pin = view.get('pin', volume);
+  const query = { volume, clusterId: view.cluster()?.id ?? '', identity: currentCopyOf(pin)?.identity };
+  const named =
+    snapshotId === ''
+      ? latestSnapshot(
+          all.filter((one) => one.volume === volume && one.stack === pin?.stack),
+          query,
+        )
+      : all.find((one) => isSnapshot(one, snapshotId));
+  if (named === undefined) {
+    const what = snapshotId === '' ? `of the volume "${volume}"` : shortSnapshotId(snapshotId);
+    throw new OperationFailure(`The repository has no backup ${what}. Run "swarmctl volume backups ${volume}".`);
+  }
+  const set = setOf(all, named);
+  return new Map(
+    operation.volumes.flatMap((name) => {
+      const snapshot = name === volume || named.method === 'dump' ? named : set.find((one) => one.volume === name);
+      return snapshot === undefined ? [] : [[name, snapshot] as const];
+    }),
+  );
+}
+
+/** Undefined if the dump goes into the volume as a file. */
+function loaderOf({ view, operation }: OperationRun, volume: string): ServicePolicy | undefined {
+  const found = policyOf(view, volume);
+  if (found !== undefined && found.policy.restoreCommand.length > 0) return found;
+  if (toRestoreParameters(operation).serviceId === '') return undefined;
+  throw new OperationFailure("The volume's restore command has been removed. Deploy it, and try again.");
+}
+
+async function restoreFiles(run: OperationRun, restic: Restic, staged: StagedSnapshots): Promise<void> {
+  const { operation } = run;
+  const isVerification = operation.verifies === true;
+  for (const [name, { id, method }] of staged) {
+    const isDump = method === 'dump';
+    const notes = isDump && !isVerification ? [`The dump is the file "${DUMP_FILE}" in the volume.`] : [];
+    await run.save({ phase: 'copying', notes });
+    const flags = ['--json', '--no-lock', '--verify', ...(isVerification ? ['--no-cache'] : [])];
+    await restic.run({
+      purpose: 'restore the snapshot',
+      command: ['sh', '-c', RESTORE_SCRIPT, 'sh', ...flags, '--target', TARGET, id],
+      volumes: [
+        { name: stagingNameOf(operation, name), target: isDump ? TARGET : `${TARGET}${DATA_PATH}`, readOnly: false },
+      ],
+      capabilities: [...WRITE_CAPABILITIES, ALL_XATTRS],
+      onProgress: run.report.bind(run),
+    });
+  }
+}
+
+async function loadInto(run: OperationRun, restic: Restic, dump: VolumeSnapshot, loader: ServicePolicy): Promise<void> {
+  const task = await startScratchService(run, loader.service, 'empty');
+  await run.save({ phase: 'loading' });
+  await loadDump(run, restic, { dump, task, command: loader.policy.restoreCommand });
+  await finishScratchTask(run, task);
+  await stopScratchService(run);
+}

@@ -1,0 +1,75 @@
+import { type Duplex, PassThrough, type Readable } from 'node:stream';
+import { messageOf } from '@skep/base';
+import { DockerError } from '@skep/docker-api';
+import type { NodeEngine } from '../../engines/pool/node-engine.ts';
+import { demultiplex, ErrorLines } from '../local-volumes/helper-containers/helper-output.ts';
+import { Interruption } from '../local-volumes/operation-errors.ts';
+
+const ANSWER_DEADLINE_MS = 30_000;
+const ERROR_LINES_MAX = 5;
+
+/** A command that runs in a task's container. */
+export interface TaskExec {
+  /** Destroying it detaches from the command. */
+  readonly stdin: Duplex;
+  readonly stdout: Readable;
+  /** Resolves when the output has ended, with the reason if that was the loss of the connection. */
+  readonly ended: Promise<Interruption | undefined>;
+  /** The last lines of the error output, as one. */
+  errors(): string;
+  /** Undefined while it runs. */
+  exitCode(): Promise<number | undefined>;
+}
+
+export async function execInContainer(
+  engine: NodeEngine,
+  containerId: string,
+  command: readonly string[],
+  signal: AbortSignal,
+): Promise<TaskExec> {
+  const soon = (): AbortSignal => AbortSignal.any([signal, AbortSignal.timeout(ANSWER_DEADLINE_MS)]);
+  const { Id: id } = await engine.json<{ Id: string }>({
+    method: 'POST',
+    path: `/containers/${containerId}/exec`,
+    json: { Cmd: command, AttachStdin: true, AttachStdout: true, AttachStderr: true },
+    signal: soon(),
+  });
+  const { message, upgraded: socket } = await engine.send({
+    method: 'POST',
+    path: `/exec/${id}/start`,
+    headers: { connection: 'Upgrade', upgrade: 'tcp' },
+    json: { Detach: false, Tty: false },
+    signal: soon(),
+  });
+  if (socket === undefined) {
+    throw new DockerError(500, `node ${engine.name} answered an exec request with ${message.resume().statusCode}`);
+  }
+  const detach = (): void => void socket.destroy();
+  signal.addEventListener('abort', detach, { once: true });
+  const stdout = new PassThrough();
+  const stderr = new ErrorLines();
+  // Writing to a command that has exited fails, and its exit code tells why.
+  socket.on('error', () => undefined);
+  const ended = demultiplex(socket, { stdout, stderr }, signal)
+    .then(
+      () => undefined,
+      (cause: unknown) => new Interruption(`the connection to node ${engine.name} was lost (${messageOf(cause)})`),
+    )
+    .finally(() => {
+      signal.removeEventListener('abort', detach);
+      stdout.end();
+    });
+  return {
+    stdin: socket,
+    stdout,
+    ended,
+    errors: () => stderr.end().split('\n').slice(-ERROR_LINES_MAX).join('; '),
+    exitCode: async () => {
+      const state = await engine.json<{ Running: boolean; ExitCode: number | null }>({
+        path: `/exec/${id}/json`,
+        signal: soon(),
+      });
+      return state.Running ? undefined : (state.ExitCode ?? undefined);
+    },
+  };
+}

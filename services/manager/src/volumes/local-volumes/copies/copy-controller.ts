@@ -1,0 +1,226 @@
+import type { VolumeCopyRecord, VolumePin } from '@skep/contracts';
+import {
+  copyRecordsOf,
+  currentCopyOf,
+  deepEqual,
+  formerCopiesOf,
+  VOLUME_COPY_OF_LABEL,
+  withCopyRecords,
+  withIdentifiedCopy,
+} from '@skep/objects';
+import type { Runnable } from '@skep/ports';
+import { type FoundCopy, pinWrite, resolveDoubt } from '@skep/scheduling';
+import { featureLevelOf, LEVEL_OF_VOLUME_COPIES } from '@skep/store';
+import type { NodeEngine } from '../../../engines/pool/node-engine.ts';
+import { DirtyKeys } from '../../../state/reconcile/dirty-keys.ts';
+import { proposeChanges } from '../../../state/reconcile/propose-changes.ts';
+import { runHelper } from '../helper-containers/helper-container.ts';
+import { OPERATION_LABEL } from '../helper-containers/helper-spec.ts';
+import { OperationFailure } from '../operation-errors.ts';
+import { operationsOf } from '../operations/operation-records.ts';
+import type { VolumeDataContext } from '../volume-data-context.ts';
+import { type NodeVolume, VolumeNode } from '../volume-node.ts';
+import { directoryOfVolumes, type RunOnNode, readStamps, writeStamps } from './stamps.ts';
+
+/** How long a restored cluster waits for nodes that may have a newer copy, if no stamp speaks of one. */
+export const SILENT_NODE_WAIT_MS = 30_000;
+const RETRY_MS = 2_000;
+/** While nothing is left but conflicts, failures and nodes that are away. A node's return ends the wait. */
+const SLOW_RETRY_MS = 60_000;
+/** How long the nodes of a restored cluster are searched for leftovers. Their workers first remove unknown tasks. */
+const SWEEP_MS = 5 * 60_000;
+const NODE_DEADLINE_MS = 30_000;
+const HELPER_ID = 'copies';
+
+/** Runs on the leader. Writes the stamps of copies, and checks the pins of a restored state against them. */
+export class CopyController implements Runnable {
+  readonly name = 'volume-copies';
+  private readonly context: VolumeDataContext;
+  private readonly helperOn: (engine: NodeEngine, signal: AbortSignal) => RunOnNode;
+  private startedAtMs = 0;
+  private sweepsUntilMs = 0;
+
+  constructor(context: VolumeDataContext, helperOn?: CopyController['helperOn']) {
+    this.context = context;
+    this.helperOn =
+      helperOn ?? ((engine, signal) => (spec) => runHelper(engine, { ...spec, operationId: HELPER_ID }, { signal }));
+  }
+
+  async run(signal: AbortSignal): Promise<void> {
+    const { store, clock } = this.context;
+    const dirty = new DirtyKeys();
+    const unsubscribe = store.subscribe(({ events }) => {
+      for (const event of events) {
+        const isReturn =
+          event.kind === 'node' &&
+          event.action === 'updated' &&
+          event.previous.status.state !== event.object.status.state;
+        if (isReturn || (event.kind === 'pin' && hasWork(event.object))) dirty.mark('pins');
+      }
+    });
+    this.startedAtMs = clock.monotonicMs();
+    try {
+      for (let activeAtMs = this.startedAtMs; !signal.aborted; ) {
+        if (dirty.take().size > 0) activeAtMs = clock.monotonicMs();
+        await this.resolveDoubts(signal);
+        await this.stampCopies(signal);
+        const isSweeping = clock.monotonicMs() < this.sweepsUntilMs;
+        if (isSweeping) await this.sweep(signal);
+        const isRecent = clock.monotonicMs() - activeAtMs <= SILENT_NODE_WAIT_MS + RETRY_MS;
+        const timeout = { clock, durationMs: isRecent ? RETRY_MS : SLOW_RETRY_MS };
+        await dirty.wait(isSweeping || store.view.list('pin').some(hasWork) ? timeout : undefined, signal);
+      }
+    } finally {
+      unsubscribe();
+    }
+  }
+
+  private async resolveDoubts(signal: AbortSignal): Promise<void> {
+    const { store, pool, clock, logger } = this.context;
+    const pins = store.view
+      .list('pin')
+      .filter(({ doubt, operation }) => doubt !== undefined && operation === undefined);
+    if (pins.length === 0) return;
+    this.sweepsUntilMs ||= clock.monotonicMs() + SWEEP_MS;
+    const names = new Set(pins.map(({ id }) => id));
+    const answers = await this.onEach(pool.engines(), signal, async (engine, within) => {
+      const volumes = (await new VolumeNode(engine, within).list()).filter((one) => names.has(originOf(one)));
+      const stamps = await readStamps(this.helperOn(engine, within), volumes).catch((error: unknown) => {
+        // A node that cannot run the helper has never written a stamp.
+        if (error instanceof OperationFailure) return undefined;
+        throw error;
+      });
+      const found = volumes.map((volume): FoundCopy & { readonly origin: string } => {
+        const { name, createdAtMs } = volume;
+        return { origin: originOf(volume), name, nodeId: engine.nodeId, createdAtMs, stamp: stamps?.get(name) };
+      });
+      return { nodeId: engine.nodeId, found };
+    });
+    const isComplete =
+      answers.length === store.view.count('node') || clock.monotonicMs() - this.startedAtMs >= SILENT_NODE_WAIT_MS;
+    const copies = Map.groupBy(
+      answers.flatMap(({ found }) => found),
+      ({ origin }) => origin,
+    );
+    const answeredNodeIds = answers.map(({ nodeId }) => nodeId);
+    const changed = pins.flatMap((pin) => {
+      const resolved = resolveDoubt(store.view, pin, copies.get(pin.id) ?? [], { answeredNodeIds, isComplete });
+      return deepEqual(resolved, pin) ? [] : [resolved];
+    });
+    await proposeChanges(store, changed.map(pinWrite), logger);
+  }
+
+  /** Removes the staging volumes and helpers of operations that a restored state has never heard of. */
+  private async sweep(signal: AbortSignal): Promise<void> {
+    const { store, pool } = this.context;
+    await this.onEach(pool.engines(), signal, async (engine, within) => {
+      const node = new VolumeNode(engine, within);
+      for (const { name, labels } of await node.list()) {
+        const id = labels[OPERATION_LABEL];
+        if (id === undefined || !name.startsWith('skep-staging-')) continue;
+        const isKnown = store.view.list('pin').some((pin) => operationsOf(pin).some((one) => one.id === id));
+        if (isKnown) continue;
+        for (const helper of await node.helpersOf(id)) await node.removeHelper(helper);
+        await node.removeIfUnused(name);
+      }
+    });
+  }
+
+  private async stampCopies(signal: AbortSignal): Promise<void> {
+    const { store, pool } = this.context;
+    if (featureLevelOf(store.view.cluster()) < LEVEL_OF_VOLUME_COPIES) return;
+    const pins = store.view.list('pin').filter((pin) => pin.doubt === undefined && hasWork(pin));
+    const nodeIds = new Set(pins.flatMap((pin) => [pin.nodeId, ...unstampedOf(pin).map(({ nodeId }) => nodeId)]));
+    const engines = pool.engines().filter(({ nodeId }) => nodeIds.has(nodeId));
+    await this.onEach(engines, signal, async (engine, within) => {
+      const unknown = pins.filter((pin) => pin.nodeId === engine.nodeId && isUnidentified(pin));
+      await this.identify(engine, unknown, within);
+      await this.stamp(
+        engine,
+        pins.flatMap(unstampedOf).filter(({ nodeId }) => nodeId === engine.nodeId),
+        within,
+      );
+    });
+  }
+
+  /** For a copy that was adopted, or created after a release. */
+  private async identify(engine: NodeEngine, pins: readonly VolumePin[], signal: AbortSignal): Promise<void> {
+    const { store, random, clock, logger } = this.context;
+    if (pins.length === 0) return;
+    const volumes = (await new VolumeNode(engine, signal).list()).filter(({ name }) =>
+      pins.some(({ id }) => id === name),
+    );
+    const stamps = await readStamps(this.helperOn(engine, signal), volumes);
+    const identified = pins
+      .filter(({ id }) => volumes.some(({ name }) => name === id))
+      .map((pin) => {
+        const stamp = stamps.get(pin.id);
+        // Its generation must exceed that of the copies which it replaces.
+        const retired = stamp && { ...stamp, retiredAtMs: clock.wallTimeMs() };
+        return withIdentifiedCopy(pin, retired, { newIdentity: random.objectId(), nowMs: clock.wallTimeMs() });
+      });
+    await proposeChanges(store, identified.map(pinWrite), logger);
+  }
+
+  /** A former copy that no longer exists loses its record. */
+  private async stamp(engine: NodeEngine, records: readonly VolumeCopyRecord[], signal: AbortSignal): Promise<void> {
+    const { store, logger } = this.context;
+    if (records.length === 0) return;
+    const volumes = new Map((await new VolumeNode(engine, signal).list()).map((one) => [one.name, one]));
+    const stamps = records.flatMap((stamp) => {
+      const volume = volumes.get(stamp.name);
+      return volume === undefined || directoryOfVolumes(volume) === undefined ? [] : [{ volume, stamp }];
+    });
+    await writeStamps(this.helperOn(engine, signal), stamps);
+    const isDone = (record: VolumeCopyRecord): boolean => records.some((one) => deepEqual(one, record));
+    const changed = store.view.list('pin').flatMap((pin) => {
+      if (!copyRecordsOf(pin).some(isDone)) return [];
+      const kept = copyRecordsOf(pin).filter(
+        (one) => !isDone(one) || volumes.has(one.name) || one === currentCopyOf(pin),
+      );
+      return withCopyRecords(
+        pin,
+        kept.map((one) => (isDone(one) ? { ...one, stamped: true } : one)),
+      );
+    });
+    await proposeChanges(store, changed.map(pinWrite), logger);
+  }
+
+  /** The results of the nodes on which the work succeeded. The others are tried again. */
+  private async onEach<T>(
+    engines: readonly NodeEngine[],
+    signal: AbortSignal,
+    work: (engine: NodeEngine, signal: AbortSignal) => Promise<T>,
+  ): Promise<readonly T[]> {
+    const results = await Promise.all(
+      engines.map((engine) =>
+        work(engine, AbortSignal.any([signal, AbortSignal.timeout(NODE_DEADLINE_MS)])).then(
+          (value) => [value],
+          (error: unknown) => {
+            if (!signal.aborted) this.context.logger.warn('volume-stamps-failed', { node: engine.name, error });
+            return [];
+          },
+        ),
+      ),
+    );
+    return results.flatMap((one) => one);
+  }
+}
+
+function originOf({ name, labels }: NodeVolume): string {
+  return labels[VOLUME_COPY_OF_LABEL] ?? name;
+}
+
+function hasWork(pin: VolumePin): boolean {
+  return pin.doubt !== undefined || isUnidentified(pin) || unstampedOf(pin).length > 0;
+}
+
+function isUnidentified(pin: VolumePin): boolean {
+  const hasCopy = pin.created === true && pin.missing !== true && pin.operation === undefined;
+  return pin.copies !== undefined && hasCopy && currentCopyOf(pin) === undefined;
+}
+
+function unstampedOf(pin: VolumePin): readonly VolumeCopyRecord[] {
+  const current = currentCopyOf(pin);
+  return [...(current === undefined ? [] : [current]), ...formerCopiesOf(pin)].filter(({ stamped }) => !stamped);
+}

@@ -1,0 +1,221 @@
+import type { VolumeOperation, VolumePin } from '@skep/contracts';
+import { featureLevelOf, LEVEL_OF_VOLUME_COPIES, type StoreView } from '@skep/store';
+import { proposeChanges } from '../../../state/reconcile/propose-changes.ts';
+import { type Helper, type HelperOptions, runHelper, startHelper } from '../helper-containers/helper-container.ts';
+import type { HelperSpec } from '../helper-containers/helper-spec.ts';
+import { Interruption, OperationFailure } from '../operation-errors.ts';
+import type { VolumeDataContext } from '../volume-data-context.ts';
+import { VolumeNode } from '../volume-node.ts';
+import { operationsOf, pinsOf, writePins } from './operation-records.ts';
+import { holdsUsersSinceMs, nodesNeededBy, type OperationKind, type Phase, rulesOf } from './phases.ts';
+
+const WRITE_ATTEMPTS_MAX = 50;
+const CONFLICT_RETRY_MS = 20;
+const BARRIER_DEADLINE_MS = 10_000;
+const POLL_MS = 50;
+/** For a node whose tunnels work to open a new session. */
+const RETURN_WAIT_MS_MAX = 15_000;
+
+/** What one kind of operation does. */
+export interface OperationRunner {
+  readonly kind: OperationKind;
+  /** Continues from the stored phase. It is called again after an interruption, and by the next leader. */
+  run(run: OperationRun): Promise<void>;
+  /** Undoes what must not outlast the operation, however it ends. Repeated until it resolves. */
+  cleanUp?(run: OperationRun): Promise<void>;
+  /** Changes a pin in the transaction that ends the operation. */
+  conclude?(pin: VolumePin, ended: VolumeOperation): VolumePin;
+}
+
+/** What a step can store. `parameters` and `notes` are added to the existing ones. */
+export interface OperationUpdate
+  extends Partial<Pick<VolumeOperation, 'stopsUsers' | 'parameters' | 'notes' | 'stoppedContainerIds' | 'unhealthy'>> {
+  readonly phase?: Phase;
+  /** Whether the users are stopped or paused from now on. Default: `stopsUsers`. */
+  readonly holdsUsers?: boolean;
+}
+
+/** The user has asked for the operation to end. */
+export class Cancellation extends Error {
+  override readonly name = 'Cancellation';
+}
+
+type OwnHelper = Omit<HelperSpec, 'operationId'>;
+type OwnOptions = Partial<Omit<HelperOptions, 'confirm' | 'awaitNode'>>;
+
+/** One leader's attempt at an operation: its record, and its access to the nodes. */
+export class OperationRun {
+  readonly context: VolumeDataContext;
+  /** Aborts when leadership is lost, the operation is cancelled, or it fails in the background. */
+  readonly signal: AbortSignal;
+  private readonly initial: VolumeOperation;
+  private readonly failed = new AbortController();
+  private activeAtMs: number;
+  private wasNodeAbsent = false;
+
+  constructor(context: VolumeDataContext, operation: VolumeOperation, signal: AbortSignal) {
+    this.context = context;
+    this.initial = operation;
+    this.signal = AbortSignal.any([signal, this.failed.signal]);
+    this.activeAtMs = context.clock.monotonicMs();
+  }
+
+  get view(): StoreView {
+    return this.context.store.view;
+  }
+
+  /** As it is stored now. */
+  get operation(): VolumeOperation {
+    const { id, volumes } = this.initial;
+    const stored = volumes.flatMap((name) => operationsOf(this.view.get('pin', name)));
+    return stored.find((one) => one.id === id) ?? this.initial;
+  }
+
+  /** False while an older manager may have to continue the operation. */
+  get keepsCopyRecords(): boolean {
+    return featureLevelOf(this.view.cluster()) >= LEVEL_OF_VOLUME_COPIES;
+  }
+
+  /** How long ago it last changed its phase or moved any data. */
+  get idleMs(): number {
+    return this.context.clock.monotonicMs() - this.activeAtMs;
+  }
+
+  /** Ends the operation from outside its steps. */
+  fail(reason: Error): void {
+    this.failed.abort(reason);
+  }
+
+  /** Throws DockerError if the node cannot be asked. */
+  node(nodeId: string): VolumeNode {
+    return new VolumeNode(this.context.pool.engine(nodeId), this.signal);
+  }
+
+  isReachable(nodeId: string): boolean {
+    return this.context.pool.engines().some((engine) => engine.nodeId === nodeId);
+  }
+
+  /** A node that the phase needs, and that is away now. `hasMissedNode` remembers that there was one. */
+  findAbsentNode(): string | undefined {
+    const nodeId = nodesNeededBy(this.operation).find((id) => !this.isReachable(id));
+    this.wasNodeAbsent ||= nodeId !== undefined;
+    return nodeId;
+  }
+
+  /** Whether a node was away at some time since `beginAttempt`. */
+  hasMissedNode(): boolean {
+    return this.findAbsentNode() !== undefined || this.wasNodeAbsent;
+  }
+
+  beginAttempt(): void {
+    this.wasNodeAbsent = false;
+  }
+
+  startHelper(nodeId: string, spec: OwnHelper, options: OwnOptions = {}): Promise<Helper> {
+    const engine = this.context.pool.engine(nodeId);
+    return startHelper(engine, this.owned(spec), this.fenced(nodeId, options));
+  }
+
+  runHelper(
+    nodeId: string,
+    spec: OwnHelper,
+    options: OwnOptions & { readonly input?: string | Uint8Array } = {},
+  ): ReturnType<typeof runHelper> {
+    const engine = this.context.pool.engine(nodeId);
+    return runHelper(engine, this.owned(spec), this.fenced(nodeId, options));
+  }
+
+  /** What ties a helper on that node to this run. */
+  helperOptions(nodeId: string): HelperOptions {
+    return {
+      signal: this.signal,
+      confirm: () => this.confirmLeadership(),
+      awaitNode: () => this.waitUntil(() => this.isReachable(nodeId), RETURN_WAIT_MS_MAX),
+    };
+  }
+
+  /** Rejects unless this manager still led the cluster at some moment after the call. */
+  async confirmLeadership(): Promise<void> {
+    const { store } = this.context;
+    await store.readBarrier({ deadlineMs: BARRIER_DEADLINE_MS });
+    this.signal.throwIfAborted();
+    if (!store.leadership().isReadyLeader) throw new Interruption('the leader changed');
+  }
+
+  report(doneBytes: number, totalBytes: number): void {
+    const { progress } = this.context;
+    if (progress.of(this.initial.id).doneBytes !== doneBytes) this.reportActivity();
+    progress.report(this.initial.id, { doneBytes, totalBytes });
+  }
+
+  reportActivity(): void {
+    this.activeAtMs = this.context.clock.monotonicMs();
+  }
+
+  /** `awaited` ends the sentence "waiting for …". Such a wait has a deadline of its own. */
+  reportWait(awaited: string | undefined): void {
+    if (awaited === undefined) this.reportActivity();
+    this.context.progress.report(this.initial.id, { awaited: awaited ?? '' });
+  }
+
+  /** Stores the update in all of the operation's pins, in one transaction with `change`. */
+  async save(update: OperationUpdate, change = (pin: VolumePin): VolumePin => pin): Promise<void> {
+    if (update.phase !== undefined) {
+      this.report(0, 0);
+      this.reportActivity();
+    }
+    const nowMs = this.context.clock.wallTimeMs();
+    await this.updatePins((pin) => ({ ...change(pin), operation: this.updated(update, nowMs) }));
+  }
+
+  /** Changes the pins that have the operation in progress, or those that `select` returns, in one transaction. */
+  async updatePins(
+    change: (pin: VolumePin) => VolumePin,
+    select = (): readonly VolumePin[] => pinsOf(this.view, this.initial),
+  ): Promise<void> {
+    const { store, clock, logger } = this.context;
+    for (let attempt = 0; attempt < WRITE_ATTEMPTS_MAX; attempt += 1) {
+      this.signal.throwIfAborted();
+      const pins = select();
+      if (pins.length === 0) throw new OperationFailure('The operation has already ended.');
+      if (await proposeChanges(store, [writePins(pins.map(change))], logger)) return;
+      await clock.sleep(CONFLICT_RETRY_MS, this.signal);
+    }
+    throw new Interruption("the volume's pin is changing too often to be written");
+  }
+
+  /** Polls until the condition holds. False if it still does not after `limitMs`. */
+  async waitUntil(condition: () => boolean | Promise<boolean>, limitMs: number, periodMs = POLL_MS): Promise<boolean> {
+    const { clock } = this.context;
+    const endsAtMs = clock.monotonicMs() + limitMs;
+    for (;;) {
+      this.signal.throwIfAborted();
+      if (await condition()) return true;
+      if (clock.monotonicMs() >= endsAtMs) return false;
+      await clock.sleep(periodMs, this.signal);
+    }
+  }
+
+  private updated({ holdsUsers: given, ...update }: OperationUpdate, nowMs: number): VolumeOperation {
+    const before = this.operation;
+    const notes = [...new Set([...before.notes, ...(update.notes ?? [])])];
+    const after = { ...before, ...update, notes, parameters: { ...before.parameters, ...update.parameters } };
+    // An accepted cancellation must win against the step that changes the volume.
+    const isLeavingOpen = rulesOf(before).stage === 'open' && rulesOf(after).stage !== 'open';
+    if (before.cancelRequested && isLeavingOpen) throw new Cancellation();
+    const holdsUsers = given ?? update.stopsUsers;
+    const { resumedAtMs = nowMs, ...held } = after;
+    if (holdsUsers === true) return { ...held, stoppedAtMs: nowMs };
+    return holdsUsers === false && after.stoppedAtMs !== undefined ? { ...held, resumedAtMs } : after;
+  }
+
+  /** A low weight would prolong the time for which the users are stopped. */
+  private owned(spec: OwnHelper): HelperSpec {
+    return { isUrgent: holdsUsersSinceMs(this.operation) !== undefined, ...spec, operationId: this.initial.id };
+  }
+
+  private fenced<T extends OwnOptions>(nodeId: string, options: T): T & HelperOptions {
+    const signal = options.signal === undefined ? this.signal : AbortSignal.any([this.signal, options.signal]);
+    return { ...options, ...this.helperOptions(nodeId), signal };
+  }
+}

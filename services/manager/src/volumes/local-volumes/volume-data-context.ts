@@ -1,0 +1,11 @@
+import type { ControllerDependencies } from '../../orchestration/controllers.ts';
+import type { EnginePool } from '../../engines/pool/engine-pool.ts';
+import type { ImageSupply } from '../../engines/images/image-supply.ts';
+import type { OperationProgress } from './operation-progress.ts';
+
+/** What the leader needs to work on the data of volumes. */
+export interface VolumeDataContext extends ControllerDependencies {
+  readonly pool: EnginePool;
+  readonly images: Pick<ImageSupply, 'ensure' | 'copyPinned' | 'copyPrecedent'>;
+  readonly progress: OperationProgress;
+}
