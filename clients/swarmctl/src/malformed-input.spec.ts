@@ -11,7 +11,7 @@ import { readBackup, writeBackup } from './backup/backup-file.ts';
 import { readTar } from './backup/tar-reader.ts';
 import { CliError } from './cli/cli-error.ts';
 import { decodeBundle, encodeBundle } from './context/bundle.ts';
-import { parseTemplate } from './output/template.ts';
+import { parseTemplate } from './output/formatting/template.ts';
 import { readRegistryAuth } from './registry/docker-config.ts';
 
 // Test files share their modules. This one needs its own, and must leave none with the mock behind.

@@ -1,8 +1,8 @@
 import type { Task } from '@skep/contracts';
 import { isFailedCall } from '../cli/cli-error.ts';
 import { escapeLine } from '../cli/escape.ts';
-import { truncate } from '../output/format.ts';
-import { taskName } from '../output/task-rows.ts';
+import { truncate } from '../output/formatting/format.ts';
+import { taskName } from '../output/services/task-rows.ts';
 import type { Connection } from './connection.ts';
 
 const LINES_MAX = 10;

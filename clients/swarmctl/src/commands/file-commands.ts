@@ -7,11 +7,11 @@ import { withFreshRead, type FileMethods, fileMethods } from '@skep/deploy/contr
 import { forEachObject } from '../cli/each-object.ts';
 import { type Connection, withConnection } from '../client/connection.ts';
 import { addHostFlag, addressFor } from '../client/host-flag.ts';
-import { addInspectFlags, type InspectFlags, printInspection } from '../output/inspection.ts';
-import { describeAge } from '../output/age.ts';
-import { describeFile } from '../output/file-description.ts';
-import { checkListFormat, type ListFlags, printListing, shortId } from '../output/format.ts';
-import { addListFlags, ANNOTATED_FILTERS, readFilters, sortAnnotated } from '../output/selection.ts';
+import { addInspectFlags, type InspectFlags, printInspection } from '../output/formatting/inspection.ts';
+import { describeAge } from '../output/formatting/age.ts';
+import { describeFile } from '../output/services/file-description.ts';
+import { checkListFormat, type ListFlags, printListing, shortId } from '../output/formatting/format.ts';
+import { addListFlags, ANNOTATED_FILTERS, readFilters, sortAnnotated } from '../output/formatting/selection.ts';
 import { accept } from '../spec/flag-reader.ts';
 import { changeMap, unmatchedLabels } from '../spec/list-change.ts';
 import { repeatable } from '../spec/service-flags.ts';

@@ -3,8 +3,8 @@ import type { Service, SubscribeLogsRequest } from '@skep/contracts';
 import type { Command } from 'commander';
 import { printLine, type Terminal } from '../cli/terminal.ts';
 import type { Connection } from '../client/connection.ts';
-import { LogNames } from '../output/log-names.ts';
-import { LogPrinter } from '../output/log-printer.ts';
+import { LogNames } from '../output/services/log-names.ts';
+import { LogPrinter } from '../output/services/log-printer.ts';
 import { accept } from '../spec/flag-reader.ts';
 import { parseSince, parseTail } from '../spec/since.ts';
 

@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { CliError } from '../cli/cli-error.ts';
 import type { Terminal } from '../cli/terminal.ts';
 import type { Steps } from '../machines/steps.ts';
-import { ProgressLine } from '../output/progress-line.ts';
+import { ProgressLine } from '../output/progress/progress-line.ts';
 import { accept } from '../spec/flag-reader.ts';
 
 export const PACKAGE_FLAG = ['--package <path>', "Skep's .deb, or a directory with one for each architecture"] as const;

@@ -7,9 +7,9 @@ import { printLine, type Terminal } from '../cli/terminal.ts';
 import { withConnection } from '../client/connection.ts';
 import { addHostFlag, addressFor } from '../client/host-flag.ts';
 import { READ } from '../client/listing.ts';
-import { describeAge } from '../output/age.ts';
-import { checkListFormat, LIST_FORMATS, type ListFlags, printListing } from '../output/format.ts';
-import { sortByName } from '../output/selection.ts';
+import { describeAge } from '../output/formatting/age.ts';
+import { checkListFormat, LIST_FORMATS, type ListFlags, printListing } from '../output/formatting/format.ts';
+import { sortByName } from '../output/formatting/selection.ts';
 import { accept } from '../spec/flag-reader.ts';
 
 const INPUT_BYTES_MAX = 8_192;

@@ -7,8 +7,8 @@ import { escapingSink, printLine, type Terminal } from '../cli/terminal.ts';
 import { warn } from '../cli/warning.ts';
 import { type Connection, withConnection } from '../client/connection.ts';
 import { addHostFlag, addressFor } from '../client/host-flag.ts';
-import { checkListFormat, LIST_FORMATS, type Listing, printListing, truncate } from '../output/format.ts';
-import { usageListing } from '../output/usage-listing.ts';
+import { checkListFormat, LIST_FORMATS, type Listing, printListing, truncate } from '../output/formatting/format.ts';
+import { usageListing } from '../output/services/usage-listing.ts';
 import { repeatable } from '../spec/service-flags.ts';
 
 interface StatsFlags {

@@ -7,10 +7,10 @@ import { printLine, type Terminal } from '../cli/terminal.ts';
 import { withConnection } from '../client/connection.ts';
 import { addHostFlag, addressFor } from '../client/host-flag.ts';
 import { listNodes, listServices, READ } from '../client/listing.ts';
-import { describeAge } from '../output/age.ts';
-import { checkFormat, printJson } from '../output/format.ts';
-import { runsWorker } from '../output/node-rows.ts';
-import { renderPairs } from '../output/table.ts';
+import { describeAge } from '../output/formatting/age.ts';
+import { checkFormat, printJson } from '../output/formatting/format.ts';
+import { runsWorker } from '../output/cluster/node-rows.ts';
+import { renderPairs } from '../output/formatting/table.ts';
 
 /** What fits on a screen. */
 const PROBLEMS_SHOWN_MAX = 8;

@@ -2,11 +2,16 @@ import type { TaskState } from '@skep/contracts';
 import type { Command } from 'commander';
 import { withConnection } from '../client/connection.ts';
 import { addHostFlag, addressFor } from '../client/host-flag.ts';
-import { addInspectFlags, type InspectFlags, printInspection } from '../output/inspection.ts';
+import { addInspectFlags, type InspectFlags, printInspection } from '../output/formatting/inspection.ts';
 import { listNodes, listTasks, nodeNamer, READ } from '../client/listing.ts';
-import { describeTask } from '../output/task-description.ts';
+import { describeTask } from '../output/services/task-description.ts';
 import { repeatable } from '../spec/service-flags.ts';
-import { addTaskListFlags, checkTaskListFlags, printTasks, type TaskListFlags } from '../output/task-listing.ts';
+import {
+  addTaskListFlags,
+  checkTaskListFlags,
+  printTasks,
+  type TaskListFlags,
+} from '../output/services/task-listing.ts';
 import type { Terminal } from '../cli/terminal.ts';
 
 /** What is listed without --all: what the managers want to run. */

@@ -4,8 +4,8 @@ import { CliError, isFailedCall } from '../cli/cli-error.ts';
 import { type ManagerEndpoint, withConnection } from '../client/connection.ts';
 import { addHostFlag, addressFor } from '../client/host-flag.ts';
 import { readNodeStatus } from '../client/node-status.ts';
-import { checkFormat, printJson } from '../output/format.ts';
-import { renderPairs } from '../output/table.ts';
+import { checkFormat, printJson } from '../output/formatting/format.ts';
+import { renderPairs } from '../output/formatting/table.ts';
 import type { Terminal } from '../cli/terminal.ts';
 
 /** A manager that hangs must not keep anyone from learning the version of what is in front of them. */

@@ -6,10 +6,10 @@ import { type Connection, withConnection } from '../client/connection.ts';
 import { addHostFlag, addressFor } from '../client/host-flag.ts';
 import { describeLogLines, readLastLogLines } from '../client/last-log-lines.ts';
 import { listNodes, listTasks, nodeNamer, READ } from '../client/listing.ts';
-import { checkFormat, printJson } from '../output/format.ts';
-import { sortTasks } from '../output/task-rows.ts';
-import { whyReplicas } from '../output/autoscale-description.ts';
-import { describeWhy } from '../output/why-description.ts';
+import { checkFormat, printJson } from '../output/formatting/format.ts';
+import { sortTasks } from '../output/services/task-rows.ts';
+import { whyReplicas } from '../output/services/autoscale-description.ts';
+import { describeWhy } from '../output/services/why-description.ts';
 import {
   exhaustedSlots,
   faultLines,
@@ -17,7 +17,7 @@ import {
   type ServiceExplanation,
   serviceLines,
   taskLines,
-} from '../output/why-service.ts';
+} from '../output/services/why-service.ts';
 import { printLine, type Terminal } from '../cli/terminal.ts';
 
 interface WhyFlags {

@@ -2,7 +2,7 @@ import type { Node } from '@skep/contracts';
 import { hostnameOf } from '@skep/objects';
 import { CliError, isFailedCall } from '../cli/cli-error.ts';
 import { type Connection, withConnection } from '../client/connection.ts';
-import { sortByName } from '../output/selection.ts';
+import { sortByName } from '../output/formatting/selection.ts';
 import { parseSshUrl } from '../ssh/address.ts';
 import { mustBeAdmin } from './admin.ts';
 import { type ClusterHealth, findObstacles, isSwitchedOff, readHealth } from './cluster-health.ts';

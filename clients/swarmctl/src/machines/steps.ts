@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CliError, isFailedCall } from '../cli/cli-error.ts';
-import type { ProgressLine } from '../output/progress-line.ts';
+import type { ProgressLine } from '../output/progress/progress-line.ts';
 
 const POLL_MS = 1_000;
 

@@ -1,8 +1,8 @@
 import type { PublishFinding } from '@skep/contracts';
 import { aNode, aService } from '@skep/objects/testing';
 import { expect, it } from 'vitest';
-import { describeNode } from './node-description.ts';
-import { describeService } from './service-description.ts';
+import { describeNode } from './cluster/node-description.ts';
+import { describeService } from './services/service-description.ts';
 
 const about = { serviceId: aService().id, protocol: 'tcp', publishedPort: 80 } as const;
 const findings: PublishFinding[] = [

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { escapingSink } from '../cli/terminal.ts';
-import { describeAge, describeSpan } from './age.ts';
-import { progressDisplay } from './progress.ts';
-import { renderPairs, renderTable } from './table.ts';
+import { describeAge, describeSpan } from './formatting/age.ts';
+import { progressDisplay } from './progress/progress.ts';
+import { renderPairs, renderTable } from './formatting/table.ts';
 
 describe('tables', () => {
   it('line columns up, three blanks apart and ten wide at least', () => {

@@ -3,7 +3,7 @@ import { readServiceFiles } from '@skep/compose';
 import { emptyServiceSpec } from '@skep/objects';
 import type { ServiceSpec } from '@skep/contracts';
 import { describe, expect, it } from 'vitest';
-import { describeService } from '../output/service-description.ts';
+import { describeService } from '../output/services/service-description.ts';
 import { FlagReader } from './flag-reader.ts';
 import { changeServiceSpec } from './service-changes.ts';
 

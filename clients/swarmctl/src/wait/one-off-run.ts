@@ -4,7 +4,7 @@ import { watchOf } from '@skep/objects';
 import { CliError, isFailedCall } from '../cli/cli-error.ts';
 import type { Connection } from '../client/connection.ts';
 import { listTasks, READ } from '../client/listing.ts';
-import { LogPrinter } from '../output/log-printer.ts';
+import { LogPrinter } from '../output/services/log-printer.ts';
 import { SeenLines } from './seen-lines.ts';
 import { printLine, type Terminal } from '../cli/terminal.ts';
 

@@ -4,7 +4,7 @@ import { CliError, failedWith } from '../cli/cli-error.ts';
 import { escapeLine } from '../cli/escape.ts';
 import { printLine, type Terminal } from '../cli/terminal.ts';
 import type { Connection } from '../client/connection.ts';
-import { OperationDisplay } from '../output/operation-progress.ts';
+import { OperationDisplay } from '../output/progress/operation-progress.ts';
 import { PASSING_FAILURES } from './poll.ts';
 
 const RETRY_MS = 500;

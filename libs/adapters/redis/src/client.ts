@@ -1,7 +1,7 @@
 import type { ConnectionOptions } from 'node:tls';
 import type { RedisAddress } from '@skep/objects';
 import { Cluster, Redis, type RedisOptions } from 'ioredis';
-import { nameSentinels, parseServerKey, withServerName } from './server-names.ts';
+import { nameSentinels, parseServerKey, withServerName } from './tls-server-names.ts';
 
 export type Client = Redis | Cluster;
 

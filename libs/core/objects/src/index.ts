@@ -26,7 +26,7 @@ export {
   parseSpreadDescriptor,
   type SpreadDescriptor,
   spreadValueOf,
-} from './constraint.ts';
+} from './services/constraint.ts';
 export {
   type ContainerFile,
   containerFilesOf,
@@ -34,7 +34,7 @@ export {
   containerPath,
   DEFAULT_FILE_MODE,
   type FileKind,
-} from './container-files.ts';
+} from './services/container-files.ts';
 export {
   TEMPLATE_DRIVER,
   FILE_BYTES_MAX,
@@ -65,19 +65,25 @@ export {
   resolveRestartPolicy,
   resolveStopGracePeriodMs,
   resolveUpdateConfig,
-} from './defaults.ts';
-export { dueRole } from './due-role.ts';
+} from './specs/defaults.ts';
+export { dueRole } from './nodes/due-role.ts';
 export { formatBytes } from './byte-size.ts';
-export { describeTransfer, isTransferred } from './image-transfer.ts';
-export { hostnameIn, hostnameOf } from './node-names.ts';
-export { EMPTY_META, emptyContainerSpec, emptyNetworkSpec, emptyPlacement, emptyServiceSpec } from './empty-specs.ts';
+export { describeTransfer, isTransferred } from './images/image-transfer.ts';
+export { hostnameIn, hostnameOf } from './nodes/node-names.ts';
+export {
+  EMPTY_META,
+  emptyContainerSpec,
+  emptyNetworkSpec,
+  emptyPlacement,
+  emptyServiceSpec,
+} from './specs/empty-specs.ts';
 export { PORT_MAX, PORTS_MAX } from './validation/endpoint-check.ts';
 export {
   listedImageName,
   parseImageReference,
   registryOf,
   withDefaultTag,
-} from './image-reference.ts';
+} from './images/image-reference.ts';
 export { containsIp, type IpRange, parseIpRange } from './ip/ip-range.ts';
 export {
   containsIpv6,
@@ -100,7 +106,7 @@ export {
   parseJobSchedule,
   resolveJobSchedule,
   type ScheduleTimes,
-} from './job-schedule.ts';
+} from './services/job-schedule.ts';
 export {
   asNetwork,
   DEFAULT_RESERVED_RANGES,
@@ -116,9 +122,9 @@ export {
   validateClusterSpec,
   validateNodeSpec,
 } from './validation/node-spec-check.ts';
-export { resolveNodeDownPolicy } from './node-loss.ts';
-export { resolveRebalance } from './rebalance.ts';
-export { normaliseServiceSpec } from './normalise.ts';
+export { resolveNodeDownPolicy } from './nodes/node-loss.ts';
+export { resolveRebalance } from './cluster/rebalance.ts';
+export { normaliseServiceSpec } from './specs/normalise.ts';
 export { isObjectId, OBJECT_ID_LENGTH } from './object-id.ts';
 export { validateServiceSpec } from './validation/service-spec-check.ts';
 export {
@@ -127,28 +133,34 @@ export {
   differenceOf,
   type PartChange,
   roughChangesOf,
-} from './object-difference.ts';
-export { type FormerVersion, formerVersions } from './former-versions.ts';
-export { credentialsFor, withSortedCredentials } from './registry-credentials.ts';
+} from './specs/object-difference.ts';
+export { type FormerVersion, formerVersions } from './services/former-versions.ts';
+export { credentialsFor, withSortedCredentials } from './images/registry-credentials.ts';
 export {
   isPredefinedNetwork,
   PREDEFINED_NETWORKS,
   type PredefinedNetwork,
   predefinedNetworkOf,
-} from './predefined-network.ts';
-export { asPlacedNow, PresentSpec, presentPriorityOf } from './present-spec.ts';
-export { deepEqual, hasHostPorts, sameApartFromPlacement, sameTaskSpec, sameTasksServe } from './spec-equality.ts';
+} from './networks/predefined-network.ts';
+export { asPlacedNow, PresentSpec, presentPriorityOf } from './specs/present-spec.ts';
+export {
+  deepEqual,
+  hasHostPorts,
+  sameApartFromPlacement,
+  sameTaskSpec,
+  sameTasksServe,
+} from './specs/spec-equality.ts';
 export {
   computeRotationStep,
   finishRotation,
   hasOutdatedWorker,
   type RotationWait,
   rotationWaitOf,
-} from './root-rotation.ts';
-export { withStoredSpelling } from './stored-spelling.ts';
-export { isStackName, STACK_LABEL, VERSION_OF_LABEL } from './stack.ts';
+} from './cluster/root-rotation.ts';
+export { withStoredSpelling } from './specs/stored-spelling.ts';
+export { isStackName, STACK_LABEL, VERSION_OF_LABEL } from './services/stack.ts';
 export { describeProblems, type SpecProblem } from './validation/spec-problem.ts';
-export { fullTaskName, isSwarmContainer, NODE_ID_LABEL, TASK_ID_LABEL, taskName } from './task-names.ts';
+export { fullTaskName, isSwarmContainer, NODE_ID_LABEL, TASK_ID_LABEL, taskName } from './services/task-names.ts';
 export {
   agentMayWrite,
   canAdvance,
@@ -158,7 +170,7 @@ export {
   listedDesiredState,
   TASK_STATE_RANK,
   TASK_STATES,
-} from './task-state.ts';
+} from './services/task-state.ts';
 export {
   expandTemplate,
   fixedStartOf,
@@ -170,14 +182,19 @@ export {
   type TemplateContext,
   TemplateError,
   templateContextOf,
-} from './template.ts';
+} from './services/template.ts';
 export { NAME_LENGTH_MAX } from './validation/text-check.ts';
-export { watchOf } from './watch-request.ts';
+export { watchOf } from './cluster/watch-request.ts';
 export { groupOfMount, usesSecret, validateVolumeSpec } from './validation/volume-spec-check.ts';
-export { STARTUP_DOMAIN, withoutStartupDns, withStartupDns } from './startup-dns.ts';
-export { reservedPorts, TAKE_PORTS_LABEL, takesPorts } from './node-ports.ts';
-export { REACH_STARTING_KEY, REACH_STARTING_LABEL, reachesStarting, withReachStarting } from './reach-starting.ts';
-export { API_SOCKET_LABEL, asksForApiSocket, withApiSocket } from './api-socket.ts';
+export { STARTUP_DOMAIN, withoutStartupDns, withStartupDns } from './networks/startup-dns.ts';
+export { reservedPorts, TAKE_PORTS_LABEL, takesPorts } from './nodes/node-ports.ts';
+export {
+  REACH_STARTING_KEY,
+  REACH_STARTING_LABEL,
+  reachesStarting,
+  withReachStarting,
+} from './networks/reach-starting.ts';
+export { API_SOCKET_LABEL, asksForApiSocket, withApiSocket } from './services/api-socket.ts';
 export {
   DEFAULT_REDIS_RETENTION,
   EMBEDDED_ARCHIVE,
@@ -185,9 +202,15 @@ export {
   parseRedisUrl,
   type RedisAddress,
   validateRedisArchive,
-} from './redis-archive.ts';
-export { changedFields } from './changed-fields.ts';
-export { attemptStartedAtMs, hasFormerImage, hasPrepullStage, isPrefetching, prepullOrderOf } from './prepull.ts';
+} from './cluster/redis-archive.ts';
+export { changedFields } from './specs/changed-fields.ts';
+export {
+  attemptStartedAtMs,
+  hasFormerImage,
+  hasPrepullStage,
+  isPrefetching,
+  prepullOrderOf,
+} from './images/prepull.ts';
 export {
   anonymousVolumeWarning,
   definitionOf,
@@ -208,7 +231,7 @@ export {
   volumeRemedy,
   volumeRemedyWhenVanished,
   volumeScopeOf,
-} from './local-volumes.ts';
+} from './volumes/local-volumes.ts';
 export {
   BACKUP_METHODS,
   RETENTION_PERIODS,
@@ -255,7 +278,7 @@ export {
   succeededRecords,
   withCopyRecords,
   withIdentifiedCopy,
-} from './volume-copies.ts';
+} from './volumes/volume-copies.ts';
 export {
   chooseSnapshot,
   confirmationTag,
@@ -280,8 +303,8 @@ export {
   findAwayNodes,
   findNodesBehind,
   findUnfitNodes,
-} from './cluster-encryption.ts';
-export { blockingFaultOf, isShuttingDown } from './node-condition.ts';
+} from './cluster/cluster-encryption.ts';
+export { blockingFaultOf, isShuttingDown } from './nodes/node-condition.ts';
 export {
   buildTagOf,
   imageIdentityOf,
@@ -291,8 +314,8 @@ export {
   keptIdOf,
   rolledBackImagesOf,
   withImageId,
-} from './service-images.ts';
-export { parsePasswordFile } from './password-file.ts';
+} from './images/service-images.ts';
+export { parsePasswordFile } from './networks/password-file.ts';
 export {
   drainTimeoutOf,
   hasSameTls,
@@ -319,6 +342,6 @@ export {
   secretsOfRoute,
   targetPortOf,
   tlsOf,
-} from './routes.ts';
+} from './networks/routes.ts';
 export { validateProxySettings } from './validation/route-check.ts';
-export { SAVED_VOLUME_LABEL, withKeptSavedMounts, withSavedMounts } from './saved-mounts.ts';
+export { SAVED_VOLUME_LABEL, withKeptSavedMounts, withSavedMounts } from './volumes/saved-mounts.ts';

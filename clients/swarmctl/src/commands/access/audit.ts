@@ -5,8 +5,8 @@ import type { Terminal } from '../../cli/terminal.ts';
 import { warn } from '../../cli/warning.ts';
 import { withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
-import { checkFormat, printJson } from '../../output/format.ts';
-import { renderTable } from '../../output/table.ts';
+import { checkFormat, printJson } from '../../output/formatting/format.ts';
+import { renderTable } from '../../output/formatting/table.ts';
 import { accept } from '../../spec/flag-reader.ts';
 import { parseSince } from '../../spec/since.ts';
 

@@ -5,7 +5,7 @@ import { warn } from '../../cli/warning.ts';
 import { MANAGER_SOCKET } from '../../client/connection.ts';
 import { readSource } from '../../client/source-files.ts';
 import { ContextStore, DEFAULT_CONTEXT } from '../../context/context-store.ts';
-import { checkListFormat, LIST_FORMATS, type ListFlags, printListing } from '../../output/format.ts';
+import { checkListFormat, LIST_FORMATS, type ListFlags, printListing } from '../../output/formatting/format.ts';
 
 const HELP = `
 A context holds a user's credentials and the addresses of a cluster's managers, or the SSH addresses that

@@ -3,8 +3,8 @@ import { saveBackup } from '../../backup/backup-file.ts';
 import { addPassphraseFlag, type PassphraseFlags, readPassphrase } from '../../backup/passphrase.ts';
 import { withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
-import { checkFormat, printJson } from '../../output/format.ts';
-import { renderPairs } from '../../output/table.ts';
+import { checkFormat, printJson } from '../../output/formatting/format.ts';
+import { renderPairs } from '../../output/formatting/table.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 
 /** `swarmctl cluster backup FILE`, and `… backup verify FILE`. */

@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
-import { checkFormat, printJson } from '../../output/format.ts';
+import { checkFormat, printJson } from '../../output/formatting/format.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 
 /** Writing a snapshot of everything, at a size where that takes long. */

@@ -5,7 +5,7 @@ import { confirm } from '../../cli/confirm.ts';
 import { withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { READ } from '../../client/listing.ts';
-import { checkFormat, printJson } from '../../output/format.ts';
+import { checkFormat, printJson } from '../../output/formatting/format.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { printPlan, rejectIncompletePlan } from '../apply/plan.ts';
 

@@ -1,9 +1,9 @@
 import type { Command } from 'commander';
 import { withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
-import { addInspectFlags, type InspectFlags, printInspection } from '../../output/inspection.ts';
+import { addInspectFlags, type InspectFlags, printInspection } from '../../output/formatting/inspection.ts';
 import { listNodes, nodeNamer, READ } from '../../client/listing.ts';
-import { describeCluster } from '../../output/cluster-description.ts';
+import { describeCluster } from '../../output/cluster/cluster-description.ts';
 import type { Terminal } from '../../cli/terminal.ts';
 import { checkArchive } from './cluster-archive.ts';
 import { addClusterUnlock, addClusterUnlockKey } from './cluster-autolock.ts';

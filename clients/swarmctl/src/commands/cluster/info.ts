@@ -4,9 +4,9 @@ import { type Connection, isListening, isRemote, siblingSocket, withConnection }
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { listNodes, nodeNamer, READ } from '../../client/listing.ts';
 import { readNodeStatus } from '../../client/node-status.ts';
-import { describeCluster } from '../../output/cluster-description.ts';
-import { checkFormat, printJson } from '../../output/format.ts';
-import { renderPairs } from '../../output/table.ts';
+import { describeCluster } from '../../output/cluster/cluster-description.ts';
+import { checkFormat, printJson } from '../../output/formatting/format.ts';
+import { renderPairs } from '../../output/formatting/table.ts';
 import type { Terminal } from '../../cli/terminal.ts';
 import { checkArchive } from './cluster-archive.ts';
 

@@ -3,8 +3,8 @@ import { withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { requireJob } from './require-job.ts';
 import { READ } from '../../client/listing.ts';
-import { checkListFormat, LIST_FORMATS, type ListFlags, printListing } from '../../output/format.ts';
-import { RUN_HEADER, runRows } from '../../output/job-rows.ts';
+import { checkListFormat, LIST_FORMATS, type ListFlags, printListing } from '../../output/formatting/format.ts';
+import { RUN_HEADER, runRows } from '../../output/services/job-rows.ts';
 import type { Terminal } from '../../cli/terminal.ts';
 
 /** `swarmctl job history` */

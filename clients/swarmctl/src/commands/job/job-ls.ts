@@ -3,9 +3,9 @@ import type { Command } from 'commander';
 import { withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { listServices } from '../../client/listing.ts';
-import { checkListFormat, type ListFlags, printListing } from '../../output/format.ts';
-import { JOB_HEADER, jobRows } from '../../output/job-rows.ts';
-import { addListFlags, ANNOTATED_FILTERS, readFilters, sortByName } from '../../output/selection.ts';
+import { checkListFormat, type ListFlags, printListing } from '../../output/formatting/format.ts';
+import { JOB_HEADER, jobRows } from '../../output/services/job-rows.ts';
+import { addListFlags, ANNOTATED_FILTERS, readFilters, sortByName } from '../../output/formatting/selection.ts';
 import type { Terminal } from '../../cli/terminal.ts';
 
 /** `swarmctl job ls` */

@@ -3,7 +3,13 @@ import { CliError } from '../../cli/cli-error.ts';
 import { withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { listNodes, nodeNamer, READ } from '../../client/listing.ts';
-import { checkListFormat, LIST_FORMATS, type ListFlags, printListing, shortId } from '../../output/format.ts';
+import {
+  checkListFormat,
+  LIST_FORMATS,
+  type ListFlags,
+  printListing,
+  shortId,
+} from '../../output/formatting/format.ts';
 import type { Terminal } from '../../cli/terminal.ts';
 
 /** `swarmctl network rotate-keys` */

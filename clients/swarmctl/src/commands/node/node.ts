@@ -6,16 +6,28 @@ import { CliError } from '../../cli/cli-error.ts';
 import { withFreshRead } from '@skep/deploy/control';
 import { type Connection, withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
-import { addInspectFlags, type InspectFlags, printInspection } from '../../output/inspection.ts';
+import { addInspectFlags, type InspectFlags, printInspection } from '../../output/formatting/inspection.ts';
 import { listNodes, listTasks, READ } from '../../client/listing.ts';
-import { checkListFormat, type ListFlags, printListing } from '../../output/format.ts';
-import { describeNode } from '../../output/node-description.ts';
-import { NODE_HEADER, nodeRows } from '../../output/node-rows.ts';
-import { addListFlags, beginsWith, type Filters, hasLabel, readFilters, sortByName } from '../../output/selection.ts';
+import { checkListFormat, type ListFlags, printListing } from '../../output/formatting/format.ts';
+import { describeNode } from '../../output/cluster/node-description.ts';
+import { NODE_HEADER, nodeRows } from '../../output/cluster/node-rows.ts';
+import {
+  addListFlags,
+  beginsWith,
+  type Filters,
+  hasLabel,
+  readFilters,
+  sortByName,
+} from '../../output/formatting/selection.ts';
 import { accept, FlagReader } from '../../spec/flag-reader.ts';
 import { changeMap, unmatchedLabels } from '../../spec/list-change.ts';
 import { repeatable } from '../../spec/service-flags.ts';
-import { addTaskListFlags, checkTaskListFlags, printTasks, type TaskListFlags } from '../../output/task-listing.ts';
+import {
+  addTaskListFlags,
+  checkTaskListFlags,
+  printTasks,
+  type TaskListFlags,
+} from '../../output/services/task-listing.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { warn } from '../../cli/warning.ts';
 import { addImageCollectionFlags, changeImageCollection } from '../cluster/cluster-update.ts';

@@ -11,8 +11,8 @@ import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { warn } from '../../cli/warning.ts';
 import { type Connection, withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
-import { printJson } from '../../output/format.ts';
-import { renderPairs, renderTable } from '../../output/table.ts';
+import { printJson } from '../../output/formatting/format.ts';
+import { renderPairs, renderTable } from '../../output/formatting/table.ts';
 import { FlagReader } from '../../spec/flag-reader.ts';
 import { repeatable } from '../../spec/service-flags.ts';
 

@@ -6,9 +6,9 @@ import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { warn } from '../../cli/warning.ts';
 import { withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
-import { describeAge, describeComing } from '../../output/age.ts';
-import { checkListFormat, type ListFlags, printListing } from '../../output/format.ts';
-import { addListFlags, beginsWith, readFilters } from '../../output/selection.ts';
+import { describeAge, describeComing } from '../../output/formatting/age.ts';
+import { checkListFormat, type ListFlags, printListing } from '../../output/formatting/format.ts';
+import { addListFlags, beginsWith, readFilters } from '../../output/formatting/selection.ts';
 
 const FILTERS = {
   host: ({ route }: RouteStatus, given: string): boolean => beginsWith(route.host, given),

@@ -2,8 +2,8 @@ import type { Command } from 'commander';
 import { withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { READ } from '../../client/listing.ts';
-import { checkListFormat, LIST_FORMATS, type ListFlags, printListing } from '../../output/format.ts';
-import { HISTORY_HEADER, historyRows, listVersions } from '../../output/history-rows.ts';
+import { checkListFormat, LIST_FORMATS, type ListFlags, printListing } from '../../output/formatting/format.ts';
+import { HISTORY_HEADER, historyRows, listVersions } from '../../output/cluster/history-rows.ts';
 import type { Terminal } from '../../cli/terminal.ts';
 
 /** `swarmctl service history` */

@@ -2,8 +2,8 @@ import type { Command } from 'commander';
 import { withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { listNodes, READ } from '../../client/listing.ts';
-import { addInspectFlags, type InspectFlags, printInspection } from '../../output/inspection.ts';
-import { describeService } from '../../output/service-description.ts';
+import { addInspectFlags, type InspectFlags, printInspection } from '../../output/formatting/inspection.ts';
+import { describeService } from '../../output/services/service-description.ts';
 import type { Terminal } from '../../cli/terminal.ts';
 
 /** `swarmctl service inspect` */

@@ -7,7 +7,7 @@ import {
   checkServiceListFlags,
   printServices,
   type ServiceListFlags,
-} from '../../output/service-listing.ts';
+} from '../../output/services/service-listing.ts';
 import type { Terminal } from '../../cli/terminal.ts';
 
 /** `swarmctl service ls` */

@@ -2,7 +2,12 @@ import type { Command } from 'commander';
 import { withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { listTasks, READ } from '../../client/listing.ts';
-import { addTaskListFlags, checkTaskListFlags, printTasks, type TaskListFlags } from '../../output/task-listing.ts';
+import {
+  addTaskListFlags,
+  checkTaskListFlags,
+  printTasks,
+  type TaskListFlags,
+} from '../../output/services/task-listing.ts';
 import type { Terminal } from '../../cli/terminal.ts';
 
 /** `swarmctl service ps` */

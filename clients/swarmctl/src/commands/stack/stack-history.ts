@@ -5,9 +5,15 @@ import type { Terminal } from '../../cli/terminal.ts';
 import { withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { READ } from '../../client/listing.ts';
-import { describeAge } from '../../output/age.ts';
-import { checkListFormat, LIST_FORMATS, type ListFlags, printListing, truncate } from '../../output/format.ts';
-import { withoutDigest } from '../../output/service-rows.ts';
+import { describeAge } from '../../output/formatting/age.ts';
+import {
+  checkListFormat,
+  LIST_FORMATS,
+  type ListFlags,
+  printListing,
+  truncate,
+} from '../../output/formatting/format.ts';
+import { withoutDigest } from '../../output/services/service-rows.ts';
 import { printComposeFile } from './stack-config.ts';
 import { resolveStackName, STACK_ARGUMENT } from './stack-input.ts';
 

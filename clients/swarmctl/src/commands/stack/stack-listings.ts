@@ -3,16 +3,21 @@ import type { Command } from 'commander';
 import { withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { listServices, listTasks } from '../../client/listing.ts';
-import { checkListFormat, LIST_FORMATS, type ListFlags, printListing } from '../../output/format.ts';
-import { sortByName } from '../../output/selection.ts';
+import { checkListFormat, LIST_FORMATS, type ListFlags, printListing } from '../../output/formatting/format.ts';
+import { sortByName } from '../../output/formatting/selection.ts';
 import {
   addServiceListFlags,
   checkServiceListFlags,
   printServices,
   type ServiceListFlags,
-} from '../../output/service-listing.ts';
+} from '../../output/services/service-listing.ts';
 import { servicesOfStack } from '../../client/stack-members.ts';
-import { addTaskListFlags, checkTaskListFlags, printTasks, type TaskListFlags } from '../../output/task-listing.ts';
+import {
+  addTaskListFlags,
+  checkTaskListFlags,
+  printTasks,
+  type TaskListFlags,
+} from '../../output/services/task-listing.ts';
 import type { Terminal } from '../../cli/terminal.ts';
 import { resolveStackName, STACK_ARGUMENT } from './stack-input.ts';
 

@@ -10,7 +10,7 @@ import { CliError, failedWith } from '../../cli/cli-error.ts';
 import type { Terminal } from '../../cli/terminal.ts';
 import type { Connection } from '../../client/connection.ts';
 import { dialNode, EngineClient, refusalOf, rethrowAsLost } from '../../client/node-engine.ts';
-import { ProgressLine } from '../../output/progress-line.ts';
+import { ProgressLine } from '../../output/progress/progress-line.ts';
 
 const LOAD_NOTICE_MS = 10_000;
 const NAMING_DEADLINE_MS = 30_000;

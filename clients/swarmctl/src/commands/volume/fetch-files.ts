@@ -7,7 +7,7 @@ import { escapeLine } from '../../cli/escape.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { warn } from '../../cli/warning.ts';
 import type { Connection } from '../../client/connection.ts';
-import { describeSnapshot } from '../../output/volume-snapshots.ts';
+import { describeSnapshot } from '../../output/volumes/volume-snapshots.ts';
 
 type Responses = AsyncIterator<FetchBackupFilesResponse>;
 

@@ -7,7 +7,7 @@ import { warn } from '../../cli/warning.ts';
 import type { Connection } from '../../client/connection.ts';
 import { listNodes, READ } from '../../client/listing.ts';
 import { REPOSITORY_CALL } from '../../client/repository-call.ts';
-import { describeSnapshot } from '../../output/volume-snapshots.ts';
+import { describeSnapshot } from '../../output/volumes/volume-snapshots.ts';
 import { followOperation } from '../../wait/volume-operation.ts';
 import { mustListPinnedVolumes } from '../node/node-volumes.ts';
 

@@ -8,8 +8,8 @@ import { withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { READ } from '../../client/listing.ts';
 import { REPOSITORY_CALL } from '../../client/repository-call.ts';
-import { checkListFormat, LIST_FORMATS, type ListFlags, printListing } from '../../output/format.ts';
-import { describeSnapshot, formatTime, snapshotListing } from '../../output/volume-snapshots.ts';
+import { checkListFormat, LIST_FORMATS, type ListFlags, printListing } from '../../output/formatting/format.ts';
+import { describeSnapshot, formatTime, snapshotListing } from '../../output/volumes/volume-snapshots.ts';
 import { FlagReader } from '../../spec/flag-reader.ts';
 import { followOperation, mustBeHealthy, nounOf } from '../../wait/volume-operation.ts';
 

@@ -7,9 +7,9 @@ import { type Connection, withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor, wantsStale } from '../../client/host-flag.ts';
 import { listNodes, nodeNamer, READ } from '../../client/listing.ts';
 import { listLocalVolumes } from '../../client/local-volumes.ts';
-import { addInspectFlags, type InspectFlags, printInspection } from '../../output/inspection.ts';
-import { describeLocalVolume } from '../../output/local-volume-description.ts';
-import { describeVolume } from '../../output/volume-description.ts';
+import { addInspectFlags, type InspectFlags, printInspection } from '../../output/formatting/inspection.ts';
+import { describeLocalVolume } from '../../output/volumes/local-volume-description.ts';
+import { describeVolume } from '../../output/volumes/volume-description.ts';
 
 const HELP = `
 A name means the cluster volume if there is one, and otherwise the local volume. --format finds local volumes only with

@@ -6,8 +6,8 @@ import { withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor, wantsStale } from '../../client/host-flag.ts';
 import { listNodes, listVolumes, nodeNamer, READ } from '../../client/listing.ts';
 import { listLocalVolumes } from '../../client/local-volumes.ts';
-import { checkListFormat, type ListFlags, type Listing, printListing } from '../../output/format.ts';
-import { LOCAL_VOLUME_HEADER, localVolumeRow } from '../../output/local-volume-description.ts';
+import { checkListFormat, type ListFlags, type Listing, printListing } from '../../output/formatting/format.ts';
+import { LOCAL_VOLUME_HEADER, localVolumeRow } from '../../output/volumes/local-volume-description.ts';
 import {
   addListFlags,
   ANNOTATED_FILTERS,
@@ -17,8 +17,8 @@ import {
   readFilters,
   sortAnnotated,
   sortByName,
-} from '../../output/selection.ts';
-import { VOLUME_HEADER, volumeRow } from '../../output/volume-description.ts';
+} from '../../output/formatting/selection.ts';
+import { VOLUME_HEADER, volumeRow } from '../../output/volumes/volume-description.ts';
 
 const FILTERS = {
   ...ANNOTATED_FILTERS,

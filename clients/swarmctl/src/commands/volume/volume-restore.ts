@@ -6,7 +6,7 @@ import { warn } from '../../cli/warning.ts';
 import { type Connection, withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { REPOSITORY_CALL } from '../../client/repository-call.ts';
-import { describeSnapshot } from '../../output/volume-snapshots.ts';
+import { describeSnapshot } from '../../output/volumes/volume-snapshots.ts';
 import { followOperation, mustBeHealthy } from '../../wait/volume-operation.ts';
 import { fetchFiles } from './fetch-files.ts';
 import { restoreLostNode } from './lost-node.ts';

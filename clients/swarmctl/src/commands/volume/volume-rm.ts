@@ -9,8 +9,8 @@ import { type Connection, withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { READ } from '../../client/listing.ts';
 import { listLocalVolumes } from '../../client/local-volumes.ts';
-import { describeAge } from '../../output/age.ts';
-import { placeOfCopy } from '../../output/local-volume-description.ts';
+import { describeAge } from '../../output/formatting/age.ts';
+import { placeOfCopy } from '../../output/volumes/local-volume-description.ts';
 
 /** An engine deletes a volume's files before it answers. */
 const COPY_REMOVAL = { deadlineMs: 10 * 60_000 } as const;

@@ -1,6 +1,6 @@
 import type { BackupRetention, BackupSchedule, ServiceSpec, StateBackups, VolumeBackupPolicy } from '@skep/contracts';
-import { parseJobSchedule } from '../job-schedule.ts';
-import { pinningOf } from '../local-volumes.ts';
+import { parseJobSchedule } from '../services/job-schedule.ts';
+import { pinningOf } from '../volumes/local-volumes.ts';
 import { ProblemList, type SpecProblem } from '../validation/spec-problem.ts';
 
 export const BACKUP_METHODS = ['stop', 'pause', 'live', 'dump'] as const;

@@ -1,6 +1,6 @@
 import type { BackupSchedule, BackupScheduleStatus } from '@skep/contracts';
-import { DEFAULT_MISSED_RUN_WINDOW_MS, parseJobSchedule } from '../job-schedule.ts';
-import { deepEqual } from '../spec-equality.ts';
+import { DEFAULT_MISSED_RUN_WINDOW_MS, parseJobSchedule } from '../services/job-schedule.ts';
+import { deepEqual } from '../specs/spec-equality.ts';
 
 /** How long after its scheduled time a backup may still be queued or running without counting as overdue. */
 const OVERDUE_AFTER_MS = 6 * 60 * 60 * 1000;

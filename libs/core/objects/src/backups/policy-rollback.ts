@@ -1,7 +1,7 @@
 // A backup policy is stored with one of the services that mount its volume, but it belongs to the volume. A rollback
 // therefore takes the services from the past and the policies from the present.
 import type { ServiceSpec, VolumeBackupPolicy } from '@skep/contracts';
-import { pinningOf } from '../local-volumes.ts';
+import { pinningOf } from '../volumes/local-volumes.ts';
 
 /** A policy, and the service that it is stored with. */
 export interface HeldPolicy {

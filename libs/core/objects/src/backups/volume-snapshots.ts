@@ -1,5 +1,5 @@
 import type { BackupMethod, VolumeSnapshot } from '@skep/contracts';
-import { minuteOf } from '../volume-copies.ts';
+import { minuteOf } from '../volumes/volume-copies.ts';
 import { BACKUP_METHODS } from './backup-policy.ts';
 
 /** Added to a snapshot once its backup has succeeded. Until then, it counts only if a receipt confirms it. */

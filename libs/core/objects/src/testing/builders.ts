@@ -1,4 +1,4 @@
-import { emptyContainerSpec, emptyNetworkSpec } from '../empty-specs.ts';
+import { emptyContainerSpec, emptyNetworkSpec } from '../specs/empty-specs.ts';
 import type {
   Cluster,
   Config,
@@ -11,7 +11,7 @@ import type {
   Task,
   Volume,
 } from '@skep/contracts';
-import { defaultClusterSpec } from '../defaults.ts';
+import { defaultClusterSpec } from '../specs/defaults.ts';
 
 // Objects for tests, whole and valid, of which a test names only what matters to it. They stand here and not in
 // @skep/testing, which exports them to everybody else, because that library depends on this one.

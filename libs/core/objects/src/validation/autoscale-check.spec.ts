@@ -1,7 +1,7 @@
 import type { AutoscaleConfig, ServiceSpec } from '@skep/contracts';
 import { describe, expect, it } from 'vitest';
 import { autoscaleBase } from './autoscale-check.ts';
-import { normaliseServiceSpec } from '../normalise.ts';
+import { normaliseServiceSpec } from '../specs/normalise.ts';
 import { validateServiceSpec } from './service-spec-check.ts';
 import { describeProblem } from './spec-problem.ts';
 import { aService, type DeepPartial } from '../testing/builders.ts';

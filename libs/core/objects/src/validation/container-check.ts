@@ -1,12 +1,17 @@
 import type { ContainerSpec, HealthConfig } from '@skep/contracts';
 import { checkContainerFiles } from './container-files-check.ts';
-import { parseImageReference } from '../image-reference.ts';
+import { parseImageReference } from '../images/image-reference.ts';
 import { checkMounts } from './mount-check.ts';
 import { isIpAddress } from '../ip/network-address.ts';
 import { checkPrivileges } from './security-check.ts';
 import type { ProblemList } from './spec-problem.ts';
-import { findTemplateProblem, maybeExpandTemplate, SAMPLE_TEMPLATE_CONTEXT, TEMPLATE_EXPECTED } from '../template.ts';
-import { API_SOCKET_LABEL } from '../api-socket.ts';
+import {
+  findTemplateProblem,
+  maybeExpandTemplate,
+  SAMPLE_TEMPLATE_CONTEXT,
+  TEMPLATE_EXPECTED,
+} from '../services/template.ts';
+import { API_SOCKET_LABEL } from '../services/api-socket.ts';
 import { checkLabels, isHostname } from './text-check.ts';
 
 const PATH = 'task.container';

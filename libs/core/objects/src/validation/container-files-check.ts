@@ -1,5 +1,5 @@
 import type { ContainerSpec } from '@skep/contracts';
-import { containerPath, type FileKind } from '../container-files.ts';
+import { containerPath, type FileKind } from '../services/container-files.ts';
 import type { ProblemList } from './spec-problem.ts';
 
 const FILE_MODE_MAX = 0o777;

@@ -1,5 +1,5 @@
 import type { EndpointSpec, ServiceSpec } from '@skep/contracts';
-import { type ResolvedPort, resolveEndpointMode, resolvePort } from '../defaults.ts';
+import { type ResolvedPort, resolveEndpointMode, resolvePort } from '../specs/defaults.ts';
 import { isIpv4, isIpv6 } from '../ip/network-address.ts';
 import type { ProblemList } from './spec-problem.ts';
 

@@ -1,5 +1,5 @@
 import type { Annotations, ConfigSpec, SecretSpec } from '@skep/contracts';
-import type { FileKind } from '../container-files.ts';
+import type { FileKind } from '../services/container-files.ts';
 import { ProblemList, type SpecProblem } from './spec-problem.ts';
 import { checkLabels } from './text-check.ts';
 

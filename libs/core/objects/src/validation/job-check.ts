@@ -1,6 +1,6 @@
 import type { JobSchedule, ServiceSpec } from '@skep/contracts';
-import { isJob } from '../defaults.ts';
-import { JOB_HISTORY_MAX, parseJobSchedule } from '../job-schedule.ts';
+import { isJob } from '../specs/defaults.ts';
+import { JOB_HISTORY_MAX, parseJobSchedule } from '../services/job-schedule.ts';
 import type { ProblemList } from './spec-problem.ts';
 
 /** As for replicas; the tasks that have completed stay in the store for as long as their run is kept. */

@@ -1,7 +1,12 @@
 import type { Mount, VolumeOptions } from '@skep/contracts';
-import { VOLUME_PIN_LABEL, volumeScopeOf } from '../local-volumes.ts';
+import { VOLUME_PIN_LABEL, volumeScopeOf } from '../volumes/local-volumes.ts';
 import type { ProblemList } from './spec-problem.ts';
-import { findTemplateProblem, maybeExpandTemplate, SAMPLE_TEMPLATE_CONTEXT, TEMPLATE_EXPECTED } from '../template.ts';
+import {
+  findTemplateProblem,
+  maybeExpandTemplate,
+  SAMPLE_TEMPLATE_CONTEXT,
+  TEMPLATE_EXPECTED,
+} from '../services/template.ts';
 import { checkLabels, checkName } from './text-check.ts';
 import { groupOfMount } from './volume-spec-check.ts';
 

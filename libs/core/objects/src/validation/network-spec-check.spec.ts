@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { emptyNetworkSpec } from '../empty-specs.ts';
+import { emptyNetworkSpec } from '../specs/empty-specs.ts';
 import { resolveNetworkOptions, validateNetworkSpec } from './network-spec-check.ts';
 
 describe('a network spec', () => {

@@ -1,7 +1,7 @@
 import type { NetworkSpec } from '@skep/contracts';
 import { checkIpv6Config } from './ipv6-config-check.ts';
 import { isIpv4 } from '../ip/network-address.ts';
-import { PREDEFINED_NETWORKS } from '../predefined-network.ts';
+import { PREDEFINED_NETWORKS } from '../networks/predefined-network.ts';
 import { ProblemList, type SpecProblem } from './spec-problem.ts';
 import { checkLabels, checkNetworkName } from './text-check.ts';
 

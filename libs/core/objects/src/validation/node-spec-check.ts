@@ -1,7 +1,7 @@
 import type { ClusterSpec, ImageCollection, NodeSpec } from '@skep/contracts';
 import { parseIpv6Range } from '../ip/ipv6.ts';
 import { isIpv4 } from '../ip/network-address.ts';
-import { checkRebalance } from '../rebalance.ts';
+import { checkRebalance } from '../cluster/rebalance.ts';
 import { checkLogDriver } from './security-check.ts';
 import { ProblemList, type SpecProblem } from './spec-problem.ts';
 import { checkLabels, checkName } from './text-check.ts';

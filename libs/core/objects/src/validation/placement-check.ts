@@ -1,5 +1,5 @@
 import type { Affinity, Placement } from '@skep/contracts';
-import { parseConstraint, parseSpreadDescriptor } from '../constraint.ts';
+import { parseConstraint, parseSpreadDescriptor } from '../services/constraint.ts';
 import type { ProblemList } from './spec-problem.ts';
 
 const COUNT_MAX = 0xffff_ffff;

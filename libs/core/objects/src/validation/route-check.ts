@@ -1,9 +1,17 @@
 import type { ProxySettings, Route, ServiceSpec } from '@skep/contracts';
-import { parseConstraint } from '../constraint.ts';
-import { isJob } from '../defaults.ts';
+import { parseConstraint } from '../services/constraint.ts';
+import { isJob } from '../specs/defaults.ts';
 import { parseIpRange } from '../ip/ip-range.ts';
-import { predefinedNetworkOf } from '../predefined-network.ts';
-import { hasSameTls, isProxyPort, ROUTE_DEFAULTS, protocolOf, routeNameOf, routesOf, tlsOf } from '../routes.ts';
+import { predefinedNetworkOf } from '../networks/predefined-network.ts';
+import {
+  hasSameTls,
+  isProxyPort,
+  ROUTE_DEFAULTS,
+  protocolOf,
+  routeNameOf,
+  routesOf,
+  tlsOf,
+} from '../networks/routes.ts';
 import { PORT_MAX } from './endpoint-check.ts';
 import { ProblemList, type SpecProblem } from './spec-problem.ts';
 

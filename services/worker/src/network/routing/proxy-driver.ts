@@ -6,7 +6,7 @@ import type { Clock, Logger } from '@skep/ports';
 import type { NodeProxy, ProxyCredentials, ProxyPlan } from '../../proxy/proxy-plan.ts';
 import { WakeSignal } from '../../wake-signal.ts';
 import { NetworkAgentError } from '../model/network-agent-error.ts';
-import { planProxy, toProxyCredentials } from './plan-proxy.ts';
+import { planProxy, toProxyCredentials } from './served-routes.ts';
 import type { RoutingInput } from './routing-input.ts';
 
 /** How often the proxy is asked whether its draining tasks have finished their requests. */

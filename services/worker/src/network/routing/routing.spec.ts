@@ -4,7 +4,7 @@ import { toReservedRanges } from '@skep/objects';
 import { VirtualClock } from '@skep/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { findStateProblems } from '../model/network-state-check.ts';
-import { planProxy } from './plan-proxy.ts';
+import { planProxy } from './served-routes.ts';
 import { DRAIN_CHECK_MS, ProxyDriver, RETRY_MS } from './proxy-driver.ts';
 import { renderRoutesTable } from './render-routes-table.ts';
 import type { RoutingInput } from './routing-input.ts';

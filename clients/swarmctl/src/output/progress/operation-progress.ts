@@ -1,0 +1,34 @@
+import { formatBytes } from '@skep/compose/values';
+import type { WatchVolumeOperationResponse } from '@skep/contracts';
+import type { TextSink } from '../../cli/terminal.ts';
+import { ProgressLine } from './progress-line.ts';
+
+const BAR_WIDTH = 30;
+
+/** Shows an operation on a volume: a line for each phase, which on a terminal has a bar that changes in place. */
+export class OperationDisplay {
+  readonly #sink: TextSink;
+  readonly #line: ProgressLine;
+
+  constructor(sink: TextSink) {
+    this.#sink = sink;
+    this.#line = new ProgressLine(sink);
+  }
+
+  show({ operation, doneBytes, totalBytes, awaitedNode, awaited = '' }: WatchVolumeOperationResponse): void {
+    const { phase, volumes } = operation;
+    const share = totalBytes === 0 ? undefined : Math.min(1, doneBytes / totalBytes);
+    const parts = [`${volumes.join(', ')}: ${phase.replaceAll('-', ' ')}`];
+    const wait = awaitedNode === '' ? awaited : `node ${awaitedNode}`;
+    if (wait !== '') parts.push(`(waiting for ${wait})`);
+    else if (share !== undefined) {
+      if (this.#sink.isTty) parts.push(bar(share));
+      parts.push(`${Math.floor(share * 100)}% of ${formatBytes(totalBytes)}`);
+    } else if (doneBytes > 0) parts.push(formatBytes(doneBytes));
+    this.#line.show(parts.join(' '), { phase, share: share ?? 0, wait });
+  }
+}
+
+function bar(share: number): string {
+  return `[${`${'='.repeat(Math.max(0, Math.round(share * BAR_WIDTH) - 1))}>`.padEnd(BAR_WIDTH)}]`;
+}

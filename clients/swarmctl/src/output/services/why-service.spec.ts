@@ -1,0 +1,88 @@
+import { aNode, anId, aTask } from '@skep/objects/testing';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { runCommandLine } from '../../../testing/captured-terminal.ts';
+import { FakeManager } from '../../../testing/fake-manager.ts';
+import { nodeRows } from '../cluster/node-rows.ts';
+
+const full = { kind: 'disk full', message: 'The disk is full.', blocksTasks: true };
+const network = { kind: 'network fault', message: 'No network "a".', blocksTasks: false };
+
+describe('why SERVICE', () => {
+  let manager: FakeManager;
+  beforeEach(async () => {
+    manager = await FakeManager.start();
+  });
+  afterEach(() => manager.stop());
+  const swarmctl = (...args: string[]) => runCommandLine(args, { environment: { SKEP_HOST: manager.address } });
+
+  it('says what tasks wait for, what failed last, and what is wrong with their nodes', async () => {
+    const serviceId = (await swarmctl('service', 'create', '-dq', '--name', 'web', 'nginx')).out.trim();
+    const node = aNode({ id: anId('sick'), description: { hostname: 'w7', faults: { items: [network] } } });
+    const own = { serviceId, nodeId: node.id, slot: 7 };
+    const task = aTask({ ...own, id: anId('t1'), status: { state: 'preparing', error: 'no network' } });
+    const status = { state: 'failed', error: 'task: non-zero exit (3)' } as const;
+    manager.nodes.push(node);
+    manager.tasks.splice(0, Infinity, task, aTask({ ...own, id: anId('t0'), desiredState: 'shutdown', status }));
+    const answer = { task, summary: 'it is on w7', nodeCount: 1, reasons: [], nodes: [], strategy: 'spread' } as const;
+    manager.operations = { explainTask: async () => answer };
+    const { code, out } = await swarmctl('why', 'web');
+    expect(code).toBe(0);
+    expect(out).toMatch(/^web: \d of 1 tasks running\.\nweb\.7 \(preparing\): It is on w7\.\n/);
+    expect(out).toMatch(/ {2}Error: no network\nLast failure: web\.7, .*exit \(3\)\nNode w7: No network "a"\.\n$/);
+    const json: unknown = JSON.parse((await swarmctl('why', 'web', '--format', 'json')).out);
+    expect(json).toMatchObject({ name: 'web', waitingCount: 1, faults: [{ ...network, hostname: 'w7' }] });
+    expect((await swarmctl('why', task.id)).out).toContain('Error: no network\nNode w7: No network "a".\n');
+  });
+
+  it('names the nodes that refuse a task, and shows the log of the last failure', async () => {
+    const serviceId = (await swarmctl('service', 'create', '-dq', '--name', 'web', 'nginx')).out.trim();
+    const task = aTask({ serviceId, id: anId('t1'), nodeId: '', status: { state: 'pending' } });
+    const status = { state: 'failed', error: 'exit 3', container: { containerId: 'c' } };
+    manager.tasks = [task, aTask({ serviceId, id: anId('t0'), desiredState: 'shutdown', status })];
+    manager.nodes.push(aNode({ id: anId('small'), description: { hostname: 'w7' } }));
+    const reasons = [{ code: 'memory', nodeCount: 3, text: 'too little memory', nodeIds: [anId('small')] }];
+    const answer = {
+      task,
+      summary: 'no suitable node (3 nodes)',
+      nodeCount: 3,
+      reasons,
+      nodes: [],
+      strategy: 'spread',
+    };
+    manager.operations = { explainTask: async () => answer };
+    const line = { serviceId, taskId: '', nodeId: '', timestampMs: 1, stream: 'stderr', data: Buffer.from('boom\n') };
+    manager.logResponses = [{ lines: [line], warning: '' }];
+    const { out } = await swarmctl('why', 'web');
+    expect(out).toContain('(3 nodes).\n  w7 and 2 more: too little memory\n');
+    expect(out).toMatch(/exit 3\nLast log lines of web\.1:\n {2}\| boom\n$/);
+    expect(manager.logRequests).toMatchObject([{ tasks: [anId('t0')], tail: 10 }]);
+  });
+
+  it('says which slots have used up their attempts, until they have another task', async () => {
+    const serviceId = (await swarmctl('service', 'create', '-dq', '--name', 'web', 'nginx')).out.trim();
+    const holdReason = 'max-attempts: the task was restarted 2 times';
+    const ended = aTask({
+      id: anId('t0'),
+      serviceId,
+      desiredState: 'shutdown',
+      status: { state: 'failed' },
+      holdReason,
+    });
+    manager.tasks.splice(0, Infinity, ended);
+    expect((await swarmctl('why', 'web')).out).toContain(`web.1 (failed): ${holdReason}.\n`);
+    manager.tasks.push(aTask({ id: anId('t1'), serviceId, replacesTaskId: ended.id, status: { state: 'running' } }));
+    expect((await swarmctl('why', 'web')).out).not.toContain('max-attempts');
+  });
+});
+
+describe('the status of a node', () => {
+  it.each([
+    ['ready', [network, full], 2_000, 'Disk full'],
+    ['ready', [network], 2_000, 'Ready (network fault)'],
+    ['down', [full], 2_000, 'Down'],
+    ['down', [], 500, 'Down (certificate expired)'],
+  ] as const)('that is %s with %j and a certificate until %d is "%s"', (state, items, untilMs, expected) => {
+    const description = { faults: { items: [...items] }, certificateExpiresAtMs: untilMs };
+    expect(nodeRows([aNode({ status: { state }, description })], '', 1_000)[0]?.[2]).toBe(expected);
+  });
+});
