@@ -21,6 +21,27 @@ module.exports = {
       to: { circular: true },
     },
     {
+      name: 'nothing-below-the-api-imports-it',
+      comment: 'The API calls the rest of the manager. Only the process, which wires both, knows the API.',
+      severity: 'error',
+      from: { path: `${MANAGER}(?!api/|process/)`, pathNot: SPEC },
+      to: { path: API },
+    },
+    {
+      name: 'only-main-imports-the-process',
+      comment: 'The process wires the other folders, and none of them knows it.',
+      severity: 'error',
+      from: { path: `${MANAGER}(?!process/|main\\.ts)`, pathNot: SPEC },
+      to: { path: `${MANAGER}process/` },
+    },
+    {
+      name: 'state-knows-no-subject',
+      comment: 'Every other folder builds on state/.',
+      severity: 'error',
+      from: { path: `${MANAGER}state/`, pathNot: SPEC },
+      to: { path: `${MANAGER}(?!state/|cluster/raft/member-choice\\.ts)` },
+    },
+    {
       name: 'operator-api-knows-no-transport',
       comment: 'The operator API is served over gRPC and HTTP, and depends on neither.',
       severity: 'error',

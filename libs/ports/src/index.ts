@@ -48,7 +48,7 @@ export type { FilterNamespace, FilterTable, FilterTableChange, PacketFilter } fr
 export { PacketFilterError } from './packet-filter.ts';
 export type { RaftTransport, RaftTransportEvents, SnapshotContent } from './raft-transport.ts';
 export type { Random } from './random.ts';
-export { RpcError, type RpcErrorCode } from './rpc-error.ts';
+export { isTransient, RpcError, type RpcErrorCode } from './rpc-error.ts';
 export type {
   Authorise,
   CallContext,

@@ -44,3 +44,10 @@ export class RpcError extends Error {
     this.isInterrupted = options?.isInterrupted ?? false;
   }
 }
+
+const TRANSIENT_CODES: readonly unknown[] = ['unavailable', 'deadline-exceeded', 'cancelled', 'resource-exhausted'];
+
+/** Whether a call failed for a reason that passes by itself, such as an election, a restart or an overload. */
+export function isTransient(error: unknown): boolean {
+  return error instanceof Error && 'code' in error && TRANSIENT_CODES.includes(error.code);
+}

@@ -17,6 +17,7 @@ import { ImageSupply } from '../src/engines/images/image-supply.ts';
 import { aCall, controlFixture, operatorApiOf } from './control-fixture.ts';
 import { FakeEngine } from './fake-engine.ts';
 import { MemoryReplicatedStore } from './memory-replicated-store.ts';
+import { NO_FAILURES } from './no-failures.ts';
 import { silentLogger } from './silent-logger.ts';
 
 export const IMAGE = 'app:1';
@@ -103,7 +104,10 @@ export function fakePool() {
     pins: () =>
       Object.fromEntries(store.view.list('pin').map((pin) => [pin.id, pin.nodeId === nodeId ? 'one' : 'two'])),
     /** Starts the leader's loop that makes the records agree with the engines. */
-    reconcile: () => void new ContainerController({ store, clock, logger, engines: observer }).run(stopped.signal),
+    reconcile: () =>
+      void new ContainerController({ failures: NO_FAILURES, store, clock, logger, engines: observer }).run(
+        stopped.signal,
+      ),
     create: async (name: string, { on = 'one', ...body }: Record<string, unknown> = {}, call = callOf()) => {
       const draft = await draftContainer(call, name, {
         Image: IMAGE,

@@ -22,7 +22,7 @@ export class ReleaseWorld extends DeployWorld {
   async pass(seconds) {
     for (let second = 0; second < seconds; second += 1) {
       await this.run(1_000);
-      await this.controller.reconcile(new AbortController().signal);
+      await checkStacks(this.controller);
     }
   }
 
@@ -32,4 +32,13 @@ export class ReleaseWorld extends DeployWorld {
     await deploy({ stack: 'shop', text, attachments: [], prune: true, pinImages: false }, call);
     return outcome;
   }
+}
+
+/** One check of each open stack, by a leader that has been watching for a long time. False without one. */
+export async function checkStacks(controller) {
+  const stacks = controller.initialKeys();
+  for (const stack of stacks) {
+    await controller.reconcileStack(stack, Number.POSITIVE_INFINITY, new AbortController().signal);
+  }
+  return stacks.size > 0;
 }

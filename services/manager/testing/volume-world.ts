@@ -16,6 +16,7 @@ import {
 import { OperationRun, type OperationRunner } from '../src/volumes/local-volumes/operations/operation-run.ts';
 import type { VolumeDataContext } from '../src/volumes/local-volumes/volume-data-context.ts';
 import { MemoryReplicatedStore } from './memory-replicated-store.ts';
+import { NO_FAILURES } from './no-failures.ts';
 import { silentLogger } from './silent-logger.ts';
 
 const TICK_MS = 200;
@@ -214,7 +215,16 @@ export class VolumeWorld {
     } as unknown as EnginePool;
     const { store, clock, random } = this;
     const images = { ensure: () => Promise.resolve(true) };
-    const parts = { store, clock, random, pool, images, logger: silentLogger(), progress: new OperationProgress() };
+    const parts = {
+      failures: NO_FAILURES,
+      store,
+      clock,
+      random,
+      pool,
+      images,
+      logger: silentLogger(),
+      progress: new OperationProgress(),
+    };
     const context = parts as unknown as VolumeDataContext;
     const createRun = (operation: VolumeOperation, signal: AbortSignal): OperationRun => {
       const run = new OperationRun(context, operation, signal);

@@ -1,7 +1,7 @@
 /** One situation of the scale benchmark, in a process of its own; the result is a line of JSON at the end. */
 import { writeState } from '@skep/adapter-manager-state';
 import { countBuffersAsHeap, SystemClock, SystemRandom } from '@skep/adapter-system';
-import { createControllers, Dispatcher, UsageBoard } from '@skep/manager/leadership';
+import { ControllerFailures, createControllers, Dispatcher, UsageBoard } from '@skep/manager/leadership';
 import { anId } from '@skep/objects/testing';
 import type { Logger } from '@skep/ports';
 import type { StoreAction } from '@skep/store';
@@ -231,7 +231,9 @@ async function lose(workers: WorkerLink, taskCount: number): Promise<void> {
 function lead(): () => Promise<void> {
   const term = new AbortController();
   dispatcher = new Dispatcher(dependencies);
-  const running = Promise.all([dispatcher, ...createControllers(dependencies)].map((part) => part.run(term.signal)));
+  const failures = new ControllerFailures({ ...dependencies, observer: { observeControllerError: () => undefined } });
+  const controllers = createControllers({ ...dependencies, failures });
+  const running = Promise.all([dispatcher, ...controllers].map((part) => part.run(term.signal)));
   return async () => {
     term.abort();
     await running;

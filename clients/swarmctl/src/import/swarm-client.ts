@@ -1,5 +1,6 @@
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { backOffMs } from '@skep/base';
 import type { Node } from '@skep/contracts';
 import { parseExactJson } from '@skep/docker-api';
 import { hostnameOf } from '@skep/objects';
@@ -138,12 +139,12 @@ export function get<T>(engine: EngineClient, path: string): Promise<T> {
 /** A check that fails is repeated too, because a node may be out of reach for a moment. */
 export async function waitUntil(what: string, check: () => Promise<boolean>, extraMs = 0): Promise<void> {
   const timeout = AbortSignal.timeout(WAIT_MS + extraMs);
-  for (let pauseMs = POLL_FIRST_MS; ; pauseMs = Math.min(2 * pauseMs, POLL_MAX_MS)) {
+  for (let count = 1; ; count += 1) {
     const outcome = await check().catch((error: unknown) => (error as Error).message);
     if (outcome === true) return;
     const reason = outcome === false ? '' : ` The last attempt failed: ${outcome}`;
     if (timeout.aborted) throw new CliError('not-converged', `Timed out waiting for ${what}.${reason}`);
-    await sleep(pauseMs);
+    await sleep(backOffMs(count, POLL_FIRST_MS, POLL_MAX_MS));
   }
 }
 

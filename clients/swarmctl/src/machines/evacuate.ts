@@ -4,6 +4,7 @@ import { formatDuration } from '@skep/compose/values';
 import type { Node, PlanChangesResponse, Task } from '@skep/contracts';
 import { PLAN_DEADLINE_MS } from '@skep/deploy/control';
 import { compareTaskStates, hostnameOf, isTerminal } from '@skep/objects';
+import { isTransient } from '@skep/ports';
 import { featureLevelOf, LEVEL_OF_EVACUATIONS } from '@skep/store';
 import { CliError, failedWith } from '../cli/cli-error.ts';
 import type { Connection } from '../client/connection.ts';
@@ -26,7 +27,6 @@ const MARK_MARGIN_MS = 5 * 60_000;
 const MARK_MS_MAX = 24 * 60 * 60_000;
 /** How long a call is repeated while the managers elect a leader. */
 const ELECTION_WAIT_MS = 30_000;
-const TRANSIENT_CODES = ['unavailable', 'deadline-exceeded', 'aborted'];
 
 interface EvacuationOptions {
   readonly timeoutMs: number;
@@ -199,7 +199,7 @@ async function acrossElections<T>(call: () => Promise<T>): Promise<T> {
     try {
       return await call();
     } catch (error) {
-      if (!TRANSIENT_CODES.some((code) => failedWith(error, code)) || performance.now() >= endMs) throw error;
+      if (!(isTransient(error) || failedWith(error, 'aborted')) || performance.now() >= endMs) throw error;
     }
     await delay(POLL_PERIOD_MS);
   }

@@ -1,10 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { failedWith } from '../cli/cli-error.ts';
+import { isTransient } from '@skep/ports';
 import type { Terminal } from '../cli/terminal.ts';
 import { NotConverged } from './not-converged.ts';
 
-/** Failures that pass by themselves: an election, a manager that restarts. */
-export const PASSING_FAILURES = ['unavailable', 'deadline-exceeded', 'cancelled', 'resource-exhausted'] as const;
 /** Between these bounds, a pause is four times as long as the answer took, so that a busy leader is asked less. */
 const PAUSE_MS_MIN = 150;
 const PAUSE_MS_MAX = 1_000;
@@ -20,7 +18,7 @@ export function poll<T>(terminal: Terminal, silenceMs: number, ask: () => Promis
         if (result !== undefined) return result;
         answeredAtMs = performance.now();
       } catch (error) {
-        if (!PASSING_FAILURES.some((code) => failedWith(error, code))) throw error;
+        if (!isTransient(error)) throw error;
         if (silenceMs > 0 && performance.now() - answeredAtMs >= silenceMs)
           throw undecided('the leader does not answer');
       }

@@ -1,11 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { VolumeOperation } from '@skep/contracts';
-import { CliError, failedWith } from '../cli/cli-error.ts';
+import { isTransient } from '@skep/ports';
+import { CliError } from '../cli/cli-error.ts';
 import { escapeLine } from '../cli/escape.ts';
 import { printLine, type Terminal } from '../cli/terminal.ts';
 import type { Connection } from '../client/connection.ts';
 import { OperationDisplay } from '../output/progress/operation-progress.ts';
-import { PASSING_FAILURES } from './poll.ts';
 
 const RETRY_MS = 500;
 /** Attempts in a row without an answer, which take two minutes or more: the manager's own node may be stalled. */
@@ -57,7 +57,7 @@ export function awaitOperation(
           display?.show(update);
         }
       } catch (error) {
-        if (!PASSING_FAILURES.some((code) => failedWith(error, code))) throw error;
+        if (!isTransient(error)) throw error;
       }
       await sleep(RETRY_MS, undefined, { signal }).catch(() => undefined);
     }

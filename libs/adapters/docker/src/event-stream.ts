@@ -1,4 +1,4 @@
-import { LineSplitter } from '@skep/base';
+import { backOffMs, LineSplitter } from '@skep/base';
 import type { EngineEvent, EngineReach, NetworkChange } from '@skep/ports';
 import { isVolumeName } from './engine-description.ts';
 import type { EventJson } from './engine-json.ts';
@@ -46,13 +46,13 @@ export async function* followEvents(options: EventStreamOptions): AsyncGenerator
   let sinceNano = options.sinceNano;
   let connections = 0;
   let isHeard = false;
-  let delayMs = RECONNECT_DELAY_MS;
+  let failureCount = 0;
   while (!signal.aborted) {
     try {
       const chunks = await options.open(toSeconds(sinceNano));
       connections += 1;
       isHeard = true;
-      delayMs = RECONNECT_DELAY_MS;
+      failureCount = 0;
       if (connections > 1) yield { action: 'resynchronise' };
       for await (const line of readLines(chunks)) {
         const message = parseEvent(line);
@@ -65,8 +65,8 @@ export async function* followEvents(options: EventStreamOptions): AsyncGenerator
     }
     if (isHeard && !signal.aborted) yield { action: 'interrupted' };
     isHeard = false;
-    await options.sleep(delayMs, signal);
-    delayMs = Math.min(delayMs * 2, RECONNECT_DELAY_MAX_MS);
+    failureCount += 1;
+    await options.sleep(backOffMs(failureCount, RECONNECT_DELAY_MS, RECONNECT_DELAY_MAX_MS), signal);
   }
 }
 

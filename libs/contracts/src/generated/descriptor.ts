@@ -4680,6 +4680,31 @@ export const descriptor = {
         "encryption": {
          "type": "ClusterEncryption",
          "id": 900
+        },
+        "failingControllers": {
+         "type": "FailingControllers",
+         "id": 950
+        }
+       }
+      },
+      "FailingControllers": {
+       "fields": {
+        "items": {
+         "rule": "repeated",
+         "type": "FailingController",
+         "id": 1
+        }
+       }
+      },
+      "FailingController": {
+       "fields": {
+        "name": {
+         "type": "string",
+         "id": 1
+        },
+        "keyCount": {
+         "type": "uint32",
+         "id": 2
         }
        }
       },

@@ -452,6 +452,21 @@ export interface Cluster {
   readonly proxyKeys?: ProxyKeys;
   /** Unset while traffic between nodes is not encrypted. It is not in the spec, which older clients rewrite. */
   readonly encryption?: ClusterEncryption;
+  /** Written by the leader. Unset while no controller keeps failing. */
+  readonly failingControllers?: FailingControllers;
+}
+
+/** The leader's controllers whose work keeps ending in an unexpected error. */
+export interface FailingControllers {
+  readonly items: readonly FailingController[];
+}
+
+/** One such controller. */
+export interface FailingController {
+  /** As in the label `controller` of `skep_controller_errors_total`. */
+  readonly name: string;
+  /** How many of its keys, such as stacks or volumes, keep failing. */
+  readonly keyCount: number;
 }
 
 /** The switch that sends all containers' traffic between nodes through WireGuard. */

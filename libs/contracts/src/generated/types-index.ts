@@ -515,6 +515,8 @@ export type {
   Cluster,
   ClusterEncryption,
   Config,
+  FailingController,
+  FailingControllers,
   FieldChange,
   FormerCredentials,
   ImageName,

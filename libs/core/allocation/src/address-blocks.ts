@@ -1,8 +1,7 @@
 import type { AddressBlock, Network, Node } from '@skep/contracts';
 import { deepEqual, formatSubnet, hostnameOf, resolveNetworkOptions } from '@skep/objects';
-import type { Change, StoreView } from '@skep/store';
+import { type Change, type StoreView, updateOf } from '@skep/store';
 import type { AddressBooks } from './address-books.ts';
-import { updateOf } from './networks.ts';
 import type { AllocationOutcome } from './outcome.ts';
 
 /**
@@ -34,7 +33,7 @@ export function computeAddressBlocks(
     const { addressBlocks, allocationError } = blocksFor(network, nodes, books);
     if (deepEqual(addressBlocks, network.addressBlocks) && allocationError === network.allocationError) continue;
     outcomes.set(network.id, { kind: 'changed' });
-    changes.push(updateOf(network, { ...network, addressBlocks, allocationError }));
+    changes.push(updateOf('network', { ...network, addressBlocks, allocationError }));
   }
   return { changes, outcomes };
 }

@@ -9,7 +9,7 @@ import {
   parseSubnet,
   resolveEndpointMode,
 } from '@skep/objects';
-import type { Change, Precondition, StoreView } from '@skep/store';
+import { type Change, type Precondition, type StoreView, updateOf, versionOf } from '@skep/store';
 import type { AddressBooks } from './address-books.ts';
 import { desiredAttachments } from './attachments.ts';
 import { ipv6Beside } from './ipv6-subnets.ts';
@@ -45,13 +45,7 @@ export function computeEndpoints(
     const endpoint: Endpoint = { ports, virtualIps: addresses.virtualIps };
     if (!deepEqual(endpoint, service.endpoint)) {
       outcomes.set(service.id, { kind: 'changed' });
-      changes.push({
-        preconditions: [
-          { kind: 'service', id: service.id, versionIndex: service.meta.versionIndex },
-          ...addresses.preconditions,
-        ],
-        actions: [{ action: 'update', kind: 'service', object: { ...service, endpoint } }],
-      });
+      changes.push(updateOf('service', { ...service, endpoint }, addresses.preconditions));
       continue;
     }
     const reason = problems[0]?.reason ?? addresses.blockedBy;
@@ -109,7 +103,7 @@ function computeVirtualIps(view: StoreView, service: Service, context: VirtualIp
     const text = formatIpv4(address);
     const ipv6Address = ipv6Beside(network, text);
     virtualIps.push({ networkId, address: text, ...(ipv6Address === undefined ? {} : { ipv6Address }) });
-    preconditions.push({ kind: 'network', id: networkId, versionIndex: network.meta.versionIndex });
+    preconditions.push(versionOf('network', network));
   }
   virtualIps.push(...stillUsed(view, service, wanted));
   return blockedBy === undefined ? { virtualIps, preconditions } : { virtualIps, preconditions, blockedBy };

@@ -1,4 +1,4 @@
-import type { Change, StoreView } from '@skep/store';
+import { type Change, type StoreView, updateOf } from '@skep/store';
 
 /**
  * The mesh address, mark and routing table of a node are made from its index, which must fit 16 bits. The last address
@@ -19,10 +19,7 @@ export function computeMeshIndexes(view: StoreView): Change[] {
     // Beyond the maximum the node stays without an index, and so without networks.
     if (candidate > MESH_INDEX_MAX) break;
     taken.add(candidate);
-    changes.push({
-      preconditions: [{ kind: 'node', id: node.id, versionIndex: node.meta.versionIndex }],
-      actions: [{ action: 'update', kind: 'node', object: { ...node, meshIndex: candidate } }],
-    });
+    changes.push(updateOf('node', { ...node, meshIndex: candidate }));
   }
   return changes;
 }

@@ -9,7 +9,7 @@ import {
   subnetEnd,
   subnetsOverlap,
 } from '@skep/objects';
-import type { Change, StoreView } from '@skep/store';
+import { type Change, type StoreView, updateOf } from '@skep/store';
 import { Ipv6Subnets } from './ipv6-subnets.ts';
 import { foreignObstacles, type Obstacle, toObstacle } from './obstacles.ts';
 import type { AllocationOutcome } from './outcome.ts';
@@ -59,7 +59,8 @@ export function computeNetworks(view: StoreView): NetworkAllocations {
       const otherwise = typeof ipv6 === 'string' ? ipv6 : 'all VXLAN network identifiers are in use';
       const reason = typeof found === 'string' ? found : otherwise;
       outcomes.set(network.id, { kind: 'blocked', reason });
-      if (network.allocationError !== reason) changes.push(updateOf(network, { ...network, allocationError: reason }));
+      if (network.allocationError !== reason)
+        changes.push(updateOf('network', { ...network, allocationError: reason }));
       continue;
     }
     takenVnis.add(vni);
@@ -73,21 +74,13 @@ export function computeNetworks(view: StoreView): NetworkAllocations {
       ...(ipv6 === undefined ? {} : { ipv6 }),
       allocationError: '',
     };
-    changes.push(updateOf(network, allocated));
+    changes.push(updateOf('network', allocated));
   }
   return { changes, outcomes };
 }
 
 function isWaiting(network: Network): boolean {
   return network.vni === 0 || network.subnet === '' || (network.spec.ipv6 !== undefined && network.ipv6 === undefined);
-}
-
-/** The change of one network, which must not have moved on. */
-export function updateOf(before: Network, after: Network): Change {
-  return {
-    preconditions: [{ kind: 'network', id: before.id, versionIndex: before.meta.versionIndex }],
-    actions: [{ action: 'update', kind: 'network', object: after }],
-  };
 }
 
 function ownerName(network: Network, subnet: Subnet): string {

@@ -1,7 +1,7 @@
 import { compareText } from '@skep/base';
 import type { NetworkAttachment, Task } from '@skep/contracts';
 import { formatIpv4, predefinedNetworkOf } from '@skep/objects';
-import type { Change, Precondition, StoreView } from '@skep/store';
+import { type Change, type Precondition, type StoreView, updateOf, versionOf } from '@skep/store';
 import type { AddressBook } from './address-book.ts';
 import type { AddressBooks } from './address-books.ts';
 import { desiredAttachments } from './attachments.ts';
@@ -59,14 +59,7 @@ function computeTask(context: TaskContext, task: Task): Change | undefined {
     ports: service.endpoint.ports,
     status: { ...task.status, ...status, state: 'pending' },
   };
-  return {
-    preconditions: [
-      taskPrecondition(task),
-      { kind: 'service', id: service.id, versionIndex: service.meta.versionIndex },
-      ...result.preconditions,
-    ],
-    actions: [{ action: 'update', kind: 'task', object: pending }],
-  };
+  return updateOf('task', pending, [versionOf('service', service), ...result.preconditions]);
 }
 
 type Attachments =
@@ -109,7 +102,7 @@ function attach(context: TaskContext, task: Task): Attachments {
     const text = formatIpv4(address);
     const ipv6Address = ipv6Beside(network, text);
     networks.push({ networkId: target, address: text, aliases, ...(ipv6Address === undefined ? {} : { ipv6Address }) });
-    preconditions.push({ kind: 'network', id: target, versionIndex: network.meta.versionIndex });
+    preconditions.push(versionOf('network', network));
   }
   if (obstacle === undefined) return { kind: 'attached', networks, preconditions };
   for (const { book, address } of taken) book.giveBack(address);
@@ -118,12 +111,5 @@ function attach(context: TaskContext, task: Task): Attachments {
 
 function explain(task: Task, reason: string): Change | undefined {
   if (task.status.error === reason) return undefined;
-  return {
-    preconditions: [taskPrecondition(task)],
-    actions: [{ action: 'update', kind: 'task', object: { ...task, status: { ...task.status, error: reason } } }],
-  };
-}
-
-function taskPrecondition(task: Task): Precondition {
-  return { kind: 'task', id: task.id, versionIndex: task.meta.versionIndex };
+  return updateOf('task', { ...task, status: { ...task.status, error: reason } });
 }

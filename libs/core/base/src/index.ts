@@ -1,4 +1,5 @@
 export { AssertionError, assert, assertNever, mustExist } from './assert.ts';
+export { backOffMs } from './back-off.ts';
 export { raise } from './counts.ts';
 export { messageOf } from './error-message.ts';
 export { evictOldest } from './evict-oldest.ts';

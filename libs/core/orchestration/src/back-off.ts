@@ -1,4 +1,4 @@
-import { SeededRandom } from '@skep/base';
+import { backOffMs, SeededRandom } from '@skep/base';
 import type { RestartRecord, Task } from '@skep/contracts';
 import type { ResolvedRestartPolicy } from '@skep/objects';
 import { endedByItself, stateSinceMs } from './task-condition.ts';
@@ -17,9 +17,6 @@ export const STABLE_RUN_MS = 60_000;
 
 /** Waits are shortened by up to this fraction, so that tasks that failed together do not restart together. */
 const JITTER_SHARE = 0.2;
-
-/** Caps the exponent. More doublings would exceed any wait, and eventually overflow. */
-const DOUBLINGS_MAX = 30;
 
 /**
  * The maximum number of ended tasks kept per slot to count restarts within a window. A policy that allows more attempts
@@ -53,7 +50,7 @@ export function computeBackOff(ended: Task, policy: ResolvedRestartPolicy, now: 
   const doublings = inARow - (isLimitedByWindow ? Math.min(policy.maxAttempts, RESTART_HISTORY_MAX) : 1);
   if (doublings <= 0) return { waitMs: policy.delayMs, record, isCrashLoop: false };
   const baseMs = Math.max(policy.delayMs, BACK_OFF_BASE_MS_MIN);
-  const fullMs = Math.min(BACK_OFF_MS_MAX, baseMs * 2 ** Math.min(doublings, DOUBLINGS_MAX));
+  const fullMs = backOffMs(doublings + 1, baseMs, BACK_OFF_MS_MAX);
   const waitMs = Math.max(policy.delayMs, Math.round(fullMs * (1 - JITTER_SHARE * fractionOf(ended.id))));
   return { waitMs, record, isCrashLoop: waitMs > policy.delayMs };
 }

@@ -32,7 +32,6 @@ export {
   withStepDone,
 } from './volumes/volume-plan.ts';
 export {
-  containerUpdateOf,
   forgetStandalone,
   holderOfName,
   type ObservedContainer,

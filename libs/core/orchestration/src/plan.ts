@@ -1,7 +1,7 @@
 import { assert } from '@skep/base';
 import type { Node, Service, Task } from '@skep/contracts';
 import { compareTaskStates } from '@skep/objects';
-import type { Change, Precondition, StoreAction } from '@skep/store';
+import { type Change, type Precondition, type StoreAction, versionOf } from '@skep/store';
 import { NODE_DOWN } from './lost-node.ts';
 import { isUnassigned } from './task-condition.ts';
 
@@ -74,11 +74,11 @@ export class ChangeDraft {
   }
 
   requireService(service: Service): this {
-    return this.addPrecondition({ kind: 'service', id: service.id, versionIndex: service.meta.versionIndex });
+    return this.addPrecondition(versionOf('service', service));
   }
 
   requireTask(task: Task): this {
-    return this.addPrecondition({ kind: 'task', id: task.id, versionIndex: task.meta.versionIndex });
+    return this.addPrecondition(versionOf('task', task));
   }
 
   /** Pass undefined to require that the node does not exist. */

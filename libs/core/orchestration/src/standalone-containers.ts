@@ -1,6 +1,6 @@
 import type { StandaloneContainer, StandaloneState } from '@skep/contracts';
 import { deepEqual } from '@skep/objects';
-import type { Change, StoreView } from '@skep/store';
+import { type Change, removalOf, type StoreView, updateOf } from '@skep/store';
 
 /** A container as its engine reports it. */
 export interface ObservedContainer {
@@ -40,7 +40,7 @@ export function reconcileContainer(
   observed: ObservedContainer | undefined,
   nowMs: number,
 ): Change | undefined {
-  if (observed === undefined) return removalOf(record);
+  if (observed === undefined) return removalOf('container', record);
   if (record.state === 'abandoned') return undefined;
   const isNameFree = (holderOfName(view, observed.name) ?? record).id === record.id;
   const object: StandaloneContainer = {
@@ -53,25 +53,10 @@ export function reconcileContainer(
     createdAtMs: record.createdAtMs || nowMs,
     leasedUntilMs: 0,
   };
-  return deepEqual(object, record) ? undefined : containerUpdateOf(object);
+  return deepEqual(object, record) ? undefined : updateOf('container', object);
 }
 
 /** Removes the records of a node that is no longer in the cluster. */
 export function forgetStandalone(view: StoreView, nodeId: string): Change[] {
-  return view.list('container').flatMap((record) => (record.nodeId === nodeId ? [removalOf(record)] : []));
-}
-
-/** Writes a record, provided that it is still at the version in its `meta`. */
-export function containerUpdateOf(object: StandaloneContainer): Change {
-  return {
-    preconditions: [{ kind: 'container', id: object.id, versionIndex: object.meta.versionIndex }],
-    actions: [{ action: 'update', kind: 'container', object }],
-  };
-}
-
-function removalOf({ id, meta }: StandaloneContainer): Change {
-  return {
-    preconditions: [{ kind: 'container', id, versionIndex: meta.versionIndex }],
-    actions: [{ action: 'remove', kind: 'container', id }],
-  };
+  return view.list('container').flatMap((record) => (record.nodeId === nodeId ? [removalOf('container', record)] : []));
 }

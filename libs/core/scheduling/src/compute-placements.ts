@@ -1,6 +1,6 @@
-import type { Node, PlacementExplanation, Task, TaskVolume, Volume } from '@skep/contracts';
+import type { Node, PlacementExplanation, Task, TaskVolume } from '@skep/contracts';
 import { attemptStartedAtMs, hostnameOf, isLocalVolume, isPrefetching, volumeScopeOf } from '@skep/objects';
-import type { Change, Precondition, StoreView } from '@skep/store';
+import { type Change, type StoreView, versionOf } from '@skep/store';
 import { explainGoneNode, explainRefusal, NODES_NAMED_MAX } from './explanation.ts';
 import {
   type Filter,
@@ -303,12 +303,12 @@ class SchedulingRun {
     const pins = this.pinVolumes(task, node);
     this.changes.push({
       preconditions: [
-        precondition('task', task),
-        precondition('node', node),
+        versionOf('task', task),
+        versionOf('node', node),
         // These preconditions ensure that a concurrent drain or removal of a volume cannot miss this task.
         ...volumes
           .flatMap(({ volumeId }) => this.view.get('volume', volumeId) ?? [])
-          .map((one) => precondition('volume', one)),
+          .map((one) => versionOf('volume', one)),
         ...(pins?.preconditions ?? []),
       ],
       actions: [{ action: 'update', kind: 'task', object: assigned }, ...(pins?.actions ?? [])],
@@ -339,7 +339,7 @@ class SchedulingRun {
     const status = { ...task.status, error: explanation.summary, explanation };
     const stopReason = `preempted by a task of service "${task.serviceName}", which has priority ${priorityOf(task)}`;
     this.changes.push({
-      preconditions: [task, ...victims].map((one) => precondition('task', one)),
+      preconditions: [task, ...victims].map((one) => versionOf('task', one)),
       actions: [
         { action: 'update', kind: 'task', object: { ...task, status } },
         ...victims.map((victim) => {
@@ -391,8 +391,4 @@ const UNCACHEABLE_CODES: ReadonlySet<RefusalCode> = new Set([
 /** A cache key that covers the inputs of every filter not in `UNCACHEABLE_CODES`. */
 function demandsKey(task: Task): string {
   return `${task.slot === 0} ${nodeDemandsKey(task)} ${JSON.stringify(task.spec.resources?.reservations)}`;
-}
-
-function precondition(kind: 'task' | 'node' | 'volume', object: Task | Node | Volume): Precondition {
-  return { kind, id: object.id, versionIndex: object.meta.versionIndex };
 }

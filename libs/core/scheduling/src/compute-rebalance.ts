@@ -1,7 +1,7 @@
 import { compareText } from '@skep/base';
 import type { Cluster, Node, RebalanceMode, Service, Task } from '@skep/contracts';
 import { asPlacedNow, isTerminal, resolveRebalance, resolveReplicas, resolveUpdateConfig } from '@skep/objects';
-import type { Change, StoreView } from '@skep/store';
+import { type Change, type StoreView, updateOf, versionOf } from '@skep/store';
 import { BetterNodeFinder } from './better-nodes.ts';
 import type { Filter } from './filters.ts';
 import { VolumeNeeds } from './local-volumes/volume-needs.ts';
@@ -109,15 +109,7 @@ class RebalanceRun {
       return { changes: this.changes, requeueAtMs: this.now + REQUEST_RESYNC_PERIOD_MS };
     }
     const { rebalanceRequestedAtMs: _, ...done } = this.cluster;
-    const { id, meta } = this.cluster;
-    return {
-      changes: [
-        {
-          preconditions: [{ kind: 'cluster', id, versionIndex: meta.versionIndex }],
-          actions: [{ action: 'update', kind: 'cluster', object: done }],
-        },
-      ],
-    };
+    return { changes: [updateOf('cluster', done)] };
   }
 
   /** Finds a service's movable tasks, and counts its moves in progress. Undefined if it must be skipped for now. */
@@ -210,13 +202,7 @@ class RebalanceRun {
 
   private mark(task: Task, node: Node, reason: string): void {
     const relocation = { nodeId: node.id, atMs: this.now, reason: `a better node: ${reason}` };
-    this.changes.push({
-      preconditions: [
-        { kind: 'task', id: task.id, versionIndex: task.meta.versionIndex },
-        { kind: 'node', id: node.id, versionIndex: node.meta.versionIndex },
-      ],
-      actions: [{ action: 'update', kind: 'task', object: { ...task, relocation } }],
-    });
+    this.changes.push(updateOf('task', { ...task, relocation }, [versionOf('node', node)]));
   }
 }
 

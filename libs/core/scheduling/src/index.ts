@@ -16,7 +16,7 @@ export { computePins } from './local-volumes/compute-pins.ts';
 export { VolumeNeeds } from './local-volumes/volume-needs.ts';
 export { volumeObstacleOf } from './local-volumes/volume-obstacle.ts';
 export { holdersOf, lastUserOf, siteOf } from './local-volumes/volume-site.ts';
-export { firstPinAt, pinAt, pinRemoval, pinWrite, placeOfPin } from './local-volumes/pin-changes.ts';
+export { firstPinAt, pinAt, placeOfPin } from './local-volumes/pin-changes.ts';
 export { servicesMounting, tasksMounting, volumesBoundTogether } from './local-volumes/volume-users.ts';
 export { findUnmetConstraint } from './node-constraints.ts';
 export { type FoundCopy, resolveDoubt, withDoubt } from './local-volumes/pin-doubts.ts';

@@ -150,6 +150,9 @@ export const LEVEL_OF_EVACUATIONS = 10;
 /** From this level on all traffic between nodes can be encrypted. An older leader would let nodes send clear text. */
 export const LEVEL_OF_CLUSTER_ENCRYPTION = 10;
 
+/** From this level on the leader records which controllers keep failing. An older one would never clear the record. */
+export const LEVEL_OF_CONTROLLER_FAILURES = 10;
+
 /** The level assumed for a member that reports none. Managers at level 1 did not report their level. */
 export const FEATURE_LEVEL_UNSAID = 1;
 

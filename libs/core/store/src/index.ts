@@ -1,4 +1,5 @@
 export { HISTORY_EVENTS_MAX } from './change-history.ts';
+export { removalOf, updateOf, versionOf, writeOf } from './changes.ts';
 export {
   computeFeatureLevel,
   FEATURE_LEVEL_SUPPORTED,
@@ -10,6 +11,7 @@ export {
   LEVEL_OF_CONTAINER_PLACEMENT,
   LEVEL_OF_CLUSTER_ENCRYPTION,
   LEVEL_OF_CONTAINERS,
+  LEVEL_OF_CONTROLLER_FAILURES,
   LEVEL_OF_DOTTED_NETWORKS,
   LEVEL_OF_EVACUATIONS,
   LEVEL_OF_EVENT_BLOCKS,

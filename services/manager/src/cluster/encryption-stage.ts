@@ -1,5 +1,5 @@
 import { computeEncryptionStep } from '@skep/objects';
-import type { Change, StoreView } from '@skep/store';
+import { type Change, type StoreView, updateOf } from '@skep/store';
 
 /** Moves the cluster's encryption one stage towards what was asked for, once all nodes have confirmed theirs. */
 export function computeStageChange(view: StoreView): readonly Change[] {
@@ -8,10 +8,5 @@ export function computeStageChange(view: StoreView): readonly Change[] {
   const { encryption: before, ...rest } = cluster;
   const encryption = computeEncryptionStep(before, view.list('node'));
   if (encryption === before) return [];
-  return [
-    {
-      preconditions: [{ kind: 'cluster', id: cluster.id, versionIndex: cluster.meta.versionIndex }],
-      actions: [{ action: 'update', kind: 'cluster', object: { ...rest, ...(encryption && { encryption }) } }],
-    },
-  ];
+  return [updateOf('cluster', { ...rest, ...(encryption && { encryption }) })];
 }

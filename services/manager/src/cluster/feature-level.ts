@@ -1,4 +1,4 @@
-import { type Change, computeFeatureLevel, featureLevelOf, type StoreView } from '@skep/store';
+import { type Change, computeFeatureLevel, featureLevelOf, type StoreView, updateOf } from '@skep/store';
 import type { ManagerMember } from '../state/replicated-store.ts';
 
 /**
@@ -13,10 +13,5 @@ export function computeLevelRaise(view: StoreView, members: readonly ManagerMemb
     featureLevelOf(cluster),
   );
   if (featureLevel <= cluster.featureLevel) return [];
-  return [
-    {
-      preconditions: [{ kind: 'cluster', id: cluster.id, versionIndex: cluster.meta.versionIndex }],
-      actions: [{ action: 'update', kind: 'cluster', object: { ...cluster, featureLevel } }],
-    },
-  ];
+  return [updateOf('cluster', { ...cluster, featureLevel })];
 }

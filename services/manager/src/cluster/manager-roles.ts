@@ -1,5 +1,5 @@
 import type { Node } from '@skep/contracts';
-import type { Change, StoreView } from '@skep/store';
+import { type Change, type StoreView, updateOf } from '@skep/store';
 import { memberOfNode } from './raft/member-choice.ts';
 import type { ManagerMember } from '../state/replicated-store.ts';
 
@@ -12,12 +12,7 @@ export function computeManagerRoles(view: StoreView, members: readonly ManagerMe
   return view.list('node').flatMap((node) => {
     const next = withMember(node, byNode.get(node.id));
     if (next === undefined) return [];
-    return [
-      {
-        preconditions: [{ kind: 'node', id: node.id, versionIndex: node.meta.versionIndex }],
-        actions: [{ action: 'update', kind: 'node', object: next }],
-      } satisfies Change,
-    ];
+    return [updateOf('node', next)];
   });
 }
 

@@ -8,7 +8,7 @@ import {
   servicesOfPin,
 } from '@skep/orchestration';
 import { deepEqual, isLocalVolume } from '@skep/objects';
-import type { Clock, Logger, Random, Runnable } from '@skep/ports';
+import type { Random, Runnable } from '@skep/ports';
 import { computePins } from '@skep/scheduling';
 import { type ChangeEvent, type EventOf, followKinds, type StoreView } from '@skep/store';
 import type { ReplicatedStore } from '../state/replicated-store.ts';
@@ -19,13 +19,11 @@ import { computeLevelRaise } from '../cluster/feature-level.ts';
 import { GlobalServices } from './global-services.ts';
 import { KeyedController, type KeyedDecision, type KeyedPlan } from '../state/reconcile/keyed-controller.ts';
 import { computeManagerRoles } from '../cluster/manager-roles.ts';
+import type { LoopDependencies } from '../state/reconcile/keyed-jobs.ts';
 import { SchedulerDecision } from './scheduler.ts';
 
-export interface ControllerDependencies {
-  readonly store: ReplicatedStore;
-  readonly clock: Clock;
+export interface ControllerDependencies extends LoopDependencies {
   readonly random: Random;
-  readonly logger: Logger;
 }
 
 /** The one key of decisions that look at everything. */

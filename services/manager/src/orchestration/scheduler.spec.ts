@@ -4,6 +4,7 @@ import type { StoreAction } from '@skep/store';
 import { aCluster, aNetwork, aNode, anId, aService, aTask, VirtualClock } from '@skep/testing';
 import { expect, it } from 'vitest';
 import { MemoryReplicatedStore } from '../../testing/memory-replicated-store.ts';
+import { NO_FAILURES } from '../../testing/no-failures.ts';
 import { silentLogger } from '../../testing/silent-logger.ts';
 import { KeyedController } from '../state/reconcile/keyed-controller.ts';
 import { SchedulerDecision } from './scheduler.ts';
@@ -23,9 +24,13 @@ it('goes on by itself when more tasks wait for addresses than one plan takes', a
     ...tasks,
   );
   const stop = new AbortController();
-  const running = new KeyedController({ store, clock, decision: new SchedulerDecision(), logger: silentLogger() }).run(
-    stop.signal,
-  );
+  const running = new KeyedController({
+    failures: NO_FAILURES,
+    store,
+    clock,
+    decision: new SchedulerDecision(),
+    logger: silentLogger(),
+  }).run(stop.signal);
   await clock.advance(1_000);
   stop.abort();
   await running;

@@ -21,6 +21,7 @@ import { RevisionController } from '../orchestration/revisions/revision-controll
 import { CertificateController } from '../routes/certificate-controller.ts';
 import { loadAcme } from '../routes/load-acme.ts';
 import { UsageMonitor } from '../monitoring/usage/usage-monitor.ts';
+import { ControllerFailures } from '../state/reconcile/controller-failures.ts';
 import { createMoveComponents } from '../volumes/local-volumes/move-components.ts';
 import type { ApiWiring } from './api-wiring.ts';
 import type { ClusterRuntimeOptions } from './runtime-options.ts';
@@ -29,12 +30,14 @@ import type { ClusterRuntimeOptions } from './runtime-options.ts';
 export function createLeaderComponents(options: ClusterRuntimeOptions, wiring: ApiWiring): readonly Runnable[] {
   const { clock, random, logger, signer, metrics: observer } = options;
   const { store, pool, leading } = wiring;
-  const dependencies = { store, clock, random, logger };
+  const failures = new ControllerFailures({ store, clock, logger, observer });
+  const dependencies = { store, clock, random, logger, failures };
   const steady = { ...dependencies, clock: new SteadyClock(dependencies) };
   const usages = new UsageBoard(dependencies);
   const dispatcher = new Dispatcher({ ...dependencies, usages, ownPorts: wiring.ownPorts });
   const volumeData = { ...dependencies, pool, images: wiring.images, progress: wiring.volumeProgress };
-  return [
+  const components = [
+    failures,
     ...createControllers(steady),
     new TimeRepairer(steady),
     new RootRotator({ ...dependencies, signer }),
@@ -53,4 +56,6 @@ export function createLeaderComponents(options: ClusterRuntimeOptions, wiring: A
     leading.dispatcher.hold(dispatcher),
     leading.logBroker.hold(new LogBroker(dependencies)),
   ];
+  observer.observeControllers(components.map(({ name }) => name));
+  return components;
 }

@@ -1,3 +1,4 @@
+import { backOffMs } from '@skep/base';
 import type { AcmeBackoff, AcmeProgress } from '@skep/contracts';
 
 const MINUTE_MS = 60_000;
@@ -33,7 +34,7 @@ export function computeBackoff(
   const interruptionCount = isRefusal ? 0 : (backoff?.interruptionCount ?? 0) + 1;
   const ownWaitMs = isRefusal
     ? Math.min(refusalWaitMs(refusalCount), failedCheck === undefined ? Infinity : REPAIRED_WAIT_MS_MAX)
-    : Math.min(INTERRUPTION_WAIT_MS_MIN * 2 ** (interruptionCount - 1), INTERRUPTION_WAIT_MS_MAX);
+    : backOffMs(interruptionCount, INTERRUPTION_WAIT_MS_MIN, INTERRUPTION_WAIT_MS_MAX);
   const waitMs = Math.max(ownWaitMs, Math.min(retryAfterMs ?? 0, RETRY_AFTER_MS_MAX));
   const dependsOnSettings = !isRefusal && retryAfterMs === undefined;
   return {

@@ -1,9 +1,9 @@
 import type { ProxyKeys, RouteCertificate } from '@skep/contracts';
 import { deepEqual, EMPTY_META } from '@skep/objects';
-import type { AcmeAuthority, AcmeAuthorityOptions, Clock, Logger, Random, Signer } from '@skep/ports';
-import type { Change } from '@skep/store';
+import type { AcmeAuthority, AcmeAuthorityOptions, Random, Signer } from '@skep/ports';
+import { type Change, updateOf } from '@skep/store';
+import type { LoopDependencies } from '../state/reconcile/keyed-jobs.ts';
 import { proposeUntilApplied } from '../state/reconcile/propose-changes.ts';
-import type { ReplicatedStore } from '../state/replicated-store.ts';
 
 export interface CertificateObserver {
   observeAcmeAttempt(outcome: 'ok' | 'failed'): void;
@@ -15,11 +15,8 @@ export interface AcmeAdapter {
   readonly checkHost: (host: string, thumbprint: string, signal: AbortSignal) => Promise<string | undefined>;
 }
 
-export interface CertificateContext {
-  readonly store: ReplicatedStore;
-  readonly clock: Clock;
+export interface CertificateContext extends LoopDependencies {
   readonly random: Random;
-  readonly logger: Logger;
   readonly signer: Signer;
   readonly observer: CertificateObserver;
   readonly loadAcme: () => Promise<AcmeAdapter>;
@@ -63,9 +60,6 @@ export function updateKeys(
     const cluster = context.store.view.cluster();
     const proxyKeys = update(cluster?.proxyKeys ?? {});
     if (cluster === undefined || deepEqual(proxyKeys, cluster.proxyKeys)) return undefined;
-    return {
-      preconditions: [{ kind: 'cluster', id: cluster.id, versionIndex: cluster.meta.versionIndex }],
-      actions: [{ action: 'update', kind: 'cluster', object: { ...cluster, proxyKeys } }],
-    };
+    return updateOf('cluster', { ...cluster, proxyKeys });
   });
 }

@@ -6,6 +6,7 @@ import { aCluster, aService, SimRandom, VirtualClock } from '@skep/testing';
 import { afterEach, describe, expect, it } from 'vitest';
 import { FakeAcme } from '../../testing/fake-acme.ts';
 import { MemoryReplicatedStore } from '../../testing/memory-replicated-store.ts';
+import { NO_FAILURES } from '../../testing/no-failures.ts';
 import { silentLogger } from '../../testing/silent-logger.ts';
 import { planRetry } from '../api/operator/routes/retry-plan.ts';
 import { presentObject } from '../state/presentation.ts';
@@ -30,7 +31,15 @@ function setUp(...routes) {
   );
   const errors = [];
   const logger = { ...silentLogger(), error: (_, { error }) => errors.push(error) };
-  const context = { store, clock, signer, logger, random: new SimRandom(1), observer: { observeAcmeAttempt() {} } };
+  const context = {
+    failures: NO_FAILURES,
+    store,
+    clock,
+    signer,
+    logger,
+    random: new SimRandom(1),
+    observer: { observeAcmeAttempt() {} },
+  };
   const lead = () => {
     const term = new AbortController();
     const running = new CertificateController({ ...context, loadAcme: async () => acme.adapter() }).run(term.signal);

@@ -1,4 +1,5 @@
 import { createHostRequest } from '@skep/adapter-x509';
+import { backOffMs } from '@skep/base';
 import { AcmeError, type AcmeOrders, type AcmeOrderState, type Clock } from '@skep/ports';
 import { parsePair, type ServablePair } from './user-certificate.ts';
 
@@ -23,7 +24,7 @@ export async function completeOrder(
   const endsAtMs = clock.monotonicMs() + ATTEMPT_MS_MAX;
   let actedOn: AcmeOrderState['status'] | undefined;
   let rejection: AcmeError | undefined;
-  for (let pollMs: number = POLL_MS.first; ; pollMs = Math.min(pollMs * 2, POLL_MS.max)) {
+  for (let pollCount = 1; ; pollCount += 1) {
     const state = await orders.readOrder(order.url);
     const { status, retryAfterMs } = state;
     if (status === 'valid') return download(orders, order, state.certificateUrl);
@@ -34,11 +35,11 @@ export async function completeOrder(
     if (refusal !== undefined) return { refusal };
     if (status !== actedOn && status !== 'processing') {
       actedOn = status;
-      pollMs = POLL_MS.first;
+      pollCount = 1;
       // The last leader's request may have arrived first, so a rejection counts only if the order then stays as it is.
       rejection = await rejectionOf(status === 'ready' ? finalize(orders, order, state) : validate(orders, state));
     }
-    const waitMs = Math.max(pollMs, retryAfterMs ?? 0);
+    const waitMs = Math.max(backOffMs(pollCount, POLL_MS.first, POLL_MS.max), retryAfterMs ?? 0);
     if (clock.monotonicMs() + waitMs > endsAtMs) {
       throw new AcmeError(`The ACME authority has not finished the order, which is ${status}.`, { retryAfterMs });
     }

@@ -2,6 +2,7 @@ import { JoinError, type NodeCredentials, renewCertificate, subjectOfCertificate
 import { isLockedError, type StateDirectory } from '@skep/adapter-state-dir';
 import { Permits } from '@skep/adapter-system';
 import { isIssuedBy, rootDigest, splitBundle, type Validity, validityOf } from '@skep/adapter-x509';
+import { backOffMs } from '@skep/base';
 import type { NodeRole } from '@skep/contracts';
 import type { Clock, Logger, Random, Runnable, Signer } from '@skep/ports';
 import type { ManagerList } from '../session/manager-list.ts';
@@ -122,7 +123,7 @@ export class CertificateRenewal implements Runnable {
     const urgentMs = this.lastRefusal === undefined ? RETRY_URGENT_MS : RETRY_REFUSED_MS;
     const isUrgent = leftMs <= 0 || this.isSessionRefused || this.needsNewRoot;
     const longestMs = isUrgent ? urgentMs : Math.min(leftMs / 4, RETRY_LAST_MS);
-    return Math.ceil(Math.max(RETRY_FIRST_MS, Math.min(RETRY_FIRST_MS * 2 ** Math.min(failures - 1, 16), longestMs)));
+    return Math.ceil(Math.max(RETRY_FIRST_MS, backOffMs(failures, RETRY_FIRST_MS, longestMs)));
   }
 
   /**

@@ -1,4 +1,4 @@
-import { AssertionError } from '@skep/base';
+import { AssertionError, backOffMs } from '@skep/base';
 import type { Clock, Logger } from '@skep/ports';
 
 /** The backoff after a failed pass, which doubles from the first value up to the last. */
@@ -80,8 +80,7 @@ export class PassLoop {
       const untilResyncMs = Math.ceil(this.resyncDueAtMs - clock.monotonicMs());
       const idleMs = untilResyncMs > 0 ? untilResyncMs : RETRY_FIRST_MS;
       retries = failures > 0 || this.options.isIncomplete?.() === true ? retries + 1 : 0;
-      const retryMs = Math.min(RETRY_FIRST_MS * 2 ** (retries - 1), RETRY_LAST_MS);
-      await clock.sleep(retries === 0 ? idleMs : retryMs, woken);
+      await clock.sleep(retries === 0 ? idleMs : backOffMs(retries, RETRY_FIRST_MS, RETRY_LAST_MS), woken);
     }
   }
 }

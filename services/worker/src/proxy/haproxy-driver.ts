@@ -1,5 +1,5 @@
 import { Permits } from '@skep/adapter-system';
-import { messageOf } from '@skep/base';
+import { backOffMs, messageOf } from '@skep/base';
 import { checkPlan } from './checked-plan.ts';
 import { HaproxyInstance } from './haproxy-instance.ts';
 import type { NodeProxyOptions } from './proxy-options.ts';
@@ -65,7 +65,7 @@ export class HaproxyDriver implements NodeProxy {
       if (this.failures > 0 || (this.plan !== undefined && (await this.instance.needsRepair()))) await this.reconcile();
     };
     while (!signal.aborted) {
-      await clock.sleep(Math.min(CHECK_PERIOD_MS * 2 ** this.failures, RETRY_PERIOD_MAX_MS), signal);
+      await clock.sleep(backOffMs(this.failures + 1, CHECK_PERIOD_MS, RETRY_PERIOD_MAX_MS), signal);
       await this.turn.hold(signal, repair).catch((error: unknown) => {
         if (!signal.aborted) logger.warn('proxy.check-failed', { error: messageOf(error) });
       });

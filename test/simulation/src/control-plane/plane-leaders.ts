@@ -50,7 +50,13 @@ export class PlaneLeaders {
     const process = new SimProcess(`leader${this.term}`);
     const store = new TermStore(log, process, this.term);
     const own = { random: new SimRandom(random.nextUint32()), logger: logger(process) };
-    const dependencies = { store, clock: clock.of(process), ...own };
+    const failures = {
+      noteFailure: (_controller: string, _key: string, error: unknown): number => {
+        throw error;
+      },
+      noteSuccess: () => undefined,
+    };
+    const dependencies = { store, clock: clock.of(process), failures, ...own };
     const usages = new UsageBoard(dependencies);
     const dispatcher = new Dispatcher({ ...dependencies, usages });
     const autoscaler = new Autoscaler({

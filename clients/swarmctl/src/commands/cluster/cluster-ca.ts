@@ -1,8 +1,9 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Cluster, Node, RootRotation } from '@skep/contracts';
 import { type RotationWait, rotationWaitOf } from '@skep/objects';
+import { isTransient } from '@skep/ports';
 import type { Command } from 'commander';
-import { CliError, failedWith } from '../../cli/cli-error.ts';
+import { CliError } from '../../cli/cli-error.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { type Connection, withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
@@ -83,8 +84,7 @@ async function follow(control: Connection['control'], digest: string, report: Re
       failures = 0;
     } catch (error) {
       failures += 1;
-      const isTransient = failedWith(error, 'unavailable') || failedWith(error, 'deadline-exceeded');
-      if (!isTransient || failures === FAILED_POLLS_MAX) throw error;
+      if (!isTransient(error) || failures === FAILED_POLLS_MAX) throw error;
       if (failures === 1) report('The cluster does not answer. The rotation continues as soon as there is a leader.');
     }
   }

@@ -1,6 +1,6 @@
 import type { AutoscaleOutcome, AutoscaleStatus, Service, Task } from '@skep/contracts';
 import { type ResolvedAutoscale, resolveAutoscale } from '@skep/objects';
-import type { Change } from '@skep/store';
+import { type Change, updateOf } from '@skep/store';
 import { durationText } from '../duration-text.ts';
 import { withSpec } from '../service-versions.ts';
 import {
@@ -66,7 +66,7 @@ export function computeAutoscaling(
   const decision = decide(config, current, recommended, memory);
   const after = withDecision(service, decision, at.nowMs);
   return {
-    changes: after === undefined ? [] : [changeOf(service, after)],
+    changes: after === undefined ? [] : [updateOf('service', after)],
     decision,
     memory: withReplicas(memory, decision.replicas, at.nowMs),
   };
@@ -192,11 +192,4 @@ function isWorthWriting(before: AutoscaleStatus | undefined, decision: Autoscale
   const ageMs = nowMs - before.decidedAtMs;
   if (before.outcome !== decision.outcome) return ageMs >= OUTCOME_PERIOD_MS;
   return before.reason !== decision.reason && ageMs >= FIGURES_PERIOD_MS;
-}
-
-function changeOf(before: Service, after: Service): Change {
-  return {
-    preconditions: [{ kind: 'service', id: before.id, versionIndex: before.meta.versionIndex }],
-    actions: [{ action: 'update', kind: 'service', object: after }],
-  };
 }

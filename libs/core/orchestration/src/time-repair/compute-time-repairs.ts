@@ -9,6 +9,7 @@ import {
   type StoreAction,
   type StoredObjects,
   type StoreView,
+  versionOf,
 } from '@skep/store';
 import { ChangeDraft } from '../plan.ts';
 import { isOrderedToStop } from '../task-condition.ts';
@@ -32,7 +33,7 @@ export function* computeTimeRepairs(view: StoreView, now: number): Steps<readonl
   const changes: Change[] = [];
   const update = <K extends ObjectKind>(kind: K, before: StoredObjects[K], object: StoredObjects[K]): void => {
     if (object === before) return;
-    const preconditions = [{ kind, id: before.id, versionIndex: before.meta.versionIndex }];
+    const preconditions = [versionOf(kind, before)];
     changes.push({ preconditions, actions: [{ action: 'update', kind, object } as StoreAction] });
   };
   yield* inSteps(view.capture('cluster'), (cluster) => update('cluster', cluster, repairCluster(cluster, now)));

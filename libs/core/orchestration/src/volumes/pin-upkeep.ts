@@ -1,7 +1,7 @@
 import type { VolumeOptions, VolumePin } from '@skep/contracts';
 import { deepEqual, hasDriverSettings, isTerminal, localVolumesOf, STACK_LABEL } from '@skep/objects';
-import { holdersOf, pinAt, pinRemoval, pinWrite, servicesMounting, tasksMounting } from '@skep/scheduling';
-import { type Change, featureLevelOf, LEVEL_OF_TASK_PINS, type StoreView } from '@skep/store';
+import { holdersOf, pinAt, servicesMounting, tasksMounting } from '@skep/scheduling';
+import { type Change, featureLevelOf, LEVEL_OF_TASK_PINS, removalOf, type StoreView, writeOf } from '@skep/store';
 
 /** Time for a "volume create" to reach the engine. The pin of a container's volume is held by its record instead. */
 const PIN_GRACE_MS = 30_000;
@@ -32,7 +32,7 @@ function noteFound(pin: VolumePin, definition: VolumeOptions | undefined): Chang
   const { missing: _, ...rest } = pin;
   const stack = pin.stack ?? definition.labels[STACK_LABEL];
   const found = { ...rest, created: true, definition, ...(stack === undefined ? {} : { stack }) };
-  return deepEqual(found, pin) ? [] : [pinWrite(found)];
+  return deepEqual(found, pin) ? [] : [writeOf('pin', found)];
 }
 
 /** A volume that goes while no service mounts it was removed on purpose. One that is still mounted has vanished. */
@@ -43,7 +43,7 @@ function noteAbsent(view: StoreView, pin: VolumePin): Change[] {
   if (pin.missing === true) return [];
   if (pin.created !== true || servicesMounting(view, pin.id).length === 0) return isInUse ? [] : [forget(view, pin)];
   // With its options the volume can be created again, and has the same data.
-  return hasDriverSettings(pin.definition) ? [] : [pinWrite({ ...pin, missing: true })];
+  return hasDriverSettings(pin.definition) ? [] : [writeOf('pin', { ...pin, missing: true })];
 }
 
 /** Removes the pin, or only releases it if other nodes have stale copies that could be mistaken for the volume. */
@@ -53,13 +53,15 @@ function forget(view: StoreView, pin: VolumePin): Change {
     pin.perNode !== true &&
     !hasDriverSettings(pin.definition) &&
     holdersOf(view, pin.id).some(({ id }) => id !== pin.nodeId);
-  return hasStaleCopies ? pinWrite(pinAt(view, pin.id, '', { created: false })) : pinRemoval(pin);
+  return hasStaleCopies ? writeOf('pin', pinAt(view, pin.id, '', { created: false })) : removalOf('pin', pin);
 }
 
 /** Removes those of the pins that no container's record names. Their volumes have been removed. */
 export function unpin(view: StoreView, pins: readonly VolumePin[]): Change[] {
   const used = new Set(view.list('container').flatMap(({ spec }) => spec.volumes));
-  return pins.filter(({ id, operation }) => !used.has(id) && operation === undefined).map(pinRemoval);
+  return pins
+    .filter(({ id, operation }) => !used.has(id) && operation === undefined)
+    .map((pin) => removalOf('pin', pin));
 }
 
 /** Removes the unused pins of a node that has left. The others stay, so that no task starts with an empty volume. */
@@ -69,7 +71,7 @@ export function forgetPins(view: StoreView, nodeId: string): Change[] {
   return view
     .list('pin')
     .filter((pin) => pin.nodeId === nodeId && !(pinsTasks(view) && isKept(pin)))
-    .map(pinRemoval);
+    .map((pin) => removalOf('pin', pin));
 }
 
 /**

@@ -9,8 +9,8 @@ import {
   STACK_LABEL,
   volumeNameOf,
 } from '@skep/objects';
-import { type Change, featureLevelOf, LEVEL_OF_TASK_PINS, type StoreView } from '@skep/store';
-import { firstPinAt, pinRemoval, pinWrite } from './pin-changes.ts';
+import { type Change, featureLevelOf, LEVEL_OF_TASK_PINS, removalOf, type StoreView, writeOf } from '@skep/store';
+import { firstPinAt } from './pin-changes.ts';
 import { lastUserOf } from './volume-site.ts';
 import { servicesMounting, tasksMounting } from './volume-users.ts';
 
@@ -42,11 +42,11 @@ export function computePins(view: StoreView, serviceId: string): readonly Change
 function pinInUse(view: StoreView, service: Service, name: string, nodeId: string): Change | undefined {
   const pin = view.get('pin', name);
   if (pin?.hostname !== undefined && !isOneOfFormerReplicas(view, pin, nodeId)) {
-    return pin.nodeId === nodeId && pin.created !== true ? pinWrite({ ...pin, created: true }) : undefined;
+    return pin.nodeId === nodeId && pin.created !== true ? writeOf('pin', { ...pin, created: true }) : undefined;
   }
   if (pin?.operation !== undefined || lastUserOf(view, name)?.task.nodeId !== nodeId) return undefined;
   const stack = service.spec.annotations.labels[STACK_LABEL];
-  return pinWrite(firstPinAt(view, name, nodeId, { created: true, stack }));
+  return writeOf('pin', firstPinAt(view, name, nodeId, { created: true, stack }));
 }
 
 /** Whether the pin names one of several copies, which nothing uses now that the service has a single task elsewhere. */
@@ -75,6 +75,6 @@ function optedOut(view: StoreView, service: Service): readonly Change[] {
     if (pin === undefined || pin.operation !== undefined || hasDriverSettings(pin.definition)) return [];
     const isNeeded =
       servicesMounting(view, name).some(({ mount }) => pinSettingOf(mount) !== false) || hasContainers(view, name);
-    return isNeeded ? [] : [pinRemoval(pin)];
+    return isNeeded ? [] : [removalOf('pin', pin)];
   });
 }

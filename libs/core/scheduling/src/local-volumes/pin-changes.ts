@@ -1,6 +1,6 @@
 import type { VolumePin } from '@skep/contracts';
 import { EMPTY_META, isTerminal, pinSettingOf } from '@skep/objects';
-import type { Change, StoreView } from '@skep/store';
+import type { StoreView } from '@skep/store';
 import { tasksWithVolume } from './volume-users.ts';
 
 const NO_META = EMPTY_META;
@@ -44,22 +44,6 @@ export function firstPinAt(view: StoreView, name: string, nodeId: string, facts:
     return staysElsewhere && !isTerminal(task.desiredState) && !isTerminal(task.status.state);
   });
   return { ...pin, ...(isSameCopy ? { definition } : {}), ...(isPerNode ? { perNode: true } : {}) };
-}
-
-/** Creates or updates a pin, provided that it is still at the version in its `meta`. Version 0 means that it is new. */
-export function pinWrite(object: VolumePin): Change {
-  const { versionIndex } = object.meta;
-  return {
-    preconditions: [{ kind: 'pin', id: object.id, versionIndex }],
-    actions: [{ action: versionIndex === 0 ? 'create' : 'update', kind: 'pin', object }],
-  };
-}
-
-export function pinRemoval({ id, meta }: VolumePin): Change {
-  return {
-    preconditions: [{ kind: 'pin', id, versionIndex: meta.versionIndex }],
-    actions: [{ action: 'remove', kind: 'pin', id }],
-  };
 }
 
 /** The name of a pin's node, also after the node has left the cluster. */

@@ -8,9 +8,9 @@ import {
   pinningOf,
   STACK_LABEL,
 } from '@skep/objects';
-import { type Change, featureLevelOf, LEVEL_OF_TASK_PINS, type StoreView } from '@skep/store';
+import { type Change, featureLevelOf, LEVEL_OF_TASK_PINS, type StoreView, writeOf } from '@skep/store';
 import { meetsConstraintsOf } from '../node-constraints.ts';
-import { firstPinAt, pinAt, pinWrite } from './pin-changes.ts';
+import { firstPinAt, pinAt } from './pin-changes.ts';
 import { siteOf, type VolumeSite } from './volume-site.ts';
 import { servicesMounting, tasksMounting, volumesBoundTogether } from './volume-users.ts';
 
@@ -109,9 +109,9 @@ export class VolumeNeeds {
       const pins = this.needs.some(({ name: other, site }) => {
         return other === name && (site.kind === 'new' || (site.kind === 'only' && site.pins));
       });
-      if (pins && pin?.hostname === undefined) return pinWrite(firstPinAt(view, name, nodeId, facts));
+      if (pins && pin?.hostname === undefined) return writeOf('pin', firstPinAt(view, name, nodeId, facts));
       if (pins && (pin?.nodeId !== nodeId || pin.unused)) {
-        return pinWrite(pinAt(view, name, nodeId, { ...facts, created: pin?.created === true }));
+        return writeOf('pin', pinAt(view, name, nodeId, { ...facts, created: pin?.created === true }));
       }
       return { preconditions: [{ kind: 'pin', id: name, versionIndex: pin?.meta.versionIndex ?? 0 }], actions: [] };
     });

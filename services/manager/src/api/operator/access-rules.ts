@@ -1,8 +1,6 @@
 import { assertNever } from '@skep/base';
-import type { NodeRole } from '@skep/contracts';
 import { type CallContext, RpcError } from '@skep/ports';
-import type { StoreView } from '@skep/store';
-import type { ManagerMember } from '../../state/replicated-store.ts';
+import type { Claim } from '../../cluster/recovery/removed-nodes.ts';
 import { OPERATOR_METHODS } from './methods.ts';
 
 /**
@@ -59,12 +57,6 @@ export const ACCESS_RULES: Readonly<Record<string, Readonly<Record<string, Acces
   },
 };
 
-/** What a call relies on: that a node is in the cluster, with at least this role. */
-export interface Claim {
-  readonly nodeId: string;
-  readonly role: NodeRole;
-}
-
 type Identity = Pick<CallContext, 'caller' | 'forwardedBy'>;
 
 /** The rule of an RPC. Throws RpcError for one that has none. */
@@ -109,20 +101,4 @@ function callerClaims(rule: AccessRule, rpc: string, { caller }: Identity): read
     default:
       return assertNever(rule, 'access rule');
   }
-}
-
-/** Why the store contradicts a claim; undefined when it confirms it. */
-export function refusalOf(view: StoreView, members: () => readonly ManagerMember[], claim: Claim): string | undefined {
-  const { nodeId, role } = claim;
-  const node = view.get('node', nodeId);
-  if (node === undefined) return removalMessage(nodeId);
-  if (role === 'worker' || node.spec.role === 'manager') return undefined;
-  // A demoted manager counts towards the quorum until it has left the Raft configuration.
-  if (node.manager !== undefined && members().some((member) => member.nodeId === nodeId)) return undefined;
-  return `Node ${nodeId} is a worker, not a manager. Run "swarmctl node promote ${nodeId}" to promote it.`;
-}
-
-/** What a node that is not in the store is told. */
-export function removalMessage(nodeId: string): string {
-  return `Node ${nodeId} was removed from this cluster. Join it again as a new node.`;
 }

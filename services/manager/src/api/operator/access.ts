@@ -3,8 +3,9 @@ import { evictOldest } from '@skep/base';
 import { isTerminal } from '@skep/objects';
 import { type Authorise, type CallContext, type Clock, RpcError } from '@skep/ports';
 import type { ChangeEvent, CommitEvent } from '@skep/store';
+import { type Claim, refusalOf, removalMessage } from '../../cluster/recovery/removed-nodes.ts';
 import { type ReplicatedStore, ReplicationError } from '../../state/replicated-store.ts';
-import { type AccessRule, type Claim, claimsOf, refusalOf, removalMessage, ruleOf } from './access-rules.ts';
+import { type AccessRule, claimsOf, ruleOf } from './access-rules.ts';
 import type { AuditLog } from '../audit/audit-log.ts';
 import { principalOf } from './identity.ts';
 

@@ -18,13 +18,12 @@ import {
   type RpcHandlers,
   type Signer,
 } from '@skep/ports';
-import type { Change } from '@skep/store';
+import { type Change, updateOf, versionOf } from '@skep/store';
 import { Admission } from '../../orchestration/dispatcher/admission.ts';
 import type { ReplicatedStore } from '../../state/replicated-store.ts';
 import { newNode } from './bootstrap.ts';
 import { certify } from './certify.ts';
 import { provenNode } from './proven-node.ts';
-import { rootCaChange } from './root-rotator.ts';
 import { serverRootsOf } from './trust.ts';
 import { findJoinRefusal, isUnclaimed, nodeIdOfJoin } from './joining-machine.ts';
 
@@ -68,7 +67,9 @@ export async function recordSwitch(store: ReplicatedStore, nodeId: string, diges
   const before = cluster?.rootCa.rotation;
   if (cluster === undefined || before?.digest !== digest || before.switchedManagerIds.includes(nodeId)) return;
   const rotation = { ...before, switchedManagerIds: [...before.switchedManagerIds, nodeId] };
-  await store.propose(rootCaChange(cluster, { ...cluster.rootCa, rotation }), { deadlineMs: PROPOSAL_DEADLINE_MS_MAX });
+  await store.propose(updateOf('cluster', { ...cluster, rootCa: { ...cluster.rootCa, rotation } }), {
+    deadlineMs: PROPOSAL_DEADLINE_MS_MAX,
+  });
 }
 
 class CertificateAuthority {
@@ -159,7 +160,7 @@ class CertificateAuthority {
           preconditions: [
             { kind: 'node', id: node.id, versionIndex: 0 },
             // The token must not have been rotated meanwhile.
-            { kind: 'cluster', id: cluster.id, versionIndex: cluster.meta.versionIndex },
+            versionOf('cluster', cluster),
           ],
           actions: [{ action: 'create', kind: 'node', object: node }],
         },
@@ -241,10 +242,7 @@ function roleOfToken(token: string, cluster: Cluster): NodeRole {
 }
 
 function roleChange(node: Node, role: NodeRole): Change {
-  return {
-    preconditions: [{ kind: 'node', id: node.id, versionIndex: node.meta.versionIndex }],
-    actions: [{ action: 'update', kind: 'node', object: { ...node, role } }],
-  };
+  return updateOf('node', { ...node, role });
 }
 
 function busy(what: string): RpcError {

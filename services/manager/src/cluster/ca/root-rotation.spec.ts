@@ -18,6 +18,7 @@ import type { Caller } from '@skep/ports';
 import { eventually, SimRandom, VirtualClock } from '@skep/testing';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { MemoryReplicatedStore } from '../../../testing/memory-replicated-store.ts';
+import { NO_FAILURES } from '../../../testing/no-failures.ts';
 import { silentLogger } from '../../../testing/silent-logger.ts';
 import { redactCluster } from '../../state/presentation.ts';
 import { createClusterObjects } from './bootstrap.ts';
@@ -178,7 +179,9 @@ describe('a manager that crashes during a rotation', () => {
     const credentials = new NodeCredentials(certificates);
     const parts = { store, signer, clock, random, logger, credentials, stateDirectory, leaderClient: () => undefined };
     const stop = new AbortController();
-    const running = [new OwnCertificate(parts), new RootRotator(parts)].map((part) => part.run(stop.signal));
+    const running = [new OwnCertificate(parts), new RootRotator({ ...parts, failures: NO_FAILURES })].map((part) =>
+      part.run(stop.signal),
+    );
     await eventually(
       async () => {
         await clock.advance(500);
@@ -197,7 +200,7 @@ describe('a manager that crashes during a rotation', () => {
     const { store, clock, cluster, setRoot } = await aCluster();
     const sleep = vi.spyOn(clock, 'sleep');
     const stop = new AbortController();
-    const running = new RootRotator({ store, signer, clock, random, logger }).run(stop.signal);
+    const running = new RootRotator({ failures: NO_FAILURES, store, signer, clock, random, logger }).run(stop.signal);
     await clock.advance(60_000);
     expect(sleep).toHaveBeenCalledTimes(1);
 

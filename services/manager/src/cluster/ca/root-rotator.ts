@@ -1,11 +1,10 @@
 import { createJoinToken, limitsPathLength, rootDigest, SECRET_BYTES } from '@skep/adapter-x509';
 import type { Cluster, RootCa, RootRotation } from '@skep/contracts';
 import { computeRotationStep, finishRotation } from '@skep/objects';
-import type { Clock, Logger, Random, Runnable, Signer } from '@skep/ports';
-import { type Change, featureLevelOf, LEVEL_OF_ROOT_ROTATION } from '@skep/store';
-import { ALL_KEYS, DirtyKeys } from '../../state/reconcile/dirty-keys.ts';
+import type { Random, Signer } from '@skep/ports';
+import { type ChangeEvent, featureLevelOf, LEVEL_OF_ROOT_ROTATION, updateOf } from '@skep/store';
+import { CLUSTER_KEY, KeyedJobs, type LoopDependencies } from '../../state/reconcile/keyed-jobs.ts';
 import { proposeChanges } from '../../state/reconcile/propose-changes.ts';
-import type { ReplicatedStore } from '../../state/replicated-store.ts';
 import { signingRootOf } from './trust.ts';
 
 /** Also the least time that managers have to move their connections before the old root is refused. */
@@ -27,63 +26,40 @@ export async function createRotation(signer: Signer, cluster: Cluster, nowMs: nu
   };
 }
 
-/** Replaces the CA of this version of the cluster object. */
-export function rootCaChange(cluster: Cluster, rootCa: RootCa): Change {
-  return {
-    preconditions: [{ kind: 'cluster', id: cluster.id, versionIndex: cluster.meta.versionIndex }],
-    actions: [{ action: 'update', kind: 'cluster', object: { ...cluster, rootCa } }],
-  };
-}
-
-export interface RootRotatorDependencies {
-  readonly store: ReplicatedStore;
+export interface RootRotatorDependencies extends LoopDependencies {
   readonly signer: Signer;
-  readonly clock: Clock;
   readonly random: Random;
-  readonly logger: Logger;
 }
 
 /** The leader's part of a root rotation. Each step is one transaction, so any leader can take the next. */
-export class RootRotator implements Runnable {
+export class RootRotator extends KeyedJobs<RootRotatorDependencies> {
   readonly name = 'root-rotator';
-  private readonly parts: RootRotatorDependencies;
   /** The last root that was found to need no bundle certificate. */
   private unlimitedRoot = '';
 
-  constructor(parts: RootRotatorDependencies) {
-    this.parts = parts;
+  constructor(dependencies: RootRotatorDependencies) {
+    super(dependencies, { delayMs: STEP_PERIOD_MS });
   }
 
-  async run(signal: AbortSignal): Promise<void> {
-    const commits = new DirtyKeys();
-    const unsubscribe = this.parts.store.subscribe(() => commits.mark(ALL_KEYS));
-    try {
-      while (!signal.aborted) {
-        commits.take();
-        const needsRetry = await this.reconcileRoot();
-        await this.parts.clock.sleep(STEP_PERIOD_MS, signal);
-        if (!needsRetry) await commits.wait(undefined, signal);
-      }
-    } finally {
-      unsubscribe();
-    }
+  protected override follow({ kind }: ChangeEvent): void {
+    if (kind === 'cluster' || kind === 'node') this.mark(CLUSTER_KEY);
   }
 
-  /** Takes the next step, which depends only on the store. Returns true if its proposal failed. */
-  private async reconcileRoot(): Promise<boolean> {
-    const { store, logger } = this.parts;
+  /** Takes the next step, which depends only on the store. */
+  protected async runJob(): Promise<number | undefined> {
+    const { store, logger } = this.dependencies;
     const cluster = store.view.cluster();
-    if (cluster === undefined || featureLevelOf(cluster) < LEVEL_OF_ROOT_ROTATION) return false;
+    if (cluster === undefined || featureLevelOf(cluster) < LEVEL_OF_ROOT_ROTATION) return undefined;
     const { rotation } = cluster.rootCa;
-    const next = rotation === undefined ? await this.withBundleCertificate(cluster) : this.step(cluster, rotation);
-    if (next === undefined) return false;
-    if (!(await proposeChanges(store, [rootCaChange(cluster, next)], logger))) return true;
-    if (rotation !== undefined && next.rotation === undefined) logger.info('root-rotated', { digest: rotation.digest });
-    return false;
+    const rootCa = rotation === undefined ? await this.withBundleCertificate(cluster) : this.step(cluster, rotation);
+    if (rootCa === undefined) return undefined;
+    if (!(await proposeChanges(store, [updateOf('cluster', { ...cluster, rootCa })], logger))) return STEP_PERIOD_MS;
+    if (rotation && rootCa.rotation === undefined) logger.info('root-rotated', { digest: rotation.digest });
+    return undefined;
   }
 
   private step({ rootCa }: Cluster, rotation: RootRotation): RootCa | undefined {
-    const { store, random } = this.parts;
+    const { store, random } = this.dependencies;
     const step = computeRotationStep(rotation, store.view.list('node'));
     if (step.kind === 'wait') return undefined;
     if (step.kind === 'advance') return { ...rootCa, rotation: step.rotation };
@@ -99,7 +75,7 @@ export class RootRotator implements Runnable {
       this.unlimitedRoot = rootCa.certificate;
       return undefined;
     }
-    const bundleCertificate = await this.parts.signer.crossSign(signingRootOf(cluster), rootCa.certificate);
+    const bundleCertificate = await this.dependencies.signer.crossSign(signingRootOf(cluster), rootCa.certificate);
     return { ...rootCa, bundleCertificate };
   }
 }

@@ -1,4 +1,5 @@
 import { type ChannelCredentials, RpcChannel } from '@skep/adapter-grpc';
+import { backOffMs } from '@skep/base';
 import type { DeliverRequest, DeliverResponse, RaftMethods } from '@skep/contracts';
 import type { Logger, RequestStream, RpcClient } from '@skep/ports';
 import { type Message, type RaftId, totalEntryBytes } from '@skep/raft';
@@ -49,7 +50,7 @@ export class PeerLink {
   private isPumping = false;
   private isClosed = false;
   private isTold = false;
-  private backoffMs = 0;
+  private refusalCount = 0;
   private backoffTimer: NodeJS.Timeout | undefined;
 
   constructor(options: PeerLinkOptions) {
@@ -120,7 +121,7 @@ export class PeerLink {
         this.stream ??= this.client.deliver({});
         const { stream } = this;
         await stream.write({ messages: this.takeBatch(), senderAddress: this.options.selfAddress });
-        if (stream === this.stream) this.backoffMs = 0;
+        if (stream === this.stream) this.refusalCount = 0;
       }
     } catch (error) {
       this.refused(error);
@@ -133,13 +134,14 @@ export class PeerLink {
   private refused(error: unknown): void {
     if (this.isClosed) return;
     this.endStream();
-    this.backoffMs = Math.min(REFUSED_BACKOFF_MS_MAX, Math.max(REFUSED_BACKOFF_MS_MIN, this.backoffMs * 2));
+    this.refusalCount += 1;
+    const pauseMs = backOffMs(this.refusalCount, REFUSED_BACKOFF_MS_MIN, REFUSED_BACKOFF_MS_MAX);
     this.options.logger.warn('raft-stream-broken', { peer: this.options.peer, address: this.address, error });
     clearTimeout(this.backoffTimer);
     this.backoffTimer = setTimeout(() => {
       this.backoffTimer = undefined;
       if (this.channel.state === 'ready') this.connected();
-    }, this.backoffMs);
+    }, pauseMs);
     this.backoffTimer.unref();
     this.disconnected();
   }

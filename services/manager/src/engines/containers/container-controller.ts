@@ -1,4 +1,3 @@
-import { Permits } from '@skep/adapter-system';
 import type { VolumePin } from '@skep/contracts';
 import { localVolumesOf } from '@skep/objects';
 import {
@@ -9,13 +8,11 @@ import {
   reconcileContainer,
   reconcilePins,
 } from '@skep/orchestration';
-import type { Runnable } from '@skep/ports';
-import { pinAt, pinWrite } from '@skep/scheduling';
-import type { Change } from '@skep/store';
+import { pinAt } from '@skep/scheduling';
+import { type Change, type ChangeEvent, writeOf } from '@skep/store';
 import type { EngineObserver } from '../pool/engine-observer.ts';
-import { DirtyKeys } from '../../state/reconcile/dirty-keys.ts';
 import { proposeChanges } from '../../state/reconcile/propose-changes.ts';
-import type { ControllerDependencies } from '../../orchestration/controllers.ts';
+import { KeyedJobs, type LoopDependencies } from '../../state/reconcile/keyed-jobs.ts';
 
 /** Catches expired leases and missed events, and reconnects to an engine's events. */
 const RESYNC_MS = 10_000;
@@ -23,7 +20,7 @@ const RESYNC_MS = 10_000;
 const PAUSE_MS = 250;
 const PARALLEL_NODES_MAX = 16;
 
-export interface ContainerControllerDependencies extends ControllerDependencies {
+export interface ContainerControllerDependencies extends LoopDependencies {
   readonly engines: Pick<
     EngineObserver,
     'containers' | 'volumes' | 'isVolumeEmpty' | 'removeVolume' | 'remove' | 'watch'
@@ -32,79 +29,48 @@ export interface ContainerControllerDependencies extends ControllerDependencies 
 
 /**
  * Keeps the records of standalone containers and volumes in line with the engines, where containers exit, restart and
- * are removed without the API. Each node that has records gets its own loop, so a silent one delays no other.
+ * are removed without the API. A key is a node's ID, so a silent node delays no other.
  */
-export class ContainerController implements Runnable {
+export class ContainerController extends KeyedJobs<ContainerControllerDependencies> {
   readonly name = 'containers';
-  private readonly dependencies: ContainerControllerDependencies;
-  private readonly listings = new Permits(PARALLEL_NODES_MAX);
-  private readonly due = new Map<string, DirtyKeys>();
+  /** The signals of the jobs that follow their engine's events. */
+  private readonly watching = new WeakSet<AbortSignal>();
 
   constructor(dependencies: ContainerControllerDependencies) {
-    this.dependencies = dependencies;
+    super(dependencies, { parallelMax: PARALLEL_NODES_MAX, delayMs: PAUSE_MS });
   }
 
-  async run(signal: AbortSignal): Promise<void> {
-    const { store } = this.dependencies;
-    const failed = new AbortController();
-    const until = AbortSignal.any([signal, failed.signal]);
-    const loops = new Set<Promise<void>>();
-    const wake = (nodeId: string): void => {
-      if (nodeId === '') return;
-      if (!this.due.has(nodeId)) {
-        const loop = this.follow(nodeId, until).catch((error: unknown) => failed.abort(error));
-        loops.add(loop);
-        void loop.then(() => loops.delete(loop));
-      }
-      this.due.get(nodeId)?.mark(nodeId);
-    };
-    const unsubscribe = store.subscribe(({ events }) => {
-      for (const event of events) {
-        if (event.kind === 'container' || event.kind === 'pin') wake(event.object.nodeId);
-        else if (event.kind === 'node' && this.due.has(event.object.id)) wake(event.object.id);
-        else if (event.kind === 'task' && event.object.status.explanation !== undefined) {
-          for (const { name } of localVolumesOf(event.object)) {
-            const pin = store.view.get('pin', name);
-            if (pin?.unused === true) wake(pin.nodeId);
-          }
-        }
-      }
-    });
-    for (const { nodeId } of [...store.view.list('container'), ...store.view.list('pin')]) wake(nodeId);
-    if (!until.aborted) await new Promise((resolve) => until.addEventListener('abort', resolve, { once: true }));
-    unsubscribe();
-    await Promise.all(loops);
-    if (!signal.aborted) throw failed.signal.reason;
+  /** The nodes that have records. */
+  protected override initialKeys(): readonly string[] {
+    const { view } = this.dependencies.store;
+    return [...view.list('container'), ...view.list('pin')].flatMap(({ nodeId }) => nodeId || []);
   }
 
-  /** Ends when the node has no records left. */
-  private async follow(nodeId: string, signal: AbortSignal): Promise<void> {
-    const { store, clock, logger, engines } = this.dependencies;
-    const due = new DirtyKeys();
-    const ended = new AbortController();
-    const until = AbortSignal.any([signal, ended.signal]);
-    let watching: Promise<void> | undefined;
-    this.due.set(nodeId, due);
-    const hasRecords = (): boolean =>
-      (['container', 'pin'] as const).some((kind) => store.view.list(kind).some((one) => one.nodeId === nodeId));
-    try {
-      while (!until.aborted && hasRecords()) {
-        await clock.sleep(PAUSE_MS, until);
-        due.take();
-        watching ??= engines
-          .watch(nodeId, () => due.mark(nodeId), until)
-          .then(() => clock.sleep(RESYNC_MS, until))
-          .finally(() => (watching = undefined));
-        const changes = await this.listings.hold(until, () => this.plan(nodeId, until));
-        if (!(await proposeChanges(store, changes, logger))) due.mark(nodeId);
-        await this.releaseEmptyVolumes(nodeId, until);
-        await due.wait({ clock, durationMs: RESYNC_MS }, until);
+  protected override follow(event: ChangeEvent): void {
+    if (event.kind === 'container' || event.kind === 'pin') this.mark(event.object.nodeId);
+    else if (event.kind === 'node' && this.isBusy(event.object.id)) this.mark(event.object.id);
+    else if (event.kind === 'task' && event.object.status.explanation !== undefined) {
+      for (const { name } of localVolumesOf(event.object)) {
+        const pin = this.dependencies.store.view.get('pin', name);
+        if (pin?.unused === true) this.mark(pin.nodeId);
       }
-    } finally {
-      this.due.delete(nodeId);
-      ended.abort();
-      await watching;
     }
+  }
+
+  protected async runJob(nodeId: string, signal: AbortSignal): Promise<number | undefined> {
+    const { store, clock, logger, engines } = this.dependencies;
+    if (!this.initialKeys().includes(nodeId)) return undefined;
+    if (!this.watching.has(signal)) {
+      this.watching.add(signal);
+      void engines
+        .watch(nodeId, () => this.mark(nodeId), signal)
+        .catch((error: unknown) => logger.debug('engine-events-lost', { nodeId, error }))
+        .then(() => clock.sleep(RESYNC_MS, signal))
+        .then(() => this.watching.delete(signal));
+    }
+    if (!(await proposeChanges(store, await this.plan(nodeId, signal), logger))) this.mark(nodeId);
+    await this.releaseEmptyVolumes(nodeId, signal);
+    return RESYNC_MS;
   }
 
   private pinsOn(nodeId: string): readonly VolumePin[] {
@@ -119,7 +85,7 @@ export class ContainerController implements Runnable {
       const isEmpty = await engines.isVolumeEmpty(nodeId, pin.id, signal);
       if (isEmpty.kind === 'silent') return;
       const next = isEmpty.value ? { ...released, meta: pin.meta } : { ...pin, unused: false };
-      const isWritten = await proposeChanges(store, [pinWrite(next)], logger);
+      const isWritten = await proposeChanges(store, [writeOf('pin', next)], logger);
       if (isWritten && isEmpty.value) await engines.removeVolume(nodeId, pin.id, signal);
     }
   }

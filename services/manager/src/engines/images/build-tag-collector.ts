@@ -1,10 +1,9 @@
 import type { ImageName } from '@skep/contracts';
 import { repositoryOf } from '@skep/docker-api';
 import { isBuildName, isTerminal, listedImageName } from '@skep/objects';
-import type { Clock, Logger, Runnable } from '@skep/ports';
-import { featureLevelOf, LEVEL_OF_IMAGE_PINS, type StoreAction, type StoreView } from '@skep/store';
-import { PROPOSAL_DEADLINE_MS } from '../../state/reconcile/propose-changes.ts';
-import type { ReplicatedStore } from '../../state/replicated-store.ts';
+import { featureLevelOf, LEVEL_OF_IMAGE_PINS, type StoreView, updateOf } from '@skep/store';
+import { KeyedJobs, type LoopDependencies } from '../../state/reconcile/keyed-jobs.ts';
+import { proposeChanges } from '../../state/reconcile/propose-changes.ts';
 import { imageReferencesOf } from './image-retention.ts';
 import { isOwnName } from './image-supply.ts';
 
@@ -13,45 +12,24 @@ const PERIOD_MS = 10 * 60_000;
 const GRACE_MS = 60 * 60_000;
 const TAGS_PER_ROUND_MAX = 50;
 
-export interface BuildTagCollectorDependencies {
-  readonly store: ReplicatedStore;
-  readonly clock: Clock;
-  readonly logger: Logger;
-}
-
 /** Runs on the leader. Releases the build tags that nothing needs. StaleNameSweeper removes them from the nodes. */
-export class BuildTagCollector implements Runnable {
+export class BuildTagCollector extends KeyedJobs {
   readonly name = 'build-tag-collector';
-  private readonly dependencies: BuildTagCollectorDependencies;
 
-  constructor(dependencies: BuildTagCollectorDependencies) {
-    this.dependencies = dependencies;
+  constructor(dependencies: LoopDependencies) {
+    super(dependencies, { delayMs: PERIOD_MS });
   }
 
-  async run(signal: AbortSignal): Promise<void> {
-    const { clock, logger } = this.dependencies;
-    await clock.sleep(PERIOD_MS, signal);
-    while (!signal.aborted) {
-      // The next round tries again.
-      await this.collect().catch((error: unknown) => logger.debug('build-tags-kept', { error }));
-      await clock.sleep(PERIOD_MS, signal);
-    }
-  }
-
-  private async collect(): Promise<void> {
+  protected async runJob(): Promise<number> {
     const { store, clock, logger } = this.dependencies;
     const { view } = store;
     const unused = computeUnusedBuildTags(view, clock.wallTimeMs()).slice(0, TAGS_PER_ROUND_MAX);
     const staleNodeIds = view.list('node').flatMap(({ id, description }) => (description?.opensTunnels ? [id] : []));
-    if (unused.length === 0 || staleNodeIds.length === 0) return;
-    const actions = unused.map(
-      (record): StoreAction => ({ action: 'update', kind: 'image', object: { ...record, imageId: '', staleNodeIds } }),
-    );
-    const preconditions = unused.map(
-      ({ id, meta }) => ({ kind: 'image', id, versionIndex: meta.versionIndex }) as const,
-    );
-    await store.propose({ preconditions, actions }, { deadlineMs: PROPOSAL_DEADLINE_MS });
-    logger.info('build-tags-collected', { names: unused.map(({ id }) => id).join(' ') });
+    const changes = unused.map((record) => updateOf('image', { ...record, imageId: '', staleNodeIds }));
+    if (changes.length > 0 && staleNodeIds.length > 0 && (await proposeChanges(store, changes, logger))) {
+      logger.info('build-tags-collected', { names: unused.map(({ id }) => id).join(' ') });
+    }
+    return PERIOD_MS;
   }
 }
 

@@ -1,8 +1,7 @@
 import { type ImageSummary, keptIdsOf } from '@skep/docker-api';
 import { keepNameOf } from '@skep/objects';
-import type { Clock, Logger, Runnable } from '@skep/ports';
 import { featureLevelOf, LEVEL_OF_KEPT_IMAGES } from '@skep/store';
-import type { ReplicatedStore } from '../../state/replicated-store.ts';
+import { KeyedJobs, type LoopDependencies } from '../../state/reconcile/keyed-jobs.ts';
 import { deleteImage, keepImages, unlessInUse } from '../pool/engine-images.ts';
 import type { EnginePool } from '../pool/engine-pool.ts';
 import { neededImageIds } from './image-retention.ts';
@@ -15,17 +14,13 @@ const VISIT_DEADLINE_MS = 60_000;
 /** An image goes with its last name, and a service that was removed may be created again. */
 const GRACE_MS = 60 * 60_000;
 
-export interface ImageKeeperDependencies {
-  readonly store: ReplicatedStore;
+export interface ImageKeeperDependencies extends LoopDependencies {
   readonly pool: Pick<EnginePool, 'askAll'>;
-  readonly clock: Clock;
-  readonly logger: Logger;
 }
 
 /** Runs on the leader. Gives needed images their keep names on every engine, and removes those that nothing needs. */
-export class ImageKeeper implements Runnable {
+export class ImageKeeper extends KeyedJobs<ImageKeeperDependencies> {
   readonly name = 'image-keeper';
-  private readonly dependencies: ImageKeeperDependencies;
   /** By image ID, when it was last needed. An entry ends with its grace period. */
   private readonly neededAtMs = new Map<string, number>();
   private readonly startedAtMs: number;
@@ -35,19 +30,14 @@ export class ImageKeeper implements Runnable {
   private hasOwnImages = false;
 
   constructor(dependencies: ImageKeeperDependencies) {
-    this.dependencies = dependencies;
+    super(dependencies, { delayMs: PERIOD_MS });
     this.startedAtMs = dependencies.clock.monotonicMs();
     this.visitedAtMs = this.startedAtMs;
   }
 
-  async run(signal: AbortSignal): Promise<void> {
-    const { clock, logger } = this.dependencies;
-    await clock.sleep(PERIOD_MS, signal);
-    while (!signal.aborted) {
-      // The next visit tries again.
-      await this.reconcile(signal).catch((error: unknown) => logger.warn('image-keeping-failed', { error }));
-      await clock.sleep(PERIOD_MS, signal);
-    }
+  protected async runJob(_key: string, signal: AbortSignal): Promise<number> {
+    await this.reconcile(signal);
+    return PERIOD_MS;
   }
 
   async reconcile(signal: AbortSignal): Promise<void> {

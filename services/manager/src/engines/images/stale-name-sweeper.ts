@@ -1,58 +1,48 @@
 import type { ImageName } from '@skep/contracts';
 import { keepNameOf } from '@skep/objects';
-import type { Clock, Logger, Runnable } from '@skep/ports';
-import type { StoreAction } from '@skep/store';
-import { PROPOSAL_DEADLINE_MS } from '../../state/reconcile/propose-changes.ts';
-import type { ReplicatedStore } from '../../state/replicated-store.ts';
+import { type ChangeEvent, removalOf, updateOf } from '@skep/store';
+import { KeyedJobs, type LoopDependencies } from '../../state/reconcile/keyed-jobs.ts';
+import { proposeChanges } from '../../state/reconcile/propose-changes.ts';
 import { deleteImage, inspectImage, tagImage } from '../pool/engine-images.ts';
 import type { EnginePool } from '../pool/engine-pool.ts';
 import { imageReferencesOf } from './image-retention.ts';
 
 const PERIOD_MS = 2_000;
 const REMOVAL_DEADLINE_MS = 30_000;
+const PARALLEL_NAMES_MAX = 4;
 
-export interface StaleNameSweeperDependencies {
-  readonly store: ReplicatedStore;
+export interface StaleNameSweeperDependencies extends LoopDependencies {
   readonly pool: Pick<EnginePool, 'engines'>;
-  readonly clock: Clock;
-  readonly logger: Logger;
 }
 
 /** Runs on the leader. Finishes `docker rmi` on the nodes that missed it, and then forgets the name. */
-export class StaleNameSweeper implements Runnable {
+export class StaleNameSweeper extends KeyedJobs<StaleNameSweeperDependencies> {
   readonly name = 'stale-name-sweeper';
-  private readonly dependencies: StaleNameSweeperDependencies;
 
   constructor(dependencies: StaleNameSweeperDependencies) {
-    this.dependencies = dependencies;
+    super(dependencies, { parallelMax: PARALLEL_NAMES_MAX, delayMs: PERIOD_MS });
   }
 
-  async run(signal: AbortSignal): Promise<void> {
-    const { store, clock, logger } = this.dependencies;
-    while (!signal.aborted) {
-      await clock.sleep(PERIOD_MS, signal);
-      for (const { id } of store.view.list('image').filter(({ imageId }) => imageId === '')) {
-        // The next round tries again.
-        await this.sweep(id, signal).catch((error: unknown) => logger.debug('stale-image-name-kept', { id, error }));
-      }
-    }
+  protected override initialKeys(): Iterable<string> {
+    return this.dependencies.store.view.list('image').flatMap(({ id, imageId }) => (imageId === '' ? [id] : []));
   }
 
-  private async sweep(id: string, signal: AbortSignal): Promise<void> {
-    const { store } = this.dependencies;
+  protected override follow({ kind, object }: ChangeEvent): void {
+    if (kind === 'image' && object.imageId === '') this.mark(object.id);
+  }
+
+  protected async runJob(id: string, signal: AbortSignal): Promise<number | undefined> {
+    const { store, logger } = this.dependencies;
     const record = store.view.get('image', id);
-    if (record?.imageId !== '' || signal.aborted) return;
+    if (record?.imageId !== '') return undefined;
     const removals = await Promise.allSettled(
       record.staleNodeIds.map((nodeId) => this.removeOn(nodeId, record, signal)),
     );
     const staleNodeIds = record.staleNodeIds.filter((_, index) => removals[index]?.status === 'rejected');
-    if (staleNodeIds.length === record.staleNodeIds.length) return;
-    const action: StoreAction =
-      staleNodeIds.length === 0
-        ? { action: 'remove', kind: 'image', id }
-        : { action: 'update', kind: 'image', object: { ...record, staleNodeIds } };
-    const preconditions = [{ kind: 'image', id, versionIndex: record.meta.versionIndex } as const];
-    await store.propose({ preconditions, actions: [action] }, { deadlineMs: PROPOSAL_DEADLINE_MS });
+    const change =
+      staleNodeIds.length === 0 ? removalOf('image', record) : updateOf('image', { ...record, staleNodeIds });
+    if (staleNodeIds.length < record.staleNodeIds.length) await proposeChanges(store, [change], logger);
+    return PERIOD_MS;
   }
 
   /** Rejects while the node cannot be asked. */

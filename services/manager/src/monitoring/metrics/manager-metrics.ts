@@ -14,13 +14,16 @@ import type { RaftObserver } from '../../cluster/raft/options.ts';
 import type { ReplicatedStore } from '../../state/replicated-store.ts';
 import type { VolumeObserver } from '../../volumes/cluster-volumes/volume-controller.ts';
 import type { CertificateObserver } from '../../routes/certificate-context.ts';
+import type { ControllerObserver } from '../../state/reconcile/controller-failures.ts';
 import { registerBackupMetrics } from './backup-metrics.ts';
 import { registerCertificateMetrics } from './certificate-metrics.ts';
 import { registerProblemMetrics } from './problem-metrics.ts';
 
+const OK_OR_FAILED = { outcome: ['ok', 'failed'] };
+
 /** Series of a manager, all under `skep_`. Gauges are read from the store when they are scraped. */
 export class ManagerMetrics
-  implements RaftObserver, AutoscaleObserver, VolumeObserver, ArchiveObserver, CertificateObserver
+  implements RaftObserver, AutoscaleObserver, VolumeObserver, ArchiveObserver, CertificateObserver, ControllerObserver
 {
   private readonly clock: Clock;
   private readonly proposals: Histogram;
@@ -34,6 +37,7 @@ export class ManagerMetrics
   private readonly volumeCalls: Counter<'deed' | 'outcome'>;
   private readonly archiveDrops: Counter<'kind'>;
   private readonly acmeAttempts: Counter<'outcome'>;
+  private readonly controllerErrors: Counter<'controller'>;
   private readonly registry: Registry;
 
   constructor(registry: Registry, clock: Clock) {
@@ -53,33 +57,25 @@ export class ManagerMetrics
       help: 'Size of the snapshot that this manager saved last; 0 when it has saved none since it started.',
       registers: [registry],
     });
-    this.proposalOutcomes = new Counter({
-      name: 'skep_raft_proposals_total',
-      help: 'Proposals, by outcome.',
-      labelNames: ['outcome'],
-      registers: [registry],
+    this.proposalOutcomes = this.counter('skep_raft_proposals_total', 'Proposals, by outcome.', {
+      outcome: ['applied', 'conflict', 'failed'],
     });
-    for (const outcome of ['applied', 'conflict', 'failed']) this.proposalOutcomes.inc({ outcome }, 0);
     this.scheduling = this.latency(
       'skep_scheduler_task_duration_seconds',
       "Time from a task's creation until it is assigned to a node.",
     );
-    this.autoscaling = new Counter({
-      name: 'skep_autoscaler_decisions_total',
-      help: 'Autoscaler evaluations on this manager, by outcome.',
-      labelNames: ['outcome'],
-      registers: [registry],
-    });
-    for (const outcome of Object.keys(enums.AutoscaleOutcome) as AutoscaleOutcome[]) {
-      this.autoscaling.inc({ outcome }, 0);
-    }
-    this.autoscaleQueries = new Counter({
-      name: 'skep_autoscaler_queries_total',
-      help: 'Prometheus queries of the autoscaler on this manager, by outcome.',
-      labelNames: ['outcome'],
-      registers: [registry],
-    });
-    for (const outcome of ['ok', 'failed']) this.autoscaleQueries.inc({ outcome }, 0);
+    this.autoscaling = this.counter(
+      'skep_autoscaler_decisions_total',
+      'Autoscaler evaluations on this manager, by outcome.',
+      {
+        outcome: Object.keys(enums.AutoscaleOutcome),
+      },
+    );
+    this.autoscaleQueries = this.counter(
+      'skep_autoscaler_queries_total',
+      'Prometheus queries of the autoscaler on this manager, by outcome.',
+      OK_OR_FAILED,
+    );
     this.volumeCalls = new Counter({
       name: 'skep_volume_calls_total',
       help: 'Volume plugin calls that this manager requested from nodes, by action and outcome.',
@@ -89,20 +85,30 @@ export class ManagerMetrics
     for (const deed of Object.keys(enums.VolumeDeed)) {
       for (const outcome of ['ok', 'failed']) this.volumeCalls.inc({ deed, outcome }, 0);
     }
-    this.archiveDrops = new Counter({
-      name: 'skep_archive_dropped_total',
-      help: 'Events, audit records and log lines that did not reach an archive, by kind.',
-      labelNames: ['kind'],
-      registers: [registry],
-    });
-    for (const kind of ['events', 'audit', 'logs']) this.archiveDrops.inc({ kind }, 0);
-    this.acmeAttempts = new Counter({
-      name: 'skep_acme_attempts_total',
-      help: "This manager's attempts to get a certificate from the ACME authority, by outcome.",
-      labelNames: ['outcome'],
-      registers: [registry],
-    });
-    for (const outcome of ['ok', 'failed']) this.acmeAttempts.inc({ outcome }, 0);
+    this.archiveDrops = this.counter(
+      'skep_archive_dropped_total',
+      'Events, audit records and log lines that did not reach an archive, by kind.',
+      { kind: ['events', 'audit', 'logs'] },
+    );
+    this.acmeAttempts = this.counter(
+      'skep_acme_attempts_total',
+      "This manager's attempts to get a certificate from the ACME authority, by outcome.",
+      OK_OR_FAILED,
+    );
+    this.controllerErrors = this.counter(
+      'skep_controller_errors_total',
+      "Unexpected errors in the leader's controllers on this manager, by controller.",
+      { controller: [] },
+    );
+  }
+
+  /** Gives each controller its series, so that a query sees its first error as an increase. */
+  observeControllers(names: readonly string[]): void {
+    for (const controller of names) this.controllerErrors.inc({ controller }, 0);
+  }
+
+  observeControllerError(controller: string): void {
+    this.controllerErrors.inc({ controller });
   }
 
   observeAcmeAttempt(outcome: 'ok' | 'failed'): void {
@@ -298,6 +304,13 @@ export class ManagerMetrics
         }
       },
     });
+  }
+
+  /** A counter with one label, and a series for each of its values from the start. */
+  private counter(name: string, help: string, label: Readonly<Record<string, readonly string[]>>): Counter {
+    const counter = new Counter({ name, help, labelNames: Object.keys(label), registers: [this.registry] });
+    for (const [key, values] of Object.entries(label)) for (const value of values) counter.inc({ [key]: value }, 0);
+    return counter;
   }
 
   private latency(name: string, help: string): Histogram {

@@ -2,6 +2,7 @@ import { aNode, aService, aTask } from '@skep/objects/testing';
 import { aCluster, SimRandom, VirtualClock } from '@skep/testing';
 import { afterEach, expect, it } from 'vitest';
 import { MemoryReplicatedStore } from '../../../testing/memory-replicated-store.ts';
+import { NO_FAILURES } from '../../../testing/no-failures.ts';
 import { silentLogger } from '../../../testing/silent-logger.ts';
 import { receiverProblems } from '../problems/receiver-problems.ts';
 import { ReplicationError } from '../../state/replicated-store.ts';
@@ -27,7 +28,7 @@ function setUp() {
     if (answers[url] === 'hang') await clock.sleep(1e9, signal);
     return answers[url] ?? { error: '' };
   };
-  const dependencies = { store, clock, send, random: new SimRandom(1), logger: silentLogger() };
+  const dependencies = { failures: NO_FAILURES, store, clock, send, random: new SimRandom(1), logger: silentLogger() };
   const lead = () => {
     const term = new AbortController();
     const running = new Notifier(dependencies).run(term.signal);

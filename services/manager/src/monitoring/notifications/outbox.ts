@@ -1,3 +1,4 @@
+import { backOffMs } from '@skep/base';
 import type { Notification, Receiver } from '@skep/contracts';
 import type { Report } from './compute-report.ts';
 
@@ -74,5 +75,5 @@ export function keepsFailing({ lastAttempt, outbox, droppedCount }: Receiver): b
 
 /** The pause before the next attempt to deliver a message. */
 export function retryPauseMs({ failureCount }: Notification): number {
-  return failureCount === 0 ? 0 : Math.min(RETRY_FIRST_MS * 2 ** (failureCount - 1), RETRY_MAX_MS);
+  return backOffMs(failureCount, RETRY_FIRST_MS, RETRY_MAX_MS);
 }

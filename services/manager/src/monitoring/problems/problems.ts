@@ -3,6 +3,7 @@ import type { Problem } from '@skep/contracts';
 import { judgeService } from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
 import type { ReplicatedStore } from '../../state/replicated-store.ts';
+import { controllerProblems } from './controller-problems.ts';
 import { backupProblems, certificateProblems } from './data-problems.ts';
 import { encryptionProblems } from './encryption-problems.ts';
 import { memberProblems } from './member-problems.ts';
@@ -36,6 +37,7 @@ export function computeProblems(view: StoreView, quorum: Quorum, nowMs: number):
     ...backupProblems(view, nowMs),
     ...certificateProblems(view, nowMs),
     ...receiverProblems(view),
+    ...controllerProblems(view),
   ];
   const ids = new Set(problems.map(({ id }) => id));
   const rank = ({ severity, causeId, subject }: Problem): number =>

@@ -3,6 +3,7 @@ import type { QueryAnswer } from '@skep/orchestration';
 import { aCluster, anId, aService, aTask, VirtualClock } from '@skep/testing';
 import { afterEach, describe, expect, it } from 'vitest';
 import { MemoryReplicatedStore } from '../../../testing/memory-replicated-store.ts';
+import { NO_FAILURES } from '../../../testing/no-failures.ts';
 import { silentLogger } from '../../../testing/silent-logger.ts';
 import { Autoscaler } from './autoscaler.ts';
 import { UsageBoard } from './usage-board.ts';
@@ -43,6 +44,7 @@ function begin(autoscale: AutoscaleConfig, options: { prometheusUrl?: string; an
   const outcomes: AutoscaleOutcome[] = [];
   const asked: string[] = [];
   const autoscaler = new Autoscaler({
+    failures: NO_FAILURES,
     store,
     usages,
     clock,
@@ -116,6 +118,7 @@ describe('the autoscaler', () => {
     expect(outcomes.length).toBeGreaterThan(0);
     usages.note(NODE, [{ taskId: TASK, nanoCpus: CORE / 2, memoryBytes: 0 }]);
     store.seed({ action: 'remove', kind: 'service', id: WEB });
+    await clock.settle();
     expect(usages.samplesOf(WEB).size).toBe(0);
   });
 });

@@ -1,16 +1,14 @@
-import type { AutoscaleOutcome, Service } from '@skep/contracts';
+import type { AutoscaleOutcome } from '@skep/contracts';
 import { deepEqual, resolveAutoscale } from '@skep/objects';
 import { type AutoscaleMemory, computeAutoscaling, type QueryAnswer } from '@skep/orchestration';
-import type { Clock, Logger, Runnable } from '@skep/ports';
 import type { ChangeEvent } from '@skep/store';
-import { DirtyKeys } from '../../state/reconcile/dirty-keys.ts';
+import { KeyedJobs, type LoopDependencies } from '../../state/reconcile/keyed-jobs.ts';
 import { proposeChanges } from '../../state/reconcile/propose-changes.ts';
-import type { ReplicatedStore } from '../../state/replicated-store.ts';
 import type { UsageBoard } from './usage-board.ts';
 
-/** Services looked at at once: a Prometheus that is slow must not be asked more by that. */
-const LOOKS_AT_A_TIME = 16;
-/** A query is given up after this; the service is looked at again in its period. */
+/** Services that are evaluated at once, which limits the queries to a slow Prometheus. */
+const PARALLEL_MAX = 16;
+/** After this a query fails, and the service is evaluated again in its period. */
 const QUERY_DEADLINE_MS = 5_000;
 /** Somebody else changed the service meanwhile. */
 const CONFLICT_RETRY_MS = 1_000;
@@ -28,108 +26,46 @@ export interface AutoscaleObserver {
   observeAutoscaleQuery(outcome: 'ok' | 'failed'): void;
 }
 
-export interface AutoscalerDependencies {
-  readonly store: ReplicatedStore;
+export interface AutoscalerDependencies extends LoopDependencies {
   readonly usages: UsageBoard;
   readonly query: AskQuery;
   readonly observer: AutoscaleObserver;
-  readonly clock: Clock;
-  readonly logger: Logger;
 }
 
 /**
- * Looks at each autoscaled service once in its period and sets its number of replicas. One service is never looked at
- * twice at once, and is read again after its query was answered. What it remembers between two evaluations is lost with
- * the leader; see AutoscaleMemory for why that does no harm.
+ * Evaluates each autoscaled service once in its period and sets its number of replicas. What it remembers between two
+ * evaluations is lost with the leader; see AutoscaleMemory for why that does no harm.
  */
-export class Autoscaler implements Runnable {
+export class Autoscaler extends KeyedJobs<AutoscalerDependencies> {
   readonly name = 'autoscaler';
-  private readonly dependencies: AutoscalerDependencies;
-  /** Of monotonic time: a clock that is set must not put a look off. */
-  private readonly dueAtMs = new Map<string, number>();
   private readonly memories = new Map<string, AutoscaleMemory>();
-  private readonly looks = new Map<string, Promise<void>>();
-  private readonly wake = new DirtyKeys();
-  private failure: Error | undefined;
 
   constructor(dependencies: AutoscalerDependencies) {
-    this.dependencies = dependencies;
+    super(dependencies, { parallelMax: PARALLEL_MAX });
   }
 
-  async run(signal: AbortSignal): Promise<void> {
-    const { store, clock } = this.dependencies;
-    const unsubscribe = store.subscribe((commit) => commit.events.forEach((event) => this.note(event)));
-    try {
-      for (const service of store.view.list('service')) this.follow(service);
-      while (!signal.aborted && this.failure === undefined) {
-        this.beginDue(signal);
-        const durationMs = this.msUntilDue();
-        await this.wake.wait(durationMs === undefined ? undefined : { clock, durationMs }, signal);
-        this.wake.take();
-      }
-    } finally {
-      unsubscribe();
-      await Promise.all(this.looks.values());
-    }
-    if (this.failure !== undefined) throw this.failure;
+  protected override initialKeys(): Iterable<string> {
+    return this.dependencies.store.view.list('service').flatMap(({ id, spec }) => (spec.autoscale ? [id] : []));
   }
 
-  /** New settings count at once; a number of replicas waits for the next look. */
-  private note(event: ChangeEvent): void {
+  /** New settings count at once; a number of replicas waits for the next evaluation. */
+  protected override follow(event: ChangeEvent): void {
     if (event.kind !== 'service') return;
-    if (event.action === 'removed') this.forget(event.object.id);
-    else if (event.action === 'created') this.follow(event.object);
-    else if (!deepEqual(event.object.spec.autoscale, event.previous.spec.autoscale)) this.follow(event.object);
+    const before = event.action === 'updated' ? event.previous.spec.autoscale : undefined;
+    if (!deepEqual(event.object.spec.autoscale, before)) this.mark(event.object.id);
   }
 
-  private follow({ id, spec }: Service): void {
-    if (spec.autoscale === undefined) return this.forget(id);
-    this.dueAtMs.set(id, this.dependencies.clock.monotonicMs());
-    this.wake.mark(id);
-  }
-
-  private forget(serviceId: string): void {
-    this.dueAtMs.delete(serviceId);
-    this.memories.delete(serviceId);
-    this.dependencies.usages.forget(serviceId);
-  }
-
-  private beginDue(signal: AbortSignal): void {
-    const nowMs = this.dependencies.clock.monotonicMs();
-    for (const [serviceId, dueAtMs] of this.dueAtMs) {
-      if (dueAtMs > nowMs || this.looks.has(serviceId)) continue;
-      if (this.looks.size >= LOOKS_AT_A_TIME) return;
-      this.looks.set(serviceId, this.look(serviceId, signal));
-    }
-  }
-
-  /** Undefined while nothing is followed, or all that is due is being looked at: the end of a look wakes too. */
-  private msUntilDue(): number | undefined {
-    const waiting = [...this.dueAtMs].filter(([serviceId]) => !this.looks.has(serviceId)).map(([, atMs]) => atMs);
-    if (waiting.length === 0 || this.looks.size >= LOOKS_AT_A_TIME) return undefined;
-    return Math.max(0, Math.min(...waiting) - this.dependencies.clock.monotonicMs());
-  }
-
-  /** Never rejects: a failure ends the run. */
-  private async look(serviceId: string, signal: AbortSignal): Promise<void> {
-    try {
-      const waitMs = await this.decide(serviceId, signal);
-      if (this.dueAtMs.has(serviceId)) this.dueAtMs.set(serviceId, this.dependencies.clock.monotonicMs() + waitMs);
-    } catch (error) {
-      this.failure ??= error instanceof Error ? error : new Error(String(error));
-    } finally {
-      this.looks.delete(serviceId);
-      this.wake.mark(serviceId);
-    }
-  }
-
-  /** Returns the time until the next look. */
-  private async decide(serviceId: string, signal: AbortSignal): Promise<number> {
+  protected async runJob(serviceId: string, signal: AbortSignal): Promise<number | undefined> {
     const { store, usages, observer, clock, logger } = this.dependencies;
     const query = await this.ask(serviceId, signal);
+    signal.throwIfAborted();
     const service = store.view.get('service', serviceId);
     const periodMs = resolveAutoscale(service?.spec.autoscale)?.periodMs;
-    if (service === undefined || periodMs === undefined || signal.aborted) return CONFLICT_RETRY_MS;
+    if (service === undefined || periodMs === undefined) {
+      this.memories.delete(serviceId);
+      usages.forget(serviceId);
+      return undefined;
+    }
     const samples = usages.samplesOf(serviceId);
     const { changes, decision, memory } = computeAutoscaling(
       service,
@@ -139,7 +75,7 @@ export class Autoscaler implements Runnable {
     );
     const isApplied = changes.length === 0 || (await proposeChanges(store, changes, logger));
     if (!isApplied) return CONFLICT_RETRY_MS;
-    if (memory !== undefined && this.dueAtMs.has(serviceId)) this.memories.set(serviceId, memory);
+    if (memory !== undefined) this.memories.set(serviceId, memory);
     if (decision !== undefined) {
       observer.observeAutoscaling(decision.outcome);
       const { outcome, replicas, reason } = decision;

@@ -10,7 +10,7 @@ import type {
 } from '@skep/contracts';
 import { type CallContext, type Clock, type Logger, type Random, RpcError, type Runnable } from '@skep/ports';
 import type { Change, ChangeEvent, CommitEvent, EventOf } from '@skep/store';
-import { removalMessage } from '../../api/operator/access-rules.ts';
+import { removalMessage } from '../../cluster/recovery/removed-nodes.ts';
 import type { UsageBoard } from '../autoscaling/usage-board.ts';
 import { timeSliced } from '../../state/reconcile/time-slice.ts';
 import { PROPOSAL_DEADLINE_MS, proposeChanges } from '../../state/reconcile/propose-changes.ts';

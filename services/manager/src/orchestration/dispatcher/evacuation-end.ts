@@ -1,5 +1,5 @@
 import type { Node } from '@skep/contracts';
-import type { Change, StoreView } from '@skep/store';
+import { type Change, type StoreView, updateOf } from '@skep/store';
 
 /** The node without its evacuation, if its description shows that it has rebooted since. */
 export function endEvacuationAfterReboot(node: Node): Node {
@@ -14,8 +14,5 @@ export function computeEvacuationExpiry(view: StoreView, wallTimeMs: number): re
   return view
     .list('node')
     .filter(hasExpired)
-    .map(({ evacuation: _, ...object }) => ({
-      preconditions: [{ kind: 'node', id: object.id, versionIndex: object.meta.versionIndex }],
-      actions: [{ action: 'update', kind: 'node', object }],
-    }));
+    .map(({ evacuation: _, ...object }) => updateOf('node', object));
 }

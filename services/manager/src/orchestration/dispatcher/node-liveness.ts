@@ -1,5 +1,5 @@
 import type { Node, NodeState, NodeStatus } from '@skep/contracts';
-import type { Change, StoreView } from '@skep/store';
+import { type Change, type StoreView, updateOf } from '@skep/store';
 import { computeDownStatuses, isSilent, type LostNode } from './down-nodes.ts';
 import { computeEvacuationExpiry } from './evacuation-end.ts';
 import { heartbeatPeriodMs, heartbeatStretchMs } from './heartbeat-period.ts';
@@ -125,8 +125,5 @@ function changeState(node: Node, state: NodeState, message: string, nowMs: numbe
 }
 
 export function withStatus(node: Node, status: NodeStatus): Change {
-  return {
-    preconditions: [{ kind: 'node', id: node.id, versionIndex: node.meta.versionIndex }],
-    actions: [{ action: 'update', kind: 'node', object: { ...node, status } }],
-  };
+  return updateOf('node', { ...node, status });
 }

@@ -1,6 +1,6 @@
 import type { Node } from '@skep/contracts';
 import type { Clock, Logger, Runnable } from '@skep/ports';
-import { isUnconfirmed, type Change, type ChangeEvent, waitsForPorts } from '@skep/store';
+import { type Change, type ChangeEvent, isUnconfirmed, updateOf, waitsForPorts } from '@skep/store';
 import { DirtyKeys } from '../../state/reconcile/dirty-keys.ts';
 import { proposeChanges } from '../../state/reconcile/propose-changes.ts';
 import type { ReplicatedStore } from '../../state/replicated-store.ts';
@@ -75,9 +75,7 @@ export class ProxyTracker implements Runnable {
       if (versionIndex > knownIndex) return [];
       const { awaitsProxies: _, ...routePorts } = task.status.routePorts;
       const object = { ...task, status: { ...task.status, routePorts } };
-      return [
-        { preconditions: [{ kind: 'task', id, versionIndex }], actions: [{ action: 'update', kind: 'task', object }] },
-      ];
+      return [updateOf('task', object)];
     });
   }
 

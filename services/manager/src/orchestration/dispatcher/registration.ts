@@ -1,7 +1,7 @@
 import type { ContainerAttachmentReport, DescriptionChanged, Node, NodeDescription, Register } from '@skep/contracts';
 import { deepEqual, toReservedRanges } from '@skep/objects';
 import { RpcError } from '@skep/ports';
-import type { Change, StoreView } from '@skep/store';
+import { type Change, type StoreView, updateOf } from '@skep/store';
 import { recordStall } from './down-nodes.ts';
 import { endEvacuationAfterReboot } from './evacuation-end.ts';
 import type { NodeReport } from './node-reports.ts';
@@ -38,10 +38,7 @@ export function registrationOf(view: StoreView, nodeId: string, register: Regist
   } as const;
   const description = withKnownKeys(register.description, node);
   const object = endEvacuationAfterReboot({ ...node, ...comeback, description, status });
-  return {
-    preconditions: [{ kind: 'node', id: nodeId, versionIndex: node.meta.versionIndex }],
-    actions: [{ action: 'update', kind: 'node', object }],
-  };
+  return updateOf('node', object);
 }
 
 /** The change that stores a node's report, keeping its state and addresses. Undefined if nothing is new. */
@@ -50,10 +47,7 @@ export function reportOf(view: StoreView, nodeId: string, report: NodeReport): C
   if (node === undefined) return undefined;
   const object = report.kind === 'description-changed' ? describe(node, report) : attach(view, node, report);
   if (deepEqual(node, object)) return undefined;
-  return {
-    preconditions: [{ kind: 'node', id: nodeId, versionIndex: node.meta.versionIndex }],
-    actions: [{ action: 'update', kind: 'node', object }],
-  };
+  return updateOf('node', object);
 }
 
 function describe(node: Node, { description }: DescriptionChanged): Node {

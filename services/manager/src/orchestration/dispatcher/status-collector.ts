@@ -1,7 +1,7 @@
 import type { Task, TaskStatus } from '@skep/contracts';
 import { agentMayWrite, canAdvance, deepEqual } from '@skep/objects';
 import type { Clock, Logger, Runnable } from '@skep/ports';
-import type { Change, StoreView } from '@skep/store';
+import { type Change, type StoreView, updateOf } from '@skep/store';
 import { ALL_KEYS, DirtyKeys } from '../../state/reconcile/dirty-keys.ts';
 import { proposeChanges } from '../../state/reconcile/propose-changes.ts';
 import type { ReplicatedStore } from '../../state/replicated-store.ts';
@@ -103,10 +103,7 @@ export function computeStatusChanges(
     const routePorts = computeRoutePorts(view, task, reported, nowMs);
     const status = routePorts === undefined ? rest : { ...rest, routePorts };
     if (!changesStatus(task, status)) continue;
-    changes.push({
-      preconditions: [{ kind: 'task', id: task.id, versionIndex: task.meta.versionIndex }],
-      actions: [{ action: 'update', kind: 'task', object: { ...task, status: withLeaderTimes(task, status, nowMs) } }],
-    });
+    changes.push(updateOf('task', { ...task, status: withLeaderTimes(task, status, nowMs) }));
   }
   return changes;
 }

@@ -6,6 +6,7 @@ import { expect, it } from 'vitest';
 import { UsageBoard } from '../autoscaling/usage-board.ts';
 import { createControllers } from '../controllers.ts';
 import { MemoryReplicatedStore } from '../../../testing/memory-replicated-store.ts';
+import { NO_FAILURES } from '../../../testing/no-failures.ts';
 import { NodeEnd } from '../../../testing/node-end.ts';
 import { silentLogger } from '../../../testing/silent-logger.ts';
 import { Dispatcher } from './dispatcher.ts';
@@ -69,7 +70,7 @@ function startLeader(signal: AbortSignal) {
     nextInt: (low) => low,
     objectId: () => anId(`t${++ids}x`),
   };
-  const dependencies = { store, clock, random, logger: silentLogger() };
+  const dependencies = { failures: NO_FAILURES, store, clock, random, logger: silentLogger() };
   const dispatcher = new Dispatcher({ ...dependencies, usages: new UsageBoard(dependencies) });
   const failures: unknown[] = [];
   const loops = [dispatcher, ...createControllers(dependencies)];

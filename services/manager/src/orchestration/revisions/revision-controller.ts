@@ -1,78 +1,67 @@
 import { messageOf } from '@skep/base';
-import type { ControlMethods, ServiceSpec, StackRevision } from '@skep/contracts';
+import type { ControlMethods, Service, ServiceSpec, StackRevision } from '@skep/contracts';
 import { resolveDependencies, STACK_LABEL } from '@skep/objects';
 import { isChangedByOthers, retiringInTheWay, whyRemovedFirst } from '@skep/orchestration';
-import { type Clock, type Logger, ownCall, RpcError, type RpcHandlers, type Runnable } from '@skep/ports';
-import { DirtyKeys } from '../../state/reconcile/dirty-keys.ts';
+import { isTransient, ownCall, RpcError, type RpcHandlers } from '@skep/ports';
+import type { ChangeEvent } from '@skep/store';
+import { KeyedJobs, type LoopDependencies } from '../../state/reconcile/keyed-jobs.ts';
 import { proposeChanges } from '../../state/reconcile/propose-changes.ts';
-import type { ReplicatedStore } from '../../state/replicated-store.ts';
 import { computeRestoreSteps } from './restore-steps.ts';
 import { contentOf } from './revision-content.ts';
-import { isLeased, RevisionHistory } from './revision-history.ts';
+import { isLeased, RevisionHistory, revisionsOf } from './revision-history.ts';
 
 const CHECK_PERIOD_MS = 250;
 /** A check that comes this much later shows that the leader itself has stood still. */
 const STALL_MS = 5_000;
-/** A later attempt, perhaps by the next leader, can succeed. */
-const PASSING_FAILURES = ['unavailable', 'unknown', 'aborted', 'deadline-exceeded', 'resource-exhausted', 'cancelled'];
+const PARALLEL_STACKS_MAX = 4;
 
 /** What keeps a rollback from being applied. */
 type Obstacle = { readonly kind: 'changed'; readonly name: string } | { readonly kind: 'migration' };
 
-export interface RevisionControllerDependencies {
-  readonly store: ReplicatedStore;
-  readonly clock: Clock;
-  readonly logger: Logger;
+export interface RevisionControllerDependencies extends LoopDependencies {
   readonly control: Pick<RpcHandlers<ControlMethods>, 'createService' | 'updateService' | 'removeService'>;
 }
 
-/** Applies rollbacks, judges releases, and forgets the revisions of removed stacks. */
-export class RevisionController implements Runnable {
+/** Applies rollbacks, judges releases, and forgets the revisions of removed stacks. A key is a stack's name. */
+export class RevisionController extends KeyedJobs<RevisionControllerDependencies> {
   readonly name = 'revision-controller';
-  private readonly dependencies: RevisionControllerDependencies;
-  /** A leader that is new, or has been stalled, gives the nodes a whole timeout to report progress. */
-  private startedAtMs = 0;
+  /** By stack, its last check, and since when its checks have been regular. */
+  private readonly checks = new Map<string, { readonly atMs: number; readonly sinceMs: number }>();
 
   constructor(dependencies: RevisionControllerDependencies) {
-    this.dependencies = dependencies;
+    super(dependencies, { parallelMax: PARALLEL_STACKS_MAX });
   }
 
-  async run(signal: AbortSignal): Promise<void> {
-    const { store, clock } = this.dependencies;
-    this.startedAtMs = clock.wallTimeMs();
-    const dirty = new DirtyKeys();
-    const unsubscribe = store.subscribe(({ events }) => {
-      if (events.some(({ kind, action }) => kind === 'revision' || (kind === 'service' && action === 'removed'))) {
-        dirty.mark('revisions');
-      }
-    });
-    try {
-      while (!signal.aborted) {
-        dirty.take();
-        const checkedAtMs = clock.monotonicMs();
-        const isBusy = await this.reconcile(signal);
-        await dirty.wait(isBusy ? { clock, durationMs: CHECK_PERIOD_MS } : undefined, signal);
-        if (isBusy && clock.monotonicMs() - checkedAtMs > STALL_MS) this.startedAtMs = clock.wallTimeMs();
-      }
-    } finally {
-      unsubscribe();
-    }
-  }
-
-  /** Takes one step for each stack that needs one. False if none did. */
-  async reconcile(signal: AbortSignal): Promise<boolean> {
+  /** The stacks that have a release to judge, or no services. */
+  override initialKeys(): ReadonlySet<string> {
     const { view } = this.dependencies.store;
-    const revisions = view.list('revision');
-    if (revisions.length === 0) return false;
-    const deployed = new Set(view.list('service').map(({ spec }) => spec.annotations.labels[STACK_LABEL]));
-    const open = revisions.filter(
-      ({ stack, watch, unpromoted }) => (watch ?? unpromoted) !== undefined || !deployed.has(stack),
-    );
-    for (const stack of new Set(open.map((revision) => revision.stack))) await this.reconcileStack(stack, signal);
-    return open.length > 0;
+    const deployed = new Set(view.list('service').map(stackOf));
+    const open = view.list('revision').filter((one) => isOpen(one) || !deployed.has(one.stack));
+    return new Set(open.map(({ stack }) => stack));
   }
 
-  private async reconcileStack(stack: string, signal: AbortSignal): Promise<void> {
+  protected override follow({ kind, action, object }: ChangeEvent): void {
+    const stack = kind === 'revision' ? object.stack : kind === 'service' && action === 'removed' && stackOf(object);
+    if (stack) this.mark(stack);
+  }
+
+  protected async runJob(stack: string, signal: AbortSignal): Promise<number | undefined> {
+    const { store, clock } = this.dependencies;
+    const revisions = revisionsOf(store.view, stack);
+    const isDeployed = (): boolean => store.view.list('service').some((service) => stackOf(service) === stack);
+    if (revisions.length === 0 || (!revisions.some(isOpen) && isDeployed())) {
+      this.checks.delete(stack);
+      return undefined;
+    }
+    const [last, atMs] = [this.checks.get(stack), clock.monotonicMs()];
+    const sinceMs = last === undefined || atMs - last.atMs > STALL_MS ? atMs : last.sinceMs;
+    this.checks.set(stack, { atMs, sinceMs });
+    await this.reconcileStack(stack, atMs - sinceMs, signal);
+    return CHECK_PERIOD_MS;
+  }
+
+  /** Takes one step. A leader that is new, or has been stalled, gives the nodes a whole timeout to report progress. */
+  async reconcileStack(stack: string, watchedMs: number, signal: AbortSignal): Promise<void> {
     const { store, clock, logger } = this.dependencies;
     const draft = (): RevisionHistory => new RevisionHistory(store.view, stack, clock.wallTimeMs());
     let history = draft();
@@ -83,7 +72,7 @@ export class RevisionController implements Runnable {
     if (newest.state === 'applying' && newest.cause === 'rollback') {
       const target = history.revisions.find(({ number }) => number === newest.restoredNumber);
       const obstacle = target && (await this.restore(target, history, signal).catch(asRpcError));
-      if (obstacle instanceof RpcError && PASSING_FAILURES.includes(obstacle.code)) return;
+      if (obstacle instanceof RpcError && mayPass(obstacle)) return;
       history = draft();
       if (history.newest !== newest) return;
       if (obstacle === undefined) history.markApplied((target && contentOf(target)?.file) ?? '');
@@ -94,7 +83,7 @@ export class RevisionController implements Runnable {
     else if (history.isRemoved) history.recordPresent();
     else if (newest.unpromoted !== undefined) history.followCanaries();
     else if (watch !== undefined) {
-      const verdict = history.judge(clock.wallTimeMs() - this.startedAtMs < watch.timeoutMs ? 0 : watch.timeoutMs);
+      const verdict = history.judge(watchedMs < watch.timeoutMs ? 0 : watch.timeoutMs);
       if (verdict.verdict === 'progressing') return this.makeRoom(history, signal);
       history.conclude(verdict);
     }
@@ -174,6 +163,19 @@ export class RevisionController implements Runnable {
     }
     return postponed.size === 0 ? undefined : { kind: 'migration' };
   }
+}
+
+function stackOf({ spec }: Service): string | undefined {
+  return spec.annotations.labels[STACK_LABEL];
+}
+
+function isOpen({ watch, unpromoted }: StackRevision): boolean {
+  return (watch ?? unpromoted) !== undefined;
+}
+
+/** Each step of a rollback can be repeated, so also one that met a conflict or whose outcome is unknown. */
+function mayPass(error: RpcError): boolean {
+  return isTransient(error) || error.code === 'unknown' || error.code === 'aborted';
 }
 
 function asRpcError(error: unknown): RpcError {

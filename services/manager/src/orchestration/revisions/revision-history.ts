@@ -10,7 +10,14 @@ import {
   runningMigrationOf,
   toReleasedService,
 } from '@skep/orchestration';
-import { type Change, featureLevelOf, LEVEL_OF_VERDICTS, type StoreAction, type StoreView } from '@skep/store';
+import {
+  type Change,
+  featureLevelOf,
+  LEVEL_OF_VERDICTS,
+  type StoreAction,
+  type StoreView,
+  versionOf,
+} from '@skep/store';
 import {
   areSameServices,
   contentOf,
@@ -274,8 +281,8 @@ export class RevisionHistory {
       if (object !== before) actions.push({ action: before ? 'update' : 'create', kind: 'revision', object });
     }
     const preconditions = [
-      ...this.stored.map(({ id, meta }) => ({ kind: 'revision', id, versionIndex: meta.versionIndex }) as const),
-      ...this.retired.map(({ id, meta }) => ({ kind: 'service', id, versionIndex: meta.versionIndex }) as const),
+      ...this.stored.map((one) => versionOf('revision', one)),
+      ...this.retired.map((one) => versionOf('service', one)),
     ];
     return actions.length === 0 ? undefined : { preconditions, actions };
   }

@@ -4,7 +4,7 @@ import { aTask } from '@skep/objects/testing';
 import { FEATURE_LEVEL_SUPPORTED } from '@skep/store';
 import { describe, expect, it } from 'vitest';
 import { aCall, controlFixture, failureOf, operatorApiOf } from '../../../testing/control-fixture.ts';
-import { ReleaseWorld } from '../../../testing/release-world.ts';
+import { checkStacks, ReleaseWorld } from '../../../testing/release-world.ts';
 import { silentLogger } from '../../../testing/silent-logger.ts';
 import { RevisionController } from './revision-controller.ts';
 import { LEASE_MS, REVISIONS_MAX } from './revision-history.ts';
@@ -41,7 +41,7 @@ function cluster(featureLevel = FEATURE_LEVEL_SUPPORTED) {
   const client = (name, user) =>
     Object.fromEntries(Object.entries(api[name]).map(([method, run]) => [method, (request) => run(request, as(user))]));
   const controller = new RevisionController({ store, clock, logger: silentLogger(), control: api.Control });
-  const reconcile = () => controller.reconcile(new AbortController().signal);
+  const reconcile = () => checkStacks(controller);
 
   const settle = (stateOf = ({ task }) => (task.restart?.condition === 'none' ? 'complete' : 'running')) => {
     store.seed(...store.view.list('task').map(({ id }) => ({ action: 'remove', kind: 'task', id })));

@@ -1,6 +1,7 @@
 // What meets a release that has failed, or has not finished.
 import { describe, expect, it } from 'vitest';
 import { aCall } from '../../../testing/control-fixture.ts';
+import { NO_FAILURES } from '../../../testing/no-failures.ts';
 import { ReleaseWorld } from '../../../testing/release-world.ts';
 import { computeProblems } from '../../monitoring/problems/problems.ts';
 import { RevisionController } from './revision-controller.ts';
@@ -297,9 +298,12 @@ it("does not count the leader's own stall against a release", async () => {
   const { clock } = shop.fixture;
   await shop.release({ web: { image: 'web:1' } }, 0);
   const stop = new AbortController();
-  const run = new RevisionController({ ...shop.fixture, logger: shop.logger, control: shop.api.Control }).run(
-    stop.signal,
-  );
+  const run = new RevisionController({
+    failures: NO_FAILURES,
+    ...shop.fixture,
+    logger: shop.logger,
+    control: shop.api.Control,
+  }).run(stop.signal);
   const stateAfter = async (stepsMs) => {
     for (const stepMs of stepsMs) {
       clock.pass(stepMs);

@@ -5,3 +5,4 @@ export { Dispatcher } from '../../orchestration/dispatcher/dispatcher.ts';
 export type { Leadership, ManagerMember, RaftPosition, ReplicatedStore } from '../../state/replicated-store.ts';
 export { ReplicationError } from '../../state/replicated-store.ts';
 export { createControllers } from '../../orchestration/controllers.ts';
+export { ControllerFailures } from '../../state/reconcile/controller-failures.ts';

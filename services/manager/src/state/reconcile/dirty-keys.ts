@@ -7,8 +7,8 @@ export const ALL_KEYS = '*';
 const WOKEN = 'woken';
 
 /**
- * The keys that wait to be looked at again, with a wake-up for the loop that serves them. A set, so that a thousand
- * events for one key cost one look; bounded by the number of keys there are.
+ * The keys that wait to be reconciled, with a wake-up for the loop that serves them. A set, so that a thousand
+ * events for one key cost one pass; bounded by the number of keys there are.
  */
 export class DirtyKeys {
   private keys = new Set<string>();
@@ -21,7 +21,7 @@ export class DirtyKeys {
     this.wake?.();
   }
 
-  /** The key was looked at otherwise. */
+  /** The key was reconciled for another reason. */
   forget(key: string): void {
     this.keys.delete(key);
   }

@@ -3,6 +3,7 @@ import type { ChangeEvent, StoreAction, StoreView } from '@skep/store';
 import { anId, aService, eventually, LoopClock, VirtualClock } from '@skep/testing';
 import { describe, expect, it } from 'vitest';
 import { MemoryReplicatedStore } from '../../../testing/memory-replicated-store.ts';
+import { NO_FAILURES } from '../../../testing/no-failures.ts';
 import { silentLogger } from '../../../testing/silent-logger.ts';
 import { STRETCH_MS } from './time-slice.ts';
 import { KeyedController, type KeyedDecision, type KeyedPlan } from './keyed-controller.ts';
@@ -44,7 +45,11 @@ async function whileRunning(controller: KeyedController, act: () => Promise<void
 function setUp(): { store: MemoryReplicatedStore; decision: Labeller; controller: KeyedController } {
   const store = new MemoryReplicatedStore();
   const decision = new Labeller();
-  return { store, decision, controller: new KeyedController({ store, decision, clock: LoopClock.inMemory(), logger }) };
+  return {
+    store,
+    decision,
+    controller: new KeyedController({ failures: NO_FAILURES, store, decision, clock: LoopClock.inMemory(), logger }),
+  };
 }
 
 const seen = (store: MemoryReplicatedStore, id: string): boolean =>
@@ -87,7 +92,7 @@ describe('a controller', () => {
       },
     };
     store.seed(create('a'));
-    await whileRunning(new KeyedController({ store, decision, clock, logger }), () =>
+    await whileRunning(new KeyedController({ failures: NO_FAILURES, store, decision, clock, logger }), () =>
       eventually(() => seen(store, anId('a')), { timeoutMs: 60_000, what: 'the service is seen' }),
     );
     expect(labeller.looks.get(anId('a'))).toBe(2);
@@ -118,7 +123,7 @@ describe('a controller', () => {
         return { changes: [] };
       },
     };
-    await whileRunning(new KeyedController({ store, decision, clock, logger }), async () => {
+    await whileRunning(new KeyedController({ failures: NO_FAILURES, store, decision, clock, logger }), async () => {
       store.seed(create('meanwhile'));
       await eventually(() => heard.includes('found'), { timeoutMs: 60_000, what: 'what was found is decided on' });
     });
@@ -137,7 +142,7 @@ describe('a controller', () => {
     // Each look takes a whole stretch.
     const clock = Object.assign(LoopClock.inMemory(), { monotonicMs: () => decision.looks.size * STRETCH_MS });
     Object.assign(decision, { hasIndependentKeys });
-    await whileRunning(new KeyedController({ store, decision, clock, logger }), async () => {
+    await whileRunning(new KeyedController({ failures: NO_FAILURES, store, decision, clock, logger }), async () => {
       await eventually(() => decision.looks.size > 0, { timeoutMs: 60_000, what: 'the first look' });
       for (let turn = 0; turn < 3; turn += 1) await new Promise((resolve) => setImmediate(resolve));
       expect(decision.looks.size).toBe(lookCount);
@@ -177,7 +182,9 @@ describe('a controller', () => {
     };
     expect(decision.looks.size).toBe(0);
     const clock = new VirtualClock();
-    await whileRunning(new KeyedController({ store, decision: impatient, clock, logger }), () => clock.advance(2_500));
+    await whileRunning(new KeyedController({ failures: NO_FAILURES, store, decision: impatient, clock, logger }), () =>
+      clock.advance(2_500),
+    );
     expect(looks).toBe(3);
   });
 
@@ -194,6 +201,7 @@ describe('a controller', () => {
       },
     };
     const controller = new KeyedController({
+      failures: NO_FAILURES,
       store: new MemoryReplicatedStore(clock),
       decision: regular,
       clock,
@@ -230,7 +238,7 @@ describe('a controller', () => {
     };
     setImmediate(goOn);
     const store = new MemoryReplicatedStore(clock);
-    const controller = new KeyedController({ store, decision: slow, clock, logger });
+    const controller = new KeyedController({ failures: NO_FAILURES, store, decision: slow, clock, logger });
     await whileRunning(controller, async () => {
       for (await clock.advance(1_000); looks < 10; ) await clock.settle();
     });
@@ -252,16 +260,19 @@ describe('a controller', () => {
       },
     };
     store.seed(create('a'));
-    await whileRunning(new KeyedController({ store, decision: dear, clock, logger }), async () => {
-      costMs = 60;
-      await clock.advance(10);
-      const before = decision.looks.get(anId('a')) ?? 0;
-      store.seed(create('b'));
-      await clock.advance(50);
-      expect([before > 0, decision.looks.has(anId('b'))]).toEqual([true, false]);
-      await clock.advance(500);
-      expect(decision.looks.has(anId('b'))).toBe(true);
-    });
+    await whileRunning(
+      new KeyedController({ failures: NO_FAILURES, store, decision: dear, clock, logger }),
+      async () => {
+        costMs = 60;
+        await clock.advance(10);
+        const before = decision.looks.get(anId('a')) ?? 0;
+        store.seed(create('b'));
+        await clock.advance(50);
+        expect([before > 0, decision.looks.has(anId('b'))]).toEqual([true, false]);
+        await clock.advance(500);
+        expect(decision.looks.has(anId('b'))).toBe(true);
+      },
+    );
   });
 
   it('looks within a second, and once, at what is not urgent', async () => {
@@ -275,25 +286,28 @@ describe('a controller', () => {
       allKeys: () => [],
       compute: (view, key) => decision.compute(view, key),
     };
-    await whileRunning(new KeyedController({ store, decision: patient, clock, logger }), async () => {
-      await clock.advance(100);
-      for (const name of ['a', 'b', 'c']) {
-        store.seed(create(name));
-        await clock.advance(200);
-      }
-      expect(decision.looks.get('k')).toBeUndefined();
-      await clock.advance(500);
-      expect(decision.looks.get('k')).toBe(1);
-      store.seed(create('d'));
-      store.seed(create('urgent'));
-      await clock.advance(50);
-      expect(decision.looks.get('k')).toBe(2);
-      await clock.advance(5_000);
-      expect(decision.looks.get('k')).toBe(2);
-    });
+    await whileRunning(
+      new KeyedController({ failures: NO_FAILURES, store, decision: patient, clock, logger }),
+      async () => {
+        await clock.advance(100);
+        for (const name of ['a', 'b', 'c']) {
+          store.seed(create(name));
+          await clock.advance(200);
+        }
+        expect(decision.looks.get('k')).toBeUndefined();
+        await clock.advance(500);
+        expect(decision.looks.get('k')).toBe(1);
+        store.seed(create('d'));
+        store.seed(create('urgent'));
+        await clock.advance(50);
+        expect(decision.looks.get('k')).toBe(2);
+        await clock.advance(5_000);
+        expect(decision.looks.get('k')).toBe(2);
+      },
+    );
   });
 
-  it('fails when its decision does, so that its group can give up leadership', async () => {
+  it('reports the error of its decision, and unsubscribes when its run ends', async () => {
     const { store } = setUp();
     const broken: KeyedDecision = {
       name: 'broken',
@@ -303,7 +317,13 @@ describe('a controller', () => {
         throw new Error('a bug');
       },
     };
-    const controller = new KeyedController({ store, decision: broken, clock: LoopClock.inMemory(), logger });
+    const controller = new KeyedController({
+      failures: NO_FAILURES,
+      store,
+      decision: broken,
+      clock: LoopClock.inMemory(),
+      logger,
+    });
     await expect(controller.run(new AbortController().signal)).rejects.toThrow('a bug');
     expect(store.subscriberCount).toBe(0);
   });

@@ -4,26 +4,27 @@ import type { Clock, Logger, Runnable } from '@skep/ports';
 import type { Change, ChangeEvent, CommitEvent, StoreView } from '@skep/store';
 import type { ReplicatedStore } from '../replicated-store.ts';
 import { ALL_KEYS, DirtyKeys } from './dirty-keys.ts';
+import type { FailureReports, LoopDependencies } from './keyed-jobs.ts';
 import { timeSliced, STRETCH_MS } from './time-slice.ts';
 import { proposeChanges } from './propose-changes.ts';
 
 /** What a decision wants done for one key, and when it is to run again although nothing may have changed. */
 export interface KeyedPlan {
   readonly changes: readonly Change[];
-  /** Why, for people; of decisions that say so. */
+  /** The reasons for changes to tasks, which a dry run shows. */
   readonly facts?: readonly { readonly taskId: string; readonly reason: string }[];
   readonly requeueAtMs?: number;
 }
 
-/** A level-based decision by key: services for orchestrators, one key for those that look at everything. */
+/** A level-based decision by key: services for orchestrators, one key for those that read all objects. */
 export interface KeyedDecision {
   readonly name: string;
   /** Whether one key may be decided on before it is known what became of the changes for another. */
   readonly hasIndependentKeys?: boolean;
-  /** Keys that an event concerns. */
+  /** The keys that an event affects. */
   keysOf(event: ChangeEvent, view: StoreView): readonly string[];
   /**
-   * False for an event that hardly ever asks for anything, whose keys may be looked at later. Absent: all are urgent.
+   * False for an event that rarely needs a change, whose keys may be reconciled later. Absent: all are urgent.
    */
   isUrgent?(event: ChangeEvent, view: StoreView): boolean;
   /** Every key there is, for a leader that starts. */
@@ -44,33 +45,33 @@ export function* planOf(decision: KeyedDecision, view: StoreView, key: string, n
   return 'changes' in plan ? plan : yield* plan;
 }
 
-/** What was decided in one turn of the event loop. */
-interface Stretch {
+/** What was decided in one time slice. */
+interface Slice {
   readonly keys: readonly string[];
   readonly changes: readonly Change[];
-  /** It took all of its time. */
+  /** Whether it used the whole slice. */
   readonly isFull: boolean;
 }
 
-/** Wait before a look again after a conflict; the events of whoever was faster are on their way. */
+/** The pause after a conflict, in which the events of the other write arrive. */
 const CONFLICT_RETRY_MS = 20;
 /** Batches what arrives together (a transaction of 200 tasks is 200 events) without being felt. */
 const SETTLE_MS = 5;
 /**
- * Looks are as far apart as the last one took, up to this: of thousands of tasks that start, most have something to say
- * of a service that was looked at a moment ago.
+ * The pause between two passes is as long as the last pass took, up to this. When thousands of tasks start, most events
+ * are about a service that was reconciled a moment ago.
  */
 const REST_MS_MAX = 100;
 
 /** A longer wait is computed again after this, because the wall clock that it was computed from may have been wrong. */
 const REQUEUE_MS_MAX = 60_000;
 
-/** Events that are not urgent are looked at together after this long. */
-const LEISURE_MS = 1_000;
+/** Events that are not urgent are batched for this long. */
+const DEFERRAL_MS = 1_000;
 
 /**
  * Independent keys are decided on until so many actions are on their way. When nodes are lost thousands of services
- * need a few tasks each, and to wait for the log after every stretch would leave the leader's time to what follows from
+ * need a few tasks each, and to wait for the log after every slice would leave the leader's time to what follows from
  * the first ones. With many more, tasks would be made faster than they are placed.
  */
 const ACTIONS_IN_FLIGHT_MAX = 1_000;
@@ -85,16 +86,20 @@ export class KeyedController implements Runnable {
   private readonly decision: KeyedDecision;
   private readonly clock: Clock;
   private readonly logger: Logger;
+  private readonly failures: FailureReports;
   private readonly dirty = new DirtyKeys();
   private readonly deferred = new DirtyKeys();
   /** Of monotonic time: a clock that is set back must not put off what is due. */
   private readonly dueAtMs = new Map<string, number>();
-  /** What the last look took, without the wait for its proposals. */
+  /** Keys whose decision threw. Events do not make them due. */
+  private readonly backingOff = new Set<string>();
+  /** How long the last pass took, without the wait for its proposals. */
   private decidedMs = 0;
-  /** What was committed since the survey began; for some seconds at most, until the decision has heard of it. */
+  /** The commits made during the initial sync, until the decision has received them. */
   private missed: CommitEvent[] | undefined;
 
-  constructor(dependencies: { store: ReplicatedStore; decision: KeyedDecision; clock: Clock; logger: Logger }) {
+  constructor(dependencies: LoopDependencies & { readonly decision: KeyedDecision }) {
+    this.failures = dependencies.failures;
     this.store = dependencies.store;
     this.decision = dependencies.decision;
     this.name = dependencies.decision.name;
@@ -110,16 +115,16 @@ export class KeyedController implements Runnable {
     const failed = new AbortController();
     const ended = AbortSignal.any([signal, failed.signal]);
     try {
-      await timeSliced(this.survey(), { clock: this.clock, signal });
+      await timeSliced(this.initialSync(), { clock: this.clock, signal });
       this.dirty.mark(ALL_KEYS);
-      await Promise.all([this.serve(ended), this.gatherAtLeisure(ended)]);
+      await Promise.all([this.serve(ended), this.markDeferred(ended)]);
     } finally {
       failed.abort();
       unsubscribe();
     }
   }
 
-  private *survey(): Steps<void> {
+  private *initialSync(): Steps<void> {
     if (this.decision.initialSync === undefined) return;
     this.missed = [];
     for (const key of yield* this.decision.initialSync(this.store.view)) this.dirty.mark(key);
@@ -139,10 +144,10 @@ export class KeyedController implements Runnable {
     for (const key of keys) marked.mark(key);
   }
 
-  private async gatherAtLeisure(signal: AbortSignal): Promise<void> {
+  private async markDeferred(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       await this.deferred.wait(undefined, signal);
-      await this.clock.sleep(LEISURE_MS, signal);
+      await this.clock.sleep(DEFERRAL_MS, signal);
       for (const key of this.deferred.take()) this.dirty.mark(key);
     }
   }
@@ -170,14 +175,14 @@ export class KeyedController implements Runnable {
     const inFlight: Promise<void>[] = [];
     let actionCount = 0;
     for (let next = keys.next(); next.done !== true && !signal.aborted; next = keys.next()) {
-      const stretch = await timeSliced(this.decide(next.value, keys), { clock: this.clock, signal });
-      if (stretch === undefined) break;
-      if (stretch.isFull) await nextTurn();
-      const proposing = this.propose(stretch, signal);
+      const slice = await timeSliced(this.decide(next.value, keys), { clock: this.clock, signal });
+      if (slice === undefined) break;
+      if (slice.isFull) await nextTurn();
+      const proposing = this.propose(slice, signal);
       // A failure is thrown below, where it is waited for.
       proposing.catch(() => undefined);
       inFlight.push(proposing);
-      for (const { actions } of stretch.changes) actionCount += actions.length;
+      for (const { actions } of slice.changes) actionCount += actions.length;
       if (this.decision.hasIndependentKeys === true && actionCount < ACTIONS_IN_FLIGHT_MAX) continue;
       await Promise.all(inFlight.splice(0));
       actionCount = 0;
@@ -185,8 +190,8 @@ export class KeyedController implements Runnable {
     await Promise.all(inFlight);
   }
 
-  /** Decides on the first key, and on as many of the others as there is time for in one stretch. */
-  private *decide(first: string, others: Iterator<string, undefined>): Steps<Stretch> {
+  /** Decides on the first key, and on as many of the others as there is time for in one slice. */
+  private *decide(first: string, others: Iterator<string, undefined>): Steps<Slice> {
     const nowMs = this.clock.wallTimeMs();
     const startedAtMs = this.clock.monotonicMs();
     const endsAtMs = startedAtMs + STRETCH_MS;
@@ -194,7 +199,7 @@ export class KeyedController implements Runnable {
     const keys: string[] = [];
     for (let key: string | undefined = first; key !== undefined; ) {
       keys.push(key);
-      const plan = yield* planOf(this.decision, this.store.view, key, nowMs);
+      const plan = yield* this.plan(key, nowMs);
       for (const change of plan.changes) changes.push(change);
       const waitMs = plan.requeueAtMs === undefined ? undefined : Math.min(plan.requeueAtMs - nowMs, REQUEUE_MS_MAX);
       if (waitMs !== undefined) this.dueAtMs.set(key, startedAtMs + waitMs);
@@ -204,7 +209,19 @@ export class KeyedController implements Runnable {
     return { keys, changes, isFull: this.clock.monotonicMs() >= endsAtMs };
   }
 
-  private async propose({ keys, changes }: Stretch, signal: AbortSignal): Promise<void> {
+  /** The next leader would meet the same object, so an error holds back only its key. */
+  private *plan(key: string, nowMs: number): Steps<KeyedPlan> {
+    try {
+      const plan = yield* planOf(this.decision, this.store.view, key, nowMs);
+      this.failures.noteSuccess(this.name, key);
+      return plan;
+    } catch (error) {
+      this.backingOff.add(key);
+      return { changes: [], requeueAtMs: nowMs + this.failures.noteFailure(this.name, key, error) };
+    }
+  }
+
+  private async propose({ keys, changes }: Slice, signal: AbortSignal): Promise<void> {
     if (changes.length === 0) return;
     const applied = await proposeChanges(this.store, changes, this.logger);
     if (applied) return;
@@ -217,11 +234,13 @@ export class KeyedController implements Runnable {
     const taken = this.dirty.take();
     const keys = new Set(taken.has(ALL_KEYS) ? [...this.decision.allKeys(this.store.view), ...taken] : taken);
     keys.delete(ALL_KEYS);
+    for (const key of this.backingOff) keys.delete(key);
     for (const [key, dueAtMs] of this.dueAtMs) {
       if (dueAtMs <= nowMs) keys.add(key);
     }
     for (const key of keys) {
       this.dueAtMs.delete(key);
+      this.backingOff.delete(key);
       this.deferred.forget(key);
     }
     return keys;

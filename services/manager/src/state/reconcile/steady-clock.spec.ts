@@ -2,6 +2,7 @@ import { aCluster, aNode } from '@skep/objects/testing';
 import { VirtualClock } from '@skep/testing';
 import { expect, it, onTestFinished } from 'vitest';
 import { MemoryReplicatedStore } from '../../../testing/memory-replicated-store.ts';
+import { NO_FAILURES } from '../../../testing/no-failures.ts';
 import { silentLogger } from '../../../testing/silent-logger.ts';
 import { KeyedController } from './keyed-controller.ts';
 import { SteadyClock } from './steady-clock.ts';
@@ -46,7 +47,9 @@ it('computes a wait again that began with a clock that was behind', async () => 
   };
   const decision = { name: 'waiting', keysOf: () => [], allKeys: () => ['k'], compute };
   clock.jump(-HOURS_MS);
-  start(new KeyedController({ store: new MemoryReplicatedStore(clock), decision, clock, logger }));
+  start(
+    new KeyedController({ failures: NO_FAILURES, store: new MemoryReplicatedStore(clock), decision, clock, logger }),
+  );
   await clock.advance(1_000);
   clock.jump(HOURS_MS);
   await clock.advance(60_000);
@@ -66,7 +69,7 @@ it.each([
     { action: 'create', kind: 'node', object: node },
   );
   clock.jump(bootsWith);
-  start(new TimeRepairer({ store, clock: new SteadyClock({ clock, logger }), logger }));
+  start(new TimeRepairer({ failures: NO_FAILURES, store, clock: new SteadyClock({ clock, logger }), logger }));
   await clock.advance(30_000);
   clock.jump(-bootsWith);
   await clock.advance(120_000);

@@ -1,13 +1,11 @@
 import { sealBackup } from '@skep/adapter-manager-state/backup';
-import { messageOf, mustExist } from '@skep/base';
+import { backOffMs, messageOf, mustExist } from '@skep/base';
 import type { BackupScheduleStatus, BackupSettings, StateBackupRun, StateBackups, VolumePin } from '@skep/contracts';
 import { computeScheduleStep, repositoryDirectoryOf, snapshotTag } from '@skep/objects';
-import type { Runnable } from '@skep/ports';
-import { pinWrite } from '@skep/scheduling';
-import type { ControlDependencies } from '../../api/operator/base/control-dependencies.ts';
+import { type ChangeEvent, updateOf, writeOf } from '@skep/store';
 import type { NodeEngine } from '../../engines/pool/node-engine.ts';
-import { DirtyKeys } from '../../state/reconcile/dirty-keys.ts';
-import { proposeChanges } from '../../state/reconcile/propose-changes.ts';
+import { CLUSTER_KEY, KeyedJobs } from '../../state/reconcile/keyed-jobs.ts';
+import { proposeChanges, proposeUntilApplied } from '../../state/reconcile/propose-changes.ts';
 import { PRODUCT_VERSION } from '../../version.ts';
 import { Interruption } from '../local-volumes/operation-errors.ts';
 import type { VolumeDataContext } from '../local-volumes/volume-data-context.ts';
@@ -34,57 +32,44 @@ const PRUNE_RETRY_MS = 10 * 60_000;
 const PRUNE_DEADLINE_MS = 5 * 3_600_000;
 const STATE_DEADLINE_MS = 3_600_000;
 const STATE_ID = 'state';
-const WRITE_ATTEMPTS_MAX = 20;
 const BARRIER_DEADLINE_MS = 10_000;
 
-export type UpkeepContext = VolumeDataContext & Pick<ControlDependencies['raft'], 'captureState'>;
+export interface UpkeepContext extends VolumeDataContext {
+  readonly captureState: () => Parameters<typeof stateMessages>[1];
+}
 
 /**
  * Runs on the leader. Backs up the cluster's state on its schedule, tidies the repository after backups that could not,
  * and prunes it once a week.
  */
-export class RepositoryUpkeep implements Runnable {
+export class RepositoryUpkeep extends KeyedJobs<UpkeepContext & LockContext> {
   readonly name = 'backup-repository';
-  private readonly context: UpkeepContext & LockContext;
   private readonly notBeforeMs = { tidy: 0, prune: 0 };
-  private tidyPauseMs = TIDY_RETRY_MS;
+  private tidyFailureCount = 0;
   /** The node whose backup of the state is not tagged yet. */
   private untidyNodeId: string | undefined;
 
   constructor(context: UpkeepContext, turns: RepositoryTurns) {
-    this.context = { ...context, turns };
+    super({ ...context, turns });
   }
 
-  async run(signal: AbortSignal): Promise<void> {
-    const { store, clock } = this.context;
-    const dirty = new DirtyKeys();
-    const unsubscribe = store.subscribe(({ events }) => {
-      if (events.some((one) => one.kind === 'cluster' || (one.kind === 'pin' && isUntidy(one.object))))
-        dirty.mark('due');
-    });
-    try {
-      while (!signal.aborted) {
-        dirty.take();
-        await this.maybeTidy(signal);
-        await this.maybePrune(signal);
-        const untilMs = (await this.reconcileState(signal)) ?? Number.POSITIVE_INFINITY;
-        const isUntidyLeft = this.untidyNodeId !== undefined || store.view.list('pin').some(isUntidy);
-        const durationMs = Math.max(
-          0,
-          Math.min(untilMs - clock.wallTimeMs(), isUntidyLeft ? TIDY_RETRY_MS : SLEEP_MS_MAX),
-        );
-        await dirty.wait(store.view.cluster()?.backups && { clock, durationMs }, signal);
-      }
-    } catch (error) {
-      if (!signal.aborted) throw error;
-    } finally {
-      unsubscribe();
-    }
+  protected override follow({ kind, object }: ChangeEvent): void {
+    if (kind === 'cluster' || (kind === 'pin' && isUntidy(object))) this.mark(CLUSTER_KEY);
+  }
+
+  protected async runJob(_key: string, signal: AbortSignal): Promise<number | undefined> {
+    const { store, clock } = this.dependencies;
+    await this.maybeTidy(signal);
+    await this.maybePrune(signal);
+    const untilMs = (await this.reconcileState(signal)) ?? Number.POSITIVE_INFINITY;
+    if (store.view.cluster()?.backups === undefined) return undefined;
+    const isUntidyLeft = this.untidyNodeId !== undefined || store.view.list('pin').some(isUntidy);
+    return Math.max(0, Math.min(untilMs - clock.wallTimeMs(), isUntidyLeft ? TIDY_RETRY_MS : SLEEP_MS_MAX));
   }
 
   /** Returns when the next backup is due. A run is recorded at its end, so that the next leader repeats a lost one. */
   private async reconcileState(signal: AbortSignal): Promise<number | undefined> {
-    const { store, clock, logger } = this.context;
+    const { store, clock, logger } = this.dependencies;
     const state = store.view.cluster()?.backups?.state;
     if (state === undefined) return undefined;
     const step = computeScheduleStep(state.schedule, state.status, clock.wallTimeMs());
@@ -100,23 +85,23 @@ export class RepositoryUpkeep implements Runnable {
     if (result !== undefined) logger[result.error === '' ? 'info' : 'warn']('state-backup-ended', result);
     const endedAtMs = clock.wallTimeMs();
     const [status, run] = [{ ...step.status, handledUntilMs: endedAtMs }, result && { ...result, endedAtMs }];
-    await this.update((now) => ({ ...now, ...(now.state && { state: withRun(now.state, status, run) }) }));
+    await this.update(signal, (now) => ({ ...now, ...(now.state && { state: withRun(now.state, status, run) }) }));
     return undefined;
   }
 
   private async backUpState({ passphraseSecretId }: StateBackups, signal: AbortSignal): Promise<string> {
-    const { store, clock, turns } = this.context;
+    const { store, clock, turns } = this.dependencies;
     const cluster = mustExist(store.view.cluster(), 'the cluster');
     const passphrase = readPassword(store.view, passphraseSecretId);
     const nodeId = store.members().find(({ raftId }) => raftId === store.leadership().leaderRaftId)?.nodeId ?? '';
     const produce = (): AsyncIterable<Uint8Array> => {
       const origin = { takenAtMs: clock.wallTimeMs(), nodeId, version: PRODUCT_VERSION, stale: false };
-      return sealBackup(stateMessages(cluster, this.context.captureState(), origin), passphrase);
+      return sealBackup(stateMessages(cluster, this.dependencies.captureState(), origin), passphrase);
     };
     const tags = ['state', snapshotTag('cluster', cluster.id)];
     const saveOn = async (engine: NodeEngine): Promise<string> => {
       const restic = this.resticOn(engine, signal, STATE_ID);
-      const writer = new SnapshotWriter(this.context, restic);
+      const writer = new SnapshotWriter(this.dependencies, restic);
       const { snapshotId } = await turns.share(signal, async () => {
         await openRepository(store.view, restic);
         const draft = await writer.saveStream(STATE_FILE, produce, { tags });
@@ -127,11 +112,11 @@ export class RepositoryUpkeep implements Runnable {
       this.untidyNodeId = isComplete ? undefined : engine.nodeId;
       return snapshots.find(({ formerId }) => formerId?.startsWith(snapshotId))?.id ?? snapshotId;
     };
-    return onAnyNodePatiently(this.context, saveOn, signal);
+    return onAnyNodePatiently(this.dependencies, saveOn, signal);
   }
 
   private async maybeTidy(signal: AbortSignal): Promise<void> {
-    const { store, pool, clock, logger } = this.context;
+    const { store, pool, clock, logger } = this.dependencies;
     if (clock.monotonicMs() < this.notBeforeMs.tidy || store.view.cluster()?.backups === undefined) return;
     const byNode = Map.groupBy(store.view.list('pin').filter(isUntidy), (pin) => pin.backup?.nodeId);
     for (const nodeId of new Set([...byNode.keys(), ...(this.untidyNodeId === undefined ? [] : [this.untidyNodeId])])) {
@@ -140,34 +125,39 @@ export class RepositoryUpkeep implements Runnable {
       const engine = pool.engines().find((one) => one.nodeId === nodeId) ?? (isOwn ? undefined : pool.engines()[0]);
       const due = pins.filter(({ backup }) => backup?.retentionDue === true).map(({ id }) => id);
       if (engine === undefined || !(await this.tidy(engine, due, signal)).isComplete) {
-        this.notBeforeMs.tidy = clock.monotonicMs() + this.tidyPauseMs;
-        this.tidyPauseMs = Math.min(2 * this.tidyPauseMs, TIDY_RETRY_MS_MAX);
+        this.tidyFailureCount += 1;
+        this.notBeforeMs.tidy =
+          clock.monotonicMs() + backOffMs(this.tidyFailureCount, TIDY_RETRY_MS, TIDY_RETRY_MS_MAX);
         continue;
       }
-      this.tidyPauseMs = TIDY_RETRY_MS;
+      this.tidyFailureCount = 0;
       if (nodeId === this.untidyNodeId) this.untidyNodeId = undefined;
       const tidied = pins.map(({ backup: { untidy: _, retentionDue: __, ...backup } = {}, ...pin }) => ({
         ...pin,
         backup,
       }));
-      await proposeChanges(store, tidied.map(pinWrite), logger);
+      await proposeChanges(
+        store,
+        tidied.map((pin) => writeOf('pin', pin)),
+        logger,
+      );
     }
   }
 
   /** The backups count either way, so a failure is only logged. */
   private async tidy(engine: NodeEngine, due: readonly string[], signal: AbortSignal): Promise<Tidying> {
     try {
-      return await tidyRepository(this.context, this.resticOn(engine, signal), due);
+      return await tidyRepository(this.dependencies, this.resticOn(engine, signal), due);
     } catch (error) {
       signal.throwIfAborted();
-      this.context.logger.warn('backup-repository-not-tidied', { error });
+      this.dependencies.logger.warn('backup-repository-not-tidied', { error });
       return { isComplete: false, snapshots: [] };
     }
   }
 
   /** Waits for a moment without backups, restores and other programs' locks. */
   private async maybePrune(signal: AbortSignal): Promise<void> {
-    const { store, clock, logger, turns } = this.context;
+    const { store, clock, logger, turns } = this.dependencies;
     const dueAtMs = (store.view.cluster()?.backups?.prunedAtMs ?? Number.POSITIVE_INFINITY) + PRUNE_PERIOD_MS;
     if (dueAtMs > clock.wallTimeMs() || clock.monotonicMs() < this.notBeforeMs.prune) return;
     const pruneError = await turns.tryAlone(signal, async () => {
@@ -178,16 +168,16 @@ export class RepositoryUpkeep implements Runnable {
     signal.throwIfAborted();
     if (pruneError === undefined) return;
     logger[pruneError === '' ? 'info' : 'warn']('backup-repository-pruned', { error: pruneError });
-    await this.update((now) => ({ ...now, prunedAtMs: clock.wallTimeMs(), pruneError }));
+    await this.update(signal, (now) => ({ ...now, prunedAtMs: clock.wallTimeMs(), pruneError }));
   }
 
   /** False if the repository was locked. */
   private async prune(signal: AbortSignal): Promise<boolean> {
-    const { pool, store } = this.context;
+    const { pool, store } = this.dependencies;
     const pruneOn = (engine: NodeEngine): Promise<boolean> => {
       const restic = this.resticOn(engine, signal);
       const call = { purpose: 'delete unused data', command: ['restic', 'prune', '--quiet'] };
-      return unlessLocked(this.context, restic, () => restic.run(call), 'prune');
+      return unlessLocked(this.dependencies, restic, () => restic.run(call), 'prune');
     };
     if (!repositoryOf(store.view).isDirectory) return onAnyNode(pool.engines(), pruneOn);
     let isDone = true;
@@ -204,7 +194,7 @@ export class RepositoryUpkeep implements Runnable {
   }
 
   private resticOn(engine: NodeEngine, signal: AbortSignal, operationId = UPKEEP_ID): Restic {
-    const { store } = this.context;
+    const { store } = this.dependencies;
     const confirm = async (): Promise<void> => {
       await store.readBarrier({ deadlineMs: BARRIER_DEADLINE_MS });
       if (!store.leadership().isReadyLeader) throw new Interruption('the leader changed');
@@ -212,16 +202,11 @@ export class RepositoryUpkeep implements Runnable {
     return new Restic(engine, repositoryOf(store.view), operationId, { signal, confirm });
   }
 
-  private async update(change: (settings: BackupSettings) => BackupSettings): Promise<void> {
-    const { store, logger } = this.context;
-    for (let attempt = 0; attempt < WRITE_ATTEMPTS_MAX; attempt += 1) {
-      const cluster = store.view.cluster();
-      if (cluster?.backups === undefined) return;
-      const object = { ...cluster, backups: change(cluster.backups) };
-      const preconditions = [{ kind: 'cluster', id: cluster.id, versionIndex: cluster.meta.versionIndex } as const];
-      const actions = [{ action: 'update', kind: 'cluster', object } as const];
-      if (await proposeChanges(store, [{ preconditions, actions }], logger)) return;
-    }
+  private update(signal: AbortSignal, change: (settings: BackupSettings) => BackupSettings): Promise<void> {
+    return proposeUntilApplied(this.dependencies, signal, () => {
+      const cluster = this.dependencies.store.view.cluster();
+      return cluster?.backups && updateOf('cluster', { ...cluster, backups: change(cluster.backups) });
+    });
   }
 }
 

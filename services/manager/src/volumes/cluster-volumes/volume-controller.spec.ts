@@ -3,6 +3,7 @@ import { RpcError } from '@skep/ports';
 import { aNode, anId, aTask, aVolume, VirtualClock } from '@skep/testing';
 import { afterEach, expect, it } from 'vitest';
 import { MemoryReplicatedStore } from '../../../testing/memory-replicated-store.ts';
+import { NO_FAILURES } from '../../../testing/no-failures.ts';
 import { silentLogger } from '../../../testing/silent-logger.ts';
 import { VolumeController } from './volume-controller.ts';
 
@@ -31,6 +32,7 @@ class World {
       { action: 'create', kind: 'volume', object: volume },
     );
     const controller = new VolumeController({
+      failures: NO_FAILURES,
       store: this.store,
       ask: (_nodeId, inquiry) => this.answer(inquiry),
       observer: { observeVolumeStep: (deed, outcome) => this.outcomes.push(`${deed} ${outcome}`) },

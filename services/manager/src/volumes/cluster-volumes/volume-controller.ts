@@ -1,13 +1,13 @@
 import { volumeSecrets } from '@skep/assignments';
+import { backOffMs } from '@skep/base';
 import type { NodeAnswer, NodeInquiry, Volume } from '@skep/contracts';
 import { deepEqual } from '@skep/objects';
 import { computeVolumePlan, type VolumePlan, type VolumeStep, withStepDone } from '@skep/orchestration';
-import { type Clock, type Logger, RpcError, type Runnable } from '@skep/ports';
+import { RpcError } from '@skep/ports';
 import { VolumeUses } from '@skep/scheduling';
-import type { Change, ChangeEvent } from '@skep/store';
-import { DirtyKeys } from '../../state/reconcile/dirty-keys.ts';
-import { proposeChanges } from '../../state/reconcile/propose-changes.ts';
-import type { ReplicatedStore } from '../../state/replicated-store.ts';
+import { type Change, type ChangeEvent, removalOf, updateOf } from '@skep/store';
+import { KeyedJobs, type LoopDependencies } from '../../state/reconcile/keyed-jobs.ts';
+import { proposeChanges, proposeUntilApplied } from '../../state/reconcile/propose-changes.ts';
 
 /** As long as Docker Swarm gives a plugin for one call. */
 const STEP_DEADLINE_MS = 15_000;
@@ -19,11 +19,7 @@ const RETRY_MS_MAX = 10 * 60_000;
 /** Somebody else changed the volume meanwhile. */
 const CONFLICT_RETRY_MS = 20;
 
-/** Marked instead of a volume when one is done with: there is room for another. */
-const TURN_OVER = '';
-
-export interface VolumeControllerDependencies {
-  readonly store: ReplicatedStore;
+export interface VolumeControllerDependencies extends LoopDependencies {
   /** Asks a node over its session. Rejects with an RpcError. */
   readonly ask: (
     nodeId: string,
@@ -32,8 +28,6 @@ export interface VolumeControllerDependencies {
     signal: AbortSignal,
   ) => Promise<Pick<NodeAnswer, 'error' | 'volumeOrder'>>;
   readonly observer: VolumeObserver;
-  readonly clock: Clock;
-  readonly logger: Logger;
 }
 
 /** What the controller tells of itself, for metrics. */
@@ -51,42 +45,31 @@ interface Failure {
  * time (see computeVolumePlan), and the calls may be repeated, so a new leader goes on where the last one was. It never
  * chooses a volume for a task: that is the scheduler's.
  */
-export class VolumeController implements Runnable {
+export class VolumeController extends KeyedJobs<VolumeControllerDependencies> {
   readonly name = 'volumes';
-  private readonly dependencies: VolumeControllerDependencies;
-  private readonly dirty = new DirtyKeys();
-  /** Marked, and not begun yet. */
-  private readonly waiting = new Set<string>();
-  private readonly underWay = new Map<string, Promise<void>>();
-  /** By volume, then by step. Forgotten with the leadership: the next leader tries at once. */
+  /** The plugins' refusals, by volume and then by step. The next leader tries again at once. */
   private readonly failures = new Map<string, Map<string, Failure>>();
   private uses = new VolumeUses();
-  private failure: Error | undefined;
 
   constructor(dependencies: VolumeControllerDependencies) {
-    this.dependencies = dependencies;
+    super(dependencies, { parallelMax: VOLUMES_AT_A_TIME });
   }
 
-  async run(signal: AbortSignal): Promise<void> {
-    const { store, clock } = this.dependencies;
-    this.uses = VolumeUses.fromView(store.view);
-    const unsubscribe = store.subscribe((commit) => {
-      for (const event of commit.events) for (const id of this.volumesConcerned(event)) this.dirty.mark(id);
-    });
-    try {
-      for (const { id } of store.view.list('volume')) this.waiting.add(id);
-      while (!signal.aborted && this.failure === undefined) {
-        this.begin(signal);
-        const durationMs = this.msUntilRetry();
-        await this.dirty.wait(durationMs === undefined ? undefined : { clock, durationMs }, signal);
-        for (const id of this.dirty.take()) if (id !== TURN_OVER) this.waiting.add(id);
-        this.takeDue();
-      }
-    } finally {
-      unsubscribe();
-      await Promise.all(this.underWay.values());
-    }
-    if (this.failure !== undefined) throw this.failure;
+  protected override initialKeys(): Iterable<string> {
+    const { view } = this.dependencies.store;
+    this.uses = VolumeUses.fromView(view);
+    return view.list('volume').map(({ id }) => id);
+  }
+
+  protected override follow(event: ChangeEvent): void {
+    for (const id of this.volumesConcerned(event)) this.mark(id);
+  }
+
+  protected async runJob(id: string, signal: AbortSignal): Promise<number | undefined> {
+    while (await this.advance(id, signal)) signal.throwIfAborted();
+    const retriesAtMs = [...(this.failures.get(id)?.values() ?? [])].map(({ retryAtMs }) => retryAtMs);
+    if (retriesAtMs.length === 0) return undefined;
+    return Math.max(0, Math.min(...retriesAtMs) - this.dependencies.clock.monotonicMs());
   }
 
   private volumesConcerned(event: ChangeEvent): readonly string[] {
@@ -100,28 +83,7 @@ export class VolumeController implements Runnable {
     return isRelevant ? this.dependencies.store.view.list('volume').map(({ id }) => id) : [];
   }
 
-  private begin(signal: AbortSignal): void {
-    for (const id of this.waiting) {
-      if (this.underWay.size >= VOLUMES_AT_A_TIME) return;
-      if (this.underWay.has(id)) continue;
-      this.waiting.delete(id);
-      this.underWay.set(id, this.tend(id, signal));
-    }
-  }
-
-  /** Never rejects: a failure ends the run. */
-  private async tend(id: string, signal: AbortSignal): Promise<void> {
-    try {
-      while (!signal.aborted && (await this.advance(id, signal)));
-    } catch (error) {
-      this.failure ??= error instanceof Error ? error : new Error(String(error));
-    } finally {
-      this.underWay.delete(id);
-      this.dirty.mark(TURN_OVER);
-    }
-  }
-
-  /** One turn. False when there is nothing more to be done just now. */
+  /** Takes one step. False if there was none to take. */
   private async advance(id: string, signal: AbortSignal): Promise<boolean> {
     const { store, clock } = this.dependencies;
     const volume = store.view.get('volume', id);
@@ -173,32 +135,19 @@ export class VolumeController implements Runnable {
     toNext: (present: Volume) => Volume | undefined,
     signal: AbortSignal,
   ): Promise<boolean> {
-    while (!signal.aborted) {
+    await proposeUntilApplied(this.dependencies, signal, () => {
       const present = this.dependencies.store.view.get('volume', id);
-      if (present === undefined) return false;
-      const next = toNext(present);
-      if (deepEqual(next, present) || (await this.propose(present, next))) return true;
-      await this.dependencies.clock.sleep(CONFLICT_RETRY_MS, signal);
-    }
-    return false;
-  }
-
-  /** Writes what was planned, unless the volume has moved on. True: look again. */
-  private async write(before: Volume, after: Volume | undefined, signal: AbortSignal): Promise<boolean> {
-    if (!(await this.propose(before, after))) await this.dependencies.clock.sleep(CONFLICT_RETRY_MS, signal);
+      const next = present && toNext(present);
+      return present === undefined || deepEqual(next, present) ? undefined : changeOf(present, next);
+    });
     return true;
   }
 
-  private async propose({ id, meta }: Volume, after: Volume | undefined): Promise<boolean> {
-    const change: Change = {
-      preconditions: [{ kind: 'volume', id, versionIndex: meta.versionIndex }],
-      actions: [
-        after === undefined
-          ? { action: 'remove', kind: 'volume', id }
-          : { action: 'update', kind: 'volume', object: after },
-      ],
-    };
-    return await proposeChanges(this.dependencies.store, [change], this.dependencies.logger);
+  /** Writes what was planned, unless the volume has changed since. Either way it must be planned again. */
+  private async write(before: Volume, after: Volume | undefined, signal: AbortSignal): Promise<boolean> {
+    const { store, clock, logger } = this.dependencies;
+    if (!(await proposeChanges(store, [changeOf(before, after)], logger))) await clock.sleep(CONFLICT_RETRY_MS, signal);
+    return true;
   }
 
   /** Of steps that are not to be taken any more. */
@@ -217,24 +166,13 @@ export class VolumeController implements Runnable {
     const failures = this.failures.get(id) ?? new Map<string, Failure>();
     this.failures.set(id, failures);
     const count = (failures.get(keyOf(step))?.count ?? 0) + 1;
-    const delayMs = Math.min(RETRY_MS * 2 ** (count - 1), RETRY_MS_MAX);
+    const delayMs = backOffMs(count, RETRY_MS, RETRY_MS_MAX);
     failures.set(keyOf(step), { count, retryAtMs: this.dependencies.clock.monotonicMs() + delayMs });
   }
+}
 
-  private takeDue(): void {
-    const nowMs = this.dependencies.clock.monotonicMs();
-    for (const [id, failures] of this.failures) {
-      if ([...failures.values()].some(({ retryAtMs }) => retryAtMs <= nowMs)) this.waiting.add(id);
-    }
-  }
-
-  /** Undefined when no step waits for another try. */
-  private msUntilRetry(): number | undefined {
-    const nowMs = this.dependencies.clock.monotonicMs();
-    const atMs = [...this.failures.values()].flatMap((failures) => [...failures.values()].map((one) => one.retryAtMs));
-    const coming = atMs.filter((one) => one > nowMs);
-    return coming.length === 0 ? undefined : Math.min(...coming) - nowMs;
-  }
+function changeOf(before: Volume, after: Volume | undefined): Change {
+  return after === undefined ? removalOf('volume', before) : updateOf('volume', after);
 }
 
 function keyOf({ action: deed, targetNodeId }: VolumeStep): string {

@@ -10,7 +10,7 @@ import {
   validateStateBackups,
 } from '@skep/objects';
 import { RpcError } from '@skep/ports';
-import type { StoreView } from '@skep/store';
+import { type StoreView, updateOf, versionOf } from '@skep/store';
 import { readPassword, repositoryOf } from '../../../volumes/backups/restic/repository.ts';
 import { refuseProblems } from '../base/errors.ts';
 import { resolveSecret } from '../../../state/references.ts';
@@ -123,13 +123,9 @@ export function planSettings(view: StoreView, after: BackupSettings | undefined)
   );
   return {
     kind: 'change',
-    change: {
-      preconditions: [
-        { kind: 'cluster', id: cluster.id, versionIndex: cluster.meta.versionIndex },
-        ...secrets.map(({ id, meta }) => ({ kind: 'secret', id, versionIndex: meta.versionIndex }) as const),
-      ],
-      actions: [{ action: 'update', kind: 'cluster', object: { ...cluster, ...(after && { backups: after }) } }],
-    },
+    change: updateOf('cluster', { ...cluster, ...(after && { backups: after }) }, [
+      ...secrets.map((one) => versionOf('secret', one)),
+    ]),
     result: () => undefined,
   };
 }

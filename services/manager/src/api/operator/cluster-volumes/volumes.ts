@@ -2,7 +2,7 @@ import { isUtf8 } from 'node:buffer';
 import type { ControlMethods, UpdateVolumeRequest, Volume, VolumeSpec } from '@skep/contracts';
 import { deepEqual, EMPTY_META, isTerminal, validateVolumeSpec } from '@skep/objects';
 import { RpcError, type RpcHandlers } from '@skep/ports';
-import { LEVEL_OF_VOLUMES, type Precondition, type StoreView } from '@skep/store';
+import { LEVEL_OF_VOLUMES, type Precondition, removalOf, type StoreView, updateOf } from '@skep/store';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { refuseBelowLevel, refuseProblems, versionMismatch } from '../base/errors.ts';
 import { resolveSecret, resolveVolume } from '../../../state/references.ts';
@@ -134,22 +134,15 @@ export function planUpdate(view: StoreView, request: UpdateVolumeRequest): Write
   if (deepEqual(spec, before.spec)) return { kind: 'unchanged', result: { volume: before } };
   return {
     kind: 'change',
-    change: {
-      preconditions: [{ kind: 'volume', id, versionIndex }],
-      actions: [{ action: 'update', kind: 'volume', object: { ...before, spec } }],
-    },
+    change: updateOf('volume', { ...before, spec }),
     result: (commit) => ({ volume: objectIn(commit, 'volume', id) }),
   };
 }
 
 function planRemoval(volume: Volume, view: StoreView, force: boolean): WritePlan<{ volumeId: string }> {
-  const { id, meta, removing, spec } = volume;
+  const { id, removing, spec } = volume;
   const result = { volumeId: id };
-  const preconditions = [{ kind: 'volume', id, versionIndex: meta.versionIndex }] as const;
-  if (force) {
-    const change = { preconditions, actions: [{ action: 'remove', kind: 'volume', id }] } as const;
-    return { kind: 'change', change, result: () => result };
-  }
+  if (force) return { kind: 'change', change: removalOf('volume', volume), result: () => result };
   const users = usersOf(view, volume);
   if (users.length > 0) {
     const more = users.length - USERS_NAMED_MAX;
@@ -161,9 +154,7 @@ function planRemoval(volume: Volume, view: StoreView, force: boolean): WritePlan
     );
   }
   if (removing) return { kind: 'unchanged', result };
-  const object = { ...volume, removing: true };
-  const change = { preconditions, actions: [{ action: 'update', kind: 'volume', object }] } as const;
-  return { kind: 'change', change, result: () => result };
+  return { kind: 'change', change: updateOf('volume', { ...volume, removing: true }), result: () => result };
 }
 
 /** Services that ask for the volume by name, and tasks that have it, of other services or not yet ended. */

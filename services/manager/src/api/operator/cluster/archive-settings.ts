@@ -8,7 +8,7 @@ import {
   validateRedisArchive,
 } from '@skep/objects';
 import { RpcError, type RpcHandlers } from '@skep/ports';
-import { LEVEL_OF_REDIS_ARCHIVE, type Precondition, type StoreView } from '@skep/store';
+import { LEVEL_OF_REDIS_ARCHIVE, type Precondition, type StoreView, versionOf } from '@skep/store';
 import { refuseBelowLevel, refuseProblems } from '../base/errors.ts';
 import { resolveConfig, resolveSecret } from '../../../state/references.ts';
 import type { StoreAccess, WritePlan } from '../base/store-access.ts';
@@ -111,7 +111,7 @@ function planUpdate(
     kind: 'change',
     change: {
       preconditions: [
-        { kind: 'cluster', id: cluster.id, versionIndex: cluster.meta.versionIndex },
+        versionOf('cluster', cluster),
         ...present('secret', checked?.passwordSecretId),
         ...present('secret', checked?.sentinelPasswordSecretId),
         ...present('config', checked?.caConfigId),

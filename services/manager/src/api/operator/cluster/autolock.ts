@@ -1,7 +1,7 @@
 import { formatUnlockKey, UNLOCK_KEY_BYTES } from '@skep/adapter-state-dir';
 import type { Autolock, AutolockAction, ControlMethods, GetUnlockKeyResponse } from '@skep/contracts';
 import { RpcError, type RpcHandlers } from '@skep/ports';
-import { LEVEL_OF_AUTOLOCK, type StoreView } from '@skep/store';
+import { LEVEL_OF_AUTOLOCK, type StoreView, updateOf } from '@skep/store';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { refuseBelowLevel } from '../base/errors.ts';
 import type { StoreAccess, WritePlan } from '../base/store-access.ts';
@@ -72,10 +72,7 @@ function plan(
   refuseBelowLevel(view, LEVEL_OF_AUTOLOCK, 'turn autolock on');
   return {
     kind: 'change',
-    change: {
-      preconditions: [{ kind: 'cluster', id: cluster.id, versionIndex: cluster.meta.versionIndex }],
-      actions: [{ action: 'update', kind: 'cluster', object: { ...cluster, ...(autolock && { autolock }) } }],
-    },
+    change: updateOf('cluster', { ...cluster, ...(autolock && { autolock }) }),
     result: () => newestKey(autolock),
   };
 }

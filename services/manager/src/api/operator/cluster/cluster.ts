@@ -16,6 +16,7 @@ import {
   LEVEL_OF_CLUSTER_ENCRYPTION,
   LEVEL_OF_ROOT_ROTATION,
   type StoreView,
+  updateOf,
 } from '@skep/store';
 import { redactCluster } from '../../../state/presentation.ts';
 import { memberOfNode } from '../../../cluster/raft/member-choice.ts';
@@ -94,13 +95,10 @@ export function clusterHandlers(
 /** Asks for the tasks to be rebalanced once. What was asked before and is not done yet starts again. */
 export function planRebalance(view: StoreView, nowMs: number): WritePlan<Cluster> {
   const before = mustHaveCluster(view);
-  const { id, meta } = before;
+  const { id } = before;
   return {
     kind: 'change',
-    change: {
-      preconditions: [{ kind: 'cluster', id, versionIndex: meta.versionIndex }],
-      actions: [{ action: 'update', kind: 'cluster', object: { ...before, rebalanceRequestedAtMs: nowMs } }],
-    },
+    change: updateOf('cluster', { ...before, rebalanceRequestedAtMs: nowMs }),
     result: (commit) => objectIn(commit, 'cluster', id),
   };
 }
@@ -129,10 +127,7 @@ function planUpdate(view: StoreView, { versionIndex, spec, encrypt }: UpdateClus
   if (deepEqual(spec, before.spec) && encryption === undefined) return { kind: 'unchanged', result: before };
   return {
     kind: 'change',
-    change: {
-      preconditions: [{ kind: 'cluster', id, versionIndex }],
-      actions: [{ action: 'update', kind: 'cluster', object: { ...before, spec, ...(encryption && { encryption }) } }],
-    },
+    change: updateOf('cluster', { ...before, spec, ...(encryption && { encryption }) }),
     result: (commit) => objectIn(commit, 'cluster', id),
   };
 }
@@ -143,15 +138,12 @@ function planRotation(
   createJoinToken: (rootCertificatePem: string) => string,
 ): WritePlan<JoinTokens> {
   const cluster = mustHaveCluster(view);
-  const { id, meta, rootCa } = cluster;
+  const { id, rootCa } = cluster;
   const joinTokens = { ...rootCa.joinTokens, [role]: createJoinToken(rootCa.certificate) };
   const object: Cluster = { ...cluster, rootCa: { ...rootCa, joinTokens } };
   return {
     kind: 'change',
-    change: {
-      preconditions: [{ kind: 'cluster', id, versionIndex: meta.versionIndex }],
-      actions: [{ action: 'update', kind: 'cluster', object }],
-    },
+    change: updateOf('cluster', object),
     result: (commit) => objectIn(commit, 'cluster', id).rootCa.joinTokens,
   };
 }

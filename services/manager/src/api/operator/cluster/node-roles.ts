@@ -1,7 +1,7 @@
 import type { ControlMethods, Node, NodeRole } from '@skep/contracts';
 import { hostnameIn, hostnameOf } from '@skep/objects';
 import { type CallContext, RpcError, type RpcHandlers } from '@skep/ports';
-import type { StoreView } from '@skep/store';
+import { removalOf, type StoreView, updateOf } from '@skep/store';
 import { presentNode } from '../../../state/presentation.ts';
 import { memberOfNode, missingWithout } from '../../../cluster/raft/member-choice.ts';
 import { ReplicationError } from '../../../state/replicated-store.ts';
@@ -134,10 +134,7 @@ function planRole(view: StoreView, nodeId: string, role: NodeRole): WritePlan<No
   const object: Node = { ...before, spec: { ...before.spec, role } };
   return {
     kind: 'change',
-    change: {
-      preconditions: [{ kind: 'node', id: nodeId, versionIndex: before.meta.versionIndex }],
-      actions: [{ action: 'update', kind: 'node', object }],
-    },
+    change: updateOf('node', object),
     result: (commit) => objectIn(commit, 'node', nodeId),
   };
 }
@@ -148,10 +145,7 @@ function planRemoval(view: StoreView, nodeId: string, force: boolean): WritePlan
   if (!force) refuseLiveNode(node, false);
   return {
     kind: 'change',
-    change: {
-      preconditions: [{ kind: 'node', id: nodeId, versionIndex: node.meta.versionIndex }],
-      actions: [{ action: 'remove', kind: 'node', id: nodeId }],
-    },
+    change: removalOf('node', node),
     result: () => undefined,
   };
 }

@@ -2,7 +2,7 @@ import { computeRouteConflicts, describeConflict } from '@skep/allocation';
 import type { ControlMethods, Node, NodeEvacuation, NodeSpec, UpdateNodeRequest } from '@skep/contracts';
 import { deepEqual, hostnameOf, validateNodeSpec } from '@skep/objects';
 import { RpcError, type RpcHandlers } from '@skep/ports';
-import { LEVEL_OF_EVACUATIONS, type StoreView } from '@skep/store';
+import { LEVEL_OF_EVACUATIONS, type StoreView, updateOf } from '@skep/store';
 import { presentNode } from '../../../state/presentation.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { refuseBelowLevel, refuseProblems, versionMismatch } from '../base/errors.ts';
@@ -53,10 +53,7 @@ function planEvacuation(view: StoreView, before: Node, durationMs: number, nowMs
   const object = durationMs === 0 ? rest : { ...rest, evacuation: newEvacuation(view, before, durationMs, nowMs) };
   return {
     kind: 'change',
-    change: {
-      preconditions: [{ kind: 'node', id: before.id, versionIndex: before.meta.versionIndex }],
-      actions: [{ action: 'update', kind: 'node', object }],
-    },
+    change: updateOf('node', object),
     result: (commit) => objectIn(commit, 'node', before.id),
   };
 }
@@ -96,10 +93,7 @@ function planUpdate(view: StoreView, request: UpdateNodeRequest, nowMs: number):
   if (deepEqual(spec, before.spec)) return { kind: 'unchanged', result: before };
   return {
     kind: 'change',
-    change: {
-      preconditions: [{ kind: 'node', id: nodeId, versionIndex }],
-      actions: [{ action: 'update', kind: 'node', object: withNodeSpec(before, spec, nowMs) }],
-    },
+    change: updateOf('node', withNodeSpec(before, spec, nowMs)),
     result: (commit) => objectIn(commit, 'node', nodeId),
   };
 }

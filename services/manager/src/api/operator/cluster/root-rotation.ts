@@ -1,7 +1,7 @@
 import type { Cluster, ControlMethods, RootRotation } from '@skep/contracts';
 import { hasOutdatedWorker, hostnameOf } from '@skep/objects';
 import { RpcError, type RpcHandlers } from '@skep/ports';
-import { featureLevelOf, LEVEL_OF_ROOT_ROTATION, type StoreView } from '@skep/store';
+import { featureLevelOf, LEVEL_OF_ROOT_ROTATION, type StoreView, updateOf } from '@skep/store';
 import { redactCluster } from '../../../state/presentation.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { objectIn, type StoreAccess, type WritePlan } from '../base/store-access.ts';
@@ -25,17 +25,14 @@ export function rootRotationHandlers(
 
 function plan(view: StoreView, signer: Cluster, rotation: RootRotation): WritePlan<Cluster> {
   const cluster = mustBeRotatable(view);
-  const { id, meta } = cluster;
+  const { id } = cluster;
   if (cluster.rootCa.certificate !== signer.rootCa.certificate) {
     throw new RpcError('aborted', 'Another rotation has just replaced the root. Try again.');
   }
   const rootCa = { ...cluster.rootCa, rotation, rotationCount: (cluster.rootCa.rotationCount ?? 0) + 1 };
   return {
     kind: 'change',
-    change: {
-      preconditions: [{ kind: 'cluster', id, versionIndex: meta.versionIndex }],
-      actions: [{ action: 'update', kind: 'cluster', object: { ...cluster, rootCa } }],
-    },
+    change: updateOf('cluster', { ...cluster, rootCa }),
     result: (commit) => objectIn(commit, 'cluster', id),
   };
 }

@@ -1,10 +1,9 @@
 import { Permits } from '@skep/adapter-system';
 import type { ContainersMethods, StandaloneContainer } from '@skep/contracts';
 import { deepEqual } from '@skep/objects';
-import { containerUpdateOf, observedOf, reconcileContainer, unpin } from '@skep/orchestration';
+import { observedOf, reconcileContainer, unpin } from '@skep/orchestration';
 import { type CallContext, RpcError, type RpcHandlers } from '@skep/ports';
-import { pinWrite } from '@skep/scheduling';
-import type { Change, StoreView } from '@skep/store';
+import { type Change, type StoreView, updateOf, writeOf } from '@skep/store';
 import type { EngineObserver, InspectedContainer } from '../../../engines/pool/engine-observer.ts';
 import { joinChanges } from '../../../state/reconcile/propose-changes.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
@@ -62,7 +61,7 @@ export function createContainerHandlers(dependencies: Dependencies): RpcHandlers
       records.write(context, (view) => {
         const record = recordOf(view, id);
         const spec = { ...record.spec, volumes: [] };
-        return planOf(containerUpdateOf({ ...record, spec, state: 'abandoned', name: '', formerName: '' }), {});
+        return planOf(updateOf('container', { ...record, spec, state: 'abandoned', name: '', formerName: '' }), {});
       }),
 
     listContainers: async (request, context) => {
@@ -79,7 +78,7 @@ export function createContainerHandlers(dependencies: Dependencies): RpcHandlers
         const nodeId =
           [...beside, ...nodeIds].find((id) => view.get('node', id)?.spec.availability === 'active') ?? nodeIds[0];
         if (nodeId === undefined) throw new RpcError('unavailable', `No node is available for volume "${name}".`);
-        const change = pinWrite(unusedPin(view, { ...given, id: name, nodeId }));
+        const change = writeOf('pin', unusedPin(view, { ...given, id: name, nodeId }));
         return { kind: 'change', change, result: (commit) => ({ volume: objectIn(commit, 'pin', name) }) };
       }),
 
@@ -168,7 +167,7 @@ class ContainerRecords {
       if (current?.meta.versionIndex !== record.meta.versionIndex) return planOf(undefined, current);
       // The container ID is kept for the reconciler, which takes over when the node answers again.
       if (answer?.kind === 'silent')
-        return planOf(record.leasedUntilMs === 0 ? undefined : containerUpdateOf(record), undefined);
+        return planOf(record.leasedUntilMs === 0 ? undefined : updateOf('container', record), undefined);
       const observed = observedOf(view, record, found === undefined ? [] : [found]);
       return planOf(reconcileContainer(view, record, observed, clock.wallTimeMs()), undefined);
     });

@@ -9,7 +9,7 @@ import type {
   StandaloneSpec,
 } from '@skep/contracts';
 import { EMPTY_META, hostnameIn } from '@skep/objects';
-import { containerUpdateOf, holderOfName } from '@skep/orchestration';
+import { holderOfName } from '@skep/orchestration';
 import { RpcError } from '@skep/ports';
 import { placeContainer, type PlacementIndex } from '@skep/scheduling';
 import {
@@ -18,6 +18,7 @@ import {
   LEVEL_OF_CONTAINER_PLACEMENT,
   LEVEL_OF_CONTAINERS,
   type StoreView,
+  updateOf,
 } from '@skep/store';
 import { joinChanges } from '../../../state/reconcile/propose-changes.ts';
 import { refuseBelowLevel } from '../base/errors.ts';
@@ -111,7 +112,7 @@ export function planLease(view: StoreView, request: LeaseContainerRequest, nowMs
     leasedUntilMs: nowMs + LEASE_MS,
   };
   const routes = addresses.flatMap((address) => addressChange(view, address, record.nodeId) ?? []);
-  return joinChanges([containerUpdateOf(leased), ...routes, ...(start ? [planVolumeUse(view, record)] : [])]);
+  return joinChanges([updateOf('container', leased), ...routes, ...(start ? [planVolumeUse(view, record)] : [])]);
 }
 
 /** Throws RpcError when there is none, or its container counts as removed. */
@@ -169,10 +170,7 @@ function addressChange(view: StoreView, { networkId, address }: FixedAddress, no
   const route = routeFixedAddress(view, network, address, nodeId);
   if (route.kind === 'problem') throw new RpcError('failed-precondition', route.problem);
   if (route.network === network) return undefined;
-  return {
-    preconditions: [{ kind: 'network', id: network.id, versionIndex: network.meta.versionIndex }],
-    actions: [{ action: 'update', kind: 'network', object: route.network }],
-  };
+  return updateOf('network', route.network);
 }
 
 /** Without what an older manager would drop. */

@@ -8,8 +8,8 @@ import {
   volumeRemedyWhenVanished,
 } from '@skep/objects';
 import { RpcError } from '@skep/ports';
-import { firstPinAt, lastUserOf, pinAt, pinWrite, placeOfPin, servicesMounting } from '@skep/scheduling';
-import { type Change, featureLevelOf, LEVEL_OF_TASK_PINS, type StoreView } from '@skep/store';
+import { firstPinAt, lastUserOf, pinAt, placeOfPin, servicesMounting } from '@skep/scheduling';
+import { type Change, featureLevelOf, LEVEL_OF_TASK_PINS, type StoreView, versionOf, writeOf } from '@skep/store';
 
 const NODES_NAMED_MAX = 3;
 
@@ -67,7 +67,7 @@ export function planVolumeUse(view: StoreView, { nodeId, spec }: StandaloneConta
     throw refusal(`Volume "${pin.id}" ${place}, and this container has a stale copy. Create the container again.`);
   }
   return {
-    preconditions: pins.map(({ id, meta }) => ({ kind: 'pin', id, versionIndex: meta.versionIndex })),
+    preconditions: pins.map((one) => versionOf('pin', one)),
     actions: [],
   };
 }
@@ -76,10 +76,10 @@ export function planVolumeUse(view: StoreView, { nodeId, spec }: StandaloneConta
 export function pinForContainer(view: StoreView, name: string, { nodeId, spec }: StandaloneContainer): Change {
   const pin = view.get('pin', name);
   if (featureLevelOf(view.cluster()) < LEVEL_OF_TASK_PINS) {
-    return pinWrite({ id: name, meta: pin?.meta ?? EMPTY_META, nodeId, unused: false });
+    return writeOf('pin', { id: name, meta: pin?.meta ?? EMPTY_META, nodeId, unused: false });
   }
   const facts = { created: pin?.created === true && pin.nodeId === nodeId, stack: spec.labels[STACK_LABEL] };
-  return pinWrite((pin?.hostname === undefined ? firstPinAt : pinAt)(view, name, nodeId, facts));
+  return writeOf('pin', (pin?.hostname === undefined ? firstPinAt : pinAt)(view, name, nodeId, facts));
 }
 
 /** The pin of a volume that a user creates. It is provisional, unless the volume was released and has stale copies. */

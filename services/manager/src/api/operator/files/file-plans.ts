@@ -11,7 +11,7 @@ import {
   validateFileAnnotations,
 } from '@skep/objects';
 import { RpcError } from '@skep/ports';
-import { LEVEL_OF_FILES, type StoredObjects, type StoreView } from '@skep/store';
+import { LEVEL_OF_FILES, removalOf, type StoredObjects, type StoreView, updateOf } from '@skep/store';
 import { servicesReturningToFile, servicesWithFile } from './container-files.ts';
 import { refuseBelowLevel, refuseProblems, versionMismatch } from '../base/errors.ts';
 import { objectIn, type WritePlan } from '../base/store-access.ts';
@@ -83,10 +83,7 @@ export function planFileUpdate<K extends FileKind>(
   const object = { ...before, spec: { ...before.spec, annotations: spec.annotations } };
   return {
     kind: 'change',
-    change: {
-      preconditions: [{ kind, id, versionIndex }],
-      actions: [{ action: 'update', kind, object }],
-    },
+    change: updateOf(kind, object),
     result: (commit) => objectIn(commit, kind, id),
   };
 }
@@ -149,10 +146,7 @@ export function planFileRemoval(view: StoreView, kind: FileKind, file: File<File
   }
   return {
     kind: 'change',
-    change: {
-      preconditions: [{ kind, id, versionIndex: meta.versionIndex }],
-      actions: [{ action: 'remove', kind, id }],
-    },
+    change: removalOf(kind, { id, meta }),
     result: () => id,
   };
 }

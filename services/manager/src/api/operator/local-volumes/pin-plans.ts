@@ -21,8 +21,8 @@ import {
   withCopyRecords,
 } from '@skep/objects';
 import { RpcError } from '@skep/ports';
-import { holdersOf, pinAt, pinWrite, placeOfPin, servicesMounting, tasksMounting } from '@skep/scheduling';
-import { featureLevelOf, LEVEL_OF_TASK_PINS, LEVEL_OF_VOLUME_COPIES, type StoreView } from '@skep/store';
+import { holdersOf, pinAt, placeOfPin, servicesMounting, tasksMounting } from '@skep/scheduling';
+import { featureLevelOf, LEVEL_OF_TASK_PINS, LEVEL_OF_VOLUME_COPIES, type StoreView, writeOf } from '@skep/store';
 import { kindOf } from '../../../volumes/local-volumes/operations/phases.ts';
 import { deny, refuseBelowLevel } from '../base/errors.ts';
 import type { WritePlan } from '../base/store-access.ts';
@@ -46,7 +46,10 @@ export function planRelease(
   refuseUsers(view, name, 'release', (nodeId) => pin?.hostname === undefined || nodeId === pin.nodeId);
   const formerHostname = pin === undefined ? holders.sort().join(', ') : placeOfPin(view, pin);
   const released = pinAt(view, name, '', { created: false, stack: stackOfUsers(view, name) });
-  const change = pinWrite(pin && keepsRecords(view) ? withCopyRecords(released, retiredRecords(pin, nowMs)) : released);
+  const change = writeOf(
+    'pin',
+    pin && keepsRecords(view) ? withCopyRecords(released, retiredRecords(pin, nowMs)) : released,
+  );
   return { kind: 'change', change, result: () => ({ formerHostname }) };
 }
 
@@ -67,7 +70,7 @@ export function planAdoption(
   // No other copy is in use, so the pin binds every user from now on.
   const { perNode: _, ...adopted } = pinAt(view, name, node.id, { created: true, stack });
   const recorded = keepsRecords(view) ? withCopyRecords(adopted, passedOver(view, adopted, nowMs)) : adopted;
-  return { kind: 'change', change: pinWrite(recorded), result: () => result };
+  return { kind: 'change', change: writeOf('pin', recorded), result: () => result };
 }
 
 /** The records of the other copies. The leader adds that of the adopted one when it has read its stamp. */

@@ -2,8 +2,8 @@ import type { Principal } from '@skep/access';
 import type { LocalVolume, LocalVolumeCopy, RemoveLocalVolumeResponse, VolumePin } from '@skep/contracts';
 import { isSwarmContainer, TASK_ID_LABEL } from '@skep/objects';
 import { type CallContext, RpcError } from '@skep/ports';
-import { pinRemoval, servicesMounting } from '@skep/scheduling';
-import type { StoreView } from '@skep/store';
+import { servicesMounting } from '@skep/scheduling';
+import { removalOf, type StoreView } from '@skep/store';
 import type { EnginePool } from '../../../engines/pool/engine-pool.ts';
 import { resolveNode } from '../../../state/references.ts';
 import type { StoreAccess } from '../base/store-access.ts';
@@ -65,7 +65,7 @@ export async function removeLocalVolume(
   await access.write(context, (now) => {
     const pin = unusedPin(now, caller, name);
     if (pin === undefined) return { kind: 'unchanged', result: {} };
-    return { kind: 'change', change: pinRemoval(pin), result: () => ({}) };
+    return { kind: 'change', change: removalOf('pin', pin), result: () => ({}) };
   });
   await remove(volume.copies.filter(isPinned));
   return {};

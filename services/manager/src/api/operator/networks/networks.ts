@@ -16,7 +16,7 @@ import type {
 } from '@skep/contracts';
 import { deepEqual, EMPTY_META, hostnameIn, isTerminal, validateNetworkSpec } from '@skep/objects';
 import { RpcError, type RpcHandlers } from '@skep/ports';
-import { LEVEL_OF_DOTTED_NETWORKS, LEVEL_OF_SHARED_ENGINES, type StoreView } from '@skep/store';
+import { LEVEL_OF_DOTTED_NETWORKS, LEVEL_OF_SHARED_ENGINES, removalOf, type StoreView, updateOf } from '@skep/store';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { refuseBelowLevel, refuseProblems, versionMismatch } from '../base/errors.ts';
 import { heldSpecsOf } from '../base/held-specs.ts';
@@ -129,10 +129,7 @@ export function planUpdate(view: StoreView, request: UpdateNetworkRequest): Writ
   if (deepEqual(spec, before.spec)) return { kind: 'unchanged', result: { network: before } };
   return {
     kind: 'change',
-    change: {
-      preconditions: [{ kind: 'network', id, versionIndex }],
-      actions: [{ action: 'update', kind: 'network', object: { ...before, spec } }],
-    },
+    change: updateOf('network', { ...before, spec }),
     result: (commit) => ({ network: objectIn(commit, 'network', id) }),
   };
 }
@@ -155,11 +152,8 @@ function planRemoval(view: StoreView, request: RemoveNetworkRequest): WritePlan<
   }
   return {
     kind: 'change',
-    change: {
-      // A task that was given an address meanwhile has made sure that the network is as it was.
-      preconditions: [{ kind: 'network', id, versionIndex: network.meta.versionIndex }],
-      actions: [{ action: 'remove', kind: 'network', id }],
-    },
+    // A task that was given an address meanwhile has made sure that the network is as it was.
+    change: removalOf('network', network),
     result: () => ({ networkId: id }),
   };
 }

@@ -1,9 +1,8 @@
 import type { AddReceiverRequest, NotificationsMethods, Receiver, ReceiverStatus } from '@skep/contracts';
 import { EMPTY_META } from '@skep/objects';
 import { RpcError, type RpcHandlers } from '@skep/ports';
-import { LEVEL_OF_RECEIVERS, type StoreView } from '@skep/store';
+import { LEVEL_OF_RECEIVERS, type StoreView, updateOf, writeOf } from '@skep/store';
 import { toWebRequest } from '../../../monitoring/notifications/formats.ts';
-import { toReceiverChange } from '../../../monitoring/notifications/notifier.ts';
 import { toNotification, withOutcome } from '../../../monitoring/notifications/outbox.ts';
 import { sendRequest } from '../../../monitoring/notifications/send-request.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
@@ -36,7 +35,7 @@ export function notificationHandlers(
           const message = `The cluster has ${RECEIVERS_MAX} receivers, which is the limit. Remove one.`;
           throw new RpcError('resource-exhausted', message);
         }
-        return { kind: 'change', change: toReceiverChange('create', receiver), result: () => ({}) };
+        return { kind: 'change', change: writeOf('receiver', receiver), result: () => ({}) };
       });
     },
 
@@ -57,7 +56,7 @@ export function notificationHandlers(
       const outcome = await sendRequest(toWebRequest(tested, message, mustHaveCluster(before)), context.signal);
       return access.write(context, (view) => {
         const receiver = withOutcome(resolveReceiver(view, name), message.id, outcome, clock.wallTimeMs());
-        const change = toReceiverChange('update', receiver);
+        const change = updateOf('receiver', receiver);
         const { error, remedy } = outcome;
         return { kind: 'change', change, result: () => ({ error, ...(remedy !== undefined && { remedy }) }) };
       });

@@ -11,7 +11,7 @@ import {
   validateProxySettings,
 } from '@skep/objects';
 import { RpcError } from '@skep/ports';
-import { LEVEL_OF_ROUTES, type StoreView } from '@skep/store';
+import { LEVEL_OF_ROUTES, type StoreView, updateOf, versionOf } from '@skep/store';
 import { refuseBelowLevel, refuseProblems, versionMismatch } from '../base/errors.ts';
 import type { WritePlan } from '../base/store-access.ts';
 import { mustHaveCluster } from '../cluster/cluster.ts';
@@ -59,13 +59,11 @@ export function planProxyUpdate(
   );
   return {
     kind: 'change',
-    change: {
-      preconditions: [
-        { kind: 'cluster', id, versionIndex: meta.versionIndex },
-        ...secrets.map((one) => ({ kind: 'secret', id: one.id, versionIndex: one.meta.versionIndex }) as const),
-      ],
-      actions: [{ action: 'update', kind: 'cluster', object: { ...cluster, proxy } }],
-    },
+    change: updateOf(
+      'cluster',
+      { ...cluster, proxy },
+      secrets.map((one) => versionOf('secret', one)),
+    ),
     result: () => result,
   };
 }

@@ -2,7 +2,7 @@ import type { ControlMethods, Service } from '@skep/contracts';
 import { isJob } from '@skep/objects';
 import { startRun } from '@skep/orchestration';
 import { RpcError, type RpcHandlers } from '@skep/ports';
-import type { StoreView } from '@skep/store';
+import { type StoreView, updateOf } from '@skep/store';
 import { redactService } from '../../../state/presentation.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { resolveService } from '../../../state/references.ts';
@@ -40,10 +40,7 @@ function planRun(
   const after: Service = { ...service, jobStatus: status };
   return {
     kind: 'change',
-    change: {
-      preconditions: [{ kind: 'service', id: service.id, versionIndex: service.meta.versionIndex }],
-      actions: [{ action: 'update', kind: 'service', object: after }],
-    },
+    change: updateOf('service', after),
     result: (commit) => ({
       service: redactService(objectIn(commit, 'service', service.id)),
       iteration: status.iteration,

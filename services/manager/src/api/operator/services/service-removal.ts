@@ -1,6 +1,6 @@
 import type { RemoveServiceRequest, RemoveServiceResponse, Service } from '@skep/contracts';
 import { STACK_LABEL } from '@skep/objects';
-import { featureLevelOf, LEVEL_OF_VERDICTS, type StoreView } from '@skep/store';
+import { featureLevelOf, LEVEL_OF_VERDICTS, type StoreView, updateOf } from '@skep/store';
 import { revisionsOf } from '../../../orchestration/revisions/revision-history.ts';
 import { resolveService } from '../../../state/references.ts';
 import type { WritePlan } from '../base/store-access.ts';
@@ -11,17 +11,14 @@ export function planRemoval(
   { reference, retire }: RemoveServiceRequest,
 ): WritePlan<RemoveServiceResponse> {
   const service = resolveService(view, reference);
-  const { id, meta } = service;
+  const { id } = service;
   if (retire !== true || !mayRetire(view, service)) {
     const change = { preconditions: [], actions: [{ action: 'remove', kind: 'service', id }] } as const;
     return { kind: 'change', change, result: () => ({ serviceId: id }) };
   }
   return {
     kind: 'change',
-    change: {
-      preconditions: [{ kind: 'service', id, versionIndex: meta.versionIndex }],
-      actions: [{ action: 'update', kind: 'service', object: { ...service, retiring: true } }],
-    },
+    change: updateOf('service', { ...service, retiring: true }),
     result: () => ({ serviceId: id, retiring: true }),
   };
 }

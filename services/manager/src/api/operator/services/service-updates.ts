@@ -9,8 +9,9 @@ import {
   withRollback,
 } from '@skep/orchestration';
 import { RpcError, type RpcHandlers } from '@skep/ports';
-import type { StoreView } from '@skep/store';
+import { type StoreView, updateOf } from '@skep/store';
 import { redactService } from '../../../state/presentation.ts';
+import { joinChanges } from '../../../state/reconcile/propose-changes.ts';
 import { filesPresent } from '../files/container-files.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { resolveService } from '../../../state/references.ts';
@@ -70,18 +71,10 @@ function planWrite(view: StoreView, before: Service, wanted: Service): WritePlan
   const downtime = downtimeWarning(view, after);
   return {
     kind: 'change',
-    change: {
-      preconditions: [
-        { kind: 'service', id, versionIndex: before.meta.versionIndex },
-        ...heirs.map(({ before: { id, meta } }) => ({ kind: 'service', id, versionIndex: meta.versionIndex }) as const),
-        ...filesPresent(view, after.spec),
-      ],
-      actions: [after, ...heirs.map((heir) => heir.after)].map((object) => ({
-        action: 'update',
-        kind: 'service',
-        object,
-      })),
-    },
+    change: joinChanges([
+      updateOf('service', after, filesPresent(view, after.spec)),
+      ...heirs.map((heir) => updateOf('service', heir.after)),
+    ]),
     result: (commit) => ({
       service: redactService(objectIn(commit, 'service', id)),
       ...(downtime !== undefined && { warnings: { items: [downtime] } }),

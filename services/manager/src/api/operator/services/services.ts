@@ -39,6 +39,7 @@ import {
   LEVEL_OF_FORMER_CREDENTIALS,
   LEVEL_OF_REVISIONS,
   type StoreView,
+  updateOf,
 } from '@skep/store';
 import { redactService } from '../../../state/presentation.ts';
 import { filesPresent } from '../files/container-files.ts';
@@ -244,10 +245,7 @@ export function planUpdate(
   const downtime = downtimeWarning(view, after);
   return {
     kind: 'change',
-    change: {
-      preconditions: [{ kind: 'service', id: serviceId, versionIndex }, ...filesPresent(view, spec)],
-      actions: [{ action: 'update', kind: 'service', object: after }],
-    },
+    change: updateOf('service', after, filesPresent(view, spec)),
     result: (commit) => ({
       service: withoutFormer(redactService(objectIn(commit, 'service', serviceId))),
       ...warningsOf(view, spec, downtime),
@@ -281,14 +279,11 @@ function withoutFormer(service: Service): Service {
 
 /** Writes a service whose spec stays as it is, if anything else about it has changed. */
 function planRenewal(before: Service, renewed: Service): WritePlan<{ service: Service }> {
-  const { id, meta } = before;
+  const { id } = before;
   if (deepEqual(renewed, before)) return { kind: 'unchanged', result: { service: redactService(before) } };
   return {
     kind: 'change',
-    change: {
-      preconditions: [{ kind: 'service', id, versionIndex: meta.versionIndex }],
-      actions: [{ action: 'update', kind: 'service', object: renewed }],
-    },
+    change: updateOf('service', renewed),
     result: (commit) => ({ service: redactService(objectIn(commit, 'service', id)) }),
   };
 }

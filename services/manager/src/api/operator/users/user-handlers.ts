@@ -4,7 +4,7 @@ import { compareText, mustExist } from '@skep/base';
 import type { User, UserCredentials, UserSpec, UsersMethods } from '@skep/contracts';
 import { EMPTY_META } from '@skep/objects';
 import { type CallContext, RpcError, type RpcHandlers, type Signer } from '@skep/ports';
-import { LEVEL_OF_USERS, type StoreView } from '@skep/store';
+import { LEVEL_OF_USERS, type StoreView, writeOf } from '@skep/store';
 import { bundleRootsOf, signingRootOf } from '../../../cluster/ca/trust.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { refuseBelowLevel, versionMismatch } from '../base/errors.ts';
@@ -31,7 +31,7 @@ export function userHandlers(access: StoreAccess, dependencies: UserDependencies
       const meta = EMPTY_META;
       const user = await access.write(context, (view) => {
         refuseNewUser(view);
-        return planWrite('create', { id, meta, spec, certificateFingerprint });
+        return planWrite({ id, meta, spec, certificateFingerprint });
       });
       return { user, credentials };
     },
@@ -47,7 +47,7 @@ export function userHandlers(access: StoreAccess, dependencies: UserDependencies
           throw new RpcError('invalid-argument', 'A user cannot be renamed. Create a new user instead.');
         }
         const { certificateFingerprint } = certified ?? before;
-        return planWrite('update', { ...before, spec, certificateFingerprint });
+        return planWrite({ ...before, spec, certificateFingerprint });
       });
       return { user, ...(certified && { credentials: certified.credentials }) };
     },
@@ -127,14 +127,10 @@ function userAt(view: StoreView, id: string, versionIndex: number): User {
   return user;
 }
 
-function planWrite(action: 'create' | 'update', object: User): WritePlan<User> {
-  const { id, meta } = object;
+function planWrite(object: User): WritePlan<User> {
   return {
     kind: 'change',
-    change: {
-      preconditions: [{ kind: 'user', id, versionIndex: meta.versionIndex }],
-      actions: [{ action, kind: 'user', object }],
-    },
-    result: (commit) => objectIn(commit, 'user', id),
+    change: writeOf('user', object),
+    result: (commit) => objectIn(commit, 'user', object.id),
   };
 }

@@ -8,11 +8,10 @@ import {
   withCopyRecords,
   withIdentifiedCopy,
 } from '@skep/objects';
-import type { Runnable } from '@skep/ports';
-import { type FoundCopy, pinWrite, resolveDoubt } from '@skep/scheduling';
-import { featureLevelOf, LEVEL_OF_VOLUME_COPIES } from '@skep/store';
+import { type FoundCopy, resolveDoubt } from '@skep/scheduling';
+import { type ChangeEvent, featureLevelOf, LEVEL_OF_VOLUME_COPIES, writeOf } from '@skep/store';
 import type { NodeEngine } from '../../../engines/pool/node-engine.ts';
-import { DirtyKeys } from '../../../state/reconcile/dirty-keys.ts';
+import { CLUSTER_KEY, KeyedJobs } from '../../../state/reconcile/keyed-jobs.ts';
 import { proposeChanges } from '../../../state/reconcile/propose-changes.ts';
 import { runHelper } from '../helper-containers/helper-container.ts';
 import { OPERATION_LABEL } from '../helper-containers/helper-spec.ts';
@@ -33,50 +32,41 @@ const NODE_DEADLINE_MS = 30_000;
 const HELPER_ID = 'copies';
 
 /** Runs on the leader. Writes the stamps of copies, and checks the pins of a restored state against them. */
-export class CopyController implements Runnable {
+export class CopyController extends KeyedJobs<VolumeDataContext> {
   readonly name = 'volume-copies';
-  private readonly context: VolumeDataContext;
   private readonly helperOn: (engine: NodeEngine, signal: AbortSignal) => RunOnNode;
-  private startedAtMs = 0;
+  private readonly startedAtMs: number;
+  /** When a node or a pin last changed in a way that may let work succeed. */
+  private activeAtMs: number;
   private sweepsUntilMs = 0;
 
   constructor(context: VolumeDataContext, helperOn?: CopyController['helperOn']) {
-    this.context = context;
+    super(context);
+    this.startedAtMs = context.clock.monotonicMs();
+    this.activeAtMs = this.startedAtMs;
     this.helperOn =
       helperOn ?? ((engine, signal) => (spec) => runHelper(engine, { ...spec, operationId: HELPER_ID }, { signal }));
   }
 
-  async run(signal: AbortSignal): Promise<void> {
-    const { store, clock } = this.context;
-    const dirty = new DirtyKeys();
-    const unsubscribe = store.subscribe(({ events }) => {
-      for (const event of events) {
-        const isReturn =
-          event.kind === 'node' &&
-          event.action === 'updated' &&
-          event.previous.status.state !== event.object.status.state;
-        if (isReturn || (event.kind === 'pin' && hasWork(event.object))) dirty.mark('pins');
-      }
-    });
-    this.startedAtMs = clock.monotonicMs();
-    try {
-      for (let activeAtMs = this.startedAtMs; !signal.aborted; ) {
-        if (dirty.take().size > 0) activeAtMs = clock.monotonicMs();
-        await this.resolveDoubts(signal);
-        await this.stampCopies(signal);
-        const isSweeping = clock.monotonicMs() < this.sweepsUntilMs;
-        if (isSweeping) await this.sweep(signal);
-        const isRecent = clock.monotonicMs() - activeAtMs <= SILENT_NODE_WAIT_MS + RETRY_MS;
-        const timeout = { clock, durationMs: isRecent ? RETRY_MS : SLOW_RETRY_MS };
-        await dirty.wait(isSweeping || store.view.list('pin').some(hasWork) ? timeout : undefined, signal);
-      }
-    } finally {
-      unsubscribe();
-    }
+  protected override follow(event: ChangeEvent): void {
+    const isReturn =
+      event.kind === 'node' && event.action === 'updated' && event.previous.status.state !== event.object.status.state;
+    if (!isReturn && !(event.kind === 'pin' && hasWork(event.object))) return;
+    this.activeAtMs = this.dependencies.clock.monotonicMs();
+    this.mark(CLUSTER_KEY);
+  }
+
+  protected async runJob(_key: string, signal: AbortSignal): Promise<number | undefined> {
+    const { store, clock } = this.dependencies;
+    await this.resolveDoubts(signal);
+    await this.stampCopies(signal);
+    if (clock.monotonicMs() < this.sweepsUntilMs) await this.sweep(signal);
+    else if (!store.view.list('pin').some(hasWork)) return undefined;
+    return clock.monotonicMs() - this.activeAtMs <= SILENT_NODE_WAIT_MS + RETRY_MS ? RETRY_MS : SLOW_RETRY_MS;
   }
 
   private async resolveDoubts(signal: AbortSignal): Promise<void> {
-    const { store, pool, clock, logger } = this.context;
+    const { store, pool, clock, logger } = this.dependencies;
     const pins = store.view
       .list('pin')
       .filter(({ doubt, operation }) => doubt !== undefined && operation === undefined);
@@ -107,12 +97,16 @@ export class CopyController implements Runnable {
       const resolved = resolveDoubt(store.view, pin, copies.get(pin.id) ?? [], { answeredNodeIds, isComplete });
       return deepEqual(resolved, pin) ? [] : [resolved];
     });
-    await proposeChanges(store, changed.map(pinWrite), logger);
+    await proposeChanges(
+      store,
+      changed.map((pin) => writeOf('pin', pin)),
+      logger,
+    );
   }
 
   /** Removes the staging volumes and helpers of operations that a restored state has never heard of. */
   private async sweep(signal: AbortSignal): Promise<void> {
-    const { store, pool } = this.context;
+    const { store, pool } = this.dependencies;
     await this.onEach(pool.engines(), signal, async (engine, within) => {
       const node = new VolumeNode(engine, within);
       for (const { name, labels } of await node.list()) {
@@ -127,7 +121,7 @@ export class CopyController implements Runnable {
   }
 
   private async stampCopies(signal: AbortSignal): Promise<void> {
-    const { store, pool } = this.context;
+    const { store, pool } = this.dependencies;
     if (featureLevelOf(store.view.cluster()) < LEVEL_OF_VOLUME_COPIES) return;
     const pins = store.view.list('pin').filter((pin) => pin.doubt === undefined && hasWork(pin));
     const nodeIds = new Set(pins.flatMap((pin) => [pin.nodeId, ...unstampedOf(pin).map(({ nodeId }) => nodeId)]));
@@ -145,7 +139,7 @@ export class CopyController implements Runnable {
 
   /** For a copy that was adopted, or created after a release. */
   private async identify(engine: NodeEngine, pins: readonly VolumePin[], signal: AbortSignal): Promise<void> {
-    const { store, random, clock, logger } = this.context;
+    const { store, random, clock, logger } = this.dependencies;
     if (pins.length === 0) return;
     const volumes = (await new VolumeNode(engine, signal).list()).filter(({ name }) =>
       pins.some(({ id }) => id === name),
@@ -159,12 +153,16 @@ export class CopyController implements Runnable {
         const retired = stamp && { ...stamp, retiredAtMs: clock.wallTimeMs() };
         return withIdentifiedCopy(pin, retired, { newIdentity: random.objectId(), nowMs: clock.wallTimeMs() });
       });
-    await proposeChanges(store, identified.map(pinWrite), logger);
+    await proposeChanges(
+      store,
+      identified.map((pin) => writeOf('pin', pin)),
+      logger,
+    );
   }
 
   /** A former copy that no longer exists loses its record. */
   private async stamp(engine: NodeEngine, records: readonly VolumeCopyRecord[], signal: AbortSignal): Promise<void> {
-    const { store, logger } = this.context;
+    const { store, logger } = this.dependencies;
     if (records.length === 0) return;
     const volumes = new Map((await new VolumeNode(engine, signal).list()).map((one) => [one.name, one]));
     const stamps = records.flatMap((stamp) => {
@@ -183,7 +181,11 @@ export class CopyController implements Runnable {
         kept.map((one) => (isDone(one) ? { ...one, stamped: true } : one)),
       );
     });
-    await proposeChanges(store, changed.map(pinWrite), logger);
+    await proposeChanges(
+      store,
+      changed.map((pin) => writeOf('pin', pin)),
+      logger,
+    );
   }
 
   /** The results of the nodes on which the work succeeded. The others are tried again. */
@@ -197,7 +199,7 @@ export class CopyController implements Runnable {
         work(engine, AbortSignal.any([signal, AbortSignal.timeout(NODE_DEADLINE_MS)])).then(
           (value) => [value],
           (error: unknown) => {
-            if (!signal.aborted) this.context.logger.warn('volume-stamps-failed', { node: engine.name, error });
+            if (!signal.aborted) this.dependencies.logger.warn('volume-stamps-failed', { node: engine.name, error });
             return [];
           },
         ),

@@ -1,8 +1,8 @@
 import { Permits } from '@skep/adapter-system';
 import { messageOf, mustExist } from '@skep/base';
 import type { VolumeOperation, VolumePin } from '@skep/contracts';
-import type { Runnable } from '@skep/ports';
-import { DirtyKeys } from '../../../state/reconcile/dirty-keys.ts';
+import type { ChangeEvent } from '@skep/store';
+import { KeyedJobs } from '../../../state/reconcile/keyed-jobs.ts';
 import { OperationFailure } from '../operation-errors.ts';
 import type { VolumeDataContext } from '../volume-data-context.ts';
 import { removeLeftovers } from './leftovers.ts';
@@ -20,52 +20,42 @@ const CLEANUP_RETRY_MS = 5_000;
 
 type RunFactory = (operation: VolumeOperation, signal: AbortSignal) => OperationRun;
 
-/** Runs on the leader. Takes every operation of one kind to its end, and cleans up after it. */
-export class OperationController implements Runnable {
+/** Runs on the leader. Takes every operation of one kind to its end, and cleans up after it. A key is its ID. */
+export class OperationController extends KeyedJobs<VolumeDataContext> {
   readonly name: string;
-  private readonly context: VolumeDataContext;
   private readonly runner: OperationRunner;
   private readonly createRun: RunFactory;
   private readonly turns = new Permits(PARALLEL_OPERATIONS_MAX);
 
   constructor(context: VolumeDataContext, runner: OperationRunner, createRun?: RunFactory) {
+    super(context);
     this.name = `volume-${runner.kind}s`;
-    this.context = context;
     this.runner = runner;
     this.createRun = createRun ?? ((operation, signal) => new OperationRun(context, operation, signal));
   }
 
-  async run(signal: AbortSignal): Promise<void> {
-    const { store } = this.context;
-    const failed = new AbortController();
-    const until = AbortSignal.any([signal, failed.signal]);
-    const dirty = new DirtyKeys();
-    const busy = new Map<string, Promise<void>>();
-    const start = (pin: VolumePin): void => {
-      const operation = this.workOf(pin);
-      if (operation === undefined || busy.has(operation.id)) return;
-      const work = operation.state === 'running' ? this.complete(operation, until) : this.cleanUp(operation, until);
-      const settled = work
-        .catch((error: unknown) => failed.abort(error))
-        .then(() => {
-          busy.delete(operation.id);
-          for (const name of operation.volumes) dirty.mark(name);
-        });
-      busy.set(operation.id, settled);
-    };
-    const unsubscribe = store.subscribe(({ events }) => {
-      for (const { kind, object } of events) if (kind === 'pin') dirty.mark(object.id);
-    });
-    // Operations that had a turn under the last leader get one first, because their users may be stopped.
-    const isQueued = ({ operation }: VolumePin): number => Number(operation && isInPhase(operation, 'waiting')) || 0;
-    for (const pin of store.view.list('pin').toSorted((a, b) => isQueued(a) - isQueued(b))) start(pin);
-    while (!until.aborted) {
-      for (const pin of [...dirty.take()].flatMap((name) => store.view.get('pin', name) ?? [])) start(pin);
-      await dirty.wait(undefined, until);
-    }
-    unsubscribe();
-    await Promise.all(busy.values());
-    if (!signal.aborted) throw failed.signal.reason;
+  /** Operations that had a turn under the last leader get one first, because their users may be stopped. */
+  protected override initialKeys(): Iterable<string> {
+    const isQueued = (operation: VolumeOperation): number => Number(isInPhase(operation, 'waiting'));
+    return this.listWork()
+      .toSorted((a, b) => isQueued(a) - isQueued(b))
+      .map(({ id }) => id);
+  }
+
+  protected override follow({ kind, object }: ChangeEvent): void {
+    const operation = kind === 'pin' ? this.workOf(object) : undefined;
+    if (operation !== undefined) this.mark(operation.id);
+  }
+
+  protected async runJob(id: string, signal: AbortSignal): Promise<number | undefined> {
+    const operation = this.listWork().find((one) => one.id === id);
+    if (operation === undefined) return undefined;
+    await (operation.state === 'running' ? this.complete(operation, signal) : this.cleanUp(operation, signal));
+    return 0;
+  }
+
+  private listWork(): readonly VolumeOperation[] {
+    return this.dependencies.store.view.list('pin').flatMap((pin) => this.workOf(pin) ?? []);
   }
 
   /** Cleaning up waits for later operations, because it may start containers. */
@@ -76,7 +66,7 @@ export class OperationController implements Runnable {
   }
 
   private async complete(operation: VolumeOperation, leading: AbortSignal): Promise<void> {
-    const { clock, logger, progress } = this.context;
+    const { clock, logger, progress } = this.dependencies;
     const { id, volumes } = operation;
     const { kind } = this.runner;
     try {
@@ -104,7 +94,7 @@ export class OperationController implements Runnable {
       if (rulesOf(run.operation).stage === 'done') return { ...unjudged(run.operation, error), needsCleanup: true };
       if (error instanceof Cancellation) return { state: 'cancelled', error: '', needsCleanup: true };
       if (!(error instanceof OperationFailure) && !leading.aborted) {
-        this.context.logger.error('volume-operation-failed', { volumes: operation.volumes, error });
+        this.dependencies.logger.error('volume-operation-failed', { volumes: operation.volumes, error });
       }
       return { state: 'failed', error: messageOf(error), needsCleanup: true };
     } finally {
@@ -126,7 +116,7 @@ export class OperationController implements Runnable {
 
   private async cleanUp(operation: VolumeOperation, leading: AbortSignal): Promise<void> {
     const run = this.createRun(operation, leading);
-    if (!(await removeLeftovers(run, this.runner))) return this.context.clock.sleep(CLEANUP_RETRY_MS, leading);
+    if (!(await removeLeftovers(run, this.runner))) return this.dependencies.clock.sleep(CLEANUP_RETRY_MS, leading);
     const pins = (): VolumePin[] => operation.volumes.flatMap((name) => run.view.get('pin', name) ?? []);
     await run
       .updatePins((pin) => withCleanedOperation(pin, operation.id), pins)

@@ -1,7 +1,6 @@
 import { compareText, mustExist } from '@skep/base';
 import type { VolumeOperation, VolumePin } from '@skep/contracts';
-import { pinWrite } from '@skep/scheduling';
-import type { Change, StoreView } from '@skep/store';
+import { type Change, type StoreView, writeOf } from '@skep/store';
 import { joinChanges } from '../../../state/reconcile/propose-changes.ts';
 import { kindOf, type OperationKind, type Phase } from './phases.ts';
 
@@ -77,7 +76,7 @@ export function operationsOf(pin: VolumePin | undefined): readonly VolumeOperati
 }
 
 export function writePins(pins: readonly VolumePin[]): Change {
-  return joinChanges(pins.map(pinWrite));
+  return joinChanges(pins.map((pin) => writeOf('pin', pin)));
 }
 
 /** The pin with its operation moved to the history. A full history drops its oldest entry that needs no cleanup. */

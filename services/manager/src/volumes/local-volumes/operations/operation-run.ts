@@ -1,6 +1,6 @@
 import type { VolumeOperation, VolumePin } from '@skep/contracts';
 import { featureLevelOf, LEVEL_OF_VOLUME_COPIES, type StoreView } from '@skep/store';
-import { proposeChanges } from '../../../state/reconcile/propose-changes.ts';
+import { proposeUntilApplied } from '../../../state/reconcile/propose-changes.ts';
 import { type Helper, type HelperOptions, runHelper, startHelper } from '../helper-containers/helper-container.ts';
 import type { HelperSpec } from '../helper-containers/helper-spec.ts';
 import { Interruption, OperationFailure } from '../operation-errors.ts';
@@ -9,8 +9,6 @@ import { VolumeNode } from '../volume-node.ts';
 import { operationsOf, pinsOf, writePins } from './operation-records.ts';
 import { holdsUsersSinceMs, nodesNeededBy, type OperationKind, type Phase, rulesOf } from './phases.ts';
 
-const WRITE_ATTEMPTS_MAX = 50;
-const CONFLICT_RETRY_MS = 20;
 const BARRIER_DEADLINE_MS = 10_000;
 const POLL_MS = 50;
 /** For a node whose tunnels work to open a new session. */
@@ -173,15 +171,11 @@ export class OperationRun {
     change: (pin: VolumePin) => VolumePin,
     select = (): readonly VolumePin[] => pinsOf(this.view, this.initial),
   ): Promise<void> {
-    const { store, clock, logger } = this.context;
-    for (let attempt = 0; attempt < WRITE_ATTEMPTS_MAX; attempt += 1) {
-      this.signal.throwIfAborted();
+    await proposeUntilApplied(this.context, this.signal, () => {
       const pins = select();
       if (pins.length === 0) throw new OperationFailure('The operation has already ended.');
-      if (await proposeChanges(store, [writePins(pins.map(change))], logger)) return;
-      await clock.sleep(CONFLICT_RETRY_MS, this.signal);
-    }
-    throw new Interruption("the volume's pin is changing too often to be written");
+      return writePins(pins.map(change));
+    });
   }
 
   /** Polls until the condition holds. False if it still does not after `limitMs`. */

@@ -1,4 +1,4 @@
-import { messageOf } from '@skep/base';
+import { backOffMs, messageOf } from '@skep/base';
 import { hostnameIn } from '@skep/objects';
 import { isInterruption, OperationFailure } from '../operation-errors.ts';
 import { nodesOf, removeHelpers } from './leftovers.ts';
@@ -14,6 +14,7 @@ const STOP_MS_MAX = 30 * 60_000;
 export const INTERRUPTIONS_MAX = 5;
 /** Doubles each time. Together the pauses outlast the time in which a lost node is noticed. */
 const FIRST_PAUSE_MS = 1_000;
+const PAUSE_MS_MAX = 32_000;
 const WATCH_PERIOD_MS = 250;
 
 /** Runs an operation until it has succeeded, and repeats it after interruptions. */
@@ -34,7 +35,7 @@ export async function attemptOperation(run: OperationRun, runner: OperationRunne
         throw new OperationFailure(`${problem} ${messageOf(error)}. Check the nodes, and try again.`);
       }
       logger.warn('volume-operation-interrupted', { volumes: run.operation.volumes, error });
-      await clock.sleep(FIRST_PAUSE_MS * 2 ** Math.min(interruptions, INTERRUPTIONS_MAX), run.signal);
+      await clock.sleep(backOffMs(interruptions + 1, FIRST_PAUSE_MS, PAUSE_MS_MAX), run.signal);
     }
   }
 }
