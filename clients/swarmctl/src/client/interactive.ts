@@ -3,7 +3,7 @@ import type { Duplex, Writable } from 'node:stream';
 import { readFrames, STDOUT_STREAM } from '@skep/docker-api/stream-frames';
 import { CliError } from '../cli/cli-error.ts';
 import type { RawStreams } from '../cli/terminal.ts';
-import { type EngineClient, rethrowAsLost } from './node-engine.ts';
+import { type RemoteEngine, rethrowAsLost } from './node-engine.ts';
 
 export interface InteractiveFlags {
   readonly interactive?: boolean;
@@ -37,7 +37,7 @@ export async function relayStreams(socket: Duplex, flags: InteractiveFlags, stre
 }
 
 /** Keeps the size of a remote terminal equal to this one's, until the returned function is called. */
-export function followSize(engine: EngineClient, path: string, { out }: RawStreams): () => void {
+export function followSize(engine: RemoteEngine, path: string, { out }: RawStreams): () => void {
   const resize = (): void => {
     if (out.rows === undefined || out.columns === undefined) return;
     // It fails when the process has already exited.

@@ -1,4 +1,4 @@
-import type { EngineClient } from '../client/node-engine.ts';
+import type { RemoteEngine } from '../client/node-engine.ts';
 import type { SwarmClient } from './swarm-client.ts';
 import type { SavedVolume } from './swarm-state.ts';
 
@@ -29,7 +29,7 @@ export async function releaseVolume(client: SwarmClient, { source, nodeId }: Sav
 }
 
 /** The container is never started. */
-async function createHolder(engine: EngineClient, volume: string, image: string, labels: object): Promise<void> {
+async function createHolder(engine: RemoteEngine, volume: string, image: string, labels: object): Promise<void> {
   if (await hasHolder(engine, volume)) return;
   const mount = {
     Type: 'volume',
@@ -42,12 +42,12 @@ async function createHolder(engine: EngineClient, volume: string, image: string,
 }
 
 /** `v=1` removes only the volumes that the image declared for the holder, not one that is mounted by name. */
-async function removeHolder(engine: EngineClient, volume: string): Promise<void> {
+async function removeHolder(engine: RemoteEngine, volume: string): Promise<void> {
   if (await hasHolder(engine, volume)) await engine.json({ method: 'DELETE', path: `${holderPath(volume)}?v=1` });
 }
 
-async function hasHolder(engine: EngineClient, volume: string): Promise<boolean> {
-  return (await engine.send({ method: 'GET', path: `${holderPath(volume)}/json` })).resume().statusCode !== 404;
+async function hasHolder(engine: RemoteEngine, volume: string): Promise<boolean> {
+  return (await engine.probe({ method: 'GET', path: `${holderPath(volume)}/json` })).statusCode !== 404;
 }
 
 function holderPath(volume: string): string {

@@ -7,7 +7,7 @@ import { hostnameOf } from '@skep/objects';
 import { CliError } from '../cli/cli-error.ts';
 import type { Connection } from '../client/connection.ts';
 import { listNodes } from '../client/listing.ts';
-import { dialNode, EngineClient } from '../client/node-engine.ts';
+import { dialNode, RemoteEngine } from '../client/node-engine.ts';
 import {
   type EngineContainer,
   isRunning,
@@ -76,11 +76,11 @@ export class SwarmClient {
     return new SwarmClient(connection, members, manager.node.id);
   }
 
-  get manager(): EngineClient {
+  get manager(): RemoteEngine {
     return this.engine(this.managerId);
   }
 
-  engine(nodeId: string, deadlineMs?: number): EngineClient {
+  engine(nodeId: string, deadlineMs?: number): RemoteEngine {
     return engineOf(this.connection, nodeId, deadlineMs);
   }
 
@@ -132,7 +132,7 @@ export class SwarmClient {
   }
 }
 
-export function get<T>(engine: EngineClient, path: string): Promise<T> {
+export function get<T>(engine: RemoteEngine, path: string): Promise<T> {
   return engine.json<T>({ method: 'GET', path });
 }
 
@@ -148,8 +148,8 @@ export async function waitUntil(what: string, check: () => Promise<boolean>, ext
   }
 }
 
-function engineOf(connection: Connection, nodeId: string, deadlineMs = CALL_DEADLINE_MS): EngineClient {
-  return new EngineClient(async () => {
+function engineOf(connection: Connection, nodeId: string, deadlineMs = CALL_DEADLINE_MS): RemoteEngine {
+  return new RemoteEngine(async () => {
     const socket = await dialNode(connection, { nodeId });
     const timer = setTimeout(() => socket.destroy(new Error('it did not answer in time')), deadlineMs).unref();
     return socket.once('close', () => clearTimeout(timer));

@@ -5,7 +5,7 @@ import { printLine, type Terminal } from '../cli/terminal.ts';
 import type { Connection } from '../client/connection.ts';
 import { followSize, type InteractiveFlags, relayStreams } from '../client/interactive.ts';
 import { listTasks } from '../client/listing.ts';
-import { dialNode, EngineClient } from '../client/node-engine.ts';
+import { dialNode, RemoteEngine } from '../client/node-engine.ts';
 import { containerOf, type TaskContainer } from '../client/running-task.ts';
 
 const POLL_MS = 100;
@@ -23,7 +23,7 @@ export async function runAttached(
   const job = new JobTask(connection, serviceId, terminal, interrupted);
   const container = await job.until('created');
   if (container === undefined) return undefined;
-  const engine = EngineClient.ofCluster(connection, container.nodeId);
+  const engine = RemoteEngine.ofCluster(connection, container.nodeId);
   const path = `/containers/${container.containerId}`;
   const streams = terminal.raw();
   const socket = await dialNode(connection, container);

@@ -1,8 +1,7 @@
-import { once } from 'node:events';
-import { type IncomingMessage, request } from 'node:http';
+import type { IncomingMessage } from 'node:http';
 import { posix } from 'node:path';
-import { text } from 'node:stream/consumers';
 import { Header } from 'tar';
+import { exchange, readReply } from './engine-client.ts';
 
 const BLOCK_BYTES = 512;
 
@@ -20,7 +19,7 @@ export async function createContainerLink(link: ContainerLink, signal: AbortSign
   // The engine follows links in the destination, such as /var/run, and refuses one that does not exist.
   for (let directory = posix.dirname(link.path); ; directory = posix.dirname(directory)) {
     const response = await extractInto(directory, link, signal);
-    const reason = await text(response);
+    const reason = await readReply(response);
     if (response.statusCode === 200) return;
     if (response.statusCode !== 404 || directory === '/') {
       throw new Error(`Cannot create ${link.path} in the container: ${reason.trim()}`);
@@ -33,8 +32,6 @@ async function extractInto(directory: string, link: ContainerLink, signal: Abort
   const entry = { path: posix.relative(directory, link.path), linkpath: link.target, mode: 0o777, size: 0 };
   new Header({ ...entry, type: 'SymbolicLink', uid: 0, gid: 0, mtime: new Date(0) }).encode(archive);
   const path = `/containers/${link.containerId}/archive?path=${encodeURIComponent(directory)}`;
-  const outgoing = request({ socketPath: link.socketPath, method: 'PUT', path, agent: false, signal });
-  const [response] = (await once(outgoing.end(archive), 'response')) as [IncomingMessage];
-  outgoing.on('error', () => undefined);
-  return response;
+  return (await exchange({ socketPath: link.socketPath, agent: false }, { method: 'PUT', path, archive, signal }))
+    .message;
 }

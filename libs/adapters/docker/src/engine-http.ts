@@ -1,7 +1,8 @@
-import { Agent, type IncomingMessage, request as httpRequest } from 'node:http';
+import { Agent, type IncomingMessage } from 'node:http';
 import type { Duplex, Readable } from 'node:stream';
 import { messageOf } from '@skep/base';
 import { EngineError } from '@skep/ports';
+import { exchange, readReply, StaleConnectionError, upgrading } from './engine-client.ts';
 
 /** Connections for quick calls. Docker serialises most of the work anyway; more would only queue inside it. */
 const CALL_CONNECTIONS_MAX = 16;
@@ -9,8 +10,6 @@ const CALL_CONNECTIONS_MAX = 16;
 const STOP_CONNECTIONS_MAX = 128;
 /** Connections that stay open: events, logs, pulls. */
 const STREAM_CONNECTIONS_MAX = 512;
-/** A reply past this size is not from an engine in its senses. */
-const REPLY_BYTES_MAX = 64 * 1024 * 1024;
 
 /** Which connections a request uses, so that long ones never block short ones. */
 export type Lane = 'call' | 'stop' | 'stream';
@@ -73,7 +72,7 @@ export class EngineHttp {
   async call(request: EngineRequest): Promise<EngineReply> {
     const response = await this.send(request);
     try {
-      const text = await readText(response.message);
+      const text = await readReply(response.message);
       const { statusCode: status = 0, headers } = response.message;
       return { status, text, changesNothing: request.method === 'GET', apiVersion: headers['api-version']?.toString() };
     } catch (error) {
@@ -95,23 +94,14 @@ export class EngineHttp {
   }
 
   /** The raw connection after the engine has switched to the protocol. `signal` bounds the set-up only. */
-  upgrade(path: string, protocol: string, signal: AbortSignal): Promise<Duplex> {
-    return new Promise((resolve, reject) => {
-      const headers = { host: 'docker', connection: 'Upgrade', upgrade: protocol };
-      httpRequest({ socketPath: this.socketPath, agent: false, method: 'POST', path, headers, signal })
-        .on('error', (error) => reject(unreachable(this.socketPath, error)))
-        .once('response', (message) => {
-          message.destroy();
-          reject(
-            new EngineError('failed', `the engine answered ${path} with status ${message.statusCode}`, 'terminal'),
-          );
-        })
-        .once('upgrade', (_message, socket: Duplex, head) => {
-          if (head.length > 0) socket.unshift(head);
-          resolve(socket.on('error', () => undefined));
-        })
-        .end();
-    });
+  async upgrade(path: string, protocol: string, signal: AbortSignal): Promise<Duplex> {
+    const request = upgrading({ method: 'POST', path, signal }, protocol);
+    const { message, upgraded } = await exchange({ socketPath: this.socketPath, agent: false }, request).catch(
+      (error: unknown) => Promise.reject(unreachable(this.socketPath, error)),
+    );
+    if (upgraded !== undefined) return upgraded.on('error', () => undefined);
+    message.destroy();
+    throw new EngineError('failed', `the engine answered ${path} with status ${message.statusCode}`, 'terminal');
   }
 
   private async send(request: EngineRequest): Promise<OpenResponse> {
@@ -127,52 +117,27 @@ export class EngineHttp {
     }
   }
 
-  private sendOnce(request: EngineRequest): Promise<OpenResponse> {
-    const { signal } = request;
-    if (signal.aborted) return Promise.reject(cancelled(request));
-    return new Promise((resolve, reject) => {
-      const body = request.body === undefined ? undefined : JSON.stringify(request.body);
-      const outgoing = httpRequest({
-        socketPath: this.socketPath,
-        agent: this.agents[request.lane],
-        method: request.method,
-        path: pathWithQuery(request),
-        headers: {
-          host: 'docker',
-          ...(body === undefined ? {} : { 'content-type': 'application/json' }),
-          ...(request.archive === undefined
-            ? { 'content-length': String(Buffer.byteLength(body ?? '')) }
-            : { 'content-type': 'application/x-tar' }),
-          ...request.headers,
-        },
-      });
-      let end: 'deadline' | 'cancelled' | undefined;
-      const stop = (why: 'deadline' | 'cancelled'): void => {
-        end ??= why;
-        outgoing.destroy();
-      };
-      const timer = setTimeout(() => stop('deadline'), request.deadlineMs);
-      const onAbort = (): void => stop('cancelled');
-      signal.addEventListener('abort', onAbort, { once: true });
-      const release = (): void => {
-        clearTimeout(timer);
-        signal.removeEventListener('abort', onAbort);
-      };
-      const explain = (error: unknown): EngineError => {
-        if (end === 'deadline') return deadlineExceeded(request);
-        return end === 'cancelled' ? cancelled(request) : unreachable(this.socketPath, error);
-      };
-      outgoing.once('response', (message) => {
-        resolve({ message, release, explain, clearDeadline: () => clearTimeout(timer) });
-      });
-      outgoing.on('error', (error) => {
-        release();
-        const stale = end === undefined && outgoing.reusedSocket && isConnectionLoss(error);
-        reject(stale ? new StaleConnectionError(error.message) : explain(error));
-      });
-      if (request.archive === undefined) outgoing.end(body);
-      else request.archive.once('error', (error) => outgoing.destroy(error)).pipe(outgoing);
-    });
+  private async sendOnce({ body: json, ...request }: EngineRequest): Promise<OpenResponse> {
+    const { socketPath, agents } = this;
+    if (request.signal.aborted) throw cancelled(request);
+    const end = new AbortController();
+    const { signal } = end;
+    const timer = setTimeout(() => end.abort(deadlineExceeded(request)), request.deadlineMs);
+    const onAbort = (): void => end.abort(cancelled(request));
+    request.signal.addEventListener('abort', onAbort, { once: true });
+    const release = (): void => {
+      clearTimeout(timer);
+      request.signal.removeEventListener('abort', onAbort);
+    };
+    const explain = (error: unknown): EngineError =>
+      signal.aborted ? (signal.reason as EngineError) : unreachable(socketPath, error);
+    try {
+      const { message } = await exchange({ socketPath, agent: agents[request.lane] }, { ...request, json, signal });
+      return { message, release, explain, clearDeadline: () => clearTimeout(timer) };
+    } catch (error) {
+      release();
+      throw error instanceof StaleConnectionError ? error : explain(error);
+    }
   }
 }
 
@@ -183,33 +148,9 @@ interface OpenResponse {
   readonly explain: (error: unknown) => EngineError;
 }
 
-/** The kept connection was closed by the engine before it took the request. */
-class StaleConnectionError extends Error {
-  override readonly name = 'StaleConnectionError';
-}
-
 /** Percent-encodes one variable part of a path. */
 export function pathSegment(text: string): string {
   return encodeURIComponent(text);
-}
-
-function pathWithQuery(request: EngineRequest): string {
-  const query = new URLSearchParams();
-  for (const [name, value] of Object.entries(request.query ?? {})) {
-    if (value !== undefined) query.set(name, value);
-  }
-  return query.size === 0 ? request.path : `${request.path}?${query.toString()}`;
-}
-
-async function readText(message: IncomingMessage): Promise<string> {
-  const chunks: Buffer[] = [];
-  let sizeBytes = 0;
-  for await (const chunk of message as AsyncIterable<Buffer>) {
-    sizeBytes += chunk.length;
-    if (sizeBytes > REPLY_BYTES_MAX) throw new Error(`its reply exceeds ${REPLY_BYTES_MAX} bytes`);
-    chunks.push(chunk);
-  }
-  return Buffer.concat(chunks).toString('utf8');
 }
 
 async function* readChunks(response: OpenResponse): AsyncGenerator<Uint8Array> {
@@ -221,11 +162,6 @@ async function* readChunks(response: OpenResponse): AsyncGenerator<Uint8Array> {
     response.release();
     response.message.destroy();
   }
-}
-
-function isConnectionLoss(error: Error): boolean {
-  const { code } = error as NodeJS.ErrnoException;
-  return code === 'ECONNRESET' || code === 'EPIPE';
 }
 
 function cancelled(request: EngineRequest): EngineError {

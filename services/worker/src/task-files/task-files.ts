@@ -14,7 +14,7 @@ import {
 import type { FileOwner, MountedFile } from '@skep/ports';
 import type { MemoryDirectory } from './memory-directory.ts';
 
-/** Of more a node says nothing; the contract's bound. What it does not name is sent again. */
+/** The most cached files that a node may report. The leader sends any others again. */
 const HELD_IDS_MAX = 10_000;
 
 export interface TaskFilesOptions {

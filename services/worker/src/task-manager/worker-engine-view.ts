@@ -2,10 +2,9 @@
 //
 // Only the head of a request is read. The engine is told to close the connection after its answer, so the next request
 // has a head of its own, and uploads, streams and hijacked connections pass as bytes.
-import { once } from 'node:events';
-import { get, type IncomingMessage, STATUS_CODES } from 'node:http';
+import { STATUS_CODES } from 'node:http';
 import type { Duplex } from 'node:stream';
-import { text } from 'node:stream/consumers';
+import { exchange, readReply } from '@skep/adapter-docker/client';
 import { splice } from '@skep/adapter-grpc';
 import { messageOf } from '@skep/base';
 import { isObjectId } from '@skep/objects';
@@ -90,13 +89,10 @@ async function amendedAnswer(
   { engineSocketPath: socketPath }: WorkerEngineViewOptions,
 ): Promise<string> {
   try {
-    const request = get({ socketPath, path, agent: false, signal: AbortSignal.timeout(ANSWER_DEADLINE_MS) });
-    const [response] = (await once(
-      request.on('error', () => undefined),
-      'response',
-    )) as [IncomingMessage];
+    const signal = AbortSignal.timeout(ANSWER_DEADLINE_MS);
+    const { message: response } = await exchange({ socketPath, agent: false }, { path, signal });
     const { statusCode = 502, headers } = response;
-    const body = await text(response);
+    const body = await readReply(response);
     const own = Object.entries(headers).filter(
       ([name]) => !/^(connection|content-length|transfer-encoding)$/.test(name),
     );

@@ -1,8 +1,8 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { type IncomingMessage, request } from 'node:http';
 import { connect, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
+import { exchange, upgrading } from '@skep/adapter-docker/client';
 import type { TunnelTarget } from '@skep/contracts';
 import type { ContainerEngine } from '@skep/ports';
 import type { LayerTransfers } from '../images/layer-transfers.ts';
@@ -48,23 +48,15 @@ async function connectEngine(path: string, signal: AbortSignal): Promise<Socket>
 
 async function attach(path: string, containerId: string, signal: AbortSignal): Promise<Socket> {
   const socket = await connectEngine(path, signal);
-  const outgoing = request({
-    createConnection: () => socket,
+  const request = {
     method: 'POST',
     path: `/containers/${containerId}/attach?stream=1&stdin=1&stdout=1&stderr=1`,
-    headers: { connection: 'Upgrade', upgrade: 'tcp' },
-  });
-  outgoing.once('response', ({ statusCode }: IncomingMessage) => {
-    outgoing.destroy(new Error(`its Docker Engine refused to attach, with status ${statusCode}`));
-  });
-  try {
-    const [, , head] = (await once(outgoing.end(), 'upgrade', { signal })) as [unknown, unknown, Buffer];
-    if (head.length > 0) socket.unshift(head);
-    return socket;
-  } catch (error) {
-    outgoing.on('error', () => undefined).destroy();
-    throw error;
-  }
+    signal,
+  };
+  const { message, upgraded } = await exchange({ createConnection: () => socket }, upgrading(request));
+  if (upgraded !== undefined) return socket;
+  socket.destroy();
+  throw new Error(`its Docker Engine refused to attach, with status ${message.statusCode}`);
 }
 
 /**

@@ -6,7 +6,7 @@ import path from 'node:path';
 import type { ContextListing } from './build-context.ts';
 import { decodeMessage, encodeMessage } from './buildkit-messages.ts';
 
-/** The Dockerfile's name for BuildKit, wherever it is here. */
+/** The name under which BuildKit gets the Dockerfile, whatever its path on this machine is. */
 export const SERVED_DOCKERFILE = 'Dockerfile';
 
 const PACKET = { stat: 0, request: 1, data: 2, finish: 3, error: 4 };

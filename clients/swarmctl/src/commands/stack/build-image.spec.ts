@@ -6,7 +6,7 @@ import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { buffer } from 'node:stream/consumers';
 import { expect, it, onTestFinished } from 'vitest';
-import { EngineClient } from '../../client/node-engine.ts';
+import { RemoteEngine } from '../../client/node-engine.ts';
 import { buildImage } from './build-image.ts';
 import { decodeMessage, encodeMessage } from './buildkit-messages.ts';
 
@@ -50,7 +50,7 @@ async function buildOn({ hasBuildKit = true, environment = {}, ...more }) {
     session?.destroy();
     rmSync(context, { recursive: true });
   });
-  const api = new EngineClient(async () => connect(server.address().port, '127.0.0.1'));
+  const api = new RemoteEngine(async () => connect(server.address().port, '127.0.0.1'));
   const build = { context, args: {}, labels: {}, cacheFrom: [], extraHosts: [], platforms: [], ...more };
   const print = (line) => seen.printed.push(line);
   const options = { names: ['app'], environment: { DOCKER_CONFIG: context, ...environment }, print };

@@ -1,7 +1,7 @@
 import path from 'node:path';
 import type { StackBuild } from '@skep/compose';
 import { type Environment, present } from '@skep/compose/values';
-import type { EngineClient } from '../../client/node-engine.ts';
+import type { RemoteEngine } from '../../client/node-engine.ts';
 import { readRegistryConfig } from '../../registry/docker-config.ts';
 import { listContext, packContext } from './build-context.ts';
 import { SERVED_DOCKERFILE } from './build-files.ts';
@@ -21,7 +21,7 @@ export interface BuildOptions {
 }
 
 /** Builds one image in the cluster, with BuildKit if possible. Returns its ID. */
-export async function buildImage(api: EngineClient, build: StackBuild, options: BuildOptions): Promise<string> {
+export async function buildImage(api: RemoteEngine, build: StackBuild, options: BuildOptions): Promise<string> {
   if (build.platforms.length > 1) throw new Error('only one platform can be built. List one under "platforms".');
   const isLocal = path.isAbsolute(build.context);
   if (!isLocal && build.dockerfileInline !== undefined) throw new Error('"dockerfile_inline" needs a local context.');
@@ -44,7 +44,7 @@ export async function buildImage(api: EngineClient, build: StackBuild, options: 
   return buildClassically(api, build, options);
 }
 
-async function buildClassically(api: EngineClient, build: StackBuild, options: BuildOptions): Promise<string> {
+async function buildClassically(api: RemoteEngine, build: StackBuild, options: BuildOptions): Promise<string> {
   const local = path.isAbsolute(build.context) ? await packContext(build) : undefined;
   // This builder cannot ask for credentials, so it gets those of the registries that the build may name.
   const text = [local?.dockerfileText, ...Object.values(build.args)].join('\n');

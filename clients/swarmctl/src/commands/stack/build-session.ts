@@ -5,7 +5,7 @@ import { type IncomingHttpHeaders, performServerHandshake, type ServerHttp2Strea
 import { hostname } from 'node:os';
 import { framed, messagesOf } from '@skep/adapter-docker/grpc-frames';
 import type { Environment } from '@skep/compose/values';
-import type { EngineClient } from '../../client/node-engine.ts';
+import type { RemoteEngine } from '../../client/node-engine.ts';
 import { readRegistryLogin } from '../../registry/docker-config.ts';
 import type { ContextListing } from './build-context.ts';
 import { serveFiles, type SessionCall } from './build-files.ts';
@@ -23,7 +23,7 @@ export interface BuildSession {
 
 /** Undefined if the engine has no BuildKit. `listing` is undefined for a remote context. */
 export async function openBuildSession(
-  api: EngineClient,
+  api: RemoteEngine,
   listing: ContextListing | undefined,
   environment: Environment,
 ): Promise<BuildSession | undefined> {

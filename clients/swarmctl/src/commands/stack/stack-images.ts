@@ -5,7 +5,7 @@ import { CliError, failedWith } from '../../cli/cli-error.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import type { Connection } from '../../client/connection.ts';
 import { READ } from '../../client/listing.ts';
-import { EngineClient } from '../../client/node-engine.ts';
+import { RemoteEngine } from '../../client/node-engine.ts';
 import type { StackInput } from './stack-input.ts';
 
 export interface BuiltImages {
@@ -24,7 +24,7 @@ export async function buildImages(
   const images = new Map<string, string>();
   const problems: Problem[] = [];
   if (builds.length === 0) return { images, problems };
-  const api = EngineClient.ofCluster(connection);
+  const api = RemoteEngine.ofCluster(connection);
   const { buildImage } = await import('./build-image.ts');
   for (const build of builds) {
     const print = (line: string): void => void (isQuiet || printLine(terminal.err, `${build.service} | ${line}`));
@@ -66,10 +66,10 @@ export async function findBuiltImages(connection: Connection, { stack, builds }:
   }
   const problems: Problem[] = [];
   if (unbuilt.length === 0) return { images, problems };
-  const api = EngineClient.ofCluster(connection);
+  const api = RemoteEngine.ofCluster(connection);
   for (const { service, image } of unbuilt) {
-    const response = await api.send({ method: 'GET', path: `/images/${encodeURI(image)}/json` });
-    if (response.resume().statusCode !== 404) continue;
+    const response = await api.probe({ method: 'GET', path: `/images/${encodeURI(image)}/json` });
+    if (response.statusCode !== 404) continue;
     const message = `service ${service}: the image ${image} has not been built. Deploy with --build, or set "image".`;
     problems.push({ kind: 'refused', message });
   }

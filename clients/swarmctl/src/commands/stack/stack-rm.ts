@@ -5,7 +5,7 @@ import { CliError, isFailedCall } from '../../cli/cli-error.ts';
 import type { Terminal } from '../../cli/terminal.ts';
 import { type Connection, withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
-import { EngineClient } from '../../client/node-engine.ts';
+import { RemoteEngine } from '../../client/node-engine.ts';
 import { printStep, rethrowProblems } from '../apply/deploy-shell.ts';
 
 /** `swarmctl stack rm` */
@@ -37,7 +37,7 @@ export function addStackRm(parent: Command, terminal: Terminal): void {
 async function hasContainer(connection: Connection, nodeId: string, containerId: string): Promise<boolean> {
   try {
     const request = { method: 'GET', path: `/containers/${containerId}/json` };
-    return (await EngineClient.ofCluster(connection, nodeId).send(request)).resume().statusCode === 200;
+    return (await RemoteEngine.ofCluster(connection, nodeId).probe(request)).statusCode === 200;
   } catch (error) {
     if (error instanceof CliError || isFailedCall(error)) return false;
     throw error;

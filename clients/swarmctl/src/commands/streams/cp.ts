@@ -10,7 +10,7 @@ import type { Terminal } from '../../cli/terminal.ts';
 import { warn } from '../../cli/warning.ts';
 import { withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
-import { EngineClient, rethrowAsLost } from '../../client/node-engine.ts';
+import { RemoteEngine, rethrowAsLost } from '../../client/node-engine.ts';
 import { findTaskContainer } from '../../client/running-task.ts';
 
 /** The directory bit of a Go file mode. */
@@ -27,7 +27,7 @@ Examples:
 
 /** A path in a container. */
 interface Remote {
-  readonly engine: EngineClient;
+  readonly engine: RemoteEngine;
   readonly containerId: string;
   readonly path: string;
 }
@@ -48,7 +48,7 @@ export function addCp(program: Command, terminal: Terminal): void {
     }
     await withConnection(addressFor(command, terminal), async (connection) => {
       const { nodeId, containerId } = await findTaskContainer(connection, reference);
-      const remote = { engine: EngineClient.ofCluster(connection, nodeId), containerId, path: inside };
+      const remote = { engine: RemoteEngine.ofCluster(connection, nodeId), containerId, path: inside };
       await (from === null ? upload(source, remote, terminal) : download(remote, destination, terminal));
     });
   });
@@ -91,8 +91,8 @@ async function upload(source: string, remote: Remote, terminal: Terminal): Promi
     throw new CliError('failed', `Cannot read "${source}": ${cause.message}.`, { cause });
   });
   // The final slash follows a symbolic link to a directory.
-  const present = await remote.engine.send({ method: 'HEAD', path: archivePath(remote, `${remote.path}/`) });
-  const isInto = present.resume().statusCode === 200 && isDirectory(present);
+  const present = await remote.engine.probe({ method: 'HEAD', path: archivePath(remote, `${remote.path}/`) });
+  const isInto = present.statusCode === 200 && isDirectory(present);
   if (!isInto && !local.isDirectory() && remote.path.endsWith('/')) {
     throw new CliError('failed', `The container has no directory "${remote.path}". Create it first.`);
   }

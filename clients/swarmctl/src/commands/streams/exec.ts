@@ -4,7 +4,7 @@ import type { Terminal } from '../../cli/terminal.ts';
 import { withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { checkTerminal, followSize, type InteractiveFlags, relayStreams } from '../../client/interactive.ts';
-import { EngineClient } from '../../client/node-engine.ts';
+import { RemoteEngine } from '../../client/node-engine.ts';
 import { findTaskContainer, TASK_REFERENCE_HELP } from '../../client/running-task.ts';
 import { repeatable } from '../../spec/service-flags.ts';
 
@@ -54,7 +54,7 @@ export function addExec(program: Command, terminal: Terminal): void {
     };
     await withConnection(addressFor(command, terminal), async (connection) => {
       const { nodeId, containerId } = await findTaskContainer(connection, reference);
-      const engine = EngineClient.ofCluster(connection, nodeId);
+      const engine = RemoteEngine.ofCluster(connection, nodeId);
       const create = { method: 'POST', path: `/containers/${containerId}/exec`, json: spec };
       const path = `/exec/${(await engine.json<{ readonly Id: string }>(create)).Id}`;
       const socket = await engine.upgrade({ method: 'POST', path: `${path}/start`, json: { Tty } });

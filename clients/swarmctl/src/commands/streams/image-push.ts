@@ -9,7 +9,7 @@ import { describeTransfer, hostnameOf, isTransferred } from '@skep/objects';
 import { CliError, failedWith } from '../../cli/cli-error.ts';
 import type { Terminal } from '../../cli/terminal.ts';
 import type { Connection } from '../../client/connection.ts';
-import { dialNode, EngineClient, refusalOf, rethrowAsLost } from '../../client/node-engine.ts';
+import { dialNode, RemoteEngine, rethrowAsLost } from '../../client/node-engine.ts';
 import { ProgressLine } from '../../output/progress/progress-line.ts';
 
 const LOAD_NOTICE_MS = 10_000;
@@ -20,7 +20,7 @@ export interface ImagePush {
   readonly connection: Connection;
   readonly node: Node;
   /** The engine that has the image, and its socket. */
-  readonly local: EngineClient;
+  readonly local: RemoteEngine;
   readonly socketPath: string;
   readonly terminal: Terminal;
 }
@@ -28,7 +28,7 @@ export interface ImagePush {
 /** Gives the node the image, and makes the name mean it in the cluster. Throws CliError. */
 export async function pushImage(push: ImagePush, name: string): Promise<void> {
   const { connection, node, terminal } = push;
-  const cluster = EngineClient.ofCluster(connection, node.id);
+  const cluster = RemoteEngine.ofCluster(connection, node.id);
   const imageId = await terminal.interruptible((interrupted) => pushLayers(push, name, interrupted));
   if (imageId === undefined) return pushWhole(push, cluster, name);
   // A digest or an ID is no name.
@@ -36,14 +36,17 @@ export async function pushImage(push: ImagePush, name: string): Promise<void> {
 }
 
 /** The managers do not ask an engine that has just stalled, so they may not find the image at once. */
-async function nameImage(node: Node, cluster: EngineClient, imageId: string, name: string): Promise<void> {
+async function nameImage(node: Node, cluster: RemoteEngine, imageId: string, name: string): Promise<void> {
   const colon = name.lastIndexOf(':');
   const query = new URLSearchParams({ repo: name.slice(0, colon), tag: name.slice(colon + 1) });
   const endMs = performance.now() + NAMING_DEADLINE_MS;
   for (;;) {
-    const response = await cluster.send({ method: 'POST', path: `/images/${imageId}/tag?${query.toString()}` });
+    const { message: response } = await cluster.send({
+      method: 'POST',
+      path: `/images/${imageId}/tag?${query.toString()}`,
+    });
     const { statusCode = 500 } = response;
-    if (statusCode >= 400 && statusCode !== 404) throw await refusalOf(response);
+    if (statusCode >= 400 && statusCode !== 404) throw await cluster.refusalOf(response);
     response.resume();
     if (statusCode < 400) return;
     if (performance.now() >= endMs) {
@@ -92,7 +95,7 @@ async function pushLayers(push: ImagePush, name: string, interrupted: AbortSigna
   }
 }
 
-async function pushWhole({ local, node }: ImagePush, cluster: EngineClient, name: string): Promise<void> {
+async function pushWhole({ local, node }: ImagePush, cluster: RemoteEngine, name: string): Promise<void> {
   const query = new URLSearchParams({ names: name });
   const archive = await local.open({ method: 'GET', path: `/images/get?${query.toString()}` });
   const response = await cluster.open({ method: 'POST', path: '/images/load?quiet=1', archive });

@@ -8,7 +8,7 @@ import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { type Connection, withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { listNodes } from '../../client/listing.ts';
-import { EngineClient } from '../../client/node-engine.ts';
+import { RemoteEngine } from '../../client/node-engine.ts';
 
 const DEFAULT_ENGINE = 'unix:///var/run/docker.sock';
 
@@ -55,8 +55,8 @@ function socketPathOf(address: string): string {
   throw new CliError('usage', `Cannot read images from "${address}". Use --from with a unix:///path address.`);
 }
 
-function localEngine(socketPath: string): EngineClient {
-  return new EngineClient(async () => {
+function localEngine(socketPath: string): RemoteEngine {
+  return new RemoteEngine(async () => {
     const socket = connect(socketPath);
     await once(socket, 'connect').catch((cause: NodeJS.ErrnoException) => {
       const problem = `Cannot reach the Docker Engine at unix://${socketPath} (${cause.code})`;

@@ -1,9 +1,10 @@
 import type { IncomingHttpHeaders, IncomingMessage, OutgoingHttpHeaders } from 'node:http';
 import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
+import type { EngineResponse } from '@skep/adapter-docker/client';
 import { splice } from '@skep/adapter-grpc';
 import { assert } from '@skep/base';
-import type { EngineRequest, EngineResponse, NodeEngine } from '../../engines/pool/node-engine.ts';
+import type { EngineRequest, NodeEngine } from '../../engines/pool/node-engine.ts';
 import type { DockerCall } from './docker-call.ts';
 
 /** Headers about one connection, and those with which the engine describes itself. */

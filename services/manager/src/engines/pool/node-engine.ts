@@ -1,5 +1,11 @@
-import { Agent, type IncomingMessage, type OutgoingHttpHeaders, request as httpRequest } from 'node:http';
-import type { Duplex, Readable } from 'node:stream';
+import { Agent } from 'node:http';
+import type { Duplex } from 'node:stream';
+import {
+  EngineClient,
+  type EngineRequest as PlainRequest,
+  type EngineResponse,
+  exchange,
+} from '@skep/adapter-docker/client';
 import type { Node } from '@skep/contracts';
 import { DockerError, findNewerFeature, parseApiVersion, parseExactJson } from '@skep/docker-api';
 import { hostnameOf } from '@skep/objects';
@@ -7,36 +13,18 @@ import { RpcError } from '@skep/ports';
 
 const DIAL_DEADLINE_MS = 10_000;
 const IDLE_TUNNELS_MAX = 8;
-/** For replies that are read whole. A list of 10,000 containers has about 20 MB. */
-const REPLY_BYTES_MAX = 64 * 1024 * 1024;
 
-/** A request to one node's Docker Engine. */
-export interface EngineRequest {
-  /** Default GET. */
-  readonly method?: string;
-  /** Without the version prefix and the query, with its parts already percent-encoded. */
-  readonly path: string;
+/** A request to one node's Docker Engine. Its path has no version prefix and no query. */
+export interface EngineRequest extends PlainRequest {
   readonly query?: URLSearchParams | Readonly<Record<string, string>>;
   /**
    * The client's API version. The nearest one that the engine serves is used, unless the engine would then ignore a
    * part of the request. Absent: the path gets no prefix.
    */
   readonly apiMinor?: number;
-  readonly headers?: OutgoingHttpHeaders;
-  /** Sent as JSON. */
-  readonly json?: unknown;
-  /** Sent as it is; a stream is sent with back-pressure. */
-  readonly body?: Uint8Array | Readable;
   /** It goes on while its tunnel holds, even if the node is marked down. */
   readonly outlastsStall?: boolean;
-  /** Ends the request and its response. */
   readonly signal: AbortSignal;
-}
-
-/** The engine's response. `upgraded` is the raw connection after a 101. */
-export interface EngineResponse {
-  readonly message: IncomingMessage;
-  readonly upgraded?: Duplex;
 }
 
 /** The oldest and newest API versions that an engine serves. */
@@ -46,7 +34,7 @@ export interface ApiRange {
 }
 
 /** An HTTP client for one node's Docker Engine, over tunnels that it keeps alive. */
-export class NodeEngine {
+export class NodeEngine extends EngineClient<EngineRequest> {
   /** The node as it was last read from the store. */
   node: Node;
   private readonly agent = new Agent({ keepAlive: true, maxFreeSockets: IDLE_TUNNELS_MAX });
@@ -55,6 +43,7 @@ export class NodeEngine {
   private range: { readonly engineVersion: string; readonly value: ApiRange } | undefined;
 
   constructor(node: Node, dial: (signal: AbortSignal) => Promise<Duplex>) {
+    super();
     this.node = node;
     this.agent.createConnection = (_options, done) => {
       dial(AbortSignal.timeout(DIAL_DEADLINE_MS)).then(
@@ -96,13 +85,6 @@ export class NodeEngine {
     throw new DockerError(400, `${problem}. Upgrade its Docker Engine.`);
   }
 
-  /** The parsed reply; undefined for an empty one. Rejects with the engine's own error for a status of 400 or more. */
-  async json<T>(request: EngineRequest): Promise<T> {
-    const message = await this.open(request);
-    const text = await this.readText(message);
-    return (text === '' ? undefined : parseExactJson(text)) as T;
-  }
-
   /** As `json`, with undefined for a 404. */
   async find<T>(request: EngineRequest): Promise<T | undefined> {
     try {
@@ -111,22 +93,6 @@ export class NodeEngine {
       if (error instanceof DockerError && error.status === 404) return undefined;
       throw error;
     }
-  }
-
-  /** The reply as a stream. Rejects with the engine's own error for a status of 400 or more. */
-  async open(request: EngineRequest): Promise<IncomingMessage> {
-    const { message } = await this.send(request);
-    const { statusCode = 500 } = message;
-    if (statusCode < 400) return message;
-    throw new DockerError(statusCode, errorMessageOf(await this.readText(message)));
-  }
-
-  /** The raw connection of an exec or an attach. Rejects with the engine's own error if it is refused. */
-  async upgrade(request: EngineRequest): Promise<Duplex> {
-    const headers = { ...request.headers, connection: 'Upgrade', upgrade: 'tcp' };
-    const { message, upgraded } = await this.send({ ...request, headers });
-    if (upgraded !== undefined) return upgraded;
-    throw new DockerError(message.statusCode ?? 500, errorMessageOf(await this.readText(message)));
   }
 
   async apiRange(signal: AbortSignal): Promise<ApiRange> {
@@ -150,66 +116,23 @@ export class NodeEngine {
   }
 
   private exchange(request: EngineRequest, prefix: string): Promise<EngineResponse> {
-    const { method = 'GET', json, signal } = request;
-    const query = new URLSearchParams(request.query).toString();
-    const path = `${prefix}${request.path}${query === '' ? '' : `?${query}`}`;
-    const body = json === undefined ? request.body : Buffer.from(JSON.stringify(json));
-    const headers = {
-      ...request.headers,
-      host: 'docker',
-      ...(json === undefined ? {} : { 'content-type': 'application/json' }),
-      ...(body instanceof Uint8Array ? { 'content-length': body.length } : {}),
-    };
-    return new Promise((resolve, reject) => {
-      if (signal.aborted) return reject(this.unanswered(signal.reason));
-      const agent = request.outlastsStall === true ? this.lastingAgent : this.agent;
-      const outgoing = httpRequest({ agent, method, path, headers });
-      // A request that still waits for its tunnel emits no error when it is destroyed.
-      const abort = (): void => {
-        reject(this.unanswered(signal.reason));
-        outgoing.destroy();
-      };
-      signal.addEventListener('abort', abort, { once: true });
-      outgoing.once('close', () => signal.removeEventListener('abort', abort));
-      outgoing.on('error', (error) => reject(this.unanswered(error)));
-      outgoing.once('response', (message) => resolve({ message }));
-      outgoing.once('upgrade', (message, upgraded: Duplex, head) => {
-        if (head.length > 0) upgraded.unshift(head);
-        resolve({ message, upgraded });
-      });
-      if (body === undefined || body instanceof Uint8Array) return void outgoing.end(body);
-      outgoing.flushHeaders();
-      body.once('error', (error) => outgoing.destroy(error)).pipe(outgoing);
-    });
+    const agent = request.outlastsStall === true ? this.lastingAgent : this.agent;
+    return exchange({ agent }, { ...request, path: `${prefix}${request.path}` }).catch((error: unknown) =>
+      Promise.reject(this.unanswered(error)),
+    );
   }
 
-  private async readText(message: IncomingMessage): Promise<string> {
-    const chunks: Buffer[] = [];
-    let sizeBytes = 0;
-    try {
-      for await (const chunk of message as AsyncIterable<Buffer>) {
-        sizeBytes += chunk.length;
-        if (sizeBytes > REPLY_BYTES_MAX) throw new Error(`its reply exceeds ${REPLY_BYTES_MAX} bytes`);
-        chunks.push(chunk);
-      }
-    } catch (error) {
-      throw this.unanswered(error);
-    }
-    return Buffer.concat(chunks).toString();
+  protected override parse(text: string): unknown {
+    return parseExactJson(text);
   }
 
-  private unanswered(cause: unknown): DockerError {
+  protected refused(status: number, reason: string): DockerError {
+    return new DockerError(status, reason);
+  }
+
+  protected unanswered(cause: unknown): DockerError {
     const isTimeout = cause instanceof Error && cause.name === 'TimeoutError';
     const detail = cause instanceof RpcError || (cause instanceof Error && !isTimeout) ? ` (${cause.message})` : '';
     return new DockerError(503, `node ${this.name} did not answer${detail}`, { cause });
-  }
-}
-
-function errorMessageOf(text: string): string {
-  try {
-    const { message } = JSON.parse(text) as { message?: unknown };
-    return typeof message === 'string' ? message : text.trim();
-  } catch {
-    return text.trim();
   }
 }

@@ -1,4 +1,5 @@
 import { Controller, Delete, Get, Head, Post, Put } from '@nestjs/common';
+import type { EngineResponse } from '@skep/adapter-docker/client';
 import { CONTAINER_FILTERS, DockerError, parseContainerName } from '@skep/docker-api';
 import { createContainer } from '../../engine-operations/containers/create-container.ts';
 import {
@@ -10,7 +11,6 @@ import {
   startContainer,
 } from '../../engine-operations/containers/lifecycle.ts';
 import { inspectContainer, listContainers } from '../../engine-operations/containers/listing.ts';
-import type { EngineResponse } from '../../../engines/pool/node-engine.ts';
 import { Call, DockerCall } from '../docker-call.ts';
 import { forward, proxy, relay } from '../proxy.ts';
 

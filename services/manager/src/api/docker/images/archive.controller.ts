@@ -1,8 +1,9 @@
 import { Readable } from 'node:stream';
 import { Controller, Get, Param, Post } from '@nestjs/common';
+import type { EngineResponse } from '@skep/adapter-docker/client';
 import { recordNames } from '../../engine-operations/images/image-names.ts';
 import { prepareSave } from '../../engine-operations/images/transfers.ts';
-import type { EngineResponse, NodeEngine } from '../../../engines/pool/node-engine.ts';
+import type { NodeEngine } from '../../../engines/pool/node-engine.ts';
 import { Call, DockerCall } from '../docker-call.ts';
 import { forward, proxy } from '../proxy.ts';
 import { relayProgress } from './progress-relay.ts';

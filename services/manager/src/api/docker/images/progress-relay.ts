@@ -1,7 +1,8 @@
+import type { EngineResponse } from '@skep/adapter-docker/client';
 import { DockerError } from '@skep/docker-api';
 import { RpcError } from '@skep/ports';
 import { errorIn, type ProgressMessage, progressOf } from '../../../engines/pool/engine-images.ts';
-import type { EngineResponse, NodeEngine } from '../../../engines/pool/node-engine.ts';
+import type { NodeEngine } from '../../../engines/pool/node-engine.ts';
 import type { DockerCall } from '../docker-call.ts';
 import { relay } from '../proxy.ts';
 
