@@ -1,5 +1,6 @@
 import { decodeMember, decodeTransactionEntry, type MemberAddress, readState } from '@skep/adapter-manager-state';
 import { type KeyRing, type LogDirectory, NodeFileSystem, readSnapshotData } from '@skep/adapter-log-store';
+import { nameSome } from '@skep/base';
 import {
   type ConfState,
   decodeConfChange,
@@ -67,9 +68,7 @@ export function describeEntry(entry: Entry): string {
     case 'normal': {
       const { actions } = decodeTransactionEntry(entry.data);
       const words = actions.map((action) => `${action.action} ${action.kind} ${idOf(action)}`);
-      return words.length > ACTIONS_TOLD_MAX
-        ? `${words.slice(0, ACTIONS_TOLD_MAX).join(', ')} and ${words.length - ACTIONS_TOLD_MAX} more`
-        : words.join(', ');
+      return nameSome(words, ACTIONS_TOLD_MAX);
     }
   }
 }

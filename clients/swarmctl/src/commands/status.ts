@@ -1,4 +1,4 @@
-import { compareText } from '@skep/base';
+import { compareText, nameSome } from '@skep/base';
 import type { Activity, GetManagerStatusResponse, Node, Problem, ServiceStatus } from '@skep/contracts';
 import { hostnameOf } from '@skep/objects';
 import type { Command } from 'commander';
@@ -146,8 +146,10 @@ export function describeSummary({
   versions,
   rebootRequired,
 }: Summary): string {
-  const places = versions.map(({ version, nodes: names }) => `${version || 'not reported'} on ${nameSome(names)}`);
-  const reboot = `required on ${nameSome(rebootRequired)}; run "swarmctl cluster reboot --if-required"`;
+  const places = versions.map(
+    ({ version, nodes: names }) => `${version || 'not reported'} on ${nameSome(names, NODES_NAMED_MAX)}`,
+  );
+  const reboot = `required on ${nameSome(rebootRequired, NODES_NAMED_MAX)}; run "swarmctl cluster reboot --if-required"`;
   const count = volumes.withoutBackupSchedule;
   const leader = managers.leader === '' ? 'no leader' : `leader ${managers.leader}`;
   return renderPairs([
@@ -158,9 +160,4 @@ export function describeSummary({
     ['Versions', places.length > 1 ? places.join('; ') : undefined],
     ['Reboot', rebootRequired.length > 0 ? reboot : undefined],
   ]);
-}
-
-function nameSome(names: readonly string[]): string {
-  const named = names.slice(0, NODES_NAMED_MAX).join(', ');
-  return names.length > NODES_NAMED_MAX ? `${named} and ${names.length - NODES_NAMED_MAX} more` : named;
 }

@@ -1,6 +1,6 @@
 import type { Mount, NetworkSpec, PortConfig, ServiceSpec } from '@skep/contracts';
 import { DockerError, parseNetworkSpec, parseServiceSpec } from '@skep/docker-api';
-import { hostnameOf, SAVED_VOLUME_LABEL, STACK_LABEL, withSavedMounts } from '@skep/objects';
+import { hostnameOf, isAnonymousName, SAVED_VOLUME_LABEL, STACK_LABEL, withSavedMounts } from '@skep/objects';
 import {
   constraintsOf,
   type Footprint,
@@ -12,7 +12,6 @@ import {
   withUndoConstraints,
 } from './swarm-state.ts';
 
-const ANONYMOUS_NAME = /^[0-9a-f]{64}$/;
 /** Swarm adds it to every overlay network. */
 const VXLAN_OPTION = 'com.docker.network.driver.overlay.vxlanid_list';
 
@@ -72,7 +71,7 @@ export function footprintOf({ ID, Spec }: SwarmService, swarm: SwarmState): Foot
   const mounts = placed.flatMap(({ nodeId, container }) =>
     (container.Mounts ?? []).flatMap(({ Type, Name: name, Destination: target }) => {
       if (Type !== 'volume' || name === undefined) return [];
-      const isAnonymous = ANONYMOUS_NAME.test(name) && !named.has(target);
+      const isAnonymous = isAnonymousName(name) && !named.has(target);
       return [{ name, target, nodeId, imageId: container.ImageID, isAnonymous }];
     }),
   );

@@ -11,7 +11,7 @@ const PIECE_BYTES = 256 * 1024;
 /** What there is room for at first: most clusters have a small state. */
 const FIRST_PIECE_BYTES = 16 * 1024;
 /** Objects that nobody has touched for long can take many times as long to fetch: then a piece is made in stretches. */
-const STRETCH_MS = 5;
+const SLICE_MS = 5;
 /** Of a UTF-16 unit in UTF-8. */
 const CHARACTER_BYTES_MAX = 3;
 const LINE_END = 0x0a;
@@ -49,7 +49,7 @@ export async function* writeState(state: CapturedState): AsyncGenerator<Uint8Arr
       yield piece.subarray(0, usedBytes);
       usedBytes = 0;
     }
-    if (isFull || Date.now() - sinceMs > STRETCH_MS) {
+    if (isFull || Date.now() - sinceMs > SLICE_MS) {
       await nextTurn();
       sinceMs = Date.now();
     }

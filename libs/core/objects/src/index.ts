@@ -158,7 +158,7 @@ export {
   rotationWaitOf,
 } from './cluster/root-rotation.ts';
 export { withStoredSpelling } from './specs/stored-spelling.ts';
-export { isStackName, STACK_LABEL, VERSION_OF_LABEL } from './services/stack.ts';
+export { isStackName, STACK_LABEL, stackOfSpec, VERSION_OF_LABEL } from './services/stack.ts';
 export { describeProblems, type SpecProblem } from './validation/spec-problem.ts';
 export { fullTaskName, isSwarmContainer, NODE_ID_LABEL, TASK_ID_LABEL, taskName } from './services/task-names.ts';
 export {
@@ -216,6 +216,7 @@ export {
   definitionOf,
   hasDriverSettings,
   isExternalVolume,
+  isAnonymousName,
   isLocalVolume,
   isOnNodeDisk,
   type LocalVolumeUse,

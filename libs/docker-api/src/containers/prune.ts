@@ -1,11 +1,10 @@
+import { isAnonymousName } from '@skep/objects';
 import { DockerError } from '../docker-error.ts';
 import { parseUntil } from '../images/until.ts';
 import { type Filters, matchesLabels } from '../query.ts';
 import { isTask } from './container-list.ts';
 import type { ContainerSummary, VolumeJson } from './engine-json.ts';
 
-/** Engines before 23.0 do not label anonymous volumes, so the generated name has to tell. */
-const ANONYMOUS_NAME = /^[0-9a-f]{64}$/;
 /** From this API version on, named volumes are pruned only with the filter `all`. */
 const ANONYMOUS_ONLY_API = 42;
 
@@ -31,7 +30,7 @@ export function volumePruneFilter(
   return (volume) =>
     isPlainVolume(volume) &&
     !isKept(volume.Name) &&
-    (includesNamed || ANONYMOUS_NAME.test(volume.Name)) &&
+    (includesNamed || isAnonymousName(volume.Name)) &&
     hasPruneLabels(volume.Labels ?? {}, filters);
 }
 

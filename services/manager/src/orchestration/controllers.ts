@@ -26,9 +26,9 @@ export interface ControllerDependencies extends LoopDependencies {
   readonly random: Random;
 }
 
-/** The one key of decisions that look at everything. */
+/** The one key of decisions that read all objects. */
 const EVERYTHING = ['everything'];
-/** The raft configuration changes without an event of the store; looked at this often. */
+/** The Raft configuration changes without an event of the store, so it is polled. */
 const MANAGER_ROLES_PERIOD_MS = 500;
 
 /** Every loop that decides something on the leader, in the order in which a new service passes through them. */
@@ -134,7 +134,7 @@ function hasLocalVolumes({ container }: TaskSpec): boolean {
   return container.mounts.some(isLocalVolume);
 }
 
-/** By service and node: a look at all tasks for each node that registers would keep a new leader busy. */
+/** By service and node: reading all tasks for each node that registers would keep a new leader busy. */
 function orphanReaper(): KeyedDecision {
   return {
     name: 'orphan-keeper',

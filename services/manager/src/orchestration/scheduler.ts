@@ -29,20 +29,20 @@ const TURN_MS = 20;
  */
 export class SchedulerDecision implements KeyedDecision {
   readonly name = 'scheduler';
-  private surveyed: { readonly users: NetworkUsers; readonly index: PlacementIndex } | undefined;
+  private indexes: { readonly users: NetworkUsers; readonly index: PlacementIndex } | undefined;
   private lastTurn = { key: '', atMs: 0 };
 
   *initialSync(view: StoreView): Steps<readonly string[]> {
     // Both of the same version, though the second is made later.
     const users = NetworkUsers.build(view.list('service'), view.capture('task'));
     const index = PlacementIndex.build(view.list('node'), view.capture('task'), view.list('container'));
-    this.surveyed = { users: yield* users, index: yield* index };
+    this.indexes = { users: yield* users, index: yield* index };
     return [];
   }
 
   keysOf(event: ChangeEvent): readonly string[] {
-    this.surveyed?.users.follow(event);
-    this.surveyed?.index.follow(event);
+    this.indexes?.users.follow(event);
+    this.indexes?.index.follow(event);
     return [
       ...(affectsAllocation(event) ? [UNALLOCATED] : []),
       ...(concernsWaitingTasks(event) ? [WAITING_TASKS] : []),
@@ -62,7 +62,7 @@ export class SchedulerDecision implements KeyedDecision {
   }
 
   private plan(view: StoreView, key: string, nowMs: number): KeyedPlan {
-    const { users, index } = mustExist(this.surveyed, "the scheduler's initial sync");
+    const { users, index } = mustExist(this.indexes, "the scheduler's initial sync");
     if (key === RUNNING_TASKS) return computeRebalance(view, nowMs, index);
     if (key === WAITING_TASKS) return computePlacements(view, nowMs, DEFAULT_PLACEMENT_OPTIONS, index);
     const allocations = computeAllocations(view, nowMs, users);
@@ -73,7 +73,7 @@ export class SchedulerDecision implements KeyedDecision {
 
 /**
  * Whether a task may have come to be better off elsewhere, or a move under way may have ended. Room that tasks leave is
- * found at the next regular look.
+ * found at the next resync.
  */
 const concernsRunningTasks = followKinds<boolean>(
   {
@@ -111,7 +111,7 @@ function mayChangePinning(event: EventOf<'service'>): boolean {
   return versions.some(({ spec }) => spec.task.container.mounts.some(isLocalVolume));
 }
 
-/** Its own name and labels move no task, and a look at all that runs is dear. */
+/** Its own name and labels move no task, and evaluating all running tasks is expensive. */
 function serviceChanged({ object, previous }: Extract<ChangeEvent, { kind: 'service'; action: 'updated' }>): boolean {
   if (object.updateStatus?.state !== previous.updateStatus?.state) return true;
   return !deepEqual({ ...object.spec, annotations: previous.spec.annotations }, previous.spec);

@@ -1,4 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
+import { nameSome } from '@skep/base';
 import type { Cluster, Node, RootRotation } from '@skep/contracts';
 import { type RotationWait, rotationWaitOf } from '@skep/objects';
 import { isTransient } from '@skep/ports';
@@ -97,8 +98,7 @@ function describeRotation(rotation: RootRotation, nodes: readonly Node[]): reado
     const names = (waiting.get(wait) ?? []).map(({ id }) => nameOf(id)).sort();
     // These only wait for the managers.
     if (names.length === 0 || (wait === 'renewal' && !rotation.renewsWorkers)) return [];
-    const more = names.length > NAMES_SHOWN_MAX ? ` and ${names.length - NAMES_SHOWN_MAX} more` : '';
-    return [`  Waiting for ${names.slice(0, NAMES_SHOWN_MAX).join(', ')}${more}: ${text}.`];
+    return [`  Waiting for ${nameSome(names, NAMES_SHOWN_MAX)}: ${text}.`];
   });
   return [`Rotating the root: ${waiting.get(undefined)?.length ?? 0} of ${nodes.length} nodes done`, ...lines];
 }

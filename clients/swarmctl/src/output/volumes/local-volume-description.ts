@@ -1,3 +1,4 @@
+import { nameSome } from '@skep/base';
 import { formatBytes } from '@skep/compose/values';
 import type { BackupSchedule, LocalVolume, LocalVolumeCopy, VerifiedBackup } from '@skep/contracts';
 import { shortSnapshotId } from '@skep/objects';
@@ -113,8 +114,7 @@ function lastBackup({ backedUpAtMs }: LocalVolume, nowMs: number): string {
 }
 
 function someOf(names: readonly string[]): string {
-  const more = names.length > NAMES_SHOWN_MAX ? ` and ${names.length - NAMES_SHOWN_MAX} more` : '';
-  return `${names.slice(0, NAMES_SHOWN_MAX).join(', ')}${more}` || '-';
+  return nameSome(names, NAMES_SHOWN_MAX) || '-';
 }
 
 function texts(map: Readonly<Record<string, string>>): string {

@@ -175,3 +175,8 @@ export function anonymousVolumeWarning(mounts: readonly Mount[], volumeTargets: 
     'which has no named mount, so data there ends with the task; mount a named volume at that path to keep it'
   );
 }
+
+/** Engines before 23.0 do not label anonymous volumes, so the generated name has to tell. */
+export function isAnonymousName(volumeName: string): boolean {
+  return /^[0-9a-f]{64}$/.test(volumeName);
+}

@@ -1,4 +1,4 @@
-import type { Steps } from '@skep/base';
+import { nameSome, type Steps } from '@skep/base';
 import type { MachineUsage, Node, Task, TaskUsage, UsageGrouping, UsageRow } from '@skep/contracts';
 import { hostnameOf, taskName } from '@skep/objects';
 import type { StoreView } from '@skep/store';
@@ -95,9 +95,8 @@ function withNodeMemory(sum: Sum, { description }: Node): Sum {
 }
 
 function silenceWarning(names: readonly string[]): string {
-  const more = names.length > NODES_NAMED_MAX ? ` and ${names.length - NODES_NAMED_MAX} more` : '';
   return (
-    `The usage of tasks on ${names.slice(0, NODES_NAMED_MAX).join(', ')}${more} is unknown and left out of sums: ` +
+    `The usage of tasks on ${nameSome(names, NODES_NAMED_MAX)} is unknown and left out of sums: ` +
     'they have just started, or the worker is unreachable or needs an upgrade.'
   );
 }

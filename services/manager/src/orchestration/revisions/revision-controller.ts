@@ -1,6 +1,6 @@
 import { messageOf } from '@skep/base';
 import type { ControlMethods, Service, ServiceSpec, StackRevision } from '@skep/contracts';
-import { resolveDependencies, STACK_LABEL } from '@skep/objects';
+import { resolveDependencies, STACK_LABEL, stackOfSpec } from '@skep/objects';
 import { isChangedByOthers, retiringInTheWay, whyRemovedFirst } from '@skep/orchestration';
 import { isTransient, ownCall, RpcError, type RpcHandlers } from '@skep/ports';
 import type { ChangeEvent } from '@skep/store';
@@ -35,20 +35,21 @@ export class RevisionController extends KeyedJobs<RevisionControllerDependencies
   /** The stacks that have a release to judge, or no services. */
   override initialKeys(): ReadonlySet<string> {
     const { view } = this.dependencies.store;
-    const deployed = new Set(view.list('service').map(stackOf));
+    const deployed = new Set(view.list('service').map(({ spec }) => stackOfSpec(spec)));
     const open = view.list('revision').filter((one) => isOpen(one) || !deployed.has(one.stack));
     return new Set(open.map(({ stack }) => stack));
   }
 
   protected override follow({ kind, action, object }: ChangeEvent): void {
-    const stack = kind === 'revision' ? object.stack : kind === 'service' && action === 'removed' && stackOf(object);
+    const stack =
+      kind === 'revision' ? object.stack : kind === 'service' && action === 'removed' && stackOfSpec(object.spec);
     if (stack) this.mark(stack);
   }
 
   protected async runJob(stack: string, signal: AbortSignal): Promise<number | undefined> {
     const { store, clock } = this.dependencies;
     const revisions = revisionsOf(store.view, stack);
-    const isDeployed = (): boolean => store.view.list('service').some((service) => stackOf(service) === stack);
+    const isDeployed = (): boolean => store.view.list('service').some((service) => stackOfSpec(service.spec) === stack);
     if (revisions.length === 0 || (!revisions.some(isOpen) && isDeployed())) {
       this.checks.delete(stack);
       return undefined;
@@ -163,10 +164,6 @@ export class RevisionController extends KeyedJobs<RevisionControllerDependencies
     }
     return postponed.size === 0 ? undefined : { kind: 'migration' };
   }
-}
-
-function stackOf({ spec }: Service): string | undefined {
-  return spec.annotations.labels[STACK_LABEL];
 }
 
 function isOpen({ watch, unpromoted }: StackRevision): boolean {

@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { MemoryReplicatedStore } from '../../../testing/memory-replicated-store.ts';
 import { NO_FAILURES } from '../../../testing/no-failures.ts';
 import { silentLogger } from '../../../testing/silent-logger.ts';
-import { STRETCH_MS } from './time-slice.ts';
+import { SLICE_MS } from './time-slice.ts';
 import { KeyedController, type KeyedDecision, type KeyedPlan } from './keyed-controller.ts';
 
 const logger: Logger = silentLogger();
@@ -76,7 +76,7 @@ describe('a controller', () => {
     const store = new MemoryReplicatedStore();
     const labeller = new Labeller();
     let nowMs = 0;
-    const clock = Object.assign(LoopClock.inMemory(), { monotonicMs: () => (nowMs += STRETCH_MS) });
+    const clock = Object.assign(LoopClock.inMemory(), { monotonicMs: () => (nowMs += SLICE_MS) });
     const touch = () => store.seed({ action: 'update', kind: 'service', object: store.view.get('service', anId('a')) });
     const decision: KeyedDecision = {
       name: 'long',
@@ -102,7 +102,7 @@ describe('a controller', () => {
     const store = new MemoryReplicatedStore();
     const heard: string[] = [];
     let steps = 0;
-    const clock = Object.assign(LoopClock.inMemory(), { monotonicMs: () => steps * STRETCH_MS });
+    const clock = Object.assign(LoopClock.inMemory(), { monotonicMs: () => steps * SLICE_MS });
     const decision: KeyedDecision = {
       name: 'surveyor',
       *initialSync(view) {
@@ -139,8 +139,8 @@ describe('a controller', () => {
     const answer = Promise.withResolvers<void>();
     const propose = store.propose.bind(store);
     store.propose = (...given) => answer.promise.then(() => propose(...given));
-    // Each look takes a whole stretch.
-    const clock = Object.assign(LoopClock.inMemory(), { monotonicMs: () => decision.looks.size * STRETCH_MS });
+    // Each decision takes a whole slice.
+    const clock = Object.assign(LoopClock.inMemory(), { monotonicMs: () => decision.looks.size * SLICE_MS });
     Object.assign(decision, { hasIndependentKeys });
     await whileRunning(new KeyedController({ failures: NO_FAILURES, store, decision, clock, logger }), async () => {
       await eventually(() => decision.looks.size > 0, { timeoutMs: 60_000, what: 'the first look' });

@@ -5,7 +5,7 @@ import type { Change, ChangeEvent, CommitEvent, StoreView } from '@skep/store';
 import type { ReplicatedStore } from '../replicated-store.ts';
 import { ALL_KEYS, DirtyKeys } from './dirty-keys.ts';
 import type { FailureReports, LoopDependencies } from './keyed-jobs.ts';
-import { timeSliced, STRETCH_MS } from './time-slice.ts';
+import { timeSliced, SLICE_MS } from './time-slice.ts';
 import { proposeChanges } from './propose-changes.ts';
 
 /** What a decision wants done for one key, and when it is to run again although nothing may have changed. */
@@ -194,7 +194,7 @@ export class KeyedController implements Runnable {
   private *decide(first: string, others: Iterator<string, undefined>): Steps<Slice> {
     const nowMs = this.clock.wallTimeMs();
     const startedAtMs = this.clock.monotonicMs();
-    const endsAtMs = startedAtMs + STRETCH_MS;
+    const endsAtMs = startedAtMs + SLICE_MS;
     const changes: Change[] = [];
     const keys: string[] = [];
     for (let key: string | undefined = first; key !== undefined; ) {

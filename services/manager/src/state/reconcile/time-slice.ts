@@ -3,7 +3,7 @@ import type { Steps } from '@skep/base';
 import type { Clock } from '@skep/ports';
 
 /** Raft and the dispatcher share the process: after so much of a long computation they get their turn. */
-export const STRETCH_MS = 20;
+export const SLICE_MS = 20;
 
 interface TurnOptions {
   readonly clock: Clock;
@@ -19,14 +19,14 @@ export async function timeSliced<T>(
   work: Steps<T>,
   { clock, signal, endsAtMs = Number.POSITIVE_INFINITY }: TurnOptions,
 ): Promise<T | undefined> {
-  let stretchEndsAtMs = clock.monotonicMs() + STRETCH_MS;
+  let sliceEndsAtMs = clock.monotonicMs() + SLICE_MS;
   for (;;) {
     const step = work.next();
     if (step.done === true) return step.value;
-    if (clock.monotonicMs() < stretchEndsAtMs) continue;
+    if (clock.monotonicMs() < sliceEndsAtMs) continue;
     await nextTurn();
     if (signal?.aborted === true || clock.monotonicMs() > endsAtMs) return undefined;
-    stretchEndsAtMs = clock.monotonicMs() + STRETCH_MS;
+    sliceEndsAtMs = clock.monotonicMs() + SLICE_MS;
   }
 }
 

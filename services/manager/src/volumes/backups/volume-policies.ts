@@ -1,5 +1,5 @@
-import type { Mount, Service, ServiceSpec, VolumeBackupPolicy } from '@skep/contracts';
-import { isExternalVolume, STACK_LABEL, volumeNameOf, volumeScopeOf } from '@skep/objects';
+import type { Mount, Service, VolumeBackupPolicy } from '@skep/contracts';
+import { isExternalVolume, STACK_LABEL, stackOfSpec, volumeNameOf, volumeScopeOf } from '@skep/objects';
 import { servicesMounting } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 
@@ -17,7 +17,7 @@ interface ServiceMount {
 export function policyOf(view: StoreView, volume: string): ServicePolicy | undefined {
   const pinned = view.get('pin', volume)?.stack;
   const rankOf = ({ service }: ServicePolicy): number =>
-    2 * Number(stackOf(service.spec) !== pinned) + Number(service.retiring === true);
+    2 * Number(stackOfSpec(service.spec) !== pinned) + Number(service.retiring === true);
   const found = servicesMounting(view, volume)
     .flatMap(({ service, mount }) =>
       (service.spec.backups?.items ?? [])
@@ -54,8 +54,8 @@ export function whyForeignPolicy(view: StoreView, service: Service, source: stri
     const owner = otherOwnerOf(view, name, { service, mount });
     if (owner !== undefined) return `belongs to stack "${owner}"`;
     const holder = policyOf(view, name)?.service.spec;
-    if (holder === undefined || stackOf(holder) === stackOf(service.spec)) continue;
-    if (stackOf(service.spec) === ownerOf(view, name) && ownerOf(view, name) !== undefined) continue;
+    if (holder === undefined || stackOfSpec(holder) === stackOfSpec(service.spec)) continue;
+    if (stackOfSpec(service.spec) === ownerOf(view, name) && ownerOf(view, name) !== undefined) continue;
     return `has its policy from service "${holder.annotations.name}"`;
   }
   return undefined;
@@ -78,8 +78,8 @@ function volumesOf(
 /** The volume's stack, unless that is the user's. A writer inherits the volume of a stack that has been removed. */
 function otherOwnerOf(view: StoreView, name: string, { service, mount }: ServiceMount): string | undefined {
   const owner = ownerOf(view, name);
-  if (owner === undefined || owner === stackOf(service.spec)) return undefined;
-  return mount.readOnly || view.list('service').some(({ spec }) => stackOf(spec) === owner) ? owner : undefined;
+  if (owner === undefined || owner === stackOfSpec(service.spec)) return undefined;
+  return mount.readOnly || view.list('service').some(({ spec }) => stackOfSpec(spec) === owner) ? owner : undefined;
 }
 
 /** A pin names the stack that used the volume first, even if the volume is external and belongs to none. */
@@ -91,14 +91,10 @@ function ownerOf(view: StoreView, name: string): string | undefined {
     const [oldest] = users
       .filter((use) => !isExternal(use) && !use.mount.readOnly)
       .sort((a, b) => a.service.meta.createdAtMs - b.service.meta.createdAtMs);
-    return oldest && stackOf(oldest.service.spec);
+    return oldest && stackOfSpec(oldest.service.spec);
   }
   const { stack, definition } = pin;
-  const own = users.filter(({ service }) => stackOf(service.spec) === stack);
+  const own = users.filter(({ service }) => stackOfSpec(service.spec) === stack);
   const wasCreatedByIt = name.startsWith(`${stack}_`) || definition?.labels[STACK_LABEL] === stack;
   return !wasCreatedByIt && own.length > 0 && own.every(isExternal) ? undefined : stack;
-}
-
-function stackOf({ annotations }: ServiceSpec): string | undefined {
-  return annotations.labels[STACK_LABEL];
 }

@@ -1,4 +1,5 @@
 import { isUtf8 } from 'node:buffer';
+import { nameSome } from '@skep/base';
 import type { ControlMethods, UpdateVolumeRequest, Volume, VolumeSpec } from '@skep/contracts';
 import { deepEqual, EMPTY_META, isTerminal, validateVolumeSpec } from '@skep/objects';
 import { RpcError, type RpcHandlers } from '@skep/ports';
@@ -145,11 +146,9 @@ function planRemoval(volume: Volume, view: StoreView, force: boolean): WritePlan
   if (force) return { kind: 'change', change: removalOf('volume', volume), result: () => result };
   const users = usersOf(view, volume);
   if (users.length > 0) {
-    const more = users.length - USERS_NAMED_MAX;
-    const named = users.slice(0, USERS_NAMED_MAX).join(', ');
     throw new RpcError(
       'failed-precondition',
-      `Volume "${spec.annotations.name}" is in use by ${named}${more > 0 ? ` and ${more} more` : ''}. ` +
+      `Volume "${spec.annotations.name}" is in use by ${nameSome(users, USERS_NAMED_MAX)}. ` +
         'Remove them, or their mounts of it, first.',
     );
   }

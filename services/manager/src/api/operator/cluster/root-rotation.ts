@@ -1,3 +1,4 @@
+import { nameSome } from '@skep/base';
 import type { Cluster, ControlMethods, RootRotation } from '@skep/contracts';
 import { hasOutdatedWorker, hostnameOf } from '@skep/objects';
 import { RpcError, type RpcHandlers } from '@skep/ports';
@@ -47,9 +48,8 @@ function mustBeRotatable(view: StoreView): Cluster {
   }
   const outdated = view.list('node').filter(hasOutdatedWorker);
   if (outdated.length === 0) return cluster;
-  const names = outdated.slice(0, NAMES_SHOWN_MAX).map(hostnameOf);
-  const more = outdated.length > names.length ? ` and ${outdated.length - names.length} more` : '';
-  throw refusal(`the worker is too old on ${names.join(', ')}${more}. Upgrade Skep there first`);
+  const names = nameSome(outdated.map(hostnameOf), NAMES_SHOWN_MAX);
+  throw refusal(`the worker is too old on ${names}. Upgrade Skep there first`);
 }
 
 function refusal(reason: string): RpcError {

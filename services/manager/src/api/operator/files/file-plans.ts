@@ -1,3 +1,4 @@
+import { nameSome } from '@skep/base';
 import {
   deepEqual,
   EMPTY_META,
@@ -97,9 +98,7 @@ function changedForLife(before: File<FileKind>['spec'], after: File<FileKind>['s
 }
 
 function nameServices(names: readonly string[]): string {
-  const more = names.length - SERVICES_NAMED_MAX;
-  const named = names.slice(0, SERVICES_NAMED_MAX).join(', ');
-  return `${names.length === 1 ? 'service' : 'services'} ${named}${more > 0 ? ` and ${more} more` : ''}`;
+  return `${names.length === 1 ? 'service' : 'services'} ${nameSome(names, SERVICES_NAMED_MAX)}`;
 }
 
 /** Refused while services, volumes, the archive or backups use it. The store checks again when it is applied. */

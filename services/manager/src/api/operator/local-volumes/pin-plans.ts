@@ -1,4 +1,5 @@
 import { objectDenial, type Principal } from '@skep/access';
+import { nameSome } from '@skep/base';
 import type {
   AdoptVolumeResponse,
   Node,
@@ -123,10 +124,9 @@ function refuseUsers(view: StoreView, name: string, verb: string, isLeft: (nodeI
     return [`${text} on node ${hostnameOf(node)}`];
   });
   if (users.length === 0) return;
-  const more = users.length > USERS_NAMED_MAX ? ` and ${users.length - USERS_NAMED_MAX} more` : '';
   throw new RpcError(
     'failed-precondition',
-    `Cannot ${verb} volume "${name}": it is in use by ${users.slice(0, USERS_NAMED_MAX).join(', ')}${more}. ` +
+    `Cannot ${verb} volume "${name}": it is in use by ${nameSome(users, USERS_NAMED_MAX)}. ` +
       `Stop its users first, or keep their data with "swarmctl volume move ${name} NODE".`,
   );
 }

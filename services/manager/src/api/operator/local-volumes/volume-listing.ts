@@ -13,6 +13,7 @@ import type { VolumeJson } from '@skep/docker-api';
 import {
   ADOPTION,
   formerCopiesOf,
+  isAnonymousName,
   isOnNodeDisk,
   replacedCopyOf,
   STACK_LABEL,
@@ -24,7 +25,6 @@ import { findNewerCopy, newerCopyOffer, placeOfPin, servicesMounting, siteOf } f
 import type { StoreView } from '@skep/store';
 import { policyOf } from '../../../volumes/backups/volume-policies.ts';
 
-const ANONYMOUS_NAME = /^[0-9a-f]{64}$/;
 /** A node's report has no labels, so what a move or a restore leaves on a silent node is known by its name alone. */
 const STAGING_NAME = /^skep-staging-\w+-\d+$/;
 const SET_ASIDE_NAME = /^(.+)\.before-\w{8}$/;
@@ -63,7 +63,7 @@ export function computeLocalVolumes(
   const mounts = view.list('container').flatMap((one) => one.spec.volumes.map((name) => ({ name, one })));
   const containers = Map.groupBy(mounts, ({ name }) => name);
   const named = [...copies.keys()].filter(
-    (name) => (wanted.has(name) || !ANONYMOUS_NAME.test(name)) && !STAGING_NAME.test(name),
+    (name) => (wanted.has(name) || !isAnonymousName(name)) && !STAGING_NAME.test(name),
   );
   const isShared = ({ name }: Found): boolean => wanted.has(name) && isUsedInScope(view, caller, 'local-volume', name);
   return [...new Set([...view.list('pin').map(({ id }) => id), ...named])]

@@ -5,7 +5,7 @@ import {
   ipv6SubnetProblem,
   subnetProblem,
 } from '@skep/allocation';
-import { atOnce } from '@skep/base';
+import { atOnce, nameSome } from '@skep/base';
 import type {
   ControlMethods,
   Network,
@@ -143,11 +143,9 @@ function planRemoval(view: StoreView, request: RemoveNetworkRequest): WritePlan<
   }
   const users = usersOf(view, network, request.ignoreLostTasks === true);
   if (users.length > 0) {
-    const more = users.length - USERS_NAMED_MAX;
-    const named = users.slice(0, USERS_NAMED_MAX).join(', ');
     throw new RpcError(
       'failed-precondition',
-      `${name} is in use by ${named}${more > 0 ? ` and ${more} more` : ''}. Disconnect or remove them first.`,
+      `${name} is in use by ${nameSome(users, USERS_NAMED_MAX)}. Disconnect or remove them first.`,
     );
   }
   return {

@@ -1,6 +1,6 @@
 // What a change of services does to their volumes. Writes, plans, deploys and rollbacks all ask here.
 import type { Mount, Service, ServiceSpec, VolumeBackupPolicy } from '@skep/contracts';
-import { deepEqual, isLocalVolume, policyAmong, RETENTION_PERIODS, STACK_LABEL } from '@skep/objects';
+import { deepEqual, isLocalVolume, policyAmong, RETENTION_PERIODS, stackOfSpec } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import { whyForeignPolicy } from '../../../volumes/backups/volume-policies.ts';
@@ -54,7 +54,9 @@ export function computeVolumeChangeWarnings(
   return relevant.flatMap(({ before, after }) => {
     const texts = before === undefined ? [] : [...policyWarnings(view, before, resulting)];
     if (after !== undefined) {
-      const predecessors = before ? [before] : removed.filter((one) => stackOf(one) === stackOf(after));
+      const predecessors = before
+        ? [before]
+        : removed.filter((one) => stackOfSpec(one.spec) === stackOfSpec(after.spec));
       texts.push(...switchWarnings(predecessors, after), ...writerWarnings(view, { before, after }, resulting, file));
     }
     return texts.map((text) => ({ name: (after ?? before)?.spec.annotations.name ?? '', text }));
@@ -107,7 +109,7 @@ function switchWarnings(predecessors: readonly Service[], { spec }: Service): re
 function policyWarnings(view: StoreView, before: Service, resulting: readonly Service[]): readonly string[] {
   const policies = before.spec.backups?.items ?? [];
   if (policies.length === 0) return [];
-  const specs = resulting.filter((one) => stackOf(one) === stackOf(before)).map(({ spec }) => spec);
+  const specs = resulting.filter((one) => stackOfSpec(one.spec) === stackOfSpec(before.spec)).map(({ spec }) => spec);
   return policies
     .filter(({ volume }) => whyForeignPolicy(view, before, volume) === undefined)
     .flatMap((policy) => lossesOf(policy, policyAmong(specs, policy.volume)?.policy));
@@ -132,8 +134,4 @@ function lossesOf(before: VolumeBackupPolicy, after: VolumeBackupPolicy | undefi
     );
   }
   return losses;
-}
-
-function stackOf({ spec }: Service): string | undefined {
-  return spec.annotations.labels[STACK_LABEL];
 }

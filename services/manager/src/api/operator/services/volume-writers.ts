@@ -8,7 +8,7 @@ import {
   listedImageName,
   pinningOf,
   resolveReplicas,
-  STACK_LABEL,
+  stackOfSpec,
   volumeNameOf,
 } from '@skep/objects';
 import { hasCompleted } from '@skep/orchestration';
@@ -28,13 +28,13 @@ interface FellowWriter {
 
 /** Throws RpcError if the service would become the second server of a pinned volume. */
 export function refuseSecondServer(view: StoreView, service: Service, file?: StackFile): void {
-  const stack = stackOf(service.spec);
+  const stack = stackOfSpec(service.spec);
   if (stack === undefined) return;
   const before = view.get('service', service.id);
   for (const { volume, other } of findFellowWriters(view, { before, after: service }, view.list('service'))) {
     if (isIdle(view, other)) continue;
     const { name } = other.spec.annotations;
-    const otherStack = stackOf(other.spec);
+    const otherStack = stackOfSpec(other.spec);
     const problem = `It would write to volume "${volume}" beside service "${name}"`;
     const risk = 'Two servers on one volume can corrupt its data';
     if (otherStack === stack && hasLeft(other, file)) {
@@ -63,7 +63,7 @@ export function writerWarnings(
 ): readonly string[] {
   const { spec } = change.after;
   const isUnexpected = ({ other }: FellowWriter): boolean => {
-    if (stackOf(spec) === undefined || stackOf(spec) !== stackOf(other.spec)) return true;
+    if (stackOfSpec(spec) === undefined || stackOfSpec(spec) !== stackOfSpec(other.spec)) return true;
     return file === undefined ? runsSameProgram(spec, other.spec) : hasLeft(other, file);
   };
   const byVolume = Map.groupBy(findFellowWriters(view, change, services).filter(isUnexpected), ({ volume }) => volume);
@@ -113,7 +113,7 @@ function writesOf(
 }
 
 function hasLeft({ spec }: Service, file: StackFile | undefined): boolean {
-  return file !== undefined && file.stack === stackOf(spec) && !file.names.has(spec.annotations.name.toLowerCase());
+  return file !== undefined && file.stack === stackOfSpec(spec) && !file.names.has(spec.annotations.name.toLowerCase());
 }
 
 /** It runs nothing until somebody scales it or runs it again. */
@@ -129,8 +129,4 @@ function runsSameProgram({ task: { container: a } }: ServiceSpec, { task: { cont
     .map((name) => listedImageName(name) ?? name);
   const isSameImage = first === second || (Boolean(a.imageId) && a.imageId === b.imageId);
   return isSameImage && deepEqual([a.command, a.args], [b.command, b.args]);
-}
-
-function stackOf({ annotations }: ServiceSpec): string | undefined {
-  return annotations.labels[STACK_LABEL];
 }

@@ -1,8 +1,8 @@
 // A stopped task is replaced by a new one, which gets new anonymous volumes.
+import { isAnonymousName } from '@skep/objects';
 import { READ_CAPABILITIES } from '../helper-containers/helper-spec.ts';
 import type { OperationRun } from '../operations/operation-run.ts';
 
-const ANONYMOUS_NAME = /^[0-9a-f]{64}$/;
 /**
  * Arguments: pairs of a directory and the time at which its container was created. Prints the directories that have a
  * later file. Earlier ones came from the image, and will again.
@@ -20,7 +20,7 @@ export async function findAnonymousData(run: OperationRun): Promise<string | und
   const node = run.node(sourceNodeId);
   const candidates = (await node.usersOf(volumes))
     .filter(({ isTask }) => isTask)
-    .flatMap((user) => user.mounts.filter(({ name }) => ANONYMOUS_NAME.test(name)).map((mount) => ({ user, mount })))
+    .flatMap((user) => user.mounts.filter(({ name }) => isAnonymousName(name)).map((mount) => ({ user, mount })))
     .filter(({ mount }) => run.view.get('pin', mount.name) === undefined)
     .map((candidate, index) => ({ ...candidate, path: `/volumes/${index}` }));
   if (candidates.length === 0) return undefined;
