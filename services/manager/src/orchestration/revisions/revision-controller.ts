@@ -1,5 +1,5 @@
 import { messageOf } from '@skep/base';
-import type { ControlMethods, Service, ServiceSpec, StackRevision } from '@skep/contracts';
+import type { ControlMethods, ServiceSpec, StackRevision } from '@skep/contracts';
 import { resolveDependencies, STACK_LABEL, stackOfSpec } from '@skep/objects';
 import { isChangedByOthers, retiringInTheWay, whyRemovedFirst } from '@skep/orchestration';
 import { isTransient, ownCall, RpcError, type RpcHandlers } from '@skep/ports';
