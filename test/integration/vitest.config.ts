@@ -24,9 +24,6 @@ export default defineConfig({
     // Virtual machines differ much in how fast they start programs, of which engines start hundreds.
     testTimeout: 400_000,
     hookTimeout: 400_000,
-    // All pass without on a machine with a load of twenty. A shared one may still stand still for seconds at any time,
-    // and what fails twice is ours; the report names what was tried again. `--retry=0` is for work on the tests.
-    retry: 1,
     reporters: ['default', new SummaryReporter()],
     watch: false,
   },

@@ -9,7 +9,6 @@ export default defineConfig({
     include: ['src/machines/*.spec.ts'],
     exclude: [],
     maxWorkers: 1,
-    retry: 0,
     bail: 1,
     testTimeout: 1_200_000,
     hookTimeout: 1_800_000,

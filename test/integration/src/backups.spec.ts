@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { eventually, releasedProgram } from '@skep/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { clusterForFile, containerOf, SETTLE_TIMEOUT_MS } from './cluster-fixture.ts';
+import { expectIntact } from './losses.ts';
 import { RCLONE, startS3Server } from './s3-server.ts';
 
 const PASSWORD = 'correct horse $battery \\n';
@@ -118,11 +119,12 @@ describe.skipIf(RCLONE === undefined)('backups', () => {
     await inside('shop_web', 'echo two > /data/a');
     const { code, stderr } = await swarmctl('volume', 'restore', '--snapshot', id, 'shop_files');
     expect(code, stderr).toBe(0);
-    expect(await inside('shop_web', 'cd /data; cat link; stat -c %u:%g:%a . a')).toBe('one\n70:71:700\n70:71:644\n');
+    const restored = await inside('shop_web', 'cd /data; cat link; stat -c %u:%g:%a . a');
+    expectIntact('the restored files', restored, 'one\n70:71:700\n70:71:644\n');
     const kept = await docker('volume', 'inspect', '-f', '{{.Mountpoint}}', KEPT.exec(stderr)[1]);
-    expect(readFileSync(`${kept.trim()}/a`, 'utf8')).toBe('two\n');
+    expectIntact('the replaced file', readFileSync(`${kept.trim()}/a`, 'utf8'), 'two\n');
     await must('volume', 'restore', '--undo', 'shop_files');
-    expect(await inside('shop_web', 'cat /data/a')).toBe('two\n');
+    expectIntact('the file after the undo', await inside('shop_web', 'cat /data/a'), 'two\n');
   });
 
   it('pause a task without ending it, also across a crash of the leader', async () => {
@@ -264,8 +266,8 @@ describe.skipIf(RCLONE === undefined)('backups', () => {
     expect(await swarmctl('volume', 'restore', 'shop_rows')).toMatchObject(failed('Deploy the stack'));
     await deploy();
     await must('volume', 'restore', 'shop_rows');
-    expect(await inside('shop_web', 'cat /data/a')).toBe('three\n');
-    expect(await inside('shop_db', 'seq 500000 | cmp - /data/rows && echo same')).toBe('same\n');
+    expectIntact('the restored file', await inside('shop_web', 'cat /data/a'), 'three\n');
+    expectIntact('the restored rows', await inside('shop_db', 'seq 500000 | cmp - /data/rows && echo same'), 'same\n');
     expect(await docker('volume', 'inspect', '-f', '{{.Labels.tier}}', 'shop_files')).toBe('a,b\n');
     expect(await must('service', 'ls')).not.toContain('skep-restore');
   });

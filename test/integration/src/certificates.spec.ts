@@ -10,6 +10,7 @@ import {
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { SETTLE_TIMEOUT_MS } from './cluster-fixture.ts';
 import { DOCKER, DockerPool } from './docker-pool.ts';
+import { expectNoLostRequest } from './losses.ts';
 
 const pool = new DockerPool();
 const until = <T>(what: string, check: () => Promise<T> | T) =>
@@ -32,8 +33,8 @@ const isConnected = async (node: ClusterNode) => {
   expect(body).toMatch(/^skep_worker_session_connected\{.*\} 1$/m);
 };
 
-// Each test changes the cluster for the next, so none can be repeated by itself.
-describe('the certificates of a cluster', { retry: 0 }, () => {
+// Each test changes the cluster for the next.
+describe('the certificates of a cluster', () => {
   beforeAll(async () => {
     await ensureDebianPackages(['libfaketime']);
     const size = { managerCount: 2, workerCount: 2, spareWorkerCount: 1 };
@@ -86,7 +87,7 @@ describe('the certificates of a cluster', { retry: 0 }, () => {
     for (const node of members) expect(keys).not.toContain(fileOf(node, 'node.key'));
     for (const token of await tokens()) expect(before.tokens).not.toContain(token);
     expect(await taskIds()).toEqual(before.tasks);
-    expect(await load.stop({ atLeast: 20 })).toMatchObject({ failures: [], badStatusCount: 0 });
+    expectNoLostRequest(await load.stop({ atLeast: 20 }));
   });
 
   it('are rotated without an election, and then refused under the old root', async () => {

@@ -4,6 +4,7 @@ import { CURRENT_RELEASE, ensureDebianPackages, eventually, nodeBinary } from '@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { clusterForFile, containerOf } from './cluster-fixture.ts';
 import { cachedRelease, canBuild, RELEASES } from './compatibility/releases.ts';
+import { expectIntact, expectNoneLost, lostRequests } from './losses.ts';
 
 const fixture = clusterForFile('it-encrypt-all', { managers: 1, workers: 2, spareWorkers: 1 });
 
@@ -25,16 +26,25 @@ const SERVER = `
   const socket = require('dgram').createSocket('udp4').bind(9000);
   socket.on('message', (text, from) => socket.send(text + ' ' + from.address, from.port, from.address));`;
 
-/** Sends a datagram every 10 ms until SIGINT, and prints the first answer and how many it has missed. */
+/**
+ * Sends a datagram every 10 ms until SIGINT, and prints the first answer and how many it has missed. It then repeats a
+ * last datagram until that is answered. The answers to the earlier ones took the same way, so none is still to come.
+ */
 const DATAGRAMS = `
   const [host, text] = process.argv.slice(1);
   const socket = require('dgram').createSocket('udp4');
   let [sent, answered] = [0, 0];
-  socket.on('message', (reply) => { if (answered++ === 0) console.log('answer: ' + reply); });
+  socket.on('message', (reply) => {
+    if (String(reply).startsWith('last ')) {
+      console.log(JSON.stringify({ sent, lost: sent - answered }));
+      process.exit();
+    }
+    if (answered++ === 0) console.log('answer: ' + reply);
+  });
   const timer = setInterval(() => { sent += 1; socket.send(text, 9000, host); }, 10);
   process.on('SIGINT', () => {
     clearInterval(timer);
-    setTimeout(() => { console.log(JSON.stringify({ sent, lost: sent - answered })); process.exit(); }, 300);
+    setInterval(() => socket.send('last', 9000, host), 200);
   });
   setTimeout(() => process.exit(1), 300000);`;
 
@@ -159,12 +169,12 @@ async function underLoad(work) {
     await work();
   } finally {
     summaries = await Promise.all(loads.map((load) => load.stop({ atLeast: 10 })));
-    await sender.stop('SIGINT');
+    await sender.stop('SIGINT', TIMEOUT_MS);
   }
   return {
     ...JSON.parse(/\{.*\}/.exec(sender.logTail())[0]),
     requests: summaries.reduce((sum, { requests }) => sum + requests, 0),
-    failed: summaries.reduce((sum, one) => sum + one.failureCount + one.badStatusCount, 0),
+    failures: summaries.flatMap(lostRequests),
     longestGapMs: Math.round(Math.max(...summaries.map(({ longestGapMs }) => longestGapMs))),
   };
 }
@@ -275,7 +285,8 @@ describe("the encryption of all containers' traffic", () => {
       expect([code, stderr]).toEqual([1, expect.stringMatching(/not turned on.*handshake with w\d. Open 7790\/udp/)]);
       await until('the end of the attempt', async () => expect(await encryption()).toBe('off'));
     });
-    expect(load).toMatchObject({ lost: 0, failed: 0 });
+    expectNoneLost('requests', load.failures);
+    expectIntact('datagrams', load.sent - load.lost, load.sent);
   });
 
   it("is turned off again if a node's firewall drops the traffic inside the tunnels", async () => {
@@ -291,7 +302,7 @@ describe("the encryption of all containers' traffic", () => {
     const finishTransfers = await openTransfers();
     const load = await underLoad(() => swarmctl('cluster', 'update', '--encrypt'));
     console.log(`Turning on: ${JSON.stringify(load)}`);
-    expect(load.failed).toBe(0);
+    expectNoneLost('requests', load.failures);
     expect(await encryption()).toBe('on');
     expect(await captured(async () => expect(await askAll()).toEqual(clientAddresses()))).toEqual(NOTHING_SEEN);
     await finishTransfers();
@@ -346,7 +357,7 @@ describe("the encryption of all containers' traffic", () => {
         await restart('w1', CURRENT_RELEASE);
         await askAll();
       });
-      expect(load.failed).toBe(0);
+      expectNoneLost('requests', load.failures);
       await underLoad(async () => {
         await killWireguard('w1');
         await askAll();
@@ -366,7 +377,8 @@ describe("the encryption of all containers' traffic", () => {
       });
       await askAll();
     });
-    expect(load).toMatchObject({ lost: 0, failed: 0 });
+    expectNoneLost('requests', load.failures);
+    expectIntact('datagrams', load.sent - load.lost, load.sent);
   });
 
   it('gives no task to a node that has lost WireGuard, and says why', async () => {
@@ -408,7 +420,7 @@ describe("the encryption of all containers' traffic", () => {
   it('is turned off under load, and has restarted no container', async () => {
     const load = await underLoad(() => swarmctl('cluster', 'update', '--no-encrypt'));
     console.log(`Turning off: ${JSON.stringify(load)}`);
-    expect(load.failed).toBe(0);
+    expectNoneLost('requests', load.failures);
     expect(await captured(askAll)).toEqual(ALL_SEEN);
     for (const name of ['w1', 'w3']) {
       await until(`nothing is left on ${name}`, async () => {

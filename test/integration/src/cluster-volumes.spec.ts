@@ -4,6 +4,7 @@ import { eventually } from '@skep/testing';
 import { DirectoryPlugin, DirectoryStorage } from '@skep/testing/csi';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { clusterForFile, containerOf, SETTLE_TIMEOUT_MS } from './cluster-fixture.ts';
+import { expectIntact } from './losses.ts';
 
 const fixture = clusterForFile('it-volumes', { managers: 1, workers: 2 });
 const plugins: DirectoryPlugin[] = [];
@@ -68,14 +69,16 @@ it('brings a volume with its data wherever its task goes', async () => {
   expect(before.said).toBe('kept');
 
   await swarmctl('node', 'update', '--availability', 'drain', before.host);
-  await eventually(
+  const { said } = await eventually(
     async () => {
-      const after = await inTask('db', 'cat /data/word');
+      const after = await inTask('db', 'cat /data/word; echo .');
       expect(after.host).not.toBe(before.host);
-      expect(after.said).toBe('kept');
+      expect(after.said).toMatch(/\.$/);
+      return after;
     },
-    { timeoutMs: SETTLE_TIMEOUT_MS, what: 'the data on the other node' },
+    { timeoutMs: SETTLE_TIMEOUT_MS, what: 'an answer of the task on the other node' },
   );
+  expectIntact('the volume', said, 'kept\n.');
   await swarmctl('node', 'update', '--availability', 'active', before.host);
   expect((await volume('data'))?.attachments.map(({ state }) => state)).toEqual(['attached']);
 });

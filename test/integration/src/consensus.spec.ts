@@ -4,6 +4,7 @@ import type { ClusterNode } from '@skep/testing';
 import { eventually } from '@skep/testing';
 import { describe, expect, it } from 'vitest';
 import { clusterForFile, DEADLINE_MS, SETTLE_TIMEOUT_MS } from './cluster-fixture.ts';
+import { expectIntact, expectNoneLost } from './losses.ts';
 import { serviceSpec } from './service-spec.ts';
 
 const fixture = clusterForFile('it-consensus', { managers: 3, workers: 0 });
@@ -79,6 +80,12 @@ async function watched(manager: ClusterNode, sinceVersion: number, count: number
   throw new Error('the watch ended');
 }
 
+async function expectWritesOn(manager: ClusterNode, acknowledged: readonly string[]): Promise<void> {
+  const names = new Set(await namesOn(manager));
+  const lost = acknowledged.filter((name) => !names.has(name));
+  expectNoneLost('acknowledged writes', lost);
+}
+
 /** Creates services through one manager until told to stop; returns the names that were acknowledged. */
 function startWriter(manager: ClusterNode, prefix: string): { stop(): Promise<string[]> } {
   const acknowledged: string[] = [];
@@ -140,7 +147,7 @@ describe('three managers', () => {
       what: 'writes go on',
     });
     const acknowledged = await writer.stop();
-    expect(await namesOn(next)).toEqual(expect.arrayContaining(acknowledged));
+    await expectWritesOn(next, acknowledged);
     await leader.start();
     await eventually(async () => expect(await namesOn(leader)).toEqual(expect.arrayContaining(acknowledged)), {
       timeoutMs: SETTLE_TIMEOUT_MS,
@@ -222,7 +229,7 @@ describe('three managers', () => {
     await Promise.all(fixture.cluster.managers.map((manager) => manager.kill()));
     await Promise.all(fixture.cluster.managers.map((manager) => manager.start()));
     await fixture.leader();
-    for (const manager of fixture.cluster.managers) expect(await namesOn(manager)).toEqual(before);
+    for (const manager of fixture.cluster.managers) expectIntact('services', await namesOn(manager), before);
   });
 
   it('refuse writes without a quorum, and say who is missing', async () => {

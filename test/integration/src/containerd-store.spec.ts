@@ -55,7 +55,7 @@ it('keeps the tag of an image that is to be removed by its digest', async () => 
 });
 
 // The second test continues from the state that the first one left.
-describe('the built images of a service', { retry: 0 }, () => {
+describe('the built images of a service', () => {
   const fixture = clusterForFile('it-kept', { managers: 1, workers: 2 });
   const swarmctl = (line: string) => fixture.cluster.mustSwarmctl(line.split(' '));
   const mark = async () => (await swarmctl('exec app cat /mark')).trim();

@@ -4,6 +4,7 @@ import { eventually } from '@skep/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { clusterForFile, containerOf, SETTLE_TIMEOUT_MS } from './cluster-fixture.ts';
 import { browserForFile, DESKTOP, PHONE, rawCall } from './dashboard-browser.ts';
+import { expectIntact } from './losses.ts';
 import { RCLONE, startS3Server } from './s3-server.ts';
 
 const HOST = 'skep.test';
@@ -145,7 +146,7 @@ describe("the dashboard's views, through its route", () => {
     await see('succeeded', operation());
     await see('stale', row(from));
     expect(await nodeOfRows()).toBe(to);
-    expect(await inDb('cat /data/rows')).toBe('first\n');
+    expectIntact('rows', await inDb('cat /data/rows'), 'first\n');
   });
 
   it.skipIf(RCLONE === undefined)('backs a volume up, and restores it after a warning', async () => {
@@ -162,7 +163,7 @@ describe("the dashboard's views, through its route", () => {
     await look('volume-restore');
     await confirm('Restore');
     await see(/Restore on w\d\s*succeeded/, operation());
-    expect(await inDb('cat /data/rows')).toBe('first\n');
+    expectIntact('rows', await inDb('cat /data/rows'), 'first\n');
     await button('Restore').waitFor();
     await look('volume');
   });

@@ -12,6 +12,7 @@ import {
   probeOf,
   replicasIn,
 } from './data-plane-lab.ts';
+import { expectNoneLost } from './losses.ts';
 
 // What a service may ask for beyond "spread evenly and open everywhere".
 
@@ -119,7 +120,7 @@ describe('connections', () => {
     await o1.ask({ do: 'signal', taskId: late.task.id });
     const failures = [...(await outside.stop()).failures, ...(await inside.stop()).failures];
     await cluster.stop(late);
-    expect(failures).toEqual([]);
+    expectNoneLost('requests', failures);
   });
 
   it('are refused at once without a replica, by TCP and UDP, while those that one has begun go on', async () => {

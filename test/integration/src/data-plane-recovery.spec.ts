@@ -22,6 +22,7 @@ import {
 } from './data-plane-lab.ts';
 import { FIREWALL_PACKAGES, Firewalld, mustExec, Ufw } from './firewalls.ts';
 import { forgetNetwork, networkOf } from './host-network.ts';
+import { expectNoneLost } from './losses.ts';
 import { SEND_IN_TWO_PARTS } from './send-in-two-parts.ts';
 
 const VIP = '10.0.9.2';
@@ -118,8 +119,8 @@ describe('an agent that dies', () => {
     });
     expect(answer.addresses).toEqual([VIP]);
     await expectAllWorks();
-    expect((await inside.stop()).failureCount).toBe(0);
-    expect((await outside.stop()).failureCount).toBe(0);
+    expectNoneLost('requests', (await inside.stop()).failures);
+    expectNoneLost('requests', (await outside.stop()).failures);
   });
 
   it('answers names from what it has saved, while the container engine is away too', async () => {
@@ -271,8 +272,8 @@ describe('a container engine that restarts', () => {
     await host.startEngine();
     await nodes[0].ask({ do: 'resynchronise' });
     await expectAllWorks();
-    expect((await inside.stop()).failureCount).toBe(0);
-    expect((await outside.stop()).failureCount).toBe(0);
+    expectNoneLost('requests', (await inside.stop()).failures);
+    expectNoneLost('requests', (await outside.stop()).failures);
   });
 
   it('finds its networks again, and tasks started anew take their places', async () => {

@@ -12,6 +12,7 @@ import {
   probeOf,
   replicasIn,
 } from './data-plane-lab.ts';
+import { expectNoneLost } from './losses.ts';
 
 const VIP = '10.0.9.2';
 const GATEWAY = '10.199.0.1';
@@ -108,7 +109,7 @@ describe('a virtual address', () => {
     const withIt = answersOf(await probe.getMany(`http://${VIP}/`, 60));
     expect(replicasIn(without)).toEqual(['web-1', 'web-3']);
     expect(replicasIn(withIt)).toEqual(EVERY_REPLICA);
-    expect((await load.stop()).failureCount).toBe(0);
+    expectNoneLost('requests', (await load.stop()).failures);
   });
 
   it('refuses connections at once while it has no replica', async () => {

@@ -2,6 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { buildTestImage, eventually, LabCluster } from '@skep/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ClusterFixture, containerOf, SETTLE_TIMEOUT_MS } from './cluster-fixture.ts';
+import { expectNoneLost } from './losses.ts';
 import { DB_SERVICE, POSTGRES, PREFIX } from './postgres-service.ts';
 import { RCLONE, startS3Server } from './s3-server.ts';
 
@@ -62,11 +63,12 @@ class Writer {
 async function expectRows(ids) {
   const rows = await until('the rows', async () => (await sql('select id from rows')).split('\n'));
   const found = new Set(rows.map(Number));
-  expect(ids.filter((id) => !found.has(id))).toEqual([]);
+  const lost = ids.filter((id) => !found.has(id));
+  expectNoneLost('acknowledged rows', lost);
 }
 
-// Each step changes the cluster for the next, so none can be repeated by itself.
-describe.skipIf(POSTGRES === undefined || RCLONE === undefined)('PostgreSQL in a stack', { retry: 0 }, () => {
+// Each step changes the cluster for the next.
+describe.skipIf(POSTGRES === undefined || RCLONE === undefined)('PostgreSQL in a stack', () => {
   let writer;
 
   beforeAll(async () => {

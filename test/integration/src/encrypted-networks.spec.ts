@@ -3,6 +3,7 @@ import type { DiagnoseNetworkResponse, Network, Node, NodeKeyRotation, Task } fr
 import { type ClusterNode, ensureDebianPackages, eventually, type LabProcess, type WebAnswer } from '@skep/testing';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { clusterForFile, containerOf, SETTLE_TIMEOUT_MS } from './cluster-fixture.ts';
+import { expectNoneLost } from './losses.ts';
 
 const fixture = clusterForFile('it-encrypted', { managers: 1, workers: 3 });
 
@@ -201,7 +202,7 @@ describe('an encrypted network', () => {
       { timeoutMs: SETTLE_TIMEOUT_MS, what: 'the other node with the new key alone' },
     );
     await ping.stop('SIGINT');
-    expect(lostIn(ping)).toEqual([]);
+    expectNoneLost('pings', lostIn(ping));
   });
 
   it('comes back when userspace WireGuard is killed, and flows on without the worker', async () => {

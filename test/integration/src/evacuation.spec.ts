@@ -3,6 +3,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { eventually } from '@skep/testing';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { clusterForFile, containerOf, DEADLINE_MS, SETTLE_TIMEOUT_MS } from './cluster-fixture.ts';
+import { expectNoLostRequest } from './losses.ts';
 import { VERSION } from './packages.ts';
 
 const MODULE = new URL('../../../clients/swarmctl/dist/machines/evacuate.js', import.meta.url);
@@ -38,7 +39,7 @@ beforeAll(async () => {
 });
 
 // Each test starts with the tasks where the one before left them.
-describe('a node that is prepared for a reboot', { retry: 0 }, () => {
+describe('a node that is prepared for a reboot', () => {
   it('reports its version and boot ID', async () => {
     const bootId = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
     expect((await nodeNamed('w1')).description).toMatchObject({
@@ -71,7 +72,7 @@ describe('a node that is prepared for a reboot', { retry: 0 }, () => {
       await evacuate(connection, id, { timeoutMs: SETTLE_TIMEOUT_MS, report: (line) => lines.push(line) });
     } finally {
       const summaries = await Promise.all(loads.map((load) => load.stop({ atLeast: 20 })));
-      for (const summary of summaries) expect.soft(summary).toMatchObject({ failures: [], badStatusCount: 0 });
+      for (const summary of summaries) expectNoLostRequest(summary);
     }
     const web = (await fixture.tasks('web')).map(({ nodeId, status }) => [nodeId === id, status.state]);
     expect(web.toSorted()).toEqual([

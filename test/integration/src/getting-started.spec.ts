@@ -77,8 +77,8 @@ afterAll(async () => {
   rmSync(directory, { recursive: true, force: true });
 });
 
-// Each step continues from the state that the previous one left, so none can be retried on its own.
-describe('docs/getting-started.md', { retry: 0 }, () => {
+// Each step continues from the state that the previous one left.
+describe('docs/getting-started.md', () => {
   let token = '';
 
   it('covers the life of a cluster', () => {

@@ -7,7 +7,7 @@ import { clusterForFile, containerOf } from './cluster-fixture.ts';
 import { build, importBase, MB } from './layered-images.ts';
 
 // Each test builds on the images of the one before.
-describe('an application that is built on a laptop', { retry: 0 }, () => {
+describe('an application that is built on a laptop', () => {
   const fixture = clusterForFile('it-copies', { managers: 1, workers: 3, spareWorkers: 1 });
   const laptop = (): LabHost => fixture.cluster.spareWorkers[0].host;
   const swarmctl = (line: string) => fixture.cluster.swarmctl(line.split(' '));

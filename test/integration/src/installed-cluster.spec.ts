@@ -130,8 +130,8 @@ const LEADER = /one +Ready +Active +Leader/;
 const WORKER = /two +Ready +Active(?! +(Reachable|Unreachable|Leader))/;
 const MANAGER = /two +Ready +Active +Reachable/;
 
-// Each test continues from the state that the previous one left, so none can be retried on its own.
-describe("two machines with Debian's newest suite and the .deb", { retry: 0 }, () => {
+// Each test continues from the state that the previous one left.
+describe("two machines with Debian's newest suite and the .deb", () => {
   let joinCommand = '';
 
   it('form a cluster with "apt install" and "swarmctl init"', async () => {

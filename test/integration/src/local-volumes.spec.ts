@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { eventually, releasedProgram, runCommand } from '@skep/testing';
 import { afterAll, describe, expect, it } from 'vitest';
 import { clusterForFile, containerOf, DEADLINE_MS, SETTLE_TIMEOUT_MS } from './cluster-fixture.ts';
+import { expectIntact } from './losses.ts';
 
 const fixture = clusterForFile('it-localvol', { managers: 1, workers: 2 });
 const directory = mkdtempSync(`${tmpdir()}/skep-local-volumes-`);
@@ -143,7 +144,7 @@ volumes: { data: {}, cache: {} }
     await until('the adoption', async () =>
       expect(await must('volume', 'adopt', '--all', home.name)).toContain('shop_data'),
     );
-    expect(await inDatabase(home, 'ls /data')).toBe('rows\n');
+    expectIntact('the volume', await inDatabase(home, 'ls /data'), 'rows\n');
   });
 
   it('start empty after a release, and leave a stale copy until it is removed', async () => {

@@ -3,6 +3,7 @@ import type { Service, Task } from '@skep/contracts';
 import { eventually, type Load, type LoadSummary } from '@skep/testing';
 import { afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { clusterForFile, containerOf, DEADLINE_MS, SETTLE_TIMEOUT_MS } from './cluster-fixture.ts';
+import { expectNoLostRequest } from './losses.ts';
 import { serviceSpec } from './service-spec.ts';
 
 const fixture = clusterForFile('it-noloss', { managers: 3, workers: 3 });
@@ -84,17 +85,12 @@ async function stopLoads(): Promise<(LoadSummary & { name: string })[]> {
 async function mustLoseNothing(work: () => Promise<void>): Promise<void> {
   await startLoads();
   await work();
-  for (const summary of await stopLoads()) {
-    expect(lossesOf(summary).join('\n')).toBe('');
+  const summaries = await stopLoads();
+  for (const summary of summaries) expectNoLostRequest(summary, summary.name);
+  for (const summary of summaries) {
     expect(summary.requests, summary.name).toBeGreaterThanOrEqual(REQUESTS_MIN);
     expect(summary.longestGapMs, summary.name).toBeLessThan(GAP_MAX_MS);
   }
-}
-
-function lossesOf({ name, requests, failures, badStatusCount }: LoadSummary & { name: string }): string[] {
-  const losses = failures.map(({ atMs, error }) => `${name}: ${error} after ${atMs} ms`);
-  if (badStatusCount > 0) losses.push(`${name}: ${badStatusCount} of ${requests} answered with an error`);
-  return losses;
 }
 
 async function updateImage(order: string, version: number): Promise<void> {

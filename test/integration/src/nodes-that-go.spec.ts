@@ -2,6 +2,7 @@ import { type ClusterNode, type ContainerInspection, eventually } from '@skep/te
 import type { Task } from '@skep/contracts';
 import { describe, expect, it } from 'vitest';
 import { clusterForFile, containerOf, SETTLE_TIMEOUT_MS } from './cluster-fixture.ts';
+import { expectNoLostRequest } from './losses.ts';
 
 const fixture = clusterForFile('it-nodes', { managers: 1, workers: 2 });
 
@@ -117,7 +118,7 @@ describe('a node that stalls', () => {
     const load = await probe.startLoad(url, { concurrency: 2, intervalMs: 40 });
     await stallWorker();
     await stallWorker();
-    expect(await load.stop({ atLeast: 20 })).toMatchObject({ failures: [], badStatusCount: 0 });
+    expectNoLostRequest(await load.stop({ atLeast: 20 }));
 
     await stall(
       () => cluster.lab.partition('w1'),

@@ -8,6 +8,7 @@ import { createServer as createTcpServer } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { eventually, Lab, mustRunCommand, requireLab } from '@skep/testing';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { expectNoneLost } from './losses.ts';
 import { makeCertificate, ProxyHost } from './proxy/proxy-host.ts';
 
 const APP = 'app.example.test';
@@ -740,7 +741,10 @@ describe.skipIf(requireLab({ engines: false }) !== undefined)("a node's proxy", 
         session.destroy();
       }
     };
-    await Promise.all([reload(), client(), client(), connecting(), multiplexing()]);
+    const lost = [];
+    const clients = [client, client, connecting, multiplexing].map((run) => run().catch((error) => lost.push(error)));
+    await Promise.all([reload(), ...clients]);
+    expectNoneLost('requests', lost);
   });
 
   it('counts requests across reloads, and logs them on request', async () => {

@@ -2,6 +2,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { buildTestImage, eventually, LabCluster, releasedProgram, runCommand } from '@skep/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { SETTLE_TIMEOUT_MS } from './cluster-fixture.ts';
+import { expectNoLostRequest } from './losses.ts';
 import { DB_SERVICE, POSTGRES, PREFIX, PROGRAM_MOUNTS } from './postgres-service.ts';
 
 const PSQL = `${PREFIX}/bin/psql -h db -U postgres -XAt -v ON_ERROR_STOP=1`;
@@ -82,8 +83,8 @@ async function migrationRuns() {
   return stdout.trim().split('\n').join(' ');
 }
 
-// Each step changes the stack for the next, so none can be repeated by itself.
-describe.skipIf(POSTGRES === undefined)('an application with a database and a migration', { retry: 0 }, () => {
+// Each step changes the stack for the next.
+describe.skipIf(POSTGRES === undefined)('an application with a database and a migration', () => {
   beforeAll(async () => {
     const images = [await buildTestImage()];
     cluster = await LabCluster.create({ name: 'it-releasing', managerCount: 1, workerCount: 2, images });
@@ -148,6 +149,6 @@ describe.skipIf(POSTGRES === undefined)('an application with a database and a mi
     );
     expect((await stack('history', '--revision', '7')).stdout).toMatch(/^(?![^]*new motto)[^]*motto\.txt/);
     expect((await stack('logs')).stdout).toMatch(/notes_db.*Success[^]*notes_migrate.*INSERT 0 1/);
-    expect(await load.stop({ atLeast: 100 })).toMatchObject({ failures: [], badStatusCount: 0 });
+    expectNoLostRequest(await load.stop({ atLeast: 100 }));
   });
 });

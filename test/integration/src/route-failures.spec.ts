@@ -3,6 +3,8 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { eventually } from '@skep/testing';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { clusterForFile, containerOf, SETTLE_TIMEOUT_MS } from './cluster-fixture.ts';
+import { expectNoLostRequest } from './losses.ts';
+import { LOSS_MARK } from './retry-decision.ts';
 
 const fixture = clusterForFile('it-route-failures', { managers: 1, workers: 3 });
 const HOST = 'pay.test';
@@ -142,9 +144,8 @@ describe('a route', () => {
       await until('w3 is down', async () => expect(await swarmctl('node', 'ls')).toMatch(/w3 .*Down/));
     } finally {
       isRunning = false;
-      for (const load of loads)
-        expect.soft(await load.stop({ atLeast: 20 })).toMatchObject({ failures: [], badStatusCount: 0 });
-      expect.soft(await secure).toEqual([200]);
+      for (const load of loads) expectNoLostRequest(await load.stop({ atLeast: 20 }));
+      expect.soft(await secure, `${LOSS_MARK} requests over TLS`).toEqual([200]);
       await balancer.stop();
     }
   });

@@ -2,6 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { eventually, type Load } from '@skep/testing';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { clusterForFile, containerOf, SETTLE_TIMEOUT_MS } from './cluster-fixture.ts';
+import { expectNoLostRequest } from './losses.ts';
 
 const fixture = clusterForFile('it-routes', { managers: 1, workers: 3 });
 const PACE = { concurrency: 2, intervalMs: 30, newConnection: false, timeoutMs: 20_000 } as const;
@@ -54,7 +55,7 @@ async function mustLoseNothing(work: () => Promise<void>, host = 'web.test'): Pr
     await work();
   } finally {
     const summaries = await Promise.all(loads.map((load) => load.stop({ atLeast: 20 })));
-    for (const summary of summaries) expect.soft(summary).toMatchObject({ failures: [], badStatusCount: 0 });
+    for (const summary of summaries) expectNoLostRequest(summary);
   }
 }
 
@@ -206,7 +207,7 @@ describe('a route', () => {
     await fixture.cluster.managers[0].kill();
     await w1.kill();
     await answers('w1', 'web.test', 10);
-    expect(await load.stop({ atLeast: 20 })).toMatchObject({ failures: [], badStatusCount: 0 });
+    expectNoLostRequest(await load.stop({ atLeast: 20 }));
     // As after a reboot, the path must come back from the saved state.
     await w1.host.exec(['nft', 'delete', 'table', 'ip', 'skep_routes']);
     await expect(answers('w1', 'web.test', 1)).rejects.toThrow();

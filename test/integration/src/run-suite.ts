@@ -1,24 +1,37 @@
-// `npm run integration`. Vitest retries a failed test, but not the set-up of its file or the tests that it builds on. A
-// file that fails therefore runs once more from its start, and the output says so.
+// `npm run integration`. Tests build on the ones before them, so none is retried by itself. A file that fails runs once
+// more from its start, unless retry-decision.ts refuses that, and the end of the output names it.
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
+import { computeRetry, type RunReport } from './retry-decision.ts';
 
-/** More failures than this are no accident. */
-const REPEATED_FILES_MAX = 3;
-
-const directory = mkdtempSync(`${tmpdir()}/skep-suite-`);
-const failedList = `${directory}/failed`;
-
-function runVitest(args: readonly string[]): number {
-  const env = { ...process.env, SKEP_FAILED_FILES: failedList };
-  return spawnSync('vitest', ['run', ...args], { stdio: 'inherit', env }).status ?? 1;
+function runVitest(args: readonly string[]): { status: number | null; report: RunReport | undefined } {
+  const directory = mkdtempSync(`${tmpdir()}/skep-suite-`);
+  const file = `${directory}/report.json`;
+  try {
+    const options = { stdio: 'inherit', env: { ...process.env, SKEP_RUN_REPORT: file } } as const;
+    const { status } = spawnSync('vitest', ['run', ...args], options);
+    return { status, report: existsSync(file) ? (JSON.parse(readFileSync(file, 'utf8')) as RunReport) : undefined };
+  } finally {
+    rmSync(directory, { recursive: true });
+  }
 }
 
-process.exitCode = runVitest(process.argv.slice(2));
-const failed = existsSync(failedList) ? readFileSync(failedList, 'utf8').split('\n').filter(Boolean) : [];
-if (failed.length > 0 && failed.length <= REPEATED_FILES_MAX) {
-  process.exitCode = runVitest(failed);
-  process.stdout.write(`\nRetried from the start: ${failed.join(', ')}\n`);
+function runSuite(args: readonly string[]): boolean {
+  const { status, report } = runVitest(args);
+  if (status === 0) return true;
+  const decision = computeRetry(status, report);
+  if ('refusal' in decision) {
+    process.stdout.write(`\nNot retried: ${decision.refusal}.\n`);
+    return false;
+  }
+  const second = runVitest(decision.files);
+  for (const { file, failures } of report?.failedFiles ?? []) {
+    const [first] = failures;
+    process.stdout.write(`\nRetried: ${file}\nIts first failure, in ${first?.where}:\n${first?.details}\n`);
+  }
+  process.stdout.write(`\nThe retry of ${decision.files.join(', ')} ${second.status === 0 ? 'passed' : 'failed'}.\n`);
+  return second.status === 0;
 }
-rmSync(directory, { recursive: true });
+
+process.exitCode = runSuite(process.argv.slice(2)) ? 0 : 1;

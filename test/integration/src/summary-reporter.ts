@@ -1,23 +1,29 @@
 import { writeFileSync } from 'node:fs';
-import type { Reporter, TestModule } from 'vitest/node';
+import type { Reporter, TestModule, TestRunEndReason, TestSpecification } from 'vitest/node';
+import type { FailedFile, RunReport } from './retry-decision.ts';
 
 const SLOWEST_FILES = 12;
 
-/** Prints what the default reporter leaves out: why each retried test failed at first, and the slowest files. */
+/** Writes the report that run-suite.ts decides by, and prints the slowest files. */
 export class SummaryReporter implements Reporter {
-  onTestRunEnd(modules: readonly TestModule[], unhandledErrors: readonly unknown[]): void {
-    // For run-suite.ts. An unhandled error belongs to no file, so no retry can clear it.
-    const failedList = process.env['SKEP_FAILED_FILES'];
-    if (failedList !== undefined && unhandledErrors.length === 0) {
-      const failed = modules.filter((module) => !['passed', 'skipped'].includes(module.state()));
-      writeFileSync(failedList, failed.map(({ relativeModuleId }) => relativeModuleId).join('\n'));
-    }
-    for (const module of modules) {
-      for (const test of module.children.allTests('passed')) {
-        for (const { message, stack = message, diff = '' } of test.result().errors ?? []) {
-          process.stdout.write(`\nRetried: ${module.relativeModuleId} > ${test.fullName}\n${stack}\n${diff}\n`);
-        }
-      }
+  #plannedCount = 0;
+
+  onTestRunStart(specifications: readonly TestSpecification[]): void {
+    this.#plannedCount = specifications.length;
+  }
+
+  onTestRunEnd(modules: readonly TestModule[], unhandledErrors: readonly unknown[], reason: TestRunEndReason): void {
+    const reportFile = process.env['SKEP_RUN_REPORT'];
+    if (reportFile !== undefined) {
+      const ended = modules.filter((module) => ['passed', 'skipped', 'failed'].includes(module.state()));
+      const report: RunReport = {
+        failedFiles: modules.filter((module) => module.state() === 'failed').map(toFailedFile),
+        otherProblems: [
+          ...(unhandledErrors.length > 0 ? ['there were unhandled errors'] : []),
+          ...(reason === 'interrupted' || ended.length < this.#plannedCount ? ['not every file ran to its end'] : []),
+        ],
+      };
+      writeFileSync(reportFile, JSON.stringify(report));
     }
     if (modules.length <= 1) return;
     const rows = modules
@@ -27,4 +33,16 @@ export class SummaryReporter implements Reporter {
       .map(({ name, seconds }) => `${String(seconds).padStart(6)} s  ${name}\n`);
     process.stdout.write(`\nSlowest files:\n${rows.join('')}`);
   }
+}
+
+function toFailedFile(module: TestModule): FailedFile {
+  const places = [
+    ...[...module.children.allTests()].map((test) => ({ where: `"${test.fullName}"`, errors: test.result().errors })),
+    ...[...module.children.allSuites()].map((one) => ({ where: `a hook of "${one.fullName}"`, errors: one.errors() })),
+    { where: 'the file or one of its hooks', errors: module.errors() },
+  ];
+  const failures = places.flatMap(({ where, errors = [] }) =>
+    errors.map(({ message, stack = message, diff = '' }) => ({ where, message, details: `${stack}\n${diff}` })),
+  );
+  return { file: module.relativeModuleId, failures };
 }

@@ -5,6 +5,7 @@ import { buildTestImage, eventually, LabCluster, releasedProgram, runCommand } f
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ClusterFixture, containerOf, SETTLE_TIMEOUT_MS } from './cluster-fixture.ts';
 import { DOCKER } from './docker-pool.ts';
+import { expectIntact } from './losses.ts';
 import { DB_SERVICE, POSTGRES, PREFIX } from './postgres-service.ts';
 
 const PASSWORD = ' two\nlines \n';
@@ -77,8 +78,8 @@ const containers = async () =>
     .map(containerOf)
     .sort();
 
-// Each step changes the clusters for the next, so none can be repeated by itself.
-describe.skipIf(POSTGRES === undefined || DOCKER === undefined)('importing a Swarm', { retry: 0 }, () => {
+// Each step changes the clusters for the next.
+describe.skipIf(POSTGRES === undefined || DOCKER === undefined)('importing a Swarm', () => {
   let home;
 
   beforeAll(async () => {
@@ -138,10 +139,11 @@ describe.skipIf(POSTGRES === undefined || DOCKER === undefined)('importing a Swa
     await swarmctl(...args);
 
     expect(await only('shop_db')).toMatchObject({ node: home, cluster: 'skep' });
-    expect(await sql("insert into rows values ('skep'); select name from rows")).toContain('swarm\nskep\n');
+    await sql("insert into rows values ('skep')");
+    expectIntact('rows', await sql('select name from rows'), 'swarm\nskep\n');
     expect(await exec('shop_db', 'cat', '/run/secrets/password')).toBe(PASSWORD);
     expect(await exec('shop_cache', 'cat', '/motd')).toBe('welcome');
-    expect(await scratch()).toBe('7 750\n7 750\none\n');
+    expectIntact('files', await scratch(), '7 750\n7 750\none\n');
     expect(await fixture.tasks('migrate')).toEqual([]);
     expect(await swarmctl('audit')).toMatch(/importSwarmSecret.*shop_password/);
   });
@@ -160,8 +162,8 @@ describe.skipIf(POSTGRES === undefined || DOCKER === undefined)('importing a Swa
     await exec('shop_cache', 'sh', '-c', 'echo two >> /scratch/note');
     await swarmctl('import', 'swarm', '--undo', '--yes');
     expect(await only('shop_db')).toMatchObject({ node: home, cluster: 'swarm' });
-    expect(await sql('select name from rows')).toBe('swarm\nskep\n');
-    expect(await scratch()).toBe('7 750\n7 750\none\ntwo\n');
+    expectIntact('rows', await sql('select name from rows'), 'swarm\nskep\n');
+    expectIntact('files', await scratch(), '7 750\n7 750\none\ntwo\n');
     expect(await swarmctl('service', 'ls', '--quiet')).toBe('');
     expect((await docker('w1', 'service', 'ps', '--quiet', 'migrate')).trim().split('\n')).toHaveLength(1);
   });
@@ -175,8 +177,10 @@ describe.skipIf(POSTGRES === undefined || DOCKER === undefined)('importing a Swa
     }
     expect(await containers()).toEqual(before);
     const query = [`${PREFIX}/bin/psql`, '-h', fixture.cluster.node(home).host.address, '-U', 'postgres', '-XAtc'];
-    expect((await fixture.cluster.client.exec([...query, 'select name from rows'])).stdout).toBe('swarm\nskep\n');
+    const rows = await fixture.cluster.client.exec([...query, 'select name from rows']);
+    expect(rows.code, rows.stderr).toBe(0);
+    expectIntact('rows', rows.stdout, 'swarm\nskep\n');
     expect(await exec('shop_cache', 'nc', 'db', '5432', '-e', 'true')).toBe('');
-    expect(await scratch()).toBe('7 750\n7 750\none\ntwo\n');
+    expectIntact('files', await scratch(), '7 750\n7 750\none\ntwo\n');
   });
 });

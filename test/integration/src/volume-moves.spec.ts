@@ -4,6 +4,7 @@ import type { LocalVolume, VolumeOperationsMethods, WatchVolumeOperationResponse
 import { type ClusterNode, eventually, mustRunCommand } from '@skep/testing';
 import { beforeAll, expect, it } from 'vitest';
 import { clusterForFile, SETTLE_TIMEOUT_MS } from './cluster-fixture.ts';
+import { expectIntact, expectNoneLost } from './losses.ts';
 
 const fixture = clusterForFile('it-moves', { managers: 3, workers: 2 });
 const VOLUMES = ['data', 'wal'];
@@ -46,7 +47,7 @@ async function expectMoved(from: ClusterNode, to: ClusterNode): Promise<void> {
   expect((await places())[0].name).toBe(to.name);
   const listed = await fixture.cluster.swarmctlJson<LocalVolume[]>(['volume', 'ls', '--local']);
   expect(listed.map(({ name, hostname }) => [name, hostname])).toEqual(VOLUMES.map((name) => [name, to.name]));
-  for (const volume of VOLUMES) expect(await describeCopy(to, volume)).toBe(await describeCopy(from, volume));
+  for (const volume of VOLUMES) expectIntact(volume, await describeCopy(to, volume), await describeCopy(from, volume));
   await expectNoLeftovers();
 }
 
@@ -112,7 +113,8 @@ it('moves the volumes of a service together, with every attribute and the last w
   expect(stderr).toContain(`The old copy stays on node ${source.name}.`);
   await expectMoved(source, target);
   expect(await describeCopy(target, 'data')).toMatch(/trusted\.size[^]*user\.colour[^]*drwxr-s--- +7\/8/);
-  expect(readFileSync(`${dataPath(target, 'data')}/last`, 'utf8')).not.toContain('nobody');
+  const last = readFileSync(`${dataPath(target, 'data')}/last`, 'utf8');
+  expectNoneLost('the last write', last.includes('nobody') ? [last] : []);
   expect(statSync(`${dataPath(target, 'data')}/sparse`).blocks).toBeLessThan(1024);
   expect(await target.host.engine.json('GET', '/volumes/wal')).toMatchObject({ Labels: { kind: 'wal' } });
 });
@@ -126,7 +128,7 @@ it('drains a node with its volumes, and keeps the stale copy that they replace',
   expect(code, stderr).toBe(0);
   await expectMoved(source, target);
   const aside = /as the volume "(data\.before-\w+)"/.exec(stderr)?.[1] ?? 'none';
-  expect(await describeCopy(target, aside)).toBe(stale);
+  expectIntact('the stale copy', await describeCopy(target, aside), stale);
 
   const refused = await cluster.swarmctl([...drain, target.name]);
   expect(refused.code).toBe(1);

@@ -10,6 +10,7 @@ import {
   VirtualClock,
 } from '@skep/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { expectIntact } from '../losses.ts';
 import { ADDRESSES, createRecordedCluster, type RecordedCluster } from './recorded-cluster.ts';
 import { describeStack, REPOSITORY, request, ROW, STACK_LEVEL } from './recorded-stack.ts';
 import { recordingsOf, RELEASES } from './releases.ts';
@@ -152,7 +153,7 @@ describe.each(RELEASES)('release $name', (release) => {
           expect(await swarmctl('service', 'ps', '--no-trunc', 'shop_db')).toContain('shop_rows');
         });
         await swarmctl('volume', 'restore', 'shop_rows');
-        expect(await until('db runs', () => swarmctl('exec', 'shop_db.1', 'cat', '/data/row'))).toBe(ROW);
+        expectIntact('the row', await until('db runs', () => swarmctl('exec', 'shop_db.1', 'cat', '/data/row')), ROW);
       });
 
       it("verifies the release's snapshot, and continues its series", async () => {

@@ -1,0 +1,80 @@
+// Runs run-suite.ts and the real Vitest on small files that fail at their first try.
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { runCommand } from '@skep/testing';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { CHECKOUT } from './packages.ts';
+import { computeRetry } from './retry-decision.ts';
+
+const HERE = import.meta.dirname;
+
+const CONFIG = `
+  import { SummaryReporter } from '${HERE}/summary-reporter.ts';
+  export default { cacheDir: 'cache', test: { reporters: [new SummaryReporter()] } };`;
+
+const specFile = (name, body) => `
+  import { appendFileSync, readFileSync } from 'node:fs';
+  import { beforeAll, it } from 'vitest';
+  import { expectIntact, expectNoLostRequest } from '${HERE}/losses.ts';
+  appendFileSync('tries', '${name}');
+  const isFirst = readFileSync('tries', 'utf8').split('${name}').length === 2;
+  ${body}`;
+
+/** Each file's name is one letter. `tries` has that letter once for each time that the file ran. */
+async function runSuite(files) {
+  const cwd = mkdtempSync(`${tmpdir()}/skep-retry-`);
+  onTestFinished(() => rmSync(cwd, { recursive: true }));
+  mkdirSync(`${cwd}/node_modules`);
+  symlinkSync(`${CHECKOUT}/node_modules/vitest`, `${cwd}/node_modules/vitest`);
+  writeFileSync(`${cwd}/vitest.config.mjs`, CONFIG);
+  for (const [name, body] of Object.entries(files)) writeFileSync(`${cwd}/${name}.spec.mjs`, specFile(name, body));
+  const env = { PATH: `${CHECKOUT}/node_modules/.bin:${process.env['PATH']}` };
+  const { code, stdout } = await runCommand(['node', `${HERE}/run-suite.ts`], { cwd, env, timeoutMs: 120_000 });
+  return { code, stdout, tries: readFileSync(`${cwd}/tries`, 'utf8').split('').sort().join('') };
+}
+
+const FLAKY = "it('waits', () => { if (isFirst) throw new Error('too slow'); });";
+
+describe('the suite', () => {
+  it('runs a failed file once more, and names its first failure', async () => {
+    const b = "beforeAll(() => { if (isFirst) throw new Error('no cluster'); }); it('passes', () => {});";
+    const { code, stdout, tries } = await runSuite({ a: FLAKY, b, c: "it('passes', () => {});" });
+    expect([code, tries]).toEqual([0, 'aabbc']);
+    expect(stdout).toMatch(/Retried: a.spec.mjs\n.*"waits":\nError: too slow/);
+    expect(stdout).toMatch(/Retried: b.spec.mjs\n.*hooks:\nError: no cluster/);
+  });
+
+  it('fails if the file fails again', async () => {
+    const result = await runSuite({ a: "it('fails', () => { throw new Error('always'); });" });
+    expect(result).toMatchObject({ code: 1, tries: 'aa' });
+  });
+
+  it('retries no lost row or request, also after another failure', async () => {
+    const load = "{ requests: 9, failures: [{ atMs: 1, error: 'ECONNRESET' }], badStatusCount: 0 }";
+    const { code, stdout, tries } = await runSuite({
+      a: `${FLAKY} it('keeps rows', () => expectIntact('rows', [1], [1, 2]));`,
+      b: `it('serves', () => { try { throw new Error('too slow'); } finally { expectNoLostRequest(${load}); } });`,
+    });
+    expect([code, tries]).toEqual([1, 'ab']);
+    expect(stdout).toMatch(/Not retried: data or requests were lost in [ab].spec.mjs, [ab].spec.mjs/);
+  });
+
+  it.each([
+    ['an unhandled error', "void Promise.reject(new Error('stray')); await new Promise(setImmediate);"],
+    ['a crashed test process', "process.kill(process.pid, 'SIGKILL');"],
+  ])('does not let the retry of one file hide %s in another', async (_what, fault) => {
+    const result = await runSuite({ a: FLAKY, b: `it('breaks', async () => { if (isFirst) { ${fault} } });` });
+    expect(result).toMatchObject({ code: 1, tries: 'ab', stdout: expect.stringContaining('Not retried') });
+  });
+
+  const reportOf = (...files) => ({ failedFiles: files.map((file) => ({ file, failures: [] })), otherProblems: [] });
+
+  it.each([
+    ['Vitest wrote no report', 1, undefined],
+    ['Vitest was killed after its report', null, reportOf('a')],
+    ['no file failed', 1, reportOf()],
+    ['four files failed', 1, reportOf('a', 'b', 'c', 'd')],
+  ])('retries nothing if %s', (_why, exitCode, report) => {
+    expect(computeRetry(exitCode, report)).toHaveProperty('refusal');
+  });
+});
