@@ -80,7 +80,7 @@ function writtenVolumes(task: Task): readonly string[] {
   return localVolumesOf(task).flatMap(({ name, mount }) => (mount.readOnly ? [] : [name]));
 }
 
-async function until(clock: Clock, isDone: () => boolean, signal: AbortSignal): Promise<void> {
+export async function until(clock: Clock, isDone: () => boolean, signal: AbortSignal): Promise<void> {
   while (!isDone()) {
     await clock.sleep(WAIT_POLL_MS, signal);
     signal.throwIfAborted();

@@ -29,3 +29,21 @@ describe("a task's secrets", () => {
     expect(world.state('t1')).toBe('running');
   });
 });
+
+describe('a task that a restored cluster has given the address of a forgotten task', () => {
+  const at = (address, slot) => ({ slot, networks: [{ networkId: 'n1', address, aliases: [] }] });
+
+  it('starts when that has stopped, and delays no other task', async () => {
+    const world = await World.create();
+    await world.assign(task('t1', at('10.64.0.5', 1)));
+    const stopped = Promise.withResolvers();
+    const stop = world.engine.stopContainer.bind(world.engine);
+    world.engine.stopContainer = (id) => stopped.promise.then(() => stop(id));
+    await world.assign(task('t2', at('10.64.0.5', 2)), task('t3', at('10.64.0.6', 3)));
+    await world.clock.advance(1_000);
+    expect([world.state('t2'), world.state('t3')]).toEqual(['starting', 'running']);
+    stopped.resolve();
+    await world.clock.advance(1_000);
+    expect(world.state('t2')).toBe('running');
+  });
+});

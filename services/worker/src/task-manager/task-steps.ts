@@ -21,7 +21,13 @@ import type { OutputCapture } from '../logs/output-shipper.ts';
 import type { NetworkAgent, TaskNetworking } from '../network/model/network-agent.ts';
 import type { VolumeMounts } from '../volumes/volume-mounts.ts';
 import { toContainerCreation, type WorkerIdentity } from './container-creation.ts';
-import { awaitEarlierWriters, type LocalVolumeDependencies, withKnownVolumes } from './local-volumes.ts';
+import {
+  awaitEarlierWriters,
+  type LocalVolumeDependencies,
+  type StoppingTask,
+  until,
+  withKnownVolumes,
+} from './local-volumes.ts';
 import type { ImageDependencies } from './prepare-image.ts';
 import { type ContainerNode, fillInTemplates, templateContextOf } from './task-template.ts';
 
@@ -151,6 +157,16 @@ function isOnOurNetworks({ spec }: Task): boolean {
 }
 
 /**
+ * Waits until no container that is being stopped has one of the task's addresses, which the engine would refuse to give
+ * twice. A restored cluster knows nothing of the tasks that came after its backup, and gives their addresses out again.
+ */
+async function awaitAddresses(parts: TaskStepDependencies, { networks }: Task, signal: AbortSignal): Promise<void> {
+  const holdsOne = ({ task }: StoppingTask): boolean =>
+    task.networks.some((held) => networks.some(({ address }) => address === held.address));
+  await until(parts.clock, () => parts.stoppingTasks()?.some(holdsOne) !== true, signal);
+}
+
+/**
  * Starts the container if it was never started, and has its network programmed. A container that runs is left running,
  * and one that has ended is not started again: tasks are replaced, not revived.
  */
@@ -162,6 +178,7 @@ export async function startContainer(
 ): Promise<ContainerInspection | undefined> {
   if (container.status === 'created') {
     await awaitEarlierWriters(parts, task, signals.step);
+    await awaitAddresses(parts, task, signals.step);
     // Here and not when it was created: then the task that it replaces may still have had them.
     const held = await parts.network.findHostPortConflict(task, signals.step);
     if (held !== undefined) throw new EngineError('conflict', held, 'terminal');
