@@ -13,6 +13,8 @@ import { ProbeOpenings } from './probe-openings.ts';
 
 /** The longest wait for opening the firewall. It is short, because the other nodes have already started to probe. */
 const OPENING_LIMIT_MS = 3_000;
+/** How long after the request a node waits for a peer's probes: that peer's firewall, and two rounds of probes. */
+const PATIENCE_MS = OPENING_LIMIT_MS + 400;
 
 export interface NetworkDoctorDependencies {
   readonly host: IprouteHost;
@@ -42,11 +44,15 @@ export class NetworkDoctor {
     const { host, filter, filterPlane, containerDoctor, clock, facts } = this.dependencies;
     const heardAtMs = Math.round(clock.wallTimeMs());
     const checks = new BoundedChecks(clock, reportLimitMs(request), signal);
+    const patientUntilMs = clock.monotonicMs() + PATIENCE_MS;
     await checks.run('the firewall', (within) => this.openings.open(request.port, within), OPENING_LIMIT_MS);
+    const probingPaths = checks.run('the paths to other nodes', (within) =>
+      new NetworkProbe(clock, request, facts(), patientUntilMs).run(within),
+    );
     const probing = Promise.all([
-      checks.run('the paths to other nodes', (within) => new NetworkProbe(clock, request, facts()).run(within)),
+      probingPaths,
       checks.run('the encrypted tunnels', (within) => this.probeTunnels(request, within)),
-      checks.run("WireGuard's ports", (within) => this.reportTunnels(request, within)),
+      checks.run("WireGuard's ports", (within) => this.reportTunnels(request, probingPaths, within)),
     ]);
     const closing = probing.then(() => this.openings.close());
     const [[paths, inTunnels = [], tunnels], inContainers = [], digests, onNode = []] = await Promise.all([
@@ -69,10 +75,14 @@ export class NetworkDoctor {
     };
   }
 
-  private async reportTunnels(request: ProbeNetwork, signal: AbortSignal): Promise<TunnelReport | undefined> {
+  private async reportTunnels(
+    request: ProbeNetwork,
+    probingPaths: Promise<unknown>,
+    signal: AbortSignal,
+  ): Promise<TunnelReport | undefined> {
     const { encryption, clock, facts } = this.dependencies;
     if (!facts().tunnelsToAll || encryption.destinations === undefined) return undefined;
-    const spare = await probeSparePort(request, { ...facts(), slots: encryption.slots }, clock, signal);
+    const spare = await probeSparePort(request, { ...facts(), slots: encryption.slots, probingPaths }, clock, signal);
     const handshakes = await encryption.handshakes(signal);
     return {
       ...spare,

@@ -36,7 +36,8 @@ interface Tally {
 
 /**
  * One node's part of a diagnosis. It exchanges datagrams with other nodes through the tunnels, echoes data over a TCP
- * connection to each, and connects to the managers' ports. It runs for `durationMs`.
+ * connection to each, and connects to the managers' ports. It runs for `durationMs`. Nodes do not begin at the same
+ * moment, so it goes on until `patientUntilMs` while its exchange with a peer is incomplete.
  */
 export class NetworkProbe {
   private readonly clock: Clock;
@@ -45,8 +46,12 @@ export class NetworkProbe {
   private readonly tallies = new Map<string, Tally>();
   private readonly sentAtMs = new Map<string, number>();
   private readonly peers: ReadonlyMap<string, NetworkPeer>;
+  /** The addresses that have connected to the echo server. */
+  private readonly callers = new Set<string>();
+  private readonly patientUntilMs: number;
 
-  constructor(clock: Clock, request: ProbeNetwork, origin: ProbeOrigin) {
+  constructor(clock: Clock, request: ProbeNetwork, origin: ProbeOrigin, patientUntilMs: number) {
+    this.patientUntilMs = patientUntilMs;
     this.clock = clock;
     this.request = request;
     this.origin = origin;
@@ -73,9 +78,14 @@ export class NetworkProbe {
     try {
       server = await listenTcp(own, port);
       socket.on('message', (message, from) => this.receive(socket, message, from));
-      const until = this.clock.monotonicMs() + durationMs;
-      const connections = Promise.all(targets.map((target) => this.probeTcp(target, own, until, signal)));
-      for (let round = 0; this.clock.monotonicMs() < until && !signal.aborted; round += 1) {
+      server.on('connection', ({ remoteAddress = '' }) => this.callers.add(remoteAddress));
+      const untilMs = this.clock.monotonicMs() + durationMs;
+      const goesOn = (): boolean => {
+        const isComplete = targets.every((target) => this.isCompleteWith(target));
+        return !signal.aborted && this.clock.monotonicMs() < Math.max(untilMs, isComplete ? 0 : this.patientUntilMs);
+      };
+      const connections = Promise.all(targets.map((target) => this.probeTcp(target, own, goesOn, signal)));
+      for (let round = 0; goesOn(); round += 1) {
         for (const target of targets) this.sendRound(socket, target, round);
         await this.clock.sleep(ROUND_MS, signal);
       }
@@ -84,6 +94,13 @@ export class NetworkProbe {
       socket.close();
       server?.close();
     }
+  }
+
+  /** Whether both nodes have what their reports need of each other. */
+  private isCompleteWith({ nodeId, meshIndex }: NetworkPeer): boolean {
+    const { tcp, heardSmall, heardLarge, answeredSmall, answeredLarge } = this.tally(nodeId);
+    const hasCalled = this.callers.has(meshAddress(meshIndex, this.origin.ranges));
+    return tcp && hasCalled && Math.min(heardSmall, heardLarge, answeredSmall, answeredLarge) > 0;
   }
 
   private sendRound(socket: Socket, { nodeId, meshIndex }: NetworkPeer, round: number): void {
@@ -120,9 +137,9 @@ export class NetworkProbe {
   }
 
   /** Retries until it succeeds or time runs out, because the peer may start listening a moment later. */
-  private async probeTcp(target: NetworkPeer, own: string, until: number, signal: AbortSignal): Promise<void> {
+  private async probeTcp(target: NetworkPeer, own: string, goesOn: () => boolean, signal: AbortSignal): Promise<void> {
     const tally = this.tally(target.nodeId);
-    while (!tally.tcp && this.clock.monotonicMs() < until && !signal.aborted) {
+    while (!tally.tcp && goesOn()) {
       tally.tcpError = await echoBytes(meshAddress(target.meshIndex, this.origin.ranges), this.request.port, own);
       tally.tcp = tally.tcpError === '';
       if (!tally.tcp) await this.clock.sleep(ROUND_MS, signal);

@@ -12,6 +12,8 @@ export interface SparePortOrigin {
   readonly vxlanPort: number;
   /** The key slots that WireGuard listens for. */
   readonly slots: readonly KeySlot[];
+  /** Its probe of the paths, which waits for peers that begin late. Never rejects. */
+  readonly probingPaths: Promise<unknown>;
 }
 
 /**
@@ -21,7 +23,7 @@ export interface SparePortOrigin {
  */
 export async function probeSparePort(
   { probeId, targets, durationMs }: ProbeNetwork,
-  { nodeId, vxlanPort, slots }: SparePortOrigin,
+  { nodeId, vxlanPort, slots, probingPaths }: SparePortOrigin,
   clock: Clock,
   signal: AbortSignal,
 ): Promise<Omit<TunnelReport, 'handshakes'>> {
@@ -36,7 +38,10 @@ export async function probeSparePort(
   });
   // From another port, or a stateful firewall would take the peer's probes for replies.
   const sender = createSocket('udp4').on('error', () => undefined);
-  const untilMs = clock.monotonicMs() + durationMs;
+  const leastUntilMs = clock.monotonicMs() + durationMs;
+  let untilMs = Infinity;
+  // One more round, for a peer that has only just begun to listen.
+  void probingPaths.then(() => (untilMs = Math.max(leastUntilMs, clock.monotonicMs() + ROUND_MS)));
   while (clock.monotonicMs() < untilMs && !signal.aborted) {
     for (const { address } of targets) {
       for (const port of ports) sender.send(`${probeId} ${nodeId}`, port, address, () => undefined);
