@@ -1,6 +1,6 @@
 // Prints the surface of a built checkout. Usage: surface-process.ts CHECKOUT
 // It loads that checkout's modules and patches their libraries, so it needs a process of its own.
-import { readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import path from 'node:path';
 import util, { type ParseArgsConfig } from 'node:util';
@@ -183,7 +183,11 @@ async function metrics(kind: 'manager' | 'worker'): Promise<string[]> {
     'libs/adapters/prometheus/dist/index.js',
   );
   const registry = prometheus.createMetricsRegistry(kind);
-  const exported = await load<Record<string, Metrics>>(`services/${kind}/dist/telemetry/${kind}-metrics.js`);
+  // The first three releases have the manager's in `telemetry` too.
+  const folder = existsSync(path.join(checkout, `services/${kind}/src/telemetry/${kind}-metrics.ts`))
+    ? 'telemetry'
+    : 'monitoring/metrics';
+  const exported = await load<Record<string, Metrics>>(`services/${kind}/dist/${folder}/${kind}-metrics.js`);
   const Series = exported[kind === 'manager' ? 'ManagerMetrics' : 'WorkerMetrics'] as Metrics;
   const series = new Series(registry, anything());
   series.followDisk?.(anything());
