@@ -42,7 +42,7 @@ function toFailedFile(module: TestModule): FailedFile {
     { where: 'the file or one of its hooks', errors: module.errors() },
   ];
   const failures = places.flatMap(({ where, errors = [] }) =>
-    errors.map(({ message, stack = message, diff = '' }) => ({ where, message, details: `${stack}\n${diff}` })),
+    errors.map(({ message, stack = message, diff }) => ({ where, message, details: [stack, diff].join('\n') })),
   );
   return { file: module.relativeModuleId, failures };
 }
