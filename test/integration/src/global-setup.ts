@@ -1,3 +1,5 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import type { TestProject } from 'vitest/node';
 
@@ -8,8 +10,15 @@ declare module 'vitest' {
   }
 }
 
-export function setup(project: TestProject): () => void {
+export function setup(project: TestProject): () => Promise<void> {
   const directory = mkdtempSync('/var/tmp/skep-run-');
   project.provide('runDirectory', directory);
-  return () => rmSync(directory, { recursive: true, force: true });
+  // It may fail. The file that needs the build then repeats it, and reports the error.
+  const building =
+    process.env['SKEP_BUILD_AHEAD'] === 'true' &&
+    once(spawn(process.execPath, [`${import.meta.dirname}/build-ahead.ts`, directory], { stdio: 'ignore' }), 'exit');
+  return async () => {
+    await building;
+    rmSync(directory, { recursive: true, force: true });
+  };
 }

@@ -1,8 +1,9 @@
-import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
-import { ensureDebianPackages, DATA_PLANE_PACKAGES, mustRunCommand } from '@skep/testing';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { ensureDebianPackages, DATA_PLANE_PACKAGES } from '@skep/testing';
+import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
 import { MACHINE_PACKAGES } from './booted-machine.ts';
-import { builtPackages, CHECKOUT, VERSION } from './packages.ts';
+import { installFromGit, NPM_INSTALL, userShell } from './package-builds.ts';
+import { builtPackages, VERSION } from './packages.ts';
 
 const QEMU_PACKAGES = ['qemu-user', 'libc6-arm64-cross', 'libstdc++6-arm64-cross'];
 
@@ -18,17 +19,9 @@ beforeAll(async () => {
 
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
-/**
- * Runs a script in a new folder, as in a user's shell: without npm's variables and the Node.js that the project pins.
- */
+/** Runs a script as in a user's shell, by default in a new folder. */
 function shell(script: string, { cwd = `${directory}/${(scripts += 1)}`, prefix = [] as string[] } = {}) {
-  mkdirSync(cwd, { recursive: true });
-  const unset = Object.keys(process.env).flatMap((name) => (name.startsWith('npm_') ? ['-u', name] : []));
-  const PATH = (process.env['PATH'] ?? '')
-    .split(':')
-    .filter((folder) => !folder.includes('node_modules'))
-    .join(':');
-  return mustRunCommand([...prefix, 'env', ...unset, 'sh', '-ec', script], { cwd, env: { PATH }, timeoutMs: 900_000 });
+  return userShell(script, cwd, prefix);
 }
 
 /** The script has a network, a /run and processes of its own, which all end with it. */
@@ -121,11 +114,9 @@ describe('the tarball', () => {
 });
 
 describe("npm, on this machine's own Node.js,", () => {
-  const INSTALL = 'npm install --prefer-offline --no-audit';
-
   it('installs the package globally, and signals reach its daemons', async () => {
     const cwd = `${directory}/npm-global`;
-    await shell(`${INSTALL} --global --prefix "$PWD" ${dist}/skep-${VERSION}.tgz`, { cwd });
+    await shell(`${NPM_INSTALL} --global --prefix "$PWD" ${dist}/skep-${VERSION}.tgz`, { cwd });
     const signals = `kill $manager; wait $manager; echo "stopped: $?"
       skep-manager --state-dir "$PWD/state" > manager.log & manager=$!
       until_true grep -q local-api-listening manager.log
@@ -136,7 +127,7 @@ describe("npm, on this machine's own Node.js,", () => {
 
   it('installs the package into a project', async () => {
     const cwd = `${directory}/npm-project`;
-    await shell(`echo '{}' > package.json; ${INSTALL} ${dist}/skep-${VERSION}.tgz`, { cwd });
+    await shell(`echo '{}' > package.json; ${NPM_INSTALL} ${dist}/skep-${VERSION}.tgz`, { cwd });
     // Without node_modules/.bin on the PATH, where npm links the Node.js that it installed.
     const setup = `mkdir -p bin; ln -sf "$PWD"/node_modules/.bin/swarmctl "$PWD"/node_modules/.bin/skep-* bin
       PATH=$PWD/bin:$PATH`;
@@ -145,12 +136,6 @@ describe("npm, on this machine's own Node.js,", () => {
 
   // This builds Skep once more. A global installation takes every step of the "prepare" script, so it stands for both.
   it('installs globally from a Git repository', async () => {
-    // A commit of the working tree, so that uncommitted changes are tested too.
-    const git = `git --git-dir=checkout --work-tree=${CHECKOUT} -c user.name=test -c user.email=`;
-    const commit = `${git} add --all; ${git} commit --quiet --allow-empty --no-verify --no-gpg-sign --message=test`;
-    await shell(`git init --quiet --bare checkout; ${commit}`, { cwd: directory });
-    const cwd = `${directory}/npm-git-global`;
-    await shell(`${INSTALL} --global --prefix "$PWD" git+file://${directory}/checkout`, { cwd });
-    await expectWorkingPrograms('PATH=$PWD/bin:$PATH', cwd);
+    await expectWorkingPrograms('PATH=$PWD/bin:$PATH', await installFromGit(inject('runDirectory')));
   }, 1_200_000);
 });

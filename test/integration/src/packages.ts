@@ -1,24 +1,12 @@
-import { cpSync, existsSync, readFileSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
-import { mustRunCommand, nodeBinary, withFileLock } from '@skep/testing';
+import { cpSync } from 'node:fs';
 import { inject } from 'vitest';
+import { buildPackages, VERSION } from './package-builds.ts';
 
-const BUILD_TIMEOUT_MS = 600_000;
+export { CHECKOUT, VERSION } from './package-builds.ts';
 
-export const CHECKOUT = fileURLToPath(new URL('../../..', import.meta.url));
-
-export const VERSION = (JSON.parse(readFileSync(`${CHECKOUT}/package.json`, 'utf8')) as { version: string }).version;
-
-/** The directory with every package of the current build. The first file of a run that needs them builds them. */
-export async function builtPackages(): Promise<string> {
-  const directory = `${inject('runDirectory')}/packages`;
-  const build = async (): Promise<void> => {
-    if (existsSync(`${directory}/SHA256SUMS`)) return;
-    const command = [nodeBinary(), `${CHECKOUT}/tools/package/src/main.ts`, '--output', directory];
-    await mustRunCommand(command, { timeoutMs: BUILD_TIMEOUT_MS });
-  };
-  await withFileLock(`${directory}.lock`, build, BUILD_TIMEOUT_MS);
-  return directory;
+/** The directory with every package of the current build. */
+export function builtPackages(): Promise<string> {
+  return buildPackages(inject('runDirectory'));
 }
 
 /** Copies the .deb for amd64 into a directory, and returns the copy's path. */

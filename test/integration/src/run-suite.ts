@@ -9,8 +9,9 @@ function runVitest(args: readonly string[]): { status: number | null; report: Ru
   const directory = mkdtempSync(`${tmpdir()}/skep-suite-`);
   const file = `${directory}/report.json`;
   try {
-    const options = { stdio: 'inherit', env: { ...process.env, SKEP_RUN_REPORT: file } } as const;
-    const { status } = spawnSync('vitest', ['run', ...args], options);
+    // Only the whole suite is sure to need every build.
+    const env = { ...process.env, SKEP_RUN_REPORT: file, SKEP_BUILD_AHEAD: String(args.length === 0) };
+    const { status } = spawnSync('vitest', ['run', ...args], { stdio: 'inherit', env });
     return { status, report: existsSync(file) ? (JSON.parse(readFileSync(file, 'utf8')) as RunReport) : undefined };
   } finally {
     rmSync(directory, { recursive: true });
