@@ -96,9 +96,11 @@ describe.each([
     await swarmctl('network create --attachable front');
     await swarmctl('secret create skep-settings /usr/lib/skep/package.json');
     await swarmctl(
-      'service create --quiet --name web --replicas 2 --network front -p 8080:80 --secret skep-settings skep/web:1',
+      'service create --quiet --update-monitor 1s --name web --replicas 2 --network front -p 8080:80 ' +
+        '--secret skep-settings skep/web:1',
     );
-    const answer = await lab?.host('client').probe().get(`http://${host().address}:8080/`);
+    const get = async () => lab?.host('client').probe().get(`http://${host().address}:8080/`);
+    const answer = await eventually(get, { timeoutMs: 30_000, what: 'the published port answers' });
     expect((JSON.parse(answer?.body ?? '{}') as WebAnswer).version).toBe('1');
     const [task = ''] = await running();
     expect((await host().engine.exec(task, ['get-many', 'http://web/', '2'])).output).not.toContain('failed');

@@ -24,10 +24,14 @@ const USERS = {
 const SEND_ALL = `
 const { readFileSync } = require('node:fs');
 const { request } = require('node:https');
+const { createSecureContext } = require('node:tls');
+const contexts = new Map();
 (async () => {
   const statuses = [];
-  for (const { body, ...options } of JSON.parse(readFileSync(process.argv[1], 'utf8'))) {
-    const outgoing = request({ ...options, port: 2376, agent: false }).end(body);
+  for (const { body, ca, cert, key, ...options } of JSON.parse(readFileSync(process.argv[1], 'utf8'))) {
+    if (!contexts.has(cert)) contexts.set(cert, createSecureContext({ ca, cert, key }));
+    const outgoing = request({ ...options, secureContext: contexts.get(cert), port: 2376, agent: false });
+    outgoing.on('socket', (socket) => socket.setNoDelay()).end(body);
     statuses.push((await require('node:events').once(outgoing, 'response'))[0].statusCode);
     outgoing.on('error', () => {}).destroy();
   }

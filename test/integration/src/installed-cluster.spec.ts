@@ -6,6 +6,7 @@ import { PrivateNetwork, SuiteMachine } from './suite-machine.ts';
 import { suiteRoot } from './suite-root.ts';
 
 const INSTALL = 'apt-get install --yes --no-install-recommends';
+const CREATE = 'service create --quiet --no-resolve-image --update-monitor 1s';
 const IMAGE = 'skep/web:1';
 const NOBODY = '65534';
 
@@ -152,7 +153,7 @@ describe("two machines with Debian's newest suite and the .deb", () => {
     const inPool = (script: string) => one.run(`export DOCKER_HOST=unix:///run/skep/docker-api.sock; ${script}`);
     const mount = 'type=bind,source=/var/run/docker.sock,target=/docker.sock';
     await inPool(importImage.replace(IMAGE, 'pooled:1'));
-    await inPool(`docker service create -q --no-resolve-image --name pooled --mode global --mount ${mount} pooled:1`);
+    await inPool(`docker ${CREATE} --name pooled --mode global --mount ${mount} pooled:1`);
 
     expect(await inPool(`docker exec ${await task(two, 'pooled')} echo from two`)).toContain('from two');
     // The unit's sandbox lets the workers read and stage single layers.
@@ -175,9 +176,9 @@ describe("two machines with Debian's newest suite and the .deb", () => {
       swarmctl network create --attachable front
       swarmctl network create back
       printf hunter2 | swarmctl secret create pass
-      swarmctl service create --quiet --no-resolve-image --name web --replicas 3 --network front -p 8080:80 \\
+      swarmctl ${CREATE} --name web --replicas 3 --network front -p 8080:80 \\
         --secret source=pass,uid=${NOBODY},mode=0400 ${IMAGE}
-      swarmctl service create --quiet --no-resolve-image --name other --mode global --network back ${IMAGE}`);
+      swarmctl ${CREATE} --name other --mode global --network back ${IMAGE}`);
     const counts = [(await containers(one, 'web')).length, (await containers(two, 'web')).length];
     expect(counts.sort()).toEqual([1, 2]);
   });

@@ -66,7 +66,8 @@ describe('networks', () => {
     const path = `${fixture.cluster.client.directory}/networks.yaml`;
     writeFileSync(
       path,
-      'kind: Network\nname: tools\nattachable: true\n---\nname: web\nimage: skep/web:1\nnetworks: [tools]\n',
+      'kind: Network\nname: tools\nattachable: true\n---\nname: web\nimage: skep/web:1\nnetworks: [tools]\n' +
+        'deploy: { update_config: { monitor: 1s } }\n',
     );
     expect((await swarmctl('apply', '-f', path)).stdout).toContain('network tools: created');
     expect((await swarmctl('apply', '-f', path)).stdout).toContain('network tools: unchanged');

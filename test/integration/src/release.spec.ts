@@ -200,7 +200,7 @@ describe('a machine under systemd', () => {
       ${directory}/install.sh --start > /dev/null
       journalctl --no-pager -u skep-worker | grep -o -e 'status=9/KILL' -e 'timed out'
       section packaged
-      boss service create --quiet --no-resolve-image --name kept ${image.reference} > /dev/null
+      boss service create --quiet --no-resolve-image --update-monitor 1s --name kept ${image.reference} > /dev/null
       containers=$(docker ps -q)
       worker=$(systemctl show -p MainPID --value skep-worker)
       touch /usr/lib/skep/programs/worker-stale.js

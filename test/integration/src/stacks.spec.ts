@@ -11,9 +11,10 @@ const fixture = clusterForFile('stacks', { managers: 1, workers: 2 });
 const directory = mkdtempSync(path.join(tmpdir(), 'skep-stacks-'));
 afterAll(() => rmSync(directory, { recursive: true }));
 
-const QUICK = 'stop_grace_period: 1s';
+const QUICK = 'stop_grace_period: 0s';
 const UPDATES =
-  'update_config: { parallelism: 0, monitor: 1s, failure_action: rollback }, rollback_config: { monitor: 1s }';
+  'update_config: { parallelism: 0, monitor: 1s, failure_action: rollback }, ' +
+  'rollback_config: { parallelism: 0, monitor: 1s }, restart_policy: { delay: 1s }';
 
 function write(files: Record<string, string>): void {
   for (const [name, text] of Object.entries(files)) writeFileSync(path.join(directory, name), text);
@@ -60,7 +61,7 @@ services:
   web:
     image: skep/web:1
     command: [sh, -c, "grep -qv bad /run/secrets/key && sleep 1000"]
-    ${QUICK}
+    stop_grace_period: 1s
     secrets: [key]
     configs: [page]
     deploy: { ${deployKeys}, ${UPDATES} }

@@ -21,11 +21,14 @@ services:${DB}
     image: skep/web:1
     volumes: [/scratch]
     configs: [motd]
-    deploy: { endpoint_mode: dnsrr, placement: { constraints: [node.labels.disk == ssd] } }
+    deploy:
+      endpoint_mode: dnsrr
+      update_config: { monitor: 1s }
+      placement: { constraints: [node.labels.disk == ssd] }
   agent:
     image: skep/web:1
     networks: [default, shared]
-    deploy: { mode: global, endpoint_mode: dnsrr }
+    deploy: { mode: global, endpoint_mode: dnsrr, update_config: { monitor: 1s } }
 networks:
   shared: { attachable: true }
 volumes:

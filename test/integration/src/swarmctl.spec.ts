@@ -7,6 +7,9 @@ import { clusterForFile, SETTLE_TIMEOUT_MS } from './cluster-fixture.ts';
 const fixture = clusterForFile('it-swarmctl', { managers: 1, workers: 2 });
 const swarmctl = (...args: string[]): ReturnType<typeof fixture.cluster.swarmctl> => fixture.cluster.swarmctl(args);
 
+/** The start of a document's `deploy`, for a test that need not wait out the default monitor period. */
+const DEPLOY = 'deploy:\n  update_config: { monitor: 1s }\n';
+
 function file(name: string, text: string): string {
   const path = `${fixture.cluster.client.directory}/${name}`;
   writeFileSync(path, text);
@@ -155,7 +158,7 @@ describe('swarmctl', () => {
   it('applies documents once: the second time nothing changes, and it says so', async () => {
     const path = file(
       'services.yaml',
-      'name: a\nimage: skep/web:1\ndeploy:\n  replicas: 2\n---\nname: b\nimage: skep/web:1\n',
+      `name: a\nimage: skep/web:1\n${DEPLOY}  replicas: 2\n---\nname: b\nimage: skep/web:1\n${DEPLOY}`,
     );
     const first = await swarmctl('apply', '-f', path);
     expect(first).toMatchObject({ code: 0 });
@@ -230,7 +233,7 @@ describe('swarmctl', () => {
 
   it('exits with 3 when a container dies in the monitor period', async () => {
     const dying = ['skep/web:1', 'sh', '-c', 'sleep 2; exit 1'];
-    const common = ['--stop-grace-period', '0s', '--rollback-monitor', '500ms'];
+    const common = ['--stop-grace-period', '0s', '--rollback-monitor', '500ms', '--restart-delay', '1s'];
     const [created, healthy] = await Promise.all([
       swarmctl('service', 'create', '--name', 'dying', '--restart-delay', '100ms', ...dying),
       swarmctl('service', 'create', '--name', 'shop', '--update-monitor', '1s', ...common, 'skep/web:1'),
@@ -247,7 +250,8 @@ describe('swarmctl', () => {
   it('says that a task ends again and again, and for which service another waits', async () => {
     const loop = ['--name', 'loop', '--restart-delay', '100ms', '--entrypoint', 'false'];
     await swarmctl('service', 'create', '--detach', ...loop, 'skep/web:1');
-    await swarmctl('service', 'create', '--detach', '--name', 'back', '--replicas', '0', 'skep/web:1');
+    const back = ['--name', 'back', '--replicas', '0', '--update-monitor', '1s'];
+    await swarmctl('service', 'create', '--detach', ...back, 'skep/web:1');
     const front = ['--name', 'front', '--depends-on', 'back:healthy'];
     await swarmctl('service', 'create', '--detach', ...front, 'skep/web:1');
     await psShows('loop', 'crash-loop: exited ');
@@ -264,7 +268,7 @@ describe('swarmctl', () => {
 
 describe('plans', () => {
   const wanted =
-    'name: planned\nimage: skep/web:1\ndeploy:\n  replicas: 3\n  placement:\n    max_replicas_per_node: 2\n' +
+    `name: planned\nimage: skep/web:1\n${DEPLOY}  replicas: 3\n  placement:\n    max_replicas_per_node: 2\n` +
     '    affinities: [{ weight: 50, node: node.labels.tier == fast }]\n';
 
   it('tell where tasks would go, and apply then does that and nothing else', async () => {

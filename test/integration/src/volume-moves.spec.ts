@@ -28,7 +28,7 @@ chown 999:999 .; chmod 700 .`;
 const DESCRIBE = `cd "$0" && pack() { tar -c --sort=name --numeric-owner --acls --xattrs --xattrs-include='*' \
   --xattrs-exclude=security.selinux --pax-option=exthdr.name=header,delete=atime,delete=ctime .; }
 pack | tar -tvv --full-time --numeric-owner --xattrs --xattrs-include='*' &&
-  find . -type f -exec sha256sum {} + | sort`;
+  find . -type f -exec md5sum {} + | sort`;
 
 const engineRoots = new Map<ClusterNode, string>();
 const volumesPath = (node: ClusterNode) => `${engineRoots.get(node)}/volumes`;
