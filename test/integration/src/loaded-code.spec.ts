@@ -73,8 +73,8 @@ describe('swarmctl', () => {
 describe('the manager and the worker', () => {
   const OPTIONAL_PARTS = {
     nest: /node_modules\/(@nestjs|fastify)\//,
-    dockerApi: /manager\/dist\/http\/routes\.js/,
-    dashboard: /manager\/dist\/dashboard\/dashboard-edge\.js|node_modules\/ws\//,
+    dockerApi: /manager\/dist\/api\/docker\/routes\.js/,
+    dashboard: /manager\/dist\/api\/dashboard\/dashboard-edge\.js|node_modules\/ws\//,
     redis: /node_modules\/ioredis\//,
   };
 
