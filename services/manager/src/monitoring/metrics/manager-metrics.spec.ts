@@ -25,6 +25,17 @@ function setUp(): {
 const attachment = { networkId: anId('network'), address: '10.9.0.2', aliases: [] };
 
 describe("a manager's metrics", () => {
+  it("count each controller's errors from 0, across terms", async () => {
+    const { metrics, linesOf } = setUp();
+    metrics.observeControllers(['notifier', 'volumes']);
+    metrics.observeControllerError('volumes');
+    metrics.observeControllers(['notifier', 'volumes']);
+    expect(await linesOf('skep_controller_errors')).toEqual([
+      'skep_controller_errors_total{controller="notifier"} 0',
+      'skep_controller_errors_total{controller="volumes"} 1',
+    ]);
+  });
+
   it('tell the tasks of each service, and forget services that are gone', async () => {
     const { metrics, store, linesOf } = setUp();
     metrics.follow(store, () => 0);
