@@ -119,10 +119,12 @@ function durationOf(given: number): number {
   );
 }
 
-function targetsOf(peers: readonly NetworkPeer[], nodeId: string): readonly NetworkPeer[] {
+/** The choice is mutual, because a node answers and counts only the probes of its own targets. */
+export function targetsOf(peers: readonly NetworkPeer[], nodeId: string): readonly NetworkPeer[] {
   const own = peers.findIndex((peer) => peer.nodeId === nodeId);
   if (own === -1) return [];
-  return [...peers.slice(own + 1), ...peers.slice(0, own)].slice(0, TARGETS_MAX);
+  const others = [...peers.slice(own + 1), ...peers.slice(0, own)];
+  return others.filter((_, index) => index < TARGETS_MAX / 2 || index >= others.length - TARGETS_MAX / 2);
 }
 
 function freePort(view: StoreView): number {
