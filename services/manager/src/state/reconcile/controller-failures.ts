@@ -8,7 +8,7 @@ import { proposeUntilApplied } from './propose-changes.ts';
 
 const RETRY_FIRST_MS = 1_000;
 const RETRY_MS_MAX = 30_000;
-/** A key keeps failing once its failures in a row span this long. */
+/** A key keeps failing once its failures in a row span this long, or if it must wait as long for a retry. */
 const LASTING_MS = 15_000;
 /** A new leader keeps its predecessor's record for this long, in which it may meet the same failures. */
 const HANDOVER_MS = 2 * RETRY_MS_MAX + LASTING_MS;
@@ -46,18 +46,18 @@ export class ControllerFailures extends KeyedJobs implements FailureReports {
     this.startedAtMs = dependencies.clock.monotonicMs();
   }
 
-  noteFailure(controller: string, key: string, error: unknown): number {
+  noteFailure(controller: string, key: string, error: unknown, retryMsMin = 0): number {
     const { clock, logger } = this.dependencies;
     // An election or a lost quorum is no fault of the controller, and is reported by itself.
     if (error instanceof ReplicationError) return RETRY_FIRST_MS;
     const keys = this.failing.get(controller) ?? new Map<string, Failure>();
     const { count = 0, firstAtMs = clock.monotonicMs() } = keys.get(key) ?? {};
-    const isLasting = clock.monotonicMs() - firstAtMs >= LASTING_MS;
+    const isLasting = Math.max(clock.monotonicMs() - firstAtMs, retryMsMin) >= LASTING_MS;
     this.failing.set(controller, keys.set(key, { count: count + 1, firstAtMs, isLasting }));
     logger.error('controller-failed', { controller, key, error });
     this.observer.observeControllerError(controller);
     if (isLasting) this.mark(CLUSTER_KEY);
-    return backOffMs(count + 1, RETRY_FIRST_MS, RETRY_MS_MAX);
+    return Math.max(backOffMs(count + 1, RETRY_FIRST_MS, RETRY_MS_MAX), retryMsMin);
   }
 
   noteSuccess(controller: string, key: string): void {

@@ -2,7 +2,7 @@ import { nextTurn } from '@skep/adapter-system';
 import type { Steps } from '@skep/base';
 import type { Clock, Logger, Runnable } from '@skep/ports';
 import type { Change, ChangeEvent, CommitEvent, StoreView } from '@skep/store';
-import type { ReplicatedStore } from '../replicated-store.ts';
+import { type ReplicatedStore, ReplicationError } from '../replicated-store.ts';
 import { ALL_KEYS, DirtyKeys } from './dirty-keys.ts';
 import type { FailureReports, LoopDependencies } from './keyed-jobs.ts';
 import { timeSliced, SLICE_MS } from './time-slice.ts';
@@ -107,17 +107,35 @@ export class KeyedController implements Runnable {
     this.logger = dependencies.logger.child({ controller: this.name });
   }
 
+  /** An error outside the plan of one key may have damaged what the decision remembers, so it starts again. */
   async run(signal: AbortSignal): Promise<void> {
-    const unsubscribe = this.store.subscribe((commit) => {
-      if (this.missed === undefined) for (const event of commit.events) this.follow(event);
-      else this.missed.push(commit);
-    });
+    while (!signal.aborted) {
+      try {
+        await this.syncAndServe(signal);
+      } catch (error) {
+        if (error instanceof ReplicationError) throw error;
+        await this.clock.sleep(this.failures.noteFailure(this.name, ALL_KEYS, error), signal);
+      }
+    }
+  }
+
+  private async syncAndServe(signal: AbortSignal): Promise<void> {
     const failed = new AbortController();
     const ended = AbortSignal.any([signal, failed.signal]);
+    const unsubscribe = this.store.subscribe((commit) => {
+      try {
+        if (this.missed === undefined) for (const event of commit.events) this.follow(event);
+        else this.missed.push(commit);
+      } catch (error) {
+        // The store calls this while it applies the log.
+        failed.abort(error);
+      }
+    });
     try {
       await timeSliced(this.initialSync(), { clock: this.clock, signal });
       this.dirty.mark(ALL_KEYS);
       await Promise.all([this.serve(ended), this.markDeferred(ended)]);
+      failed.signal.throwIfAborted();
     } finally {
       failed.abort();
       unsubscribe();
@@ -233,7 +251,7 @@ export class KeyedController implements Runnable {
     const nowMs = this.clock.monotonicMs();
     const taken = this.dirty.take();
     const keys = new Set(taken.has(ALL_KEYS) ? [...this.decision.allKeys(this.store.view), ...taken] : taken);
-    keys.delete(ALL_KEYS);
+    if (keys.delete(ALL_KEYS)) this.failures.noteSuccess(this.name, ALL_KEYS);
     for (const key of this.backingOff) keys.delete(key);
     for (const [key, dueAtMs] of this.dueAtMs) {
       if (dueAtMs <= nowMs) keys.add(key);

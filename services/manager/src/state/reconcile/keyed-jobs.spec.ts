@@ -22,6 +22,7 @@ class Jobs extends KeyedJobs {
   }
 
   follow({ kind, object }) {
+    if (kind === 'service' && object.spec.annotations.name === 'unreadable') throw new Error('a bug');
     if (kind === 'service') this.mark(object.spec.annotations.name);
   }
 
@@ -117,6 +118,23 @@ describe('keyed jobs', () => {
     expect(startsOf(jobs, 'b')).toEqual(['b@0', 'b@4000']);
     expect(errors).toEqual(Array(8).fill('jobs'));
   });
+
+  it('start all keys again after an event that they cannot follow, and let the store go on', async () => {
+    const { clock, run, touch, errors, problems } = world();
+    const jobs = run(() => undefined);
+    await clock.advance(1_000);
+    touch('unreadable');
+    await clock.advance(60_000);
+    expect([startsOf(jobs, 'c'), errors, problems()]).toEqual([['c@0', 'c@1000'], ['jobs'], []]);
+  });
+
+  it('keep a long pause for errors of their own, which are a problem at once', async () => {
+    const { clock, run, problems } = world();
+    const errors = { a: new Error('a bug'), b: new ReplicationError('not-leader', 'transferring leadership') };
+    const jobs = run((key) => errors[key] && Promise.reject(errors[key]), { retryMsMin: 900_000 });
+    await clock.advance(1_500);
+    expect([jobs.starts, problems().length]).toEqual([['a@0', 'b@0', 'c@0', 'b@1000'], 1]);
+  });
 });
 
 describe('a key that keeps failing', () => {
@@ -183,4 +201,28 @@ describe('a key that keeps failing', () => {
     await clock.advance(30_000);
     expect([decided, problems()]).toEqual([['b', 'b', 'a'], []]);
   });
+});
+
+it.each(['keysOf', 'allKeys', 'initialSync'])('starts a decision again after an error in %s', async (step) => {
+  const { clock, lead, touch, errors, problems } = world();
+  const [bad, calls] = [new Set([step]), []];
+  const call = (name, result) => (failsFor(bad)(name), calls.push(name), result);
+  const decision = {
+    name: 'decision',
+    keysOf: ({ kind }) => (kind === 'service' ? call('keysOf', []) : []),
+    allKeys: () => call('allKeys', ['a']),
+    *initialSync() {
+      yield;
+      return call('initialSync', []);
+    },
+    compute: () => call('compute', { changes: [] }),
+  };
+  lead((dependencies) => new KeyedController({ ...dependencies, decision }));
+  await clock.advance(20_000);
+  expect(problems()).toHaveLength(step === 'keysOf' ? 0 : 1);
+  touch('web');
+  bad.clear();
+  calls.length = 0;
+  await clock.advance(30_000);
+  expect([calls, errors.length > 0, problems()]).toEqual([['initialSync', 'allKeys', 'compute'], true, []]);
 });

@@ -6,11 +6,13 @@ import { DirtyKeys } from './dirty-keys.ts';
 
 /** The key of work that is about the whole cluster. */
 export const CLUSTER_KEY = ' cluster';
+/** The key of the job that marks the initial keys again, after an event could not be followed. */
+const RESYNC_KEY = ' resync';
 
 /** Where a controller reports how the work on each key ended. */
 export interface FailureReports {
   /** Returns how long the key must wait before its next attempt. */
-  noteFailure(controller: string, key: string, error: unknown): number;
+  noteFailure(controller: string, key: string, error: unknown, retryMsMin?: number): number;
   noteSuccess(controller: string, key: string): void;
 }
 
@@ -75,10 +77,10 @@ export abstract class KeyedJobs<Dependencies extends LoopDependencies = LoopDepe
     const end = (this.end = Promise.withResolvers());
     signal.addEventListener('abort', () => this.stop(), { once: true });
     const unsubscribe = this.dependencies.store.subscribe(({ events }) => {
-      for (const event of events) this.follow?.(event);
+      for (const event of events) this.resyncOnError(() => this.follow?.(event));
     });
     try {
-      for (const key of this.initialKeys()) this.mark(key);
+      this.resyncOnError(() => this.markInitialKeys());
       await end.promise;
     } finally {
       unsubscribe();
@@ -111,6 +113,20 @@ export abstract class KeyedJobs<Dependencies extends LoopDependencies = LoopDepe
     return this.jobs.has(key);
   }
 
+  /** An error must not reach the store, which calls its listeners while it applies the log. */
+  private resyncOnError(act: () => void): void {
+    try {
+      act();
+    } catch (error) {
+      this.dependencies.failures.noteFailure(this.name, RESYNC_KEY, error);
+      this.mark(RESYNC_KEY);
+    }
+  }
+
+  private markInitialKeys(): undefined {
+    for (const key of this.initialKeys()) this.mark(key);
+  }
+
   private stop(): void {
     this.end?.resolve();
     this.end = undefined;
@@ -135,15 +151,15 @@ export abstract class KeyedJobs<Dependencies extends LoopDependencies = LoopDepe
   private async attempt(key: string, { marked }: Job, signal: AbortSignal): Promise<number | undefined> {
     const { clock, failures } = this.dependencies;
     try {
-      const dueInMs = await this.parallelism.hold(signal, () => {
+      const dueInMs = await this.parallelism.hold(signal, async () => {
         marked.take();
-        return this.runJob(key, signal);
+        return key === RESYNC_KEY ? this.markInitialKeys() : this.runJob(key, signal);
       });
       failures.noteSuccess(this.name, key);
       return dueInMs;
     } catch (error) {
       if (signal.aborted) return 0;
-      await clock.sleep(Math.max(failures.noteFailure(this.name, key, error), this.options.retryMsMin ?? 0), signal);
+      await clock.sleep(failures.noteFailure(this.name, key, error, this.options.retryMsMin), signal);
       return 0;
     }
   }
