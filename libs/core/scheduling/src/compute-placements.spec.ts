@@ -98,6 +98,12 @@ function check(cases: readonly Case[]): void {
 }
 
 describe('a pending task', () => {
+  it('gets no node if it has a local volume and its service has been removed', () => {
+    const container = { mounts: [{ type: 'volume', source: 'rows', target: '/rows' }] };
+    const store = storeOf({ a: {} }, { db: { spec: { container } } });
+    expect(summarise(computePlacements(store, NOW))).toEqual([]);
+  });
+
   check([
     {
       name: 'goes to a node that is ready and active, and to no other',

@@ -65,7 +65,7 @@ export function computePlacements(
   if (index.waiting.isEmpty) return { changes: [], explanations: new Map() };
   const run = new SchedulingRun({ view, now, options, index });
   for (const group of index.waiting.inOrder()) {
-    run.placeGroup(group.filter((task) => !awaitsReturnedTask(view, task)));
+    run.placeGroup(group.filter((task) => !awaitsReturnedTask(view, task) && !isOrphanWithVolume(view, task)));
     if (run.isFull) break;
   }
   run.finish();
@@ -76,6 +76,11 @@ export function computePlacements(
 function awaitsReturnedTask(view: StoreView, { standsInFor }: Task): boolean {
   const original = standsInFor === undefined ? undefined : view.get('task', standsInFor);
   return original !== undefined && hasReturned(view, original);
+}
+
+/** Only its service says where a volume binds a task. Without one, it would create an empty copy on any node. */
+function isOrphanWithVolume(view: StoreView, { serviceId, spec }: Task): boolean {
+  return spec.container.mounts.some(isLocalVolume) && view.get('service', serviceId) === undefined;
 }
 
 class SchedulingRun {

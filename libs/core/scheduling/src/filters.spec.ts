@@ -110,7 +110,7 @@ describe('a task goes to a node', () => {
       reason: 'worker too old for an API socket on 1 node',
     },
   ])('$name', ({ spec, refused, taken, reason }) => {
-    const situation = new Scenario().node('n1', refused).task('web', { task: { spec } });
+    const situation = new Scenario().service('web').node('n1', refused).task('web', { task: { spec } });
     expect(situation.run()).toEqual([`web: no suitable node (${reason})`]);
     expect(situation.node('n2', taken).run()).toEqual(['web → n2']);
   });
