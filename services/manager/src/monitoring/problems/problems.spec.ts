@@ -151,6 +151,12 @@ describe('a service', () => {
     expect(linesOf([web(), ...tasks], { laterMs: MINUTE })).toEqual([`error: web runs 0 of 2 tasks: ${reason}`]);
   });
 
+  it('that cannot reach its volume stays a problem during a backup that has stopped nothing', () => {
+    const [, pin] = backingUp;
+    const copying = ['pin', { ...pin, operation: { ...pin.operation, stopsUsers: false } }];
+    expect(titlesOf([web(), awaitingVolume('its node is paused'), copying])).toEqual(['web runs 0 of 2 tasks']);
+  });
+
   it('whose update cannot run where its volume is, is a problem', () => {
     const updateStatus = { state: 'updating', startedAtMs: 0, message: 'volume: volume "rows" is elsewhere' };
     const updated = web({ updateStatus, specVersion: 2, spec: { task: { container: { image: 'new' } } } });

@@ -28,7 +28,9 @@ export function serviceProblems(
 ): readonly Problem[] {
   const { name, labels } = service.spec.annotations;
   const update = findUpdateProblem(service, state, nowMs);
-  const own = isJob(service.spec.mode) ? findJobProblem(service, state, nowMs) : findShortfall(service, state, nowMs);
+  const own = isJob(service.spec.mode)
+    ? findJobProblem(service, state, nowMs)
+    : findShortfall(view, service, state, nowMs);
   const findings = [update, own].filter((finding) => finding !== undefined);
   if (findings.length === 0) return [];
   const nodeId = findDownNode(view, state);
@@ -83,12 +85,13 @@ function findJobProblem(
   return { ...finding, title: `The last run of ${name} failed`, reason };
 }
 
-function findShortfall(service: Service, state: ServiceState, nowMs: number): Finding | undefined {
+function findShortfall(view: StoreView, service: Service, state: ServiceState, nowMs: number): Finding | undefined {
   const { name } = service.spec.annotations;
   const { wait, servingCount, unstable, lastError, outageSinceAtMs = nowMs } = state;
   const wantedCount = state.desiredCount - state.completedCount;
   const finding = { kind: 'replicas', key: 'tasks', severity: servingCount === 0 ? 'error' : 'warning' } as const;
-  if (wait !== undefined && (isOverdue(wait, nowMs) || nowMs - outageSinceAtMs >= OUTAGE_MS)) {
+  const isUnexcused = wait?.cause === 'volume-operation' && !hasStoppedUsers(view, wait);
+  if (wait !== undefined && (isUnexcused || isOverdue(wait, nowMs) || nowMs - outageSinceAtMs >= OUTAGE_MS)) {
     const explained = { ...finding, ...explain(wait) };
     if (wait.cause === 'closed-port')
       return { ...explained, kind: 'route', title: `${name} has not opened the port of its route` };
@@ -98,6 +101,14 @@ function findShortfall(service: Service, state: ServiceState, nowMs: number): Fi
       return { ...explained, title: `${name} runs ${servingCount} of ${wantedCount} tasks` };
   }
   return unstable ? { ...finding, title: `${name} keeps restarting`, reason: `Last failure: ${lastError}` } : undefined;
+}
+
+/** Until an operation has stopped the volume's users, they are missing for another reason, which it must not hide. */
+function hasStoppedUsers(view: StoreView, { nodeId, sinceAtMs }: ServiceWait): boolean {
+  return view.list('pin').some(({ nodeId: own, operation }) => {
+    const isAwaited = own === nodeId && operation?.startedAtMs === sinceAtMs;
+    return isAwaited && (operation.stopsUsers || operation.stoppedAtMs !== undefined);
+  });
 }
 
 function isOverdue({ cause, sinceAtMs }: ServiceWait, nowMs: number): boolean {
