@@ -108,7 +108,8 @@ export class RevisionHistory {
     this.revisions = this.revisions.map((revision) =>
       revision.number > target.number ? { ...withoutWatch(revision), rolledBack: true } : revision,
     );
-    const found = this.releaseOf(servicesOfStack(this.view, this.stack).map(toReleasedService), false);
+    const left = servicesOfStack(this.view, this.stack).filter((service) => !this.retired.includes(service));
+    const found = this.releaseOf(left.map(toReleasedService), false);
     const watch = { token: '', leasedUntilMs: 0, rollbackOnFailure: false, timeoutMs, ...found };
     this.add({ cause: 'rollback', user, restoredNumber: target.number, watch });
   }

@@ -316,3 +316,14 @@ it("does not count the leader's own stall against a release", async () => {
   stop.abort();
   await run;
 });
+
+describe('a rollback during a rename', () => {
+  it('is not superseded by the removal of the old service, which it causes itself', async () => {
+    const shop = new Shop();
+    await shop.release({ web: { image: 'web:1' } });
+    await shop.release({ site: { image: 'web:2' } }, 2);
+    expect(shop.service('shop_web').retiring).toBe(true);
+    await shop.rollBack();
+    expect([shop.revisions[0].state, ...shop.running]).toEqual(['succeeded', 'web:1']);
+  });
+});
