@@ -9,6 +9,7 @@ import {
   type ReleaseVerdict,
   runningMigrationOf,
   toReleasedService,
+  updateFailureOf,
 } from '@skep/orchestration';
 import {
   type Change,
@@ -181,7 +182,7 @@ export class RevisionHistory {
       awaitsClient: true,
       prunes: false,
     };
-    const fixed = this.retiring.find((service) => historyOf(service).sinceAtMs > release.appliedAtMs);
+    const fixed = this.retiring.find((one) => historyOf(one).sinceAtMs > release.appliedAtMs && !hasUndoneUpdate(one));
     if (fixed !== undefined) return { verdict: 'superseded', error: `Service ${nameOf(fixed)} was changed meanwhile.` };
     return judgeRelease(view, release, services, { nowMs, timeoutMs });
   }
@@ -328,6 +329,13 @@ export class RevisionHistory {
   private end(fields: Partial<StackRevision>): void {
     this.revisions = this.revisions.map((one, index) => (index === 0 ? { ...withoutWatch(one), ...fields } : one));
   }
+}
+
+/** The rollback of a failed update is nobody's change. */
+function hasUndoneUpdate({ history, updateStatus }: Service): boolean {
+  return (
+    history?.rolledBackTo !== undefined && updateStatus !== undefined && updateFailureOf(updateStatus) !== undefined
+  );
 }
 
 function isCanary({ updateStatus }: Service): boolean {

@@ -327,3 +327,14 @@ describe('a rollback during a rename', () => {
     expect([shop.revisions[0].state, ...shop.running]).toEqual(['succeeded', 'web:1']);
   });
 });
+
+describe('a rename of a service whose update is failing', () => {
+  it('is not superseded when that update rolls itself back', async () => {
+    const shop = new Shop();
+    const deploy = { update_config: { failure_action: 'rollback' } };
+    await shop.release({ web: { image: 'web:1', deploy } });
+    await shop.release({ web: { image: 'bad:1', deploy } }, 0);
+    await shop.release({ site: { image: 'web:2' } });
+    expect([shop.revisions[0].state, ...shop.running]).toEqual(['succeeded', 'web:2']);
+  });
+});
