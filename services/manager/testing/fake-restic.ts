@@ -1,7 +1,14 @@
 import type { RepositorySnapshot } from '@skep/objects';
-import { type Restic, type ResticCall, ResticFailure } from '../src/volumes/backups/restic/restic.ts';
+import type { Clock } from '@skep/ports';
+import type { Restic, ResticCall } from '../src/volumes/backups/restic/restic.ts';
 import { MISSING_REPOSITORY } from '../src/volumes/backups/restic/restic-output.ts';
-import type { VolumeWorld } from './volume-world.ts';
+import type { FakeDisk } from './fake-scripts.ts';
+
+/** What the engine of a `Restic` must be. */
+export interface ResticHost extends Pick<FakeDisk, 'volumes'> {
+  /** Rejects if the node or the leader is gone. */
+  step(signal: AbortSignal): Promise<void>;
+}
 
 interface FakeSnapshot extends RepositorySnapshot {
   readonly data: string;
@@ -15,35 +22,32 @@ export class FakeRestic {
   lock: 'shared' | 'exclusive' | undefined;
   /** Such commands get no answer. */
   stalls = (_call: ResticCall): boolean => false;
-  private readonly world: VolumeWorld;
+  private readonly clock: Clock;
   private count = 0;
 
-  constructor(world: VolumeWorld) {
-    this.world = world;
+  constructor({ clock }: { readonly clock: Clock }) {
+    this.clock = clock;
   }
 
   async run(restic: Restic, call: ResticCall): Promise<readonly string[]> {
     const { signal } = restic.options;
-    const engine = restic.engine as unknown as VolumeWorld['source'];
-    if (this.stalls(call)) await this.world.clock.sleep(Number.MAX_SAFE_INTEGER, signal);
+    const engine = restic.engine as unknown as ResticHost;
+    if (this.stalls(call)) await this.clock.sleep(Number.MAX_SAFE_INTEGER, signal);
     await engine.step(signal);
-    const lines = await this.answer(engine, call, signal);
+    const lines = await this.answer(restic, engine, call);
     await engine.step(signal);
     return lines;
   }
 
-  private async answer(
-    engine: VolumeWorld['source'],
-    call: ResticCall,
-    signal: AbortSignal,
-  ): Promise<readonly string[]> {
+  private async answer(restic: Restic, engine: ResticHost, call: ResticCall): Promise<readonly string[]> {
+    const { signal } = restic.options;
     const { command, purpose, volumes: [volume] = [] } = call;
     const needs = (lock: 'shared' | 'exclusive'): void => {
       if (this.lock === undefined || (this.lock === 'shared' && lock === 'shared')) return;
-      throw new ResticFailure('It is locked.', 'repository is already locked');
+      throw restic.failure(call, 'repository is already locked');
     };
     if (command.includes('init')) this.exists = true;
-    if (!this.exists) throw new ResticFailure('It has no configuration.', MISSING_REPOSITORY);
+    if (!this.exists) throw restic.failure(call, MISSING_REPOSITORY);
     if (command.includes('snapshots')) {
       const listed = this.snapshots.map((one) => ({ ...one, time: new Date(one.takenAtMs), original: one.formerId }));
       return [JSON.stringify(listed)];
@@ -57,7 +61,7 @@ export class FakeRestic {
       await engine.step(signal);
       engine.volumes.set(volume?.name ?? '', this.snapshots.find(({ id }) => id === command.at(-1))?.data);
     } else if (purpose === 'list the locks' && this.lock !== undefined) {
-      const time = new Date(this.world.clock.wallTimeMs());
+      const time = new Date(this.clock.wallTimeMs());
       return [JSON.stringify({ time, exclusive: this.lock === 'exclusive', hostname: 'other', pid: 7 })];
     } else if (purpose === 'mark snapshots as good' || command.includes('forget')) {
       needs('exclusive');
@@ -71,13 +75,13 @@ export class FakeRestic {
     return [];
   }
 
-  private async save(engine: VolumeWorld['source'], call: ResticCall, signal: AbortSignal): Promise<string> {
+  private async save(engine: ResticHost, call: ResticCall, signal: AbortSignal): Promise<string> {
     const { command, feed, volumes: [volume] = [] } = call;
     let data = engine.volumes.get(volume?.name ?? '') ?? '';
     await feed?.({ writable: true, write: (chunk: Buffer) => Boolean((data += chunk.toString())) } as never, signal);
     const tags = command.filter((_, index) => command[index - 1] === '--tag');
     const id = this.newId();
-    this.snapshots.push({ id, takenAtMs: this.world.clock.wallTimeMs(), tags, data });
+    this.snapshots.push({ id, takenAtMs: this.clock.wallTimeMs(), tags, data });
     const totals = { total_bytes_processed: data.length, total_files_processed: Number(data !== '') };
     return JSON.stringify({ message_type: 'summary', snapshot_id: id.slice(0, 8), ...totals });
   }

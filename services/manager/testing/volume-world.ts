@@ -15,6 +15,7 @@ import {
 } from '../src/volumes/local-volumes/operations/operation-records.ts';
 import { OperationRun, type OperationRunner } from '../src/volumes/local-volumes/operations/operation-run.ts';
 import type { VolumeDataContext } from '../src/volumes/local-volumes/volume-data-context.ts';
+import { runScript } from './fake-scripts.ts';
 import { MemoryReplicatedStore } from './memory-replicated-store.ts';
 import { NO_FAILURES } from './no-failures.ts';
 import { silentLogger } from './silent-logger.ts';
@@ -30,14 +31,13 @@ interface FakeContainer {
   isPaused?: boolean;
 }
 
-/** An engine whose volumes each hold one text. Undefined stands for a volume whose data directory was renamed. */
+/** An engine whose volumes each hold one text. */
 class FakeVolumeEngine {
   readonly name: string;
   readonly nodeId: string;
   readonly volumes = new Map<string, string | undefined>();
   readonly stamps = new Map<string, string>();
   readonly containers: FakeContainer[] = [];
-  /** The volumes that were written after the last swap. */
   readonly written = new Set<string>();
   roomBytes = 1e9;
   isUp = true;
@@ -73,44 +73,9 @@ class FakeVolumeEngine {
     for (const container of this.containers) if (container.Id === id) container.isRunning = false;
   }
 
-  /** What the helpers' scripts do. Those that rename have their own test. */
-  async runHelper({ role, command, volumes = [] }: Omit<HelperSpec, 'operationId'>, signal: AbortSignal) {
-    if (role === 'room-guard') await this.world.clock.sleep(Number.MAX_SAFE_INTEGER, signal);
-    await this.step(signal);
-    const names = command.slice(role.endsWith('stamps') ? 4 : 5);
-    const lines: unknown[] = [];
-    if (role === 'room') lines.push(this.roomBytes);
-    if (role === 'measure') lines.push(...volumes.map(() => 1));
-    if (role === 'find-anonymous') lines.push(...volumes.map(({ target }) => target));
-    if (role === 'find-changes') lines.push(...this.written);
-    if (role === 'read-stamps') lines.push(...names.map((name) => this.stamps.get(name) ?? ''));
-    while (role === 'write-stamps' && names.length > 0) this.stamps.set(names.shift() ?? '', names.shift() ?? '');
-    while (role.endsWith('install') && names.length > 0) {
-      const [real = '', staging = '', aside = ''] = names.splice(0, 3);
-      const renames = role === 'install' ? this.swap(real, staging, aside) : this.unswap(real, staging, aside);
-      for (const [from, to] of renames) await this.rename(from, to, signal);
-      if (role === 'uninstall' && this.volumes.has(real)) this.volumes.set(real, this.volumes.get(real) ?? '');
-      if (this.volumes.get(aside)) lines.push(aside);
-    }
-    await this.step(signal);
-    return { exitCode: 0, stdout: lines.join('\n'), stderr: '' };
-  }
-
-  private *swap(real: string, staging: string, aside: string): Iterable<readonly [string, string]> {
-    if (this.volumes.get(staging) === undefined) return;
-    if (this.volumes.get(real)) yield [real, aside];
-    yield [staging, real];
-  }
-
-  private *unswap(real: string, staging: string, aside: string): Iterable<readonly [string, string]> {
-    if (this.volumes.has(staging) && this.volumes.get(staging) === undefined) yield [real, staging];
-    if (this.volumes.get(aside)) yield [aside, real];
-  }
-
-  private async rename(from: string, to: string, signal: AbortSignal): Promise<void> {
-    await this.step(signal);
-    if (this.volumes.get(to) || !this.volumes.has(to)) throw new Error(`cannot rename ${from} to ${to}`);
-    this.volumes.set(to, this.volumes.get(from)).set(from, undefined);
+  async runHelper(spec: Omit<HelperSpec, 'operationId'>, signal: AbortSignal) {
+    if (spec.role === 'room-guard') await this.world.clock.sleep(Number.MAX_SAFE_INTEGER, signal);
+    return { exitCode: 0, stdout: await runScript(this, spec, () => this.step(signal)), stderr: '' };
   }
 
   private answer({ method = 'GET', path, query, json }: EngineRequest): unknown {
