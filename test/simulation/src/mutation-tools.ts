@@ -1,6 +1,7 @@
 import type { FileSystem, OpenFile } from '@skep/adapter-log-store';
 import type { LogStore } from '@skep/ports';
 import { type Entry, type LogIndex, MemoryLog, type RaftId, type RaftRole, RawNode, type Term } from '@skep/raft';
+import type { Scenario } from './control-plane/scenarios.ts';
 import type { Profile } from './profile.ts';
 
 /** A deliberate bug, put into the program from the outside while a seed runs. */
@@ -10,6 +11,8 @@ export interface Mutation {
    * What of a seed's profile is fixed: some bugs show only in a rare order of events, which a storm makes less rare.
    */
   readonly profile?: Partial<Profile>;
+  /** The same for the control plane: the scenario of every seed. */
+  readonly scenario?: Scenario;
   /** Changes classes of the program; returns the way back. */
   readonly install?: () => () => void;
   readonly spoilFileSystem?: (fileSystem: FileSystem) => FileSystem;

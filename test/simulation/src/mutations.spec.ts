@@ -16,7 +16,7 @@ describe('a manager with a deliberate bug', () => {
   });
 });
 
-describe('a worker with a deliberate bug', () => {
+describe('a worker or leader with a deliberate bug', () => {
   it.each(byName(PLANE_MUTATIONS))(`that %s is found within ${SEEDS_MAX} seeds`, async (_name, mutation) => {
     await expectFinding((seed) => simulateControlPlane(seed, { mutation }));
   });

@@ -23,11 +23,24 @@ import { loadAcme } from '../routes/load-acme.ts';
 import { UsageMonitor } from '../monitoring/usage/usage-monitor.ts';
 import { ControllerFailures } from '../state/reconcile/controller-failures.ts';
 import { createMoveComponents } from '../volumes/local-volumes/move-components.ts';
+import type { ReplicatedStore } from '../state/replicated-store.ts';
 import type { ApiWiring } from './api-wiring.ts';
 import type { ClusterRuntimeOptions } from './runtime-options.ts';
 
+interface LeaderOptions extends Pick<ClusterRuntimeOptions, 'clock' | 'random' | 'logger' | 'signer'> {
+  readonly metrics: Pick<
+    ClusterRuntimeOptions['metrics'],
+    `observe${'Autoscaling' | 'AutoscaleQuery' | 'VolumeStep' | 'AcmeAttempt' | 'Controllers' | 'ControllerError'}`
+  >;
+}
+
+interface LeaderWiring extends Pick<ApiWiring, 'api' | 'pool' | 'leading' | 'nodeId' | 'ownPorts' | 'volumeProgress'> {
+  readonly store: ReplicatedStore & Pick<ApiWiring['store'], 'captureState'>;
+  readonly images: Pick<ApiWiring['images'], 'ensure' | 'copyPinned' | 'copyPrecedent'>;
+}
+
 /** Creates everything that only the leader runs, for one term. */
-export function createLeaderComponents(options: ClusterRuntimeOptions, wiring: ApiWiring): readonly Runnable[] {
+export function createLeaderComponents(options: LeaderOptions, wiring: LeaderWiring): readonly Runnable[] {
   const { clock, random, logger, signer, metrics: observer } = options;
   const { store, pool, leading } = wiring;
   const failures = new ControllerFailures({ store, clock, logger, observer });

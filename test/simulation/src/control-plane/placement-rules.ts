@@ -75,7 +75,7 @@ const RULES: Readonly<Record<Obstacle, Rule>> = {
   volume: (task, { id, description }, _others, view) => {
     const pin = view.get('pin', volumeOf(task) ?? '');
     if (pin === undefined) return true;
-    if (pin.operation !== undefined) return false;
+    if (pin.operation?.stopsUsers === true) return false;
     return pin.nodeId === '' ? description?.volumes?.names.includes(pin.id) !== true : pin.nodeId === id;
   },
 };

@@ -27,8 +27,9 @@ export function drawReplicas(random: SeededRandom): number {
   return random.nextInt(0, MOST_REPLICAS + 1);
 }
 
-export function drawEngine(random: SeededRandom): EngineConditions {
-  const chance = (): number => random.pick([0, 0.02, 0.2]);
+/** Each kind of fault strikes with one of the `chances`. */
+export function drawEngine(random: SeededRandom, chances: readonly number[]): EngineConditions {
+  const chance = (): number => random.pick(chances);
   return {
     hangChance: chance(),
     errorChance: chance(),

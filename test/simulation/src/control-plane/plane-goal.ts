@@ -3,6 +3,7 @@ import { isJob, isTerminal, resolveReplicas } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { meetsAll, obstacleTo } from './placement-rules.ts';
 import type { SimLoad } from './sim-load.ts';
+import type { SimWorker } from './sim-worker.ts';
 
 /** A container, by the task that it was made for. */
 export interface TaskContainer {
@@ -32,6 +33,24 @@ export function findMissing(view: StoreView, containers: Containers, load: SimLo
 replicas; its tasks: ${told.join(', ')}`;
   }
   return findStray(view, containers);
+}
+
+/** A release or an operation that has not ended, or something temporary that an operation has left on a machine. */
+export function findLeftover(view: StoreView, machines: readonly SimWorker[]): string | undefined {
+  const open = view.list('revision').find(({ state }) => state === 'applying' || state === 'converging');
+  if (open !== undefined) return `revision ${open.id} is ${open.state}`;
+  const [first] = view.list('pin').flatMap(({ operation }) => operation ?? []);
+  if (first !== undefined) return `the ${first.kind} of ${first.volumes.join()} is in the phase ${first.phase}`;
+  for (const { nodeId, engine, engineApi } of machines) {
+    const [left] = [
+      // A known gap: nothing removes a helper that a hanging engine creates after its operation has cleaned up.
+      ...engineApi.helpers.all.filter(({ isLate }) => !isLate).map(({ name }) => name),
+      ...[...engine.truth.volumes.keys()].filter((name) => name.startsWith('skep-staging-')),
+      ...[...engineApi.paused].filter((id) => engine.truth.statusOf(id) === 'running').map((id) => `paused ${id}`),
+    ];
+    if (left !== undefined) return `${left} is left on ${nodeId}`;
+  }
+  return undefined;
 }
 
 /** A container that runs without a task that may, or is left of a task that is forgotten. */

@@ -1,10 +1,10 @@
 import type { SeededRandom } from '@skep/base';
-import { Autoscaler, createControllers, Dispatcher, UsageBoard } from '@skep/manager/leadership';
 import type { Logger } from '@skep/ports';
 import type { CommitEvent } from '@skep/store';
 import { type SimMachineClock, SimProcess, SimRandom, type SimScheduler } from '@skep/testing/simulation';
+import { createLeader, type SimLeader } from './sim-leader.ts';
 import { type SimLog, TermStore } from './sim-log.ts';
-import type { LeaderContact } from './sim-session.ts';
+import type { SimWorker } from './sim-worker.ts';
 
 const ELECTION_MS_MAX = 1_500;
 
@@ -13,6 +13,7 @@ export interface PlaneLeadersDependencies {
   readonly random: SeededRandom;
   readonly log: SimLog;
   readonly clock: SimMachineClock;
+  readonly machineOf: (nodeId: string) => SimWorker | undefined;
   readonly logger: (process: SimProcess) => Logger;
   /** A manager begins to lead, or none does any more. */
   readonly onLead: (name: string | undefined) => void;
@@ -20,14 +21,10 @@ export interface PlaneLeadersDependencies {
   readonly onFailure: (text: string) => void;
 }
 
-interface Spell extends LeaderContact {
-  readonly store: TermStore;
-}
-
 /** The managers, of which one after the other leads: each begins from the store, with loops of its own. */
 export class PlaneLeaders {
   private readonly parts: PlaneLeadersDependencies;
-  private spell: Spell | undefined;
+  private spell: SimLeader | undefined;
   private term = 0;
 
   constructor(parts: PlaneLeadersDependencies) {
@@ -35,7 +32,7 @@ export class PlaneLeaders {
   }
 
   /** Undefined while there is none. */
-  get leader(): LeaderContact | undefined {
+  get leader(): SimLeader | undefined {
     return this.spell;
   }
 
@@ -45,34 +42,21 @@ export class PlaneLeaders {
   }
 
   lead(): void {
-    const { scheduler, random, log, clock, logger, onLead, onFailure } = this.parts;
+    const { scheduler, random, log, clock, machineOf, logger, onLead, onFailure } = this.parts;
     this.term += 1;
     const process = new SimProcess(`leader${this.term}`);
     const store = new TermStore(log, process, this.term);
     const own = { random: new SimRandom(random.nextUint32()), logger: logger(process) };
-    const failures = {
-      noteFailure: (_controller: string, _key: string, error: unknown): number => {
-        throw error;
-      },
-      noteSuccess: () => undefined,
-    };
-    const dependencies = { store, clock: clock.of(process), failures, ...own };
-    const usages = new UsageBoard(dependencies);
-    const dispatcher = new Dispatcher({ ...dependencies, usages });
-    const autoscaler = new Autoscaler({
-      ...dependencies,
-      usages,
-      query: async () => ({ kind: 'failed', reason: 'there is no Prometheus' }),
-      observer: { observeAutoscaling: () => undefined, observeAutoscaleQuery: () => undefined },
-    });
-    this.spell = { process, store, dispatcher };
+    const leader = createLeader({ process, store, clock: clock.of(process), machineOf, ...own });
+    this.spell = leader;
     onLead(process.name);
     const { signal } = new AbortController();
     scheduler.schedule(0, process, () => {
-      for (const part of [dispatcher, autoscaler, ...createControllers(dependencies)]) {
-        part.run(signal).catch((error: unknown) => {
-          if (process.isAlive) onFailure(`${part.name} failed: ${String(error)}`);
-        });
+      for (const part of leader.components) {
+        part.run(signal).then(
+          () => onFailure(`${part.name} ended by itself`),
+          (error: unknown) => process.isAlive && onFailure(`${part.name} failed: ${String(error)}`),
+        );
       }
     });
   }

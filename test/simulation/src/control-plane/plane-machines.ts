@@ -16,11 +16,13 @@ import { drawEngine, drawMachine } from './plane-draws.ts';
 import type { Containers, TaskContainer } from './plane-goal.ts';
 import type { PlaneLeaders } from './plane-leaders.ts';
 import { ReportChecker } from './report-checker.ts';
-import { canBePulled, drawEnd } from './sim-image.ts';
+import { canBePulled, drawEnd, isBroken } from './sim-image.ts';
 import { SimLoad } from './sim-load.ts';
 import type { SimLog } from './sim-log.ts';
 import { SimWorker } from './sim-worker.ts';
 import type { VolumeChecker } from './volume-checker.ts';
+
+const ROW_PERIOD_MS = 700;
 
 export interface PlaneMachinesDependencies {
   readonly scheduler: SimScheduler;
@@ -30,6 +32,7 @@ export interface PlaneMachinesDependencies {
   readonly findings: Findings;
   readonly checker: () => ContainerChecker;
   readonly volumeChecker: VolumeChecker;
+  readonly engineFaultChances: readonly number[];
   readonly logger: (process: SimProcess) => Logger;
   readonly mark: (what: string, detail: string) => void;
 }
@@ -42,11 +45,12 @@ export class PlaneMachines {
   private conditions: EngineConditions;
   private workers: SimWorker[] = [];
   private count = 0;
+  private rowCount = 0;
 
   constructor(parts: PlaneMachinesDependencies) {
     this.parts = parts;
     this.reportChecker = new ReportChecker(parts.findings);
-    this.conditions = drawEngine(parts.random);
+    this.conditions = drawEngine(parts.random, parts.engineFaultChances);
     this.load = new SimLoad(parts.random, () => parts.scheduler.nowMs);
   }
 
@@ -57,6 +61,10 @@ export class PlaneMachines {
   /** Of every machine, by its node. */
   get containers(): Containers {
     return new Map(this.workers.map(({ nodeId, engine }) => [nodeId, containersOn(engine)]));
+  }
+
+  find(nodeId: string): SimWorker | undefined {
+    return this.workers.find((worker) => worker.nodeId === nodeId);
   }
 
   /** See ContainerChecker. */
@@ -119,10 +127,32 @@ export class PlaneMachines {
       if (event.action === 'create') checker().created(taskId);
       if (event.action !== 'start') return;
       checker().started(taskId);
-      this.parts.volumeChecker.started(engine, nodeId, event.containerId, taskId);
+      this.useVolume(nodeId, event.containerId, taskId);
       this.runProgram(engine, event.containerId, taskId);
     });
     return engine;
+  }
+
+  /** A program that has a volume appends a row when it starts, and more for as long as it runs. */
+  private useVolume(nodeId: string, containerId: string, taskId: string): void {
+    const { scheduler, volumeChecker } = this.parts;
+    const machine = this.find(nodeId);
+    const container = machine?.engine.truth.creationOf(containerId)?.spec;
+    const name = container?.mounts[0]?.source;
+    if (machine === undefined || container === undefined || name === undefined) return;
+    const { engine, engineApi } = machine;
+    const writer = { machine, name, taskId };
+    volumeChecker.started(writer);
+    const write = (): void => {
+      if (engine.truth.statusOf(containerId) !== 'running') return;
+      if (!engineApi.paused.has(containerId)) {
+        this.rowCount += 1;
+        engineApi.disk.append(name, `${this.rowCount},`);
+        volumeChecker.wrote(writer);
+      }
+      if (!isBroken({ container })) scheduler.schedule(ROW_PERIOD_MS, undefined, write);
+    };
+    write();
   }
 
   /** Some programs end by themselves. */

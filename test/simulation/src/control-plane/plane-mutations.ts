@@ -1,5 +1,8 @@
+import { OperationRun, RevisionHistory } from '@skep/manager/leadership';
+import { isTerminal } from '@skep/objects';
 import { ServiceContext } from '@skep/orchestration';
 import { VolumeNeeds } from '@skep/scheduling';
+import type { StoreView } from '@skep/store';
 import { SimEngine } from '@skep/testing/simulation';
 import { TaskExecutor, TaskRunner } from '@skep/worker/agent';
 import { type Mutation, replaceMethod } from '../mutation-tools.ts';
@@ -23,6 +26,7 @@ const executorClass = TaskExecutor.prototype as unknown as Executor;
 export const PLANE_MUTATIONS: readonly Mutation[] = [
   {
     name: 'says that a task has stopped before it has',
+    scenario: 'services',
     install: () =>
       replaceMethod(runnerClass, 'perform', (perform) => {
         return async function spoiled(this: Runner, step, container, signals) {
@@ -33,6 +37,7 @@ export const PLANE_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'leaves what an earlier life of it has started',
+    scenario: 'services',
     install: () =>
       replaceMethod(executorClass, 'sweep', () => {
         return (signal: AbortSignal) =>
@@ -41,6 +46,7 @@ export const PLANE_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'creates a vanished volume again',
+    scenario: 'services',
     install: () =>
       replaceMethod(executorClass, 'takeDirectives', (take) => {
         return function spoiled(this: Executor, directives) {
@@ -50,6 +56,7 @@ export const PLANE_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'lets a task start beside the previous writer of its volume',
+    scenario: 'services',
     install: () => {
       const restoreWorker = replaceMethod(executorClass, 'stoppingTasks', () => () => []);
       const restoreLeader = replaceMethod(VolumeNeeds.prototype, 'stillWrittenOn', () => () => undefined);
@@ -64,10 +71,53 @@ export const PLANE_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'stops the tasks of a node as soon as it is down',
+    scenario: 'stalls',
     install: () => replaceMethod(ServiceContext.prototype, 'mayBeStranded', () => () => false),
   },
   {
     name: 'places a task without regard to its volume',
+    scenario: 'services',
     install: () => replaceMethod(VolumeNeeds, 'for', () => () => undefined),
+  },
+  {
+    name: 'gives up a restore in the middle of its swap',
+    scenario: 'stacks',
+    install: () =>
+      replaceMethod(OperationRun.prototype, 'findAbsentNode', (find) => {
+        return function spoiled(this: OperationRun) {
+          const nodeId = find.call(this);
+          // Waiting two minutes for the node first would only make it rarer.
+          if (nodeId !== undefined && this.operation.phase === 'installing')
+            this.fail(new Error('Its node was unreachable.'));
+          return nodeId;
+        };
+      }),
+  },
+  {
+    name: 'takes a global service without tasks for converged',
+    scenario: 'stacks',
+    install: () =>
+      replaceMethod(RevisionHistory.prototype, 'judge', (judge) => {
+        return function spoiled(this: RevisionHistory, timeoutMs) {
+          const { view } = this as unknown as { readonly view: StoreView };
+          const verdict = judge.call(this, timeoutMs);
+          const blamed = this.services.filter(({ spec }) => verdict.error.includes(`${spec.annotations.name} `));
+          if (verdict.verdict !== 'failed' || blamed.some(({ spec }) => spec.mode.kind !== 'global')) return verdict;
+          const isSpent = blamed.every(({ id }) =>
+            view.tasksOfService(id).every(({ status }) => isTerminal(status.state)),
+          );
+          return { verdict: isSpent ? 'succeeded' : 'progressing', error: '' };
+        };
+      }),
+  },
+  {
+    name: 'takes a superseded deploy for a failed one',
+    scenario: 'stacks',
+    install: () =>
+      replaceMethod(RevisionHistory.prototype, 'conclude', (conclude) => {
+        return function spoiled(this: RevisionHistory, verdict) {
+          conclude.call(this, verdict.verdict === 'superseded' ? { ...verdict, verdict: 'failed' } : verdict);
+        };
+      }),
   },
 ];

@@ -1,30 +1,38 @@
 import { SeededRandom } from '@skep/base';
-import type { Node, NodeAvailability } from '@skep/contracts';
+import type { Node, NodeAvailability, VolumeOperation } from '@skep/contracts';
+import { FakeRestic } from '@skep/manager/testing/fake-restic';
 import { aCluster, aNetwork } from '@skep/objects/testing';
 import type { LogFields, Logger } from '@skep/ports';
-import { FEATURE_LEVEL_SUPPORTED, type StoreView } from '@skep/store';
+import { type CommitEvent, FEATURE_LEVEL_SUPPORTED, type StoreView } from '@skep/store';
 import {
   type Finding,
   Findings,
   replaceGlobals,
   SimMachineClock,
-  type SimProcess,
+  SimProcess,
   SimScheduler,
   Trace,
 } from '@skep/testing/simulation';
 import type { Mutation } from '../mutation-tools.ts';
 import { ContainerChecker } from './container-checker.ts';
 import { DependencyChecker } from './dependency-checker.ts';
+import { OperationChecker } from './operation-checker.ts';
+import { OutageChecker } from './outage-checker.ts';
 import { PlaneChecker } from './plane-checker.ts';
 import { drawResources } from './plane-draws.ts';
-import { findMissing } from './plane-goal.ts';
+import { findLeftover, findMissing } from './plane-goal.ts';
 import { PlaneLeaders } from './plane-leaders.ts';
 import { PlaneMachines } from './plane-machines.ts';
 import { PlaneUsers } from './plane-users.ts';
 import { PlaneVolumes } from './plane-volumes.ts';
+import { ReleaseChecker } from './release-checker.ts';
+import { type Scenario, SCENARIOS, scenarioOf } from './scenarios.ts';
 import { ScheduleChecker } from './schedule-checker.ts';
+import { createApiClient } from './sim-api.ts';
+import { replaceOutside } from './sim-outside.ts';
 import { SimLog } from './sim-log.ts';
 import { type SimWorker, STOP_MS } from './sim-worker.ts';
+import { StackUsers } from './stack-users.ts';
 import { StallChecker } from './stall-checker.ts';
 import { VolumeChecker } from './volume-checker.ts';
 
@@ -43,8 +51,14 @@ const DRAIN_DOWN_PERIOD_MS = 6_000;
 const LOOK_PERIOD_MS = 500;
 const LOOK_AFTER_PERIOD_MS = 5_000;
 
-/** Every fourth seed has no faults but stalls, and no user who changes anything, so that any restart is a stall's. */
-const STALLS_ONLY_PERIOD = 4;
+/** Chance would seldom hit a short phase of a move, backup or restore, so some faults are aimed at them. */
+const AIM_AT_PHASE = { chance: 0.05, fromMs: 0, untilMs: 2_000 };
+/** The directories are renamed at about this time after the phase has begun. */
+const AIM_AT_SWAP = { chance: 0.6, fromMs: 900, untilMs: 1_600 };
+/** The longer one outlasts an operation's patience with a node. */
+const AIMED_CUT_MS = [10_000, 150_000];
+const COMMAND_PERIOD_MS = 4_000;
+
 const STALL_MS_MIN = 1_000;
 /** Half of the stalls end while the replacements are starting. */
 const STALL_MS_MAX = [8_000, 60_000];
@@ -87,12 +101,14 @@ export interface PlaneOptions {
 
 /** Runs one seed of the control plane. One at a time in a process. */
 export async function simulateControlPlane(seed: number, { write, mutation }: PlaneOptions = {}): Promise<PlaneResult> {
-  const run = new PlaneRun(seed, write);
+  const run = new PlaneRun(seed, mutation?.scenario ?? scenarioOf(seed), write);
   const restoreProgram = mutation?.install?.();
   const restore = replaceGlobals(run.scheduler, new SeededRandom(seed ^ 0x5eed));
+  const restoreOutside = replaceOutside(run.scheduler, run.repository);
   try {
     return await run.run();
   } finally {
+    restoreOutside();
     restore();
     restoreProgram?.();
   }
@@ -105,55 +121,64 @@ class PlaneRun {
   private readonly findings = new Findings();
   private readonly trace: Trace;
   private readonly clock = new SimMachineClock(this.scheduler);
+  private readonly userProcess = new SimProcess('users');
+  readonly repository = new FakeRestic({ clock: this.clock.of(this.userProcess) });
+  private readonly scenario: Scenario;
   private readonly log: SimLog;
   private readonly checker: PlaneChecker;
   private readonly containerChecker: ContainerChecker;
   private readonly dependencyChecker: DependencyChecker;
   private readonly scheduleChecker: ScheduleChecker;
   private readonly stallChecker: StallChecker | undefined;
+  private readonly volumeChecker: VolumeChecker;
+  private readonly operationChecker: OperationChecker;
+  private readonly releaseChecker: ReleaseChecker;
+  private readonly outageChecker: OutageChecker;
   private readonly leaders: PlaneLeaders;
   private readonly users: PlaneUsers;
+  private readonly stackUsers: StackUsers;
   private readonly volumes: PlaneVolumes;
   private readonly machines: PlaneMachines;
   private readonly faultPeriodMs: number;
 
-  constructor(seed: number, write?: (line: string) => void) {
+  constructor(seed: number, scenario: Scenario, write?: (line: string) => void) {
     this.seed = seed;
     this.random = new SeededRandom(seed);
     this.trace = new Trace(write);
-    const hasOnlyStalls = seed % STALLS_ONLY_PERIOD === 0;
-    this.faultPeriodMs = this.random.pick(hasOnlyStalls ? [6_000, 15_000] : [500, 2_000, 6_000]);
+    this.scenario = scenario;
+    this.faultPeriodMs = this.random.pick(SCENARIOS[scenario].faultPeriodsMs);
     this.log = new SimLog({
       scheduler: this.scheduler,
       random: this.random,
       wallTimeMs: () => this.clock.wallTimeMs(),
-      onCommit: (commit) => {
-        this.checker.committed(commit);
-        this.containerChecker.committed(commit);
-        this.dependencyChecker.committed(commit);
-        this.scheduleChecker.committed(commit);
-        this.stallChecker?.committed(commit);
-        this.trace.note(this.scheduler.nowMs, 'log', 'commit', commit.versionIndex, commit.events.length);
-        this.leaders.tell(commit);
-      },
+      onCommit: (commit) => this.committed(commit),
     });
     this.leaders = new PlaneLeaders({
       scheduler: this.scheduler,
       random: this.random,
       log: this.log,
       clock: this.clock,
+      machineOf: (nodeId) => this.machines.find(nodeId),
       logger: (process) => this.logger(process),
       onLead: (name) => {
         this.scheduleChecker.leaderChanged(name);
         if (name === undefined) return;
         this.mark('lead', name);
         this.containerChecker.leaderChanged();
+        this.releaseChecker.leaderChanged();
       },
       onFailure: (text) => this.findings.report('unexpected-stop', text),
     });
     const mark = (what: string, detail: string): void => this.mark(what, detail);
     const view = (): StoreView => this.log.store;
-    const volumeChecker = new VolumeChecker(this.findings, view, mark);
+    const wallTimeMs = (): number => this.clock.wallTimeMs();
+    const nowMs = (): number => this.scheduler.nowMs;
+    const truth = { findings: this.findings, view, machines: () => this.machines.all, nowMs, wallTimeMs, mark };
+    const volumeChecker = new VolumeChecker(truth);
+    this.volumeChecker = volumeChecker;
+    this.operationChecker = new OperationChecker(truth, volumeChecker, this.repository);
+    this.releaseChecker = new ReleaseChecker(truth);
+    this.outageChecker = new OutageChecker(truth);
     this.machines = new PlaneMachines({
       scheduler: this.scheduler,
       random: this.random,
@@ -162,23 +187,25 @@ class PlaneRun {
       findings: this.findings,
       checker: () => this.containerChecker,
       volumeChecker,
+      engineFaultChances: SCENARIOS[scenario].engineFaultChances,
       logger: (process) => this.logger(process),
       mark,
     });
-    this.users = new PlaneUsers({ random: this.random, log: this.log, nowMs: () => this.clock.wallTimeMs(), mark });
-    const { scheduler, random, log, machines } = this;
-    this.volumes = new PlaneVolumes({ scheduler, random, log, machines, checker: volumeChecker, mark });
+    this.users = new PlaneUsers({ random: this.random, log: this.log, nowMs: wallTimeMs, mark });
+    const { scheduler, random, log, machines, leaders, findings, userProcess: process, releaseChecker: checker } = this;
+    const api = createApiClient({ scheduler, random, process, leaders, findings });
+    this.volumes = new PlaneVolumes({ api, random, log, machines, checker: volumeChecker, mark });
+    this.stackUsers = new StackUsers({ ...truth, api, random, clock: this.clock.of(process), checker });
     this.checker = new PlaneChecker(this.findings, view, mark);
     this.containerChecker = new ContainerChecker({
       findings: this.findings,
       view,
       containers: () => this.machines.containers,
-      nowMs: () => this.scheduler.nowMs,
+      nowMs,
       isWellSince: (nodeId, atMs) => this.machines.isWellSince(nodeId, atMs),
     });
-    this.stallChecker = hasOnlyStalls ? new StallChecker(this.findings, view, mark) : undefined;
+    this.stallChecker = scenario === 'stalls' ? new StallChecker(this.findings, view, mark) : undefined;
     this.dependencyChecker = new DependencyChecker(this.findings, view, mark);
-    const wallTimeMs = (): number => this.clock.wallTimeMs();
     this.scheduleChecker = new ScheduleChecker({ findings: this.findings, view, wallTimeMs, mark });
   }
 
@@ -212,6 +239,27 @@ class PlaneRun {
       await this.scheduler.runUntil(nextMs, () => this.findings.first === undefined);
       this.containerChecker.look();
       this.scheduleChecker.look();
+      this.volumeChecker.look();
+      this.releaseChecker.look();
+      this.outageChecker.look();
+    }
+  }
+
+  private committed(commit: CommitEvent): void {
+    this.checker.committed(commit);
+    this.containerChecker.committed(commit);
+    this.dependencyChecker.committed(commit);
+    this.scheduleChecker.committed(commit);
+    this.stallChecker?.committed(commit);
+    this.volumeChecker.committed(commit);
+    this.operationChecker.committed(commit);
+    this.releaseChecker.committed(commit);
+    this.trace.note(this.scheduler.nowMs, 'log', 'commit', commit.versionIndex, commit.events.length);
+    this.leaders.tell(commit);
+    for (const event of commit.events) {
+      if (event.kind !== 'pin' || event.action !== 'updated') continue;
+      const { operation } = event.object;
+      if (operation !== undefined && operation.phase !== event.previous.operation?.phase) this.maybeAim(operation);
     }
   }
 
@@ -225,13 +273,14 @@ class PlaneRun {
     log.write({ action: 'create', kind: 'cluster', object: aCluster({ featureLevel: FEATURE_LEVEL_SUPPORTED }) });
     const nodes = random.nextInt(2, 7);
     for (let at = 0; at < nodes; at += 1) this.machines.add();
-    const services = random.nextInt(1, 4);
+    const services = this.scenario === 'stacks' ? 0 : random.nextInt(1, 4);
     for (let at = 0; at < services; at += 1) this.users.createService();
     this.leaders.lead();
     this.plan(this.faultPeriodMs, () => this.inflict());
-    if (this.stallChecker !== undefined) return;
-    this.plan(this.faultPeriodMs * random.pick([1, 3]), () => this.users.wish());
-    this.plan(this.faultPeriodMs * 4, () => this.volumes.disturb());
+    if (this.scenario === 'stalls') return;
+    if (this.scenario === 'stacks') this.plan(COMMAND_PERIOD_MS, () => this.stackUsers.act());
+    else this.plan(this.faultPeriodMs * random.pick([1, 3]), () => this.users.wish());
+    this.plan(this.faultPeriodMs * (this.scenario === 'stacks' ? 12 : 4), () => this.volumes.disturb());
     this.plan(DRAIN_DOWN_PERIOD_MS, () => this.drainDownNode());
   }
 
@@ -246,9 +295,22 @@ class PlaneRun {
     });
   }
 
-  private inflict(): void {
-    const fault = this.random.pick(this.stallChecker === undefined ? FAULTS : STALLS);
-    const worker = this.random.pick(this.machines.all);
+  /** The operation has just entered a phase. */
+  private maybeAim({ phase, sourceNodeId, targetNodeId }: VolumeOperation): void {
+    const { random, scheduler } = this;
+    const { chance, fromMs, untilMs } = phase === 'installing' ? AIM_AT_SWAP : AIM_AT_PHASE;
+    if (!random.chance(chance)) return;
+    scheduler.schedule(random.nextInt(fromMs, untilMs), undefined, () => {
+      const worker = this.machines.find(random.pick([sourceNodeId, targetNodeId || sourceNodeId]));
+      if (this.isCalm || worker === undefined) return;
+      this.mark('aimed-fault', `${phase} ${worker.nodeId}`);
+      if (random.chance(0.5)) worker.partition(random.pick(AIMED_CUT_MS));
+      else this.inflict(worker);
+    });
+  }
+
+  private inflict(worker = this.random.pick(this.machines.all)): void {
+    const fault = this.random.pick(this.scenario === 'stalls' ? STALLS : FAULTS);
     // The engine says itself what became of it.
     if (fault !== 'meddle') this.mark(fault, worker.nodeId);
     switch (fault) {
@@ -352,13 +414,18 @@ class PlaneRun {
   }
 
   private lookAfterServices(): void {
-    this.users.lookAfter();
+    (this.scenario === 'stacks' ? this.stackUsers : this.users).lookAfter();
     this.volumes.lookAfter();
     this.scheduler.schedule(LOOK_AFTER_PERIOD_MS, undefined, () => this.lookAfterServices());
   }
 
   private missing(): string | undefined {
-    return findMissing(this.log.store, this.machines.containers, this.machines.load);
+    const { log, machines, stackUsers } = this;
+    return (
+      stackUsers.unfinished ??
+      findMissing(log.store, machines.containers, machines.load) ??
+      findLeftover(log.store, machines.all)
+    );
   }
 
   private logger(process: SimProcess): Logger {
@@ -368,9 +435,17 @@ class PlaneRun {
     };
     const mark = (event: string, fields: LogFields = {}): void => {
       const { taskId, error } = fields;
-      this.mark(event, [process.name, taskId, error].filter((field) => typeof field === 'string').join(' '));
+      const said = [process.name, taskId, error instanceof Error ? error.message : error];
+      this.mark(event, said.filter((field) => typeof field === 'string').join(' '));
     };
-    const logger: Logger = { debug: note, info: note, warn: mark, error: mark, child: () => logger };
+    const error = (event: string, fields: LogFields = {}): void => {
+      mark(event, fields);
+      if (event !== 'controller-failed') return;
+      const { controller, key, error: cause } = fields;
+      const stack = cause instanceof Error ? cause.stack : cause;
+      this.findings.report('unexpected-stop', `${String(controller)} failed on ${String(key)}: ${String(stack)}`);
+    };
+    const logger: Logger = { debug: note, info: note, warn: mark, error, child: () => logger };
     return logger;
   }
 

@@ -1,6 +1,11 @@
+import { SeededRandom } from '@skep/base';
+import { SimMachineClock, SimProcess, SimRandom, SimScheduler } from '@skep/testing/simulation';
 import { describe, expect, it } from 'vitest';
 import { OBSTACLES } from './placement-rules.ts';
 import { simulateControlPlane } from './plane-run.ts';
+import { scenarioOf } from './scenarios.ts';
+import { createLeader, NOT_SIMULATED } from './sim-leader.ts';
+import { SimLog, TermStore } from './sim-log.ts';
 
 const SEED_COUNT = 32;
 const SEEDS_PER_TEST = 4;
@@ -52,7 +57,19 @@ const MUST_HAVE_HAPPENED = [
   'run-scheduled',
   'autoscaled',
   'volume-reused',
-  'volume-moved',
+  'aimed-fault',
+  'edit-rename',
+  'deploy-succeeded',
+  'deploy-failed',
+  'deploy-superseded',
+  'rollback-succeeded',
+  'stack-removed',
+  'move-succeeded',
+  'move-failed',
+  'backup-succeeded',
+  'restore-succeeded',
+  'volume-operation-interrupted',
+  'outage-listed',
   'volume-released',
   'volume-vanished',
   'no-more-faults',
@@ -61,11 +78,25 @@ const MUST_HAVE_HAPPENED = [
 ];
 
 describe('a simulated control plane', () => {
-  it('does the same again from the same seed', async () => {
-    const first = await simulateControlPlane(2);
-    const second = await simulateControlPlane(2);
-    expect(second).toEqual(first);
-    expect((await simulateControlPlane(3)).traceHash).not.toBe(first.traceHash);
+  it('leaves out only components that a leader has', () => {
+    const process = new SimProcess('leader');
+    const scheduler = new SimScheduler();
+    const log = new SimLog({ scheduler, random: new SeededRandom(1), wallTimeMs: () => 0, onCommit: () => undefined });
+    const { leftOut } = createLeader({
+      ...{ process, store: new TermStore(log, process, 1), clock: new SimMachineClock(scheduler).of(process) },
+      ...{ random: new SimRandom(1), logger: { child: () => ({}) }, machineOf: () => undefined },
+    });
+    expect(leftOut.toSorted()).toEqual(Object.keys(NOT_SIMULATED).toSorted());
+  });
+
+  it.each([
+    ['services', 7],
+    ['stacks', 10],
+  ])('does the same again from the same seed, with users of %s', async (scenario, seed) => {
+    expect(scenarioOf(seed)).toBe(scenario);
+    const first = await simulateControlPlane(seed);
+    expect(await simulateControlPlane(seed)).toEqual(first);
+    expect((await simulateControlPlane(9)).traceHash).not.toBe(first.traceHash);
   });
 
   const happened = new Set<string>();

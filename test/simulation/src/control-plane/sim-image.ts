@@ -12,7 +12,7 @@ const CRASH_MS_MAX = 2_000;
 const JOB_MS_MAX = 10_000;
 const JOB_FAILURE_CHANCE = 0.1;
 
-export function isBroken({ container }: TaskSpec): boolean {
+export function isBroken({ container }: Pick<TaskSpec, 'container'>): boolean {
   return BROKEN_IMAGES.includes(container.image);
 }
 

@@ -14,6 +14,7 @@ export class SimLink {
   private readonly scheduler: SimScheduler;
   private readonly random: SeededRandom;
   private cut = false;
+  private healedAtMs = Number.NEGATIVE_INFINITY;
   private heldUp: (() => void)[] = [];
 
   constructor(scheduler: SimScheduler, random: SeededRandom) {
@@ -25,12 +26,17 @@ export class SimLink {
     return this.cut;
   }
 
+  wasCutSince(atMs: number): boolean {
+    return this.cut || this.healedAtMs >= atMs;
+  }
+
   partition(): void {
     this.cut = true;
   }
 
   heal(): void {
     this.cut = false;
+    this.healedAtMs = this.scheduler.nowMs;
     const { heldUp } = this;
     this.heldUp = [];
     for (const send of heldUp) send();

@@ -154,6 +154,10 @@ export class TermStore implements ReplicatedStore {
     return { term: this.term, commitIndex: versionIndex, appliedIndex: versionIndex };
   }
 
+  captureState(): never {
+    throw new Error("The cluster's state is not backed up in a simulation.");
+  }
+
   private commitNext(): void {
     const next = this.underWay.shift();
     if (next === undefined) throw new ReplicationError('stopped', 'There is nothing to commit.');

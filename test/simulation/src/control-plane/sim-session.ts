@@ -6,7 +6,7 @@ import type { Deliver, SimLink } from './sim-link.ts';
 
 /** The leader, as a worker finds it. */
 export interface LeaderContact {
-  readonly dispatcher: Dispatcher;
+  readonly dispatcher: () => Dispatcher;
   readonly process: SimProcess;
 }
 
@@ -75,10 +75,13 @@ export class SimSession implements DispatcherStream {
       this.toWorker(this.parts.worker, () => this.inbox.give(response));
     };
     this.toLeader(leader.process, () => {
-      leader.dispatcher.serve(this.requests.read(), context, { write }).then(
-        () => this.refuse('the manager has ended the stream'),
-        (error: unknown) => this.refuse(String(error)),
-      );
+      leader
+        .dispatcher()
+        .serve(this.requests.read(), context, { write })
+        .then(
+          () => this.refuse('the manager has ended the stream'),
+          (error: unknown) => this.refuse(String(error)),
+        );
     });
   }
 

@@ -3,9 +3,11 @@ import type { Resources, SessionRequest, Task } from '@skep/contracts';
 import type { Logger } from '@skep/ports';
 import { type SimEngine, SimMachineClock, SimProcess, SimRandom, type SimScheduler } from '@skep/testing/simulation';
 import { createNodeAgent, ManagerList, type NodeAgentDependencies, WakeSignal } from '@skep/worker/agent';
+import { SimEngineApi } from './sim-engine-api.ts';
 import { SimLink } from './sim-link.ts';
 import { SimNetworkAgent } from './sim-network-agent.ts';
 import { type LeaderContact, SimSession } from './sim-session.ts';
+import { SimTunnel } from './sim-tunnel.ts';
 
 const MANAGERS = ['10.0.0.1:2377'];
 /** Clocks of the cluster may differ in rate by one part in a hundred. */
@@ -52,6 +54,8 @@ export interface SimWorkerDependencies {
 export class SimWorker {
   readonly nodeId: string;
   readonly engine: SimEngine;
+  readonly engineApi: SimEngineApi;
+  private readonly tunnels = new Set<SimTunnel>();
   private readonly parts: SimWorkerDependencies;
   private readonly clock: SimMachineClock;
   private readonly link: SimLink;
@@ -73,6 +77,7 @@ export class SimWorker {
     this.parts = parts;
     this.nodeId = parts.nodeId;
     this.engine = parts.engine;
+    this.engineApi = new SimEngineApi(parts);
     this.clock = new SimMachineClock(parts.scheduler);
     this.clock.drift(1 + (2 * parts.random.nextFloat() - 1) * CLOCK_DRIFT_MAX);
     this.link = new SimLink(parts.scheduler, parts.random);
@@ -85,6 +90,7 @@ export class SimWorker {
     this.startedAtMs = this.parts.scheduler.nowMs;
     const process = new SimProcess(`${this.nodeId.replace(/0+$/, '')}.${this.lives}`);
     this.process = process;
+    process.onDeath(() => this.breakTunnels());
     this.end = new AbortController();
     if (this.isOff) this.engine.start();
     this.isOff = false;
@@ -109,12 +115,24 @@ export class SimWorker {
     );
   }
 
+  /** As `isWellSince`, and the managers could hear of everything. */
+  isInTouchSince(atMs: number): boolean {
+    return this.isWellSince(atMs) && !this.link.wasCutSince(atMs);
+  }
+
+  /** A connection from a leader to the engine. Undefined while no worker runs. */
+  openTunnel(leader: SimProcess): SimTunnel | undefined {
+    const { link, process, tunnels } = this;
+    return process?.isAlive === true ? new SimTunnel({ link, leader, worker: process, open: tunnels }) : undefined;
+  }
+
   /** The machine loses its power. Its files stay. */
   crash(): void {
     this.process?.kill();
     this.session = undefined;
     this.engine.stop({ keepsContainers: false });
     this.engine.endAll();
+    this.engineApi.helpers.killAll();
     this.isOff = true;
     this.boots += 1;
     this.bootedAtMs = this.clock.monotonicMs();
@@ -145,6 +163,8 @@ export class SimWorker {
 
   restartEngine(downMs: number, isLiveRestored: boolean): void {
     this.engine.stop({ keepsContainers: isLiveRestored });
+    this.breakTunnels();
+    if (!isLiveRestored) this.engineApi.helpers.killAll();
     this.parts.scheduler.schedule(downMs, undefined, () => this.engine.start());
   }
 
@@ -212,7 +232,7 @@ export class SimWorker {
       managers: new ManagerList(MANAGERS),
       nodeRequests: { answer: async () => ({ error: 'nobody asks this in a simulation' }) },
       containers: { attachments: [], onChange: () => undefined },
-      describeMachine: async () => ({ prepullsImages: true }),
+      describeMachine: async () => ({ prepullsImages: true, opensTunnels: true }),
       descriptionChanged: new WakeSignal(clock),
       onDirectives: () => undefined,
       advertiseAddress: address,
@@ -249,6 +269,10 @@ export class SimWorker {
       onRequest: (request) => onRequest(process, request),
     });
     return this.session;
+  }
+
+  private breakTunnels(): void {
+    for (const tunnel of [...this.tunnels]) tunnel.break();
   }
 
   private fail(process: SimProcess, text: string): void {

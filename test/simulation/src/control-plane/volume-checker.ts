@@ -1,58 +1,152 @@
-import type { Task, VolumeOptions } from '@skep/contracts';
+import type { Task } from '@skep/contracts';
 import { TASK_ID_LABEL } from '@skep/objects';
-import type { StoreView } from '@skep/store';
-import type { Findings, SimEngine } from '@skep/testing/simulation';
+import type { CommitEvent } from '@skep/store';
+import { machineIn, type PlaneTruth } from './plane-truth.ts';
+import type { SimWorker } from './sim-worker.ts';
 
-/** The engine's own record of a volume. One that is created again under the same name is another object. */
-type Copy = VolumeOptions;
+/** A task that has been reported as running for this long has clients. */
+const SERVING_AFTER_MS = 1_000;
+
+/** A running container, and the volume that it mounts. */
+export interface Writer {
+  readonly machine: SimWorker;
+  readonly name: string;
+  readonly taskId: string;
+}
+
+/** A volume's text is a log of rows. Every copy that is in service must begin with `rows`. */
+interface Ledger {
+  rows: string;
+}
 
 /** The volume of a task, worked out without the product's code. Simulated services have at most one. */
 export function volumeOf({ spec, slot }: Task): string | undefined {
   return spec.container.mounts[0]?.source.replace('{{.Task.Slot}}', String(slot));
 }
 
-/** Knows which copy of each volume has its data, and judges every container that starts with the volume. */
+/**
+ * Knows the acknowledged rows of each volume, and finds every container and every pinned copy that lacks one. A row is
+ * acknowledged when it is written. During a move or restore, that takes a task which has clients.
+ */
 export class VolumeChecker {
-  private readonly findings: Findings;
-  private readonly view: () => StoreView;
-  private readonly mark: (what: string, detail: string) => void;
-  private readonly data = new Map<string, Copy>();
-  /** Tasks that had a node when a user gave up their volume's data. That node may not have heard. */
-  private readonly givenUp = new Set<string>();
+  private readonly truth: PlaneTruth;
+  private readonly ledgers = new Map<string, Ledger>();
+  /** By volume: the rows of the backup that a restore puts into service, and what has been added to them. */
+  private readonly trials = new Map<string, Ledger & { readonly restored: string }>();
+  /** By task. A task that runs on after a user has given up its data keeps a ledger that nothing else follows. */
+  private readonly followed = new Map<string, Ledger>();
+  /** The volume of every task that has had a node. A container can start after its task has been removed. */
+  private readonly placed = new Map<string, string | undefined>();
+  private readonly runningSinceMs = new Map<string, number>();
+  /** Volumes that a user has removed on their engine. */
+  private readonly vanished = new Set<string>();
 
-  constructor(findings: Findings, view: () => StoreView, mark: (what: string, detail: string) => void) {
-    this.findings = findings;
-    this.view = view;
-    this.mark = mark;
+  constructor(truth: PlaneTruth) {
+    this.truth = truth;
   }
 
-  started({ truth }: SimEngine, nodeId: string, containerId: string, taskId: string): void {
-    const name = truth.creationOf(containerId)?.spec.mounts[0]?.source;
-    const copy = truth.volumes.get(name ?? '');
-    if (name === undefined || copy === undefined) return;
-    const writers = truth.all.filter(
-      ({ id, status }) => status === 'running' && truth.creationOf(id)?.spec.mounts[0]?.source === name,
+  rowsOf(name: string): string {
+    return this.ledgerOf(name).rows;
+  }
+
+  started(writer: Writer): void {
+    const { machine, name, taskId } = writer;
+    const { truth: engine } = machine.engine;
+    const writers = engine.all.filter(
+      ({ id, status }) => status === 'running' && engine.creationOf(id)?.spec.mounts[0]?.source === name,
     );
     if (writers.length > 1) {
       const tasks = writers.map(({ labels }) => labels[TASK_ID_LABEL]).join(' and ');
-      this.findings.report('control-plane', `tasks ${tasks} both write to volume ${name} on ${nodeId}`);
+      this.report(`tasks ${tasks} both write to volume ${name} on ${machine.nodeId}`);
     }
-    if (this.givenUp.has(taskId)) return;
-    const current = this.data.get(name);
-    if (current === undefined) this.data.set(name, copy);
-    else if (current === copy) this.mark('volume-reused', name);
-    else this.findings.report('control-plane', `task ${taskId} starts on ${nodeId} without the data of volume ${name}`);
+    const phase = this.truth.view().get('pin', name)?.operation?.phase;
+    const trial = phase === 'starting' || phase === 'reverting' ? this.trials.get(name) : undefined;
+    const ledger = this.followed.get(taskId) ?? trial ?? this.ledgerOf(name);
+    this.followed.set(taskId, ledger);
+    if (ledger.rows !== '') this.truth.mark('volume-reused', name);
+    this.check(machine, name, ledger, `task ${taskId} starts`);
   }
 
-  /** A user has chosen to start empty. */
+  wrote({ machine, name, taskId }: Writer): void {
+    const ledger = this.followed.get(taskId);
+    if (ledger === undefined || !this.check(machine, name, ledger, `task ${taskId} writes`)) return;
+    const nowMs = this.truth.nowMs();
+    const hasClients = nowMs - (this.runningSinceMs.get(taskId) ?? nowMs) >= SERVING_AFTER_MS;
+    if (!hasClients && this.truth.view().get('pin', name)?.operation !== undefined) return;
+    ledger.rows = machine.engineApi.disk.volumes.get(name) ?? '';
+  }
+
+  committed({ events }: CommitEvent): void {
+    for (const { kind, action, object } of events) {
+      if (kind === 'task' && object.nodeId !== '') this.placed.set(object.id, volumeOf(object));
+      if (kind === 'task' && object.status.state === 'running' && !this.runningSinceMs.has(object.id)) {
+        this.runningSinceMs.set(object.id, this.truth.nowMs());
+      }
+      // The leader forgets a volume that a user has removed, once no service mounts it.
+      const isForgotten = kind === 'pin' && (action === 'removed' || object.nodeId === '');
+      if (isForgotten && this.vanished.has(object.id)) this.released(object.id);
+    }
+  }
+
+  /** To be called now and then. */
+  look(): void {
+    for (const { id, operation } of this.truth.view().list('pin')) {
+      if (operation === undefined) this.checkPinned(id, 'the pinned copy is');
+    }
+  }
+
+  /** `subject` begins the finding. A copy that a user has removed, or taken away with its machine, is excused. */
+  checkPinned(name: string, subject: string): void {
+    const machine = machineIn(this.truth, this.truth.view().get('pin', name)?.nodeId ?? '');
+    if (machine !== undefined && !this.vanished.has(name)) this.check(machine, name, this.ledgerOf(name), subject);
+  }
+
+  destroyed(name: string): void {
+    this.vanished.add(name);
+  }
+
+  /** A user has chosen to start empty. The nodes of its tasks may not have heard. */
   released(name: string): void {
-    this.data.delete(name);
-    for (const task of this.view().list('task'))
-      if (task.nodeId !== '' && volumeOf(task) === name) this.givenUp.add(task.id);
+    for (const [taskId, volume] of this.placed) if (volume === name) this.followed.set(taskId, { rows: '' });
+    this.ledgers.delete(name);
+    this.vanished.delete(name);
   }
 
-  /** The data has been copied, and the original is stale from now on. */
-  moved(name: string, copy: Copy): void {
-    this.data.set(name, copy);
+  /** A user has asked for a backup with these rows to be restored. */
+  restoreBegun(name: string, rows: string): void {
+    this.trials.set(name, { rows, restored: rows });
+  }
+
+  /** Only a restore that has succeeded drops rows. */
+  restoreEnded(name: string, hasSucceeded: boolean): void {
+    const trial = this.trials.get(name);
+    this.trials.delete(name);
+    if (trial === undefined) return;
+    if (hasSucceeded) {
+      this.ledgers.set(name, trial);
+      this.vanished.delete(name);
+    } else if (trial.rows !== trial.restored) {
+      const lost = trial.rows.slice(trial.restored.length);
+      this.report(`a failed restore of volume ${name} drops the rows ${lost} that were added to the restored data`);
+    }
+  }
+
+  private check(machine: SimWorker, name: string, { rows }: Ledger, subject: string): boolean {
+    const found = machine.engineApi.disk.volumes.get(name) ?? '';
+    if (found.startsWith(rows)) return true;
+    const present = new Set(found.split(','));
+    const lost = rows.split(',').filter((row) => !present.has(row));
+    this.report(`${subject} on ${machine.nodeId} without ${lost.length} rows of volume ${name}, from row ${lost[0]}`);
+    return false;
+  }
+
+  private ledgerOf(name: string): Ledger {
+    const ledger = this.ledgers.get(name) ?? { rows: '' };
+    this.ledgers.set(name, ledger);
+    return ledger;
+  }
+
+  private report(text: string): void {
+    this.truth.findings.report('control-plane', text);
   }
 }

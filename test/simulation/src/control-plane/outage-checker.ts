@@ -1,0 +1,79 @@
+import type { Service, Task } from '@skep/contracts';
+import { computeProblems } from '@skep/manager/leadership';
+import { isJob, resolveReplicas } from '@skep/objects';
+import { containersIn, type FoundContainer, machineIn, type PlaneTruth } from './plane-truth.ts';
+import { BROKEN_IMAGES } from './sim-image.ts';
+
+/** The minute that the product excuses, and REPORT_MS. */
+const OUTAGE_MS_MAX = 90_000;
+/** A worker that is well notices and reports the end of a container within this time. */
+const REPORT_MS = 30_000;
+const CHECK_PERIOD_MS = 5_000;
+
+/** A service of which no engine has run a working container for OUTAGE_MS_MAX must be listed as a problem. */
+export class OutageChecker {
+  private readonly truth: PlaneTruth;
+  /** By service, in wall time. */
+  private servedAtMs = new Map<string, number>();
+  private checkedAtMs = 0;
+
+  constructor(truth: PlaneTruth) {
+    this.truth = truth;
+  }
+
+  /** To be called now and then. */
+  look(): void {
+    const { findings, view, wallTimeMs, mark } = this.truth;
+    const nowMs = wallTimeMs();
+    const containers = containersIn(this.truth);
+    const services = view().list('service');
+    const before = this.servedAtMs;
+    this.servedAtMs = new Map(
+      services.map((one) => [one.id, this.isOut(one, containers) ? (before.get(one.id) ?? nowMs) : nowMs]),
+    );
+    const overdue = services.filter((service) => this.isOverdue(service, nowMs));
+    if (overdue.length === 0 || nowMs - this.checkedAtMs < CHECK_PERIOD_MS) return;
+    this.checkedAtMs = nowMs;
+    const problems = computeProblems(view(), { hasLeader: true, members: [] }, nowMs);
+    for (const { id, spec } of overdue) {
+      const { name } = spec.annotations;
+      if (problems.some(({ subjectId }) => subjectId === id)) {
+        mark('outage-listed', name);
+        continue;
+      }
+      const tasks = view()
+        .tasksOfService(id)
+        .map((task) => `${task.id} ${task.status.state}`);
+      const problem = `${name} has served nobody for ${OUTAGE_MS_MAX} ms, and is not listed as a problem`;
+      findings.report('control-plane', `${problem}; its tasks: ${tasks.join(', ')}`);
+    }
+  }
+
+  private isOverdue({ id }: Service, nowMs: number): boolean {
+    if (nowMs - (this.servedAtMs.get(id) ?? nowMs) <= OUTAGE_MS_MAX) return false;
+    const tasks = this.truth.view().tasksOfService(id);
+    // A known gap: only tasks record when an outage began, and an update deletes those that never had a node.
+    if (tasks.length > 0 && tasks.every(({ meta }) => nowMs - meta.createdAtMs <= OUTAGE_MS_MAX)) return false;
+    // Another one: the leader dates a task's end by its report, which a node that was away sends late.
+    const wasReportedLate = ({ status: { timestampMs, appliedAtMs = timestampMs, runningSinceMs } }: Task): boolean =>
+      runningSinceMs !== undefined && appliedAtMs - timestampMs > REPORT_MS && nowMs - appliedAtMs <= OUTAGE_MS_MAX;
+    if (tasks.some(wasReportedLate)) return false;
+    const hasJustStarted = ({ status }: Task): boolean =>
+      status.state === 'running' && nowMs - (status.runningSinceMs ?? 0) < REPORT_MS;
+    return !tasks.some(hasJustStarted);
+  }
+
+  private isOut({ id, spec }: Service, containers: readonly FoundContainer[]): boolean {
+    const { view, nowMs } = this.truth;
+    const tasks = view().tasksOfService(id);
+    const wantedCount = resolveReplicas(spec.mode) ?? tasks.filter((task) => task.desiredState === 'running').length;
+    if (isJob(spec.mode) || wantedCount === 0) return false;
+    return !tasks.some(({ id: taskId, nodeId, status }) => {
+      const container = containers.find((one) => one.taskId === taskId);
+      if (container?.isRunning === true && !BROKEN_IMAGES.includes(container.image)) return true;
+      // Nobody can know of an end that a troubled machine has not reported.
+      const isTroubled = machineIn(this.truth, nodeId)?.isInTouchSince(nowMs() - CHECK_PERIOD_MS) === false;
+      return status.state === 'running' && isTroubled && view().get('node', nodeId)?.status.state !== 'down';
+    });
+  }
+}

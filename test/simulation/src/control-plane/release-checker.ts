@@ -1,0 +1,204 @@
+import type { Service, ServiceSpec, StackRevision } from '@skep/contracts';
+import { type StackRequest, stackOf } from '@skep/deploy';
+import { resolveReplicas } from '@skep/objects';
+import type { CommitEvent, EventOf } from '@skep/store';
+import { containersIn, type PlaneTruth } from './plane-truth.ts';
+import { isBroken } from './sim-image.ts';
+
+/** A machine that has been in touch for so long has reported what it knows, and stopped what it was told to. */
+const QUIET_MS = 20_000;
+
+/** What the checker remembers of a revision. */
+interface Release {
+  readonly begunAtMs: number;
+  /** What it is to run. */
+  specs: readonly ServiceSpec[];
+  /** A user has changed or removed one of the stack's services since it began. */
+  isDisturbed: boolean;
+  /** The last time at which the engines did not run it, or a fault may have hidden that they did. */
+  unmetAtMs: number;
+}
+
+/** Compares the verdict on each deploy, rollback and removal with what users asked for and what the engines run. */
+export class ReleaseChecker {
+  private readonly truth: PlaneTruth;
+  /** By the deploy's token. */
+  private readonly files = new Map<string, readonly ServiceSpec[]>();
+  /** By the revision's ID. */
+  private readonly releases = new Map<string, Release>();
+  /** The images that users have set by hand while a deploy awaited its verdict, with that deploy. */
+  private readonly hotfixes = new Map<string, StackRevision>();
+  /** By stack: how many deploys and rollbacks users have begun. */
+  private readonly begunCounts = new Map<string, number>();
+  /** By stack: that count when a removal began that has succeeded. */
+  private readonly removedAtCounts = new Map<string, number>();
+  /** A hotfix's image can also return with a rollback. */
+  private readonly seenImages = new Set<string>();
+
+  constructor(truth: PlaneTruth) {
+    this.truth = truth;
+  }
+
+  deploying(token: string, { desired }: StackRequest): void {
+    this.files.set(
+      token,
+      desired.services.map(({ spec }) => spec),
+    );
+  }
+
+  /** Returns what to call if the removal reports success. */
+  removing(stack: string): () => void {
+    const { view, nowMs, mark } = this.truth;
+    const [begunAtMs, count] = [nowMs(), this.begunCounts.get(stack) ?? 0];
+    const services = this.servicesOf(stack);
+    const taskIds = new Set(
+      services.flatMap(({ id }) =>
+        view()
+          .tasksOfService(id)
+          .map((task) => task.id),
+      ),
+    );
+    return () => {
+      mark('stack-removed', stack);
+      const isAlone = count === (this.begunCounts.get(stack) ?? 0);
+      const left = this.servicesOf(stack).find(({ id }) => isAlone || services.some((one) => one.id === id));
+      if (left !== undefined) this.report(`stack ${stack} is removed, and still has ${left.spec.annotations.name}`);
+      const running = containersIn(this.truth).find(
+        ({ taskId, isRunning, machine }) =>
+          isRunning && taskIds.has(taskId) && machine.isInTouchSince(begunAtMs - QUIET_MS),
+      );
+      if (running !== undefined) this.report(`stack ${stack} is removed, and task ${running.taskId} still runs`);
+      this.removedAtCounts.set(stack, count);
+    };
+  }
+
+  committed({ events }: CommitEvent): void {
+    for (const event of events) if (event.kind === 'service') this.noteService(event);
+    for (const event of events) if (event.kind === 'revision' && event.action === 'created') this.begun(event.object);
+    for (const event of events) {
+      if (event.kind !== 'revision' || event.action !== 'updated') continue;
+      if (event.object.state !== event.previous.state) this.changed(event.object, event.previous);
+    }
+  }
+
+  /** A leader that falls makes calls fail, and a deploy with them. */
+  leaderChanged(): void {
+    for (const release of this.releases.values()) release.unmetAtMs = this.truth.nowMs();
+  }
+
+  /** To be called now and then. */
+  look(): void {
+    const { view, machines, nowMs } = this.truth;
+    for (const { id, state } of view().list('revision')) {
+      const release = state === 'converging' ? this.releases.get(id) : undefined;
+      if (release === undefined) continue;
+      const isTroubled = machines().some((machine) => !machine.isInTouchSince(nowMs() - QUIET_MS));
+      if (isTroubled || this.findUnmet(release.specs, false) !== undefined) release.unmetAtMs = nowMs();
+    }
+  }
+
+  private noteService(event: EventOf<'service'>): void {
+    const { object: service } = event;
+    const stack = stackOf(service) ?? '';
+    const newest = this.newestOf(stack);
+    const release = this.releases.get(newest?.id ?? '');
+    const { name } = service.spec.annotations;
+    const [before, after] = [event.action === 'updated' ? imageOf(event.previous.spec) : '', imageOf(service.spec)];
+    if (event.action === 'created' && this.removedAtCounts.get(stack) === (this.begunCounts.get(stack) ?? 0)) {
+      this.report(`stack ${stack} was removed, and ${name} comes back without a deploy`);
+    }
+    if (event.action === 'removed' && release !== undefined) release.isDisturbed = true;
+    if (event.action !== 'updated' || before === after) return;
+    if (after.startsWith('hotfix:') && !this.seenImages.has(after)) {
+      this.seenImages.add(after);
+      if (release !== undefined) release.isDisturbed = true;
+      if (newest?.state === 'converging') this.hotfixes.set(after, newest);
+    }
+    const overtaken = this.hotfixes.get(before);
+    const isItsRollback = newest?.user === '' && newest.cause === 'rollback' && newest.state === 'applying';
+    if (overtaken !== undefined && isItsRollback && newest.number === overtaken.number + 1) {
+      this.report(`the rollback of ${overtaken.id} undoes ${before}, which a user gave ${name} meanwhile`);
+    }
+  }
+
+  private begun({ id, stack, cause, user, watch, restoredNumber }: StackRevision): void {
+    const nowMs = this.truth.nowMs();
+    if (user !== '') this.begunCounts.set(stack, (this.begunCounts.get(stack) ?? 0) + 1);
+    const specs = {
+      deploy: this.files.get(watch?.token ?? ''),
+      rollback: this.releases.get(`${stack}/${restoredNumber}`)?.specs,
+      found: this.servicesOf(stack).flatMap(({ spec, retiring }) => (retiring === true ? [] : [spec])),
+    }[cause];
+    this.releases.set(id, { begunAtMs: nowMs, specs: specs ?? [], isDisturbed: false, unmetAtMs: nowMs });
+  }
+
+  private changed({ id, stack, number, cause, state, error }: StackRevision, previous: StackRevision): void {
+    const release = this.releases.get(id);
+    if (release === undefined || cause === 'found') return;
+    const { mark, nowMs } = this.truth;
+    mark(`${cause}-${state}`, `${id} ${error}`);
+    const subject = `the ${cause} ${id} has ${state}, although`;
+    if (state === 'converging') release.unmetAtMs = nowMs();
+    if (state === 'succeeded' && !release.isDisturbed) {
+      const unmet = this.findUnmet(release.specs, true) ?? this.findSurplus(stack, release.specs);
+      if (unmet !== undefined) this.report(`${subject} ${unmet}`);
+    }
+    if (state === 'failed' && previous.state === 'converging' && nowMs() - release.unmetAtMs > QUIET_MS) {
+      this.report(`${subject} the engines have run it for ${QUIET_MS} ms without a fault: ${error}`);
+    }
+    if (state === 'superseded' && !release.isDisturbed && this.newestOf(stack)?.number === number) {
+      this.report(`the ${cause} ${id} is superseded, although nobody has changed the stack: ${error}`);
+    }
+  }
+
+  /** With `isLenient`, a container counts until its end has been reported. */
+  private findUnmet(specs: readonly ServiceSpec[], isLenient: boolean): string | undefined {
+    const view = this.truth.view();
+    const containers = containersIn(this.truth);
+    for (const spec of specs) {
+      const { name } = spec.annotations;
+      const tasks = view.tasksOfService(view.byName('service', name)?.id ?? '');
+      const serving = tasks.filter(({ id, status, spec: { container } }) => {
+        const isRunning = containers.some((one) => one.taskId === id && one.isRunning);
+        return container.image === imageOf(spec) && (isRunning || (isLenient && status.state === 'running'));
+      });
+      const hasNode = view
+        .list('node')
+        .some((node) => node.status.state === 'ready' && node.spec.availability === 'active');
+      const wantedCount = resolveReplicas(spec.mode) ?? Number(hasNode);
+      if (serving.length < wantedCount)
+        return `${serving.length} of ${wantedCount} containers of ${name} run ${imageOf(spec)}`;
+      if (!isLenient && isBroken(spec.task)) return `${name} cannot work`;
+    }
+    return undefined;
+  }
+
+  private findSurplus(stack: string, specs: readonly ServiceSpec[]): string | undefined {
+    const names = specs.map(({ annotations }) => annotations.name);
+    const surplus = this.servicesOf(stack).find(({ spec }) => !names.includes(spec.annotations.name));
+    return surplus && `${surplus.spec.annotations.name} is still there`;
+  }
+
+  private servicesOf(stack: string): readonly Service[] {
+    return this.truth
+      .view()
+      .list('service')
+      .filter((service) => stackOf(service) === stack);
+  }
+
+  private newestOf(stack: string): StackRevision | undefined {
+    const revisions = this.truth
+      .view()
+      .list('revision')
+      .filter((revision) => revision.stack === stack);
+    return revisions.toSorted((a, b) => b.number - a.number)[0];
+  }
+
+  private report(text: string): void {
+    this.truth.findings.report('control-plane', text);
+  }
+}
+
+function imageOf({ task }: ServiceSpec): string {
+  return task.container.image;
+}

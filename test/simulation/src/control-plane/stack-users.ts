@@ -1,0 +1,205 @@
+import { messageOf, type SeededRandom } from '@skep/base';
+import type { StackRevision } from '@skep/contracts';
+import { DeployError, deployStack, removeStack, type StackRequest, stackOf } from '@skep/deploy';
+import { READ } from '@skep/deploy/control';
+import { type Clock, RpcError } from '@skep/ports';
+import { machineIn, type PlaneTruth } from './plane-truth.ts';
+import type { ReleaseChecker } from './release-checker.ts';
+import type { ApiClient } from './sim-api.ts';
+import { StackFile } from './stack-files.ts';
+
+const COMMANDS = [
+  ...(['deploy', 'deploy', 'deploy', 'deploy', 'deploy', 'hotfix', 'hotfix', 'rollback', 'remove'] as const),
+  ...(['move', 'move', 'move', 'backup', 'backup', 'backup', 'restore', 'restore', 'restore', 'restore'] as const),
+  'cancel',
+] as const;
+const DEPLOYS_AT_ONCE_MAX = 3;
+/** Half of the default, so that a deploy and its rollback can time out within a run. */
+const TIMEOUT_MS = 60_000;
+const POLL_MS = 1_000;
+const WAIT_MS_MAX = 600_000;
+const NEVER = new AbortController().signal;
+
+/** A command has ended as its user was told that it may. */
+class GivenUp extends Error {}
+
+export interface StackUsersDependencies extends PlaneTruth {
+  readonly api: ApiClient;
+  readonly random: SeededRandom;
+  readonly clock: Clock;
+  readonly checker: ReleaseChecker;
+}
+
+/** Users who work on the same stacks and volumes through the API, without regard for each other. */
+export class StackUsers {
+  private readonly parts: StackUsersDependencies;
+  private readonly running = new Set<{ readonly command: string }>();
+  private files: readonly StackFile[] = [];
+  /** The stacks that have been deployed with success since the faults ended. */
+  private readonly repaired = new Set<string>();
+  private count = 0;
+
+  constructor(parts: StackUsersDependencies) {
+    this.parts = parts;
+  }
+
+  /** What the users still wait for. */
+  get unfinished(): string | undefined {
+    const [first] = this.running;
+    const broken = this.files.find(({ stack }) => !this.repaired.has(stack));
+    return first === undefined ? broken && `no deploy of ${broken.stack} succeeds` : `${first.command} has not ended`;
+  }
+
+  /** Starts a command, and does not wait for it. */
+  act(): void {
+    const { random, view } = this.parts;
+    if (this.files.length === 0) {
+      this.files = random.pick([['shop'], ['shop'], ['shop', 'wiki']]).map((stack) => new StackFile(stack, random));
+    }
+    const isSettingUp = [...this.running].some(({ command }) => command === 'set-up');
+    if (view().cluster()?.backups === undefined && !isSettingUp) this.start('set-up', '', () => this.setUpBackups());
+    const file = random.pick(this.files);
+    const isDeployed = view()
+      .list('service')
+      .some((service) => stackOf(service) === file.stack);
+    const command = isDeployed ? random.pick(COMMANDS) : 'deploy';
+    const deployCount = [...this.running].filter((one) => one.command === 'deploy').length;
+    if (command === 'deploy' && deployCount >= DEPLOYS_AT_ONCE_MAX) return;
+    this.start(command, file.stack, () => this[command](file));
+  }
+
+  /** When all commands have ended, deploys a file that works until that succeeds. */
+  lookAfter(): void {
+    if (this.running.size > 0) return;
+    for (const file of this.files.filter(({ stack }) => !this.repaired.has(stack))) {
+      this.start('repair', file.stack, async () => {
+        await this.release(file.renew(), { rollbackOnFailure: false, isDetached: false });
+        this.repaired.add(file.stack);
+      });
+    }
+  }
+
+  private start(command: string, stack: string, run: () => Promise<unknown>): void {
+    const { mark, findings } = this.parts;
+    const entry = { command };
+    this.running.add(entry);
+    mark(`user-${command}`, stack);
+    void run()
+      .catch((error: unknown) => {
+        if ([RpcError, DeployError, GivenUp].some((kind) => error instanceof kind)) {
+          mark('refused', `${command} ${stack}: ${messageOf(error)}`);
+        } else findings.report('harness', `${command} of ${stack} threw ${(error as Error).stack}`);
+      })
+      .finally(() => this.running.delete(entry));
+  }
+
+  private async setUpBackups(): Promise<void> {
+    const { api } = this.parts;
+    this.count += 1;
+    const name = `password${this.count}`;
+    await api.Control.createSecret({ spec: { annotations: { name, labels: {} }, data: btoa('a password') } }, READ);
+    await api.Backups.updateBackupSettings({ repository: 's3:host/bucket', passwordSecret: name }, READ);
+  }
+
+  private deploy(file: StackFile): Promise<void> {
+    const { random, mark } = this.parts;
+    const { edit, request } = file.edit();
+    mark(`edit-${edit}`, file.stack);
+    return this.release(request, { rollbackOnFailure: random.chance(0.6), isDetached: random.chance(0.2) });
+  }
+
+  private async release(
+    request: StackRequest,
+    { rollbackOnFailure, isDetached }: { readonly rollbackOnFailure: boolean; readonly isDetached: boolean },
+  ): Promise<void> {
+    const { api, clock, checker } = this.parts;
+    const endsAtMs = clock.monotonicMs() + WAIT_MS_MAX;
+    this.count += 1;
+    const token = `deploy${this.count}`;
+    checker.deploying(token, request);
+    await deployStack(api.Control, request, {
+      onStep: () => undefined,
+      ...(!isDetached && { wait: (_applied, release) => this.awaitVerdict(release) }),
+      isInterruption: (error) => error instanceof GivenUp,
+      revision: {
+        ...{ stacks: api.Stacks, token, file: {}, rollbackOnFailure, timeoutMs: TIMEOUT_MS },
+        sleep: (durationMs, signal) => clock.sleep(durationMs, signal),
+        onBusy: () => {
+          if (clock.monotonicMs() > endsAtMs || this.parts.random.chance(0.02)) throw new GivenUp('the stack is busy');
+        },
+      },
+    });
+  }
+
+  /** Rejects unless the release succeeds. A deploy that changes nothing has none, and its user stops waiting. */
+  private async awaitVerdict(release: StackRevision | undefined): Promise<void> {
+    const { api, clock } = this.parts;
+    const endsAtMs = clock.monotonicMs() + WAIT_MS_MAX;
+    while (release !== undefined && clock.monotonicMs() < endsAtMs) {
+      await clock.sleep(POLL_MS, NEVER);
+      const listed = await api.Stacks.listRevisions({ stack: release.stack }, READ).catch(() => undefined);
+      if (listed === undefined) continue;
+      const { state = 'removed' } = listed.revisions.find(({ number }) => number === release.number) ?? {};
+      if (state === 'succeeded') return;
+      if (state !== 'applying' && state !== 'converging') throw new GivenUp(`its revision is ${state}`);
+    }
+    throw new GivenUp('there is no verdict');
+  }
+
+  /** "service update --image" */
+  private async hotfix({ stack }: StackFile): Promise<void> {
+    const { api, random, view } = this.parts;
+    const { id } = random.pick(
+      view()
+        .list('service')
+        .filter((service) => stackOf(service) === stack),
+    );
+    const { spec, meta } = (await api.Control.getService({ reference: id }, READ)).service;
+    this.count += 1;
+    const task = { ...spec.task, container: { ...spec.task.container, image: `hotfix:${this.count}` } };
+    await api.Control.updateService({ serviceId: id, versionIndex: meta.versionIndex, spec: { ...spec, task } }, READ);
+  }
+
+  private rollback({ stack }: StackFile): Promise<unknown> {
+    return this.parts.api.Stacks.rollBackStack({ stack, timeoutMs: TIMEOUT_MS }, READ);
+  }
+
+  private async remove({ stack }: StackFile): Promise<void> {
+    const { api, clock, checker } = this.parts;
+    const removed = checker.removing(stack);
+    await removeStack(api.Control, stack, {
+      stacks: api.Stacks,
+      onStep: () => undefined,
+      clock: { monotonicMs: () => clock.monotonicMs(), sleep: (durationMs) => clock.sleep(durationMs, NEVER) },
+      hasContainer: async (nodeId, id) => {
+        const machine = machineIn(this.parts, nodeId);
+        return machine?.isInTouchSince(this.parts.nowMs()) === true && machine.engine.truth.statusOf(id) !== 'absent';
+      },
+    });
+    removed();
+  }
+
+  private move({ volume: name }: StackFile): Promise<unknown> {
+    const { api, random, machines } = this.parts;
+    return api.VolumeOperations.moveVolume({ name, node: random.pick(machines()).nodeId }, READ);
+  }
+
+  private backup({ volume: name }: StackFile): Promise<unknown> {
+    const { api, random } = this.parts;
+    const method = random.pick(['stop', 'pause', 'live'] as const);
+    return api.Backups.backUpVolume({ name, method, allowEmpty: false }, READ);
+  }
+
+  private async restore(file: StackFile): Promise<unknown> {
+    const { api, random, machines } = this.parts;
+    const { volume: name } = file;
+    const { snapshots } = await api.Backups.listVolumeBackups({ name }, READ);
+    if (snapshots.length === 0) return this.backup(file);
+    const node = random.chance(0.25) ? random.pick(machines()).nodeId : '';
+    return api.Backups.restoreVolume({ name, snapshot: random.pick(snapshots).id, node, source: '' }, READ);
+  }
+
+  private cancel({ volume: name }: StackFile): Promise<unknown> {
+    return this.parts.api.VolumeOperations.cancelVolumeOperation({ name }, READ);
+  }
+}
