@@ -1,0 +1,79 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import { type ClusterNode, runCommand } from '@skep/testing';
+import { SURVIVORS } from './faults.ts';
+import type { Resource, Series } from './level-off.ts';
+import type { Run } from './run.ts';
+
+const LIST_RULES = 'nft list ruleset; iptables-save; ip rule; ip -o link; ip route show table all';
+
+/** What the cluster uses whenever it is at rest. */
+export class Resources {
+  readonly #run: Run;
+  readonly #series = new Map<string, Series>();
+
+  constructor(run: Run) {
+    this.#run = run;
+  }
+
+  get series(): Series[] {
+    return [...this.#series.values()];
+  }
+
+  /** Waits until the cluster has no work in progress, and no operation has left a helper or a volume behind. */
+  async awaitRest(): Promise<void> {
+    await this.#run.until('a cluster at rest', async () => {
+      const { stdout } = await this.#run.swarmctl(['status', '--format', 'json']);
+      const { inProgress } = JSON.parse(stdout) as { inProgress: unknown[] };
+      const left = inProgress.map((activity) => JSON.stringify(activity));
+      for (const node of this.#run.cluster.workers) {
+        const helpers = await node.host.engine.list(['com.skep.volume-operation']);
+        const staged = (await volumesOf(node)).filter((name) => name.includes('staging'));
+        left.push(...[...helpers.flatMap(({ Names }) => Names), ...staged].map((name) => `${name} on ${node.name}`));
+      }
+      if (left.length > 0) throw new Error(`left: ${left.join(', ')}`);
+    });
+  }
+
+  async sample(): Promise<void> {
+    const { managers, workers } = this.#run.cluster;
+    for (const name of SURVIVORS) {
+      const { pid } = this.#run.cluster.node(name).process;
+      const [, kibibytes] = /^RssAnon:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8')) ?? [];
+      this.#add('memory (MiB)', name, Math.round(Number(kibibytes) / 1024));
+      this.#add('descriptors', name, readdirSync(`/proc/${pid}/fd`).length);
+    }
+    for (const node of [...managers, ...workers]) {
+      this.#add('state on disk (MiB)', node.name, await mebibytesIn(node.stateDirectory));
+    }
+    // Tasks and data change their node, so only the sum over all workers can be compared.
+    const addSum = async (resource: Resource, measure: (node: ClusterNode) => Promise<number>): Promise<void> => {
+      const total = (await Promise.all(workers.map(measure))).reduce((sum, value) => sum + value);
+      this.#add(resource, 'all workers', total);
+    };
+    await addSum('containers', async ({ host }) => (await host.engine.list()).length);
+    await addSum('volumes', async (node) => (await volumesOf(node)).length);
+    await addSum('rules and links', async ({ host }) => {
+      return (await host.exec(['sh', '-c', LIST_RULES])).stdout.split('\n').length;
+    });
+    await addSum('engine on disk (MiB)', async ({ host }) => {
+      return mebibytesIn((await host.engine.json<{ DockerRootDir: string }>('GET', '/info')).DockerRootDir);
+    });
+    const latest = this.series.map(({ resource, owner, values }) => `${resource} of ${owner}: ${values.at(-1)}\n`);
+    this.#run.note('sampled the resources', latest.join(''));
+  }
+
+  #add(resource: Resource, owner: string, value: number): void {
+    const key = `${resource} ${owner}`;
+    this.#series.set(key, { resource, owner, values: [...(this.#series.get(key)?.values ?? []), value] });
+  }
+}
+
+async function volumesOf({ host }: ClusterNode): Promise<string[]> {
+  const { Volumes } = await host.engine.json<{ Volumes: { Name: string }[] | null }>('GET', '/volumes');
+  return (Volumes ?? []).map(({ Name }) => Name);
+}
+
+/** du fails if a file vanishes meanwhile, but still prints the sum. */
+async function mebibytesIn(directory: string): Promise<number> {
+  return Number.parseInt((await runCommand(['du', '-smx', directory], { timeoutMs: 120_000 })).stdout, 10);
+}

@@ -1,0 +1,109 @@
+import type { Problem } from '@skep/contracts';
+import { pause } from '@skep/testing';
+import { PREFIX } from '../postgres-service.ts';
+import { parseRows, type Write } from './history.ts';
+import type { Run } from './run.ts';
+import { STACK, WEB_PORT } from './shop.ts';
+
+/** A service that has not served for a minute is a problem. The rest is for noticing it, and for a new leader. */
+const OUTAGE_BOUND_MS = 90_000;
+const NOTED_OUTAGE_MS = 10_000;
+const WRITE_PERIOD_MS = 250;
+const REQUEST_PERIOD_MS = 1_000;
+const STATUS_PERIOD_MS = 5_000;
+const SQL_TIMEOUT_MS = 10_000;
+
+/** The clients outside the cluster: a writer, a web client, and an operator who looks at `status` in an outage. */
+export class Traffic {
+  readonly writes: Write[] = [];
+  readonly longestOutageMs = { database: 0, web: 0 };
+  readonly #run: Run;
+  readonly #servedAtMs = { database: performance.now(), web: performance.now() };
+  #reportedOutage = '';
+  #isStopped = false;
+  #loops: Promise<unknown> = Promise.resolve();
+
+  constructor(run: Run) {
+    this.#run = run;
+  }
+
+  async start(): Promise<void> {
+    await this.#run.until('the table', () => this.#sql('create table if not exists rows (id int)'));
+    let id = 0;
+    this.#loops = Promise.all([
+      this.#repeat(WRITE_PERIOD_MS, () => this.#write(++id)),
+      this.#repeat(REQUEST_PERIOD_MS, () => this.#request()),
+      this.#repeat(STATUS_PERIOD_MS, () => this.#checkOutages()),
+    ]);
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    await this.#loops;
+  }
+
+  /** Waits for a write that starts after this call. */
+  async nextWrite(): Promise<void> {
+    const nowMs = performance.now();
+    await this.#run.until('an acknowledged write', () => (this.writes.at(-1)?.startMs ?? 0) > nowMs);
+  }
+
+  async #repeat(periodMs: number, act: () => Promise<void>): Promise<void> {
+    while (!this.#isStopped) {
+      await this.#run.attempt('a client', act);
+      await pause(periodMs);
+    }
+  }
+
+  async #sql(statement: string): Promise<string | false> {
+    const { client, workers } = this.#run.cluster;
+    const address = `host=${this.#run.anyOf(workers).host.address} user=postgres connect_timeout=2`;
+    const psql = [`${PREFIX}/bin/psql`, address, '-XAtc', statement];
+    const result = await client.exec(psql, { timeoutMs: SQL_TIMEOUT_MS }).catch(() => undefined);
+    return result?.code === 0 && result.stdout;
+  }
+
+  async #write(id: number): Promise<void> {
+    const startMs = performance.now();
+    const seen = await this.#sql(`insert into rows values (${id}); select range_agg(int4range(id, id + 1)) from rows`);
+    if (seen !== false) this.writes.push({ id, startMs, endMs: performance.now(), rows: parseRows(seen) });
+    this.#record('database', seen !== false);
+  }
+
+  async #request(): Promise<void> {
+    const { client, workers } = this.#run.cluster;
+    const url = `http://${this.#run.anyOf(workers).host.address}:${WEB_PORT}/health`;
+    const answer = await client
+      .probe()
+      .get(url)
+      .catch(() => undefined);
+    this.#record('web', answer?.status === 200);
+  }
+
+  #record(service: 'database' | 'web', isServed: boolean): void {
+    const nowMs = performance.now();
+    const outageMs = nowMs - this.#servedAtMs[service];
+    this.longestOutageMs[service] = Math.max(this.longestOutageMs[service], outageMs);
+    if (isServed && outageMs > NOTED_OUTAGE_MS) this.#run.note(`${service} is back after ${Math.round(outageMs)} ms`);
+    if (isServed || this.#run.isStackRemoved) this.#servedAtMs[service] = nowMs;
+    this.#run.count(`${service} requests: ${isServed ? 'succeeded' : 'failed'}`);
+  }
+
+  async #checkOutages(): Promise<void> {
+    for (const service of ['database', 'web'] as const) {
+      const sinceMs = this.#servedAtMs[service];
+      const outage = `${service} since ${sinceMs}`;
+      if (performance.now() - sinceMs < OUTAGE_BOUND_MS || outage === this.#reportedOutage) continue;
+      const { stdout } = await this.#run.swarmctl(['status', '--format', 'json']);
+      if (stdout === '' || this.#servedAtMs[service] !== sinceMs) continue;
+      const { problems } = JSON.parse(stdout) as { problems: Problem[] };
+      const problem = problems.find(({ stack }) => stack === STACK);
+      const seconds = Math.round((performance.now() - sinceMs) / 1_000);
+      this.#run.count(`status in a lasting outage: ${problem === undefined ? 'silent' : 'reported it'}`);
+      this.#run.note(`${service} is out for ${seconds} s: ${problem?.title}`, problem === undefined ? stdout : '');
+      if (problem !== undefined) continue;
+      this.#reportedOutage = outage;
+      this.#run.violate(`${service} has not served for ${seconds} s, and status has no problem of its stack`);
+    }
+  }
+}
