@@ -18,7 +18,7 @@ export class Traffic {
   readonly writes: Write[] = [];
   readonly longestOutageMs = { database: 0, web: 0 };
   readonly #run: Run;
-  readonly #servedAtMs = { database: performance.now(), web: performance.now() };
+  readonly #servedAtMs = { database: 0, web: 0 };
   #reportedOutage = '';
   #isStopped = false;
   #loops: Promise<unknown> = Promise.resolve();
@@ -29,6 +29,7 @@ export class Traffic {
 
   async start(): Promise<void> {
     await this.#run.until('the table', () => this.#sql('create table if not exists rows (id int)'));
+    this.#servedAtMs.database = this.#servedAtMs.web = performance.now();
     let id = 0;
     this.#loops = Promise.all([
       this.#repeat(WRITE_PERIOD_MS, () => this.#write(++id)),
