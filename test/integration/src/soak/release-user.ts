@@ -1,7 +1,8 @@
 import { writeFileSync } from 'node:fs';
+import type { Task } from '@skep/contracts';
 import type { SimRandom } from '@skep/testing';
 import { pick, type Run, type Verdict } from './run.ts';
-import { composeFile, type Release, replicas, STACK, WEB_REPLICAS } from './shop.ts';
+import { composeFile, type Release, type Replica, replicas, STACK, WEB_REPLICAS } from './shop.ts';
 
 const OPERATIONS = [
   ...['deploy web', 'deploy web', 'deploy database', 'deploy broken'],
@@ -104,23 +105,36 @@ export class ReleaseUser {
    * or, for a missing database, an operation on its volume.
    */
   async #expectEngines({ startMs }: Verdict, release: Release | undefined): Promise<void> {
+    const run = this.#run;
     const web = release ? Array<string>(WEB_REPLICAS).fill(`${release.webName}@${release.webVersion}`) : [];
     const wanted = [...web, ...(release ? [`${release.dbName}@${release.dbVersion}`] : [])].sort().join(' ');
-    const look = async (): Promise<string> =>
-      (await replicas(this.#run))
-        .map(({ version }) => version)
-        .sort()
-        .join(' ');
-    const seen = await look();
-    if (seen === wanted) return this.#run.count('releases on the engines: at once');
+    const found = await replicas(run);
+    if (versionsOf(found) === wanted) return run.count('releases on the engines: at once');
+    const seen = versionsOf(release ? await this.#withoutStopping(found, web) : found);
     const isExcused =
-      this.#run.wasDisturbed(startMs, 'worker') ||
-      (seen === web.join(' ') && this.#run.wasDisturbed(startMs, 'volume'));
-    if (!isExcused) this.#run.violate(`the command reported [${wanted}], but the engines run [${seen}]`);
-    await this.#run.until(`[${wanted}] on the engines`, async () => {
-      const now = await look();
+      run.wasDisturbed(startMs, 'worker') || (seen === web.join(' ') && run.wasDisturbed(startMs, 'volume'));
+    if (seen !== wanted && !isExcused) run.violate(`the command reported [${wanted}], but the engines run [${seen}]`);
+    await run.until(`[${wanted}] on the engines`, async () => {
+      const now = versionsOf(await replicas(run));
       if (now !== wanted) throw new Error(`they run [${now}]`);
     });
-    this.#run.count('releases on the engines: later');
+    run.count('releases on the engines: later');
   }
+
+  /** A deploy does not wait for a replaced web task to exit, but it must have told it to stop. */
+  async #withoutStopping(found: readonly Replica[], web: readonly string[]): Promise<Replica[]> {
+    const tasks = await this.#run.read<Task[]>('stack', 'ps', STACK);
+    const isKept = (id: string): boolean =>
+      tasks.some(({ desiredState, status }) => desiredState === 'running' && status.container?.containerId === id);
+    return found.filter(
+      ({ isDatabase, version, containerId }) => isDatabase || web.includes(version) || isKept(containerId),
+    );
+  }
+}
+
+function versionsOf(found: readonly Replica[]): string {
+  return found
+    .map(({ version }) => version)
+    .sort()
+    .join(' ');
 }
