@@ -322,6 +322,16 @@ describe('a restore', () => {
     });
   });
 
+  it.each([
+    [false, [expect.stringMatching(/^Node source did not answer, so db may still be running there/)]],
+    [true, []],
+  ])('on another node warns of a server that it could not stop; the former node is up: %s', async (isUp, notes) => {
+    const world = await aBackedUpWorld();
+    world.source.isUp = isUp;
+    await world.restore(world.target).finish();
+    expect(world.operation).toMatchObject({ state: 'succeeded', notes });
+  });
+
   it('on another node returns to the former one if the service breaks', async () => {
     const world = Object.assign(await aBackedUpWorld(), { worksWith: (data) => data !== 'data 1' });
     await world.restore(world.target).finish();

@@ -7,7 +7,7 @@ import type { OperationRun } from './operation-run.ts';
 import { isInPhase, mustFinish } from './phases.ts';
 import { awaitServices } from './service-verdict.ts';
 import { asideNameOf, hasChangedSinceInstall, installStaging, stagedNameOf, uninstallStaging } from './staging.ts';
-import { awaitStopped, resumeUsers } from './volume-users.ts';
+import { awaitStopped, resumeUsers, unstoppedNotes } from './volume-users.ts';
 
 /** Stamps are written in the background. This covers a node that answers. */
 const STAMP_WAIT_MS_MAX = 10_000;
@@ -98,7 +98,7 @@ async function judge(run: OperationRun): Promise<void> {
       `"${asideNameOf(run.operation, name)}".`,
   );
   await run.save({
-    notes: [...asideNotes, ...notes],
+    notes: [...asideNotes, ...unstoppedNotes(run), ...notes],
     parameters: { judged: 'true', before: '' },
     ...(unhealthy !== '' && { unhealthy }),
   });

@@ -1,5 +1,5 @@
 import type { Task } from '@skep/contracts';
-import { isTerminal } from '@skep/objects';
+import { hostnameIn, isTerminal } from '@skep/objects';
 import { tasksMounting } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 import { OperationFailure } from '../operation-errors.ts';
@@ -64,6 +64,18 @@ export async function startContainers(run: OperationRun): Promise<readonly strin
     if (problem !== undefined) notes.push(`The container ${id.slice(0, 12)} was not started again: ${problem}.`);
   }
   return notes;
+}
+
+/** A restore goes on without the volumes' former node, where their tasks may outlive a partition or the worker. */
+export function unstoppedNotes({ view, operation }: OperationRun): readonly string[] {
+  const { volumes, sourceNodeId, targetNodeId } = operation;
+  const services = new Set(liveTasks(view, volumes, sourceNodeId).map(({ serviceName }) => serviceName));
+  if (sourceNodeId === targetNodeId || services.size === 0) return [];
+  return [
+    `Node ${hostnameIn(view, sourceNodeId)} did not answer, so ${[...services].join(', ')} may still be running ` +
+      'there. What clients write to that node goes to its stale copy, and not to the restored data. ' +
+      'Switch the machine off, or keep clients away from it until the task has stopped.',
+  ];
 }
 
 /** A restore does not read the data that it replaces, and must work without that node. */
