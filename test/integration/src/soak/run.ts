@@ -29,6 +29,8 @@ export class Run {
   readonly counts = new Map<string, number>();
   /** The node that has a fault now. There is at most one, so the managers always have a quorum. */
   faulty: ClusterNode | undefined;
+  /** The node that a restore has told the user to keep clients away from. */
+  shunned: ClusterNode | undefined;
   /** From the start of `stack rm` until the stack is deployed again, no service is expected. */
   isStackRemoved = true;
   readonly #journal: string;
@@ -66,7 +68,7 @@ export class Run {
 
   /** The nodes without a fault take turns. */
   anyOf(nodes: readonly ClusterNode[]): ClusterNode {
-    const sound = nodes.filter((node) => node !== this.faulty);
+    const sound = nodes.filter((node) => node !== this.faulty && node !== this.shunned);
     this.#turn += 1;
     return sound[this.#turn % sound.length] as ClusterNode;
   }

@@ -1,5 +1,5 @@
 import type { LocalVolume } from '@skep/contracts';
-import type { SimRandom } from '@skep/testing';
+import type { ClusterNode, SimRandom } from '@skep/testing';
 import type { Restore, Span } from './history.ts';
 import { pick, type Run, type Verdict } from './run.ts';
 import { replicas, VOLUME } from './shop.ts';
@@ -56,10 +56,12 @@ export class VolumeUser {
     this.#run.checkCause(name, verdict, 'release');
     if (verdict.code === EXIT_UNHEALTHY) return { ...verdict, outcome: 'succeeded' };
     if (verdict.outcome !== 'unknown') return verdict;
-    const hasEnded = async (): Promise<boolean> =>
-      (await this.#run.swarmctl(['volume', 'wait', VOLUME])).outcome !== 'unknown';
-    await this.#run.disturb('volume', () => this.#run.until(`the end of the ${name}`, hasEnded));
-    return { ...verdict, endMs: performance.now() };
+    const wait = async (): Promise<Verdict | false> => {
+      const waited = await this.#run.swarmctl(['volume', 'wait', VOLUME]);
+      return waited.outcome !== 'unknown' && waited;
+    };
+    const { endMs, stderr } = await this.#run.disturb('volume', () => this.#run.until(`the end of the ${name}`, wait));
+    return { ...verdict, endMs, stderr };
   }
 
   async #move(choice: number): Promise<void> {
@@ -85,7 +87,19 @@ export class VolumeUser {
   }
 
   async #restore(backup: Span & { readonly id: string }): Promise<void> {
-    const { outcome, startMs, endMs } = await this.#operate('restore', ['restore', '--snapshot', backup.id, VOLUME]);
-    this.restores.push({ outcome, startMs, endMs, backup });
+    const verdict = await this.#operate('restore', ['restore', '--snapshot', backup.id, VOLUME]);
+    this.restores.push({ outcome: verdict.outcome, startMs: verdict.startMs, endMs: verdict.endMs, backup });
+    const [, former] = /Node (\w+) did not answer, so .* may still be running/.exec(verdict.stderr) ?? [];
+    if (former !== undefined) await this.#shun(this.#run.cluster.node(former));
+  }
+
+  /** Does what the restore's warning asks. Without a warning, a row that the old server takes counts as lost. */
+  async #shun(former: ClusterNode): Promise<void> {
+    const run = this.#run;
+    const hasStopped = async (): Promise<boolean> =>
+      run.faulty !== former && !(await replicas(run)).some(({ isDatabase, node }) => isDatabase && node === former);
+    run.count('restores that left a server behind');
+    run.shunned = former;
+    await run.until(`the end of the server on ${former.name}`, hasStopped).finally(() => (run.shunned = undefined));
   }
 }
