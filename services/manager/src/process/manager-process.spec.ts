@@ -1,6 +1,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { RpcChannel } from '@skep/adapter-grpc';
 import { createMetricsRegistry } from '@skep/adapter-prometheus';
 import { StateDirectory } from '@skep/adapter-state-dir';
 import { X509Signer } from '@skep/adapter-x509';
@@ -17,7 +18,8 @@ beforeEach(async () => {
 });
 afterEach(() => rm(parent, { recursive: true, force: true }));
 
-it('a manager that is stopped while it waits to be taken into its cluster ends as one that was', async () => {
+/** Starts a manager whose cluster does not answer, and resolves once it has asked to be taken in. */
+async function aWaitingManager() {
   const clock = LoopClock.withRealIo();
   const random = new SimRandom(1);
   const signer = new X509Signer();
@@ -50,6 +52,26 @@ it('a manager that is stopped while it waits to be taken into its cluster ends a
   });
   const running = manager.run();
   await asked.promise;
+  return { manager, running };
+}
+
+it('a manager that is stopped while it waits to be taken into its cluster ends as one that was', async () => {
+  const { manager, running } = await aWaitingManager();
   manager.end();
   await expect(running).resolves.toBeUndefined();
+});
+
+it('a manager that is starting tells clients to try again, not that it has no cluster', async () => {
+  const { manager, running } = await aWaitingManager();
+  const channel = new RpcChannel({ address: `unix://${join(parent, 'manager.sock')}` });
+  try {
+    await expect(channel.client('Control').getManagerStatus({}, { deadlineMs: 60_000 })).rejects.toMatchObject({
+      code: 'unavailable',
+      message: expect.stringContaining('This manager is starting'),
+    });
+  } finally {
+    channel.close();
+    manager.end();
+    await running;
+  }
 });

@@ -56,6 +56,8 @@ export class ManagerProcess {
   private readonly stop = new AbortController();
   private readonly membership: ClusterMembership;
   private setServing: ((isServing: boolean) => void) | undefined;
+  /** The socket of a member answers before its log has been read. */
+  private isStarting = false;
   private readonly ended = Promise.withResolvers<void>();
 
   constructor(options: ManagerProcessOptions) {
@@ -98,8 +100,14 @@ export class ManagerProcess {
       authoriseWithoutStore('LocalNode'),
     );
     const refusal = (): string => membership.refusal;
+    const isStarting = (): boolean => this.isStarting;
     for (const service of Object.keys(OPERATOR_METHODS) as (keyof OperatorServices)[]) {
-      const handlers = whenInCluster<unknown>(service, () => membership.runtime?.wiring.api[service], refusal);
+      const handlers = whenInCluster<unknown>(
+        service,
+        () => membership.runtime?.wiring.api[service],
+        refusal,
+        isStarting,
+      );
       this.local.addService<unknown>(service, handlers, authoriseWithoutStore(service));
     }
     const recovery = createRecoveryHandlers({
@@ -152,7 +160,9 @@ export class ManagerProcess {
     const { stateDirectory, socketPath, logger } = this.options;
     this.setServing = (await this.local.addStandardServices()).setServing;
     this.setServing(false);
-    const isLocked = (await stateDirectory.loadSettings()) !== undefined && (await stateDirectory.lock.isLocked());
+    const settings = await stateDirectory.loadSettings();
+    const isLocked = settings !== undefined && (await stateDirectory.lock.isLocked());
+    this.isStarting = settings?.role === 'manager' && !isLocked;
     if (isLocked) {
       await this.membership.halt(LOCKED_MESSAGE);
       logger.warn('manager-locked', { remedy: LOCKED_MESSAGE });
@@ -164,6 +174,7 @@ export class ManagerProcess {
       await stateDirectory.followAddress(systemAddresses());
       const state = isLocked ? undefined : await stateDirectory.loadIdentity();
       if (state?.settings.role === 'manager') await this.resume(state);
+      this.isStarting = false;
       await this.ended.promise;
       await this.membership.ended();
     } finally {
