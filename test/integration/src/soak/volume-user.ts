@@ -1,4 +1,4 @@
-import type { LocalVolume } from '@skep/contracts';
+import type { LocalVolume, VolumeSnapshot } from '@skep/contracts';
 import type { ClusterNode, SimRandom } from '@skep/testing';
 import type { Restore, Span } from './history.ts';
 import { pick, type Run, type Verdict } from './run.ts';
@@ -50,18 +50,18 @@ export class VolumeUser {
     return volume;
   }
 
-  /** An operation outlives a command that loses its manager, so its span lasts until `volume wait` answers. */
+  /** An operation may outlive a command that did not succeed, so its effect is judged after `volume wait`. */
   async #operate(name: string, args: readonly string[]): Promise<Verdict> {
     const verdict = await this.#run.operate(name, 'volume', ['volume', ...args]);
     this.#run.checkCause(name, verdict, 'release');
     if (verdict.code === EXIT_UNHEALTHY) return { ...verdict, outcome: 'succeeded' };
-    if (verdict.outcome !== 'unknown') return verdict;
+    if (verdict.outcome === 'succeeded') return verdict;
     const wait = async (): Promise<Verdict | false> => {
       const waited = await this.#run.swarmctl(['volume', 'wait', VOLUME]);
       return waited.outcome !== 'unknown' && waited;
     };
     const { endMs, stderr } = await this.#run.disturb('volume', () => this.#run.until(`the end of the ${name}`, wait));
-    return { ...verdict, endMs, stderr };
+    return verdict.outcome === 'unknown' ? { ...verdict, endMs, stderr } : verdict;
   }
 
   async #move(choice: number): Promise<void> {
@@ -80,9 +80,14 @@ export class VolumeUser {
   async #backUp(method: string): Promise<void> {
     const { outcome, stdout, startMs, endMs } = await this.#operate('back up', ['backup', '--method', method, VOLUME]);
     const id = stdout.trim();
-    if (outcome !== 'succeeded') return;
-    const listed = await this.#run.read<unknown>('volume', 'backups', VOLUME);
-    if (id === '' || !JSON.stringify(listed).includes(`"${id}`)) throw new Error(`the backup "${id}" is not listed`);
+    if (outcome === 'unknown') return;
+    const listed = await this.#run.read<VolumeSnapshot[]>('volume', 'backups', VOLUME);
+    if (outcome === 'failed') {
+      const taken = listed.find(({ takenAtMs }) => takenAtMs >= performance.timeOrigin + startMs);
+      if (taken !== undefined) throw new Error(`a backup was reported as failed, but is listed as ${taken.id}`);
+      return;
+    }
+    if (id === '' || !listed.some((one) => one.id.startsWith(id))) throw new Error(`the backup "${id}" is not listed`);
     this.#backups = [...this.#backups.slice(-1), { id, startMs, endMs }];
   }
 
