@@ -149,7 +149,8 @@ export function describeSummary({
   const places = versions.map(
     ({ version, nodes: names }) => `${version || 'not reported'} on ${nameSome(names, NODES_NAMED_MAX)}`,
   );
-  const reboot = `required on ${nameSome(rebootRequired, NODES_NAMED_MAX)}; run "swarmctl cluster reboot --if-required"`;
+  const toReboot = nameSome(rebootRequired, NODES_NAMED_MAX);
+  const reboot = `required on ${toReboot}; run "swarmctl cluster reboot --if-required"`;
   const count = volumes.withoutBackupSchedule;
   const leader = managers.leader === '' ? 'no leader' : `leader ${managers.leader}`;
   return renderPairs([
