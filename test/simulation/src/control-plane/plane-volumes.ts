@@ -45,6 +45,18 @@ export class PlaneVolumes {
       const machine = this.parts.machines.find(pin.nodeId);
       const isLost = machine === undefined || (pin.created === true && !machine.engine.truth.volumes.has(pin.id));
       if (pin.nodeId !== '' && pin.operation === undefined && isLost) this.release(pin);
+      else if (pin.nodeId === '' && pin.operation === undefined) this.removeStaleCopies(pin);
+    }
+  }
+
+  /** A released volume does not start empty beside an old copy. The task's message asks for this. */
+  private removeStaleCopies({ id: name }: VolumePin): void {
+    const { log, machines, api, mark } = this.parts;
+    const isBlocked = (task: Task): boolean => volumeOf(task) === name && task.status.error.includes('a stale copy');
+    if (!log.store.list('task').some(isBlocked)) return;
+    for (const { nodeId: node } of machines.all.filter(({ engine }) => engine.truth.volumes.has(name))) {
+      const removal = api.VolumePins.removeVolumeCopy({ name, node, force: true }, READ);
+      removal.catch((error: unknown) => mark('refused', messageOf(error)));
     }
   }
 
