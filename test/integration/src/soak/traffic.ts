@@ -7,6 +7,8 @@ import { STACK, WEB_PORT } from './shop.ts';
 
 /** A service that has not served for a minute is a problem. The rest is for noticing it, and for a new leader. */
 const OUTAGE_BOUND_MS = 90_000;
+/** A request that is under way times out, and the next one is answered. */
+const RECOVERY_MS = 5_000;
 const NOTED_OUTAGE_MS = 10_000;
 const WRITE_PERIOD_MS = 250;
 const REQUEST_PERIOD_MS = 1_000;
@@ -99,6 +101,9 @@ export class Traffic {
       if (stdout === '' || this.#servedAtMs[service] !== sinceMs) continue;
       const { problems } = JSON.parse(stdout) as { problems: Problem[] };
       const problem = problems.find(({ stack }) => stack === STACK);
+      // The service may have recovered since the last request. Silence is wrong only if the outage goes on.
+      if (problem === undefined) await pause(RECOVERY_MS);
+      if (this.#servedAtMs[service] !== sinceMs) continue;
       const seconds = Math.round((performance.now() - sinceMs) / 1_000);
       this.#run.count(`status in a lasting outage: ${problem === undefined ? 'silent' : 'reported it'}`);
       this.#run.note(`${service} is out for ${seconds} s: ${problem?.title}`, problem === undefined ? stdout : '');
