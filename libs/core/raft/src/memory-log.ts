@@ -112,7 +112,7 @@ export class MemoryLog implements LogReader {
         () => `entries break off before ${entry.index}`,
       );
       if (at < this.held.length) this.heldBytes -= totalEntryBytes(this.held.splice(at));
-      this.held.push(entry);
+      this.held.push(withOwnMemory(entry));
       this.heldBytes += entryBytes(entry);
     }
   }
@@ -156,4 +156,11 @@ export class MemoryLog implements LogReader {
     this.compactedIndex = index;
     this.compactedTerm = term;
   }
+}
+
+/** A small view of a shared buffer keeps all of that buffer alive, and entries are held until the next snapshot. */
+function withOwnMemory(entry: Entry): Entry {
+  const { data } = entry;
+  // A Buffer's own `slice` makes no copy.
+  return data.buffer.byteLength > 2 * data.length ? { ...entry, data: Uint8Array.prototype.slice.call(data) } : entry;
 }
