@@ -107,6 +107,7 @@ export default tseslint.config(
                 'type:format',
                 'type:contracts',
                 'type:testing',
+                'type:use-case',
                 'type:app',
               ],
             },

@@ -131,7 +131,10 @@ describe('keyed jobs', () => {
   it('keep a long pause for errors of their own, which are a problem at once', async () => {
     const { clock, run, problems } = world();
     const errors = { a: new Error('a bug'), b: new ReplicationError('not-leader', 'transferring leadership') };
-    const jobs = run((key) => errors[key] && Promise.reject(errors[key]), { retryMsMin: 900_000 });
+    const work = (key) => {
+      if (key in errors) throw errors[key];
+    };
+    const jobs = run(work, { retryMsMin: 900_000 });
     await clock.advance(1_500);
     expect([jobs.starts, problems().length]).toEqual([['a@0', 'b@0', 'c@0', 'b@1000'], 1]);
   });
