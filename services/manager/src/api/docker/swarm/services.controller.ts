@@ -31,7 +31,11 @@ const ALLOCATION_POLL_MS = 10;
 
 @Controller('services')
 export class ServicesController {
-  constructor(private readonly formats: Formats) {}
+  private readonly formats: Formats;
+
+  constructor(formats: Formats) {
+    this.formats = formats;
+  }
 
   @Get()
   async list(@Call() call: DockerCall): Promise<void> {

@@ -7,7 +7,11 @@ import { Formats } from './formats.ts';
 
 @Controller('tasks')
 export class TasksController {
-  constructor(private readonly formats: Formats) {}
+  private readonly formats: Formats;
+
+  constructor(formats: Formats) {
+    this.formats = formats;
+  }
 
   @Get()
   async list(@Call() call: DockerCall): Promise<void> {
