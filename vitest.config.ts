@@ -9,6 +9,8 @@ export default defineConfig({
     isolate: false,
     // With threads, Node.js has crashed now and then in V8's process-wide state.
     pool: 'forks',
+    // Node.js strips a thread's types with WebAssembly, and V8 can crash when it frees that code across threads.
+    execArgv: ['--no-wasm-code-gc'],
     watch: false,
     setupFiles: [`${import.meta.dirname}/vitest.setup.ts`],
     // These only end a test that hangs. No test may depend on how fast the machine is.
