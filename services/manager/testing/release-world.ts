@@ -1,3 +1,4 @@
+import { readPastedStack } from '../src/api/dashboard/read-stack.ts';
 import { deploy } from '../src/api/dashboard/stack-files.ts';
 import { RevisionController } from '../src/orchestration/revisions/revision-controller.ts';
 import { revisionsOf } from '../src/orchestration/revisions/revision-history.ts';
@@ -29,7 +30,8 @@ export class ReleaseWorld extends DeployWorld {
   async deployFromDashboard(text) {
     let outcome;
     const call = { api: this.api, context: aCall(), clock: this.fixture.clock, send: async (sent) => (outcome = sent) };
-    await deploy({ stack: 'shop', text, attachments: [], prune: true, pinImages: false }, call);
+    const inThisThread = { read: async (request) => JSON.parse(JSON.stringify(readPastedStack(request))) };
+    await deploy({ stack: 'shop', text, attachments: [], prune: true, pinImages: false }, call, inThisThread);
     return outcome;
   }
 }

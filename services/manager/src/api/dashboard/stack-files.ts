@@ -19,17 +19,18 @@ import { StackReaders, withoutDirectory } from './stack-readers.ts';
 /** The default of "stack deploy --timeout". */
 const DEPLOY_TIMEOUT_MS = 2 * 60_000;
 
-const readers = new StackReaders();
+const threads = new StackReaders();
 
 type StackCall = PageCall<StackOutcome>;
+type Readers = Pick<StackReaders, 'read'>;
 
 export const plan: PageHandler<'planStack'> = (request, call) =>
-  withStack(request, call, async (control, stack) => ({
+  withStack(request, call, threads, async (control, stack) => ({
     plan: await planStack(control, stack, clientOf<Stacks>(call, 'Stacks')),
   }));
 
-export const deploy: PageHandler<'deployStack'> = (request, call) =>
-  withStack(request, call, async (control, stack, warnings, file) => {
+export const deploy = (request: StackFileRequest, call: StackCall, readers: Readers = threads): Promise<void> =>
+  withStack(request, call, readers, async (control, stack, warnings, file) => {
     await deployStack(control, stack, {
       revision: {
         ...{ stacks: clientOf(call, 'Stacks'), token: randomUUID(), file, rollbackOnFailure: false },
@@ -51,6 +52,7 @@ export const deploy: PageHandler<'deployStack'> = (request, call) =>
 async function withStack(
   request: StackFileRequest,
   call: StackCall,
+  readers: Readers,
   use: (control: Control, stack: StackRequest, warnings: string[], file: object) => Promise<Pick<StackOutcome, 'plan'>>,
 ): Promise<void> {
   // An empty plan is refused, and audited, for a role that may not deploy.
