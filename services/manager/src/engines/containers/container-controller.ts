@@ -59,7 +59,7 @@ export class ContainerController extends KeyedJobs<ContainerControllerDependenci
 
   protected async runJob(nodeId: string, signal: AbortSignal): Promise<number | undefined> {
     const { store, clock, logger, engines } = this.dependencies;
-    if (!this.initialKeys().includes(nodeId)) return undefined;
+    if (nodeId === '' || !this.hasRecordsOn(nodeId)) return undefined;
     if (!this.watching.has(signal)) {
       this.watching.add(signal);
       void engines
@@ -71,6 +71,12 @@ export class ContainerController extends KeyedJobs<ContainerControllerDependenci
     if (!(await proposeChanges(store, await this.plan(nodeId, signal), logger))) this.mark(nodeId);
     await this.releaseEmptyVolumes(nodeId, signal);
     return RESYNC_MS;
+  }
+
+  private hasRecordsOn(nodeId: string): boolean {
+    const { view } = this.dependencies.store;
+    const isThere = (record: { readonly nodeId: string }): boolean => record.nodeId === nodeId;
+    return view.list('container').some(isThere) || view.list('pin').some(isThere);
   }
 
   private pinsOn(nodeId: string): readonly VolumePin[] {

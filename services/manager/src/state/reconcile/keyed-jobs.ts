@@ -76,14 +76,16 @@ export abstract class KeyedJobs<Dependencies extends LoopDependencies = LoopDepe
     if (signal.aborted) return;
     const end = (this.end = Promise.withResolvers());
     signal.addEventListener('abort', () => this.stop(), { once: true });
-    const unsubscribe = this.dependencies.store.subscribe(({ events }) => {
-      for (const event of events) this.resyncOnError(() => this.follow?.(event));
-    });
+    const unsubscribe = this.follow && this.dependencies.store.subscribe(({ events }) => this.followAll(events));
     try {
-      this.resyncOnError(() => this.markInitialKeys());
+      this.markInitialKeys();
+    } catch (error) {
+      this.resync(error);
+    }
+    try {
       await end.promise;
     } finally {
-      unsubscribe();
+      unsubscribe?.();
       this.stop();
       await Promise.all(this.running);
     }
@@ -114,13 +116,19 @@ export abstract class KeyedJobs<Dependencies extends LoopDependencies = LoopDepe
   }
 
   /** An error must not reach the store, which calls its listeners while it applies the log. */
-  private resyncOnError(act: () => void): void {
-    try {
-      act();
-    } catch (error) {
-      this.dependencies.failures.noteFailure(this.name, RESYNC_KEY, error);
-      this.mark(RESYNC_KEY);
+  private followAll(events: readonly ChangeEvent[]): void {
+    for (const event of events) {
+      try {
+        this.follow?.(event);
+      } catch (error) {
+        this.resync(error);
+      }
     }
+  }
+
+  private resync(error: unknown): void {
+    this.dependencies.failures.noteFailure(this.name, RESYNC_KEY, error);
+    this.mark(RESYNC_KEY);
   }
 
   private markInitialKeys(): undefined {
