@@ -7,6 +7,7 @@ import {
   exchange,
   upgrading,
 } from '@skep/adapter-docker/client';
+import { messageOf } from '@skep/base';
 import type { TunnelTarget } from '@skep/contracts';
 import { CliError } from '../cli/cli-error.ts';
 import type { Connection } from './connection.ts';
@@ -63,7 +64,7 @@ export class RemoteEngine extends EngineClient {
   }
 
   protected unanswered(cause: unknown): CliError {
-    return cause instanceof CliError ? cause : lost(cause as Error);
+    return lost(cause);
   }
 
   protected refused(status: number, given: string): CliError {
@@ -74,9 +75,10 @@ export class RemoteEngine extends EngineClient {
 
 /** For a stream that broke. */
 export function rethrowAsLost(cause: unknown): never {
-  throw cause instanceof CliError ? cause : lost(cause as Error);
+  throw lost(cause);
 }
 
-function lost(cause: Error): CliError {
-  return new CliError('failed', `The connection to the Docker Engine was lost: ${cause.message}`, { cause });
+function lost(cause: unknown): CliError {
+  if (cause instanceof CliError) return cause;
+  return new CliError('failed', `The connection to the Docker Engine was lost: ${messageOf(cause)}`, { cause });
 }
