@@ -222,6 +222,7 @@ export {
   type LocalVolumeUse,
   localVolumesOf,
   mountsVolume,
+  OPERATION_LABEL,
   pinningOf,
   pinSettingOf,
   runsOneTask,

@@ -1,4 +1,5 @@
 import type { Task, TaskState } from '@skep/contracts';
+import { OPERATION_LABEL } from '@skep/objects';
 import { EngineError } from '@skep/ports';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { endWorlds, task, World } from '../../testing/executor-world.ts';
@@ -349,6 +350,28 @@ describe('a worker that starts again', () => {
     executor.takeSet([task('t1')]);
     await world.clock.settle();
     expect(world.engine.names()).toEqual(['foreign', 'web.1.t1']);
+  });
+
+  it('removes a helper container that nobody has started for two minutes, and no other', async () => {
+    const world = await World.create();
+    await world.assign();
+    const create = (name, labels = { [OPERATION_LABEL]: 'o1' }) =>
+      world.engine.createContainer({
+        name,
+        labels,
+        spec: task('t').spec.container,
+        env: [],
+        networks: [],
+        hostPorts: [],
+      });
+    await create('late');
+    await create('foreign', {});
+    await world.engine.startContainer(await create('working'));
+    await world.clock.advance(90_000);
+    await create('new');
+    expect(world.engine.names().toSorted()).toEqual(['foreign', 'late', 'new', 'working']);
+    await world.clock.advance(40_000);
+    expect(world.engine.names().toSorted()).toEqual(['foreign', 'new', 'working']);
   });
 });
 

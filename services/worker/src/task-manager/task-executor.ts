@@ -14,6 +14,7 @@ import type { VolumeMounts } from '../volumes/volume-mounts.ts';
 import { WakeSignal } from '../wake-signal.ts';
 import type { AssignmentFile } from './assignment-file.ts';
 import { type WorkerIdentity } from './container-creation.ts';
+import { HelperSweep } from './helper-sweep.ts';
 import type { StoppingTask } from './local-volumes.ts';
 import { sweepOrphans } from './orphan-sweep.ts';
 import type { ImageNeed } from './prepare-image.ts';
@@ -351,6 +352,7 @@ export class TaskExecutor implements Runnable {
   private async sweep(signal: AbortSignal): Promise<void> {
     const { engine, network, files, outputs, logger, identity } = this.parts;
     const isAssigned = (taskId: string): boolean => this.wanted.has(taskId) || this.runners.has(taskId);
+    const helpers = new HelperSweep(this.parts);
     while (!signal.aborted) {
       await this.sweepWake.wait(RESYNC_PERIOD_MS, signal);
       if (signal.aborted || !this.hasFullSet) continue;
@@ -358,6 +360,7 @@ export class TaskExecutor implements Runnable {
         await sweepOrphans({ engine, network, outputs, logger, nodeId: identity.nodeId, isAssigned }, signal);
         this.hasSwept = true;
         files.sweep(isAssigned);
+        await helpers.sweep(signal);
       } catch (error) {
         if (!signal.aborted) logger.warn('orphan-sweep-failed', { error: String(error) });
       }

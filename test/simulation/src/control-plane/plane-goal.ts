@@ -43,8 +43,7 @@ export function findLeftover(view: StoreView, machines: readonly SimWorker[]): s
   if (first !== undefined) return `the ${first.kind} of ${first.volumes.join()} is in the phase ${first.phase}`;
   for (const { nodeId, engine, engineApi } of machines) {
     const [left] = [
-      // A known gap: nothing removes a helper that a hanging engine creates after its operation has cleaned up.
-      ...engineApi.helpers.all.filter(({ isLate }) => !isLate).map(({ name }) => name),
+      ...engineApi.helpers.all.map(({ name }) => name),
       ...[...engine.truth.volumes.keys()].filter((name) => name.startsWith('skep-staging-')),
       ...[...engineApi.paused].filter((id) => engine.truth.statusOf(id) === 'running').map((id) => `paused ${id}`),
     ];

@@ -1,9 +1,10 @@
 import type { SeededRandom } from '@skep/base';
 import { DockerError } from '@skep/docker-api';
 import type { EngineRequest } from '@skep/manager/leadership';
-import { EngineError } from '@skep/ports';
+import { OPERATION_LABEL } from '@skep/objects';
+import { type ContainerEngine, type ContainerInspection, EngineError } from '@skep/ports';
 import type { SimEngine, SimProcess, SimScheduler } from '@skep/testing/simulation';
-import { type HelperBody, OPERATION_LABEL, SimHelpers } from './sim-helpers.ts';
+import { type HelperBody, SimHelpers } from './sim-helpers.ts';
 import { SimVolumes } from './sim-volumes.ts';
 
 const PLAIN_VOLUME = { noCopy: false, driver: 'local', driverOptions: {}, subpath: '' };
@@ -30,6 +31,23 @@ export class SimEngineApi {
     this.engine = parts.engine;
     this.disk = new SimVolumes(parts.engine.truth.volumes);
     this.helpers = new SimHelpers({ ...parts, disk: this.disk });
+  }
+
+  /** Makes a worker's client see the helpers too, which are not among the engine's other containers. */
+  withHelpers(client: ContainerEngine): ContainerEngine {
+    const [list, remove] = [client.listContainers.bind(client), client.removeContainer.bind(client)];
+    client.listContainers = async (label, signal) => {
+      const others = await list(label, signal);
+      if (label.name !== OPERATION_LABEL) return others;
+      return this.helpers.all.map(
+        ({ id, name, isRunning }) => ({ id, name, status: isRunning ? 'running' : 'created' }) as ContainerInspection,
+      );
+    };
+    client.removeContainer = async (id, signal) => {
+      await remove(id, signal);
+      this.helpers.find(id)?.kill();
+    };
+    return client;
   }
 
   /** A request suffers the engine's faults like a worker's call. A change is made even if its caller has given up. */
@@ -67,14 +85,10 @@ export class SimEngineApi {
     return volumes.delete(name);
   }
 
-  private aboutContainers(name: string, verb: string, { method, query, json, signal }: EngineRequest): unknown {
+  private aboutContainers(name: string, verb: string, { method, query, json }: EngineRequest): unknown {
     const { truth } = this.engine;
     const parameters = new URLSearchParams(query);
-    if (name === 'create') {
-      const created = this.helpers.create(parameters.get('name') ?? '', json as HelperBody);
-      created.isLate = signal.aborted;
-      return { Id: created.id };
-    }
+    if (name === 'create') return { Id: this.helpers.create(parameters.get('name') ?? '', json as HelperBody).id };
     if (name === 'json') return this.selectContainers(parameters);
     const helper = this.helpers.find(name);
     if (helper !== undefined) {

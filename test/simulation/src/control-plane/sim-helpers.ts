@@ -1,10 +1,9 @@
 import { messageOf, type SeededRandom } from '@skep/base';
 import { DockerError } from '@skep/docker-api';
 import { runScript } from '@skep/manager/testing/fake-scripts';
+import { OPERATION_LABEL } from '@skep/objects';
 import { SimProcess, type SimScheduler } from '@skep/testing/simulation';
 import type { SimVolumes } from './sim-volumes.ts';
-
-export const OPERATION_LABEL = 'com.skep.volume-operation';
 
 const STEP_MS_MAX = 300;
 const [STDOUT, STDERR] = [1, 2];
@@ -60,8 +59,6 @@ export class HelperContainer {
   readonly operationId: string;
   readonly volumes: readonly { readonly name: string; readonly target: string; readonly readOnly: boolean }[];
   isRunning = false;
-  /** The engine created it after the deadline of the request. */
-  isLate = false;
   onOutput = (_frame: Buffer): void => undefined;
   private readonly parts: Surroundings;
   private readonly command: readonly string[];

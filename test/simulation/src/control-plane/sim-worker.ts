@@ -201,7 +201,7 @@ export class SimWorker {
     const clock = this.clock.of(process);
     const network = new SimNetworkAgent(clock);
     const agent = await createNodeAgent({
-      engine: engine.of(process),
+      engine: this.engineApi.withHelpers(engine.of(process)),
       network,
       networkSink: network,
       assignmentFile: {

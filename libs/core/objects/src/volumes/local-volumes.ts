@@ -11,6 +11,9 @@ export const VOLUME_PIN_LABEL = 'com.skep.pin';
 /** On a volume that keeps data which a move or a restore has replaced: the name of the volume that it came from. */
 export const VOLUME_COPY_OF_LABEL = 'com.skep.copy-of';
 
+/** On helper containers and staging volumes: the ID of their operation. */
+export const OPERATION_LABEL = 'com.skep.volume-operation';
+
 /** File systems whose contents do not depend on the node that mounts them, or do not outlast a container. */
 const UNPINNED_FILE_SYSTEMS = /^(nfs4?|cifs|smb3|ceph|glusterfs|lustre|9p|virtiofs|davfs|fuse(\..+)?|tmpfs|ramfs)$/;
 

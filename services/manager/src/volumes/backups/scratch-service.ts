@@ -6,13 +6,13 @@ import {
   isTerminal,
   mountsVolume,
   normaliseServiceSpec,
+  OPERATION_LABEL,
   resolveStopGracePeriodMs,
   resolveUpdateConfig,
   VOLUME_PIN_LABEL,
 } from '@skep/objects';
 import type { StoreAction, StoreView } from '@skep/store';
 import { proposeChanges } from '../../state/reconcile/propose-changes.ts';
-import { OPERATION_LABEL } from '../local-volumes/helper-containers/helper-spec.ts';
 import { Interruption, OperationFailure } from '../local-volumes/operation-errors.ts';
 import type { OperationRun } from '../local-volumes/operations/operation-run.ts';
 import { stagingNameOf } from '../local-volumes/operations/staging.ts';

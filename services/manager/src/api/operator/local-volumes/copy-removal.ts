@@ -1,14 +1,13 @@
 import { type Principal, volumeScopeDenial } from '@skep/access';
 import type { Node, RemoveVolumeCopyRequest, VolumePin } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api';
-import { isSwarmContainer, isTerminal, TASK_ID_LABEL } from '@skep/objects';
+import { isSwarmContainer, isTerminal, OPERATION_LABEL, TASK_ID_LABEL } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import { placeOfPin } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 import type { EnginePool } from '../../../engines/pool/engine-pool.ts';
 import { volumePath } from '../../../engines/pool/engine-volumes.ts';
 import type { NodeEngine } from '../../../engines/pool/node-engine.ts';
-import { OPERATION_LABEL } from '../../../volumes/local-volumes/helper-containers/helper-spec.ts';
 import { busyRefusal } from '../../../volumes/local-volumes/operations/operation-records.ts';
 import { deny } from '../base/errors.ts';
 import { findCopy, mustFindCopy } from './node-copies.ts';

@@ -4,6 +4,7 @@ import {
   currentCopyOf,
   deepEqual,
   formerCopiesOf,
+  OPERATION_LABEL,
   VOLUME_COPY_OF_LABEL,
   withCopyRecords,
   withIdentifiedCopy,
@@ -14,7 +15,6 @@ import type { NodeEngine } from '../../../engines/pool/node-engine.ts';
 import { CLUSTER_KEY, KeyedJobs } from '../../../state/reconcile/keyed-jobs.ts';
 import { proposeChanges } from '../../../state/reconcile/propose-changes.ts';
 import { runHelper } from '../helper-containers/helper-container.ts';
-import { OPERATION_LABEL } from '../helper-containers/helper-spec.ts';
 import { OperationFailure } from '../operation-errors.ts';
 import { operationsOf } from '../operations/operation-records.ts';
 import type { VolumeDataContext } from '../volume-data-context.ts';

@@ -1,7 +1,5 @@
 import { assert } from '@skep/base';
-
-/** On helper containers and staging volumes: the ID of their operation. */
-export const OPERATION_LABEL = 'com.skep.volume-operation';
+import { OPERATION_LABEL } from '@skep/objects';
 
 /** What root needs to read every file, and to write files with any owner, mode and type. */
 export const READ_CAPABILITIES: readonly string[] = ['DAC_READ_SEARCH'];

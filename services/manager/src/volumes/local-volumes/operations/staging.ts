@@ -1,8 +1,8 @@
 import { mustExist } from '@skep/base';
 import type { VolumeOperation } from '@skep/contracts';
-import { STACK_LABEL, VOLUME_COPY_OF_LABEL } from '@skep/objects';
+import { OPERATION_LABEL, STACK_LABEL, VOLUME_COPY_OF_LABEL } from '@skep/objects';
 import { directoryOfVolumes } from '../copies/stamps.ts';
-import { OPERATION_LABEL, WRITE_CAPABILITIES } from '../helper-containers/helper-spec.ts';
+import { WRITE_CAPABILITIES } from '../helper-containers/helper-spec.ts';
 import { OperationFailure } from '../operation-errors.ts';
 import type { NodeVolume, VolumeNode } from '../volume-node.ts';
 import type { OperationRun } from './operation-run.ts';
