@@ -1,6 +1,6 @@
 import type { Service, Task, VolumeOperation, VolumePin } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api';
-import { EMPTY_META, isTerminal, localVolumesOf, TASK_ID_LABEL } from '@skep/objects';
+import { EMPTY_META, isTerminal, localVolumesOf, OPERATION_LABEL, TASK_ID_LABEL } from '@skep/objects';
 import { aCluster, anId, aNode, aService, aTask, SimRandom, VirtualClock } from '@skep/testing';
 import type { EnginePool } from '../src/engines/pool/engine-pool.ts';
 import type { EngineRequest } from '../src/engines/pool/node-engine.ts';
@@ -80,7 +80,10 @@ class FakeVolumeEngine {
 
   private answer({ method = 'GET', path, query, json }: EngineRequest): unknown {
     const [, kind, id = '', verb] = path.split('/');
-    const describe = (Name: string) => ({ Name, Driver: 'local', Mountpoint: `/volumes/${Name}/_data` });
+    const describe = (Name: string) => ({
+      ...{ Name, Driver: 'local', Mountpoint: `/volumes/${Name}/_data` },
+      ...(Name.startsWith('skep-staging-') && { Labels: { [OPERATION_LABEL]: Name.split('-')[2] } }),
+    });
     if (path === '/volumes/create') return this.volumes.set((json as { Name: string }).Name, '');
     if (path === '/volumes') return { Volumes: [...this.volumes.keys()].map(describe) };
     if (kind === 'volumes' && method === 'DELETE') return this.volumes.delete(id) && this.stamps.delete(id);

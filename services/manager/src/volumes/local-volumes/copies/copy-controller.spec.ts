@@ -65,6 +65,18 @@ describe('after a restore of the state, a pin', () => {
   });
 });
 
+it('removes a staging volume that appears after its operation has cleaned up, and no other', async () => {
+  const world = new VolumeWorld();
+  const ended = (id, needsCleanup) => ({ id, state: 'failed', targetNodeId: world.target.nodeId, needsCleanup });
+  world.changeLeader();
+  world.put('pin', { ...world.pins[0], history: { items: [ended('cleaned', false), ended('cleaning', true)] } });
+  await world.clock.advance(90_000);
+  for (const id of ['cleaned', 'cleaning', 'unknown']) world.target.volumes.set(`skep-staging-${id}-0`, '');
+  await world.clock.advance(60_000);
+  expect([...world.target.volumes.keys()]).toEqual(['skep-staging-cleaning-0', 'skep-staging-unknown-0']);
+  await world.stop();
+});
+
 it('reads back a stamp, and takes nothing else for one', () => {
   expect(parseStamp(formatStamp(RETIRED))).toEqual(RETIRED);
   const damaged = [

@@ -26,12 +26,17 @@ export const SILENT_NODE_WAIT_MS = 30_000;
 const RETRY_MS = 2_000;
 /** While nothing is left but conflicts, failures and nodes that are away. A node's return ends the wait. */
 const SLOW_RETRY_MS = 60_000;
-/** How long the nodes of a restored cluster are searched for leftovers. Their workers first remove unknown tasks. */
+/** How long nodes are searched for leftovers. The workers of a restored cluster first remove unknown tasks. */
 const SWEEP_MS = 5 * 60_000;
 const NODE_DEADLINE_MS = 30_000;
 const HELPER_ID = 'copies';
+/** The key of the job that searches the target nodes of recent operations. */
+const TARGETS_KEY = 'targets';
 
-/** Runs on the leader. Writes the stamps of copies, and checks the pins of a restored state against them. */
+/**
+ * Runs on the leader. Writes the stamps of copies, checks the pins of a restored state against them, and removes stray
+ * staging volumes.
+ */
 export class CopyController extends KeyedJobs<VolumeDataContext> {
   readonly name = 'volume-copies';
   private readonly helperOn: (engine: NodeEngine, signal: AbortSignal) => RunOnNode;
@@ -48,7 +53,12 @@ export class CopyController extends KeyedJobs<VolumeDataContext> {
       helperOn ?? ((engine, signal) => (spec) => runHelper(engine, { ...spec, operationId: HELPER_ID }, { signal }));
   }
 
+  protected override initialKeys(): readonly string[] {
+    return [CLUSTER_KEY, TARGETS_KEY];
+  }
+
   protected override follow(event: ChangeEvent): void {
+    if (event.kind === 'pin' && !this.isBusy(TARGETS_KEY)) this.mark(TARGETS_KEY);
     const isReturn =
       event.kind === 'node' && event.action === 'updated' && event.previous.status.state !== event.object.status.state;
     if (!isReturn && !(event.kind === 'pin' && hasWork(event.object))) return;
@@ -56,11 +66,12 @@ export class CopyController extends KeyedJobs<VolumeDataContext> {
     this.mark(CLUSTER_KEY);
   }
 
-  protected async runJob(_key: string, signal: AbortSignal): Promise<number | undefined> {
+  protected async runJob(key: string, signal: AbortSignal): Promise<number | undefined> {
+    if (key === TARGETS_KEY) return this.sweepTargets(signal);
     const { store, clock } = this.dependencies;
     await this.resolveDoubts(signal);
     await this.stampCopies(signal);
-    if (clock.monotonicMs() < this.sweepsUntilMs) await this.sweep(signal);
+    if (clock.monotonicMs() < this.sweepsUntilMs) await this.sweepUnknown(signal);
     else if (!store.view.list('pin').some(hasWork)) return undefined;
     return clock.monotonicMs() - this.activeAtMs <= SILENT_NODE_WAIT_MS + RETRY_MS ? RETRY_MS : SLOW_RETRY_MS;
   }
@@ -104,16 +115,40 @@ export class CopyController extends KeyedJobs<VolumeDataContext> {
     );
   }
 
-  /** Removes the staging volumes and helpers of operations that a restored state has never heard of. */
-  private async sweep(signal: AbortSignal): Promise<void> {
+  /** An engine that hangs can create a staging volume after its operation has cleaned up. */
+  private async sweepTargets(signal: AbortSignal): Promise<number | undefined> {
+    const { store, pool, clock } = this.dependencies;
+    const cleaned = store.view
+      .list('pin')
+      .filter(({ meta }) => clock.wallTimeMs() - meta.updatedAtMs < SWEEP_MS)
+      .flatMap(({ history }) => history?.items ?? [])
+      .filter(({ targetNodeId, needsCleanup }) => targetNodeId !== '' && !needsCleanup);
+    if (cleaned.length === 0) return undefined;
+    const nodeIds = new Set(cleaned.map(({ targetNodeId }) => targetNodeId));
+    const engines = pool.engines().filter(({ nodeId }) => nodeIds.has(nodeId));
+    await this.sweep(engines, (id) => cleaned.some((one) => one.id === id), signal);
+    return SLOW_RETRY_MS;
+  }
+
+  /** A restored state has never heard of the operations that began after it was saved. */
+  private sweepUnknown(signal: AbortSignal): Promise<void> {
     const { store, pool } = this.dependencies;
-    await this.onEach(pool.engines(), signal, async (engine, within) => {
+    const isUnknown = (id: string): boolean =>
+      !store.view.list('pin').some((pin) => operationsOf(pin).some((one) => one.id === id));
+    return this.sweep(pool.engines(), isUnknown, signal);
+  }
+
+  /** Removes the staging volumes and helpers of the operations that are over. */
+  private async sweep(
+    engines: readonly NodeEngine[],
+    isOver: (operationId: string) => boolean,
+    signal: AbortSignal,
+  ): Promise<void> {
+    await this.onEach(engines, signal, async (engine, within) => {
       const node = new VolumeNode(engine, within);
       for (const { name, labels } of await node.list()) {
         const id = labels[OPERATION_LABEL];
-        if (id === undefined || !name.startsWith('skep-staging-')) continue;
-        const isKnown = store.view.list('pin').some((pin) => operationsOf(pin).some((one) => one.id === id));
-        if (isKnown) continue;
+        if (id === undefined || !name.startsWith('skep-staging-') || !isOver(id)) continue;
         for (const helper of await node.helpersOf(id)) await node.removeHelper(helper);
         await node.removeIfUnused(name);
       }
