@@ -6527,6 +6527,11 @@ export const descriptor = {
          "oneof": [
           "causedByNode"
          ]
+        },
+        "_servedUntilMs": {
+         "oneof": [
+          "servedUntilMs"
+         ]
         }
        },
        "fields": {
@@ -6604,6 +6609,13 @@ export const descriptor = {
         "transfer": {
          "type": "ImageTransfer",
          "id": 890
+        },
+        "servedUntilMs": {
+         "type": "int64",
+         "id": 960,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },

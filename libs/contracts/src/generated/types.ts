@@ -122,6 +122,11 @@ export interface TaskStatus {
    * between. A finished one stays. Unset for a pull, and for a copy of the whole image.
    */
   readonly transfer?: ImageTransfer;
+  /**
+   * On an ended task that had been told to stop, or was stranded: when it ceased to count as serving, by the leader's
+   * clock. A node that was away reports the end much later. Needs feature level 10.
+   */
+  readonly servedUntilMs?: number;
 }
 
 /** Which ports of its service's routes a task has opened, as seen from outside its container. */

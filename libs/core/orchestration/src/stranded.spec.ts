@@ -1,8 +1,9 @@
 import { anId } from '@skep/objects/testing';
 import { LEVEL_OF_STALLS } from '@skep/store';
 import { describe, expect, it } from 'vitest';
-import { type Given, type GivenTask, NOW, planFor, summarise } from '../testing/plan-summary.ts';
+import { type Given, type GivenTask, NOW, planFor, storeOf, summarise } from '../testing/plan-summary.ts';
 import { RETURN_REPORT_MS, STAND_IN_TRIAL_MS } from './stranded.ts';
+import { judgeService } from './verdicts/judge-service.ts';
 
 const cluster = { featureLevel: LEVEL_OF_STALLS };
 const replicated = { spec: { mode: { kind: 'replicated', replicas: 1 } } } as const;
@@ -289,4 +290,13 @@ describe("a job's task on a down node", () => {
       want: ['runs: 1 succeeded'],
     },
   ])('$name', check);
+});
+
+describe('a task whose end is reported when its node returns', () => {
+  it('does not restart the outage of its service', () => {
+    const status = { state: 'shutdown', runningSinceMs: 1, appliedAtMs: NOW, servedUntilMs: NOW - 900 } as const;
+    const tasks = { a: { ...a, status }, b: standIn('starting') };
+    const view = storeOf({ cluster, service: replicated, nodes: back(), tasks });
+    expect(judgeService(view, view.list('service')[0], NOW).outageSinceAtMs).toBe(NOW - 900);
+  });
 });

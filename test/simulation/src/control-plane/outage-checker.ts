@@ -52,12 +52,8 @@ export class OutageChecker {
   private isOverdue({ id }: Service, nowMs: number): boolean {
     if (nowMs - (this.servedAtMs.get(id) ?? nowMs) <= OUTAGE_MS_MAX) return false;
     const tasks = this.truth.view().tasksOfService(id);
-    // A known gap: only tasks record when an outage began, and an update deletes those that never had a node.
+    // An update deletes the tasks that never had a node. Such a service is then excused like a new one.
     if (tasks.length > 0 && tasks.every(({ meta }) => nowMs - meta.createdAtMs <= OUTAGE_MS_MAX)) return false;
-    // Another one: the leader dates a task's end by its report, which a node that was away sends late.
-    const wasReportedLate = ({ status: { timestampMs, appliedAtMs = timestampMs, runningSinceMs } }: Task): boolean =>
-      runningSinceMs !== undefined && appliedAtMs - timestampMs > REPORT_MS && nowMs - appliedAtMs <= OUTAGE_MS_MAX;
-    if (tasks.some(wasReportedLate)) return false;
     const hasJustStarted = ({ status }: Task): boolean =>
       status.state === 'running' && nowMs - (status.runningSinceMs ?? 0) < REPORT_MS;
     return !tasks.some(hasJustStarted);

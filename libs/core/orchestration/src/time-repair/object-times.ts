@@ -53,7 +53,9 @@ function repairRuns(status: JobStatus, now: number): JobStatus {
 
 /** Restart delays, back-off, the monitor time, delay and deadline of updates, and the window after a move. */
 export function repairTask(task: Task, service: Service | undefined, now: number): Task {
-  let repaired = withRepaired(task, 'status', (status) => withPastTimes(status, now, 'appliedAtMs', 'runningSinceMs'));
+  let repaired = withRepaired(task, 'status', (status) =>
+    withPastTimes(status, now, 'appliedAtMs', 'runningSinceMs', 'servedUntilMs'),
+  );
   repaired = withRepaired(repaired, 'status', (status) =>
     withRepaired(status, 'routePorts', (ports) => withPastTimes(ports, now, 'changedAtMs')),
   );

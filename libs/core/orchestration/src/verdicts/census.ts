@@ -183,7 +183,7 @@ function servedUntilMs(context: ServiceContext, tasks: readonly Task[]): number 
     // The short runs of a crash loop do not end an outage.
     const isLooping =
       endedByItself(task) && task.restarts !== undefined && changedAtMs(task) - runningSinceMs < STABLE_RUN_MS;
-    return isLooping ? 0 : changedAtMs(task);
+    return isLooping ? 0 : (task.status.servedUntilMs ?? changedAtMs(task));
   };
   return tasks.length === 0 ? context.service.meta.updatedAtMs : Math.max(wantedAtMs, latest(tasks, endOf));
 }

@@ -1,4 +1,5 @@
 import type { TaskState, TaskStatus } from '@skep/contracts';
+import { aCluster } from '@skep/objects/testing';
 import { Store } from '@skep/store';
 import { aTask, VirtualClock } from '@skep/testing';
 import { describe, expect, it } from 'vitest';
@@ -41,6 +42,27 @@ describe('a reported status', () => {
     store.apply(1, { preconditions: [], actions: [{ action: 'create', kind: 'task', object: task }], atMs: 1 });
     const [change] = computeStatusChanges(store, new Map([['t1', { nodeId: 'n1', status: status('failed') }]]), NOW_MS);
     expect(change?.actions).toMatchObject([{ object: { status: { state: 'failed', runningSinceMs: 40 } } }]);
+  });
+
+  it.each([
+    ['was told to stop', { desiredState: 'shutdown' }, 10, 700],
+    ['was stranded', { stranded: true }, 10, 700],
+    ['still served', {}, 10, undefined],
+    ['was told to stop, below feature level 10', { desiredState: 'shutdown' }, 9, undefined],
+  ])('of the end of a task that %s records until when it served', (_, parts, featureLevel, servedUntilMs) => {
+    const store = new Store();
+    const actions = [
+      { action: 'create', kind: 'cluster', object: aCluster({ featureLevel }) },
+      {
+        action: 'create',
+        kind: 'task',
+        object: aTask({ id: 't1', nodeId: 'n1', status: status('running'), ...parts }),
+      },
+    ];
+    store.apply(1, { preconditions: [], actions, atMs: 700 });
+    const batch = new Map([['t1', { nodeId: 'n1', status: { ...status('failed'), servedUntilMs: 3 } }]]);
+    const [change] = computeStatusChanges(store, batch, NOW_MS);
+    expect(change.actions[0].object.status.servedUntilMs).toBe(servedUntilMs);
   });
 
   it.each<{ name: string; from: TaskState; reported: TaskStatus; nodeId?: string }>([

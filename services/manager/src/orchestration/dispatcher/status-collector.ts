@@ -1,7 +1,7 @@
 import type { Task, TaskStatus } from '@skep/contracts';
-import { agentMayWrite, canAdvance, deepEqual } from '@skep/objects';
+import { agentMayWrite, canAdvance, deepEqual, isTerminal } from '@skep/objects';
 import type { Clock, Logger, Runnable } from '@skep/ports';
-import { type Change, type StoreView, updateOf } from '@skep/store';
+import { type Change, featureLevelOf, LEVEL_OF_STALLS, type StoreView, updateOf } from '@skep/store';
 import { ALL_KEYS, DirtyKeys } from '../../state/reconcile/dirty-keys.ts';
 import { proposeChanges } from '../../state/reconcile/propose-changes.ts';
 import type { ReplicatedStore } from '../../state/replicated-store.ts';
@@ -103,17 +103,30 @@ export function computeStatusChanges(
     const routePorts = computeRoutePorts(view, task, reported, nowMs);
     const status = routePorts === undefined ? rest : { ...rest, routePorts };
     if (!changesStatus(task, status)) continue;
-    changes.push(updateOf('task', { ...task, status: withLeaderTimes(task, status, nowMs) }));
+    changes.push(updateOf('task', { ...task, status: withLeaderTimes(view, task, status, nowMs) }));
   }
   return changes;
 }
 
-/** Sets `appliedAtMs` and `runningSinceMs` by the leader's clock, because a worker's clock may be wrong. */
-function withLeaderTimes(task: Task, status: TaskStatus, nowMs: number): TaskStatus {
-  const { runningSinceMs: _, ...reported } = status;
+/** Sets the times that go by the leader's clock, because a worker's clock may be wrong. */
+function withLeaderTimes(view: StoreView, task: Task, status: TaskStatus, nowMs: number): TaskStatus {
+  const { runningSinceMs: _, servedUntilMs: __, ...reported } = status;
   const runningSinceMs = task.status.runningSinceMs ?? (status.state === 'running' ? nowMs : undefined);
   const appliedAtMs = changesOwnStatus(task.status, status) ? nowMs : (task.status.appliedAtMs ?? nowMs);
-  return { ...reported, appliedAtMs, ...(runningSinceMs === undefined ? {} : { runningSinceMs }) };
+  const servedUntilMs = task.status.servedUntilMs ?? (endsLate(view, task, status) ? task.meta.updatedAtMs : undefined);
+  return {
+    ...reported,
+    appliedAtMs,
+    ...(runningSinceMs !== undefined && { runningSinceMs }),
+    ...(servedUntilMs !== undefined && { servedUntilMs }),
+  };
+}
+
+/** Whether the report ends a task that has run, but had already ceased to count as serving. */
+function endsLate(view: StoreView, task: Task, { state }: TaskStatus): boolean {
+  if (task.status.state !== 'running' || !isTerminal(state)) return false;
+  const hasCeased = task.desiredState !== 'running' || task.stranded === true;
+  return hasCeased && featureLevelOf(view.cluster()) >= LEVEL_OF_STALLS;
 }
 
 function changesStatus(task: Task, status: TaskStatus): boolean {
