@@ -78,7 +78,12 @@ export class VolumeUser {
   }
 
   async #backUp(method: string): Promise<void> {
-    const { outcome, stdout, startMs, endMs } = await this.#operate('back up', ['backup', '--method', method, VOLUME]);
+    const { outcome, stdout, stderr, startMs, endMs } = await this.#operate('back up', [
+      'backup',
+      '--method',
+      method,
+      VOLUME,
+    ]);
     const id = stdout.trim();
     if (outcome === 'unknown') return;
     const listed = await this.#run.read<VolumeSnapshot[]>('volume', 'backups', VOLUME);
@@ -87,7 +92,8 @@ export class VolumeUser {
       if (taken !== undefined) throw new Error(`a backup was reported as failed, but is listed as ${taken.id}`);
       return;
     }
-    if (id === '' || !listed.some((one) => one.id.startsWith(id))) throw new Error(`the backup "${id}" is not listed`);
+    const ids = listed.flatMap((one) => (stderr.includes('Both IDs work') ? [one.id, one.formerId] : [one.id]));
+    if (id === '' || !ids.some((one) => one?.startsWith(id))) throw new Error(`the backup "${id}" is not listed`);
     this.#backups = [...this.#backups.slice(-1), { id, startMs, endMs }];
   }
 

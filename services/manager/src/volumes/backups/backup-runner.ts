@@ -33,7 +33,8 @@ import { policyOf } from './volume-policies.ts';
 /** While an older manager could take an untagged snapshot for an unfinished one, a backup must tag its own. */
 const TAG_WAIT_MS_MAX = 10 * 60_000;
 const TAG_RETRY_MS = 5_000;
-const UNTAGGED = 'The repository is in use, so this backup is listed under another ID later. Both IDs work.';
+const UNTAGGED =
+  'The repository could not be tidied yet, so this backup may be listed under another ID. Both IDs work.';
 
 /** One volume of a backup. */
 interface Part {
@@ -49,7 +50,8 @@ interface Part {
 
 /**
  * An interrupted backup lets the volumes' users run again, and starts over. Beside those of `BackupParameters`, its
- * parameters are `snapshot` and `size` once it counts, and `untidy` until the repository has been tidied.
+ * parameters are `snapshot` and `size` once it counts, `untagged` until `snapshot` is its final ID, and `untidy` until
+ * the repository has been tidied.
  */
 export function backupRunner(turns: RepositoryTurns): OperationRunner {
   return {
@@ -66,7 +68,7 @@ export function backupRunner(turns: RepositoryTurns): OperationRunner {
       await run.save({ parameters: { judged: 'true' }, ...(unhealthy !== '' && { unhealthy }) });
     },
     cleanUp: unpauseUsers,
-    conclude: withBackupResult,
+    conclude: (pin, operation) => withBackupResult(withIdNote(pin, operation), operation),
   };
 }
 
@@ -81,6 +83,13 @@ export function withBackupResult(pin: VolumePin, operation: VolumeOperation): Vo
     ...(parameters['expires'] === 'true' && { retentionDue: true }),
   };
   return { ...pin, backup: { ...status, succeededAtMs: endedAtMs, nodeId, ...leftOver } };
+}
+
+/** Tagging gives a snapshot a new ID. The node may be lost before the backup has learnt it. */
+function withIdNote(pin: VolumePin, ended: VolumeOperation): VolumePin {
+  if (ended.state !== 'succeeded' || ended.parameters['untagged'] !== 'true') return pin;
+  const earlier = pin.history?.items.slice(1) ?? [];
+  return { ...pin, history: { items: [{ ...ended, notes: [...ended.notes, UNTAGGED] }, ...earlier] } };
 }
 
 async function releaseUsers(run: OperationRun): Promise<void> {
@@ -115,7 +124,13 @@ async function backUp(run: OperationRun, turns: RepositoryTurns): Promise<void> 
   const others = operation.volumes.filter((volume) => volume !== request.volume);
   await run.save({
     ...(run.keepsCopyRecords && { phase: 'tidying' }),
-    parameters: { snapshot: snapshotId, size: String(sizeBytes), untidy: 'true', expires: String(expires) },
+    parameters: {
+      snapshot: snapshotId,
+      size: String(sizeBytes),
+      untagged: 'true',
+      untidy: 'true',
+      expires: String(expires),
+    },
     notes: [...notes, ...others.map((volume) => `The volume "${volume}" was saved in the same stop.`)],
   });
 }
@@ -249,16 +264,18 @@ async function tidy(run: OperationRun, turns: RepositoryTurns): Promise<void> {
     const due = expires === 'true' ? operation.volumes : [];
     const { isComplete, snapshots } = await tidyRepository({ ...context, turns }, restic, due);
     const own = snapshots.find(({ id, formerId = id }) => id.startsWith(snapshot) || formerId.startsWith(snapshot));
-    await run.save({ parameters: { snapshot: own?.id ?? snapshot, untidy: String(!isComplete) } });
-    return own !== undefined && !findUntagged(snapshots, view.cluster()?.id ?? '').some(({ id }) => id === own.id);
+    const isTagged = own && !findUntagged(snapshots, view.cluster()?.id ?? '').some(({ id }) => id === own.id);
+    await run.save({
+      parameters: { snapshot: own?.id ?? snapshot, untagged: String(!isTagged), untidy: String(!isComplete) },
+    });
+    return isTagged === true;
   };
   if (!run.keepsCopyRecords) {
     if (await run.waitUntil(attempt, TAG_WAIT_MS_MAX, TAG_RETRY_MS)) return run.save({ phase: 'tidying' });
     throw new OperationFailure('The repository stayed locked. Try again when no other program uses it.');
   }
-  const notes = await attempt().then(
-    (isTagged) => (isTagged ? [] : [UNTAGGED]),
-    (error: unknown) => (error instanceof ResticFailure ? [error.message] : Promise.reject(error as Error)),
-  );
-  if (notes.length > 0) await run.save({ notes });
+  await attempt().catch(async (error: unknown) => {
+    if (!(error instanceof ResticFailure)) throw error;
+    await run.save({ notes: [error.message] });
+  });
 }

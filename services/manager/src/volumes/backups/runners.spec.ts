@@ -203,10 +203,21 @@ describe('a backup', () => {
     await world.backUp().settle();
     const [{ id }] = world.backups('data');
     expect(world.pins[0].backup).toMatchObject({ succeededAtMs: expect.any(Number), untidy: true });
+    expect(world.operation.notes).toContainEqual(expect.stringContaining('Both IDs work'));
     world.repository.lock = undefined;
     await world.backUp().finish();
+    expect(world.operation.notes).not.toContainEqual(expect.stringContaining('Both IDs work'));
     expect(world.backups('data')[0].formerId).toBe(id);
     expect(world.repository.snapshots.map(({ tags }) => tags.includes('good'))).toEqual([true, true, true, true]);
+  });
+
+  it('says that its ID may change if its node is lost before it is tagged', async () => {
+    const world = aWorld();
+    world.onStep = () => (world.source.isUp &&= world.operation.phase !== 'tidying');
+    await world.backUp().settle();
+    expect(world.operation.state).toBe('succeeded');
+    expect(world.operation.notes).toContainEqual(expect.stringContaining('Both IDs work'));
+    await world.stop();
   });
 
   it('is not blocked by stuck backups of other volumes', async () => {
