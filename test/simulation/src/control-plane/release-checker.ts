@@ -1,12 +1,14 @@
 import type { Service, ServiceSpec, StackRevision } from '@skep/contracts';
 import { type StackRequest, stackOf } from '@skep/deploy';
-import { resolveReplicas } from '@skep/objects';
+import { isTerminal, resolveReplicas } from '@skep/objects';
 import type { CommitEvent, EventOf } from '@skep/store';
 import { containersIn, type PlaneTruth } from './plane-truth.ts';
 import { isBroken } from './sim-image.ts';
 
 /** A machine that has been in touch for so long has reported what it knows, and stopped what it was told to. */
 const QUIET_MS = 20_000;
+/** A verdict and a task's end that are proposed within this time of each other can be committed in either order. */
+const COMMIT_MS = 200;
 
 /** What the checker remembers of a revision. */
 interface Release {
@@ -160,7 +162,10 @@ export class ReleaseChecker {
       const tasks = view.tasksOfService(view.byName('service', name)?.id ?? '');
       const serving = tasks.filter(({ id, status, spec: { container } }) => {
         const isRunning = containers.some((one) => one.taskId === id && one.isRunning);
-        return container.image === imageOf(spec) && (isRunning || (isLenient && status.state === 'running'));
+        const hasJustEnded =
+          isTerminal(status.state) && this.truth.wallTimeMs() - (status.appliedAtMs ?? 0) < COMMIT_MS;
+        const isUnreported = status.state === 'running' || (hasJustEnded && status.runningSinceMs !== undefined);
+        return container.image === imageOf(spec) && (isRunning || (isLenient && isUnreported));
       });
       const hasNode = view
         .list('node')

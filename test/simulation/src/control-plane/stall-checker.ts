@@ -34,13 +34,15 @@ export class StallChecker {
     }
   }
 
-  /** What stops tasks without any fault: fencing, preemption, rebalancing, the autoscaler and a job's schedule. */
+  /** What stops tasks without any fault: fencing, preemption, rebalancing, the autoscaler and a run's end. */
   private hasOtherCause({ spec, stopReason, relocation, serviceId, desiredState, jobIteration }: Task): boolean {
     const service = this.view().get('service', serviceId);
     if (spec.fenceAfterMs !== undefined || stopReason !== undefined || relocation !== undefined) return true;
     if (desiredState === 'remove' && service?.spec.autoscale !== undefined) return true;
     const run = service?.jobStatus?.runs.find(({ iteration }) => iteration === jobIteration);
-    return service?.spec.schedule !== undefined && run?.state !== 'running';
+    // A global job does not wait for a node that is down.
+    const endsEarly = service?.spec.schedule !== undefined || service?.spec.mode.kind === 'global-job';
+    return endsEarly && run?.state !== 'running';
   }
 
   private isRelieved(task: Task): boolean {
