@@ -343,6 +343,16 @@ describe('a restore', () => {
     expect(world.operation).toMatchObject({ state: 'succeeded', notes });
   });
 
+  it('on another node warns also if the store has forgotten the task that it could not stop', async () => {
+    const world = await aBackedUpWorld();
+    world.source.isUp = false;
+    for (const kind of ['service', 'task']) {
+      for (const { id } of world.store.view.list(kind)) world.store.seed({ action: 'remove', kind, id });
+    }
+    await world.restore(world.target).finish();
+    expect(world.operation.notes).toEqual([expect.stringContaining('a container with this volume may still be')]);
+  });
+
   it('on another node returns to the former one if the service breaks', async () => {
     const world = Object.assign(await aBackedUpWorld(), { worksWith: (data) => data !== 'data 1' });
     await world.restore(world.target).finish();

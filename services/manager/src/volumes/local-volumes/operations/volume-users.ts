@@ -25,7 +25,7 @@ export async function checkStoppable(run: OperationRun, standalone: StandalonePo
 
 /** Resolves when no container runs with the volumes on the operation's nodes. `stopsUsers` must be set. */
 export async function awaitStopped(run: OperationRun, standalone: StandalonePolicy): Promise<void> {
-  const { volumes } = run.operation;
+  const { volumes, sourceNodeId } = run.operation;
   const nodeIds = (): readonly string[] => nodesWithUsers(run);
   const tasks = (): Task[] => nodeIds().flatMap((id) => liveTasks(run.view, volumes, id));
   const isFree = async (nodeId: string): Promise<boolean> => {
@@ -41,7 +41,8 @@ export async function awaitStopped(run: OperationRun, standalone: StandalonePoli
       STOP_WAIT_MS_MAX,
       ENGINE_POLL_MS,
     ));
-  if (isStopped) return;
+  const isSkipped = sourceNodeId !== '' && !nodeIds().includes(sourceNodeId);
+  if (isStopped) return isSkipped ? run.save({ parameters: { unstopped: 'true' } }) : undefined;
   throw new OperationFailure(
     `The users of volume "${volumes.join('", "')}" did not stop within ${STOP_WAIT_MS_MAX / 60_000} minutes. ` +
       'Find them with "swarmctl volume inspect", and try again.',
@@ -66,15 +67,20 @@ export async function startContainers(run: OperationRun): Promise<readonly strin
   return notes;
 }
 
-/** A restore goes on without the volumes' former node, where their tasks may outlive a partition or the worker. */
+/**
+ * A restore goes on without the volumes' former node, where containers may outlive a partition or the worker. The store
+ * does not know all of them: it forgets the tasks of a removed service, and has none for standalone containers.
+ */
 export function unstoppedNotes({ view, operation }: OperationRun): readonly string[] {
-  const { volumes, sourceNodeId, targetNodeId } = operation;
+  const { volumes, sourceNodeId, targetNodeId, parameters } = operation;
   const services = new Set(liveTasks(view, volumes, sourceNodeId).map(({ serviceName }) => serviceName));
-  if (sourceNodeId === targetNodeId || services.size === 0) return [];
+  const isUnknown = parameters['unstopped'] === 'true' && view.get('node', sourceNodeId) !== undefined;
+  if (sourceNodeId === targetNodeId || (services.size === 0 && !isUnknown)) return [];
+  const users = [...services].join(', ') || 'a container with this volume';
   return [
-    `Node ${hostnameIn(view, sourceNodeId)} did not answer, so ${[...services].join(', ')} may still be running ` +
-      'there. What clients write to that node goes to its stale copy, and not to the restored data. ' +
-      'Switch the machine off, or keep clients away from it until the task has stopped.',
+    `Node ${hostnameIn(view, sourceNodeId)} did not answer, so ${users} may still be running there. ` +
+      'What clients write to that node goes to its stale copy, and not to the restored data. ' +
+      'Switch the machine off, or keep clients away from it until the container has stopped.',
   ];
 }
 
