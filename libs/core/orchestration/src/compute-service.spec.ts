@@ -324,6 +324,18 @@ describe('history', () => {
       given: { cluster: limit(2), nodes, tasks: { live, ...past(4) } },
       want: ['f2x: delete', 'f3x: delete'],
     },
+    ...[
+      { until: 'while its successor starts', status: { state: 'starting' }, want: ['f0x: delete'] },
+      { until: 'only until its successor runs', status: { runningSinceMs: NOW }, want: ['f0x: delete', 'ran: delete'] },
+    ].map(({ until, status, want }) => {
+      const ran = ended('shutdown', { desiredState: 'shutdown', createdAtMs: NOW - 20_000 });
+      const tasks = {
+        live: { ...live, status },
+        ...past(1),
+        ran: { ...ran, status: { ...ran.status, runningSinceMs: 1 } },
+      };
+      return { name: `keeps the last task that ran ${until}`, given: { cluster: limit(0), nodes, tasks }, want };
+    }),
     {
       name: 'of a slot that is not restarted keeps its last task, whatever the limit',
       given: {

@@ -16,6 +16,7 @@ import { isFailure } from './rollout.ts';
  * - The same task while its replacement is unassigned, because the scheduler avoids nodes where tasks failed.
  * - As many tasks as the restart policy needs to count attempts.
  * - One task that failed in the current update.
+ * - The last task that ran, until a later one runs, because it records when an outage began.
  */
 export function* reap(
   context: ServiceContext,
@@ -54,8 +55,9 @@ function reapable(context: ServiceContext, slot: Slot): { readonly task: Task; r
   const isNeeded = newest === history[0] || (newest !== undefined && isUnassigned(newest));
   const kept = Math.max(limit, restartHistoryNeeded(context), isNeeded ? 1 : 0);
   const failure = history.find((task) => isFailure(context, task));
+  const lastRun = slot.tasks.find(({ status }) => status.runningSinceMs !== undefined);
   for (const task of history.slice(kept)) {
-    if (task !== failure) found.push({ task, reason: 'its slot exceeds the task history limit' });
+    if (task !== failure && task !== lastRun) found.push({ task, reason: 'its slot exceeds the task history limit' });
   }
   return found;
 }
