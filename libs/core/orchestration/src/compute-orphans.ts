@@ -5,6 +5,7 @@ import type { StoreView } from '@skep/store';
 import { computeServiceInSteps } from './compute-service.ts';
 import { replacementDueAtMs } from './lost-node.ts';
 import { ChangeDraft, PlanBuilder, type ServicePlan } from './plan.ts';
+import { servedUntilOf } from './serving.ts';
 import { isOrderedToStop } from './task-condition.ts';
 
 /**
@@ -65,8 +66,10 @@ function maybeOrphan(view: StoreView, service: Service, task: Task, run: Run): v
   if (compareTaskStates(task.status.state, 'assigned') < 0) return;
   const node = view.get('node', task.nodeId);
   const reason = orphanReason(service, task, node, run);
-  if (reason !== undefined)
-    run.plan.add(new ChangeDraft().requireNode(task.nodeId, node).orphan(task, reason, run.now));
+  if (reason === undefined) return;
+  run.plan.add(
+    new ChangeDraft().requireNode(task.nodeId, node).orphan(task, reason, run.now, servedUntilOf(view, task)),
+  );
 }
 
 function orphanReason(service: Service, task: Task, node: Node | undefined, { now, plan }: Run): string | undefined {

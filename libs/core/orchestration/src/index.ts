@@ -56,3 +56,4 @@ export { MIGRATION_STOPPED, runningMigrationOf } from './migrations.ts';
 export { findAbsentPeer, judgeMember, type Member, type MemberVerdict, membersOf } from './volumes/volume-members.ts';
 export { durationText } from './duration-text.ts';
 export { isUp, ServiceContext } from './task-condition.ts';
+export { servedUntilOf } from './serving.ts';

@@ -1,5 +1,5 @@
 import { assert } from '@skep/base';
-import type { Node, Service, Task } from '@skep/contracts';
+import type { Node, Service, Task, TaskStatus } from '@skep/contracts';
 import { compareTaskStates } from '@skep/objects';
 import { type Change, type Precondition, type StoreAction, versionOf } from '@skep/store';
 import { NODE_DOWN } from './lost-node.ts';
@@ -153,8 +153,9 @@ export class ChangeDraft {
     return this.note('delete', task, reason);
   }
 
-  orphan(task: Task, reason: string, now: number): this {
-    const status = { ...task.status, state: 'orphaned', timestampMs: now, appliedAtMs: now, message: reason } as const;
+  orphan(task: Task, reason: string, now: number, served: Pick<TaskStatus, 'servedUntilMs'>): this {
+    const ended = { state: 'orphaned', timestampMs: now, appliedAtMs: now, message: reason } as const;
+    const status = { ...task.status, ...ended, ...served };
     this.requireTask(task);
     this.actions.push({ action: 'update', kind: 'task', object: { ...task, status } });
     return this.note('orphan', task, reason);

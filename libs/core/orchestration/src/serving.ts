@@ -1,6 +1,6 @@
-import type { Service, Task } from '@skep/contracts';
+import type { Service, Task, TaskStatus } from '@skep/contracts';
 import { hostnameOf, predefinedNetworkOf, routesOf, targetPortOf } from '@skep/objects';
-import { isProbed, isUnconfirmed, type StoreView, waitsForPorts } from '@skep/store';
+import { featureLevelOf, isProbed, isUnconfirmed, LEVEL_OF_STALLS, type StoreView, waitsForPorts } from '@skep/store';
 
 type ClusterView = Pick<StoreView, 'cluster' | 'get'>;
 
@@ -56,4 +56,10 @@ function remedyFor(port: number, listeners: readonly string[]): string {
   if (listeners.length === 0 || listeners.includes(`0.0.0.0:${port}`)) return "Check the application's logs";
   const listen = `Make the application listen on 0.0.0.0:${port}`;
   return listeners.some((one) => one.endsWith(`:${port}`)) ? listen : `${listen}, or change the route's port`;
+}
+
+/** For the status that ends a task: when it ceased to count as serving, if that was before its end is known. */
+export function servedUntilOf(view: StoreView, task: Task): Pick<TaskStatus, 'servedUntilMs'> {
+  const hasCeased = task.status.state === 'running' && (task.desiredState !== 'running' || task.stranded === true);
+  return hasCeased && featureLevelOf(view.cluster()) >= LEVEL_OF_STALLS ? { servedUntilMs: task.meta.updatedAtMs } : {};
 }

@@ -2,6 +2,7 @@ import { anId } from '@skep/objects/testing';
 import { LEVEL_OF_STALLS } from '@skep/store';
 import { describe, expect, it } from 'vitest';
 import { type Given, type GivenTask, NOW, planFor, storeOf, summarise } from '../testing/plan-summary.ts';
+import { computeOrphans } from './compute-orphans.ts';
 import { RETURN_REPORT_MS, STAND_IN_TRIAL_MS } from './stranded.ts';
 import { judgeService } from './verdicts/judge-service.ts';
 
@@ -292,8 +293,14 @@ describe("a job's task on a down node", () => {
   ])('$name', check);
 });
 
-describe('a task whose end is reported when its node returns', () => {
-  it('does not restart the outage of its service', () => {
+describe('a stranded task', () => {
+  it('that is orphaned records until when it served', () => {
+    const view = storeOf({ cluster, service: replicated, tasks: { a: { ...a, createdAtMs: NOW - 900 } } });
+    const [action] = computeOrphans(view, NOW).changes[0].actions;
+    expect(action.object.status).toMatchObject({ state: 'orphaned', servedUntilMs: NOW - 900 });
+  });
+
+  it('whose end is reported when its node returns does not restart the outage of its service', () => {
     const status = { state: 'shutdown', runningSinceMs: 1, appliedAtMs: NOW, servedUntilMs: NOW - 900 } as const;
     const tasks = { a: { ...a, status }, b: standIn('starting') };
     const view = storeOf({ cluster, service: replicated, nodes: back(), tasks });

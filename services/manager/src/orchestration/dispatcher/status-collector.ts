@@ -1,7 +1,8 @@
 import type { Task, TaskStatus } from '@skep/contracts';
 import { agentMayWrite, canAdvance, deepEqual, isTerminal } from '@skep/objects';
+import { servedUntilOf } from '@skep/orchestration';
 import type { Clock, Logger, Runnable } from '@skep/ports';
-import { type Change, featureLevelOf, LEVEL_OF_STALLS, type StoreView, updateOf } from '@skep/store';
+import { type Change, type StoreView, updateOf } from '@skep/store';
 import { ALL_KEYS, DirtyKeys } from '../../state/reconcile/dirty-keys.ts';
 import { proposeChanges } from '../../state/reconcile/propose-changes.ts';
 import type { ReplicatedStore } from '../../state/replicated-store.ts';
@@ -113,20 +114,14 @@ function withLeaderTimes(view: StoreView, task: Task, status: TaskStatus, nowMs:
   const { runningSinceMs: _, servedUntilMs: __, ...reported } = status;
   const runningSinceMs = task.status.runningSinceMs ?? (status.state === 'running' ? nowMs : undefined);
   const appliedAtMs = changesOwnStatus(task.status, status) ? nowMs : (task.status.appliedAtMs ?? nowMs);
-  const servedUntilMs = task.status.servedUntilMs ?? (endsLate(view, task, status) ? task.meta.updatedAtMs : undefined);
+  const { servedUntilMs } = task.status;
   return {
     ...reported,
     appliedAtMs,
     ...(runningSinceMs !== undefined && { runningSinceMs }),
     ...(servedUntilMs !== undefined && { servedUntilMs }),
+    ...(isTerminal(status.state) && servedUntilOf(view, task)),
   };
-}
-
-/** Whether the report ends a task that has run, but had already ceased to count as serving. */
-function endsLate(view: StoreView, task: Task, { state }: TaskStatus): boolean {
-  if (task.status.state !== 'running' || !isTerminal(state)) return false;
-  const hasCeased = task.desiredState !== 'running' || task.stranded === true;
-  return hasCeased && featureLevelOf(view.cluster()) >= LEVEL_OF_STALLS;
 }
 
 function changesStatus(task: Task, status: TaskStatus): boolean {
