@@ -2,7 +2,9 @@
 const ALLOWANCES = {
   'memory (MiB)': 24,
   descriptors: 8,
-  containers: 8,
+  'containers without a task': 1,
+  // The history of three slots, which is empty after a removal of the stack.
+  tasks: 15,
   volumes: 3,
   'rules and links': 10,
   'state on disk (MiB)': 16,

@@ -1,4 +1,5 @@
 import { readdirSync, readFileSync } from 'node:fs';
+import { TASK_ID_LABEL } from '@skep/objects';
 import { type ClusterNode, runCommand } from '@skep/testing';
 import { SURVIVORS } from './faults.ts';
 import type { Resource, Series } from './level-off.ts';
@@ -50,7 +51,13 @@ export class Resources {
       const total = (await Promise.all(workers.map(measure))).reduce((sum, value) => sum + value);
       this.#add(resource, 'all workers', total);
     };
-    await addSum('containers', async ({ host }) => (await host.engine.list()).length);
+    // An ended task keeps its container, and how many there are depends on the last removal of the stack.
+    await addSum('containers without a task', async ({ name, host }) => {
+      const containers = await host.engine.list();
+      const taskIds = new Set((await this.#run.read<{ id: string }[]>('node', 'ps', name)).map(({ id }) => id));
+      return containers.filter(({ Labels }) => !taskIds.has(Labels[TASK_ID_LABEL] ?? '')).length;
+    });
+    await addSum('tasks', async ({ name }) => (await this.#run.read<unknown[]>('node', 'ps', name)).length);
     await addSum('volumes', async (node) => (await volumesOf(node)).length);
     await addSum('rules and links', async ({ host }) => {
       return (await host.exec(['sh', '-c', LIST_RULES])).stdout.split('\n').length;
