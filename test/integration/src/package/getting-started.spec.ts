@@ -1,0 +1,70 @@
+import { cpSync, readFileSync } from 'node:fs';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { DataCentre } from '../machines/data-centre.ts';
+import { CHECKOUT, copyDeb } from '../packages.ts';
+import type { SuiteMachine } from '../suite-machine.ts';
+import { buildTutorialImages, HAS_PROGRAMS } from './tutorial-images.ts';
+
+const PAGE = readFileSync(`${CHECKOUT}/docs/getting-started.md`, 'utf8').replaceAll('192.0.2.10', '10.77.0.1');
+const OMITTED = '…';
+
+/** The page's `console` blocks: each command with the output below it. */
+const steps = [...PAGE.matchAll(/^```console\n(.*?)^```$/gms)]
+  .flatMap(([, block = '']) => block.split(/^(?=\$ )/m))
+  .map((step) => {
+    const [, command = '', output = ''] = /^\$ (.*?[^\\])\n(.*)$/s.exec(step) ?? [];
+    return { command, output };
+  });
+
+/** An output on one line, because the page wraps long lines, and without what differs between two correct runs. */
+function normalise(output: string): string {
+  return output
+    .replace(/\s+/g, ' ')
+    .replace(/\b(?:[0-9a-z]{25}|[0-9a-f]{12}|[0-9a-f]{8})\b/g, 'ID')
+    .replace(/(?:less than a|about an?|\d+) (?:second|minute)s? ago/gi, 'AGE')
+    .replace(/\d{4}-\d\d-\d\d[T ][\d:]+/g, 'TIME')
+    .replace(/[\d.]+ ?[KM]i?B/g, 'SIZE')
+    .trim();
+}
+
+function patternOf(shown: string): RegExp {
+  const parts = normalise(shown).split(OMITTED);
+  return new RegExp(`^${parts.map((part) => RegExp.escape(part.trim())).join('.*')}$`);
+}
+
+describe.runIf(HAS_PROGRAMS)('docs/getting-started.md', () => {
+  let centre: DataCentre;
+  let server: SuiteMachine;
+  let importImages = '';
+  let directory = '/root/skep';
+
+  beforeAll(async () => {
+    centre = await DataCentre.create(copyDeb);
+    cpSync(`${CHECKOUT}/docs/examples`, `${centre.shared}/examples`, { recursive: true });
+    [server, importImages] = await Promise.all([centre.rent('s1', 1), buildTutorialImages(centre.shared, '/mnt')]);
+    // Its greeting would be part of what "ssh" prints.
+    await server.run('rm /home/admin/.bashrc');
+    // A checkout in which the packages have been built.
+    await centre.laptop.run(`echo '127.0.1.1 laptop' >> /etc/hosts
+      mkdir -p ${directory}; cd ${directory}; mkdir docs deploy
+      cp -r /mnt/examples docs; ln -s /mnt/dist deploy/dist`);
+  }, 1_200_000);
+
+  afterAll(() => centre?.destroy());
+
+  it('goes from an empty server to a verified backup and a rollback', () => {
+    const commands = steps.map(({ command }) => command).join('\n');
+    expect(commands).toMatch(/node add.*stack deploy.*https:.*volume verify.*stack rollback.*stack rm/s);
+  });
+
+  // Each step continues from the state that the previous one left.
+  it.for(steps.map((step) => [step.command, step] as const))('%s', async ([, { command, output }]) => {
+    const script = `exec 2>&1; set -o pipefail; cd ${directory}; ${command}\npwd > /run/directory`;
+    const { code, stdout } = await centre.laptop.attempt(script, 300_000);
+    expect(code, stdout).toBe(0);
+    directory = (await centre.laptop.run('cat /run/directory')).trim();
+    // The engine has just been installed, and has no registry to pull from.
+    if (command.includes('node add')) await server.run(importImages);
+    expect(normalise(stdout)).toMatch(patternOf(output));
+  });
+});
