@@ -192,3 +192,12 @@ describe('random histories of a true register', () => {
     expect(caught.filter((kind) => kind === 'violated').length).toBeGreaterThan(35);
   });
 });
+
+it('reports the call at which the longest order ends', () => {
+  const history = historyOf('aabb', { a: [write(ABSENT, '1'), WRITTEN], b: [READ, saw(ABSENT)] });
+  expect(history.check()).toEqual({
+    kind: 'violated',
+    longest: ['a [1,2] write r nothing -> 1: written'],
+    stuckAt: ['b [3,4] read r: saw nothing'],
+  });
+});

@@ -73,7 +73,7 @@ export function checkLinearizability<State extends string | number>(
       continue;
     }
     // An operation has returned and is not in order yet (or the list is at its end): one before it was a wrong choice.
-    if (longest.order.length < order.length || order.length === 0) {
+    if (longest.order.length < order.length || longest.stuckAt.length === 0) {
       longest = { order: order.map((taken) => taken.point.operation), stuckAt: openCalls(head) };
     }
     const last = order.pop();
