@@ -1,7 +1,7 @@
 import { messageOf } from '@skep/base';
 import { mutationsOf, parseCommandLine, type SimulationRequest } from './command-line.ts';
 import { type PlaneResult, simulateControlPlane } from './control-plane/plane-run.ts';
-import type { Mutation } from './mutation-tools.ts';
+import { isFindingOf, type Mutation } from './mutation-tools.ts';
 import { simulateSeeds } from './seed-pool.ts';
 import { type RunResult, simulate } from './sim-run.ts';
 
@@ -82,7 +82,7 @@ async function runOne({ first: seed, mutation, isTraced }: SimulationRequest): P
   return finding === undefined ? 0 : 1;
 }
 
-/** How soon each deliberate bug is found, and by what. Returns how many were not. */
+/** How soon each deliberate bug is found by its checker. Returns how many were not. */
 async function runMutations({ first, mutation: only, isControlPlane }: SimulationRequest): Promise<number> {
   const mutations = only === undefined ? mutationsOf(isControlPlane) : [only];
   const run = isControlPlane ? simulateControlPlane : simulate;
@@ -92,7 +92,8 @@ async function runMutations({ first, mutation: only, isControlPlane }: Simulatio
     let seeds = 0;
     let finding: RunResult['finding'];
     while (finding === undefined && seeds < MUTATION_SEEDS_MAX) {
-      ({ finding } = await run(first + seeds, { mutation }));
+      const result = await run(first + seeds, { mutation });
+      if (result.finding !== undefined && isFindingOf(mutation, result.finding)) finding = result.finding;
       seeds += 1;
     }
     if (finding === undefined) missed += 1;

@@ -1,12 +1,20 @@
 import type { FileSystem, OpenFile } from '@skep/adapter-log-store';
 import type { LogStore } from '@skep/ports';
 import { type Entry, type LogIndex, MemoryLog, type RaftId, type RaftRole, RawNode, type Term } from '@skep/raft';
+import type { CheckerName, Finding } from '@skep/testing/simulation';
 import type { Scenario } from './control-plane/scenarios.ts';
 import type { Profile } from './profile.ts';
 
 /** A deliberate bug, put into the program from the outside while a seed runs. */
 export interface Mutation {
   readonly name: string;
+  readonly foundBy: {
+    readonly checker: Exclude<CheckerName, 'harness'>;
+    /** A seed that shows the bug. Changes of the product shift what a seed does, so it is only the first one to try. */
+    readonly seed: number;
+    /** What the finding must say, for a checker that also reports unrelated failures. */
+    readonly text?: RegExp;
+  };
   /**
    * What of a seed's profile is fixed: some bugs show only in a rare order of events, which a storm makes less rare.
    */
@@ -17,6 +25,11 @@ export interface Mutation {
   readonly install?: () => () => void;
   readonly spoilFileSystem?: (fileSystem: FileSystem) => FileSystem;
   readonly spoilLogStore?: (logStore: LogStore) => LogStore;
+}
+
+/** Whether a finding is the one that the bug must cause. */
+export function isFindingOf({ foundBy }: Mutation, { checker, text }: Finding): boolean {
+  return checker === foundBy.checker && (foundBy.text?.test(text) ?? true);
 }
 
 /** The parts of the core that bugs are put into. */

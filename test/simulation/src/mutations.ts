@@ -36,6 +36,7 @@ interface WaitingProposals {
 const ELECTION: readonly Mutation[] = [
   {
     name: 'votes twice in a term',
+    foundBy: { checker: 'single-vote', seed: 2 },
     profile: RIVALS,
     install: () =>
       replaceMethod(RawNode.prototype, 'step', (step) => {
@@ -51,6 +52,7 @@ const ELECTION: readonly Mutation[] = [
   },
   {
     name: 'forgets its vote on disk',
+    foundBy: { checker: 'single-vote', seed: 1 },
     profile: RIVALS,
     spoilLogStore: (logStore) =>
       withLogStore(logStore, {
@@ -60,6 +62,7 @@ const ELECTION: readonly Mutation[] = [
   },
   {
     name: 'forgets its term at a restart',
+    foundBy: { checker: 'durability', seed: 2 },
     spoilLogStore: (logStore) =>
       withLogStore(logStore, {
         recover: async () => {
@@ -70,6 +73,7 @@ const ELECTION: readonly Mutation[] = [
   },
   {
     name: 'votes for a shorter log',
+    foundBy: { checker: 'leader-completeness', seed: 2 },
     install: () => replaceMethod(logClass(), 'isUpToDate', () => () => true),
   },
 ];
@@ -77,6 +81,7 @@ const ELECTION: readonly Mutation[] = [
 const MEMBERS: readonly Mutation[] = [
   {
     name: 'keeps a change of members that a new leader has replaced',
+    foundBy: { checker: 'product-assertion', seed: 6, text: /is not the change in the log/ },
     profile: RESTLESS,
     install: () => replaceMethod(membersClass(), 'truncateFrom', () => () => {}),
   },
@@ -85,6 +90,7 @@ const MEMBERS: readonly Mutation[] = [
 const REPLICATION: readonly Mutation[] = [
   {
     name: 'commits an entry of an old term by counting',
+    foundBy: { checker: 'leader-completeness', seed: 23 },
     profile: LOST_ELECTIONS,
     install: () =>
       replaceMethod(RawNode.prototype, 'step', (step) => {
@@ -100,6 +106,7 @@ const REPLICATION: readonly Mutation[] = [
   },
   {
     name: 'appends without matching the entry before',
+    foundBy: { checker: 'log-matching', seed: 1 },
     profile: LOST_ELECTIONS,
     install: () =>
       replaceMethod(logClass(), 'maybeAppend', (maybeAppend) => {
@@ -110,6 +117,7 @@ const REPLICATION: readonly Mutation[] = [
   },
   {
     name: 'goes on before its log store is done',
+    foundBy: { checker: 'durability', seed: 2 },
     spoilLogStore: (logStore) =>
       withLogStore(logStore, {
         append: async (write) => {
@@ -119,6 +127,7 @@ const REPLICATION: readonly Mutation[] = [
   },
   {
     name: 'sends promises before they are on disk',
+    foundBy: { checker: 'durability', seed: 3 },
     install: () =>
       replaceMethod(RawNode.prototype, 'ready', (ready) => {
         return function spoiled(this: RawNode): Ready {
@@ -132,11 +141,13 @@ const REPLICATION: readonly Mutation[] = [
 const DISK: readonly Mutation[] = [
   {
     name: 'skips fsync',
+    foundBy: { checker: 'unexpected-stop', seed: 3, text: /LogStoreError: .*\.segment/ },
     spoilFileSystem: (fileSystem) =>
       withFiles(fileSystem, (file, path) => (path.includes('/log/') ? { ...file, syncData: async () => {} } : file)),
   },
   {
     name: 'repeats an fsync that failed',
+    foundBy: { checker: 'unexpected-stop', seed: 1, text: /\.segment is damaged/ },
     profile: FAILING_SYNCS,
     spoilFileSystem: (fileSystem) =>
       withFiles(fileSystem, (file) => ({
@@ -152,6 +163,7 @@ const DISK: readonly Mutation[] = [
   },
   {
     name: 'ignores a torn tail',
+    foundBy: { checker: 'unexpected-stop', seed: 3, text: /\.segment is damaged/ },
     spoilFileSystem: (fileSystem) => ({
       ...fileSystem,
       openForWrite: async (path) => ({ ...(await fileSystem.openForWrite(path)), truncate: async () => {} }),
@@ -159,6 +171,7 @@ const DISK: readonly Mutation[] = [
   },
   {
     name: 'trusts pages that a failed sync left behind',
+    foundBy: { checker: 'unexpected-stop', seed: 1, text: /\.segment is damaged/ },
     profile: FAILING_SYNCS,
     spoilFileSystem: (fileSystem) => ({
       ...fileSystem,
@@ -170,6 +183,7 @@ const DISK: readonly Mutation[] = [
 const SNAPSHOTS: readonly Mutation[] = [
   {
     name: "forgets a snapshot's members",
+    foundBy: { checker: 'state-machine-safety', seed: 1 },
     install: () =>
       replaceMethod(AppliedState.prototype, 'capture', (capture) => {
         return function spoiled(this: AppliedState) {
@@ -181,6 +195,7 @@ const SNAPSHOTS: readonly Mutation[] = [
   },
   {
     name: 'names a snapshot one entry too late',
+    foundBy: { checker: 'state-machine-safety', seed: 1 },
     spoilLogStore: (logStore) =>
       withLogStore(logStore, {
         saveSnapshot: (meta, data) => logStore.saveSnapshot({ ...meta, index: meta.index + 1 }, data),
@@ -188,6 +203,7 @@ const SNAPSHOTS: readonly Mutation[] = [
   },
   {
     name: 'keeps its old objects when it installs a snapshot',
+    foundBy: { checker: 'state-machine-safety', seed: 1 },
     install: () =>
       replaceMethod(Store.prototype, 'become', () => {
         return function spoiled(this: Store, other: Store): void {
@@ -204,6 +220,7 @@ interface Remembering {
 const APPLYING: readonly Mutation[] = [
   {
     name: 'applies an entry twice',
+    foundBy: { checker: 'watch-completeness', seed: 1 },
     install: () =>
       replaceMethod(AppliedState.prototype, 'apply', (apply) => {
         return function spoiled(this: AppliedState, entry, applyConfChange) {
@@ -216,10 +233,12 @@ const APPLYING: readonly Mutation[] = [
   },
   {
     name: 'skips preconditions',
+    foundBy: { checker: 'linearizability', seed: 1 },
     install: () => replaceMethod(Store.prototype as unknown as Checker, 'checkPreconditions', () => () => undefined),
   },
   {
     name: 'applies with a time of its own',
+    foundBy: { checker: 'state-machine-safety', seed: 1 },
     install: () =>
       replaceMethod(Store.prototype, 'apply', (apply) => {
         return function spoiled(this: Store, index: number, transaction: Transaction) {
@@ -229,6 +248,7 @@ const APPLYING: readonly Mutation[] = [
   },
   {
     name: 'keeps its own newest changes when it installs a snapshot',
+    foundBy: { checker: 'watch-completeness', seed: 1 },
     install: () =>
       replaceMethod(Store.prototype, 'become', (become) => {
         return function spoiled(this: Store, other: Store): void {
@@ -240,6 +260,7 @@ const APPLYING: readonly Mutation[] = [
   },
   {
     name: 'leaves out a commit event',
+    foundBy: { checker: 'watch-completeness', seed: 1 },
     install: () =>
       replaceMethod(AppliedState.prototype as unknown as Publisher, 'publish', (publish) => {
         return function spoiled(this: Publisher, commit: CommitEvent): void {
@@ -252,6 +273,7 @@ const APPLYING: readonly Mutation[] = [
 const ANSWERS: readonly Mutation[] = [
   {
     name: 'acknowledges before the commit',
+    foundBy: { checker: 'durability', seed: 1 },
     install: () =>
       replaceMethod(Proposals.prototype, 'submit', (submit) => {
         return function spoiled(this: Proposals, raw, nowMs): void {
@@ -264,6 +286,7 @@ const ANSWERS: readonly Mutation[] = [
   },
   {
     name: 'calls an unknown outcome a failure',
+    foundBy: { checker: 'linearizability', seed: 2 },
     install: () =>
       replaceMethod(Proposals.prototype, 'keepOnly', (keepOnly) => {
         return function spoiled(this: Proposals, term): void {
@@ -275,6 +298,7 @@ const ANSWERS: readonly Mutation[] = [
   },
   {
     name: 'serves a read without asking the others',
+    foundBy: { checker: 'linearizability', seed: 28 },
     profile: DEPOSED_UNAWARES,
     install: () =>
       replaceMethod(RawNode.prototype, 'readIndex', (readIndex) => {
@@ -288,6 +312,7 @@ const ANSWERS: readonly Mutation[] = [
   },
   {
     name: 'serves a read before it has applied that far',
+    foundBy: { checker: 'linearizability', seed: 4 },
     install: () =>
       replaceMethod(ReadBarriers.prototype, 'applied', (applied) => {
         return function spoiled(this: ReadBarriers): void {
@@ -297,7 +322,7 @@ const ANSWERS: readonly Mutation[] = [
   },
 ];
 
-/** Each of them must be found by some checker within a bounded number of seeds. */
+/** Each of them must be found by its checker within a bounded number of seeds. */
 export const MUTATIONS: readonly Mutation[] = [
   ...ELECTION,
   ...MEMBERS,

@@ -1,6 +1,6 @@
 export { Feed } from '../feed.ts';
 export { CALM_ENGINE, type EngineConditions } from './engine-conditions.ts';
-export { type Finding, Findings } from './findings.ts';
+export { type CheckerName, type Finding, Findings } from './findings.ts';
 export { type ObservedCore, RaftChecker } from './raft-checker.ts';
 export {
   ABSENT,

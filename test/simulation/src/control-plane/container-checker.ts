@@ -77,7 +77,7 @@ export class ContainerChecker {
   /** To be told of every container that is made: a task has one, whatever became of the calls for it. */
   created(taskId: string): void {
     const count = [...this.containers().values()].flat().filter((container) => container.taskId === taskId).length;
-    if (count > 1) this.findings.report('control-plane', `task ${taskId} has ${count} containers`);
+    if (count > 1) this.findings.report('containers', `task ${taskId} has ${count} containers`);
   }
 
   /** To be told of every container that starts: only then can there be one too many in a slot. */
@@ -92,7 +92,7 @@ export class ContainerChecker {
     const mayOverlap = service.spec.update?.order === 'start-first' || inSlot.some((id) => this.leaving.has(id));
     if (inSlot.length <= (mayOverlap ? 2 : 1)) return;
     const told = inSlot.map((id) => describe(id, this.view().get('task', id)));
-    this.findings.report('control-plane', `${inSlot.length} containers run in slot ${slot}: ${told.join(', ')}`);
+    this.findings.report('containers', `${inSlot.length} containers run in slot ${slot}: ${told.join(', ')}`);
   }
 
   /**
@@ -107,7 +107,7 @@ export class ContainerChecker {
         if (!other.isRunning || other.taskId === taskId || this.slots.get(other.taskId) !== slot) continue;
         if (!this.limited.has(other.taskId) || !this.isWellSince(nodeId, this.nowMs() - OBEDIENCE_MS)) continue;
         const told = describe(other.taskId, this.view().get('task', other.taskId));
-        this.findings.report('control-plane', `${taskId} starts while ${told} still runs on ${nodeId}, with a limit`);
+        this.findings.report('containers', `${taskId} starts while ${told} still runs on ${nodeId}, with a limit`);
       }
     }
   }
@@ -120,7 +120,7 @@ export class ContainerChecker {
       return slot?.startsWith(id) === true && slot.endsWith(`of run ${run}`) && !this.isGivenUp(taskId);
     }).length;
     if (count <= (spec.mode.maxConcurrent ?? 0)) return;
-    this.findings.report('control-plane', `job ${id} runs ${count} containers of ${spec.mode.maxConcurrent} at a time`);
+    this.findings.report('containers', `job ${id} runs ${count} containers of ${spec.mode.maxConcurrent} at a time`);
   }
 
   /** To be called now and then. */
@@ -142,7 +142,7 @@ export class ContainerChecker {
       const sinceMs = this.surplusSinceMs.get(id) ?? this.nowMs();
       this.surplusSinceMs.set(id, sinceMs);
       if (this.nowMs() - sinceMs < SURPLUS_MS_MAX) continue;
-      this.findings.report('control-plane', `service ${id} goes on running in ${count} slots, and has ${replicas}`);
+      this.findings.report('containers', `service ${id} goes on running in ${count} slots, and has ${replicas}`);
     }
   }
 

@@ -43,7 +43,7 @@ export class DependencyChecker {
     const service = this.view().get('service', serviceId);
     for (const { service: name, condition = 'started' } of service?.spec.dependsOn?.services ?? []) {
       if (this.met[condition].has(name)) continue;
-      this.findings.report('control-plane', `task ${id} may start before service ${name} has ever been ${condition}`);
+      this.findings.report('dependencies', `task ${id} may start before service ${name} has ever been ${condition}`);
     }
   }
 

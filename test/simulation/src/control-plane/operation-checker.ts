@@ -71,6 +71,6 @@ export class OperationChecker {
   }
 
   private report(text: string): void {
-    this.truth.findings.report('control-plane', text);
+    this.truth.findings.report('volume-operations', text);
   }
 }

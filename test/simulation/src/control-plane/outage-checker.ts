@@ -45,7 +45,7 @@ export class OutageChecker {
         .tasksOfService(id)
         .map((task) => `${task.id} ${task.status.state}`);
       const problem = `${name} has served nobody for ${OUTAGE_MS_MAX} ms, and is not listed as a problem`;
-      findings.report('control-plane', `${problem}; its tasks: ${tasks.join(', ')}`);
+      findings.report('outages', `${problem}; its tasks: ${tasks.join(', ')}`);
     }
   }
 

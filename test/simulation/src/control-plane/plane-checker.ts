@@ -64,7 +64,7 @@ export class PlaneChecker {
   }
 
   private require(holds: boolean, text: string): void {
-    if (!holds) this.findings.report('control-plane', text);
+    if (!holds) this.findings.report('cluster-state', text);
   }
 
   /** Observed and desired states never go back; what a task was made from never changes. */

@@ -14,6 +14,7 @@ interface Runner {
 
 /** The same of a node's. */
 interface Executor {
+  hasSwept: boolean;
   sweep(signal: AbortSignal): Promise<void>;
   takeDirectives(directives: object): void;
   stoppingTasks(): readonly unknown[] | undefined;
@@ -22,10 +23,11 @@ interface Executor {
 const runnerClass = TaskRunner.prototype as unknown as Runner;
 const executorClass = TaskExecutor.prototype as unknown as Executor;
 
-/** Deliberate bugs of a worker or a leader. Each must be found by some checker of the control plane. */
+/** Deliberate bugs of a worker or a leader. Each must be found by its checker. */
 export const PLANE_MUTATIONS: readonly Mutation[] = [
   {
     name: 'says that a task has stopped before it has',
+    foundBy: { checker: 'containers', seed: 2 },
     scenario: 'services',
     install: () =>
       replaceMethod(runnerClass, 'perform', (perform) => {
@@ -37,15 +39,20 @@ export const PLANE_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'leaves what an earlier life of it has started',
+    foundBy: { checker: 'liveness', seed: 5, text: /a container of task/ },
     scenario: 'services',
     install: () =>
       replaceMethod(executorClass, 'sweep', () => {
-        return (signal: AbortSignal) =>
-          new Promise<void>((resolve) => signal.addEventListener('abort', () => resolve(), { once: true }));
+        return function spoiled(this: Executor, signal) {
+          // Otherwise tasks would wait for the first sweep forever, which is another bug.
+          this.hasSwept = true;
+          return new Promise<void>((resolve) => signal.addEventListener('abort', () => resolve(), { once: true }));
+        };
       }),
   },
   {
     name: 'creates a vanished volume again',
+    foundBy: { checker: 'volumes', seed: 14, text: /without \d+ rows/ },
     scenario: 'services',
     install: () =>
       replaceMethod(executorClass, 'takeDirectives', (take) => {
@@ -56,6 +63,7 @@ export const PLANE_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'lets a task start beside the previous writer of its volume',
+    foundBy: { checker: 'volumes', seed: 3, text: /both write/ },
     scenario: 'services',
     install: () => {
       const restoreWorker = replaceMethod(executorClass, 'stoppingTasks', () => () => []);
@@ -71,16 +79,19 @@ export const PLANE_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'stops the tasks of a node as soon as it is down',
+    foundBy: { checker: 'stalls', seed: 1 },
     scenario: 'stalls',
     install: () => replaceMethod(ServiceContext.prototype, 'mayBeStranded', () => () => false),
   },
   {
     name: 'places a task without regard to its volume',
+    foundBy: { checker: 'volumes', seed: 3, text: /without \d+ rows/ },
     scenario: 'services',
     install: () => replaceMethod(VolumeNeeds, 'for', () => () => undefined),
   },
   {
     name: 'gives up a restore in the middle of its swap',
+    foundBy: { checker: 'volumes', seed: 2, text: /the restore of \S+ has failed/ },
     scenario: 'stacks',
     install: () =>
       replaceMethod(OperationRun.prototype, 'findAbsentNode', (find) => {
@@ -95,6 +106,7 @@ export const PLANE_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'takes a global service without tasks for converged',
+    foundBy: { checker: 'releases', seed: 2, text: /has succeeded, although/ },
     scenario: 'stacks',
     install: () =>
       replaceMethod(RevisionHistory.prototype, 'judge', (judge) => {
@@ -112,6 +124,7 @@ export const PLANE_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'takes a superseded deploy for a failed one',
+    foundBy: { checker: 'releases', seed: 2, text: /the rollback of \S+ undoes/ },
     scenario: 'stacks',
     install: () =>
       replaceMethod(RevisionHistory.prototype, 'conclude', (conclude) => {

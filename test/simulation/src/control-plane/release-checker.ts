@@ -200,7 +200,7 @@ export class ReleaseChecker {
   }
 
   private report(text: string): void {
-    this.truth.findings.report('control-plane', text);
+    this.truth.findings.report('releases', text);
   }
 }
 

@@ -22,7 +22,7 @@ export class ReportChecker {
       const before = states.get(taskId);
       states.set(taskId, status.state);
       if (before === undefined || compareTaskStates(status.state, before) >= 0) continue;
-      this.findings.report('control-plane', `${process.name} reports ${taskId} as ${status.state} after ${before}`);
+      this.findings.report('task-reports', `${process.name} reports ${taskId} as ${status.state} after ${before}`);
     }
   }
 }

@@ -84,7 +84,7 @@ export class ScheduleChecker {
   }
 
   private report({ id }: Service, text: string): void {
-    this.findings.report('control-plane', `scheduled job ${id} ${text}`);
+    this.findings.report('schedules', `scheduled job ${id} ${text}`);
   }
 }
 

@@ -30,7 +30,7 @@ export class StallChecker {
         this.mark(serves(task) ? 'stranded-kept' : 'stranded-given-up', task.id);
       }
       if (!serves(previous) || isMeantToRun(task) || this.hasOtherCause(task) || this.isRelieved(task)) continue;
-      this.findings.report('control-plane', `task ${task.id} is stopped, but nothing serves in its place`);
+      this.findings.report('stalls', `task ${task.id} is stopped, but nothing serves in its place`);
     }
   }
 

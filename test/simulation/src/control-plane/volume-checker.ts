@@ -147,6 +147,6 @@ export class VolumeChecker {
   }
 
   private report(text: string): void {
-    this.truth.findings.report('control-plane', text);
+    this.truth.findings.report('volumes', text);
   }
 }
