@@ -4,7 +4,9 @@ import { availableParallelism } from 'node:os';
 import { fileURLToPath } from 'node:url';
 
 const SEED_PROCESS = fileURLToPath(new URL('./seed-process.ts', import.meta.url));
-const NODE_OPTIONS = [
+
+/** For a process that simulates many seeds. */
+export const NODE_OPTIONS: readonly string[] = [
   // With a process on each processor, none is free for a collector's threads.
   '--single-threaded-gc',
   // Most seeds begin and end between two collections of young objects, so that nothing of them is ever moved.

@@ -1,81 +1,22 @@
 import { SeededRandom } from '@skep/base';
 import { SimMachineClock, SimProcess, SimRandom, SimScheduler } from '@skep/testing/simulation';
 import { describe, expect, it } from 'vitest';
-import { OBSTACLES } from './placement-rules.ts';
-import { simulateControlPlane } from './plane-run.ts';
+import { type PlaneResult, simulateControlPlane } from './plane-run.ts';
 import { scenarioOf } from './scenarios.ts';
 import { createLeader, NOT_SIMULATED } from './sim-leader.ts';
 import { SimLog, TermStore } from './sim-log.ts';
 
-const SEED_COUNT = 32;
-const SEEDS_PER_TEST = 4;
+/** One of each scenario, outside of the range of plane-seeds.spec.ts. */
+const SEEDS = [1_000, 1_001, 1_002];
 
-/** Without these a simulation says nothing about them. */
-const MUST_HAVE_HAPPENED = [
-  'leader-killed',
-  'disconnect',
-  'cut-off',
-  'link-stall',
-  'worker-stall',
-  'most-stall',
-  'stranded-kept',
-  'stranded-given-up',
-  'eviction-delayed',
-  'crash',
-  'worker-restart',
-  'engine-restart',
-  'engine-live-restore',
-  'engine-hang',
-  'engine-hang-for-minutes',
-  'engine-error',
-  'answer-lost',
-  'pull-stall',
-  'event-lost',
-  'event-twice',
-  'event-late',
-  'container-vanished',
-  'container-died',
-  'container-stopped',
-  'container-renamed',
-  'availability',
-  'gentle-drain',
-  'node-removed',
-  'node-relabelled',
-  'node-resized',
-  'scale',
-  'update',
-  'break',
-  'create',
-  'remove',
-  'update-completed',
-  'update-paused',
-  'update-rollback-completed',
-  'job-succeeded',
-  'session-expired',
-  'task-fenced',
-  'held-for-dependency',
-  'run-scheduled',
-  'autoscaled',
-  'volume-reused',
-  'aimed-fault',
-  'edit-rename',
-  'deploy-succeeded',
-  'deploy-failed',
-  'deploy-superseded',
-  'rollback-succeeded',
-  'stack-removed',
-  'move-succeeded',
-  'move-failed',
-  'backup-succeeded',
-  'restore-succeeded',
-  'volume-operation-interrupted',
-  'outage-listed',
-  'volume-released',
-  'volume-vanished',
-  'no-more-faults',
-  // Each rule of placement has kept a task off a node.
-  ...OBSTACLES.map((obstacle) => `refused-${obstacle}`),
-];
+const results = new Map<number, PlaneResult>();
+
+/** A run takes seconds, so tests share its result. */
+async function simulateOnce(seed: number): Promise<PlaneResult> {
+  const result = results.get(seed) ?? (await simulateControlPlane(seed));
+  results.set(seed, result);
+  return result;
+}
 
 describe('a simulated control plane', () => {
   it('leaves out only components that a leader has', () => {
@@ -96,27 +37,11 @@ describe('a simulated control plane', () => {
     expect(scenarioOf(seed)).toBe(scenario);
     const first = await simulateControlPlane(seed);
     expect(await simulateControlPlane(seed)).toEqual(first);
-    expect((await simulateControlPlane(9)).traceHash).not.toBe(first.traceHash);
+    expect((await simulateOnce(1_001)).traceHash).not.toBe(first.traceHash);
   });
 
-  const happened = new Set<string>();
-  let placementCount = 0;
-  const starts = Array.from({ length: SEED_COUNT / SEEDS_PER_TEST }, (_, at) => at * SEEDS_PER_TEST + 1);
-  it.each(starts)(
-    `keeps its promises and converges under the faults of ${SEEDS_PER_TEST} seeds from %d`,
-    async (start) => {
-      for (let seed = start; seed < start + SEEDS_PER_TEST; seed++) {
-        const { finding, markCounts, placements } = await simulateControlPlane(seed);
-        const again = `to reproduce: npm run simulate -- --control-plane --seed ${seed} --trace`;
-        expect(finding, again).toBeUndefined();
-        placementCount += placements;
-        for (const what of markCounts.keys()) happened.add(what);
-      }
-    },
-  );
-
-  it('has met with every kind of fault in all of these seeds', () => {
-    expect(MUST_HAVE_HAPPENED.filter((what) => !happened.has(what))).toEqual([]);
-    expect(placementCount).toBeGreaterThan(SEED_COUNT);
+  it.each(SEEDS)('keeps its promises and converges under the faults of seed %d', async (seed) => {
+    const { finding } = await simulateOnce(seed);
+    expect(finding, `to reproduce: npm run simulate -- --control-plane --seed ${seed} --trace`).toBeUndefined();
   });
 });

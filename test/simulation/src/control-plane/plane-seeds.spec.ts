@@ -1,0 +1,96 @@
+import { describe, expect, it } from 'vitest';
+import { OBSTACLES } from './placement-rules.ts';
+import { simulateControlPlane } from './plane-run.ts';
+
+const SEED_COUNT = 32;
+const SEEDS_PER_TEST = 4;
+
+/** Without these a simulation says nothing about them. */
+const MUST_HAVE_HAPPENED = [
+  'leader-killed',
+  'disconnect',
+  'cut-off',
+  'link-stall',
+  'worker-stall',
+  'most-stall',
+  'stranded-kept',
+  'stranded-given-up',
+  'eviction-delayed',
+  'crash',
+  'worker-restart',
+  'engine-restart',
+  'engine-live-restore',
+  'engine-hang',
+  'engine-hang-for-minutes',
+  'engine-error',
+  'answer-lost',
+  'pull-stall',
+  'event-lost',
+  'event-twice',
+  'event-late',
+  'container-vanished',
+  'container-died',
+  'container-stopped',
+  'container-renamed',
+  'availability',
+  'gentle-drain',
+  'node-removed',
+  'node-relabelled',
+  'node-resized',
+  'scale',
+  'update',
+  'break',
+  'create',
+  'remove',
+  'update-completed',
+  'update-paused',
+  'update-rollback-completed',
+  'job-succeeded',
+  'session-expired',
+  'task-fenced',
+  'held-for-dependency',
+  'run-scheduled',
+  'autoscaled',
+  'volume-reused',
+  'aimed-fault',
+  'edit-rename',
+  'deploy-succeeded',
+  'deploy-failed',
+  'deploy-superseded',
+  'rollback-succeeded',
+  'stack-removed',
+  'move-succeeded',
+  'move-failed',
+  'backup-succeeded',
+  'restore-succeeded',
+  'volume-operation-interrupted',
+  'outage-listed',
+  'volume-released',
+  'volume-vanished',
+  'no-more-faults',
+  // Each rule of placement has kept a task off a node.
+  ...OBSTACLES.map((obstacle) => `refused-${obstacle}`),
+];
+
+describe('a simulated control plane', () => {
+  const happened = new Set<string>();
+  let placementCount = 0;
+  const starts = Array.from({ length: SEED_COUNT / SEEDS_PER_TEST }, (_, at) => at * SEEDS_PER_TEST + 1);
+  it.each(starts)(
+    `keeps its promises and converges under the faults of ${SEEDS_PER_TEST} seeds from %d`,
+    async (start) => {
+      for (let seed = start; seed < start + SEEDS_PER_TEST; seed++) {
+        const { finding, markCounts, placements } = await simulateControlPlane(seed);
+        const again = `to reproduce: npm run simulate -- --control-plane --seed ${seed} --trace`;
+        expect(finding, again).toBeUndefined();
+        placementCount += placements;
+        for (const what of markCounts.keys()) happened.add(what);
+      }
+    },
+  );
+
+  it('has met with every kind of fault in all of these seeds', () => {
+    expect(MUST_HAVE_HAPPENED.filter((what) => !happened.has(what))).toEqual([]);
+    expect(placementCount).toBeGreaterThan(SEED_COUNT);
+  });
+});
