@@ -1,10 +1,15 @@
-import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, renameSync, rmSync, symlinkSync } from 'node:fs';
 import path from 'node:path';
-import { LAB_CACHE, mustRunCommand, runCommand, withFileLock } from '@skep/testing';
+import { findOnPath, LAB_CACHE, mustRunCommand, runCommand, withFileLock } from '@skep/testing';
 
 export const ROOT = path.resolve(import.meta.dirname, '../../../..');
 
 const BUILD_TIMEOUT_MS = 15 * 60_000;
+
+const NODE = 'node_modules/.bin/node';
+/** A release's types were checked before it was released. */
+const COMPILE = [NODE, 'node_modules/typescript7/bin/tsc', '--build', '--noCheck'];
+const BUNDLE = [NODE, 'tools/package/src/build-release.ts'];
 
 export interface Release {
   /** The abbreviated commit. */
@@ -21,26 +26,19 @@ export const RELEASES: readonly Release[] = [
     name: '220734c',
     commit: '220734c015b8203762f94c9dd25a00d0aa99b0e0',
     featureLevel: 6,
-    build: [['node_modules/.bin/node', 'node_modules/typescript7/bin/tsc', '--build'], ['deploy/build-release.sh']],
+    build: [COMPILE, ['deploy/build-release.sh']],
   },
   {
     name: 'bc7ba48d',
     commit: 'bc7ba48d9c5431fd93e127561aa2a31977c8c80d',
     featureLevel: 8,
-    // Nx must not take the checkout for a part of the workspace whose tests are running.
-    build: [
-      ['env', '--unset=NX_WORKSPACE_ROOT', '--unset=NX_WORKSPACE_ROOT_PATH', 'NX_DAEMON=false', 'npm', 'run', 'build'],
-    ],
+    build: [COMPILE, BUNDLE],
   },
   {
     name: 'cf003ee5',
     commit: 'cf003ee59e6cfd4bf47a072d7826c9c42ba65dc1',
     featureLevel: 9,
-    build: [
-      ['node_modules/.bin/node', 'node_modules/typescript7/bin/tsc', '--build'],
-      ['npm', 'run', 'build', '--workspace=clients/dashboard'],
-      ['node_modules/.bin/node', 'tools/package/src/build-release.ts'],
-    ],
+    build: [COMPILE, BUNDLE],
   },
 ];
 
@@ -53,11 +51,10 @@ function cacheOf({ commit }: Release): string {
   return `${LAB_CACHE}/releases/${commit}`;
 }
 
-/** False in a shallow clone or an exported tree, unless an earlier run has cached the build. */
-export async function canBuild(release: Release): Promise<boolean> {
-  if (existsSync(cacheOf(release))) return true;
-  const lookup = await runCommand(['sh', '-c', `git cat-file -e '${release.commit}^{tree}'`], { cwd: ROOT });
-  return lookup.code === 0;
+/** False without Git, in a shallow clone and in an exported tree. */
+export async function canBuild({ commit }: Release): Promise<boolean> {
+  if (findOnPath('git') === undefined) return false;
+  return (await runCommand(['git', 'cat-file', '-e', `${commit}^{tree}`], { cwd: ROOT })).code === 0;
 }
 
 /** The directory with the programs of a release. They are built once per machine. */
@@ -77,12 +74,16 @@ export async function cachedRelease(release: Release): Promise<string> {
 export async function buildRelease({ commit, build }: Release, checkout: string): Promise<string> {
   rmSync(checkout, { recursive: true, force: true });
   mkdirSync(checkout, { recursive: true });
-  await mustRunCommand(['git', 'archive', `--output=${checkout}/source.tar`, commit], { cwd: ROOT });
-  const steps = [
-    ['tar', '--extract', '--file=source.tar'],
-    ['npm', 'ci', `--prefix=${checkout}`, '--ignore-scripts', '--prefer-offline', '--no-audit', '--no-fund'],
-    ...build,
-  ];
-  for (const step of steps) await mustRunCommand(step, { cwd: checkout, timeoutMs: BUILD_TIMEOUT_MS });
+  // An archive gets the line ends of a working tree, and scripts with CRLF do not start.
+  const git = ['git', '-c', 'core.autocrlf=false', '-c', 'core.eol=lf'];
+  await mustRunCommand([...git, 'archive', `--output=${checkout}/source.tar`, commit], { cwd: ROOT });
+  const run = (step: readonly string[]): Promise<string> =>
+    mustRunCommand(step, { cwd: checkout, timeoutMs: BUILD_TIMEOUT_MS });
+  await run(['tar', '--extract', '--file=source.tar']);
+  await run(['npm', 'ci', `--prefix=${checkout}`, '--ignore-scripts', '--prefer-offline', '--no-audit', '--no-fund']);
+  // npm 10 deletes this link when it discards the Node.js packages of other platforms.
+  rmSync(`${checkout}/${NODE}`, { force: true });
+  symlinkSync(`../node-linux-${process.arch}/bin/node`, `${checkout}/${NODE}`);
+  for (const step of build) await run(step);
   return `${checkout}/deploy/dist/release`;
 }
