@@ -4,6 +4,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { ensureDebianPackages, eventually, mustRunCommand, TEST_PACKAGES } from '@skep/testing';
 import { ADDRESSES, createRecordedCluster, type RecordedCluster } from './recorded-cluster.ts';
+import { CONTEXT_LEVEL, createContext } from './recorded-context.ts';
+import { COPIES_LEVEL, createCopies, describeCopies, saveCopies } from './recorded-copies.ts';
 import { createStack, describeStack, REPOSITORY, STACK_LEVEL } from './recorded-stack.ts';
 import { buildRelease, recordingsOf, RELEASES } from './releases.ts';
 import { readSurface } from './surface.ts';
@@ -15,6 +17,8 @@ const release = RELEASES.find(({ name }) => name === process.argv[2]);
 if (release === undefined) throw new Error(`Name one of the releases ${RELEASES.map(({ name }) => name).join(', ')}.`);
 const RECORDED = recordingsOf(release);
 const hasStack = release.featureLevel >= STACK_LEVEL;
+const hasCopies = release.featureLevel >= COPIES_LEVEL;
+const hasContext = release.featureLevel >= CONTEXT_LEVEL;
 
 function clockBehindBy(years: number): Record<string, string> {
   return { NODE_OPTIONS: `--import=data:text/javascript,(now=>Date.now=()=>now()-${years * YEAR_MS})(Date.now)` };
@@ -44,13 +48,19 @@ async function recordState(cluster: RecordedCluster): Promise<void> {
   const { manager, worker } = cluster;
   const swarmctl = cluster.swarmctlOn(manager);
   await formCluster(cluster);
+  if (hasContext) await createContext(cluster, `${RECORDED}/swarmctl`);
   if (hasStack) await createStack(cluster);
+  if (hasCopies) await createCopies(cluster);
   await createWorkload(swarmctl, manager);
   await swarmctl('cluster', 'backup', `${RECORDED}/cluster.backup`);
   const expected = {
     workload: await describeWorkload(swarmctl),
     nodes: await describeNodes(swarmctl),
     ...(hasStack && { stack: await describeStack(swarmctl) }),
+    ...(hasCopies && {
+      copies: await describeCopies(cluster),
+      volumes: await saveCopies(cluster, `${RECORDED}/volumes.tar.gz`),
+    }),
   };
   writeFileSync(`${RECORDED}/expected.json`, `${JSON.stringify(expected, undefined, 2)}\n`);
   for (const node of [manager, worker]) {

@@ -1,6 +1,7 @@
-import { mkdirSync, readFileSync, rmSync } from 'node:fs';
+import { cpSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { EmbeddedArchive, KeyRing, NodeFileSystem, readDataKeys } from '@skep/adapter-log-store';
 import { parseEvents } from '@skep/manager/raft-node';
+import { parseStamp } from '@skep/objects';
 import {
   type ClusterNode,
   CURRENT_RELEASE,
@@ -12,6 +13,8 @@ import {
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { expectIntact } from '../losses.ts';
 import { ADDRESSES, createRecordedCluster, type RecordedCluster } from './recorded-cluster.ts';
+import { CONTEXT, CONTEXT_LEVEL, createLaptop, SSH_ACCOUNT } from './recorded-context.ts';
+import { COPIES_LEVEL, describeCopies, loadCopies, REPLACED_ROW, VOLUME, volumesDirectory } from './recorded-copies.ts';
 import { describeStack, REPOSITORY, request, ROW, STACK_LEVEL } from './recorded-stack.ts';
 import { recordingsOf, RELEASES } from './releases.ts';
 import {
@@ -49,12 +52,9 @@ async function expectWebToServe(version: string) {
 
 describe.each(RELEASES)('release $name', (release) => {
   const RECORDED = recordingsOf(release);
-  const expected = JSON.parse(readFileSync(`${RECORDED}/expected.json`, 'utf8')) as {
-    workload: object;
-    nodes: object[];
-    stack: { services: { id: string }[] };
-  };
+  const expected = JSON.parse(readFileSync(`${RECORDED}/expected.json`, 'utf8'));
   const hasStack = release.featureLevel >= STACK_LEVEL;
+  const hasCopies = release.featureLevel >= COPIES_LEVEL;
 
   beforeAll(async () => {
     cluster = await createRecordedCluster(CURRENT_RELEASE);
@@ -62,6 +62,7 @@ describe.each(RELEASES)('release $name', (release) => {
       mkdirSync(stateDirectory, { recursive: true });
       await mustRunCommand(['tar', '-xzf', `${RECORDED}/${kind}-state.tar.gz`, '-C', stateDirectory]);
     }
+    if (hasCopies) await loadCopies(cluster, `${RECORDED}/volumes.tar.gz`, expected.volumes);
     if (!hasStack) return;
     mkdirSync(REPOSITORY, { recursive: true });
     await mustRunCommand(['tar', '-xzf', `${RECORDED}/repository.tar.gz`, '-C', REPOSITORY]);
@@ -69,9 +70,15 @@ describe.each(RELEASES)('release $name', (release) => {
   afterAll(() => cluster?.lab.destroy());
 
   describe('state that the release wrote', () => {
+    const inspect = (...args: string[]) =>
+      mustRunCommand([releasedProgram('skep-inspect'), ...args, '--state-dir', cluster.manager.stateDirectory]);
+
+    it("is at the release's feature level", async () => {
+      const stored = JSON.parse(await inspect('objects', 'cluster', expected.workload.clusters[0].id));
+      expect(stored.featureLevel).toBe(release.featureLevel);
+    });
+
     it('passes skep-inspect verify', async () => {
-      const inspect = (command: string) =>
-        mustRunCommand([releasedProgram('skep-inspect'), command, '--state-dir', cluster.manager.stateDirectory]);
       await inspect('verify');
       const files = await inspect('files');
       expect(files).toContain('.segment');
@@ -161,8 +168,8 @@ describe.each(RELEASES)('release $name', (release) => {
         await swarmctl('volume', 'backup', 'shop_rows');
         const backups = JSON.parse(await swarmctl('volume', 'backups', '--format', 'json', 'shop_rows'));
         expect(backups.map(({ verified, identity }) => [verified, identity])).toEqual([
-          [true, undefined],
-          [undefined, undefined],
+          [true, expected.copies?.shopIdentity],
+          [undefined, expected.copies?.shopIdentity],
         ]);
       });
 
@@ -170,6 +177,59 @@ describe.each(RELEASES)('release $name', (release) => {
         await swarmctl('stack', 'rollback', '--to', '1', 'shop');
         await serves(1);
         expect(await swarmctl('exec', 'shop_site.1', 'cat', '/page')).toBe('page 1');
+      });
+    });
+
+  if (hasCopies)
+    describe('a stack whose volume the release restored', () => {
+      const row = () => until('db runs', () => swarmctl('exec', 'notes_db.1', 'cat', '/data/row'));
+
+      it('has its copies and its verified backup, in a cluster that is still encrypted', async () => {
+        expect(expected.copies).toMatchObject({ isEncrypted: true, backups: [{ verified: true }] });
+        expect(await describeCopies(cluster)).toMatchObject(expected.copies);
+        expectIntact('the row', await row(), ROW);
+      });
+
+      it('has its exact route with HSTS', async () => {
+        const response = await until('the route', () => request(cluster, 'https://notes.test/health'));
+        expect(response).toMatch(/^strict-transport-security:/im);
+        await expect(request(cluster, 'https://notes.test/health/below')).rejects.toThrow('404');
+      });
+
+      it('has stamps that agree with the records of the current and the replaced copy', async () => {
+        const directory = await volumesDirectory(cluster);
+        expect(expected.copies.records.map((record) => 'replacedBy' in record)).toEqual([false, true]);
+        for (const { name, identity, generation, retiredAtMs, replacedBy } of expected.copies.records) {
+          const stamp = parseStamp(readFileSync(`${directory}/${name}/skep-copy.json`, 'utf8'));
+          expect(stamp).toEqual({ identity, generation, retiredAtMs, replacedBy });
+        }
+      });
+
+      // A copy whose stamp is not understood counts as a new volume, and gets another identity.
+      it('keeps its identity in the next backup', async () => {
+        await swarmctl('volume', 'backup', VOLUME);
+        const backups = JSON.parse(await swarmctl('volume', 'backups', '--format', 'json', VOLUME));
+        const [{ identity }] = expected.copies.records;
+        expect(backups).toMatchObject([{ identity }, { identity }]);
+      });
+
+      it('gets the replaced copy back when the restore is undone', async () => {
+        await swarmctl('volume', 'restore', '--undo', VOLUME);
+        expectIntact('the row', await row(), REPLACED_ROW);
+      });
+    });
+
+  if (release.featureLevel >= CONTEXT_LEVEL)
+    describe('an SSH context that the release saved', () => {
+      it('is current, and leads to its cluster', async () => {
+        const config = `${cluster.lab.host('client').directory}/swarmctl`;
+        cpSync(`${RECORDED}/swarmctl`, config, { recursive: true });
+        const options = { env: createLaptop(cluster, config), timeoutMs: TIMEOUT_MS };
+        const onLaptop = (...args) => mustRunCommand([releasedProgram('swarmctl'), ...args], options);
+        expect(JSON.parse(await onLaptop('context', 'ls', '--format', 'json'))).toContainEqual(
+          expect.objectContaining({ name: CONTEXT, current: true, managerAddresses: [`ssh://${SSH_ACCOUNT}`] }),
+        );
+        expect(await describeNodes(onLaptop)).toMatchObject(expected.nodes);
       });
     });
 

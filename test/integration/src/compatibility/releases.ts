@@ -40,6 +40,12 @@ export const RELEASES: readonly Release[] = [
     featureLevel: 9,
     build: [COMPILE, BUNDLE],
   },
+  {
+    name: '0a530a9f',
+    commit: '0a530a9ff5d43a7006a9ad782c3a5615d0abb0ab',
+    featureLevel: 10,
+    build: [COMPILE, BUNDLE],
+  },
 ];
 
 /** The directory with what record.ts has recorded from a release's programs. */

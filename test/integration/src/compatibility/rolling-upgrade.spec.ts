@@ -89,7 +89,7 @@ async function write(swarmctl: Swarmctl, name: string) {
   await swarmctl('service', 'rm', name);
 }
 
-/** Between a current worker and an older one, which gives and gets whole copies. */
+/** Between a current worker and an older one, which gives and gets whole copies below feature level 10. */
 async function copyImagesBothWays(swarmctl: Swarmctl) {
   for (const { name, host } of fixture.cluster.workers) {
     const image = await build(host, await importBase(host), name);
@@ -203,7 +203,7 @@ for (const release of releases)
       });
       if (!hasRootRotation)
         await expect(swarmctl('cluster', 'ca', '--rotate')).rejects.toThrow('the worker is too old on w2');
-      if (release.name === 'cf003ee5') await copyImagesBothWays(swarmctl);
+      if (release.featureLevel >= 9) await copyImagesBothWays(swarmctl);
       await restart(fixture.cluster.node('w2'), CURRENT_RELEASE);
       expect(await describeWorkload(swarmctl)).toMatchObject(before.workload);
       expect(await describeNodes(swarmctl)).toMatchObject(before.nodes);
