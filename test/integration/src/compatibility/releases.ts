@@ -48,6 +48,13 @@ export const RELEASES: readonly Release[] = [
   },
 ];
 
+/** The full suite upgrades from the newest release, the release suite from the others, and any other run from all. */
+export function releasesToUpgradeFrom(): readonly Release[] {
+  const suite = process.env['SKEP_SUITE'];
+  if (suite === 'full') return RELEASES.slice(-1);
+  return suite === 'release' ? RELEASES.slice(0, -1) : RELEASES;
+}
+
 /** The directory with what record.ts has recorded from a release's programs. */
 export function recordingsOf({ name }: Release): string {
   return path.join(ROOT, 'test/integration/testdata', name);

@@ -13,7 +13,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ClusterFixture, containerOf } from '../cluster-fixture.ts';
 import { build, importBase } from '../layered-images.ts';
 import { expectNoLostRequest } from '../losses.ts';
-import { cachedRelease, canBuild, RELEASES } from './releases.ts';
+import { cachedRelease, canBuild, releasesToUpgradeFrom } from './releases.ts';
 import {
   BACKUP_ENVIRONMENT,
   CONFIG,
@@ -29,7 +29,9 @@ import {
   TIMEOUT_MS,
 } from './workload.ts';
 
-const releases = await Promise.all(RELEASES.map(async (one) => ({ ...one, isBuildable: await canBuild(one) })));
+const releases = await Promise.all(
+  releasesToUpgradeFrom().map(async (one) => ({ ...one, isBuildable: await canBuild(one) })),
+);
 for (const { name } of releases.filter(({ isBuildable }) => !isBuildable)) {
   process.stderr.write(
     `Skipping a rolling upgrade: this checkout lacks the released commit ${name}. Only the state ` +
