@@ -20,6 +20,19 @@ const require = createRequire(import.meta.url);
 export function suitableNode() {
   if (Number.parseInt(process.versions.node, 10) >= REQUIRED_MAJOR) return process.execPath;
   if (existsSync(INCLUDED_NODE)) return INCLUDED_NODE;
+  const pinned = pinnedNode();
+  if (pinned !== undefined) return pinned;
+  throw new Error(
+    `Skep needs Node.js ${REQUIRED_MAJOR} or newer, but this is ${process.version}, and npm installed no other for ` +
+      `${process.platform} on ${process.arch}. Upgrade Node.js, or reinstall Skep with its optional dependencies.`,
+  );
+}
+
+/**
+ * The Node.js binary that npm installed as an optional dependency for this platform.
+ * @returns {string | undefined}
+ */
+export function pinnedNode() {
   for (const name of Object.keys(require('../../package.json').optionalDependencies)) {
     const folder = require.resolve.paths(name).find((modules) => existsSync(path.join(modules, name, 'package.json')));
     if (folder === undefined) continue;
@@ -28,8 +41,5 @@ export function suitableNode() {
       return path.join(folder, name, bin.node);
     }
   }
-  throw new Error(
-    `Skep needs Node.js ${REQUIRED_MAJOR} or newer, but this is ${process.version}, and npm installed no other for ` +
-      `${process.platform} on ${process.arch}. Upgrade Node.js, or reinstall Skep with its optional dependencies.`,
-  );
+  return undefined;
 }

@@ -21,6 +21,8 @@ if (env.npm_package_resolved !== undefined) {
   run(node, ['node_modules/typescript7/bin/tsc', '--build']);
   run(node, ['tools/package/src/build-release.ts']);
   if (isGlobalClone && node !== process.execPath) copyFileSync(node, INCLUDED_NODE);
+} else if (existsSync(path.join(root, 'node_modules', '.bin'))) {
+  await import('./link-node.mjs');
 }
 
 /** Gives the first npm a real folder to unpack into. The clone is deleted after the installation. */
