@@ -19,6 +19,9 @@ const WRITE_AT_ONCE_BYTES_MAX = 64 * 1024;
 /** The exit status that tells flock(1)'s "somebody else has it" from its failures. */
 const LOCK_CONFLICT_STATUS = 75;
 
+/** From macOS's <sys/fcntl.h>. Node.js passes it on to open(2), but has no name for it. */
+const DARWIN_O_EXLOCK = 0x20;
+
 /** The machine's files. */
 export class NodeFileSystem implements FileSystem {
   async makeDirectory(path: string): Promise<void> {
@@ -69,6 +72,7 @@ export class NodeFileSystem implements FileSystem {
    * liveness check that pid reuse and pid namespaces defeat.
    */
   async lock(path: string): Promise<Unlock | undefined> {
+    if (process.platform === 'darwin') return await lockWhileOpening(path);
     const handle = await open(path, constants.O_RDWR | constants.O_CREAT, FILE_MODE);
     try {
       if (await lockDescriptor(handle.fd)) return () => handle.close();
@@ -78,6 +82,21 @@ export class NodeFileSystem implements FileSystem {
       await handle.close();
       throw error;
     }
+  }
+}
+
+/** macOS runs managers in the demo and the tests. It has no flock(1), but its open(2) takes the same lock. */
+async function lockWhileOpening(path: string): Promise<Unlock | undefined> {
+  try {
+    const handle = await open(
+      path,
+      constants.O_RDWR | constants.O_CREAT | constants.O_NONBLOCK | DARWIN_O_EXLOCK,
+      FILE_MODE,
+    );
+    return () => handle.close();
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'EAGAIN') return undefined;
+    throw error;
   }
 }
 
