@@ -1,5 +1,6 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { runCommand } from './command.ts';
+import { startContainerd } from './containerd.ts';
 import { chosenEngine } from './engine-choice.ts';
 import { EngineClient } from './engine-client.ts';
 import { eventually, pause } from './eventually.ts';
@@ -16,6 +17,8 @@ const CONTAINER_STOP_SECONDS = 5;
 
 /** The kernel ends containerd right with its daemon; a busy machine may take a moment to get there. */
 const CONTAINERD_END_TIMEOUT_MS = 2_000;
+
+const MACHINE_CONTAINERD_SOCKET = '/run/containerd/containerd.sock';
 
 export interface EngineOptions {
   /** Containers outlive the daemon when it stops, as with Docker's `live-restore`. Default false, as Docker's. */
@@ -45,6 +48,7 @@ export class LabEngine {
   readonly #site: EngineSite;
   readonly #options: EngineOptions;
   #daemon: LabProcess | undefined;
+  #containerd: LabProcess | undefined;
 
   constructor(site: EngineSite, options: EngineOptions) {
     this.#site = site;
@@ -64,7 +68,7 @@ export class LabEngine {
     const startedAt = performance.now();
     mkdirSync(runDirectory, { recursive: true });
     mkdirSync(dataDirectory, { recursive: true });
-    const argv = await this.#commandLine();
+    const argv = [...(await this.#commandLine()), ...(await this.#maybeStartContainerd())];
     // A killed daemon leaves these behind, and would take its own old number, recycled, for a running daemon.
     rmSync(`${runDirectory}/docker.pid`, { force: true });
     rmSync(this.socketPath, { force: true });
@@ -99,7 +103,9 @@ export class LabEngine {
   async stop(): Promise<ProcessExit | undefined> {
     const daemon = this.#daemon;
     this.#daemon = undefined;
-    return daemon?.stop('SIGTERM', (CONTAINER_STOP_SECONDS + 10) * 1000);
+    const exit = await daemon?.stop('SIGTERM', (CONTAINER_STOP_SECONDS + 10) * 1000);
+    await this.#containerd?.stop();
+    return exit;
   }
 
   /**
@@ -115,8 +121,26 @@ export class LabEngine {
 
   /** Forgets a daemon that was killed together with everything else on its host. */
   async forget(): Promise<void> {
-    await this.#daemon?.exited;
+    await Promise.all([this.#daemon?.exited, this.#containerd?.exited]);
     this.#daemon = undefined;
+  }
+
+  /**
+   * dockerd starts its own containerd only if the machine runs none. Otherwise it would put the lab's containers and
+   * images among those of the machine's Docker, so the lab starts one. Returns dockerd's flags for it.
+   */
+  async #maybeStartContainerd(): Promise<string[]> {
+    const isGiven = this.#options.arguments?.some((flag) => flag.startsWith('--containerd=')) === true;
+    if (isGiven || !existsSync(MACHINE_CONTAINERD_SOCKET)) return [];
+    const { launcher, runDirectory, dataDirectory } = this.#site;
+    // The places that dockerd would choose, which the teardown and the tests of full disks rely on.
+    const socket = `${runDirectory}/exec/containerd/containerd.sock`;
+    const root = `${dataDirectory}/engine/containerd/daemon`;
+    if (this.#containerd === undefined || this.#containerd.exit !== undefined) {
+      mkdirSync(root, { recursive: true });
+      this.#containerd = await startContainerd({ root, socket }, (argv) => LabProcess.start(launcher, argv, {}));
+    }
+    return [`--containerd=${socket}`];
   }
 
   /** Waits until containerd is gone. One that stays is left alone: the next daemon will use it. */

@@ -20,7 +20,9 @@ beforeAll(async () => {
   writeFileSync(`${directory}/subuid`, `nobody:${ROOT.uid}:65536\n`);
   writeFileSync(`${directory}/subgid`, `nobody:${ROOT.gid}:65536\nnogroup:${ROOT.gid}:65536\n`);
   const mounts = ['subuid', 'subgid'].map((name) => `mount --bind ${directory}/${name} /etc/${name}`).join(' && ');
-  const start = `${mounts} && exec ${dockerd} --userns-remap=nobody:nogroup "$@"`;
+  // containerd must see dockerd's mounts, so dockerd has to start it, also on a machine that runs one.
+  const hide = 'mkdir -p /run/containerd && mount -t tmpfs none /run/containerd';
+  const start = `${mounts} && ${hide} && exec ${dockerd} --userns-remap=nobody:nogroup "$@" --containerd=`;
   writeFileSync(`${directory}/dockerd`, `#!/bin/sh\nexec unshare --mount sh -c '${start}' dockerd "$@"\n`, {
     mode: 0o755,
   });
