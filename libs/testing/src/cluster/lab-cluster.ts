@@ -111,7 +111,8 @@ export class LabCluster {
     const node = on ?? this.managers.find((manager) => manager.isRunning);
     if (node === undefined) throw new LabError('bad-request', 'No manager runs.');
     return await runCommand([releasedProgram('swarmctl', this.swarmctlRelease), ...withUnresolvedImages(args)], {
-      env: { SKEP_HOST: `unix://${node.socketPath}`, ...environment },
+      // Node.js would parse the machine's extra certificates at each of thousands of starts.
+      env: { SKEP_HOST: `unix://${node.socketPath}`, NODE_EXTRA_CA_CERTS: '', ...environment },
       timeoutMs: COMMAND_TIMEOUT_MS,
     });
   }

@@ -32,6 +32,21 @@ describe('eventually', () => {
     });
   });
 
+  it.each([
+    [0, 50],
+    [200, 400],
+    [3_000, 1_000],
+  ])('pauses after an attempt of %i ms for %i ms', async (attemptMs, pauseMs) => {
+    const starts = [];
+    const attempt = () => {
+      starts.push(performance.now());
+      vi.advanceTimersByTime(attemptMs);
+      return starts.length === 2;
+    };
+    await eventually(attempt, { timeoutMs: 60_000, what: 'a second attempt' });
+    expect(starts[1] - starts[0]).toBe(attemptMs + pauseMs);
+  });
+
   it('gives up on an attempt that never ends', async () => {
     const hanging = eventually(() => new Promise(() => undefined), { timeoutMs: 20, what: 'an end' });
     await expect(hanging).rejects.toMatchObject({ code: 'deadline' });

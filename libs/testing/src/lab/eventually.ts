@@ -1,11 +1,14 @@
 import { LabError } from './lab-error.ts';
 
+const PAUSE_MS_MIN = 50;
+const PAUSE_MS_MAX = 1_000;
+
 export interface EventuallyOptions {
   /** When to give up, counted from the call. */
   readonly timeoutMs: number;
   /** What is awaited, as the subject of "... did not happen": for example "a new leader". */
   readonly what: string;
-  /** Pause between attempts. Default 50 ms: short beside anything a cluster does, long beside an attempt. */
+  /** Pause between attempts. By default twice the last one's time, which leaves the CPU to the cluster. */
   readonly intervalMs?: number;
 }
 
@@ -18,7 +21,7 @@ export async function eventually<T>(
   attempt: () => T | Promise<T>,
   options: EventuallyOptions,
 ): Promise<Exclude<T, false>> {
-  const { timeoutMs, what, intervalMs = 50 } = options;
+  const { timeoutMs, what, intervalMs } = options;
   const startedAt = performance.now();
   const remainingMs = (): number => timeoutMs - (performance.now() - startedAt);
   let lastFailure = 'no attempt has ended';
@@ -26,6 +29,7 @@ export async function eventually<T>(
   let attempts = 0;
   do {
     attempts += 1;
+    const attemptedAt = performance.now();
     const outcome = await settleWithin(attempt, remainingMs());
     if (outcome.kind === 'value' && outcome.value !== false) return outcome.value as Exclude<T, false>;
     if (outcome.kind === 'value') lastFailure = 'the condition was false';
@@ -34,7 +38,8 @@ export async function eventually<T>(
       lastFailure = outcome.error instanceof Error ? outcome.error.message : String(outcome.error);
     }
     if (outcome.kind === 'hung') lastFailure = `attempt ${attempts} did not end; before it: ${lastFailure}`;
-    if (outcome.kind !== 'hung') await pause(Math.max(0, Math.min(intervalMs, remainingMs())));
+    const pauseMs = intervalMs ?? Math.min(PAUSE_MS_MAX, Math.max(PAUSE_MS_MIN, 2 * (performance.now() - attemptedAt)));
+    if (outcome.kind !== 'hung') await pause(Math.max(0, Math.min(pauseMs, remainingMs())));
   } while (remainingMs() > 0);
   throw new LabError(
     'deadline',
