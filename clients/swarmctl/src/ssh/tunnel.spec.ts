@@ -1,4 +1,4 @@
-import { chmod, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { chmod, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
@@ -9,7 +9,7 @@ import { Relay } from './relay.ts';
 import { dialForwarded } from './tunnel.ts';
 
 /** Stands for ssh to an account that may only forward. It keeps what it was asked for. */
-const FAKE_SSH = `#!${process.execPath}
+const FAKE_SSH = `#!/usr/bin/env node
 const { connect, createServer } = require('node:net');
 const args = process.argv.slice(2);
 require('node:fs').writeFileSync(__dirname + '/asked', args.join(' '));
@@ -41,6 +41,7 @@ beforeEach(async () => {
   directory = await mkdtemp(path.join(tmpdir(), 'fake-ssh-'));
   await writeFile(path.join(directory, 'ssh'), FAKE_SSH);
   await chmod(path.join(directory, 'ssh'), 0o755);
+  await symlink(process.execPath, path.join(directory, 'node'));
   vi.stubEnv('PATH', `${directory}:${process.env['PATH'] ?? ''}`);
 });
 afterEach(async () => {
