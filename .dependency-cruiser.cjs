@@ -120,7 +120,7 @@ module.exports = {
       comment: 'Fakes and the lab are for specs and tools.',
       severity: 'error',
       from: { path: '^(libs|services|clients)/', pathNot: '(\\.spec\\.ts$|^libs/testing/|/testing/)' },
-      to: { path: '^libs/testing/' },
+      to: { path: '^(libs|services/worker)/testing/' },
     },
   ],
   options: {

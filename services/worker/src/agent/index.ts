@@ -1,6 +1,4 @@
 // What a simulation runs of a worker: all of it that needs neither the kernel nor files nor sockets.
-export type { NetworkAgent } from '../network/model/network-agent.ts';
-export { locateTask } from '../network/model/task-networking.ts';
 export { ManagerList } from '../session/manager-list.ts';
 export type { DispatcherStream } from '../session/session-ports.ts';
 export { TaskExecutor } from '../task-manager/task-executor.ts';

@@ -3,9 +3,10 @@ import type { Resources, SessionRequest, Task } from '@skep/contracts';
 import type { Logger } from '@skep/ports';
 import { type SimEngine, SimMachineClock, SimProcess, SimRandom, type SimScheduler } from '@skep/testing/simulation';
 import { createNodeAgent, ManagerList, type NodeAgentDependencies, WakeSignal } from '@skep/worker/agent';
+import { fakeMachineParts } from '@skep/worker/testing/fake-machine';
+import { SimNetworkAgent } from '@skep/worker/testing/sim-network-agent';
 import { SimEngineApi } from './sim-engine-api.ts';
 import { SimLink } from './sim-link.ts';
-import { SimNetworkAgent } from './sim-network-agent.ts';
 import { type LeaderContact, SimSession } from './sim-session.ts';
 import { SimTunnel } from './sim-tunnel.ts';
 
@@ -15,20 +16,6 @@ const CLOCK_DRIFT_MAX = 0.004;
 /** What a worker has to end in when it is told to; then it is killed. */
 export const STOP_MS = 1_000;
 const WRITE_MS_MAX = 20;
-
-/** No task of a run has secrets or configs. */
-const NO_FILES: NodeAgentDependencies['files'] = {
-  retainedIds: [],
-  take: () => undefined,
-  write: async () => [],
-  remove: () => undefined,
-  sweep: () => undefined,
-};
-/** Nor cluster volumes. */
-const NO_VOLUMES: NodeAgentDependencies['volumes'] = {
-  takeVolumes: () => undefined,
-  prepare: async () => new Map(),
-};
 
 type SavedContact = Awaited<ReturnType<NodeAgentDependencies['contactFile']['load']>>;
 
@@ -218,27 +205,14 @@ export class SimWorker {
         },
       },
       identity: { nodeId, clusterId: 'simulated' },
-      images: { notePulled: () => undefined, noteUsed: () => undefined },
-      files: NO_FILES,
-      volumes: NO_VOLUMES,
-      hasProcess: async ({ containerId }) => engine.truth.statusOf(containerId) === 'running',
-      signalProcess: async ({ containerId }) => {
-        if (engine.truth.statusOf(containerId) === 'running') engine.truth.exit(containerId, 143);
-      },
+      ...fakeMachineParts(engine.truth),
       hostname: '',
-      genericResources: [],
-      sysctl: async () => String(engine.truth.description.resources.pids),
       connector: { connect: () => this.connect(process) },
       managers: new ManagerList(MANAGERS),
-      nodeRequests: { answer: async () => ({ error: 'nobody asks this in a simulation' }) },
-      containers: { attachments: [], onChange: () => undefined },
       describeMachine: async () => ({ prepullsImages: true, opensTunnels: true }),
       descriptionChanged: new WakeSignal(clock),
-      onDirectives: () => undefined,
       advertiseAddress: address,
-      findIpv6Address: () => undefined,
       onManagersChanged: () => undefined,
-      observer: { connected: () => undefined, disconnected: () => undefined },
       clock,
       bootClock: {
         bootId: `boot${this.boots}`,

@@ -1,6 +1,8 @@
 import type { NetworkState, Task } from '@skep/contracts';
 import type { Clock } from '@skep/ports';
-import { type NetworkAgent, locateTask, WakeSignal } from '@skep/worker/agent';
+import type { NetworkAgent } from '../src/network/model/network-agent.ts';
+import { locateTask } from '../src/network/model/task-networking.ts';
+import { WakeSignal } from '../src/wake-signal.ts';
 
 /** A pass over the kernel's tables. */
 const PASS_MS = 20;
@@ -11,10 +13,10 @@ const LOOK_PERIOD_MS = 50;
 /** The worker's network agent without a kernel: it carries every state a moment after it was told. */
 export class SimNetworkAgent implements NetworkAgent {
   readonly publishFindings = [];
+  carried: NetworkState | undefined;
   private readonly clock: Clock;
   private readonly news: WakeSignal;
   private newest: NetworkState | undefined;
-  private carried: NetworkState | undefined;
   private acknowledge: (version: number) => void = () => undefined;
 
   constructor(clock: Clock) {
