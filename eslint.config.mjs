@@ -196,8 +196,8 @@ export default tseslint.config(
     },
   },
   {
-    // Tools read their configuration from the default export.
-    files: ['**/*.config.{ts,mjs}'],
+    // Tools read their configuration, and Vitest a reporter, from the default export.
+    files: ['**/*.config.{ts,mjs}', 'tools/suite/src/reporter.ts'],
     rules: { 'no-restricted-syntax': 'off' },
   },
 );

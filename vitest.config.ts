@@ -1,11 +1,24 @@
+import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
+import { findOnPath } from './libs/testing/src/lab/lab-requirements.ts';
+import { skipUnless } from './libs/testing/src/test-outcomes.ts';
 
-// One configuration for every project: each runs it with its own folder as --root.
+const hasProgram = (name: string): boolean => findOnPath(name) !== undefined;
+
+// The unit tests of the whole workspace, or of the project whose folder is given as --root.
 export default defineConfig({
   resolve: { conditions: ['@skep/source'] },
   ssr: { resolve: { conditions: ['@skep/source'] } },
   test: {
-    include: ['src/**/*.spec.ts'],
+    include: ['**/src/**/*.spec.ts'],
+    exclude: ['**/node_modules/**', '.*/**', 'test/**'],
+    // A test has a tag for each thing that it needs and a machine may lack.
+    tags: [
+      { name: 'linux', ...skipUnless(process.platform === 'linux', 'Needs Linux.') },
+      { name: 'openssl', ...skipUnless(hasProgram('openssl'), 'Needs openssl on the PATH.') },
+      { name: 'wg', ...skipUnless(hasProgram('wg'), 'Needs wg on the PATH. Install wireguard-tools.') },
+    ],
+    maxWorkers: Math.min(availableParallelism(), 8),
     isolate: false,
     // With threads, Node.js has crashed now and then in V8's process-wide state.
     pool: 'forks',

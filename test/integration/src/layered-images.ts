@@ -1,10 +1,10 @@
 // Images whose layers have known sizes, for tests that count bytes.
 import { randomBytes, randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { type LabHost, writeTar } from '@skep/testing';
+import { type LabHost, staticBusybox, writeTar } from '@skep/testing';
 
 export const MB = 1024 * 1024;
-export const BUSYBOX = readFileSync('/bin/busybox');
+export const BUSYBOX = readFileSync(await staticBusybox());
 
 /** A root file system of 8 MB, of which 3 MB are random. */
 export function aBase(): Uint8Array {

@@ -1,7 +1,6 @@
-// Assertions that nothing was lost. run-suite.ts never retries a file in which one of them has failed.
-import type { LoadSummary } from '@skep/testing';
+// Assertions that nothing was lost. The suite never retries a file in which one of them has failed.
+import { type LoadSummary, LOSS_MARK } from '@skep/testing';
 import { expect } from 'vitest';
-import { LOSS_MARK } from './retry-decision.ts';
 
 /** `lost` lists rows, writes or packets that are known to be gone. A question without an answer is not a loss. */
 export function expectNoneLost(what: string, lost: readonly unknown[]): void {

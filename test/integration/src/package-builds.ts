@@ -35,10 +35,10 @@ async function buildOnce(directory: string, build: () => Promise<unknown>): Prom
   return directory;
 }
 
-/** Returns the directory with every package of the current build. */
-export function buildPackages(runDirectory: string): Promise<string> {
-  const directory = `${runDirectory}/packages`;
-  const command = [nodeBinary(), `${CHECKOUT}/tools/package/src/main.ts`, '--output', directory];
+/** Returns the directory with the current build's packages: those of `targets`, or else all. */
+export function buildPackages(runDirectory: string, ...targets: string[]): Promise<string> {
+  const directory = [`${runDirectory}/packages`, ...targets].join('-');
+  const command = [nodeBinary(), `${CHECKOUT}/tools/package/src/main.ts`, '--output', directory, ...targets];
   return buildOnce(directory, () => mustRunCommand(command, { timeoutMs: BUILD_TIMEOUT_MS }));
 }
 

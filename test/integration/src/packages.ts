@@ -12,6 +12,6 @@ export function builtPackages(): Promise<string> {
 /** Copies the .deb for amd64 into a directory, and returns the copy's path. */
 export async function copyDeb(directory: string): Promise<string> {
   const name = `skep_${VERSION}_amd64.deb`;
-  cpSync(`${await builtPackages()}/${name}`, `${directory}/${name}`);
+  cpSync(`${await buildPackages(inject('runDirectory'), 'deb-amd64')}/${name}`, `${directory}/${name}`);
   return `${directory}/${name}`;
 }

@@ -2,7 +2,7 @@
  * `npm run bench [-- NAME… OPTION…]`: figures beside a peer, in one run on one machine. Not a test: nothing fails by
  * being slow. The ratios are the result; absolute figures are this machine's.
  */
-import { ensureDebianPackages, DATA_PLANE_PACKAGES, requireLab, useEngine } from '@skep/testing';
+import { DATA_PLANE_PACKAGES, probeMachine } from '@skep/testing';
 import { benchAttachments } from './attachments.ts';
 import { parseBenchOptions } from './bench-options.ts';
 import { benchCli } from './cli.ts';
@@ -86,13 +86,11 @@ if (unknown !== undefined) {
   process.exit(2);
 }
 if (wanted.length === 0 || wanted.some((name) => !WITHOUT_LAB.has(name))) {
-  await ensureDebianPackages([...DATA_PLANE_PACKAGES, ...PACKAGES]);
-  const obstacle = requireLab();
+  const obstacle = await probeMachine([...DATA_PLANE_PACKAGES, ...PACKAGES]);
   if (obstacle !== undefined) {
     process.stderr.write(`${obstacle}\n`);
     process.exit(2);
   }
-  await useEngine();
 }
 for (const [name, run] of Object.entries(BENCHMARKS)) {
   if (wanted.includes(name) || (wanted.length === 0 && !ONLY_WHEN_ASKED.has(name))) await run();

@@ -6,7 +6,7 @@ import { ROOT } from './reference.ts';
 
 describe('links', () => {
   it('all resolve in this repository', () => {
-    const folders = '{charts,clients,deploy,docs,libs,proto,services,test,tools}';
+    const folders = '{.github,charts,clients,deploy,docs,libs,proto,services,test,tools}';
     const files = globSync(['*', '.*', `${folders}/**/*`], {
       cwd: ROOT,
       exclude: (name) => /(^|\/)(node_modules|dist)$/.test(name),

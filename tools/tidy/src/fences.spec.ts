@@ -3,10 +3,8 @@ import { globSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { ESLint } from 'eslint';
-import { afterAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 
-// The first lint of a process reads the whole project graph.
-vi.setConfig({ testTimeout: 120_000 });
 // In CI typescript-eslint would take a file's text from the disk, where the probe is not.
 vi.stubEnv('TSESTREE_SINGLE_RUN', 'false');
 
@@ -49,6 +47,9 @@ function compilerSays(library: string, text: string): string {
 const coreLibraries = readdirSync(path.join(root, 'libs/core'));
 
 describe('first fence: Nx tags', () => {
+  // The rule does nothing until Nx has stored its project graph.
+  beforeAll(() => void execFileSync(path.join(root, 'node_modules/.bin/nx'), ['show', 'projects'], { cwd: root }));
+
   it.each([
     ['an adapter', "import { RpcServer } from '@skep/adapter-grpc';\nexport const probe = RpcServer;\n"],
     ['a port', "import type { Clock } from '@skep/ports';\nexport type Probe = Clock;\n"],

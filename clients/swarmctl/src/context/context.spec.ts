@@ -1,9 +1,10 @@
+// @module-tag openssl
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
-import { afterAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { runCommandLine } from '../../testing/captured-terminal.ts';
 import { CliError } from '../cli/cli-error.ts';
 import { parseExpiry } from '../spec/since.ts';
@@ -14,15 +15,19 @@ afterAll(() => rmSync(directory, { recursive: true }));
 
 const [key, certificate, file] = ['key.pem', 'cert.pem', 'ci.tar'].map((name) => join(directory, name));
 const request = 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=ci'.split(' ');
-execFileSync('openssl', [...request, '-keyout', key, '-out', certificate], { stdio: 'pipe' });
-const context = {
-  ...{ user: 'ci', clusterId: 'c1', managerAddresses: ['127.0.0.1:1'] },
-  rootCertificatePem: readFileSync(certificate, 'utf8'),
-  certificatePem: readFileSync(certificate, 'utf8'),
-  privateKeyPem: readFileSync(key, 'utf8'),
-};
-const bundle = encodeBundle(context, '127.0.0.1:2376');
-writeFileSync(file, bundle);
+let context;
+let bundle;
+beforeAll(() => {
+  execFileSync('openssl', [...request, '-keyout', key, '-out', certificate], { stdio: 'pipe' });
+  context = {
+    ...{ user: 'ci', clusterId: 'c1', managerAddresses: ['127.0.0.1:1'] },
+    rootCertificatePem: readFileSync(certificate, 'utf8'),
+    certificatePem: readFileSync(certificate, 'utf8'),
+    privateKeyPem: readFileSync(key, 'utf8'),
+  };
+  bundle = encodeBundle(context, '127.0.0.1:2376');
+  writeFileSync(file, bundle);
+});
 
 function home() {
   const HOME = mkdtempSync(join(directory, 'home-'));

@@ -43,7 +43,7 @@ describe('a root shell', () => {
     expect((await (await open()).run(`printf %s ${quote(text)}`)).stdout).toBe(text);
   });
 
-  it('gives a script its input, and goes on afterwards', async () => {
+  it('gives a script its input, and goes on afterwards', { tags: 'linux' }, async () => {
     const shell = await open();
     const bytes = randomBytes(3_000_001);
     const { stdout } = await shell.run(`head -c ${bytes.length} | sha256sum`, { input: Readable.from([bytes]) });

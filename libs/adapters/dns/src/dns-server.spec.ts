@@ -264,7 +264,7 @@ describe('DnsServer', () => {
     expect(answers).toEqual(['10.0.9.2', '10.0.9.3']);
   });
 
-  it('reports an address it cannot have and listens on the others', async () => {
+  it('reports an address it cannot have and listens on the others', { tags: 'linux' }, async () => {
     const port = await freePort();
     const server = new DnsServer({ resolve: async () => ({ kind: 'no-such-name' }), logger, ttlSeconds: 1, port });
     closers.push(() => server.close());

@@ -1,3 +1,4 @@
+// @module-tag openssl
 import { execFileSync } from 'node:child_process';
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import dns from 'node:dns';
@@ -5,14 +6,17 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { createServer as createHttpsServer } from 'node:https';
 import { connect, createServer as createTcpServer } from 'node:net';
-import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { chooseProxy } from './choose-proxy.ts';
 import { createHttpClient } from './http-client.ts';
 
 const KEY = '-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout -';
 const REQUEST = `req -x509 ${KEY} -subj /CN=test -addext subjectAltName=IP:127.0.0.1,DNS:far.test`;
 /** A key and its certificate, in one text. */
-const pem = execFileSync('openssl', REQUEST.split(' '), { encoding: 'utf8', stdio: 'pipe' });
+let pem;
+beforeAll(() => {
+  pem = execFileSync('openssl', REQUEST.split(' '), { encoding: 'utf8', stdio: 'pipe' });
+});
 
 afterEach(() => vi.restoreAllMocks());
 

@@ -1,3 +1,4 @@
+// @module-tag linux
 import { describe, expect, it } from 'vitest';
 import { ProcessCommandRunner } from './process-command-runner.ts';
 import { ShellCommandRunner } from './shell-command-runner.ts';

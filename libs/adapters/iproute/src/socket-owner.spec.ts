@@ -1,3 +1,4 @@
+// @module-tag linux
 import { readlinkSync, readdirSync } from 'node:fs';
 import { once } from 'node:events';
 import { createServer } from 'node:net';

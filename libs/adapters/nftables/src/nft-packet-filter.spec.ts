@@ -1,3 +1,4 @@
+// @module-tag linux
 import { readlinkSync } from 'node:fs';
 import type { CommandResult, CommandRunner, FilterTable } from '@skep/ports';
 import { describe, expect, it } from 'vitest';
@@ -6,7 +7,8 @@ import { renderReplacement, revisionChain } from './transaction-text.ts';
 
 const table: FilterTable = { family: 'ip', name: 'skep', body: '  chain a {\n  }\n' };
 const { signal } = new AbortController();
-const RUNNING = { kind: 'process', pid: process.pid, namespace: readlinkSync('/proc/self/ns/net') } as const;
+const namespace = process.platform === 'linux' ? readlinkSync('/proc/self/ns/net') : '';
+const RUNNING = { kind: 'process', pid: process.pid, namespace } as const;
 
 /** As nft prints it. */
 const LISTING = `table ip t {

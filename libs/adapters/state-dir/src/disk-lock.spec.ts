@@ -1,9 +1,10 @@
+// @module-tag openssl
 import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { checkParser, malformedText } from '@skep/testing/malformed';
-import { afterAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { StateError, writeFileAtomic } from './atomic-file.ts';
 import { StateDirectory } from './state-directory.ts';
 import { formatUnlockKey } from './unlock-key.ts';
@@ -26,6 +27,8 @@ vi.mock('node:fs/promises', async (original) => {
   return { ...real, open: counted(real.open), rename: counted(real.rename), rm: counted(real.rm) };
 });
 
+afterAll(() => void vi.resetModules());
+
 const parent = mkdtempSync(path.join(tmpdir(), 'skep-lock-'));
 afterAll(() => rmSync(parent, { recursive: true, force: true }));
 
@@ -40,12 +43,15 @@ const settings = {
   advertiseAddress: '',
   listenAddress: '',
 };
-const [manager, renewed, worker] = ['manager', 'manager', 'worker'].map((role) => {
-  const [key, certificate] = [path.join(parent, 'key'), path.join(parent, 'crt')];
-  const args = 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj'.split(' ');
-  execFileSync('openssl', [...args, `/OU=swarm-${role}`, '-keyout', key, '-out', certificate], { stdio: 'ignore' });
-  const certificatePem = readFileSync(certificate, 'utf8');
-  return { rootCertificatePem: certificatePem, certificatePem, privateKeyPem: readFileSync(key, 'utf8') };
+let manager, renewed, worker;
+beforeAll(() => {
+  [manager, renewed, worker] = ['manager', 'manager', 'worker'].map((role) => {
+    const [key, certificate] = [path.join(parent, 'key'), path.join(parent, 'crt')];
+    const args = 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj'.split(' ');
+    execFileSync('openssl', [...args, `/OU=swarm-${role}`, '-keyout', key, '-out', certificate], { stdio: 'ignore' });
+    const certificatePem = readFileSync(certificate, 'utf8');
+    return { rootCertificatePem: certificatePem, certificatePem, privateKeyPem: readFileSync(key, 'utf8') };
+  });
 });
 
 async function createManager(unlockKey) {

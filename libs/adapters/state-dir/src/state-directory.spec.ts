@@ -1,3 +1,4 @@
+// @module-tag openssl
 import { execFileSync } from 'node:child_process';
 import {
   existsSync,
@@ -12,7 +13,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { readJson, writeFileAtomic } from './atomic-file.ts';
 import type { NodeCertificates } from './certificate-files.ts';
 import { type NodeSettings, StateDirectory } from './state-directory.ts';
@@ -45,8 +46,11 @@ function createCertificates(): NodeCertificates {
   return { rootCertificatePem: certificatePem, certificatePem, privateKeyPem };
 }
 
-const first = createCertificates();
-const second = createCertificates();
+let first;
+let second;
+beforeAll(() => {
+  [first, second] = [createCertificates(), createCertificates()];
+});
 
 function certificatePath(name: string): string {
   return path.join(directory, 'certificates', name);
@@ -196,7 +200,7 @@ describe('files', () => {
   });
 });
 
-it('counts the used space as df does, without the blocks that are reserved for root', async () => {
+it('counts the used space as df does, without the blocks that are reserved for root', { tags: 'linux' }, async () => {
   const { usedBytes, totalBytes } = await (await StateDirectory.open(directory)).space();
   const [, , usedKib] = execFileSync('df', ['-Pk', directory], { encoding: 'utf8' }).split('\n')[1].split(/\s+/);
   // Other programs write to the disk meanwhile.

@@ -45,7 +45,7 @@ describe('X509Signer', () => {
     expect(certificate.ca).toBe(false);
   });
 
-  it('makes certificates that openssl verifies', async () => {
+  it('makes certificates that openssl verifies', { tags: 'openssl' }, async () => {
     const directory = mkdtempSync(path.join(tmpdir(), 'skep-x509-'));
     try {
       writeFileSync(path.join(directory, 'root.crt'), root.certificatePem);

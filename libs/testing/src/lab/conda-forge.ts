@@ -2,15 +2,14 @@ import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { mustRunCommand } from './command.ts';
 import { LAB_CACHE } from './debian-suite.ts';
 import { withFileLock } from './file-lock.ts';
-import { LabError } from './lab-error.ts';
 import { findOnPath } from './lab-requirements.ts';
 
 const INSTALL_TIMEOUT_MS = 10 * 60_000;
 
 /**
  * The path of a program that Debian does not have: from the PATH, else from its conda-forge package, which micromamba
- * installs into the lab's cache. With neither it prints why and returns undefined, so that the caller skips its tests.
- * In CI (`CI=true`) it rejects instead. `ignoresPath` is for a name that Debian gives to an older program.
+ * installs into the lab's cache. With neither it says so and returns undefined, and `needsPrograms` skips the tests.
+ * `ignoresPath` is for a name that Debian gives to an older program.
  */
 export async function condaForgeProgram(
   program: string,
@@ -23,15 +22,12 @@ export async function condaForgeProgram(
   // Written last: an interrupted installation starts over.
   const complete = `${prefix}/complete`;
   if (!existsSync(complete) && findOnPath('micromamba') === undefined) {
-    const problem =
-      `${program} is ${ignoresPath ? 'missing. Install' : 'not on the PATH. Install it, or install'} ` +
-      `micromamba to get ${condaPackage} from conda-forge.`;
-    if (process.env['CI'] === 'true') throw new LabError('unavailable', problem);
-    process.stderr.write(`Skipping tests: ${problem}\n`);
+    process.stderr.write(`${program} is missing. Install micromamba to get ${condaPackage} from conda-forge.\n`);
     return undefined;
   }
   const install = async (): Promise<void> => {
     if (existsSync(complete)) return;
+    process.stdout.write(`Installing ${condaPackage} from conda-forge in ${prefix}\n`);
     rmSync(prefix, { recursive: true, force: true });
     const create = [
       'create',

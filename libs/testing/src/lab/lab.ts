@@ -13,7 +13,6 @@ import {
   setPort,
 } from './lab-network.ts';
 import { isLabStale, LabRecord, readLabState, withLabLock } from './lab-registry.ts';
-import { requireLab } from './lab-requirements.ts';
 import { labPaths, nameProblem } from './lab-state.ts';
 import { reapStaleLabs, removeLab } from './lab-teardown.ts';
 import type { TestImage } from './test-image.ts';
@@ -75,10 +74,8 @@ export class Lab {
    * this name with a living owner is an error of code 'in-use'. If anything fails, nothing is left behind.
    */
   static async create(options: LabOptions): Promise<Lab> {
-    const wantsEngines = options.hosts.some((host) => host.engine !== undefined && host.engine !== false);
     checkOptions(options);
-    const obstacle = requireLab({ engines: wantsEngines });
-    if (obstacle !== undefined) throw new LabError('unavailable', obstacle);
+    if (process.getuid?.() !== 0) throw new LabError('unavailable', 'A lab needs root to create network namespaces.');
     const { name, log = () => undefined } = options;
     const startedAt = performance.now();
     const hostNames = options.hosts.map((host) => host.name);

@@ -11,7 +11,7 @@ describe('/proc/PID/stat', () => {
     expect(parseProcessStat(text)).toBeUndefined();
   });
 
-  it('knows this process, and does not mistake a recycled number for it', () => {
+  it('knows this process, and does not mistake a recycled number for it', { tags: 'linux' }, () => {
     const self = readProcess(process.pid);
     expect(self?.pid).toBe(process.pid);
     expect(isAlive({ pid: process.pid, startTicks: self?.startTicks ?? -1 })).toBe(true);

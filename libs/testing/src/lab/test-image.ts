@@ -1,6 +1,6 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
+import { staticBusybox } from './busybox.ts';
 import { mustRunCommand } from './command.ts';
-import { LabError } from './lab-error.ts';
 import type { TarMember } from './tar-archive.ts';
 import { writeTar } from './tar-archive.ts';
 
@@ -89,13 +89,7 @@ done
  */
 export async function buildTestImage(options: TestImageOptions = {}): Promise<TestImage> {
   const { version = '1', repository = 'skep/web' } = options;
-  const busybox = ['/bin/busybox', '/usr/bin/busybox'].find((path) => existsSync(path));
-  if (busybox === undefined) {
-    throw new LabError(
-      'unavailable',
-      'Cannot build the test image: no busybox, want the Debian package busybox-static.',
-    );
-  }
+  const busybox = await staticBusybox();
   const applets = (await mustRunCommand([busybox, '--list'])).trim().split('\n');
   return {
     reference: `${repository}:${version}`,

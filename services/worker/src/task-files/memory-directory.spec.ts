@@ -1,3 +1,4 @@
+// @module-tag linux
 import { mkdtemp, rm } from 'node:fs/promises';
 import type { CommandResult, CommandRunner } from '@skep/ports';
 import { describe, expect, it } from 'vitest';

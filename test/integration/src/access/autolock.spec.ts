@@ -1,13 +1,13 @@
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { DiskLock } from '@skep/adapter-state-dir';
-import { buildTestImage, eventually, LabCluster, releasedProgram, runCommand } from '@skep/testing';
+import { buildTestImage, eventually, LabCluster, needsPrograms, releasedProgram, runCommand } from '@skep/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { DOCKER, DockerPool } from '../docker-pool.ts';
 
 const KEY = /SWMKEY-1-[\w+/]{43}/;
 
-describe.skipIf(DOCKER === undefined)('autolock', () => {
+describe('autolock', needsPrograms({ docker: DOCKER }), () => {
   const pool = new DockerPool();
   const node = (name) => pool.cluster.node(name);
   const ctl = (words, on = node('m1')) => pool.cluster.mustSwarmctl(words.split(' '), on);

@@ -5,6 +5,7 @@ import {
   ensureDebianPackages,
   eventually,
   LabCluster,
+  needsPrograms,
   releasedProgram,
 } from '@skep/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -108,7 +109,7 @@ describe('the certificates of a cluster', () => {
     await must('node rm --force w3');
   });
 
-  it.skipIf(DOCKER === undefined)('are rotated by the docker CLI', async () => {
+  it('are rotated by the docker CLI', needsPrograms({ docker: DOCKER }), async () => {
     const before = await pool.mustDocker('swarm', 'ca');
     const output = await pool.mustDocker('swarm', 'ca', '--rotate');
     const root = await pool.mustDocker('swarm', 'ca');
@@ -129,7 +130,7 @@ describe('the certificates of a cluster', () => {
     expect(await asUser('cluster ca --context lab')).toMatchObject({ code: 0, stdout });
   });
 
-  it.skipIf(DOCKER === undefined)('let the docker CLI in with that bundle', async () => {
+  it('let the docker CLI in with that bundle', needsPrograms({ docker: DOCKER }), async () => {
     const env = { DOCKER_CONFIG: pool.configDirectory };
     const docker = (...args: string[]) => pool.cluster.client.exec([DOCKER ?? 'docker', ...args], { env });
     expect(await docker('context', 'import', 'lab', bundle())).toMatchObject({ code: 0 });

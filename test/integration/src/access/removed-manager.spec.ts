@@ -1,13 +1,13 @@
 import { cpSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { condaForgeProgram, eventually } from '@skep/testing';
+import { condaForgeProgram, eventually, needsPrograms } from '@skep/testing';
 import { describe, expect, it } from 'vitest';
 import { clusterForFile, SETTLE_TIMEOUT_MS } from '../cluster-fixture.ts';
 
 const grpcurl = (await condaForgeProgram('grpcurl', 'grpcurl')) ?? '';
 const PROTO = fileURLToPath(new URL('../../../../proto', import.meta.url));
 
-describe.skipIf(grpcurl === '')("a former manager's certificate", () => {
+describe("a former manager's certificate", needsPrograms({ grpcurl }), () => {
   const fixture = clusterForFile('it-removed', { managers: 2, workers: 0 });
 
   it('loses the rights of a manager at the demotion, and the rest at the removal', async () => {

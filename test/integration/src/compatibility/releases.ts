@@ -1,6 +1,14 @@
 import { existsSync, mkdirSync, renameSync, rmSync, symlinkSync } from 'node:fs';
 import path from 'node:path';
-import { findOnPath, LAB_CACHE, mustRunCommand, runCommand, withFileLock } from '@skep/testing';
+import {
+  findOnPath,
+  LAB_CACHE,
+  mustRunCommand,
+  runCommand,
+  type SkipOptions,
+  skipUnless,
+  withFileLock,
+} from '@skep/testing';
 
 export const ROOT = path.resolve(import.meta.dirname, '../../../..');
 
@@ -68,6 +76,14 @@ function cacheOf({ commit }: Release): string {
 export async function canBuild({ commit }: Release): Promise<boolean> {
   if (findOnPath('git') === undefined) return false;
   return (await runCommand(['git', 'cat-file', '-e', `${commit}^{tree}`], { cwd: ROOT })).code === 0;
+}
+
+/** Skips tests that cannot build a release. */
+export async function needsHistory(release: Release): Promise<SkipOptions> {
+  return skipUnless(
+    await canBuild(release),
+    `Needs the commit ${release.name}. Use a Git clone with its full history.`,
+  );
 }
 
 /** The directory with the programs of a release. They are built once per machine. */

@@ -13,7 +13,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ClusterFixture, containerOf } from '../cluster-fixture.ts';
 import { build, importBase } from '../layered-images.ts';
 import { expectNoLostRequest } from '../losses.ts';
-import { cachedRelease, canBuild, releasesToUpgradeFrom } from './releases.ts';
+import { cachedRelease, needsHistory, releasesToUpgradeFrom } from './releases.ts';
 import {
   BACKUP_ENVIRONMENT,
   CONFIG,
@@ -28,16 +28,6 @@ import {
   type Swarmctl,
   TIMEOUT_MS,
 } from './workload.ts';
-
-const releases = await Promise.all(
-  releasesToUpgradeFrom().map(async (one) => ({ ...one, isBuildable: await canBuild(one) })),
-);
-for (const { name } of releases.filter(({ isBuildable }) => !isBuildable)) {
-  process.stderr.write(
-    `Skipping a rolling upgrade: this checkout lacks the released commit ${name}. Only the state ` +
-      'recorded from it is tested. To run it, use a full clone or "git fetch --unshallow".\n',
-  );
-}
 
 const SETUP_TIMEOUT_MS = 20 * 60_000;
 const fixture = new ClusterFixture();
@@ -118,8 +108,8 @@ async function copyImagesBothWays(swarmctl: Swarmctl) {
 }
 
 // Each step changes the cluster for the next.
-for (const release of releases)
-  describe.skipIf(!release.isBuildable)(`a rolling upgrade from ${release.name}`, () => {
+for (const release of releasesToUpgradeFrom())
+  describe(`a rolling upgrade from ${release.name}`, await needsHistory(release), () => {
     const hasRootRotation = release.name !== '220734c';
     let released = '';
     let backup = '';

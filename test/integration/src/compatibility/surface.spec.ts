@@ -13,7 +13,7 @@ beforeAll(async () => {
 describe.each(RELEASES)('compared with release $name, this build', (release) => {
   const released = readFileSync(`${recordingsOf(release)}/surface.txt`, 'utf8')
     .trimEnd()
-    .split(/\r?\n/);
+    .split('\n');
 
   it('has recorded every kind of item from the release', () => {
     expect(new Set(released.map((line) => line.split(' ')[0]))).toEqual(new Set(KINDS));

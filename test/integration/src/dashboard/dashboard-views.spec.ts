@@ -1,6 +1,6 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { eventually } from '@skep/testing';
+import { eventually, needsPrograms } from '@skep/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { clusterForFile, containerOf, SETTLE_TIMEOUT_MS } from '../cluster-fixture.ts';
 import { browserForFile, DESKTOP, PHONE, rawCall } from './dashboard-browser.ts';
@@ -179,7 +179,7 @@ describe("the dashboard's views, through its route", () => {
     expectIntact('rows', await inDb('cat /data/rows'), 'first\n');
   });
 
-  it.skipIf(RCLONE === undefined)('backs a volume up, and restores it after a warning', async () => {
+  it('backs a volume up, and restores it after a warning', needsPrograms({ rclone: RCLONE }), async () => {
     const s3 = await startS3Server(fixture.cluster.client);
     await root('secret', 'create', 's3', write('s3', s3.credentials));
     const secrets = ['--backup-password-secret', 'spare', '--backup-credentials-secret', 's3'];
@@ -198,7 +198,7 @@ describe("the dashboard's views, through its route", () => {
     await look('volume');
   });
 
-  it.skipIf(RCLONE === undefined)('undoes the restore, and removes the copy that this leaves', async () => {
+  it('undoes the restore, and removes the copy that this leaves', needsPrograms({ rclone: RCLONE }), async () => {
     await button('Undo restore').click();
     await see('start again with that data: shop_db');
     await look('volume-undo');
@@ -217,15 +217,19 @@ describe("the dashboard's views, through its route", () => {
     expect(await row('current').getByRole('button').count()).toBe(0);
   });
 
-  it.skipIf(RCLONE === undefined)("verifies a backup, and says on the stack's page what that proved", async () => {
-    await act('Verify');
-    await see(/Verification on w\d\s*succeeded/, operation());
-    await see(/^verified$/, page.getByRole('region', { name: 'Backups' }));
-    await look('volume-verified');
-    await link('shop').click();
-    await see('(no check)', row('shop_rows'));
-    await look('stack-home');
-  });
+  it(
+    "verifies a backup, and says on the stack's page what that proved",
+    needsPrograms({ rclone: RCLONE }),
+    async () => {
+      await act('Verify');
+      await see(/Verification on w\d\s*succeeded/, operation());
+      await see(/^verified$/, page.getByRole('region', { name: 'Backups' }));
+      await look('volume-verified');
+      await link('shop').click();
+      await see('(no check)', row('shop_rows'));
+      await look('stack-home');
+    },
+  );
 
   it('gives a viewer no buttons, no users and no environment values', async () => {
     const swarmctl = (...args) =>

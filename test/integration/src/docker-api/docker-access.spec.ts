@@ -2,7 +2,14 @@ import { mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from
 import { tmpdir } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { ROUTE_RULES } from '@skep/manager/route-rules';
-import { CURRENT_RELEASE, condaForgeProgram, eventually, releasedProgram, runCommand } from '@skep/testing';
+import {
+  condaForgeProgram,
+  CURRENT_RELEASE,
+  eventually,
+  needsPrograms,
+  releasedProgram,
+  runCommand,
+} from '@skep/testing';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { clusterForFile, containerOf, SETTLE_TIMEOUT_MS } from '../cluster-fixture.ts';
 import { DOCKER } from '../docker-pool.ts';
@@ -38,7 +45,7 @@ const contexts = new Map();
   console.log(JSON.stringify(statuses));
 })();`;
 
-describe.skipIf(DOCKER === undefined)('users of the Docker API', () => {
+describe('users of the Docker API', needsPrograms({ docker: DOCKER }), () => {
   const fixture = clusterForFile('dockeraccess', { managers: 3, workers: 1 });
   const home = mkdtempSync(`${tmpdir()}/skep-docker-access-`);
   const env = { DOCKER_CONFIG: `${home}/docker`, HOME: home, XDG_CONFIG_HOME: home, NO_PROXY: '*', no_proxy: '*' };

@@ -1,7 +1,7 @@
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { fileURLToPath } from 'node:url';
-import { condaForgeProgram, eventually, runCommand, type WebAnswer } from '@skep/testing';
+import { condaForgeProgram, eventually, needsPrograms, runCommand, type WebAnswer } from '@skep/testing';
 import { describe, expect, it } from 'vitest';
 import { DOCKER, poolForFile } from '../docker-pool.ts';
 
@@ -36,7 +36,7 @@ volumes: { data: {} }
 configs: { motto: { content: hello } }
 `;
 
-describe.skipIf(DOCKER === undefined || COMPOSE === undefined)('clients that expect one host', () => {
+describe('clients that expect one host', needsPrograms({ docker: DOCKER, compose: COMPOSE }), () => {
   const pool = poolForFile('dockercompose');
   const directory = mkdtempSync(`${tmpdir()}/skep-compose-`);
   const idsOf = async () => (await pool.mustDocker('ps', '-aq')).split('\n').sort();

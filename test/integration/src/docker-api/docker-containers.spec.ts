@@ -1,4 +1,4 @@
-import { buildTestImage, eventually, runCommand, type WebAnswer } from '@skep/testing';
+import { buildTestImage, eventually, needsPrograms, runCommand, type WebAnswer } from '@skep/testing';
 import { afterEach, describe, expect, it } from 'vitest';
 import { DOCKER, poolForFile } from '../docker-pool.ts';
 
@@ -6,7 +6,7 @@ const IMAGE = 'skep/web:1';
 const WORKERS = ['w1', 'w2', 'w3'];
 const WAIT = { timeoutMs: 45_000, what: 'the condition holds' };
 
-describe.skipIf(DOCKER === undefined)('standalone containers on the pool', () => {
+describe('standalone containers on the pool', needsPrograms({ docker: DOCKER }), () => {
   const pool = poolForFile('dockerplain');
   const docker = (line: string, ...more: string[]) => pool.mustDocker(...line.split(' '), ...more);
   const attempt = (line: string, manager = 'w1') => pool.docker(line.split(' '), { on: pool.cluster.node(manager) });

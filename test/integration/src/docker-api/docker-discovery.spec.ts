@@ -1,5 +1,5 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { condaForgeProgram, ensureDebianPackages, eventually, type WebAnswer } from '@skep/testing';
+import { condaForgeProgram, ensureDebianPackages, eventually, needsPrograms, type WebAnswer } from '@skep/testing';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { containerOf, SETTLE_TIMEOUT_MS } from '../cluster-fixture.ts';
 import { DOCKER, poolForFile } from '../docker-pool.ts';
@@ -9,7 +9,7 @@ const TRAEFIK = await condaForgeProgram('traefik', 'traefik');
 const GUIDE = readFileSync(new URL('../../../../docs/guides/traefik.md', import.meta.url), 'utf8');
 const [PROXY_STACK = '', APP_STACK = ''] = [...GUIDE.matchAll(/```yaml\n(.*?)```/gs)].map(([, yaml]) => yaml);
 
-describe.skipIf(DOCKER === undefined)('service discovery through the Docker API', () => {
+describe('service discovery through the Docker API', needsPrograms({ docker: DOCKER }), () => {
   const pool = poolForFile('dockerdiscovery');
   const soon = <T>(what: string, check: () => Promise<T>) => eventually(check, { timeoutMs: SETTLE_TIMEOUT_MS, what });
 
@@ -25,7 +25,7 @@ describe.skipIf(DOCKER === undefined)('service discovery through the Docker API'
     await pool.running('app_web', 3);
   });
 
-  describe.skipIf(TRAEFIK === undefined)("Traefik's swarm provider, deployed as the guide says", () => {
+  describe("Traefik's swarm provider, deployed as the guide says", needsPrograms({ traefik: TRAEFIK }), () => {
     async function curl(url: string, ...options: string[]) {
       const { address } = pool.cluster.node('w3').host;
       const resolve = ['80', '443'].flatMap((port) => ['--resolve', `app.example.com:${port}:${address}`]);

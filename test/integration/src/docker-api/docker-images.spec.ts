@@ -6,7 +6,7 @@ import { request } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { dirname } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { chosenEngine, condaForgeProgram, eventually, runCommand } from '@skep/testing';
+import { chosenEngine, condaForgeProgram, eventually, needsPrograms, runCommand } from '@skep/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { containerOf, SETTLE_TIMEOUT_MS } from '../cluster-fixture.ts';
 import { DOCKER, poolForFile } from '../docker-pool.ts';
@@ -15,7 +15,7 @@ import { startRegistries } from '../image-registry.ts';
 const BUILDX = await condaForgeProgram('docker-buildx', 'docker-buildx');
 
 // Names that an engine might look up begin with the lab's registry, so that none is asked of Docker Hub.
-describe.skipIf(DOCKER === undefined || BUILDX === undefined)('images in the pool', () => {
+describe('images in the pool', needsPrograms({ docker: DOCKER, buildx: BUILDX }), () => {
   const pool = poolForFile('dockerimages');
   let registry = { open: '', locked: '' };
 

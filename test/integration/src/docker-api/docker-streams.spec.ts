@@ -7,14 +7,21 @@ import { connect } from 'node:net';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import type { Task } from '@skep/contracts';
-import { buildTestImage, condaForgeProgram, mustRunCommand, releasedProgram, runCommand } from '@skep/testing';
+import {
+  buildTestImage,
+  condaForgeProgram,
+  mustRunCommand,
+  needsPrograms,
+  releasedProgram,
+  runCommand,
+} from '@skep/testing';
 import { beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { containerOf, SETTLE_TIMEOUT_MS } from '../cluster-fixture.ts';
 import { DOCKER, poolForFile } from '../docker-pool.ts';
 
 const GRPCURL = await condaForgeProgram('grpcurl', 'grpcurl');
 
-describe.skipIf(DOCKER === undefined)('the Docker API', () => {
+describe('the Docker API', needsPrograms({ docker: DOCKER }), () => {
   const pool = poolForFile('dockerstreams');
   let containers: string[] = [];
 
@@ -338,7 +345,7 @@ describe.skipIf(DOCKER === undefined)('the Docker API', () => {
     });
   });
 
-  it.skipIf(GRPCURL === undefined)('is described to grpcurl, which needs no proto files', async () => {
+  it('is described to grpcurl, which needs no proto files', needsPrograms({ grpcurl: GRPCURL }), async () => {
     const socket = `unix://${pool.entry.promoted.socketPath}`;
     const grpcurl = async (flags: string[], ...words: string[]) =>
       (await mustRunCommand([GRPCURL ?? '', '-plaintext', ...flags, socket, ...words])).trim();

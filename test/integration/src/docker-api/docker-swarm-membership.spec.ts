@@ -1,11 +1,11 @@
 import { RpcChannel } from '@skep/adapter-grpc';
 import type { LocalNodeMethods } from '@skep/contracts';
-import { type ClusterNode, eventually, LabCluster } from '@skep/testing';
+import { type ClusterNode, eventually, LabCluster, needsPrograms } from '@skep/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { SETTLE_TIMEOUT_MS } from '../cluster-fixture.ts';
 import { DOCKER, DockerPool } from '../docker-pool.ts';
 
-describe.skipIf(DOCKER === undefined)('docker swarm init, join and leave', () => {
+describe('docker swarm init, join and leave', needsPrograms({ docker: DOCKER }), () => {
   const pool = new DockerPool();
   const docker = (on: ClusterNode, words: string) => pool.docker(words.split(' '), { on });
   const state = async (on: ClusterNode) => (await docker(on, 'info --format {{.Swarm.LocalNodeState}}')).stdout.trim();

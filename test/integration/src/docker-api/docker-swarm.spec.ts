@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { request } from 'node:http';
 import { text } from 'node:stream/consumers';
-import { ensureDebianPackages, eventually } from '@skep/testing';
+import { ensureDebianPackages, eventually, needsPrograms } from '@skep/testing';
 import { describe, expect, it } from 'vitest';
 import { SETTLE_TIMEOUT_MS } from '../cluster-fixture.ts';
 import { DOCKER, poolForFile } from '../docker-pool.ts';
@@ -38,7 +38,7 @@ configs:
   page: { file: ./page }
 `;
 
-describe.skipIf(DOCKER === undefined)("the docker CLI's swarm commands", () => {
+describe("the docker CLI's swarm commands", needsPrograms({ docker: DOCKER }), () => {
   const pool = poolForFile('dockerswarm');
   const docker = (words: string, ...more: string[]) => pool.mustDocker(...words.split(' '), ...more);
   const lines = async (words: string, ...more: string[]) => (await docker(words, ...more)).split('\n').sort();

@@ -1,10 +1,10 @@
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { request } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { DockerEngine } from '@skep/adapter-docker';
-import { buildTestImage, eventually, Lab, useEngine, VirtualClock } from '@skep/testing';
+import { buildTestImage, eventually, Lab, startContainerd, useEngine, VirtualClock } from '@skep/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { clusterForFile, containerOf, SETTLE_TIMEOUT_MS } from '../cluster-fixture.ts';
 
@@ -25,14 +25,10 @@ beforeAll(async () => {
   const root = `${host.directory}/containerd`;
   const socket = `${host.dockerSocket}.containerd`;
   mkdirSync(root);
-  // These would create files outside of the lab.
-  const disabled = ['grpc.v1.cri', 'cri.v1.runtime', 'cri.v1.images', 'internal.v1.opt', 'nri.v1.nri'];
-  const plugins = JSON.stringify(disabled.map((name) => `io.containerd.${name}`));
-  writeFileSync(`${root}.toml`, `version = 2\ndisabled_plugins = ${plugins}\n`);
-  const start = `exec containerd --config ${root}.toml --root ${root} --state ${socket}.state --address ${socket}`;
-  const script = `mount -t tmpfs -o size=${DISK_BYTES} images ${root} && ${start}`;
-  await host.spawn(['unshare', '--mount', 'sh', '-c', script], { what: 'containerd' });
-  await eventually(() => existsSync(socket), { timeoutMs: 30_000, what: 'containerd listens' });
+  const script = `mount -t tmpfs -o size=${DISK_BYTES} images ${root} && exec "$@"`;
+  await startContainerd({ root, socket }, (argv) =>
+    host.spawn(['unshare', '--mount', 'sh', '-c', script, 'sh', ...argv], { what: 'containerd' }),
+  );
   engineArguments.push(`--containerd=${socket}`);
   await host.startEngine();
   engine = new DockerEngine({ socketPath: host.dockerSocket, clock: new VirtualClock() });

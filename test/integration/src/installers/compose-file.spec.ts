@@ -7,12 +7,13 @@ import {
   eventually,
   Lab,
   mustRunCommand,
+  needsPrograms,
   useEngine,
   type WebAnswer,
 } from '@skep/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { importBaseImage } from './base-image.ts';
-import { buildRedisImage, REDIS_IMAGE, REDIS_SERVER } from '../redis/redis-image.ts';
+import { buildRedisImage, REDIS_IMAGE, REDIS_SERVER } from '../redis-image.ts';
 
 const COMPOSE_FILE = fileURLToPath(new URL('../../../../deploy/compose.yaml', import.meta.url));
 
@@ -143,7 +144,7 @@ describe.each([
     expect(await running()).toEqual(before);
   });
 
-  it.skipIf(REDIS_SERVER === '')('start a Redis with a password in the "redis" profile', async () => {
+  it('start a Redis with a password in the "redis" profile', needsPrograms({ redis: REDIS_SERVER }), async () => {
     await host().importImage(await buildRedisImage());
     await compose(['--profile', 'redis', 'up', '--detach']);
     const inManager = (line: string) => compose(['exec', '-T', 'manager', 'sh', '-c', line]);

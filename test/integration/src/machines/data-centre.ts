@@ -88,7 +88,8 @@ export class DataCentre {
   async addPackageOf(release: Release): Promise<void> {
     const checkout = `${this.#directory}/${release.name}`;
     mkdirSync(`${checkout}/deploy/dist`, { recursive: true });
-    const extract = 'git archive "$0" tools/package deploy package.json LICENSE README.md | tar --extract -C "$1"';
+    const files = 'tools/package deploy package.json LICENSE README.md';
+    const extract = `git -c core.autocrlf=false archive "$0" ${files} | tar --extract -C "$1"`;
     await mustRunCommand(['sh', '-ec', extract, release.commit, checkout], { cwd: ROOT });
     cpSync(await cachedRelease(release), `${checkout}/deploy/dist/release`, { recursive: true });
     symlinkSync(`${ROOT}/node_modules`, `${checkout}/node_modules`);

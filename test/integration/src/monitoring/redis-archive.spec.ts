@@ -3,10 +3,10 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { checkRedis, RedisArchive } from '@skep/adapter-redis';
 import { parseRedisUrl } from '@skep/objects';
-import { archiveContract, eventually, Lab, mustRunCommand } from '@skep/testing';
+import { archiveContract, eventually, Lab, mustRunCommand, needsPrograms } from '@skep/testing';
 import { GenericContainer, Wait } from 'testcontainers';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { buildRedisImage, REDIS_IMAGE, REDIS_SERVER } from '../redis/redis-image.ts';
+import { buildRedisImage, REDIS_IMAGE, REDIS_SERVER } from '../redis-image.ts';
 import { freePort, redisCli, relayTo, startRedis, testDirectory } from './redis-servers.ts';
 
 const { signal } = new AbortController();
@@ -59,7 +59,7 @@ async function tlsSettings() {
   };
 }
 
-describe.skipIf(REDIS_SERVER === '')('the archive contract, on Redis in a container,', () => {
+describe('the archive contract, on Redis in a container,', needsPrograms({ redis: REDIS_SERVER }), () => {
   let lab;
   let relay;
 
@@ -87,7 +87,7 @@ describe.skipIf(REDIS_SERVER === '')('the archive contract, on Redis in a contai
   );
 });
 
-describe.skipIf(REDIS_SERVER === '')('the Redis archive', () => {
+describe('the Redis archive', needsPrograms({ redis: REDIS_SERVER }), () => {
   it('works as an ACL user in its own database, and says what is wrong with a login', async () => {
     const { port } = await startRedis(['requirepass other', `user skep on >hunter2 ${ACL}`, 'user idle on >hunter2']);
     const password = 'hunter2';

@@ -1,10 +1,10 @@
 import { writeFileSync } from 'node:fs';
-import { eventually, runCommand } from '@skep/testing';
+import { eventually, needsPrograms, runCommand } from '@skep/testing';
 import { describe, expect, it } from 'vitest';
 import { clusterForFile } from '../cluster-fixture.ts';
-import { REDIS_CLI, REDIS_SERVER } from '../redis/redis-image.ts';
+import { REDIS_CLI, REDIS_SERVER } from '../redis-image.ts';
 
-describe.skipIf(REDIS_SERVER === '')('a cluster with its archive in Redis', () => {
+describe('a cluster with its archive in Redis', needsPrograms({ redis: REDIS_SERVER }), () => {
   const fixture = clusterForFile('it-redis-history', { managers: 2, workers: 1 });
   const must = (line, on) => fixture.cluster.mustSwarmctl(line.split(' '), on);
   const attempt = (line, on) => fixture.cluster.swarmctl(line.split(' '), on);

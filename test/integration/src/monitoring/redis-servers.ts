@@ -5,7 +5,7 @@ import { type AddressInfo, createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { eventually, type LabHost, mustRunCommand } from '@skep/testing';
 import { onTestFinished } from 'vitest';
-import { REDIS_CLI, REDIS_SERVER } from '../redis/redis-image.ts';
+import { REDIS_CLI, REDIS_SERVER } from '../redis-image.ts';
 
 export interface RedisProcess {
   readonly port: number;

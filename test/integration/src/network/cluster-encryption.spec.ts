@@ -3,13 +3,18 @@ import { readFile } from 'node:fs/promises';
 import { CURRENT_RELEASE, ensureDebianPackages, eventually, nodeBinary } from '@skep/testing';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { clusterForFile, containerOf } from '../cluster-fixture.ts';
-import { cachedRelease, canBuild, RELEASES } from '../compatibility/releases.ts';
+import { cachedRelease, needsHistory, RELEASES, releasesToUpgradeFrom } from '../compatibility/releases.ts';
 import { expectIntact, expectNoneLost, lostRequests } from '../losses.ts';
 
 const fixture = clusterForFile('it-encrypt-all', { managers: 1, workers: 2, spareWorkers: 1 });
 
 const OLD_RELEASE = RELEASES.find(({ name }) => name === 'cf003ee5');
-const hasOldRelease = await canBuild(OLD_RELEASE);
+const NEEDS_OLD_RELEASE = await needsHistory(OLD_RELEASE);
+
+/** Only the release suite builds the older releases. */
+function itWithOldRelease(name, test) {
+  if (releasesToUpgradeFrom().includes(OLD_RELEASE)) it(name, NEEDS_OLD_RELEASE, test);
+}
 
 const WAYS = ['route', 'tcp', 'udp', 'vip'];
 const TIMEOUT_MS = 60_000;
@@ -265,7 +270,7 @@ describe("the encryption of all containers' traffic", () => {
     expect(await captured(askAll)).toEqual(ALL_SEEN);
   });
 
-  it.skipIf(!hasOldRelease)('names a worker of an older release, and changes nothing', async () => {
+  itWithOldRelease('names a worker of an older release, and changes nothing', async () => {
     await restart('w3', await cachedRelease(OLD_RELEASE));
     expect(await join('w3')).toMatchObject({ code: 0 });
     await untilReady('w3');
@@ -308,7 +313,7 @@ describe("the encryption of all containers' traffic", () => {
     await finishTransfers();
   });
 
-  it.skipIf(!hasOldRelease)('refuses an older machine, and stays on when an older swarmctl updates', async () => {
+  itWithOldRelease('refuses an older machine, and stays on when an older swarmctl updates', async () => {
     const { code, stderr } = await join('w3');
     expect([code, stderr]).toEqual([1, expect.stringContaining('Skep on w3 is too old')]);
     fixture.cluster.swarmctlRelease = await cachedRelease(OLD_RELEASE);

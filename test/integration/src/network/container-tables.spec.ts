@@ -1,5 +1,5 @@
 import { SeededRandom } from '@skep/base';
-import { aNodeNetwork, buildTestImage, eventually, Lab, requireLab } from '@skep/testing';
+import { aNodeNetwork, buildTestImage, eventually, Lab } from '@skep/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { AgentNode, containerOf, MadeUpCluster, type MadeUpService, type Placement } from './data-plane-lab.ts';
 import { mustExec } from '../firewalls.ts';
@@ -22,8 +22,6 @@ const SERVICES: readonly MadeUpService[] = ['one', 'two', 'three', 'four', 'five
 }));
 
 beforeAll(async () => {
-  const obstacle = requireLab({ engines: true });
-  if (obstacle !== undefined) throw new Error(obstacle);
   const image = await buildTestImage();
   lab = await Lab.create({ name: 'container-tables', hosts: [{ name: 't1', engine: true }], images: [image] });
   node = await AgentNode.start(lab.host('t1'), 1);

@@ -2,16 +2,7 @@ import { once } from 'node:events';
 import { get, type IncomingMessage } from 'node:http';
 import { json } from 'node:stream/consumers';
 import type { NetworkState, NodeNetwork } from '@skep/contracts';
-import {
-  aNodeNetwork,
-  aTask,
-  buildTestImage,
-  DATA_PLANE_PACKAGES,
-  ensureDebianPackages,
-  eventually,
-  Lab,
-  requireLab,
-} from '@skep/testing';
+import { aNodeNetwork, aTask, buildTestImage, eventually, Lab } from '@skep/testing';
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { AgentNode } from './data-plane-lab.ts';
@@ -25,9 +16,6 @@ let image: string;
 let version = 0;
 
 beforeAll(async () => {
-  await ensureDebianPackages(DATA_PLANE_PACKAGES);
-  const obstacle = requireLab({ engines: true });
-  if (obstacle !== undefined) throw new Error(obstacle);
   const built = await buildTestImage();
   image = built.reference;
   lab = await Lab.create({ name: 'convergence', hosts: [{ name: 'e1', engine: true }], images: [built] });

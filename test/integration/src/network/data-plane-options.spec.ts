@@ -1,4 +1,4 @@
-import { buildTestImage, eventually, Lab, nodeBinary, requireLab } from '@skep/testing';
+import { buildTestImage, eventually, Lab, nodeBinary } from '@skep/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ANSWER_PRINTER } from './answer-printer.ts';
 import { CALL_FROM_PORTS } from './call-from-ports.ts';
@@ -34,8 +34,6 @@ let web: [Placement, Placement, Placement];
 let client: Placement;
 
 beforeAll(async () => {
-  const obstacle = requireLab({ engines: true });
-  if (obstacle !== undefined) throw new Error(obstacle);
   const image = await buildTestImage();
   lab = await Lab.create({
     name: 'data-plane-options',

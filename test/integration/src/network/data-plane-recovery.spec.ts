@@ -4,10 +4,8 @@ import {
   ensureDebianPackages,
   eventually,
   Lab,
-  DATA_PLANE_PACKAGES,
   type LabHost,
   nodeBinary,
-  requireLab,
   systemPath,
 } from '@skep/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -44,9 +42,7 @@ let client: Placement;
 let before: readonly string[];
 
 beforeAll(async () => {
-  await ensureDebianPackages([...DATA_PLANE_PACKAGES, ...FIREWALL_PACKAGES]);
-  const obstacle = requireLab({ engines: true });
-  if (obstacle !== undefined) throw new Error(obstacle);
+  await ensureDebianPackages(FIREWALL_PACKAGES);
   const image = await buildTestImage();
   lab = await Lab.create({
     name: 'data-plane-fault',

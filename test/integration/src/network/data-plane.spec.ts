@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { aNodeNetwork, buildTestImage, eventually, Lab, type LabProcess, nodeBinary, requireLab } from '@skep/testing';
+import { aNodeNetwork, buildTestImage, eventually, Lab, type LabProcess, nodeBinary } from '@skep/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ANSWER_ANY_NAME } from './answer-printer.ts';
 import {
@@ -27,8 +27,6 @@ let client: Placement;
 let keeper: Placement;
 
 beforeAll(async () => {
-  const obstacle = requireLab({ engines: true });
-  if (obstacle !== undefined) throw new Error(obstacle);
   const image = await buildTestImage();
   lab = await Lab.create({
     name: 'data-plane',

@@ -1,4 +1,4 @@
-import { buildTestImage, eventually, Lab, type LabHost, type LabProcess, nodeBinary, requireLab } from '@skep/testing';
+import { buildTestImage, eventually, Lab, type LabHost, type LabProcess, nodeBinary } from '@skep/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { AgentNode, answersOf, MadeUpCluster, type Placement, probeOf, replicasIn } from './data-plane-lab.ts';
 import {
@@ -35,8 +35,6 @@ let plain: Placement;
 let router: { readonly home: LabProcess; readonly pid: number };
 
 beforeAll(async () => {
-  const obstacle = requireLab({ engines: true });
-  if (obstacle !== undefined) throw new Error(obstacle);
   const image = await buildTestImage();
   lab = await Lab.create({
     name: 'data-plane-reach',

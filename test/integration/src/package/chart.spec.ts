@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { condaForgeProgram } from '@skep/testing';
+import { condaForgeProgram, needsPrograms } from '@skep/testing';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { schemaProblem, typeProblems } from './kubernetes-types.ts';
@@ -48,7 +48,7 @@ type Wish = keyof typeof GIVEN;
 const read = (name: string): string => readFileSync(`${CHART}/${name}`, 'utf8');
 const defaults = parse(read('values.yaml')) as Values;
 
-describe.skipIf(helm === '')('the chart', () => {
+describe('the chart', needsPrograms({ helm }), () => {
   const rendered = new Map<string, Rendered>();
   const of = (wish: Wish): Rendered => rendered.get(wish) ?? { manifests: [], error: 'not rendered' };
   const kinds = (wish: Wish): string[] => [...new Set(of(wish).manifests.map(({ kind }) => kind))].sort();

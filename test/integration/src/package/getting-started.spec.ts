@@ -1,9 +1,10 @@
 import { cpSync, readFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { DataCentre } from '../machines/data-centre.ts';
+import { needsPackages } from '../needs-packages.ts';
 import { CHECKOUT, copyDeb } from '../packages.ts';
 import type { SuiteMachine } from '../suite-machine.ts';
-import { buildTutorialImages, HAS_PROGRAMS } from './tutorial-images.ts';
+import { buildTutorialImages, NEEDS_PROGRAMS } from './tutorial-images.ts';
 
 const PAGE = readFileSync(`${CHECKOUT}/docs/getting-started.md`, 'utf8').replaceAll('192.0.2.10', '10.77.0.1');
 const OMITTED = '…';
@@ -32,7 +33,7 @@ function patternOf(shown: string): RegExp {
   return new RegExp(`^${parts.map((part) => RegExp.escape(part.trim())).join('.*')}$`);
 }
 
-describe.runIf(HAS_PROGRAMS)('docs/getting-started.md', () => {
+describe('docs/getting-started.md', { ...NEEDS_PROGRAMS, ...(await needsPackages(['systemd-container'])) }, () => {
   let centre: DataCentre;
   let server: SuiteMachine;
   let importImages = '';

@@ -1,6 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { buildTestImage, ensureDebianPackages, eventually, mustRunCommand, type WebAnswer } from '@skep/testing';
+import { buildTestImage, eventually, mustRunCommand, type WebAnswer } from '@skep/testing';
 import { afterAll, beforeAll, describe, expect, it, onTestFailed, beforeEach } from 'vitest';
+import { needsPackages } from '../needs-packages.ts';
 import { copyDeb } from '../packages.ts';
 import { PrivateNetwork, SuiteMachine } from '../suite-machine.ts';
 import { suiteRoot } from '../suite-root.ts';
@@ -18,7 +19,6 @@ let two: SuiteMachine;
 let importImage = '';
 
 beforeAll(async () => {
-  await ensureDebianPackages(['systemd-container', 'iproute2', 'busybox-static']);
   directory = mkdtempSync('/var/tmp/skep-installed-');
   const shared = `${directory}/shared`;
   const deb = await copyDeb(shared);
@@ -132,7 +132,7 @@ const WORKER = /two +Ready +Active(?! +(Reachable|Unreachable|Leader))/;
 const MANAGER = /two +Ready +Active +Reachable/;
 
 // Each test continues from the state that the previous one left.
-describe("two machines with Debian's newest suite and the .deb", () => {
+describe("two machines with Debian's newest suite and the .deb", await needsPackages(['systemd-container']), () => {
   let joinCommand = '';
 
   it('form a cluster with "apt install" and "swarmctl init"', async () => {

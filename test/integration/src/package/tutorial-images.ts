@@ -2,12 +2,12 @@
 // from conda-forge, and follow the public images' conventions as far as the tutorial uses them.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { buildTestImage, condaForgeProgram, mustRunCommand } from '@skep/testing';
+import { buildTestImage, condaForgeProgram, mustRunCommand, needsPrograms } from '@skep/testing';
 import { POSTGRES } from '../postgres-service.ts';
 
 const BUN = await condaForgeProgram('bun', 'bun', { ignoresPath: true });
 
-export const HAS_PROGRAMS = POSTGRES !== undefined && BUN !== undefined;
+export const NEEDS_PROGRAMS = needsPrograms({ postgres: POSTGRES, bun: BUN });
 
 const START_POSTGRES = `#!/bin/sh -e
 chown postgres $PGDATA; chmod 700 $PGDATA

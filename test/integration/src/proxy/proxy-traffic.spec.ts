@@ -6,7 +6,7 @@ import { connect as connectHttp2, constants, createServer as createHttp2Server }
 import { createServer as createHttpsServer } from 'node:https';
 import { createServer as createTcpServer } from 'node:net';
 import { text } from 'node:stream/consumers';
-import { eventually, Lab, mustRunCommand, requireLab } from '@skep/testing';
+import { eventually, Lab, mustRunCommand } from '@skep/testing';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { expectNoneLost } from '../losses.ts';
 import { makeCertificate, ProxyHost } from './proxy-host.ts';
@@ -133,7 +133,7 @@ const loginPidFiles = () => readdirSync(`${node.directory}/run`).filter((name) =
 const masterPid = () => Number(readFileSync(`${node.directory}/run/haproxy.pid`, 'utf8'));
 const draining = () => node.ask({ do: 'draining' });
 
-describe.skipIf(requireLab({ engines: false }) !== undefined)("a node's proxy", () => {
+describe("a node's proxy", () => {
   beforeAll(async () => {
     lab = await Lab.create({ name: 'proxy-traffic', hosts: [{ name: 'n1' }] });
     node = new ProxyHost(lab.host('n1'));

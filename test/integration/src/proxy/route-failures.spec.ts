@@ -1,10 +1,9 @@
 // What clients of a route see while tasks die and nodes go. It uses the first `haproxy` on the PATH.
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { eventually } from '@skep/testing';
+import { eventually, LOSS_MARK } from '@skep/testing';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { clusterForFile, containerOf, SETTLE_TIMEOUT_MS } from '../cluster-fixture.ts';
 import { expectNoLostRequest } from '../losses.ts';
-import { LOSS_MARK } from '../retry-decision.ts';
 
 const fixture = clusterForFile('it-route-failures', { managers: 1, workers: 3 });
 const HOST = 'pay.test';

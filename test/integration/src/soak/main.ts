@@ -1,8 +1,7 @@
 // `npm run soak`. docs/internals/soak.md describes the method.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
-import { buildTestImage, LabCluster, pause, SimRandom } from '@skep/testing';
-import '../setup.ts';
+import { buildTestImage, LabCluster, pause, probeMachine, SimRandom, TEST_PACKAGES } from '@skep/testing';
 import { ClusterFixture } from '../cluster-fixture.ts';
 import { POSTGRES } from '../postgres-service.ts';
 import { RCLONE, startS3Server } from '../s3-server.ts';
@@ -117,6 +116,8 @@ function printSummary(run: Run, traffic: Traffic, { series }: Resources): void {
 }
 
 const { seed, minutes, keepsLogs } = parseOptions();
+const obstacle = await probeMachine(TEST_PACKAGES);
+if (obstacle !== undefined) refuse(obstacle);
 if (POSTGRES === undefined || RCLONE === undefined) refuse('Cannot install PostgreSQL and rclone from conda-forge.');
 const logDirectory = mkdtempSync('/var/tmp/skep-soak-');
 say(`Seed ${seed}, ${minutes} minutes. Logs: ${logDirectory}`);

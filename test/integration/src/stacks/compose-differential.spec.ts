@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { readStackFile } from '@skep/compose';
-import { condaForgeProgram } from '@skep/testing';
+import { condaForgeProgram, needsPrograms } from '@skep/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { generateProject } from './project-generator.ts';
 
@@ -12,7 +12,7 @@ const PROJECT_COUNT = 100;
 const FIRST_SEED = Number(process.env['SKEP_SEED'] ?? 1) * PROJECT_COUNT;
 const SEEDS = Array.from({ length: PROJECT_COUNT }, (_, index) => FIRST_SEED + index);
 
-describe.skipIf(COMPOSE === undefined)('generated Compose projects', () => {
+describe('generated Compose projects', needsPrograms({ compose: COMPOSE }), () => {
   it.each(SEEDS)('project %i is read as "docker compose config" reads it', (seed) => {
     const project = generateProject(seed);
     const directory = writeProject(project);

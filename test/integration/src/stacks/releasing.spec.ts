@@ -1,5 +1,5 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { buildTestImage, eventually, LabCluster, releasedProgram, runCommand } from '@skep/testing';
+import { buildTestImage, eventually, LabCluster, needsPrograms, releasedProgram, runCommand } from '@skep/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { SETTLE_TIMEOUT_MS } from '../cluster-fixture.ts';
 import { expectNoLostRequest } from '../losses.ts';
@@ -84,7 +84,7 @@ async function migrationRuns() {
 }
 
 // Each step changes the stack for the next.
-describe.skipIf(POSTGRES === undefined)('an application with a database and a migration', () => {
+describe('an application with a database and a migration', needsPrograms({ postgres: POSTGRES }), () => {
   beforeAll(async () => {
     const images = [await buildTestImage()];
     cluster = await LabCluster.create({ name: 'it-releasing', managerCount: 1, workerCount: 2, images });

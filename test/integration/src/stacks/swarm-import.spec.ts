@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
-import { buildTestImage, eventually, LabCluster, releasedProgram, runCommand } from '@skep/testing';
+import { buildTestImage, eventually, LabCluster, needsPrograms, releasedProgram, runCommand } from '@skep/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ClusterFixture, containerOf, SETTLE_TIMEOUT_MS } from '../cluster-fixture.ts';
 import { DOCKER } from '../docker-pool.ts';
@@ -82,7 +82,7 @@ const containers = async () =>
     .sort();
 
 // Each step changes the clusters for the next.
-describe.skipIf(POSTGRES === undefined || DOCKER === undefined)('importing a Swarm', () => {
+describe('importing a Swarm', needsPrograms({ postgres: POSTGRES, docker: DOCKER }), () => {
   let home;
 
   beforeAll(async () => {

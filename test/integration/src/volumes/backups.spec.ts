@@ -1,6 +1,6 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { eventually, releasedProgram } from '@skep/testing';
+import { eventually, needsPrograms, releasedProgram } from '@skep/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { clusterForFile, containerOf, SETTLE_TIMEOUT_MS } from '../cluster-fixture.ts';
 import { expectIntact } from '../losses.ts';
@@ -30,7 +30,7 @@ volumes:
       check: '! grep wrong /data/rows >&2'
 `;
 
-describe.skipIf(RCLONE === undefined)('backups', () => {
+describe('backups', needsPrograms({ rclone: RCLONE }), () => {
   const fixture = clusterForFile('it-backups', { managers: 1, workers: 1 });
   const directory = mkdtempSync(`${tmpdir()}/skep-backups-`);
   afterAll(() => rmSync(directory, { recursive: true }));

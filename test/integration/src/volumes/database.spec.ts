@@ -1,5 +1,5 @@
 import { writeFileSync } from 'node:fs';
-import { buildTestImage, eventually, LabCluster } from '@skep/testing';
+import { buildTestImage, eventually, LabCluster, needsPrograms } from '@skep/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ClusterFixture, containerOf, SETTLE_TIMEOUT_MS } from '../cluster-fixture.ts';
 import { expectNoneLost } from '../losses.ts';
@@ -68,7 +68,7 @@ async function expectRows(ids) {
 }
 
 // Each step changes the cluster for the next.
-describe.skipIf(POSTGRES === undefined || RCLONE === undefined)('PostgreSQL in a stack', () => {
+describe('PostgreSQL in a stack', needsPrograms({ postgres: POSTGRES, rclone: RCLONE }), () => {
   let writer;
 
   beforeAll(async () => {

@@ -24,7 +24,7 @@ it.each([1, 5, 1_000])('finds the end in chunks of %i bytes, and none in a strea
   expect(trailed.exitCode).toBe(0);
 });
 
-it.runIf(process.platform === 'linux')('ends a command that hangs when its reader has gone', async () => {
+it('ends a command that hangs when its reader has gone', { tags: 'linux' }, async () => {
   const { command } = new TrailedCommand(['sh', '-c', 'echo started; sleep 7777 | cat']);
   // As in a container, the shell leads its process group.
   const child = spawn(command[0], command.slice(1), { detached: true });

@@ -1,3 +1,4 @@
+// @module-tag linux
 import { createServer } from 'node:net';
 import { VirtualClock } from '@skep/testing';
 import { describe, expect, it, vi } from 'vitest';
@@ -39,7 +40,7 @@ function startProbe(meshIndex, port, patienceMs = PATIENCE_MS) {
 const until = (check) => vi.waitUntil(check, { timeout: 20_000, interval: 5 });
 
 // Other systems have only one loopback address.
-describe.runIf(process.platform === 'linux')('the probe of the paths between nodes', { timeout: 60_000 }, () => {
+describe('the probe of the paths between nodes', { timeout: 60_000 }, () => {
   it('waits for a peer that begins after the duration, and no longer than until they are done', async () => {
     const port = await freePort();
     const early = startProbe(1, port);

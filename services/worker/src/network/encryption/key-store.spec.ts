@@ -23,7 +23,7 @@ describe('the keys of a node', () => {
     expect(await store.load()).toEqual([second]);
   });
 
-  it('have the public key that wg derives from them', async () => {
+  it('have the public key that wg derives from them', { tags: 'wg' }, async () => {
     const { file, publicKey } = await new KeyStore(directory).generate(0, 1);
     expect(
       execFileSync('wg', ['pubkey'], { input: readFileSync(file) })

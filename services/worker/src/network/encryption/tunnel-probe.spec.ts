@@ -1,3 +1,4 @@
+// @module-tag linux
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { setImmediate as nextTurn } from 'node:timers/promises';

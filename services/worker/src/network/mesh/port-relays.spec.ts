@@ -1,3 +1,4 @@
+// @module-tag linux
 import { createServer, connect, type Socket } from 'node:net';
 import { once } from 'node:events';
 import type { Logger } from '@skep/ports';

@@ -1,3 +1,4 @@
+// @module-tag linux
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -25,7 +26,7 @@ function swap(renameCount = -1, script = SWAP_SCRIPT) {
   return spawnSync('sh', ['-c', prelude + script, 'swap', root, ...names], { encoding: 'utf8' });
 }
 
-describe.runIf(process.platform === 'linux')('the swap', () => {
+describe('the swap', () => {
   it.each([1, 2, 3])('can be repeated after a crash that follows rename %i', (renameCount) => {
     create({ a: ['.stale'], 'staged-a': ['new-a'], 'old-a': [], b: [], 'staged-b': ['new-b'] });
     expect(swap(renameCount).status).toBe(9);

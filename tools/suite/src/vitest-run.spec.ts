@@ -1,21 +1,28 @@
-// Runs run-suite.ts and the real Vitest on small files that fail at their first try.
+// Runs the real Vitest on small files that fail at their first try.
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { runCommand } from '@skep/testing';
+import { needsPrograms, runCommand, skipUnless } from '@skep/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { CHECKOUT } from './packages.ts';
+import { ROOT } from './program.ts';
 import { computeRetry } from './retry-decision.ts';
 
 const HERE = import.meta.dirname;
 
 const CONFIG = `
-  import { SummaryReporter } from '${HERE}/summary-reporter.ts';
-  export default { cacheDir: 'cache', test: { reporters: [new SummaryReporter()] } };`;
+  const tags = [{ name: 'wg', ...${JSON.stringify(skipUnless(false, 'No wg.'))} }];
+  export default { cacheDir: 'cache', test: { tags } };`;
+
+const RUN = `
+  import { summarize } from '${HERE}/summary.ts';
+  import { runVitestWithRetry } from '${HERE}/vitest-run.ts';
+  const { text, hasPassed } = summarize([await runVitestWithRetry([], { cwd: process.cwd() })], {});
+  console.log(text);
+  process.exitCode = hasPassed ? 0 : 1;`;
 
 const specFile = (name, body) => `
   import { appendFileSync, readFileSync } from 'node:fs';
-  import { beforeAll, it } from 'vitest';
-  import { expectIntact, expectNoLostRequest } from '${HERE}/losses.ts';
+  import { beforeAll, describe, it } from 'vitest';
+  import { expectIntact, expectNoLostRequest } from '${ROOT}/test/integration/src/losses.ts';
   appendFileSync('tries', '${name}');
   const isFirst = readFileSync('tries', 'utf8').split('${name}').length === 2;
   ${body}`;
@@ -25,11 +32,10 @@ async function runSuite(files) {
   const cwd = mkdtempSync(`${tmpdir()}/skep-retry-`);
   onTestFinished(() => rmSync(cwd, { recursive: true }));
   mkdirSync(`${cwd}/node_modules`);
-  symlinkSync(`${CHECKOUT}/node_modules/vitest`, `${cwd}/node_modules/vitest`);
+  symlinkSync(`${ROOT}/node_modules/vitest`, `${cwd}/node_modules/vitest`);
   writeFileSync(`${cwd}/vitest.config.mjs`, CONFIG);
   for (const [name, body] of Object.entries(files)) writeFileSync(`${cwd}/${name}.spec.mjs`, specFile(name, body));
-  const env = { PATH: `${CHECKOUT}/node_modules/.bin:${process.env['PATH']}` };
-  const { code, stdout } = await runCommand(['node', `${HERE}/run-suite.ts`], { cwd, env, timeoutMs: 120_000 });
+  const { code, stdout } = await runCommand([process.execPath, '--eval', RUN], { cwd, timeoutMs: 1_200_000 });
   return { code, stdout, tries: readFileSync(`${cwd}/tries`, 'utf8').split('').sort().join('') };
 }
 
@@ -42,6 +48,19 @@ describe('the suite', () => {
     expect([code, tries]).toEqual([0, 'aabbc']);
     expect(stdout).toMatch(/Retried: a.spec.mjs\n.*"waits":\nError: too slow/);
     expect(stdout).toMatch(/Retried: b.spec.mjs\n.*hooks:\nError: no cluster/);
+    expect(stdout).toContain('\n3 passed, 0 failed, 0 skipped\n');
+  });
+
+  it('gives the reason for each kind of skip', async () => {
+    const { code, stdout } = await runSuite({
+      a: `it('is tagged', { tags: 'wg' }, () => {});
+        describe('a group', ${JSON.stringify(needsPrograms({ helm: undefined }))}, () => void it('inherits', () => {}));
+        it('decides late', ({ skip }) => skip('Wrong store.'));
+        it.skipIf(true)('is silent', () => {});
+        it('passes', () => {});`,
+    });
+    const reasons = /No wg[^]*Needs helm[^]*Wrong store[^]*gives no reason[^]*1 passed, 0 failed, 4 skipped/;
+    expect([code, stdout]).toEqual([0, expect.stringMatching(reasons)]);
   });
 
   it('fails if the file fails again', async () => {
@@ -67,7 +86,10 @@ describe('the suite', () => {
     expect(result).toMatchObject({ code: 1, tries: 'ab', stdout: expect.stringContaining('Not retried') });
   });
 
-  const reportOf = (...files) => ({ failedFiles: files.map((file) => ({ file, failures: [] })), otherProblems: [] });
+  const reportOf = (...files) => ({
+    files: files.map((file) => ({ file, failures: [{ message: '' }] })),
+    otherProblems: [],
+  });
 
   it.each([
     ['Vitest wrote no report', 1, undefined],

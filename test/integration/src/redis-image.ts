@@ -1,6 +1,13 @@
 import { readFileSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
-import { condaForgeProgram, mustRunCommand, type TarMember, type TestImage, writeTar } from '@skep/testing';
+import {
+  condaForgeProgram,
+  mustRunCommand,
+  staticBusybox,
+  type TarMember,
+  type TestImage,
+  writeTar,
+} from '@skep/testing';
 
 /** Empty when it cannot be had, and the tests are skipped. */
 export const REDIS_SERVER = (await condaForgeProgram('redis-server', 'redis-server')) ?? '';
@@ -21,7 +28,7 @@ export async function buildRedisImage(): Promise<TestImage> {
     ...['bin', 'lib'].map((path): TarMember => ({ kind: 'directory', path })),
     { kind: 'directory', path: 'data', mode: 0o777 },
     { kind: 'symlink', path: 'lib64', target: 'lib' },
-    file('bin/sh', '/bin/busybox'),
+    file('bin/sh', await staticBusybox()),
     file('bin/redis-server', REDIS_SERVER),
     ...libraries.map((library) => file(`lib/${basename(library)}`, library)),
   ];

@@ -1,13 +1,11 @@
 import type { Server } from 'node:http';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { Probe } from '@skep/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { Probe } from './probe.ts';
 
 /** Entering one's own network namespace changes nothing, but takes a right that only root has. */
-const isRoot = process.platform === 'linux' && process.getuid?.() === 0;
-
-describe.skipIf(!isRoot)('a probe', () => {
+describe('a probe', () => {
   const probe = new Probe('/proc/self/ns/net', 'this machine');
   let server: Server;
   let url = '';

@@ -1,28 +1,16 @@
-/** In the message of every assertion of losses.ts. */
-export const LOSS_MARK = '[lost]';
+import { LOSS_MARK } from '@skep/testing';
+import type { FileResult, RunReport } from './run-report.ts';
 
 /** More failures than this are no accident. */
 const RETRIED_FILES_MAX = 3;
-
-export interface FailedFile {
-  readonly file: string;
-  /** Of its tests and hooks, in order. */
-  readonly failures: readonly { readonly where: string; readonly message: string; readonly details: string }[];
-}
-
-/** What summary-reporter.ts writes at the end of a run. */
-export interface RunReport {
-  readonly failedFiles: readonly FailedFile[];
-  /** What went wrong apart from the failed files, such as an unhandled error. No retry of a file can clear it. */
-  readonly otherProblems: readonly string[];
-}
 
 export type RetryDecision = { readonly files: readonly string[] } | { readonly refusal: string };
 
 /** Which files of a failed run get a second try. `report` is undefined if Vitest ended without writing one. */
 export function computeRetry(exitCode: number | null, report: RunReport | undefined): RetryDecision {
   if (report === undefined || exitCode !== 1) return { refusal: 'Vitest did not end normally' };
-  const { failedFiles, otherProblems } = report;
+  const { files, otherProblems } = report;
+  const failedFiles = files.filter(({ failures }) => failures.length > 0);
   const lossy = failedFiles.filter(({ failures }) => failures.some(({ message }) => message.includes(LOSS_MARK)));
   if (lossy.length > 0) return { refusal: `data or requests were lost in ${namesOf(lossy).join(', ')}` };
   if (otherProblems.length > 0) return { refusal: otherProblems.join('; ') };
@@ -31,6 +19,6 @@ export function computeRetry(exitCode: number | null, report: RunReport | undefi
   return { files: namesOf(failedFiles) };
 }
 
-function namesOf(files: readonly FailedFile[]): string[] {
+function namesOf(files: readonly FileResult[]): string[] {
   return files.map(({ file }) => file);
 }

@@ -1,0 +1,24 @@
+// Which of the lab's files belong to which suite. A subject is a folder of test/integration/src.
+import { globSync } from 'node:fs';
+import { ROOT } from './program.ts';
+
+export type Suite = 'quick' | 'full' | 'release';
+
+export const INTEGRATION = 'test/integration';
+
+/** Every other folder is part of the full suite, so that no new one is left out. */
+const SUITE_OF_FOLDER: Readonly<Record<string, Suite>> = { smoke: 'quick', installers: 'release', machines: 'release' };
+
+/** The release suite runs these again, with the older releases that the full suite does not build. */
+const WITH_OLDER_RELEASES = ['src/compatibility/rolling-upgrade.spec.ts', 'src/network/cluster-encryption.spec.ts'];
+
+/** The files of each subject, relative to INTEGRATION. */
+export function labSubjects(suite: Suite): ReadonlyMap<string, readonly string[]> {
+  const folderOf = (file: string): string => file.split('/')[1] ?? '';
+  const files = globSync('src/**/*.spec.ts', { cwd: `${ROOT}/${INTEGRATION}` }).filter(
+    (file) =>
+      (SUITE_OF_FOLDER[folderOf(file)] ?? 'full') === suite ||
+      (suite === 'release' && WITH_OLDER_RELEASES.includes(file)),
+  );
+  return Map.groupBy(files.sort(), folderOf);
+}
