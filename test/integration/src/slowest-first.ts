@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 /** These would only wait for build-ahead.ts if they started first. */
-const NEEDS_A_BUILD = /\/(installed-cluster|getting-started|rolling-upgrade)\.spec/;
+const NEEDS_A_BUILD = /\/(installed-cluster|rolling-upgrade)\.spec/;
 const HEAD_START_FILES = 12;
 
 /** Orders the files as durations.txt does, so that no slow one ends the run alone. An unlisted one goes first. */

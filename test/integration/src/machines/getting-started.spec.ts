@@ -1,6 +1,6 @@
 import { cpSync, readFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { DataCentre } from '../machines/data-centre.ts';
+import { DataCentre } from './data-centre.ts';
 import { needsPackages } from '../needs-packages.ts';
 import { CHECKOUT, copyDeb } from '../packages.ts';
 import type { SuiteMachine } from '../suite-machine.ts';
