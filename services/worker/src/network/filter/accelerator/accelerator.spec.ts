@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { BpfHost, IprouteHost } from '@skep/adapter-iproute';
 import { CommandError, type CommandRunner, type Logger } from '@skep/ports';
 import { VirtualClock } from '@skep/testing';
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { LocalContainers } from '../../model/local-containers.ts';
 import { Accelerator } from './accelerator.ts';
 
@@ -36,10 +36,13 @@ it.each([
   const said: unknown[] = [];
   const say = (event: string, fields?: object): void => void said.push({ event, ...fields });
   const logger: Logger = { debug: say, info: say, warn: say, error: say, child: () => logger };
+  const bpf = new BpfHost(commands);
+  // It would delete below the machine's /sys/fs/bpf, which only root may enter.
+  vi.spyOn(bpf, 'unload').mockResolvedValue();
   const accelerator = new Accelerator(
     {
       host: new IprouteHost(commands),
-      bpf: new BpfHost(commands),
+      bpf,
       containers: new LocalContainers(new VirtualClock()),
       logger,
       onDrift: (what) => void said.push(what),
