@@ -2,7 +2,7 @@ import type { Task } from '@skep/contracts';
 
 export const PUBLISHED_PORT = 8080;
 export const REQUEST_COUNT = 20;
-/** How long the cluster may take to mend what the demo breaks; the promises are shorter. */
+/** How long the demo waits for the cluster to recover from a failure. */
 export const RECOVERY_TIMEOUT_MS = 60_000;
 
 /** A running task, and where it runs. */

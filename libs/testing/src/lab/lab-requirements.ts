@@ -1,7 +1,7 @@
 import { accessSync, constants } from 'node:fs';
 
 /**
- * The programs for which a Debian package is wanted. A machine that has them from elsewhere, such as dockerd from
+ * The programs that the tests use from each package. A machine that has them from elsewhere, such as dockerd from
  * docker-ce, does not get the package. For a package that is not listed, dpkg decides.
  */
 export const PACKAGE_PROGRAMS: Readonly<Record<string, readonly string[]>> = {
