@@ -95,8 +95,9 @@ describe('a route', () => {
 
   it("loses no request behind a balancer while a node drains and stops, and sees the client's address", async () => {
     const { client, workers } = fixture.cluster;
-    const servers = (port) =>
-      workers.map(({ name }) => `server ${name} ${addressOf(name)}:${port} send-proxy-v2 check inter 200ms fall 2`);
+    // HAProxy also uses "inter" as the deadline of a check's TLS handshake, which is slow on a busy machine.
+    const options = 'send-proxy-v2 check inter 5s fastinter 200ms fall 2';
+    const servers = (port) => workers.map(({ name }) => `server ${name} ${addressOf(name)}:${port} ${options}`);
     const config = [
       'defaults\nmode tcp\nbalance roundrobin\nretries 0\ntimeout connect 5s\ntimeout client 1m\ntimeout server 1m',
       'option httpchk GET /.well-known/skep/health\ntimeout check 10s',
