@@ -21,6 +21,9 @@ export default defineConfig({
     // would measure the machine.
     maxWorkers: isReleaseSuite ? 1 : 2,
     pool: 'forks',
+    // An older dockerd runs its own program several times for each container. With Go's default, garbage collection
+    // takes about a third of each run.
+    env: { GOGC: '400' },
     // Virtual machines differ much in how fast they start programs, of which engines start hundreds.
     testTimeout: isReleaseSuite ? 1_200_000 : 400_000,
     hookTimeout: isReleaseSuite ? 1_800_000 : 400_000,
