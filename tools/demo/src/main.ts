@@ -88,6 +88,7 @@ async function main(args: readonly string[]): Promise<number> {
 try {
   // Without "--" before it, npm takes an option for a setting of its own.
   const takenByNpm = OPTIONS.filter((option) => process.env[`npm_config_${option.slice(2)}`] === 'true');
+  if (process.env['npm_config_build'] === '') takenByNpm.push('--no-build');
   process.exitCode = await main([...process.argv.slice(2), ...takenByNpm]);
 } catch (error) {
   process.stderr.write(`${error instanceof LabError ? error.message : String((error as Error).stack)}\n`);
