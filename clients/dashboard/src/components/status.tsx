@@ -2,7 +2,7 @@ import type { Problem, TaskState, WaitCause } from '@skep/contracts';
 import type { NodeSummary, ServiceSummary, TaskSummary } from '@skep/dashboard-model';
 import type { ComponentChildren, VNode } from 'preact';
 import { Link } from 'wouter-preact';
-import { cluster, problemsAbout, stateOf } from '../session/cluster.ts';
+import { cluster, managerStatus, problemsAbout, stateOf } from '../session/cluster.ts';
 import { useFirst } from './layout.tsx';
 
 const PROBLEMS_AT_ONCE = 8;
@@ -43,7 +43,11 @@ export function TaskBadge({ task }: { readonly task: TaskSummary }): VNode {
 
 export function NodeBadge({ node }: { readonly node: NodeSummary }): VNode {
   const { state, availability, hasWorker, isEvacuated } = node;
-  if (!hasWorker) return <Badge tone="idle">no worker</Badge>;
+  if (!hasWorker) {
+    const member = managerStatus.value?.members.find(({ nodeId }) => nodeId === node.id);
+    if (member?.reachability === 'unreachable') return <Badge tone="bad">unreachable</Badge>;
+    return <Badge tone="idle">no worker</Badge>;
+  }
   if (state !== 'ready') return <Badge tone={state === 'down' ? 'bad' : 'warn'}>{state}</Badge>;
   if (isEvacuated) return <Badge tone="busy">rebooting</Badge>;
   return availability === 'active' ? <Badge tone="good">ready</Badge> : <Badge tone="idle">{availability}</Badge>;

@@ -397,6 +397,7 @@ describe('the dashboard', () => {
     expect(new URL(page.url()).hostname).toBe(leader.host.address);
     await leader.kill();
     await see(`Manager ${leader.name} is unreachable`);
+    await see('unreachable', page.getByRole('article', { name: leader.name }));
     await page.getByText('stale data').waitFor({ state: 'detached' });
     await root('service', 'scale', '--detach', 'shop_web=4');
     await link('shop_web.4: running').waitFor();
