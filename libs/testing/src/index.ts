@@ -17,7 +17,7 @@ export { mustRunCommand, runCommand } from './lab/command.ts';
 export { condaForgeProgram } from './lab/conda-forge.ts';
 export { startContainerd } from './lab/containerd.ts';
 export { enterContainer } from './lab/control-group.ts';
-export { ensureDebianPackages } from './lab/debian-packages.ts';
+export { ensureDebianPackages, tryDebianPackages } from './lab/debian-packages.ts';
 export { DEBIAN_KEYRING, debianMirror, LAB_CACHE, NEWEST_SUITE } from './lab/debian-suite.ts';
 export { chosenEngine, systemPath, useEngine } from './lab/engine-choice.ts';
 export type { ContainerInspection } from './lab/engine-client.ts';

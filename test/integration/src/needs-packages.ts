@@ -1,12 +1,7 @@
-import { ensureDebianPackages, LabError, type SkipOptions, skipUnless } from '@skep/testing';
+import { type SkipOptions, skipUnless, tryDebianPackages } from '@skep/testing';
 
 /** Installs Debian packages, or skips the tests where that is refused, such as for the upgrade of another package. */
 export async function needsPackages(packages: readonly string[]): Promise<SkipOptions> {
-  try {
-    await ensureDebianPackages(packages);
-    return {};
-  } catch (error) {
-    if (error instanceof LabError && error.code === 'unavailable') return skipUnless(false, error.message);
-    throw error;
-  }
+  const obstacle = await tryDebianPackages(packages);
+  return obstacle === undefined ? {} : skipUnless(false, obstacle);
 }

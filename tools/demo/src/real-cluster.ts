@@ -2,14 +2,14 @@ import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { pipeline } from 'node:stream';
-import { messageOf, mustExist } from '@skep/base';
+import { mustExist } from '@skep/base';
 import {
   buildTestImage,
   type ClusterNode,
-  ensureDebianPackages,
   eventually,
   LabCluster,
   mustRunCommand,
+  tryDebianPackages,
   type WebAnswer,
 } from '@skep/testing';
 import { type DemoCluster, PUBLISHED_PORT, RECOVERY_TIMEOUT_MS, type Replica, REQUEST_COUNT } from './demo-cluster.ts';
@@ -156,13 +156,9 @@ export class RealCluster implements DemoCluster {
 
 /** Installs what one part of the demo needs. If it cannot, it says why, and only that part is left out. */
 async function obtain(packages: readonly string[]): Promise<boolean> {
-  try {
-    await ensureDebianPackages(packages);
-    return true;
-  } catch (error) {
-    console.log(`This part is skipped. ${messageOf(error)}`);
-    return false;
-  }
+  const obstacle = await tryDebianPackages(packages);
+  if (obstacle !== undefined) console.log(`This part is skipped. ${obstacle}`);
+  return obstacle === undefined;
 }
 
 function replicaOf(answer: string): string {

@@ -1,4 +1,4 @@
-import { ensureDebianPackages, LAB_PACKAGES, LabError, probeMachine, TEST_PACKAGES } from '@skep/testing';
+import { LAB_PACKAGES, probeMachine, TEST_PACKAGES, tryDebianPackages } from '@skep/testing';
 import { reportDurations } from './durations.ts';
 import { type ProgramOptions, runProgram } from './program.ts';
 import type { Outcome } from './run-report.ts';
@@ -78,7 +78,10 @@ export async function runSuite({ suite, subjects, records }: SuiteRequest): Prom
   const obstacle =
     labFiles.length > 0 ? await probeMachine(suite === 'quick' ? LAB_PACKAGES : TEST_PACKAGES) : undefined;
   if (obstacle !== undefined) process.stdout.write(`Tests on real engines will be skipped. ${obstacle}\n`);
-  if (checks.some(([name]) => name === 'unit')) await maybeInstall(UNIT_TEST_PACKAGES);
+  if (checks.some(([name]) => name === 'unit')) {
+    const refusal = await tryDebianPackages(UNIT_TEST_PACKAGES);
+    if (refusal !== undefined) process.stdout.write(`Some unit tests will be skipped. ${refusal}\n`);
+  }
   if (!(await step('build', () => script('build')({})))) return results;
 
   const runChecks = async (isBackground: boolean): Promise<void> => {
@@ -98,15 +101,4 @@ export async function runSuite({ suite, subjects, records }: SuiteRequest): Prom
   };
   await Promise.all([runChecks(true), runChecks(false).then(runLab)]);
   return results;
-}
-
-/** The tests that need a package are skipped without it. */
-async function maybeInstall(packages: readonly string[]): Promise<void> {
-  if (process.getuid?.() !== 0) return;
-  try {
-    await ensureDebianPackages(packages);
-  } catch (error) {
-    if (!(error instanceof LabError)) throw error;
-    process.stdout.write(`${error.message}\n`);
-  }
 }

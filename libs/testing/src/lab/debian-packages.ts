@@ -52,6 +52,17 @@ export async function ensureDebianPackages(packages: readonly string[]): Promise
   await withFileLock(LOCK_FILE, async () => install(await missingPackages(missing)), 2 * APT_TIMEOUT_MS);
 }
 
+/** Like `ensureDebianPackages`, for work that can be skipped. Returns why they were not installed, or undefined. */
+export async function tryDebianPackages(packages: readonly string[]): Promise<string | undefined> {
+  try {
+    await ensureDebianPackages(packages);
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof LabError) || error.code === 'bad-request') throw error;
+    return error.message;
+  }
+}
+
 async function install(missing: readonly string[]): Promise<void> {
   if (missing.length === 0) return;
   const names = missing.join(' ');

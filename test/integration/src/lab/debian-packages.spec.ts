@@ -1,6 +1,6 @@
 // The real apt and dpkg, with a repository, a package database and a root directory of the test's own.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { ensureDebianPackages, mustRunCommand } from '@skep/testing';
+import { ensureDebianPackages, mustRunCommand, tryDebianPackages } from '@skep/testing';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 
 const root = mkdtempSync('/var/tmp/skep-apt-');
@@ -54,6 +54,7 @@ it.each([
   ['demanding', 'apt would upgrade library'],
 ])('installs nothing along with %s, for which %s', async (name, reason) => {
   await expect(ensureDebianPackages(['extra', name])).rejects.toThrow(reason);
+  expect(await tryDebianPackages(['extra', name])).toMatch(reason);
   expect(await installed()).toBe('docker-ce=1 library=1 ');
 });
 
