@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 
 const root = mkdtempSync('/var/tmp/skep-apt-');
 const installed = () => mustRunCommand(['dpkg-query', '--show', '--showformat=${Package}=${Version} ']);
-const printed = vi.spyOn(process.stdout, 'write');
+const printed = vi.spyOn(process.stdout, 'write').mockReturnValue(true);
 
 beforeAll(async () => {
   for (const folder of ['next/DEBIAN', 'lists/partial', 'archives/partial', 'var/lib/dpkg', 'repository', 'parts']) {
