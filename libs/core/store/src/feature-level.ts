@@ -28,8 +28,11 @@ import type { Cluster } from '@skep/contracts';
  *    Updates wait until every proxy knows their new tasks. Images are copied layer by layer.
  *    Nodes fetch the image of a start-first update in advance. A node can be evacuated before its reboot.
  *    All traffic between nodes can be encrypted.
+ * 11. A volume stores its backup policy, its rejected backups and what an undo of its last restore swaps back.
+ *    A second server of a data directory waits. Work that must run once waits for its lost node.
+ *    The leader requires a probe of the tunnels before clear text is refused.
  */
-export const FEATURE_LEVEL_SUPPORTED = 10;
+export const FEATURE_LEVEL_SUPPORTED = 11;
 
 /** From this level on snapshots are written in format 2. */
 export const LEVEL_OF_HISTORY_IN_SNAPSHOTS = 2;
@@ -152,6 +155,21 @@ export const LEVEL_OF_CLUSTER_ENCRYPTION = 10;
 
 /** From this level on the leader records which controllers keep failing. An older one would never clear the record. */
 export const LEVEL_OF_CONTROLLER_FAILURES = 10;
+
+/** From this level on a pin records its last restore and its rejected backups, which an older manager would drop. */
+export const LEVEL_OF_RESTORE_RECORDS = 11;
+
+/** From this level on a pin stores its volume's backup policy. */
+export const LEVEL_OF_STORED_POLICIES = 11;
+
+/** From this level on the second server of a data directory waits. */
+export const LEVEL_OF_SOLE_SERVERS = 11;
+
+/** From this level on work that must run once waits for its lost node, and is not started again. */
+export const LEVEL_OF_SINGLE_RUNS = 11;
+
+/** From this level on the leader requires a probe of the tunnels before clear text is refused. */
+export const LEVEL_OF_ENCRYPTION_PROBES = 11;
 
 /** The level assumed for a member that reports none. Managers at level 1 did not report their level. */
 export const FEATURE_LEVEL_UNSAID = 1;
