@@ -15,12 +15,12 @@ import { secureImages } from '../local-volumes/checks/service-images.ts';
 import { identifyCopies } from '../local-volumes/copies/identify.ts';
 import { OperationFailure } from '../local-volumes/operation-errors.ts';
 import type { OperationRun, OperationRunner } from '../local-volumes/operations/operation-run.ts';
+import { BACKUP_STATE, type BackupRequest } from '../local-volumes/operations/operation-state.ts';
 import { holdsUsersSinceMs, isInPhase } from '../local-volumes/operations/phases.ts';
 import { awaitServices } from '../local-volumes/operations/service-verdict.ts';
 import { PeerAbsent, takeStopTurn } from '../local-volumes/operations/stop-turn.ts';
 import { awaitStopped, checkStoppable, resumeUsers } from '../local-volumes/operations/volume-users.ts';
 import { dumpOutput, findDumpTask } from './dump-output.ts';
-import { type BackupParameters, toBackupParameters } from './operation-parameters.ts';
 import { unpauseUsers, whilePaused } from './paused-containers.ts';
 import type { RepositoryTurns } from './repository-turns.ts';
 import { openRepository, savedAtMs, vanished } from './restic/opening.ts';
@@ -48,16 +48,12 @@ interface Part {
   readonly optionsFor: (method: BackupMethod) => SaveOptions;
 }
 
-/**
- * An interrupted backup lets the volumes' users run again, and starts over. Beside those of `BackupParameters`, its
- * parameters are `snapshot` and `size` once it counts, `untagged` until `snapshot` is its final ID, and `untidy` until
- * the repository has been tidied.
- */
+/** An interrupted backup lets the volumes' users run again, and starts over. */
 export function backupRunner(turns: RepositoryTurns): OperationRunner {
   return {
     kind: 'backup',
     run: async (run) => {
-      if (run.operation.parameters['snapshot'] === undefined) {
+      if (BACKUP_STATE.read(run.operation).snapshotId === '') {
         await releaseUsers(run);
         await turns.share(run.signal, () => backUp(run, turns));
       }
@@ -65,7 +61,7 @@ export function backupRunner(turns: RepositoryTurns): OperationRunner {
       if (run.operation.stoppedAtMs === undefined) return;
       await run.save({ phase: 'starting' });
       const { unhealthy } = await awaitServices(run, false);
-      await run.save({ parameters: { judged: 'true' }, ...(unhealthy !== '' && { unhealthy }) });
+      await run.save({ parameters: BACKUP_STATE.write({ isJudged: true }), ...(unhealthy !== '' && { unhealthy }) });
     },
     cleanUp: unpauseUsers,
     conclude: (pin, operation) => withBackupResult(withIdNote(pin, operation), operation),
@@ -74,34 +70,32 @@ export function backupRunner(turns: RepositoryTurns): OperationRunner {
 
 /** Notes an ended backup in the volume's status. A cancelled one changes nothing. */
 export function withBackupResult(pin: VolumePin, operation: VolumeOperation): VolumePin {
-  const { state, error, endedAtMs, sourceNodeId: nodeId, parameters } = operation;
+  const { state, error, endedAtMs, sourceNodeId: nodeId } = operation;
   const { error: _, ...status } = pin.backup ?? {};
   if (state === 'cancelled') return pin;
   if (state === 'failed') return { ...pin, backup: { ...status, error } };
-  const leftOver = parameters['untidy'] === 'true' && {
-    untidy: true,
-    ...(parameters['expires'] === 'true' && { retentionDue: true }),
-  };
+  const { isUntidy, appliesRetention } = BACKUP_STATE.read(operation);
+  const leftOver = isUntidy && { untidy: true, ...(appliesRetention && { retentionDue: true }) };
   return { ...pin, backup: { ...status, succeededAtMs: endedAtMs, nodeId, ...leftOver } };
 }
 
 /** Tagging gives a snapshot a new ID. The node may be lost before the backup has learnt it. */
 function withIdNote(pin: VolumePin, ended: VolumeOperation): VolumePin {
-  if (ended.state !== 'succeeded' || ended.parameters['untagged'] !== 'true') return pin;
+  if (ended.state !== 'succeeded' || !BACKUP_STATE.read(ended).isUntagged) return pin;
   const earlier = pin.history?.items.slice(1) ?? [];
   return { ...pin, history: { items: [{ ...ended, notes: [...ended.notes, UNTAGGED] }, ...earlier] } };
 }
 
 async function releaseUsers(run: OperationRun): Promise<void> {
   if (run.operation.stopsUsers) await resumeUsers(run);
-  if ((run.operation.parameters['paused'] ?? '') === '' && holdsUsersSinceMs(run.operation) === undefined) return;
+  if (BACKUP_STATE.read(run.operation).pausedIds.length === 0 && holdsUsersSinceMs(run.operation) === undefined) return;
   await unpauseUsers(run);
-  await run.save({ holdsUsers: false, parameters: { paused: '' } });
+  await run.save({ holdsUsers: false, parameters: BACKUP_STATE.write({ pausedIds: [] }) });
 }
 
 async function backUp(run: OperationRun, turns: RepositoryTurns): Promise<void> {
   const { view, operation } = run;
-  const request = toBackupParameters(operation);
+  const request = BACKUP_STATE.read(operation);
   await run.save({ phase: 'preparing' });
   const restic = resticOf(run, operation.sourceNodeId);
   const writer = new SnapshotWriter({ ...run.context, turns }, restic, (awaited) => run.reportWait(awaited));
@@ -119,18 +113,12 @@ async function backUp(run: OperationRun, turns: RepositoryTurns): Promise<void> 
   await writer.commit(view.cluster()?.id ?? '', drafts);
   const { snapshotId, sizeBytes } = mustExist(drafts[operation.volumes.indexOf(request.volume)], 'the named volume');
   // A backup taken by hand after an accident must not displace that day's scheduled one.
-  const expires =
+  const appliesRetention =
     request.isScheduled || parts.every(({ volume }) => policyOf(view, volume)?.policy.schedule === undefined);
   const others = operation.volumes.filter((volume) => volume !== request.volume);
   await run.save({
     ...(run.keepsCopyRecords && { phase: 'tidying' }),
-    parameters: {
-      snapshot: snapshotId,
-      size: String(sizeBytes),
-      untagged: 'true',
-      untidy: 'true',
-      expires: String(expires),
-    },
+    parameters: BACKUP_STATE.write({ snapshotId, sizeBytes, isUntagged: true, isUntidy: true, appliesRetention }),
     notes: [...notes, ...others.map((volume) => `The volume "${volume}" was saved in the same stop.`)],
   });
 }
@@ -140,7 +128,7 @@ async function planParts(
   run: OperationRun,
   restic: Restic,
   all: readonly VolumeSnapshot[],
-  request: BackupParameters,
+  request: BackupRequest,
 ): Promise<readonly Part[]> {
   const { view, operation } = run;
   const clusterId = view.cluster()?.id ?? '';
@@ -211,7 +199,7 @@ async function saveDump(run: OperationRun, writer: SnapshotWriter, [part]: reado
 
 /** A first pass uploads most of the data while the users still run. */
 async function saveFiles(run: OperationRun, writer: SnapshotWriter, parts: readonly Part[]): Promise<readonly Draft[]> {
-  const { method } = toBackupParameters(run.operation);
+  const { method } = BACKUP_STATE.read(run.operation);
   const kind = method === 'live' ? 'live' : 'first';
   await run.save({ phase: 'copying' });
   const firsts: Draft[] = [];
@@ -258,15 +246,15 @@ async function maybeStop(run: OperationRun): Promise<boolean> {
 /** What it cannot do now is left to the leader's upkeep of the repository. */
 async function tidy(run: OperationRun, turns: RepositoryTurns): Promise<void> {
   const { view, operation, context } = run;
-  const { snapshot = '', expires } = operation.parameters;
+  const { snapshotId: snapshot, appliesRetention } = BACKUP_STATE.read(operation);
   const restic = resticOf(run, operation.sourceNodeId);
   const attempt = async (): Promise<boolean> => {
-    const due = expires === 'true' ? operation.volumes : [];
+    const due = appliesRetention ? operation.volumes : [];
     const { isComplete, snapshots } = await tidyRepository({ ...context, turns }, restic, due);
     const own = snapshots.find(({ id, formerId = id }) => id.startsWith(snapshot) || formerId.startsWith(snapshot));
     const isTagged = own && !findUntagged(snapshots, view.cluster()?.id ?? '').some(({ id }) => id === own.id);
     await run.save({
-      parameters: { snapshot: own?.id ?? snapshot, untagged: String(!isTagged), untidy: String(!isComplete) },
+      parameters: BACKUP_STATE.write({ snapshotId: own?.id ?? snapshot, isUntagged: !isTagged, isUntidy: !isComplete }),
     });
     return isTagged === true;
   };

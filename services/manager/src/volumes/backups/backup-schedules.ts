@@ -11,10 +11,10 @@ import {
   withEndedOperation,
   writePins,
 } from '../local-volumes/operations/operation-records.ts';
+import { BACKUP_STATE, type BackupRequest, VERIFICATION_STATE } from '../local-volumes/operations/operation-state.ts';
 import { kindOf } from '../local-volumes/operations/phases.ts';
 import { withBackupResult } from './backup-runner.ts';
 import { backupSetOf, methodOfSet, verifiedSetOf } from './backup-sets.ts';
-import { type BackupParameters, fromBackupParameters } from './operation-parameters.ts';
 import { volumesWithPolicies } from './volume-policies.ts';
 
 const ALL = ['schedules'];
@@ -115,7 +115,7 @@ function computeBackup(pass: Pass, pin: VolumePin, policy: VolumeBackupPolicy | 
   // It stays due, and starts if the obstacle goes in time.
   const refusal = obstacle ?? firstBusyRefusal(set);
   if (refusal !== undefined) return later(failed(refusal));
-  const parameters = fromBackupParameters({ ...request, method: methodOfSet(view, set, policy.method) });
+  const parameters = BACKUP_STATE.write({ ...request, method: methodOfSet(view, set, policy.method) });
   const { operation } = startOperation(set, { id: newId(), kind: 'backup', nowMs, parameters });
   return later(...set.map((one) => ({ ...(one === pin ? withStatus(pin, step.status) : one), operation })));
 }
@@ -141,12 +141,12 @@ function computeVerification(pass: Pass, pin: VolumePin, policy: VolumeBackupPol
   const set = verifiedSetOf(view, pin, policy.method).map((one) => (one.id === pin.id ? handled : pass.latest(one)));
   if (backupObstacleOf(view, pin) !== undefined || firstBusyRefusal(set) !== undefined) return { untilMs };
   const request = { id: newId(), kind: 'verification', nowMs, targetNodeId: pin.nodeId } as const;
-  const { operation } = startOperation(set, { ...request, parameters: { volume: pin.id } });
+  const { operation } = startOperation(set, { ...request, parameters: VERIFICATION_STATE.write({ volume: pin.id }) });
   return { pins: set.map((one) => ({ ...one, operation })), untilMs };
 }
 
-function withFailure({ nowMs, newId }: Occasion, pin: VolumePin, request: BackupParameters, error: string): VolumePin {
-  const parameters = fromBackupParameters(request);
+function withFailure({ nowMs, newId }: Occasion, pin: VolumePin, request: BackupRequest, error: string): VolumePin {
+  const parameters = BACKUP_STATE.write(request);
   const { operation } = startOperation([pin], { id: newId(), kind: 'backup', nowMs, parameters });
   const ended = withEndedOperation({ ...pin, operation }, { state: 'failed', error, needsCleanup: false }, nowMs);
   return withBackupResult(ended, mustExist(ended.history?.items[0], 'the failed backup'));

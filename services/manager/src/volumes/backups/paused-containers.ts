@@ -1,6 +1,7 @@
 import type { NodeEngine } from '../../engines/pool/node-engine.ts';
 import { Interruption } from '../local-volumes/operation-errors.ts';
 import type { OperationRun } from '../local-volumes/operations/operation-run.ts';
+import { BACKUP_STATE } from '../local-volumes/operations/operation-state.ts';
 import { takeStopTurn } from '../local-volumes/operations/stop-turn.ts';
 
 const ANSWER_DEADLINE_MS = 30_000;
@@ -17,7 +18,7 @@ export async function whilePaused<T>(run: OperationRun, work: () => Promise<T>):
   const paused = await Promise.all(before.map((id) => isPaused(engine, id)));
   const ids = before.filter((_, index) => paused[index] !== true);
   // Recorded first, so that the next leader can unpause them.
-  await run.save({ phase: 'final-copy', parameters: { paused: ids.join(' ') } });
+  await run.save({ phase: 'final-copy', parameters: BACKUP_STATE.write({ pausedIds: ids }) });
   try {
     for (const id of ids) await post(engine, id, 'pause');
     const result = await work();
@@ -32,8 +33,8 @@ export async function whilePaused<T>(run: OperationRun, work: () => Promise<T>):
 
 /** Needs neither leadership nor a live operation. */
 export async function unpauseUsers(run: OperationRun): Promise<void> {
-  const { sourceNodeId, parameters } = run.operation;
-  const ids = (parameters['paused'] ?? '').split(' ').filter((id) => id !== '');
+  const { sourceNodeId } = run.operation;
+  const ids = BACKUP_STATE.read(run.operation).pausedIds;
   if (ids.length === 0 || run.view.get('node', sourceNodeId) === undefined) return;
   const engine = run.context.pool.engine(sourceNodeId);
   await Promise.all(

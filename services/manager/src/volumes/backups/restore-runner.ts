@@ -2,14 +2,15 @@ import { findAnonymousData } from '../local-volumes/checks/anonymous-volumes.ts'
 import { secureImages } from '../local-volumes/checks/service-images.ts';
 import { identifyCopies } from '../local-volumes/copies/identify.ts';
 import { OperationFailure } from '../local-volumes/operation-errors.ts';
-import { completeInstallation, type StagedVolume } from '../local-volumes/operations/installation.ts';
+import { completeInstallation } from '../local-volumes/operations/installation.ts';
 import type { OperationRun, OperationRunner } from '../local-volumes/operations/operation-run.ts';
+import { RESTORE_STATE, type StagedVolume } from '../local-volumes/operations/operation-state.ts';
 import { isInPhase } from '../local-volumes/operations/phases.ts';
 import { stagedNameOf } from '../local-volumes/operations/staging.ts';
 import { takeStopTurn } from '../local-volumes/operations/stop-turn.ts';
 import { awaitStopped, checkStoppable } from '../local-volumes/operations/volume-users.ts';
-import { restoredLabels, toRestoreParameters } from './operation-parameters.ts';
 import type { RepositoryTurns } from './repository-turns.ts';
+import { restoredLabels } from './restored-labels.ts';
 import { removeScratchService } from './scratch-service.ts';
 import { fillStaging } from './staged-data.ts';
 
@@ -20,9 +21,9 @@ export function restoreRunner(turns: RepositoryTurns): OperationRunner {
     run: async (run) => {
       if (isInPhase(run.operation, 'waiting', 'preparing', 'copying', 'loading')) await prepare(run, turns);
       if (isInPhase(run.operation, 'stopping')) await stop(run);
-      const { staged, isUndo } = toRestoreParameters(run.operation);
-      await completeInstallation(run, (volume) => staged[run.operation.volumes.indexOf(volume)] ?? { labels: {} });
-      if (isUndo) await removeEmptiedCopies(run);
+      const { staged, labels, copies } = RESTORE_STATE.read(run.operation);
+      await completeInstallation(run, (volume) => staged[run.operation.volumes.indexOf(volume)] ?? { labels });
+      if (copies.length > 0) await removeEmptiedCopies(run);
     },
     cleanUp: removeScratchService,
     conclude: (pin, { state, endedAtMs }) =>
@@ -32,26 +33,26 @@ export function restoreRunner(turns: RepositoryTurns): OperationRunner {
 
 async function prepare(run: OperationRun, turns: RepositoryTurns): Promise<void> {
   const { view, operation } = run;
-  const { isUndo, volume: named, staged: planned } = toRestoreParameters(operation);
+  const { copies, volume: named, labels: planned } = RESTORE_STATE.read(operation);
   await refuseLosses(run);
   await identifyCopies(run);
-  if (isUndo) {
+  if (copies.length > 0) {
     await mustHaveCopies(run);
     return run.save({ phase: 'stopping' });
   }
   const snapshots = await fillStaging(run, turns);
-  const staged = operation.volumes.map((name, index): StagedVolume => {
+  const staged = operation.volumes.map((name): StagedVolume => {
     const snapshot = snapshots.get(name);
     if (snapshot === undefined) {
       throw new OperationFailure(`The backup of the volume "${name}" has left the repository. Choose another backup.`);
     }
     const isOwn = snapshot.volume === name;
-    const labels = name === named ? planned[index]?.labels : restoredLabels(view.get('pin', name), snapshot);
+    const labels = name === named ? planned : restoredLabels(view.get('pin', name), snapshot);
     // A backup of another volume starts a new history. A dump continues that of each volume which it fills.
     const identity = isOwn ? (snapshot.identity ?? '') : name === named ? operation.id : undefined;
-    return { labels: labels ?? {}, identity };
+    return { labels, identity };
   });
-  await run.save({ phase: 'stopping', parameters: { staged: JSON.stringify(staged) } });
+  await run.save({ phase: 'stopping', parameters: RESTORE_STATE.write({ staged }) });
 }
 
 async function stop(run: OperationRun): Promise<void> {

@@ -1,4 +1,5 @@
 // A temporary copy of a service on an operation's staging volumes. It loads a dump, or proves restored data.
+
 import type { Mount, Service, ServiceSpec, Task, VolumeOperation } from '@skep/contracts';
 import {
   EMPTY_META,
@@ -15,9 +16,9 @@ import type { StoreAction, StoreView } from '@skep/store';
 import { proposeChanges } from '../../state/reconcile/propose-changes.ts';
 import { Interruption, OperationFailure } from '../local-volumes/operation-errors.ts';
 import type { OperationRun } from '../local-volumes/operations/operation-run.ts';
+import { STAGING_STATE } from '../local-volumes/operations/operation-state.ts';
 import { stagingNameOf } from '../local-volumes/operations/staging.ts';
 import { isPlain } from './backup-sets.ts';
-import { toRestoreParameters } from './operation-parameters.ts';
 
 /** For pulling the image, and for a database to initialise or recover itself. */
 const START_WAIT_MS_MAX = 15 * 60_000;
@@ -145,7 +146,7 @@ async function startFailure(
   const containerId = task?.status.container?.containerId ?? '';
   const log = containerId === '' ? '' : await run.node(operation.targetNodeId).lastLinesOf(containerId);
   const reason = (task?.status.error || (task?.status.message ?? 'it was removed')).replace(/\.$/, '');
-  const { volume } = toRestoreParameters(operation);
+  const { volume } = STAGING_STATE.read(operation);
   const [what, remedy] =
     data === 'empty'
       ? [

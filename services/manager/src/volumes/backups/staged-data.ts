@@ -1,4 +1,5 @@
 // Fills an operation's staging volumes from a backup, for a restore and for a verification.
+
 import { mustExist } from '@skep/base';
 import type { VolumeOperation, VolumeSnapshot } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api';
@@ -7,9 +8,9 @@ import { withFreeSpace } from '../local-volumes/checks/free-space.ts';
 import { ALL_XATTRS, WRITE_CAPABILITIES } from '../local-volumes/helper-containers/helper-spec.ts';
 import { Interruption, OperationFailure } from '../local-volumes/operation-errors.ts';
 import type { OperationRun } from '../local-volumes/operations/operation-run.ts';
+import { STAGING_STATE } from '../local-volumes/operations/operation-state.ts';
 import { createStaging, stagingNameOf } from '../local-volumes/operations/staging.ts';
 import { loadDump } from './dump-loading.ts';
-import { toRestoreParameters } from './operation-parameters.ts';
 import type { RepositoryTurns } from './repository-turns.ts';
 import { resticOf } from './restic/operation-restic.ts';
 import type { Restic } from './restic/restic.ts';
@@ -40,10 +41,10 @@ export async function fillStaging(run: OperationRun, turns: RepositoryTurns): Pr
   await createStaging(run);
   return turns.share(run.signal, async () => {
     const staged = await findSnapshots(run, restic);
-    const { volume } = toRestoreParameters(operation);
+    const { volume } = STAGING_STATE.read(operation);
     const named = mustExist(staged.get(volume), "the named volume's snapshot");
-    const ids = operation.volumes.map((name) => (staged.get(name)?.volume === name ? staged.get(name)?.id : ''));
-    await run.save({ parameters: { snapshot: named.id, snapshots: ids.join(' ') } });
+    const ids = operation.volumes.map((name) => (staged.get(name)?.volume === name ? staged.get(name)?.id : '') ?? '');
+    await run.save({ parameters: STAGING_STATE.write({ snapshotId: named.id, snapshotIds: ids }) });
     const sizes = [...new Set(staged.values())].map(({ sizeBytes, allocatedBytes = sizeBytes }) =>
       Math.min(sizeBytes, allocatedBytes),
     );
@@ -57,8 +58,8 @@ export async function fillStaging(run: OperationRun, turns: RepositoryTurns): Pr
 }
 
 /** The volume's own backup that `fillStaging` has used. */
-export function stagedSnapshotIdOf({ volumes, parameters }: VolumeOperation, volume: string): string | undefined {
-  return parameters['snapshots']?.split(' ')[volumes.indexOf(volume)] || undefined;
+export function stagedSnapshotIdOf(operation: VolumeOperation, volume: string): string | undefined {
+  return STAGING_STATE.read(operation).snapshotIds[operation.volumes.indexOf(volume)] || undefined;
 }
 
 /** A node that has just returned may still have the container of a task that the store no longer has. */
@@ -76,7 +77,7 @@ async function removeStaging(run: OperationRun, name: string): Promise<void> {
 
 async function findSnapshots(run: OperationRun, restic: Restic): Promise<StagedSnapshots> {
   const { view, operation } = run;
-  const { volume, snapshotId } = toRestoreParameters(operation);
+  const { volume, snapshotId } = STAGING_STATE.read(operation);
   const all = toVolumeSnapshots(await restic.snapshots());
   const pin = view.get('pin', volume);
   const query = { volume, clusterId: view.cluster()?.id ?? '', identity: currentCopyOf(pin)?.identity };
@@ -104,7 +105,7 @@ async function findSnapshots(run: OperationRun, restic: Restic): Promise<StagedS
 function loaderOf({ view, operation }: OperationRun, volume: string): ServicePolicy | undefined {
   const found = policyOf(view, volume);
   if (found !== undefined && found.policy.restoreCommand.length > 0) return found;
-  if (toRestoreParameters(operation).serviceId === '') return undefined;
+  if (STAGING_STATE.read(operation).serviceId === '') return undefined;
   throw new OperationFailure("The volume's restore command has been removed. Deploy it, and try again.");
 }
 

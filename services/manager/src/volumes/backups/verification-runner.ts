@@ -6,8 +6,8 @@ import { servicesMounting } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 import { Interruption, OperationFailure } from '../local-volumes/operation-errors.ts';
 import type { OperationRun, OperationRunner } from '../local-volumes/operations/operation-run.ts';
+import { VERIFICATION_STATE } from '../local-volumes/operations/operation-state.ts';
 import { isInPhase } from '../local-volumes/operations/phases.ts';
-import { toRestoreParameters } from './operation-parameters.ts';
 import type { RepositoryTurns } from './repository-turns.ts';
 import { resticOf } from './restic/operation-restic.ts';
 import { ResticFailure } from './restic/restic.ts';
@@ -46,7 +46,7 @@ export function verificationRunner(turns: RepositoryTurns): OperationRunner {
       } catch (error) {
         const isAboutData = error instanceof OperationFailure && !(error instanceof ResticFailure);
         if (isAboutData && isInPhase(run.operation, 'loading', 'checking') && !run.hasMissedNode()) {
-          await run.save({ parameters: { rejected: 'true' } });
+          await run.save({ parameters: VERIFICATION_STATE.write({ isRejected: true }) });
         }
         throw error;
       }
@@ -58,7 +58,7 @@ export function verificationRunner(turns: RepositoryTurns): OperationRunner {
 
 async function verify(run: OperationRun, turns: RepositoryTurns): Promise<void> {
   const { view, operation, context } = run;
-  const { volume } = toRestoreParameters(operation);
+  const { volume } = VERIFICATION_STATE.read(operation);
   const trial = planTrial(view, operation);
   const snapshots = await fillStaging(run, turns);
   const named = mustExist(snapshots.get(volume), "the named volume's snapshot");
@@ -82,15 +82,17 @@ async function verify(run: OperationRun, turns: RepositoryTurns): Promise<void> 
     ...proof,
     verifiedAtMs: context.clock.wallTimeMs(),
   };
-  const verified = passed.map(({ id, volume: name, takenAtMs }) => [name, { snapshotId: id, takenAtMs, ...result }]);
+  const verified = passed.map(
+    ({ id, volume: name, takenAtMs }) => [name, { snapshotId: id, takenAtMs, ...result }] as const,
+  );
   const subject = `The backup ${shortSnapshotId(named.id)} from ${minuteOf(named.takenAtMs)} can be restored`;
   const why = isFile ? 'its policy has no restore command' : 'no service keeps running with the volume';
   const outcome = service && proof ? describeProof(service, proof) : `. That proves little, because ${why}.`;
-  await run.save({ parameters: { verified: JSON.stringify(verified) }, notes: [`${subject}${outcome}`] });
+  await run.save({ parameters: VERIFICATION_STATE.write({ verified }), notes: [`${subject}${outcome}`] });
 }
 
 function planTrial(view: StoreView, operation: VolumeOperation): Trial {
-  const { volume } = toRestoreParameters(operation);
+  const { volume } = VERIFICATION_STATE.read(operation);
   const service = verifiedServiceOf(view, volume);
   const checkOf = (name: string): readonly string[] => policyOf(view, name)?.policy.verification?.checkCommand ?? [];
   const volumes = operation.volumes.filter(
@@ -115,9 +117,9 @@ export function verifiedServiceOf(view: StoreView, volume: string): Service | un
 
 /** Notes an ended verification in the volume's status. A cancelled one changes nothing. */
 function withVerificationResult(pin: VolumePin, operation: VolumeOperation): VolumePin {
-  const { state, error, endedAtMs, parameters } = operation;
+  const { state, error, endedAtMs } = operation;
   const { error: _, failedSnapshotId: __, ...status } = pin.backup?.verification ?? {};
-  const result = new Map(JSON.parse(parameters['verified'] ?? '[]') as [string, VerifiedBackup][]).get(pin.id);
+  const result = new Map(VERIFICATION_STATE.read(operation).verified).get(pin.id);
   const withStatus = (verification: VerificationStatus): VolumePin => ({
     ...pin,
     backup: { ...pin.backup, verification },
@@ -125,8 +127,8 @@ function withVerificationResult(pin: VolumePin, operation: VolumeOperation): Vol
   if (state === 'cancelled') return pin;
   if (state === 'failed') {
     const staged = stagedSnapshotIdOf(operation, pin.id);
-    if (staged === undefined && toRestoreParameters(operation).volume !== pin.id) return pin;
-    const rejected = parameters['rejected'] === 'true' ? staged : undefined;
+    if (staged === undefined && VERIFICATION_STATE.read(operation).volume !== pin.id) return pin;
+    const rejected = VERIFICATION_STATE.read(operation).isRejected ? staged : undefined;
     // A failure for another reason does not clear a backup that was rejected before.
     const failedSnapshotId = rejected ?? pin.backup?.verification?.failedSnapshotId;
     return withStatus({ ...status, error, ...(failedSnapshotId !== undefined && { failedSnapshotId }) });

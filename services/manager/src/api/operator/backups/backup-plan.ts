@@ -4,9 +4,9 @@ import { RpcError } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import { backupObstacleOf } from '../../../volumes/backups/backup-schedules.ts';
 import { backupSetOf, methodOfSet } from '../../../volumes/backups/backup-sets.ts';
-import { fromBackupParameters } from '../../../volumes/backups/operation-parameters.ts';
 import { policyOf } from '../../../volumes/backups/volume-policies.ts';
 import { firstBusyRefusal, startOperation } from '../../../volumes/local-volumes/operations/operation-records.ts';
+import { BACKUP_STATE } from '../../../volumes/local-volumes/operations/operation-state.ts';
 import { deny } from '../base/errors.ts';
 import type { WritePlan } from '../base/store-access.ts';
 import { resolvePin } from '../local-volumes/resolve-pin.ts';
@@ -40,7 +40,7 @@ export function planBackup(
   const set = backupSetOf(view, pin, method);
   const refusal = backupObstacleOf(view, pin) ?? firstBusyRefusal(set);
   if (refusal !== undefined) throw new RpcError('failed-precondition', refusal);
-  const parameters = fromBackupParameters({
+  const parameters = BACKUP_STATE.write({
     volume: pin.id,
     method: request.method ?? methodOfSet(view, set, method),
     isScheduled: false,

@@ -20,11 +20,12 @@ import { RpcError } from '@skep/ports';
 import { newerCopyOffer, servicesMounting } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 import { backupSetOf, companionsOf, dumpCompanionsOf, hasSets, isPlain } from '../../../volumes/backups/backup-sets.ts';
-import { fromRestoreParameters } from '../../../volumes/backups/operation-parameters.ts';
+import { restoredLabels } from '../../../volumes/backups/restored-labels.ts';
 import { policyOf } from '../../../volumes/backups/volume-policies.ts';
 import { memberWarnings } from '../../../volumes/local-volumes/moves/members.ts';
 import { isAway } from '../../../volumes/local-volumes/moves/move-refusals.ts';
 import { busyRefusal, startOperation } from '../../../volumes/local-volumes/operations/operation-records.ts';
+import { RESTORE_STATE } from '../../../volumes/local-volumes/operations/operation-state.ts';
 import { deny } from '../base/errors.ts';
 import type { WritePlan } from '../base/store-access.ts';
 import { resolvePin } from '../local-volumes/resolve-pin.ts';
@@ -132,7 +133,14 @@ export function planRestore(
     const refusal = other.operation && busyRefusal(other);
     if (refusal !== undefined) throw new RpcError('failed-precondition', refusal);
   }
-  const parameters = fromRestoreParameters(pin, snapshot, loader?.id ?? '');
+  const parameters = RESTORE_STATE.write({
+    volume: name,
+    snapshotId: snapshot.id,
+    sizeBytes: snapshot.sizeBytes,
+    labels: restoredLabels(pin, snapshot),
+    isDump: snapshot.method === 'dump',
+    serviceId: loader?.id ?? '',
+  });
   const { operation, change } = startOperation([pin, ...others], {
     id,
     kind: 'restore',

@@ -2,9 +2,10 @@ import type { UndoVolumeRestoreResponse, VolumeCopyRecord, VolumePin } from '@sk
 import { replacedCopyOf } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import { LEVEL_OF_VOLUME_COPIES, type StoreView } from '@skep/store';
-import { restoredLabels } from '../../../volumes/backups/operation-parameters.ts';
+import { restoredLabels } from '../../../volumes/backups/restored-labels.ts';
 import { standaloneRefusal, targetRefusal } from '../../../volumes/local-volumes/moves/move-refusals.ts';
 import { firstBusyRefusal, startOperation } from '../../../volumes/local-volumes/operations/operation-records.ts';
+import { RESTORE_STATE } from '../../../volumes/local-volumes/operations/operation-state.ts';
 import { refuseBelowLevel } from '../base/errors.ts';
 import type { WritePlan } from '../base/store-access.ts';
 import { resolvePin } from '../local-volumes/resolve-pin.ts';
@@ -48,8 +49,8 @@ export function planUndo(
     labels: restoredLabels(one, { labels: {} }),
     identity: copyOf(one)?.identity,
   }));
-  const copies = ordered.map((one) => copyOf(one)?.name).join(' ');
-  const parameters = { volume: name, copies, staged: JSON.stringify(staged) };
+  const copies = ordered.map((one) => copyOf(one)?.name ?? '');
+  const parameters = RESTORE_STATE.write({ volume: name, copies, staged });
   const { operation, change } = startOperation(pins, { ...request, parameters });
   return { kind: 'change', change, result: () => ({ operation }) };
 }

@@ -6,6 +6,7 @@ import type { StoreView } from '@skep/store';
 import { verifiedSetOf } from '../../../volumes/backups/backup-sets.ts';
 import { verifiedServiceOf } from '../../../volumes/backups/verification-runner.ts';
 import { firstBusyRefusal, startOperation } from '../../../volumes/local-volumes/operations/operation-records.ts';
+import { VERIFICATION_STATE } from '../../../volumes/local-volumes/operations/operation-state.ts';
 import { deny } from '../base/errors.ts';
 import type { WritePlan } from '../base/store-access.ts';
 import { resolvePin } from '../local-volumes/resolve-pin.ts';
@@ -23,7 +24,7 @@ export function planVerification(
   const set = verifiedSetOf(view, pin, snapshot.method);
   const refusal = firstBusyRefusal(set);
   if (refusal !== undefined) throw new RpcError('failed-precondition', refusal);
-  const parameters = { volume: pin.id, snapshot: snapshot.id };
+  const parameters = VERIFICATION_STATE.write({ volume: pin.id, snapshotId: snapshot.id });
   const { operation, change } = startOperation(set, { id, kind: 'verification', nowMs, targetNodeId, parameters });
   return { kind: 'change', change, result: () => ({ operation, snapshot }) };
 }

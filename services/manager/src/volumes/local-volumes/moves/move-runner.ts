@@ -7,6 +7,7 @@ import { Interruption, OperationFailure } from '../operation-errors.ts';
 import { completeInstallation } from '../operations/installation.ts';
 import { startOperation } from '../operations/operation-records.ts';
 import type { OperationRun, OperationRunner } from '../operations/operation-run.ts';
+import { type Labels, MOVE_STATE } from '../operations/operation-state.ts';
 import { isInPhase } from '../operations/phases.ts';
 import { createStaging } from '../operations/staging.ts';
 import { takeStopTurn } from '../operations/stop-turn.ts';
@@ -19,13 +20,7 @@ import type { PassResult } from './rsync-pass.ts';
 export const SHORT_PASS_MS = 10_000;
 export const LIVE_PASSES_MAX = 3;
 
-/**
- * Moves volumes with rsync. Its parameters are:
- * - `mark`: staged files whose source has not changed since this time are correct, and on disk;
- * - `labels`: the labels of each volume, as JSON;
- * - `returnId`: the ID of the move that is to take the volumes back when this one has failed;
- * - `returns`: set in that move.
- */
+/** Moves volumes with rsync. */
 export class MoveRunner implements OperationRunner {
   readonly kind = 'move';
   private readonly runPass: (run: OperationRun, pass: Pass) => Promise<PassResult>;
@@ -37,23 +32,24 @@ export class MoveRunner implements OperationRunner {
   async run(run: OperationRun): Promise<void> {
     if (isInPhase(run.operation, 'waiting', 'copying', 'catching-up')) await this.prepare(run);
     if (isInPhase(run.operation, 'stopping', 'final-copy', 'verifying')) await this.copyStopped(run);
-    const labels = JSON.parse(run.operation.parameters['labels'] ?? '[]') as Record<string, string>[];
+    const { labels } = MOVE_STATE.read(run.operation);
     await completeInstallation(run, (volume) => ({ labels: labels[run.operation.volumes.indexOf(volume)] ?? {} }));
     await run.save({ notes: oldCopyNotes(run) });
   }
 
-  conclude(pin: VolumePin, { state, volumes, sourceNodeId, endedAtMs, parameters }: VolumeOperation): VolumePin {
-    const id = parameters['returnId'];
-    if (id === undefined || state !== 'failed') return pin;
+  conclude(pin: VolumePin, ended: VolumeOperation): VolumePin {
+    const { state, volumes, sourceNodeId, endedAtMs } = ended;
+    const id = MOVE_STATE.read(ended).returnId;
+    if (id === '' || state !== 'failed') return pin;
     const request = { id, kind: 'move', nowMs: endedAtMs, targetNodeId: sourceNodeId } as const;
-    const { operation } = startOperation([pin], { ...request, parameters: { returns: 'true' } });
+    const { operation } = startOperation([pin], { ...request, parameters: MOVE_STATE.write({ isReturn: true }) });
     return { ...pin, operation: { ...operation, volumes } };
   }
 
   /** Everything that can be checked or copied while the users run. */
   private async prepare(run: OperationRun): Promise<void> {
     const isStagingEmpty = isInPhase(run.operation, 'waiting');
-    const labels = JSON.stringify(await readLabels(run));
+    const labels = await readLabels(run);
     await refuseLosses(run);
     await identifyCopies(run);
     await createStaging(run);
@@ -61,7 +57,7 @@ export class MoveRunner implements OperationRunner {
     const sizes = isStagingEmpty ? await measureVolumes(run) : [];
     const neededBytes = sizes.reduce((sum, size) => sum + size, 0);
     await withFreeSpace(run, neededBytes, async () => {
-      await run.save({ phase: 'copying', parameters: { labels } });
+      await run.save({ phase: 'copying', parameters: MOVE_STATE.write({ labels }) });
       await this.copyLive(run, isStagingEmpty);
     });
     await run.save({ phase: 'stopping' });
@@ -77,7 +73,7 @@ export class MoveRunner implements OperationRunner {
       // Files that were staged earlier may differ although their size and time are the same.
       const contents = { kind: 'contents', mode: 'live', since: markOf(run) } as const;
       if (isStagingEmpty || (await this.runPass(run, contents)).isComplete) {
-        await run.save({ parameters: { mark: String(mark) } });
+        await run.save({ parameters: MOVE_STATE.write({ mark }) });
       }
       isStagingEmpty = false;
       if (clock.monotonicMs() - startedAtMs <= SHORT_PASS_MS) break;
@@ -120,12 +116,12 @@ export class MoveRunner implements OperationRunner {
 
 /** Without a mark, as after an interrupted first pass, every file counts as changed. */
 function markOf({ operation }: OperationRun): number {
-  return Number(operation.parameters['mark'] ?? 0);
+  return MOVE_STATE.read(operation).mark;
 }
 
-async function readLabels(run: OperationRun): Promise<readonly object[]> {
+async function readLabels(run: OperationRun): Promise<readonly Labels[]> {
   const node = run.node(run.operation.sourceNodeId);
-  const labelsOf = async (name: string): Promise<object> => {
+  const labelsOf = async (name: string): Promise<Labels> => {
     const volume = await node.inspect(name);
     if (volume?.isPlain === true) return volume.labels;
     if (volume !== undefined) throw new OperationFailure(configuredRefusal(name));
@@ -153,13 +149,11 @@ async function refuseLosses(run: OperationRun): Promise<void> {
   if (loss !== undefined) throw new OperationFailure(loss);
 }
 
-function oldCopyNotes({
-  view,
-  operation: { volumes, sourceNodeId, unhealthy, parameters },
-}: OperationRun): readonly string[] {
+function oldCopyNotes({ view, operation }: OperationRun): readonly string[] {
+  const { volumes, sourceNodeId, unhealthy } = operation;
   const node = view.get('node', sourceNodeId)?.description?.hostname;
   if (node === undefined) return [];
-  if (unhealthy !== undefined && parameters['returns'] !== undefined) {
+  if (unhealthy !== undefined && MOVE_STATE.read(operation).isReturn) {
     return [`To return to the data from before both moves, run "swarmctl volume restore --undo ${volumes[0]}".`];
   }
   if (unhealthy !== undefined) return [`The old copy stays on node ${node}.`];

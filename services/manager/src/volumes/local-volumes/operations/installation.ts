@@ -1,9 +1,11 @@
 // The end of a move or a restore: the staged data goes into service, and stays only if the services work with it.
-import type { Task, VolumePin } from '@skep/contracts';
+
+import type { Task } from '@skep/contracts';
 import { ADOPTION, copyRecordsOf, currentCopyOf, hostnameIn, succeededRecords, withCopyRecords } from '@skep/objects';
 import { pinAt, tasksMounting } from '@skep/scheduling';
 import { OperationFailure } from '../operation-errors.ts';
 import type { OperationRun } from './operation-run.ts';
+import { INSTALLATION_STATE, MOVE_STATE, type Placement, type StagedVolume } from './operation-state.ts';
 import { isInPhase, mustFinish } from './phases.ts';
 import { awaitServices } from './service-verdict.ts';
 import { asideNameOf, hasChangedSinceInstall, installStaging, stagedNameOf, uninstallStaging } from './staging.ts';
@@ -14,29 +16,20 @@ const STAMP_WAIT_MS_MAX = 10_000;
 /** A task that ended sooner never came up. */
 const SERVED_MS_MIN = 1_000;
 
-/** What a volume's staged data is. */
-export interface StagedVolume {
-  /** For the volume, if it has to be created. */
-  readonly labels: Readonly<Record<string, string>>;
-  /** Default: that of the data which it replaces. */
-  readonly identity?: string | undefined;
-}
-
-/** What `switchPins` changes. */
-type Placement = Pick<VolumePin, 'nodeId' | 'formerNodeId' | 'copies'>;
-
 /**
  * Continues from the phase in which the users are stopped and the staged data is complete, or from any later one.
  * Rejects with OperationFailure after it has put the former data back.
  */
 export async function completeInstallation(run: OperationRun, staged: (volume: string) => StagedVolume): Promise<void> {
   if (!isInPhase(run.operation, 'starting', 'reverting', 'reverted')) await install(run, staged);
-  if (isInPhase(run.operation, 'starting') && run.operation.parameters['judged'] === undefined) await judge(run);
+  if (isInPhase(run.operation, 'starting') && !INSTALLATION_STATE.read(run.operation).isJudged) await judge(run);
   if (isInPhase(run.operation, 'starting')) return;
   if (isInPhase(run.operation, 'reverting')) await revert(run);
   const { unhealthy } = await awaitServices(run, false);
   const outcome = run.operation.kind === 'move' ? 'The volume is back on its node.' : 'The former data is back.';
-  throw new OperationFailure([run.operation.parameters['failure'], outcome, unhealthy].filter(Boolean).join(' '));
+  throw new OperationFailure(
+    [INSTALLATION_STATE.read(run.operation).failure, outcome, unhealthy].filter(Boolean).join(' '),
+  );
 }
 
 async function install(run: OperationRun, staged: (volume: string) => StagedVolume): Promise<void> {
@@ -44,7 +37,7 @@ async function install(run: OperationRun, staged: (volume: string) => StagedVolu
     await switchPins(run, await installStaging(run, (volume) => staged(volume).labels), staged);
   } catch (error) {
     if (!(error instanceof OperationFailure && mustFinish(run.operation) && run.keepsCopyRecords)) throw error;
-    await run.save({ phase: 'reverting', parameters: { failure: error.message } });
+    await run.save({ phase: 'reverting', parameters: INSTALLATION_STATE.write({ failure: error.message }) });
   }
 }
 
@@ -61,7 +54,7 @@ async function switchPins(
     return { nodeId: from, ...(formerNodeId !== undefined && { formerNodeId }), ...(copies && { copies }) };
   });
   const nowMs = context.clock.wallTimeMs();
-  const parameters = { before: JSON.stringify(placements), setAside: setAside.join(' ') };
+  const parameters = INSTALLATION_STATE.write({ before: placements, setAside });
   await run.save({ phase: 'starting', stopsUsers: false, parameters }, (pin) => {
     const switched = pinAt(view, pin.id, nodeId, { created: true });
     if (!run.keepsCopyRecords) return switched;
@@ -71,7 +64,7 @@ async function switchPins(
       identity: staged(pin.id).identity ?? currentCopyOf(pin)?.identity ?? id,
       replacedBy: kind === 'restore' ? id : undefined,
       // What a move back replaces is the last data that the service is known to work with.
-      asideReplacedBy: operation.parameters['returns'] === undefined ? undefined : id,
+      asideReplacedBy: kind === 'move' && MOVE_STATE.read(operation).isReturn ? id : undefined,
       asideName: setAside.includes(pin.id) ? asideNameOf(operation, pin.id) : undefined,
       formerName: stagedNameOf(operation, pin.id),
     });
@@ -85,13 +78,13 @@ async function judge(run: OperationRun): Promise<void> {
   if (isRegression && run.keepsCopyRecords) {
     const place = run.operation.kind === 'move' ? `on node ${hostOfTarget(run)}` : 'with the restored data';
     const failure = `A service that was healthy did not work ${place}. ${unhealthy}`;
-    return run.save({ phase: 'reverting', stopsUsers: true, parameters: { failure } });
+    return run.save({ phase: 'reverting', stopsUsers: true, parameters: INSTALLATION_STATE.write({ failure }) });
   }
-  const { volumes, parameters } = run.operation;
+  const { volumes } = run.operation;
   const isStamped = (name: string): boolean =>
     copyRecordsOf(run.view.get('pin', name)).every(({ stamped, nodeId }) => stamped || !run.isReachable(nodeId));
   await run.waitUntil(() => volumes.every(isStamped), STAMP_WAIT_MS_MAX);
-  const kept = (parameters['setAside'] ?? '').split(' ').filter(Boolean);
+  const kept = INSTALLATION_STATE.read(run.operation).setAside;
   const asideNotes = kept.map(
     (name) =>
       `The data that node ${hostOfTarget(run)} had in "${name}" is kept there as the volume ` +
@@ -99,33 +92,36 @@ async function judge(run: OperationRun): Promise<void> {
   );
   await run.save({
     notes: [...asideNotes, ...unstoppedNotes(run), ...notes],
-    parameters: { judged: 'true', before: '' },
+    parameters: INSTALLATION_STATE.write({ isJudged: true, before: undefined }),
     ...(unhealthy !== '' && { unhealthy }),
   });
 }
 
 async function revert(run: OperationRun): Promise<void> {
   const { view, operation } = run;
-  const { kind, volumes, targetNodeId, parameters } = operation;
+  const { kind, volumes, targetNodeId } = operation;
   await awaitStopped(run, 'stop');
-  if (kind === 'move' && parameters['unchanged'] === undefined) {
+  if (kind === 'move' && !INSTALLATION_STATE.read(run.operation).isUnchanged) {
     if (await hasChangedSinceInstall(run))
       return hasServedOnTarget(run) ? failForReturnMove(run) : leaveWrittenCopy(run);
-    await run.save({ parameters: { unchanged: 'true' } });
+    await run.save({ parameters: INSTALLATION_STATE.write({ isUnchanged: true }) });
   }
   if (run.isReachable(targetNodeId) || targetNodeId === operation.sourceNodeId) await uninstallStaging(run);
-  const placements = JSON.parse(parameters['before'] || '[]') as Placement[];
-  await run.save({ phase: 'reverted', stopsUsers: false, parameters: { before: '' } }, (pin) => {
-    const before = placements[volumes.indexOf(pin.id)];
-    if (before === undefined) return pin;
-    const { copies: _, formerNodeId: __, ...back } = pinAt(view, pin.id, before.nodeId, { created: true });
-    const restored = { ...back, ...before, ...(before.nodeId !== targetNodeId && { formerNodeId: targetNodeId }) };
-    // The stamps were changed at the switch.
-    return withCopyRecords(
-      restored,
-      copyRecordsOf(restored).map((record) => ({ ...record, stamped: false })),
-    );
-  });
+  const placements = INSTALLATION_STATE.read(run.operation).before ?? [];
+  await run.save(
+    { phase: 'reverted', stopsUsers: false, parameters: INSTALLATION_STATE.write({ before: undefined }) },
+    (pin) => {
+      const before = placements[volumes.indexOf(pin.id)];
+      if (before === undefined) return pin;
+      const { copies: _, formerNodeId: __, ...back } = pinAt(view, pin.id, before.nodeId, { created: true });
+      const restored = { ...back, ...before, ...(before.nodeId !== targetNodeId && { formerNodeId: targetNodeId }) };
+      // The stamps were changed at the switch.
+      return withCopyRecords(
+        restored,
+        copyRecordsOf(restored).map((record) => ({ ...record, stamped: false })),
+      );
+    },
+  );
   await resumeUsers(run);
 }
 
@@ -141,10 +137,10 @@ function hasServedOnTarget({ view, operation: { volumes, targetNodeId, startedAt
 
 /** Only another move can take the new writes back. The runner starts it. */
 async function failForReturnMove(run: OperationRun): Promise<never> {
-  const { volumes, parameters } = run.operation;
-  await run.save({ parameters: { before: '', returnId: run.context.random.objectId() } });
+  const { volumes } = run.operation;
+  await run.save({ parameters: MOVE_STATE.write({ before: undefined, returnId: run.context.random.objectId() }) });
   throw new OperationFailure(
-    `${parameters['failure']} The volume is being moved back with what was written there. ` +
+    `${INSTALLATION_STATE.read(run.operation).failure} The volume is being moved back with what was written there. ` +
       `Follow that with "swarmctl volume wait ${volumes[0]}".`,
   );
 }
@@ -155,11 +151,14 @@ async function leaveWrittenCopy(run: OperationRun): Promise<void> {
   const { id, sourceNodeId: nodeId } = operation;
   const nowMs = context.clock.wallTimeMs();
   const notes = [`The service did not start on node ${hostOfTarget(run)}. What it wrote there stays in a stale copy.`];
-  await run.save({ phase: 'reverted', stopsUsers: false, notes, parameters: { before: '' } }, (pin) => {
-    const identity = currentCopyOf(pin)?.identity ?? id;
-    const records = succeededRecords(pin, { nodeId, identity, nowMs, replacedBy: ADOPTION });
-    return withCopyRecords(pinAt(view, pin.id, nodeId, { created: true }), records);
-  });
+  await run.save(
+    { phase: 'reverted', stopsUsers: false, notes, parameters: INSTALLATION_STATE.write({ before: undefined }) },
+    (pin) => {
+      const identity = currentCopyOf(pin)?.identity ?? id;
+      const records = succeededRecords(pin, { nodeId, identity, nowMs, replacedBy: ADOPTION });
+      return withCopyRecords(pinAt(view, pin.id, nodeId, { created: true }), records);
+    },
+  );
 }
 
 function hostOfTarget({ view, operation }: OperationRun): string {

@@ -8,6 +8,7 @@ import type { VolumeDataContext } from '../volume-data-context.ts';
 import { removeLeftovers } from './leftovers.ts';
 import { type OperationResult, pinsOf, withCleanedOperation, withEndedOperation } from './operation-records.ts';
 import { Cancellation, OperationRun, type OperationRunner } from './operation-run.ts';
+import { STOP_STATE } from './operation-state.ts';
 import { isInPhase, kindOf, rulesOf } from './phases.ts';
 import { attemptOperation, watchOperation } from './supervision.ts';
 
@@ -127,8 +128,9 @@ export class OperationController extends KeyedJobs<VolumeDataContext> {
 }
 
 /** The result of an operation that has done its work on the data, and was ended while it waited for the services. */
-function unjudged({ stoppedAtMs, parameters }: VolumeOperation, error: unknown): Omit<OperationResult, 'needsCleanup'> {
-  const isOpen = stoppedAtMs !== undefined && parameters['judged'] === undefined && !(error instanceof Cancellation);
+function unjudged(operation: VolumeOperation, error: unknown): Omit<OperationResult, 'needsCleanup'> {
+  const { isJudged } = STOP_STATE.read(operation);
+  const isOpen = operation.stoppedAtMs !== undefined && !isJudged && !(error instanceof Cancellation);
   const unhealthy = `It is not known whether the volume's services are healthy. ${messageOf(error)}`;
   return { state: 'succeeded', error: '', ...(isOpen && { unhealthy }) };
 }

@@ -3,6 +3,7 @@ import type { VolumeOperation, VolumePin } from '@skep/contracts';
 import { type Change, type StoreView, writeOf } from '@skep/store';
 import { joinChanges } from '../../../state/reconcile/propose-changes.ts';
 import { kindOf, type OperationKind, type Phase } from './phases.ts';
+import type { EncodedState } from './state-codec.ts';
 
 /** Ended operations that a pin keeps. */
 export const OPERATION_HISTORY_MAX = 10;
@@ -13,7 +14,7 @@ export interface OperationRequest {
   readonly kind: OperationKind;
   readonly nowMs: number;
   readonly targetNodeId?: string;
-  readonly parameters?: Readonly<Record<string, string>>;
+  readonly parameters?: EncodedState;
 }
 
 export type OperationResult = Pick<VolumeOperation, 'state' | 'error' | 'needsCleanup' | 'unhealthy'>;
@@ -21,7 +22,7 @@ export type OperationResult = Pick<VolumeOperation, 'state' | 'error' | 'needsCl
 /** A new operation on pins of one node, and the change that starts it. A pin of version 0 is created. */
 export function startOperation(
   pins: readonly VolumePin[],
-  { id, kind, nowMs, targetNodeId = '', parameters = {} }: OperationRequest,
+  { id, kind, nowMs, targetNodeId = '', parameters }: OperationRequest,
 ): { readonly operation: VolumeOperation; readonly change: Change } {
   const operation: VolumeOperation = {
     id,
@@ -36,7 +37,7 @@ export function startOperation(
     endedAtMs: 0,
     error: '',
     notes: [],
-    parameters,
+    parameters: parameters ?? {},
     cancelRequested: false,
     stoppedContainerIds: [],
     needsCleanup: false,

@@ -8,6 +8,7 @@ import type { VolumeDataContext } from '../volume-data-context.ts';
 import { VolumeNode } from '../volume-node.ts';
 import { operationsOf, pinsOf, writePins } from './operation-records.ts';
 import { holdsUsersSinceMs, nodesNeededBy, type OperationKind, type Phase, rulesOf } from './phases.ts';
+import type { EncodedState } from './state-codec.ts';
 
 const BARRIER_DEADLINE_MS = 10_000;
 const POLL_MS = 50;
@@ -27,8 +28,9 @@ export interface OperationRunner {
 
 /** What a step can store. `parameters` and `notes` are added to the existing ones. */
 export interface OperationUpdate
-  extends Partial<Pick<VolumeOperation, 'stopsUsers' | 'parameters' | 'notes' | 'stoppedContainerIds' | 'unhealthy'>> {
+  extends Partial<Pick<VolumeOperation, 'stopsUsers' | 'notes' | 'stoppedContainerIds' | 'unhealthy'>> {
   readonly phase?: Phase;
+  readonly parameters?: EncodedState;
   /** Whether the users are stopped or paused from now on. Default: `stopsUsers`. */
   readonly holdsUsers?: boolean;
 }

@@ -6,13 +6,12 @@ import { WRITE_CAPABILITIES } from '../helper-containers/helper-spec.ts';
 import { OperationFailure } from '../operation-errors.ts';
 import type { NodeVolume, VolumeNode } from '../volume-node.ts';
 import type { OperationRun } from './operation-run.ts';
+import { INSTALLATION_STATE, type Labels, RESTORE_STATE } from './operation-state.ts';
 import { isInPhase } from './phases.ts';
 
 const ID_LENGTH = 8;
 /** Leaves room for a suffix within a file name's 255 bytes. */
 const NAME_LENGTH_MAX = 230;
-
-type Labels = Readonly<Record<string, string>>;
 
 /**
  * Arguments: the engine's directory of volumes, then for each volume its name, its staging volume, and the volume that
@@ -70,8 +69,8 @@ export function stagingNameOf({ id, volumes }: VolumeOperation, volume: string):
 
 /** The target node's volume whose data is to be installed: a staging volume, or the copy that an undo returns to. */
 export function stagedNameOf(operation: VolumeOperation, volume: string): string {
-  const copies = operation.parameters['copies']?.split(' ');
-  return copies?.[operation.volumes.indexOf(volume)] ?? stagingNameOf(operation, volume);
+  const copies = operation.kind === 'restore' ? RESTORE_STATE.read(operation).copies : [];
+  return copies[operation.volumes.indexOf(volume)] ?? stagingNameOf(operation, volume);
 }
 
 /** Creates the staging volumes that do not exist yet. Fails early if they could not be installed. */
@@ -105,7 +104,7 @@ export async function installStaging(
   if (!isInPhase(operation, 'installing')) {
     const found = await Promise.all(swapped.map((name) => inspectReplaced(node, name)));
     const created = swapped.filter((_, index) => found[index] === undefined);
-    await run.save({ phase: 'installing', parameters: { created: created.join(' ') } });
+    await run.save({ phase: 'installing', parameters: INSTALLATION_STATE.write({ created }) });
   }
   for (const name of swapped) {
     if ((await inspectReplaced(node, name)) === undefined) await node.create(name, labelsOf(name));
@@ -122,7 +121,7 @@ export async function uninstallStaging(run: OperationRun): Promise<void> {
   const { operation } = run;
   const node = run.node(operation.targetNodeId);
   await runSwap(run, 'uninstall', UNSWAP_SCRIPT);
-  const created = (operation.parameters['created'] ?? '').split(' ');
+  const { created } = INSTALLATION_STATE.read(operation);
   for (const name of swappedBy(operation)) {
     await node.remove(asideNameOf(operation, name));
     if (created.includes(name)) await node.removeIfUnused(name);

@@ -1,4 +1,5 @@
 // When an operation may stop or pause the users of its volumes.
+
 import { Permits } from '@skep/adapter-system';
 import type { Service, VolumeOperation } from '@skep/contracts';
 import { isJob, STACK_LABEL } from '@skep/objects';
@@ -7,6 +8,7 @@ import { servicesMounting } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 import { OperationFailure } from '../operation-errors.ts';
 import type { OperationRun } from './operation-run.ts';
+import { STOP_STATE } from './operation-state.ts';
 import { holdsUsersSinceMs } from './phases.ts';
 import { liveTasks } from './volume-users.ts';
 
@@ -53,7 +55,7 @@ export async function takeStopTurn(run: OperationRun, how: 'stop' | 'pause'): Pr
     const obstacle = findObstacles(run, members, how).find((one) => !isOver(one));
     run.reportWait(obstacle?.awaited);
     if (obstacle !== undefined) return false;
-    const parameters = { members: JSON.stringify(members.map((member) => withEarlierStop(run.operation, member))) };
+    const parameters = STOP_STATE.write({ members: members.map((member) => withEarlierStop(run.operation, member)) });
     await run.save({ parameters, stopsUsers: how === 'stop', holdsUsers: true });
     return true;
   };
@@ -65,8 +67,8 @@ export async function takeStopTurn(run: OperationRun, how: 'stop' | 'pause'): Pr
 }
 
 /** The replicas that the operation has interrupted. */
-export function membersStoppedBy({ parameters }: VolumeOperation): readonly Member[] {
-  return JSON.parse(parameters['members'] ?? '[]') as Member[];
+export function membersStoppedBy(operation: VolumeOperation): readonly Member[] {
+  return STOP_STATE.read(operation).members;
 }
 
 /** A replica that the operation has stopped before may still be starting. It counts as one that served. */

@@ -5,6 +5,7 @@ import type { StoreView } from '@skep/store';
 import { OperationFailure } from '../operation-errors.ts';
 import type { VolumeNode, VolumeUser } from '../volume-node.ts';
 import type { OperationRun } from './operation-run.ts';
+import { STOP_STATE } from './operation-state.ts';
 import { nodesNeededBy } from './phases.ts';
 
 const STOP_WAIT_MS_MAX = 600_000;
@@ -42,7 +43,7 @@ export async function awaitStopped(run: OperationRun, standalone: StandalonePoli
       ENGINE_POLL_MS,
     ));
   const isSkipped = sourceNodeId !== '' && !nodeIds().includes(sourceNodeId);
-  if (isStopped) return isSkipped ? run.save({ parameters: { unstopped: 'true' } }) : undefined;
+  if (isStopped) return isSkipped ? run.save({ parameters: STOP_STATE.write({ isUnstopped: true }) }) : undefined;
   throw new OperationFailure(
     `The users of volume "${volumes.join('", "')}" did not stop within ${STOP_WAIT_MS_MAX / 60_000} minutes. ` +
       'Find them with "swarmctl volume inspect", and try again.',
@@ -72,9 +73,9 @@ export async function startContainers(run: OperationRun): Promise<readonly strin
  * does not know all of them: it forgets the tasks of a removed service, and has none for standalone containers.
  */
 export function unstoppedNotes({ view, operation }: OperationRun): readonly string[] {
-  const { volumes, sourceNodeId, targetNodeId, parameters } = operation;
+  const { volumes, sourceNodeId, targetNodeId } = operation;
   const services = new Set(liveTasks(view, volumes, sourceNodeId).map(({ serviceName }) => serviceName));
-  const isUnknown = parameters['unstopped'] === 'true' && view.get('node', sourceNodeId) !== undefined;
+  const isUnknown = STOP_STATE.read(operation).isUnstopped && view.get('node', sourceNodeId) !== undefined;
   if (sourceNodeId === targetNodeId || (services.size === 0 && !isUnknown)) return [];
   const users = [...services].join(', ') || 'a container with this volume';
   return [

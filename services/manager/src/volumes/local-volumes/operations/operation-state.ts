@@ -1,0 +1,117 @@
+// What each kind of operation stores between its steps. A list with an item for each volume has the operation's order.
+import type { BackupMethod, VerifiedBackup, VolumePin } from '@skep/contracts';
+import { BACKUP_METHODS } from '@skep/objects';
+import type { Member } from '@skep/orchestration';
+import { type Field, flag, integer, json, latch, StateCodec, text, words } from './state-codec.ts';
+
+export type Labels = Readonly<Record<string, string>>;
+
+/** What an installation changes in a pin. */
+export type Placement = Pick<VolumePin, 'nodeId' | 'formerNodeId' | 'copies'>;
+
+/** What a volume's staged data is. */
+export interface StagedVolume {
+  /** For the volume, if it has to be created. */
+  readonly labels: Labels;
+  /** Default: that of the data which it replaces. */
+  readonly identity?: string | undefined;
+}
+
+/** The volume that was named, or whose schedule was due. */
+const NAMED_VOLUME: Field<string> = { ...text('volume'), read: (stored, { volumes }) => stored || (volumes[0] ?? '') };
+
+const METHOD: Field<BackupMethod> = {
+  ...text('method'),
+  read: (stored) => BACKUP_METHODS.find((method) => method === stored) ?? 'stop',
+};
+
+/** The part of every kind that stops services. */
+export const STOP_STATE = new StateCodec({
+  /** The replicas that it has interrupted. */
+  members: json<readonly Member[]>('members', []),
+  /** The source node did not answer, so its containers may still run. */
+  isUnstopped: latch('unstopped'),
+  /** The services' health is known. */
+  isJudged: latch('judged'),
+});
+
+/** The part that moves and restores share. */
+export const INSTALLATION_STATE = new StateCodec({
+  ...STOP_STATE.fields,
+  /** The volumes that the target node did not have. */
+  created: words('created'),
+  /** The volumes whose data on the target node is kept under another name. */
+  setAside: words('setAside'),
+  /** Each pin as it was, for as long as its switch can be taken back. */
+  before: json<readonly Placement[] | undefined>('before', undefined),
+  /** Why it is taken back. */
+  failure: text('failure'),
+  /** Nothing was written to the installed data. */
+  isUnchanged: latch('unchanged'),
+});
+
+/** The part that restores and verifications share. */
+export const STAGING_STATE = new StateCodec({
+  volume: NAMED_VOLUME,
+  /** That volume's backup. Empty for its latest, and for an undo. */
+  snapshotId: text('snapshot'),
+  /** Each volume's own backup, or empty if it is filled from another's. */
+  snapshotIds: words('snapshots'),
+  /** The service whose restore command must load the dump. Empty if the snapshot's files may be restored. */
+  serviceId: text('service'),
+});
+
+export const MOVE_STATE = new StateCodec({
+  ...INSTALLATION_STATE.fields,
+  labels: json<readonly Labels[]>('labels', []),
+  /** Staged files whose source has not changed since this time are correct, and on disk. 0 before a complete pass. */
+  mark: integer('mark'),
+  /** The ID of the move that is to take the volumes back when this one has failed. */
+  returnId: text('returnId'),
+  /** Set in that move. */
+  isReturn: latch('returns'),
+});
+
+export const BACKUP_STATE = new StateCodec({
+  ...STOP_STATE.fields,
+  volume: NAMED_VOLUME,
+  method: METHOD,
+  isScheduled: latch('scheduled'),
+  allowsEmpty: latch('allowEmpty'),
+  pausedIds: words('paused'),
+  /** Set once the backup counts. */
+  snapshotId: text('snapshot'),
+  sizeBytes: integer('size'),
+  /** `snapshotId` is not the final ID yet. */
+  isUntagged: flag('untagged'),
+  /** The repository has yet to be tidied. */
+  isUntidy: flag('untidy'),
+  appliesRetention: flag('expires'),
+});
+
+export type BackupRequest = Pick<
+  ReturnType<typeof BACKUP_STATE.read>,
+  'volume' | 'method' | 'isScheduled' | 'allowsEmpty'
+>;
+
+export const RESTORE_STATE = new StateCodec({
+  ...INSTALLATION_STATE.fields,
+  ...STAGING_STATE.fields,
+  /** For the named volume, if it has to be created. */
+  labels: json<Labels>('labels', {}),
+  /** Empty until the data is staged. */
+  staged: json<readonly StagedVolume[]>('staged', []),
+  /** Only in an undo: the copy that each volume returns to. */
+  copies: words('copies'),
+  /** An older manager continues a restore from these two. */
+  sizeBytes: integer('size'),
+  isDump: latch('dump'),
+});
+
+export const VERIFICATION_STATE = new StateCodec({
+  ...STAGING_STATE.fields,
+  /** The volumes whose backups have passed. */
+  verified: json<readonly (readonly [string, VerifiedBackup])[]>('verified', []),
+  /** The data is to blame for its failure. */
+  isRejected: latch('rejected'),
+});
