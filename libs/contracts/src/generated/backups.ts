@@ -146,14 +146,21 @@ export interface VolumeBackupStatus {
 export interface VerificationStatus {
   /** The newest backup that has passed. Retention keeps it. */
   readonly verified?: VerifiedBackup;
-  /** Why the latest verification failed. Unset if it succeeded. */
+  /** Why the latest verification failed. Unset if it succeeded, unless a newer backup than its own is rejected. */
   readonly error?: string;
   /** Unset without a schedule. */
   readonly schedule?: BackupScheduleStatus;
   /** Unset before the first successful verification. */
   readonly succeededAtMs?: number;
-  /** The backup that the latest verification failed on. Unset if that failed for a reason other than the data. */
+  /** The backup whose data last failed a verification, until that backup passes one. */
   readonly failedSnapshotId?: string;
+  /** Its earlier values, in case the repository has no record of them. Needs feature level 11. */
+  readonly rejected?: RejectedBackups;
+}
+
+export interface RejectedBackups {
+  /** The latest first. */
+  readonly snapshotIds: readonly string[];
 }
 
 export interface VerifiedBackup {
@@ -190,7 +197,7 @@ export interface VolumeSnapshot {
   readonly formerId?: string;
   /** The disk space that the files took, which is less than their size if they are sparse. */
   readonly allocatedBytes?: number;
-  /** True if it has passed a verification. False if its volume's latest verification failed on it. */
+  /** Whether its data passed its latest verification. Unset if it has had none. */
   readonly verified?: boolean;
 }
 
@@ -265,6 +272,9 @@ export interface UndoVolumeRestoreRequest {
 export interface UndoVolumeRestoreResponse {
   /** Its kind is RESTORE. */
   readonly operation: VolumeOperation;
+  /** The volumes return to what they held at this time. */
+  readonly replacedAtMs?: number;
+  readonly warnings: readonly string[];
 }
 
 export interface VerifyVolumeRequest {

@@ -128,6 +128,8 @@ export interface VolumePin {
   readonly perNode?: boolean;
   /** Unset until the volume is first moved, backed up, restored, adopted or released. Needs feature level 10. */
   readonly copies?: VolumeCopyRecords;
+  /** What an undo takes back. Needs feature level 11. */
+  readonly lastRestore?: RestoreRecord;
   /** Set after the cluster's state was restored, until the nodes' stamps confirm the pin. No task starts meanwhile. */
   readonly doubt?: PinDoubt;
 }
@@ -155,6 +157,15 @@ export interface VolumeCopyRecord {
   readonly replacedBy?: string;
   /** Its stamp has been written. */
   readonly stamped: boolean;
+}
+
+/** The latest restore, undo or move back that replaced a volume's data. */
+export interface RestoreRecord {
+  /** The replaced copies have it as `replaced_by`. */
+  readonly operationId: string;
+  readonly volumes: readonly string[];
+  /** False if this volume did not exist before. */
+  readonly hadCopy: boolean;
 }
 
 export interface PinDoubt {

@@ -5154,6 +5154,19 @@ export const descriptor = {
          "options": {
           "proto3_optional": true
          }
+        },
+        "rejected": {
+         "type": "RejectedBackups",
+         "id": 6
+        }
+       }
+      },
+      "RejectedBackups": {
+       "fields": {
+        "snapshotIds": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 1
         }
        }
       },
@@ -5505,11 +5518,30 @@ export const descriptor = {
        }
       },
       "UndoVolumeRestoreResponse": {
+       "oneofs": {
+        "_replacedAtMs": {
+         "oneof": [
+          "replacedAtMs"
+         ]
+        }
+       },
        "fields": {
         "operation": {
          "type": "VolumeOperation",
          "id": 1,
          "options": {}
+        },
+        "replacedAtMs": {
+         "type": "int64",
+         "id": 2,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "warnings": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 3
         }
        }
       },
@@ -10965,6 +10997,10 @@ export const descriptor = {
          "type": "VolumeCopyRecords",
          "id": 15
         },
+        "lastRestore": {
+         "type": "RestoreRecord",
+         "id": 17
+        },
         "doubt": {
          "type": "PinDoubt",
          "id": 16
@@ -11027,6 +11063,23 @@ export const descriptor = {
         "stamped": {
          "type": "bool",
          "id": 7
+        }
+       }
+      },
+      "RestoreRecord": {
+       "fields": {
+        "operationId": {
+         "type": "string",
+         "id": 1
+        },
+        "volumes": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 2
+        },
+        "hadCopy": {
+         "type": "bool",
+         "id": 3
         }
        }
       },

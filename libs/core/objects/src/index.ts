@@ -275,12 +275,12 @@ export {
   formerCopiesOf,
   minuteOf,
   parseStamp,
-  replacedCopyOf,
   retiredRecords,
   succeededRecords,
   withCopyRecords,
   withIdentifiedCopy,
 } from './volumes/volume-copies.ts';
+export { replacedCopyOf, restoredTogether } from './volumes/last-restore.ts';
 export { adviceToKeep } from './volumes/stale-copies.ts';
 export {
   chooseSnapshot,
@@ -289,14 +289,14 @@ export {
   GOOD_TAG,
   isSnapshot,
   latestSnapshot,
-  PROOF_TAG,
-  provesTag,
   RECEIPT_TAG,
   type RepositorySnapshot,
   setOf,
   shortSnapshotId,
   snapshotTag,
   toVolumeSnapshots,
+  type VerdictKind,
+  verdictTag,
   volumeTags,
 } from './backups/volume-snapshots.ts';
 export {

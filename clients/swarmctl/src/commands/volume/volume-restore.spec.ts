@@ -9,7 +9,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { anId, aNode } from '@skep/objects/testing';
+import { aNode, anId } from '@skep/objects/testing';
 import { RpcError } from '@skep/ports';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { runCommandLine } from '../../../testing/captured-terminal.ts';
@@ -64,10 +64,21 @@ it.each([
   ['restore --undo db', 'db\n'],
   ['backup db', 'abcdef01\n'],
 ])('prints its result and exits with 3 if a service is unhealthy: %s', async (line, out) => {
-  manager.backups.undoVolumeRestore = async () => ({ operation: operationOn(['db']) });
+  manager.backups.undoVolumeRestore = async () => ({ operation: operationOn(['db']), warnings: [] });
   manager.backups.backUpVolume = async () => ({ operation: operationOn(['db']), warnings: [] });
   endOperations({ db: { unhealthy: 'It is ill.', parameters: { snapshot: SNAPSHOT.id } } });
   expect(await swarmctl(line)).toEqual({ code: 3, out, err: expect.stringMatching(/It is ill\.\n$/) });
+});
+
+it("starts an undo with its volumes and the data's date", async () => {
+  const response = {
+    operation: operationOn(['db', 'wal']),
+    replacedAtMs: Date.UTC(2020, 1, 3),
+    warnings: ['Migrate.'],
+  };
+  manager.backups.undoVolumeRestore = async () => response;
+  const { err } = await swarmctl('restore --undo -d db');
+  expect(err).toMatch(/^Returning db, wal to the data from 2020-02-03T00:00:00Z .*\n.*Migrate/);
 });
 
 it('calls a verification by its name, and shows what it waits for', async () => {

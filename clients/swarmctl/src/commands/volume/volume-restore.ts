@@ -6,7 +6,7 @@ import { warn } from '../../cli/warning.ts';
 import { type Connection, withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { REPOSITORY_CALL } from '../../client/repository-call.ts';
-import { describeSnapshot } from '../../output/volumes/volume-snapshots.ts';
+import { describeSnapshot, describeTime } from '../../output/volumes/volume-snapshots.ts';
 import { followOperation, mustBeHealthy } from '../../wait/volume-operation.ts';
 import { fetchFiles } from './fetch-files.ts';
 import { restoreLostNode } from './lost-node.ts';
@@ -106,7 +106,13 @@ async function start(
   flags: RestoreFlags,
   terminal: Terminal,
 ): Promise<VolumeOperation> {
-  if (flags.undo === true) return (await backups.undoVolumeRestore({ name }, REPOSITORY_CALL)).operation;
+  if (flags.undo === true) {
+    const { operation, replacedAtMs, warnings } = await backups.undoVolumeRestore({ name }, REPOSITORY_CALL);
+    const date = replacedAtMs === undefined ? 'before the restore' : describeTime(replacedAtMs, terminal.now());
+    printLine(terminal.err, `Returning ${operation.volumes.join(', ')} to the data from ${date}.`);
+    warn(terminal, ...warnings);
+    return operation;
+  }
   const request = { name, node: flags.node ?? '', snapshot: flags.snapshot ?? '', source: flags.from ?? '' };
   const { operation, snapshot, warnings } = await backups.restoreVolume(request, REPOSITORY_CALL);
   warn(terminal, ...warnings);

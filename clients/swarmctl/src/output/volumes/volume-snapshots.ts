@@ -25,7 +25,11 @@ export function snapshotListing(snapshots: readonly VolumeSnapshot[]): Listing {
 
 /** "backup 4f1c9a02, taken 2026-01-05T03:00:00Z (6 hours ago)" */
 export function describeSnapshot({ id, takenAtMs }: VolumeSnapshot, nowMs: number): string {
-  return `backup ${shortSnapshotId(id)}, taken ${formatTime(takenAtMs)} (${describeAge(takenAtMs, nowMs)})`;
+  return `backup ${shortSnapshotId(id)}, taken ${describeTime(takenAtMs, nowMs)}`;
+}
+
+export function describeTime(atMs: number, nowMs: number): string {
+  return `${formatTime(atMs)} (${describeAge(atMs, nowMs)})`;
 }
 
 export function formatTime(atMs: number): string {

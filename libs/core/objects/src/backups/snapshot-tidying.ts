@@ -4,12 +4,12 @@ import { RETENTION_PERIODS } from './backup-policy.ts';
 import {
   confirmationsIn,
   GOOD_TAG,
-  PROOF_TAG,
-  provesTag,
   RECEIPT_TAG,
   type RepositorySnapshot,
   runTagOf,
   snapshotTag,
+  VERDICT_KINDS,
+  verdictTag,
   withConfirmedTags,
 } from './volume-snapshots.ts';
 
@@ -52,13 +52,13 @@ export function findUntagged(
   });
 }
 
-/** The cluster's snapshots that never became good, and its receipts and proofs that are no longer needed. */
+/** The cluster's snapshots that never became good, and its receipts and verdicts that are no longer needed. */
 export function findDebris(snapshots: readonly RepositorySnapshot[], clusterId: string): readonly string[] {
   const own = ownOf(snapshots, clusterId);
   const untagged = new Set(own.filter(({ tags }) => !tags.includes(GOOD_TAG)).map(runTagOf));
-  const provable = new Set(snapshots.map(provesTag));
+  const needed = new Set(snapshots.flatMap((one) => VERDICT_KINDS.map((kind) => verdictTag(kind, one))));
   const isDebris = (one: RepositorySnapshot): boolean => {
-    if (one.tags.includes(PROOF_TAG)) return !one.tags.some((tag) => provable.has(tag));
+    if (VERDICT_KINDS.some((kind) => one.tags.includes(kind))) return !one.tags.some((tag) => needed.has(tag));
     if (one.tags.includes(RECEIPT_TAG)) return ![...confirmationsIn([one]).keys()].some((run) => untagged.has(run));
     return !one.tags.includes(GOOD_TAG);
   };

@@ -6,8 +6,12 @@ import { BACKUP_METHODS } from './backup-policy.ts';
 export const GOOD_TAG = 'good';
 /** On a small snapshot that confirms others. Writing it needs no exclusive lock, unlike tagging them. */
 export const RECEIPT_TAG = 'receipt';
-/** On a small snapshot that says which others have passed a verification. Restored cluster state would not know. */
-export const PROOF_TAG = 'proof';
+/**
+ * The tags of small snapshots that say which others have passed or failed a verification. Restored cluster state would
+ * not know.
+ */
+export const VERDICT_KINDS = ['proof', 'rejection'] as const;
+export type VerdictKind = (typeof VERDICT_KINDS)[number];
 
 const SHORT_ID_LENGTH = 8;
 
@@ -55,9 +59,12 @@ export function confirmationTag(runId: string, sizeBytes: number, fileCount: num
   return `confirms=${runId}:${sizeBytes}:${fileCount}`;
 }
 
-/** A proof's tag for one snapshot. Tagging the snapshot does not change it. */
-export function provesTag({ id, formerId = id }: Pick<RepositorySnapshot, 'id' | 'formerId'>): string {
-  return snapshotTag('proves', formerId);
+/** A verdict's tag for one snapshot. Tagging the snapshot does not change it. */
+export function verdictTag(
+  kind: VerdictKind,
+  { id, formerId = id }: Pick<RepositorySnapshot, 'id' | 'formerId'>,
+): string {
+  return snapshotTag(kind === 'proof' ? 'proves' : 'rejects', formerId);
 }
 
 /**
@@ -85,10 +92,17 @@ export function withConfirmedTags(snapshots: readonly RepositorySnapshot[]): rea
 
 /** The complete backups of volumes, oldest first. */
 export function toVolumeSnapshots(snapshots: readonly RepositorySnapshot[]): readonly VolumeSnapshot[] {
-  const proven = new Set(snapshots.flatMap(({ tags }) => (tags.includes(PROOF_TAG) ? tags : [])));
+  const verdicts = snapshots
+    .filter(({ tags }) => VERDICT_KINDS.some((kind) => tags.includes(kind)))
+    .sort((a, b) => a.takenAtMs - b.takenAtMs);
+  const positions = new Map(verdicts.flatMap(({ tags }, position) => tags.map((tag) => [tag, position] as const)));
+  const withLatestVerdict = (one: VolumeSnapshot): VolumeSnapshot => {
+    const [proof = -1, rejection = -1] = VERDICT_KINDS.map((kind) => positions.get(verdictTag(kind, one)));
+    return proof === rejection ? one : { ...one, verified: proof > rejection };
+  };
   return withConfirmedTags(snapshots)
     .flatMap((one) => toVolumeSnapshot(one) ?? [])
-    .map((one) => (proven.has(provesTag(one)) ? { ...one, verified: true } : one))
+    .map(withLatestVerdict)
     .sort((a, b) => a.takenAtMs - b.takenAtMs);
 }
 

@@ -112,11 +112,6 @@ export function copiesNewerThan(pin: VolumePin | undefined, sinceMs: number): re
   );
 }
 
-/** The data that the latest restore replaced. */
-export function replacedCopyOf(pin: VolumePin | undefined): VolumeCopyRecord | undefined {
-  return formerCopiesOf(pin).find(({ replacedBy }) => replacedBy !== undefined && replacedBy !== ADOPTION);
-}
-
 export function formatStamp({ identity, generation, retiredAtMs, replacedBy }: CopyStamp): string {
   return JSON.stringify({ version: 1, identity, generation, retiredAtMs, replacedBy });
 }

@@ -98,5 +98,8 @@ function withStamps(pin: VolumePin, copies: readonly FoundCopy[]): VolumePin {
     (one) => !retired.some(({ nodeId, name }) => nodeId === one.nodeId && name === one.name),
   );
   const former = [...retired, ...others].sort((a, b) => (b.retiredAtMs ?? 0) - (a.retiredAtMs ?? 0));
-  return stamped.length === 0 ? pin : withCopyRecords(pin, [...(current ? [current] : []), ...former]);
+  if (stamped.length === 0) return pin;
+  // A later copy may stem from a restore that the state has never heard of.
+  const { lastRestore: _, ...outdated } = pin;
+  return withCopyRecords(later === undefined ? pin : outdated, [...(current ? [current] : []), ...former]);
 }

@@ -1,17 +1,16 @@
-import { STACK_LABEL, toBackupRetention, validateServiceSpec } from '@skep/objects';
+import { STACK_LABEL, toBackupRetention } from '@skep/objects';
 import { aCluster, aNode, anId, aSecret, aService, aTask } from '@skep/objects/testing';
 import { describe, expect, it } from 'vitest';
 import { controlFixture } from '../../../testing/control-fixture.ts';
+import { outcomeOf } from '../../api/audit/audit-log.ts';
 import { planBackup } from '../../api/operator/backups/backup-plan.ts';
 import { checkRestoredVolume, planRestore, resolveSnapshot } from '../../api/operator/backups/restore-plan.ts';
 import { restoreTargets } from '../../api/operator/backups/restore-target.ts';
 import { computeSettings } from '../../api/operator/backups/settings-plan.ts';
 import { prepareSpec } from '../../api/operator/services/service-draft.ts';
-import { outcomeOf } from '../../api/audit/audit-log.ts';
 import { backupProblems } from '../../monitoring/problems/data-problems.ts';
 import { backupSchedules } from './backup-schedules.ts';
 import { repositoryOf } from './restic/repository.ts';
-import { scratchSpecOf } from './scratch-service.ts';
 import { volumesWithPolicies } from './volume-policies.ts';
 
 const HOUR_MS = 3_600_000;
@@ -161,17 +160,6 @@ describe('a restore', () => {
     const [error, absence] = [await errorOf(snapshots), await errorOf([])];
     expect([error.code, error.message]).toEqual(['not-found', absence.message]);
     expect(outcomeOf(error)).toEqual(recorded);
-  });
-
-  it("loads a dump in a copy of the service that cannot reach the original's data", () => {
-    const binds = ['/srv', '/run/docker.sock'].map((path) => mount(path, { type: 'bind' }));
-    const { view, service } = setUp({ mounts: [mount('shop_db'), mount('wal'), ...binds] });
-    const spec = scratchSpecOf(view, service, { id: 'op', targetNodeId: anId('b'), volumes: ['shop_db'] });
-    expect(validateServiceSpec(spec)).toEqual([]);
-    expect(spec.task).toMatchObject({
-      networks: [{ target: 'none' }],
-      container: { mounts: [{ source: 'skep-staging-op-0' }, { source: '' }, { source: '/srv', readOnly: true }] },
-    });
   });
 });
 

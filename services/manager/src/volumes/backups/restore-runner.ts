@@ -6,12 +6,12 @@ import { completeInstallation } from '../local-volumes/operations/installation.t
 import type { OperationRun, OperationRunner } from '../local-volumes/operations/operation-run.ts';
 import { RESTORE_STATE, type StagedVolume } from '../local-volumes/operations/operation-state.ts';
 import { isInPhase } from '../local-volumes/operations/phases.ts';
-import { stagedNameOf } from '../local-volumes/operations/staging.ts';
+import { createStaging, stagedNameOf } from '../local-volumes/operations/staging.ts';
 import { takeStopTurn } from '../local-volumes/operations/stop-turn.ts';
 import { awaitStopped, checkStoppable } from '../local-volumes/operations/volume-users.ts';
 import type { RepositoryTurns } from './repository-turns.ts';
 import { restoredLabels } from './restored-labels.ts';
-import { removeScratchService } from './scratch-service.ts';
+import { removeScratch } from './scratch-service.ts';
 import { fillStaging } from './staged-data.ts';
 
 /** Fills staging volumes while the present data stays in service, and then swaps the two. An undo only swaps. */
@@ -25,7 +25,7 @@ export function restoreRunner(turns: RepositoryTurns): OperationRunner {
       await completeInstallation(run, (volume) => staged[run.operation.volumes.indexOf(volume)] ?? { labels });
       if (copies.length > 0) await removeEmptiedCopies(run);
     },
-    cleanUp: removeScratchService,
+    cleanUp: removeScratch,
     conclude: (pin, { state, endedAtMs }) =>
       state === 'succeeded' ? { ...pin, backup: { ...pin.backup, restoredAtMs: endedAtMs } } : pin,
   };
@@ -37,6 +37,7 @@ async function prepare(run: OperationRun, turns: RepositoryTurns): Promise<void>
   await refuseLosses(run);
   await identifyCopies(run);
   if (copies.length > 0) {
+    await createStaging(run);
     await mustHaveCopies(run);
     return run.save({ phase: 'stopping' });
   }
@@ -82,7 +83,9 @@ async function mustHaveCopies(run: OperationRun): Promise<void> {
   }
   const [user] = await node.usersOf(names.filter((name) => !operation.volumes.includes(name)));
   if (user === undefined) return;
-  throw new OperationFailure(`The container ${user.name} uses the replaced data. Remove it, and try again.`);
+  throw new OperationFailure(
+    `The container ${user.name} uses the replaced data. Remove that container, and try again.`,
+  );
 }
 
 async function removeEmptiedCopies(run: OperationRun): Promise<void> {

@@ -1,5 +1,5 @@
 import { DockerError } from '@skep/docker-api';
-import { currentCopyOf, toBackupRetention, toVolumeSnapshots } from '@skep/objects';
+import { currentCopyOf, toBackupRetention, toVolumeSnapshots, validateServiceSpec } from '@skep/objects';
 import { aCluster, anId, aSecret } from '@skep/objects/testing';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { FakeRestic } from '../../../testing/fake-restic.ts';
@@ -45,7 +45,7 @@ function aWorld(spec = {}) {
   vi.spyOn(Restic.prototype, 'run').mockImplementation(function (call) {
     return repository.run(this, call);
   });
-  world.put('cluster', aCluster({ featureLevel: 10, backups: SETTINGS }));
+  world.put('cluster', aCluster({ featureLevel: 11, backups: SETTINGS }));
   world.put('secret', aSecret({ id: anId('password'), spec: { data: btoa('password') } }));
   world.addService('db', VOLUMES, spec);
   world.changeLeader();
@@ -74,7 +74,17 @@ function aWorld(spec = {}) {
     backUp: (name = 'data', method) => start((facts) => planBackup(view, { name, method }, facts)),
     restore: (node = world.source) => start((facts) => planRestore(view, choice(node), facts)),
     undo: () => start((facts) => planUndo(view, 'wal', facts)),
-    verify: () => start((facts) => planVerification(view, choice(world.source), facts)),
+    verify: (snapshot = backups('data').at(-1)) =>
+      start((facts) => planVerification(view, { ...choice(world.source), snapshot }, facts)),
+    setLevel: (featureLevel) => world.put('cluster', { ...view.cluster(), featureLevel }),
+    /** Throws if a restore of this backup is refused. */
+    accept: (index, request) => () =>
+      refuseDoubtfulDefault(
+        view,
+        { name: 'data', source: '', snapshot: '', ...request },
+        backups('data')[index],
+        backups(),
+      ),
     write: (version) => VOLUMES.forEach((name) => world.source.volumes.set(name, `${name} ${version}`)),
     problems: () =>
       computeProblems(view, { hasLeader: true, members: [] }, world.clock.wallTimeMs()).map(({ title }) => title),
@@ -105,6 +115,23 @@ function expectServing(world, number, node = world.source) {
     expect(containers.filter(({ isPaused }) => isPaused)).toEqual([]);
   }
 }
+
+/** With this data, the service writes an order to its second volume, and crashes. */
+function writesAndCrashes(world, fatal) {
+  world.worksWith = (data, node) => {
+    if (data !== fatal) return true;
+    world[node].volumes.set('wal', 'an order');
+    world[node].written.add('wal');
+    return false;
+  };
+  return world;
+}
+
+/** What the copies hold that the latest operation's notes name. */
+const namedCopies = (world) =>
+  [...world.operation.notes.join().matchAll(/stale copy, "(.+?)" on node (\w+)/g)].map(([, name, node]) =>
+    world[node].volumes.get(name),
+  );
 
 const FAILURES = {
   'a change of leader': (world) => world.changeLeader(),
@@ -143,10 +170,10 @@ describe.each([
     expect(await failAtEveryStep(async () => (await aBackedUpWorld()).restore(), fail, check)).toEqual(states);
   });
 
-  it('a restore that breaks the service is taken back, or says that the service may be broken', async () => {
-    const start = async () =>
-      Object.assign(await aBackedUpWorld(), { worksWith: (data) => data !== 'data 1' }).restore();
+  it('a restore that breaks the service is taken back with its writes kept, or says that it may be broken', async () => {
+    const start = async () => writesAndCrashes(await aBackedUpWorld(), 'data 1').restore();
     const check = (world) => {
+      if (world.source.written.size > 0) expect([...world.source.volumes.values()]).toContain('an order');
       if (world.operation.state === 'succeeded') expect(world.operation.unhealthy).toContain('It is not known');
       else expectServing(world, 2);
     };
@@ -363,6 +390,28 @@ describe('a restore', () => {
     ]);
   });
 
+  it.each(['source', 'target'])('on the %s node that is taken back names the written copies', async (node) => {
+    const world = writesAndCrashes(await aBackedUpWorld(), 'data 1');
+    await world.restore(world[node]).finish();
+    expectServing(world, 2);
+    expect(namedCopies(world)).toEqual(['data 1', 'an order']);
+    expect(world.undo).toThrow('there has been none');
+  });
+
+  it('that is taken back without its node names the copies there', async () => {
+    const world = writesAndCrashes(await aBackedUpWorld(), 'data 1');
+    world.onStep = () => (world.target.isUp &&= world.operation.phase !== 'reverting');
+    await world.restore(world.target).finish();
+    expectServing(world, 2);
+    expect(namedCopies(world)).toEqual(['data 1', 'an order']);
+  });
+
+  it('that is taken back leaves no copy if nothing was written', async () => {
+    const world = Object.assign(await aBackedUpWorld(), { worksWith: (data) => data !== 'data 1' });
+    await world.restore().finish();
+    expect([...world.source.volumes.values()]).toEqual(version(2));
+  });
+
   it('keeps the restored data if the service was broken before, and says that it still is', async () => {
     const world = Object.assign(await aBackedUpWorld(), { worksWith: () => false });
     world.put('task', { ...world.running[0], status: { ...world.running[0].status, state: 'failed' } });
@@ -413,10 +462,8 @@ it('a verification that fails is a problem until one succeeds', async () => {
   const world = Object.assign(await aBackedUpWorld(), { worksWith: (data) => data !== 'data 1' });
   await world.verify().settle();
   expect(world.problems()).toEqual(VOLUMES.map((name) => `The last verification of volume ${name} failed`));
-  const restore = (snapshot) => () =>
-    refuseDoubtfulDefault(world.store.view, { name: 'data', source: '', snapshot }, world.backups('data')[0]);
-  expect(restore('')).toThrow('has failed its verification');
-  expect(restore('latest')).not.toThrow();
+  expect(world.accept(0)).toThrow('has failed its verification');
+  expect(world.accept(0, { snapshot: 'latest' })).not.toThrow();
   await world.backUp().settle();
   await world.verify().finish();
   expect([world.problems(), world.operation.notes]).toEqual([[], [expect.stringContaining('passed its health check')]]);
@@ -434,4 +481,171 @@ it.each([
   };
   await world.finish();
   expect(world.pins[0].backup.verification).toEqual(want);
+});
+
+describe('an undo', () => {
+  /** Restores version 1 over version 2, and then over version 3 as `change` leaves it. */
+  async function restoredTwice(change, level = 11) {
+    const world = await aBackedUpWorld();
+    world.setLevel(level);
+    await world.restore().settle();
+    world.write(3);
+    change(world.source.volumes);
+    await world.restore().settle();
+    return world;
+  }
+  const emptyBoth = (volumes) => volumes.set('data', '').set('wal', '');
+
+  it.each([
+    ['both were empty', 11, emptyBoth, ['', '']],
+    ['both were empty', 10, emptyBoth, ['', '']],
+    ['one was empty', 11, (volumes) => volumes.set('data', ''), ['', 'wal 3']],
+    ['the named one had vanished', 11, (volumes) => volumes.delete('wal'), ['data 3', '']],
+  ])('covers the volumes of the latest restore if %s, at level %i', async (_, level, change, data) => {
+    const world = await restoredTwice(change, level);
+    await world.undo().settle();
+    expect(dataOf(world.source)).toEqual(data);
+    await world.undo().finish();
+    expectServing(world, 1);
+  });
+
+  // At level 10, a vanished volume leaves the records that an empty one did in 0.3.0.
+  it.each([
+    [11, VOLUMES, 'no copy is known'],
+    [10, VOLUMES, 'no copy is known'],
+    [10, ['data'], '"data", which has no copy of its former data'],
+  ])('at level %i is refused if there is no copy of %j', async (level, names, reason) => {
+    const world = await restoredTwice((volumes) => names.forEach((name) => volumes.delete(name)), level);
+    expect(world.undo).toThrow(reason);
+    for (const pin of world.pins) world.put('pin', { ...pin, history: { items: [] } });
+    expect(world.undo).toThrow(reason);
+    await world.stop();
+  });
+
+  it('is refused if one of the volumes has been restored alone since', async () => {
+    const world = await aBackedUpWorld();
+    await world.restore().settle();
+    await world.backUp('data', 'live').settle();
+    await world.restore().finish();
+    expect(world.undo).toThrow('"data", which has been restored again since');
+  });
+
+  it('is refused after a later swap was abandoned on the node with the replaced data', async () => {
+    const world = await aBackedUpWorld();
+    await world.restore(world.target).settle();
+    world.onStep = () =>
+      (world.source.isUp &&= world.operation.state !== 'running' || dataOf(world.source)[0] !== 'data 1');
+    await world.restore(world.source).finish();
+    expect([world.operation.state, dataOf(world.source)]).toEqual(['failed', ['data 1', 'wal 2']]);
+    expect(world.undo).toThrow('no copy is known');
+  });
+
+  it.each(['source', 'target'])('of a restore on the %s node keeps its writes if it is taken back', async (node) => {
+    const world = await aBackedUpWorld();
+    await world.restore(world[node]).settle();
+    await writesAndCrashes(world, 'data 2').undo().settle();
+    expect(namedCopies(world)).toEqual(['data 2', 'an order']);
+    await Object.assign(world, { worksWith: () => true })
+      .undo()
+      .finish();
+    expect(dataOf(world.source)).toEqual(['data 2', 'an order']);
+  });
+});
+
+describe('a rejection', () => {
+  /** Of three backups, the second and third have failed, and then the first has passed. */
+  async function rejectedTwice(prepare = () => undefined) {
+    const world = await aBackedUpWorld();
+    await world.backUp().settle();
+    await world.backUp().settle();
+    world.worksWith = (data) => data !== 'data 2';
+    prepare(world);
+    for (const index of [2, 1, 0]) await world.verify(world.backups('data')[index]).settle();
+    return world;
+  }
+  const refusing = (world) =>
+    vi.spyOn(Restic.prototype, 'run').mockImplementation(function (call) {
+      return call.command.includes('rejection')
+        ? Promise.reject(new ResticFailure('full', ''))
+        : world.repository.run(this, call);
+    });
+
+  it.each([
+    ['takes', undefined],
+    ['refuses', refusing],
+  ])('that the repository %s stays until the same backup passes', async (_, prepare) => {
+    const world = await rejectedTwice(prepare);
+    expect(world.accept(2)).toThrow('has failed its verification');
+    expect(world.problems()).toHaveLength(2);
+    await Object.assign(world, { worksWith: () => true })
+      .verify()
+      .finish();
+    expect(world.accept(2)).not.toThrow();
+    expect(world.accept(1)).toThrow('has failed its verification');
+    expect(world.problems()).toEqual([]);
+  });
+
+  it("outlasts tidying and the cluster's state, and holds for a restore into another volume", async () => {
+    const world = await rejectedTwice();
+    await world.backUp('wal', 'live').finish();
+    for (const { id } of world.pins) world.store.seed({ action: 'remove', kind: 'pin', id });
+    expect(world.accept(2)).toThrow('has failed its verification');
+    expect(world.accept(2, { name: 'copy', source: 'data' })).toThrow('--snapshot latest --from data copy');
+  });
+
+  it('overrules an earlier proof', async () => {
+    const world = await aBackedUpWorld();
+    await world.verify().settle();
+    await Object.assign(world, { worksWith: () => false })
+      .verify()
+      .finish();
+    expect([world.backups('data')[0].verified, world.pins[0].backup.verification.verified]).toEqual([false, undefined]);
+  });
+});
+
+describe("a verification's copy", () => {
+  const mount = (type, source, readOnly = false) => ({
+    type,
+    source,
+    target: `/at/${source.replaceAll('/', '')}`,
+    readOnly,
+    tmpfsSizeBytes: 0,
+  });
+  async function verifyWith(mounts, others) {
+    const world = await aBackedUpWorld({
+      task: { container: { mounts: [mount('volume', 'data'), ...mounts], ...others } },
+    });
+    world.onStep = () => (world.copy ??= world.store.view.byName('service', 'skep-verify-op2')?.spec);
+    await world.verify().finish();
+    return world;
+  }
+
+  it('has no network, device, socket or live directory, and leaves nothing behind', async () => {
+    const binds = ['/file', '/special', '/directory', '/a,b/directory'].map((path) => mount('bind', path));
+    const devices = { mappings: [{ source: '/dev/ttyUSB0' }], requests: [], cgroupRules: ['c 188:* rw'] };
+    const world = await verifyWith([mount('volume', 'wal', true), mount('volume', 'cache'), ...binds], {
+      devices,
+      privileged: true,
+    });
+    const { container, networks } = world.copy.task;
+    expect(validateServiceSpec(world.copy)).toEqual([]);
+    expect(container.mounts.map(({ source, readOnly }) => [source, readOnly])).toEqual([
+      ['skep-staging-op2-0', false],
+      ['skep-staging-op2-2', true],
+      ['', false],
+      ['/file', true],
+      ['skep-staging-op2-3', true],
+      ['', false],
+    ]);
+    expect(networks).toMatchObject([{ target: 'none' }]);
+    expect(JSON.stringify(container)).not.toMatch(/privileged|ttyUSB|188/);
+    expect(world.operation.notes[0]).toContain('an empty folder at /at/a,bdirectory');
+    expectServing(world, 2);
+  });
+
+  it('that cannot be set up does not blame the backup', async () => {
+    const world = await verifyWith([mount('bind', '/missing')]);
+    expect(world.operation.error).toContain('has no path /missing');
+    expect(world.accept(0)).not.toThrow();
+  });
 });

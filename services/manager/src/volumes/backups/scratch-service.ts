@@ -5,20 +5,17 @@ import {
   EMPTY_META,
   emptyPlacement,
   isTerminal,
-  mountsVolume,
   normaliseServiceSpec,
   OPERATION_LABEL,
   resolveStopGracePeriodMs,
   resolveUpdateConfig,
-  VOLUME_PIN_LABEL,
 } from '@skep/objects';
-import type { StoreAction, StoreView } from '@skep/store';
+import type { StoreAction } from '@skep/store';
 import { proposeChanges } from '../../state/reconcile/propose-changes.ts';
-import { Interruption, OperationFailure } from '../local-volumes/operation-errors.ts';
+import { Interruption, OperationFailure, SetupFailure } from '../local-volumes/operation-errors.ts';
 import type { OperationRun } from '../local-volumes/operations/operation-run.ts';
 import { STAGING_STATE } from '../local-volumes/operations/operation-state.ts';
-import { stagingNameOf } from '../local-volumes/operations/staging.ts';
-import { isPlain } from './backup-sets.ts';
+import { isolateMounts, removeViews } from './scratch-mounts.ts';
 
 /** For pulling the image, and for a database to initialise or recover itself. */
 const START_WAIT_MS_MAX = 15 * 60_000;
@@ -29,32 +26,20 @@ const MONITOR_MS_MAX = 60_000;
 const POLL_MS = 200;
 const KILLED = 137;
 
-/**
- * The copy has the staging volumes in the place of the operation's. It has no network and can write to none of the
- * original's data, so the original keeps running and no client sees the copy.
- */
-export function scratchSpecOf(view: StoreView, service: Service, operation: VolumeOperation): ServiceSpec {
-  const { container, resources, logDriver } = service.spec.task;
-  const toMounts = (mount: Mount): readonly Mount[] => {
-    const { type, target, readOnly } = mount;
-    const empty = { type: 'volume', source: '', target, readOnly: false, tmpfsSizeBytes: 0 } as const;
-    // A socket can be used through a read-only mount too.
-    if (type === 'bind') return mount.source.endsWith('.sock') ? [] : [{ ...mount, readOnly: true }];
-    if (type === 'tmpfs') return [mount];
-    const volume = operation.volumes.find((name) => mountsVolume(service, mount, name));
-    const options = { noCopy: false, subpath: '', ...mount.volume, driver: '', driverOptions: {} };
-    const named = { ...empty, volume: { ...options, labels: { [VOLUME_PIN_LABEL]: 'false' } } };
-    if (volume !== undefined) return [{ ...named, source: stagingNameOf(operation, volume) }];
-    const pin = type === 'volume' && readOnly ? view.get('pin', mount.source) : undefined;
-    const isAtHand = pin?.nodeId === operation.targetNodeId && pin.created === true && isPlain(view, pin);
-    return [isAtHand ? { ...named, source: mount.source, readOnly } : empty];
+/** The copy has no network and none of the node's devices but GPUs, so the original keeps running undisturbed. */
+function scratchSpecOf(service: Service, operation: VolumeOperation, mounts: readonly Mount[]): ServiceSpec {
+  const { resources, logDriver } = service.spec.task;
+  const { privileged, devices, ...container } = service.spec.task.container;
+  const access = {
+    ...(privileged === true && { capabilityAdd: ['ALL'], capabilityDrop: [] }),
+    ...(devices && { devices: { ...devices, mappings: [], cgroupRules: [] } }),
   };
   const { reservations: _, ...limits } = resources ?? {};
   return normaliseServiceSpec({
     annotations: { name: nameOf(operation), labels: { [OPERATION_LABEL]: operation.id } },
     mode: { kind: 'replicated', replicas: 1 },
     task: {
-      container: { ...container, labels: {}, mounts: container.mounts.flatMap(toMounts) },
+      container: { ...container, ...access, labels: {}, mounts },
       resources: limits,
       ...(logDriver && { logDriver }),
       restart: { condition: 'none', maxAttempts: 0, windowMs: 0 },
@@ -75,7 +60,7 @@ export async function startScratchService(
   const object: Service = {
     id: run.context.random.objectId(),
     meta: EMPTY_META,
-    spec: scratchSpecOf(run.view, original, run.operation),
+    spec: scratchSpecOf(original, run.operation, await isolateMounts(run, original)),
     specVersion: 1,
     endpoint: { ports: [], virtualIps: [] },
     ...(registryCredentials && { registryCredentials }),
@@ -115,6 +100,12 @@ export async function finishScratchTask(run: OperationRun, task: Task): Promise<
   );
 }
 
+/** Removes the copy and its views. Rejects until its container is gone. */
+export async function removeScratch(run: OperationRun): Promise<void> {
+  await removeScratchService(run);
+  await removeViews(run);
+}
+
 export async function removeScratchService(run: OperationRun): Promise<void> {
   const service = run.view.byName('service', nameOf(run.operation));
   if (service !== undefined) await propose(run, { action: 'remove', kind: 'service', id: service.id });
@@ -146,6 +137,11 @@ async function startFailure(
   const containerId = task?.status.container?.containerId ?? '';
   const log = containerId === '' ? '' : await run.node(operation.targetNodeId).lastLinesOf(containerId);
   const reason = (task?.status.error || (task?.status.message ?? 'it was removed')).replace(/\.$/, '');
+  if (containerId === '' || task?.status.state === 'rejected') {
+    return new SetupFailure(
+      `A copy of the service "${spec.annotations.name}" could not be started: ${reason}. Correct that, and try again.`,
+    );
+  }
   const { volume } = STAGING_STATE.read(operation);
   const [what, remedy] =
     data === 'empty'
@@ -155,7 +151,7 @@ async function startFailure(
         ]
       : [
           'stay healthy on the restored data',
-          'Do not rely on this backup, unless the service only failed because the copy has no network.',
+          'Do not rely on this backup, unless the service only failed because the copy can reach no other service.',
         ];
   return new OperationFailure(
     `A copy of the service "${spec.annotations.name}" did not ${what}: ${reason}. ` +

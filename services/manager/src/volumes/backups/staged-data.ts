@@ -1,7 +1,7 @@
 // Fills an operation's staging volumes from a backup, for a restore and for a verification.
 
 import { mustExist } from '@skep/base';
-import type { VolumeOperation, VolumeSnapshot } from '@skep/contracts';
+import type { VolumeSnapshot } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api';
 import { currentCopyOf, isSnapshot, latestSnapshot, setOf, shortSnapshotId, toVolumeSnapshots } from '@skep/objects';
 import { withFreeSpace } from '../local-volumes/checks/free-space.ts';
@@ -55,11 +55,6 @@ export async function fillStaging(run: OperationRun, turns: RepositoryTurns): Pr
     );
     return staged;
   });
-}
-
-/** The volume's own backup that `fillStaging` has used. */
-export function stagedSnapshotIdOf(operation: VolumeOperation, volume: string): string | undefined {
-  return STAGING_STATE.read(operation).snapshotIds[operation.volumes.indexOf(volume)] || undefined;
 }
 
 /** A node that has just returned may still have the container of a task that the store no longer has. */

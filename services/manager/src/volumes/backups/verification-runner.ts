@@ -1,26 +1,32 @@
 import { mustExist } from '@skep/base';
-import type { Service, Task, VerificationStatus, VerifiedBackup, VolumeOperation, VolumePin } from '@skep/contracts';
+import type { Service, Task, VolumeOperation } from '@skep/contracts';
 import { isJob, minuteOf, pinningOf, shortSnapshotId } from '@skep/objects';
 import { isOneShot } from '@skep/orchestration';
 import { servicesMounting } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
-import { Interruption, OperationFailure } from '../local-volumes/operation-errors.ts';
+import { Interruption, OperationFailure, SetupFailure } from '../local-volumes/operation-errors.ts';
 import type { OperationRun, OperationRunner } from '../local-volumes/operations/operation-run.ts';
 import { VERIFICATION_STATE } from '../local-volumes/operations/operation-state.ts';
 import { isInPhase } from '../local-volumes/operations/phases.ts';
+import { type Proof, recordProof, recordRejection } from './backup-verdicts.ts';
 import type { RepositoryTurns } from './repository-turns.ts';
-import { resticOf } from './restic/operation-restic.ts';
 import { ResticFailure } from './restic/restic.ts';
-import { SnapshotWriter } from './restic/snapshot-writer.ts';
-import { mustKeepRunning, removeScratchService, startScratchService, stopScratchService } from './scratch-service.ts';
-import { fillStaging, stagedSnapshotIdOf } from './staged-data.ts';
+import {
+  mustKeepRunning,
+  removeScratch,
+  removeScratchService,
+  startScratchService,
+  stopScratchService,
+} from './scratch-service.ts';
+import { fillStaging } from './staged-data.ts';
 import { execInContainer } from './task-exec.ts';
+import { withVerificationResult } from './verification-status.ts';
 import { policyOf } from './volume-policies.ts';
 
 const CHECK_MS_MAX = 30 * 60_000;
 const CHECK_POLL_MS = 250;
 
-type Proof = Pick<VerifiedBackup, 'passedHealthCheck' | 'passedCheckCommand'>;
+const NO_PROOF: Proof = { passedHealthCheck: false, passedCheckCommand: false };
 
 /** What a verification is to run. It is decided at the start, so that a deploy meanwhile cannot take a check away. */
 interface Trial {
@@ -34,8 +40,7 @@ interface Trial {
 
 /**
  * Restores a backup into staging volumes, and runs a copy of the service on them. It starts over after an
- * interruption. Its parameter `verified` has the result for each volume, and `rejected` says that the data is to blame
- * for its failure.
+ * interruption.
  */
 export function verificationRunner(turns: RepositoryTurns): OperationRunner {
   return {
@@ -44,20 +49,22 @@ export function verificationRunner(turns: RepositoryTurns): OperationRunner {
       try {
         await verify(run, turns);
       } catch (error) {
-        const isAboutData = error instanceof OperationFailure && !(error instanceof ResticFailure);
+        const isAboutData =
+          error instanceof OperationFailure && !(error instanceof ResticFailure || error instanceof SetupFailure);
         if (isAboutData && isInPhase(run.operation, 'loading', 'checking') && !run.hasMissedNode()) {
-          await run.save({ parameters: VERIFICATION_STATE.write({ isRejected: true }) });
+          await removeScratchService(run);
+          await recordRejection(run, turns);
         }
         throw error;
       }
     },
-    cleanUp: removeScratchService,
+    cleanUp: removeScratch,
     conclude: withVerificationResult,
   };
 }
 
 async function verify(run: OperationRun, turns: RepositoryTurns): Promise<void> {
-  const { view, operation, context } = run;
+  const { view, operation } = run;
   const { volume } = VERIFICATION_STATE.read(operation);
   const trial = planTrial(view, operation);
   const snapshots = await fillStaging(run, turns);
@@ -71,24 +78,11 @@ async function verify(run: OperationRun, turns: RepositoryTurns): Promise<void> 
   const passed = [...snapshots].flatMap(([name, one]) =>
     one.volume === name && trial.volumes.includes(name) ? [one] : [],
   );
-  if (passed.some(({ verified }) => verified !== true)) {
-    const restic = resticOf(run, operation.targetNodeId);
-    const writer = new SnapshotWriter({ ...context, turns }, restic, (awaited) => run.reportWait(awaited));
-    await turns.share(run.signal, () => writer.prove(view.cluster()?.id ?? '', passed));
-  }
-  const result = {
-    passedHealthCheck: false,
-    passedCheckCommand: false,
-    ...proof,
-    verifiedAtMs: context.clock.wallTimeMs(),
-  };
-  const verified = passed.map(
-    ({ id, volume: name, takenAtMs }) => [name, { snapshotId: id, takenAtMs, ...result }] as const,
-  );
+  await recordProof(run, turns, passed, proof ?? NO_PROOF);
   const subject = `The backup ${shortSnapshotId(named.id)} from ${minuteOf(named.takenAtMs)} can be restored`;
   const why = isFile ? 'its policy has no restore command' : 'no service keeps running with the volume';
   const outcome = service && proof ? describeProof(service, proof) : `. That proves little, because ${why}.`;
-  await run.save({ parameters: VERIFICATION_STATE.write({ verified }), notes: [`${subject}${outcome}`] });
+  await run.save({ notes: [`${subject}${outcome}`] });
 }
 
 function planTrial(view: StoreView, operation: VolumeOperation): Trial {
@@ -113,29 +107,6 @@ export function verifiedServiceOf(view: StoreView, volume: string): Service | un
   const services = [...(holder === undefined ? [] : [holder]), ...users].filter(({ spec }) => !isJob(spec.mode));
   // A server with "restart: on-failure" counts as one that can end, but a migration is the likelier case.
   return services.find((service) => !isOneShot(service)) ?? services[0];
-}
-
-/** Notes an ended verification in the volume's status. A cancelled one changes nothing. */
-function withVerificationResult(pin: VolumePin, operation: VolumeOperation): VolumePin {
-  const { state, error, endedAtMs } = operation;
-  const { error: _, failedSnapshotId: __, ...status } = pin.backup?.verification ?? {};
-  const result = new Map(VERIFICATION_STATE.read(operation).verified).get(pin.id);
-  const withStatus = (verification: VerificationStatus): VolumePin => ({
-    ...pin,
-    backup: { ...pin.backup, verification },
-  });
-  if (state === 'cancelled') return pin;
-  if (state === 'failed') {
-    const staged = stagedSnapshotIdOf(operation, pin.id);
-    if (staged === undefined && VERIFICATION_STATE.read(operation).volume !== pin.id) return pin;
-    const rejected = VERIFICATION_STATE.read(operation).isRejected ? staged : undefined;
-    // A failure for another reason does not clear a backup that was rejected before.
-    const failedSnapshotId = rejected ?? pin.backup?.verification?.failedSnapshotId;
-    return withStatus({ ...status, error, ...(failedSnapshotId !== undefined && { failedSnapshotId }) });
-  }
-  if (result === undefined) return pin;
-  const verified = result.takenAtMs >= (status.verified?.takenAtMs ?? 0) ? result : status.verified;
-  return withStatus({ ...status, ...(verified && { verified }), succeededAtMs: endedAtMs });
 }
 
 async function prove(run: OperationRun, service: Service, checks: Trial['checks']): Promise<Proof> {

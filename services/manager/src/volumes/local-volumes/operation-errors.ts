@@ -6,6 +6,9 @@ export class OperationFailure extends Error {
   override readonly name = 'OperationFailure';
 }
 
+/** A copy of a service could not be set up, which says nothing about its data. */
+export class SetupFailure extends OperationFailure {}
+
 /** A step was cut off, and may succeed when it is repeated. */
 export class Interruption extends Error {
   override readonly name = 'Interruption';

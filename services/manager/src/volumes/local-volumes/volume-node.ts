@@ -80,9 +80,14 @@ export class VolumeNode {
   }
 
   /** An existing volume stays as it is. */
-  async create(name: string, labels: Readonly<Record<string, string>>): Promise<void> {
+  async create(
+    name: string,
+    labels: NodeVolume['labels'],
+    options: Readonly<Record<string, string>> = {},
+  ): Promise<void> {
     if ((await this.inspect(name)) !== undefined) return;
-    await this.ask({ method: 'POST', path: '/volumes/create', json: { Name: name, Driver: 'local', Labels: labels } });
+    const json = { Name: name, Driver: 'local', DriverOpts: options, Labels: labels };
+    await this.ask({ method: 'POST', path: '/volumes/create', json });
   }
 
   async remove(name: string): Promise<void> {

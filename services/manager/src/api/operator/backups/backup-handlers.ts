@@ -4,14 +4,15 @@ import type { BackupSettings, BackupsMethods, Node, VolumeOperation } from '@ske
 import { repositoryDirectoryOf, shortSnapshotId } from '@skep/objects';
 import { type CallContext, RpcError, type RpcHandlers } from '@skep/ports';
 import { LEVEL_OF_TASK_PINS, LEVEL_OF_VOLUME_COPIES, type StoreView } from '@skep/store';
+import { resolveNode } from '../../../state/references.ts';
+import { isBackedUpElsewhere } from '../../../volumes/backups/backup-health.ts';
+import { withVerdict } from '../../../volumes/backups/verification-status.ts';
 import { volumesWithPolicies } from '../../../volumes/backups/volume-policies.ts';
 import { OperationFailure } from '../../../volumes/local-volumes/operation-errors.ts';
 import { kindOf } from '../../../volumes/local-volumes/operations/phases.ts';
 import { VolumeNode } from '../../../volumes/local-volumes/volume-node.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { deny, refuseBelowLevel } from '../base/errors.ts';
-import { resolveNode } from '../../../state/references.ts';
-import { isBackedUpElsewhere } from '../../../volumes/backups/backup-health.ts';
 import type { ReviewedContext, StoreAccess } from '../base/store-access.ts';
 import type { VolumeDataDependencies } from '../base/volume-data-dependencies.ts';
 import { resolvePin } from '../local-volumes/resolve-pin.ts';
@@ -22,7 +23,7 @@ import { checkRestoredVolume, planRestore, refuseDoubtfulDefault, resolveSnapsho
 import { restoreTargets } from './restore-target.ts';
 import { computeSettings, hasSameAccess, planSettings } from './settings-plan.ts';
 import { planUndo } from './undo-plan.ts';
-import { planVerification, withVerdict } from './verification-plan.ts';
+import { planVerification } from './verification-plan.ts';
 
 export function backupHandlers(
   access: StoreAccess,
@@ -128,7 +129,7 @@ export function backupHandlers(
           deny(volumeScopeDenial(now, principal, { Name: name, Labels: existing.labels }));
         }
         const snapshot = resolveSnapshot(now, principal, request, snapshots);
-        refuseDoubtfulDefault(now, request, snapshot);
+        refuseDoubtfulDefault(now, request, snapshot, snapshots);
         context.review?.note(`from backup ${shortSnapshotId(snapshot.id)} of volume ${snapshot.volume}`);
         const choice = { name, snapshot, snapshots, targetNodeId: engine.nodeId };
         return planRestore(now, choice, { principal, id, nowMs: clock.wallTimeMs() });

@@ -21,6 +21,7 @@ import { newerCopyOffer, servicesMounting } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 import { backupSetOf, companionsOf, dumpCompanionsOf, hasSets, isPlain } from '../../../volumes/backups/backup-sets.ts';
 import { restoredLabels } from '../../../volumes/backups/restored-labels.ts';
+import { withVerdict } from '../../../volumes/backups/verification-status.ts';
 import { policyOf } from '../../../volumes/backups/volume-policies.ts';
 import { memberWarnings } from '../../../volumes/local-volumes/moves/members.ts';
 import { isAway } from '../../../volumes/local-volumes/moves/move-refusals.ts';
@@ -30,8 +31,8 @@ import { deny } from '../base/errors.ts';
 import type { WritePlan } from '../base/store-access.ts';
 import { resolvePin } from '../local-volumes/resolve-pin.ts';
 import type { OperationFacts } from './backup-plan.ts';
+import { migrationWarnings } from './migration-warnings.ts';
 import { separationWarnings } from './restore-target.ts';
-import { withVerdict } from './verification-plan.ts';
 
 /** The Docker Engine's rule. */
 const VOLUME_NAME = /^[a-zA-Z0-9][a-zA-Z0-9_.-]{1,254}$/;
@@ -83,17 +84,20 @@ export function refuseDoubtfulDefault(
   view: StoreView,
   { name, source, snapshot: reference }: RestoreVolumeRequest,
   snapshot: VolumeSnapshot,
+  snapshots: readonly VolumeSnapshot[],
 ): void {
-  const pin = view.get('pin', name);
-  if (pin === undefined || source !== '' || reference !== '') return;
-  const remedy = `To restore the latest backup all the same, run "swarmctl volume restore --snapshot latest ${name}".`;
-  if (withVerdict(view, snapshot).verified === false) {
+  if (reference !== '') return;
+  const command = `swarmctl volume restore --snapshot latest ${source && `--from ${source} `}${name}`;
+  const remedy = `To restore the latest backup all the same, run "${command}".`;
+  if (isRejected(view, snapshot, snapshots)) {
     throw new RpcError(
       'failed-precondition',
-      `The latest backup of volume "${name}" has failed its verification. Choose another from ` +
-        `"swarmctl volume backups ${name}" with --snapshot ID. ${remedy}`,
+      `The latest backup of volume "${snapshot.volume}" has failed its verification. Choose another from ` +
+        `"swarmctl volume backups ${snapshot.volume}" with --snapshot ID. ${remedy}`,
     );
   }
+  const pin = view.get('pin', name);
+  if (pin === undefined || source !== '') return;
   const node = view.get('node', pin.nodeId);
   const isLost = node === undefined || isAway(node) || pin.missing === true;
   const offer = pin.doubt?.conflict
@@ -103,6 +107,11 @@ export function refuseDoubtfulDefault(
       : '';
   if (offer === '') return;
   throw new RpcError('failed-precondition', `The volume "${name}" has newer data than its backup. ${offer}${remedy}`);
+}
+
+/** The snapshots of one stop are restored together, so one that has failed counts for all. */
+function isRejected(view: StoreView, snapshot: VolumeSnapshot, snapshots: readonly VolumeSnapshot[]): boolean {
+  return setOf(snapshots, snapshot).some((one) => withVerdict(view, one).verified === false);
 }
 
 export interface RestoreChoice {
@@ -149,11 +158,12 @@ export function planRestore(
     parameters,
   });
   const warnings = [
-    ...(withVerdict(view, snapshot).verified === false ? ['This backup has failed its verification.'] : []),
+    ...(isRejected(view, snapshot, choice.snapshots) ? ['This backup has failed its verification.'] : []),
     ...others.map((other) => `The volume "${other.id}" belongs to the same service, and is restored too.`),
     ...(loader === undefined ? setWarnings(view, pin, operation.volumes) : loaderWarnings(loader, operation.volumes)),
     ...(targetNodeId === pin.nodeId ? [] : memberWarnings(view, operation.volumes, targetNodeId)),
     ...separationWarnings(view, operation.volumes, targetNodeId),
+    ...migrationWarnings(view, [pin, ...others], snapshot.takenAtMs),
   ];
   return { kind: 'change', change, result: () => ({ operation, snapshot, warnings }) };
 }

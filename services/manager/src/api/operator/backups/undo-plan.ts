@@ -1,15 +1,18 @@
+import { compareText } from '@skep/base';
 import type { UndoVolumeRestoreResponse, VolumeCopyRecord, VolumePin } from '@skep/contracts';
-import { replacedCopyOf } from '@skep/objects';
+import { hostnameIn, replacedCopyOf, restoredTogether } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import { LEVEL_OF_VOLUME_COPIES, type StoreView } from '@skep/store';
 import { restoredLabels } from '../../../volumes/backups/restored-labels.ts';
 import { standaloneRefusal, targetRefusal } from '../../../volumes/local-volumes/moves/move-refusals.ts';
 import { firstBusyRefusal, startOperation } from '../../../volumes/local-volumes/operations/operation-records.ts';
 import { RESTORE_STATE } from '../../../volumes/local-volumes/operations/operation-state.ts';
+import { temporaryNameOf } from '../../../volumes/local-volumes/operations/staging.ts';
 import { refuseBelowLevel } from '../base/errors.ts';
 import type { WritePlan } from '../base/store-access.ts';
 import { resolvePin } from '../local-volumes/resolve-pin.ts';
 import type { OperationFacts } from './backup-plan.ts';
+import { migrationWarnings } from './migration-warnings.ts';
 
 /** The change that starts to swap back what a restore replaced, in all of its volumes. Throws RpcError if it cannot. */
 export function planUndo(
@@ -19,38 +22,64 @@ export function planUndo(
 ): WritePlan<UndoVolumeRestoreResponse> {
   refuseBelowLevel(view, LEVEL_OF_VOLUME_COPIES, 'undo a restore');
   const pin = resolvePin(view, principal, name);
-  const copy = replacedCopyOf(pin);
-  const node = view.get('node', copy?.nodeId ?? '');
-  if (copy === undefined || node === undefined) {
-    const problem = copy === undefined ? 'No restore has replaced any data' : 'The node with the replaced data';
-    throw new RpcError(
-      'failed-precondition',
-      `${problem} of the volume "${name}"${copy === undefined ? '' : ' has left the cluster'}. ` +
-        `Run "swarmctl volume inspect ${name}" to see its copies.`,
+  const pins = restoredTogether(pin, view.list('pin'))
+    .map((one) => resolvePin(view, principal, one.id))
+    .sort((a, b) => compareText(a.id, b.id));
+  refuse(firstBusyRefusal([pin, ...pins]));
+  const { nodeId: targetNodeId, retiredAtMs: replacedAtMs = 0 } = mustFindReplaced(view, pin, pins);
+  const volumes = pins.map((one) => one.id);
+  const node = view.get('node', targetNodeId);
+  if (node === undefined) throw cannotUndo(name, 'the node with the replaced data has left the cluster');
+  if (targetNodeId !== pin.nodeId) refuse(standaloneRefusal(view, volumes) ?? targetRefusal(view, volumes, node));
+  const parameters = RESTORE_STATE.write({
+    volume: name,
+    // A volume that did not exist becomes empty.
+    copies: pins.map((one, index) => replacedCopyOf(one)?.name ?? temporaryNameOf(id, index)),
+    staged: pins.map((one) => ({
+      labels: restoredLabels(one, { labels: {} }),
+      identity: replacedCopyOf(one)?.identity,
+    })),
+  });
+  const { operation, change } = startOperation(pins, { id, kind: 'restore', nowMs, targetNodeId, parameters });
+  const warnings = migrationWarnings(view, pins, replacedAtMs);
+  return { kind: 'change', change, result: () => ({ operation, replacedAtMs, warnings }) };
+}
+
+/** One of the copies that the pin's latest restore replaced. Throws RpcError unless all of its volumes can return. */
+function mustFindReplaced(view: StoreView, pin: VolumePin, pins: readonly VolumePin[]): VolumeCopyRecord {
+  const restoreOf = (one: VolumePin): string | undefined =>
+    one.lastRestore?.operationId ?? replacedCopyOf(one)?.replacedBy;
+  const copy = pins.map(replacedCopyOf).find((one) => one !== undefined && one.replacedBy === restoreOf(pin));
+  if (copy === undefined) {
+    const wasRestored = (pin.lastRestore ?? pin.backup?.restoredAtMs) !== undefined;
+    throw cannotUndo(
+      pin.id,
+      wasRestored ? 'no copy is known to have the data that it replaced' : 'there has been none',
     );
   }
-  const copyOf = (one: VolumePin): VolumeCopyRecord | undefined => {
-    const own = replacedCopyOf(one);
-    return own?.replacedBy === copy.replacedBy && own?.nodeId === node.id ? own : undefined;
+  const findObstacle = (other: VolumePin): string | undefined => {
+    const own = replacedCopyOf(other);
+    if (own === undefined && other.lastRestore?.hadCopy !== false) return 'has no copy of its former data';
+    if (restoreOf(other) !== copy.replacedBy) return 'has been restored again since';
+    if (other.nodeId !== pin.nodeId) return 'is no longer on the same node';
+    if (own === undefined || own.nodeId === copy.nodeId) return undefined;
+    return `has its former data on another node, ${hostnameIn(view, own.nodeId)}`;
   };
-  const others = view
-    .list('pin')
-    .filter((one) => one !== pin && one.nodeId === pin.nodeId && copyOf(one) !== undefined);
-  const pins = [pin, ...others.map((one) => resolvePin(view, principal, one.id))];
-  const volumes = pins.map((one) => one.id);
-  const isMove = node.id !== pin.nodeId;
-  const refusal =
-    firstBusyRefusal(pins) ??
-    (isMove ? (standaloneRefusal(view, volumes) ?? targetRefusal(view, volumes, node)) : undefined);
+  for (const other of pins) {
+    const obstacle = findObstacle(other);
+    if (obstacle !== undefined) throw cannotUndo(pin.id, `it included the volume "${other.id}", which ${obstacle}`);
+  }
+  return copy;
+}
+
+function cannotUndo(name: string, reason: string): RpcError {
+  return new RpcError(
+    'failed-precondition',
+    `Cannot undo the latest restore of volume "${name}": ${reason}. ` +
+      `Restore a backup instead, or run "swarmctl volume inspect ${name}" to see its copies.`,
+  );
+}
+
+function refuse(refusal: string | undefined): void {
   if (refusal !== undefined) throw new RpcError('failed-precondition', refusal);
-  const request = { id, kind: 'restore', nowMs, targetNodeId: node.id } as const;
-  const ordered = startOperation(pins, request).operation.volumes.flatMap((one) => view.get('pin', one) ?? []);
-  const staged = ordered.map((one) => ({
-    labels: restoredLabels(one, { labels: {} }),
-    identity: copyOf(one)?.identity,
-  }));
-  const copies = ordered.map((one) => copyOf(one)?.name ?? '');
-  const parameters = RESTORE_STATE.write({ volume: name, copies, staged });
-  const { operation, change } = startOperation(pins, { ...request, parameters });
-  return { kind: 'change', change, result: () => ({ operation }) };
 }

@@ -1,6 +1,5 @@
 import { serviceCommandDenial } from '@skep/access';
 import type { VerifyVolumeResponse, VolumeSnapshot } from '@skep/contracts';
-import { isSnapshot } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import { verifiedSetOf } from '../../../volumes/backups/backup-sets.ts';
@@ -27,10 +26,4 @@ export function planVerification(
   const parameters = VERIFICATION_STATE.write({ volume: pin.id, snapshotId: snapshot.id });
   const { operation, change } = startOperation(set, { id, kind: 'verification', nowMs, targetNodeId, parameters });
   return { kind: 'change', change, result: () => ({ operation, snapshot }) };
-}
-
-/** The repository records only the verifications that have succeeded. */
-export function withVerdict(view: StoreView, snapshot: VolumeSnapshot): VolumeSnapshot {
-  const { failedSnapshotId } = view.get('pin', snapshot.volume)?.backup?.verification ?? {};
-  return isSnapshot(snapshot, failedSnapshotId) ? { ...snapshot, verified: false } : snapshot;
 }

@@ -28,7 +28,7 @@ import { policyOf } from '../../../volumes/backups/volume-policies.ts';
 
 /** A node's report has no labels, so what a move or a restore leaves on a silent node is known by its name alone. */
 const STAGING_NAME = /^skep-staging-\w+-\d+$/;
-const SET_ASIDE_NAME = /^(.+)\.before-\w{8}$/;
+const SET_ASIDE_NAME = /^(.+)\.(?:before|reverted)-\w{8}$/;
 const OPERATION_STATES = { move: 'moving', backup: 'backing-up', restore: 'restoring' } as const;
 
 export interface ListedVolume extends VolumeJson {

@@ -1,5 +1,5 @@
 import type { VolumeSnapshot } from '@skep/contracts';
-import { confirmationTag, PROOF_TAG, provesTag, RECEIPT_TAG, snapshotTag } from '@skep/objects';
+import { confirmationTag, RECEIPT_TAG, snapshotTag, type VerdictKind, verdictTag } from '@skep/objects';
 import { ALL_XATTRS, READ_CAPABILITIES } from '../../local-volumes/helper-containers/helper-spec.ts';
 import { Interruption } from '../../local-volumes/operation-errors.ts';
 import { writeChunk } from '../trailed-command.ts';
@@ -116,11 +116,11 @@ export class SnapshotWriter {
     await this.saveStream(RECEIPT_TAG, () => [text], { tags });
   }
 
-  /** Records that the snapshots have passed a verification. */
-  async prove(clusterId: string, snapshots: readonly VolumeSnapshot[]): Promise<void> {
+  /** Records that the snapshots have passed or failed a verification. */
+  async recordVerdict(clusterId: string, kind: VerdictKind, snapshots: readonly VolumeSnapshot[]): Promise<void> {
     const text = Buffer.from(`${snapshots.map(({ id }) => id).join('\n')}\n`);
-    const tags = [PROOF_TAG, snapshotTag('cluster', clusterId), ...snapshots.map(provesTag)];
-    await this.saveStream(PROOF_TAG, () => [text], { tags });
+    const tags = [kind, snapshotTag('cluster', clusterId), ...snapshots.map((one) => verdictTag(kind, one))];
+    await this.saveStream(kind, () => [text], { tags });
   }
 
   /** `call.command` goes before restic's. */

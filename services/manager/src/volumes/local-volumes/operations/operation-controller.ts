@@ -10,6 +10,7 @@ import { type OperationResult, pinsOf, withCleanedOperation, withEndedOperation 
 import { Cancellation, OperationRun, type OperationRunner } from './operation-run.ts';
 import { STOP_STATE } from './operation-state.ts';
 import { isInPhase, kindOf, rulesOf } from './phases.ts';
+import { withAbandonedSwap } from './reversal.ts';
 import { attemptOperation, watchOperation } from './supervision.ts';
 
 /** Operations of one kind that run at the same time. The others stay in their first phase. */
@@ -75,7 +76,7 @@ export class OperationController extends KeyedJobs<VolumeDataContext> {
       const run = this.createRun(operation, leading);
       if (leading.aborted || pinsOf(run.view, operation).length === 0) return;
       await run.updatePins((pin) => {
-        const ended = withEndedOperation(pin, result, clock.wallTimeMs());
+        const ended = withEndedOperation(withAbandonedSwap(pin, run.operation), result, clock.wallTimeMs());
         return this.runner.conclude?.(ended, mustExist(ended.history?.items[0], 'the ended operation')) ?? ended;
       });
       logger[result.state === 'failed' ? 'warn' : 'info']('volume-operation-ended', { kind, volumes, ...result });

@@ -1,5 +1,5 @@
 import type { VolumeOperation, VolumePin } from '@skep/contracts';
-import { featureLevelOf, LEVEL_OF_VOLUME_COPIES, type StoreView } from '@skep/store';
+import { featureLevelOf, LEVEL_OF_RESTORE_RECORDS, LEVEL_OF_VOLUME_COPIES, type StoreView } from '@skep/store';
 import { proposeUntilApplied } from '../../../state/reconcile/propose-changes.ts';
 import { type Helper, type HelperOptions, runHelper, startHelper } from '../helper-containers/helper-container.ts';
 import type { HelperSpec } from '../helper-containers/helper-spec.ts';
@@ -74,6 +74,11 @@ export class OperationRun {
   /** False while an older manager may have to continue the operation. */
   get keepsCopyRecords(): boolean {
     return featureLevelOf(this.view.cluster()) >= LEVEL_OF_VOLUME_COPIES;
+  }
+
+  /** False while an older manager would drop a pin's last restore and its rejected backups. */
+  get keepsRestoreRecords(): boolean {
+    return featureLevelOf(this.view.cluster()) >= LEVEL_OF_RESTORE_RECORDS;
   }
 
   /** How long ago it last changed its phase or moved any data. */

@@ -7,7 +7,7 @@ import { type Field, flag, integer, json, latch, StateCodec, text, words } from 
 export type Labels = Readonly<Record<string, string>>;
 
 /** What an installation changes in a pin. */
-export type Placement = Pick<VolumePin, 'nodeId' | 'formerNodeId' | 'copies'>;
+export type Placement = Pick<VolumePin, 'nodeId' | 'formerNodeId' | 'copies' | 'lastRestore'>;
 
 /** What a volume's staged data is. */
 export interface StagedVolume {
@@ -42,12 +42,16 @@ export const INSTALLATION_STATE = new StateCodec({
   created: words('created'),
   /** The volumes whose data on the target node is kept under another name. */
   setAside: words('setAside'),
+  /** Those of them that were empty. */
+  empty: words('empty'),
   /** Each pin as it was, for as long as its switch can be taken back. */
   before: json<readonly Placement[] | undefined>('before', undefined),
   /** Why it is taken back. */
   failure: text('failure'),
   /** Nothing was written to the installed data. */
   isUnchanged: latch('unchanged'),
+  /** Something may have been, so that data is kept. */
+  isWritten: latch('written'),
 });
 
 /** The part that restores and verifications share. */
@@ -59,6 +63,8 @@ export const STAGING_STATE = new StateCodec({
   snapshotIds: words('snapshots'),
   /** The service whose restore command must load the dump. Empty if the snapshot's files may be restored. */
   serviceId: text('service'),
+  /** The directories of the node that the copy of the service has views of. It only grows. */
+  viewed: json<readonly string[]>('viewed', []),
 });
 
 export const MOVE_STATE = new StateCodec({
@@ -112,6 +118,8 @@ export const VERIFICATION_STATE = new StateCodec({
   ...STAGING_STATE.fields,
   /** The volumes whose backups have passed. */
   verified: json<readonly (readonly [string, VerifiedBackup])[]>('verified', []),
+  /** Those of them that have a newer backup which is rejected, with its ID. */
+  newerRejected: json<readonly (readonly [string, string])[]>('newerRejected', []),
   /** The data is to blame for its failure. */
   isRejected: latch('rejected'),
 });

@@ -1,70 +1,27 @@
 import { mustExist } from '@skep/base';
 import type { VolumeOperation } from '@skep/contracts';
-import { OPERATION_LABEL, STACK_LABEL, VOLUME_COPY_OF_LABEL } from '@skep/objects';
+import { OPERATION_LABEL, replacedCopyOf, STACK_LABEL, VOLUME_COPY_OF_LABEL } from '@skep/objects';
 import { directoryOfVolumes } from '../copies/stamps.ts';
 import { WRITE_CAPABILITIES } from '../helper-containers/helper-spec.ts';
 import { OperationFailure } from '../operation-errors.ts';
 import type { NodeVolume, VolumeNode } from '../volume-node.ts';
 import type { OperationRun } from './operation-run.ts';
-import { INSTALLATION_STATE, type Labels, RESTORE_STATE } from './operation-state.ts';
+import { INSTALLATION_STATE, type Labels, MOVE_STATE, RESTORE_STATE } from './operation-state.ts';
 import { isInPhase } from './phases.ts';
+import { CHANGES_SCRIPT, RESCUE_SCRIPT, SWAP_SCRIPT, UNSWAP_SCRIPT } from './swap-scripts.ts';
 
 const ID_LENGTH = 8;
 /** Leaves room for a suffix within a file name's 255 bytes. */
 const NAME_LENGTH_MAX = 230;
 
-/**
- * Arguments: the engine's directory of volumes, then for each volume its name, its staging volume, and the volume that
- * takes its present data. A staging volume without `_data` has been installed, so the script can be repeated from any
- * point. A rename never replaces a directory that has entries. It prints the names of the volumes that took data.
- */
-export const SWAP_SCRIPT = `
-set -e
-cd "$1"
-shift
-sync -f .
-while [ $# -gt 0 ]; do
-  real=./$1 staging=./$2 aside=./$3
-  [ -d "$staging" ] || { echo "the volume $2 was removed" >&2; exit 1; }
-  if [ -d "$staging/_data" ]; then
-    if [ -d "$real/_data" ] && [ -n "$(ls -A "$real/_data" || echo unreadable)" ]; then
-      mv -T "$real/_data" "$aside/_data"
-    fi
-    mv -T "$staging/_data" "$real/_data"
-  fi
-  sync "$real" "$staging"
-  if [ -d "$aside/_data" ] && [ -n "$(ls -A "$aside/_data" || echo unreadable)" ]; then sync "$aside"; echo "$3"; fi
-  shift 3
-done`;
-
-/** The inverse of SWAP_SCRIPT from any of its points, with the same arguments. It can be repeated too. */
-export const UNSWAP_SCRIPT = `
-set -e
-cd "$1"
-shift
-while [ $# -gt 0 ]; do
-  real=./$1 staging=./$2 aside=./$3
-  if [ -d "$staging" ] && [ ! -d "$staging/_data" ]; then mv -T "$real/_data" "$staging/_data"; fi
-  if [ -d "$aside/_data" ] && [ -n "$(ls -A "$aside/_data" || echo unreadable)" ]; then
-    mv -T "$aside/_data" "$real/_data"
-  fi
-  if [ -d "$real" ]; then mkdir -p "$real/_data"; sync "$real"; fi
-  shift 3
-done`;
-
-/** With the same arguments. Prints a file that changed after the swap, the staging volume's last change. */
-const CHANGES_SCRIPT = `
-set -e
-cd "$1"
-shift
-while [ $# -gt 0 ]; do
-  find "./$1/_data" -newercc "./$2" -print -quit
-  shift 3
-done`;
-
 /** The volume on the target node that receives a volume's data until it is complete. */
 export function stagingNameOf({ id, volumes }: VolumeOperation, volume: string): string {
-  return `skep-staging-${id}-${volumes.indexOf(volume)}`;
+  return temporaryNameOf(id, volumes.indexOf(volume));
+}
+
+/** Lists hide a volume with such a name, and the leader removes one that outlasts its operation. */
+export function temporaryNameOf(operationId: string, index: number): string {
+  return `skep-staging-${operationId}-${index}`;
 }
 
 /** The target node's volume whose data is to be installed: a staging volume, or the copy that an undo returns to. */
@@ -77,7 +34,7 @@ export function stagedNameOf(operation: VolumeOperation, volume: string): string
 export async function createStaging(run: OperationRun): Promise<void> {
   const { operation } = run;
   const node = run.node(operation.targetNodeId);
-  for (const name of operation.volumes) {
+  for (const name of filledBy(operation)) {
     if (operation.verifies !== true) await inspectReplaced(node, name);
     await node.create(stagingNameOf(operation, name), { [OPERATION_LABEL]: operation.id });
   }
@@ -85,12 +42,13 @@ export async function createStaging(run: OperationRun): Promise<void> {
 
 /**
  * Flushes the staged data to disk, and puts it under the volumes' names. Data that the target node had under those
- * names is kept in new volumes. Returns the volumes that had any. The users must be stopped. It can be repeated.
+ * names is kept in new volumes. Returns the volumes that had any, or whose empty copy an undo needs. The users must be
+ * stopped. It can be repeated.
  */
 export async function installStaging(
   run: OperationRun,
   labelsOf: (volume: string) => Labels,
-): Promise<readonly string[]> {
+): Promise<{ readonly setAside: readonly string[]; readonly empty: readonly string[] }> {
   const { operation } = run;
   const { targetNodeId, volumes } = operation;
   const node = run.node(targetNodeId);
@@ -111,9 +69,44 @@ export async function installStaging(
     else await node.create(asideNameOf(operation, name), asideLabelsOf(run, name));
   }
   const kept = (await runSwap(run, 'install', SWAP_SCRIPT)).split('\n');
-  const setAside = swapped.filter((name) => kept.includes(asideNameOf(operation, name)));
+  const hadData = (name: string): boolean => kept.includes(asideNameOf(operation, name));
+  const setAside = swapped.filter((name) => hadData(name) || isNeededForUndo(run, name));
   for (const name of swapped) if (!setAside.includes(name)) await node.remove(asideNameOf(operation, name));
-  return setAside;
+  return { setAside, empty: setAside.filter((name) => !hadData(name)) };
+}
+
+/** What a move back replaces is the last data that the service is known to work with, so it can be undone too. */
+export function isReturnMove(operation: VolumeOperation): boolean {
+  return operation.kind === 'move' && MOVE_STATE.read(operation).isReturn;
+}
+
+/** Whether an undo would return to what the target node had under the volume's name. */
+function isNeededForUndo({ view, operation, keepsCopyRecords }: OperationRun, name: string): boolean {
+  if (!keepsCopyRecords || INSTALLATION_STATE.read(operation).created.includes(name)) return false;
+  const pin = view.get('pin', name);
+  if (operation.kind === 'restore') return pin?.nodeId === operation.targetNodeId;
+  const replaced = replacedCopyOf(pin);
+  return isReturnMove(operation) || (replaced?.nodeId === operation.targetNodeId && replaced.name === name);
+}
+
+/** Makes the installed data outlast `uninstallStaging`, under the names of `rescuedNameOf`. It can be repeated. */
+export async function rescueInstalled(run: OperationRun): Promise<void> {
+  const { operation } = run;
+  const volumes = filledBy(operation);
+  const node = run.node(operation.targetNodeId);
+  for (const name of volumes) await node.create(rescuedNameOf(operation, name), asideLabelsOf(run, name));
+  await runSwap(run, 'rescue', RESCUE_SCRIPT, { volumes, keptNameOf: rescuedNameOf });
+}
+
+/** The data of an undo returns to the copy that it came from. */
+export function rescuedNameOf(operation: VolumeOperation, volume: string): string {
+  const isFilled = filledBy(operation).includes(volume);
+  return isFilled ? copyNameOf(operation, volume, 'reverted') : stagedNameOf(operation, volume);
+}
+
+/** The volumes that have a staging volume. In an undo, those that did not exist before the restore. */
+function filledBy(operation: VolumeOperation): readonly string[] {
+  return operation.volumes.filter((name) => stagedNameOf(operation, name) === stagingNameOf(operation, name));
 }
 
 /** Leaves the target node's volumes as they were before `installStaging`. The users must be stopped. */
@@ -133,18 +126,19 @@ export async function hasChangedSinceInstall(run: OperationRun): Promise<boolean
 }
 
 /** An undo that returns to another node may find the data under its own name there. */
-function swappedBy(operation: VolumeOperation): readonly string[] {
+export function swappedBy(operation: VolumeOperation): readonly string[] {
   return operation.volumes.filter((name) => stagedNameOf(operation, name) !== name);
 }
 
-async function runSwap(run: OperationRun, role: string, script: string): Promise<string> {
+async function runSwap(
+  run: OperationRun,
+  role: string,
+  script: string,
+  { volumes = swappedBy(run.operation), keptNameOf = asideNameOf } = {},
+): Promise<string> {
   const { operation } = run;
   const node = run.node(operation.targetNodeId);
-  const names = swappedBy(operation).flatMap((name) => [
-    name,
-    stagedNameOf(operation, name),
-    asideNameOf(operation, name),
-  ]);
+  const names = volumes.flatMap((name) => [name, stagedNameOf(operation, name), keptNameOf(operation, name)]);
   if (names.length === 0) return '';
   const sample = (await node.inspect(mustExist(names[1], 'a staged volume'))) ?? (await node.inspect(names[0] ?? ''));
   const source = sample && directoryOfVolumes(sample);
@@ -160,9 +154,13 @@ async function runSwap(run: OperationRun, role: string, script: string): Promise
   throw new OperationFailure(`Node ${node.name} could not put the data in place: ${stderr}. Check its disk.`);
 }
 
-export function asideNameOf({ id, volumes }: VolumeOperation, volume: string): string {
+export function asideNameOf(operation: VolumeOperation, volume: string): string {
+  return copyNameOf(operation, volume, 'before');
+}
+
+function copyNameOf({ id, volumes }: VolumeOperation, volume: string, kind: 'before' | 'reverted'): string {
   const index = volume.length > NAME_LENGTH_MAX ? `-${volumes.indexOf(volume)}` : '';
-  return `${volume.slice(0, NAME_LENGTH_MAX)}.before-${id.slice(0, ID_LENGTH)}${index}`;
+  return `${volume.slice(0, NAME_LENGTH_MAX)}.${kind}-${id.slice(0, ID_LENGTH)}${index}`;
 }
 
 function asideLabelsOf({ view }: OperationRun, name: string): Labels {

@@ -1,9 +1,9 @@
 // @module-tag linux
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { SWAP_SCRIPT, UNSWAP_SCRIPT } from './staging.ts';
+import { RESCUE_SCRIPT, SWAP_SCRIPT, UNSWAP_SCRIPT } from './swap-scripts.ts';
 
 let root;
 beforeEach(() => void (root = mkdtempSync(`${tmpdir()}/skep-swap-`)));
@@ -19,10 +19,10 @@ function create(volumes) {
 const filesOf = (name) => readdirSync(`${root}/${name}/_data`);
 
 /** The shell exits after so many renames. It does not flush this machine's disk. */
-function swap(renameCount = -1, script = SWAP_SCRIPT) {
+function swap(renameCount = -1, script = SWAP_SCRIPT, kept = 'old') {
   const prelude = `left=${renameCount}; sync() { :; }
     mv() { command mv "$@"; left=$((left - 1)); [ $left != 0 ] || exit 9; }`;
-  const names = ['a', 'staged-a', 'old-a', 'b', 'staged-b', 'old-b'];
+  const names = ['a', 'staged-a', `${kept}-a`, 'b', 'staged-b', `${kept}-b`];
   return spawnSync('sh', ['-c', prelude + script, 'swap', root, ...names], { encoding: 'utf8' });
 }
 
@@ -44,6 +44,30 @@ describe('the swap', () => {
       expect(['a', 'staged-a', 'b', 'staged-b'].map(filesOf)).toEqual([['.stale'], ['new-a'], [], ['new-b']]);
     },
   );
+
+  it.each([1, 2, 3])('is taken back without losing the installed data, with a crash after rename %i', (count) => {
+    create({
+      a: ['former'],
+      'staged-a': ['new-a'],
+      'old-a': [],
+      'kept-a': [],
+      b: [],
+      'staged-b': ['new-b'],
+      'kept-b': [],
+    });
+    swap();
+    if (swap(count, RESCUE_SCRIPT, 'kept').status === 0) swap(1, UNSWAP_SCRIPT);
+    expect([swap(-1, RESCUE_SCRIPT, 'kept').status, swap(-1, UNSWAP_SCRIPT).status]).toEqual([0, 0]);
+    expect(['a', 'kept-a', 'b', 'kept-b'].map(filesOf)).toEqual([['former'], ['new-a'], [], ['new-b']]);
+  });
+
+  it('keeps the mode of an empty volume', () => {
+    create({ a: [], 'staged-a': ['new-a'], 'old-a': [], b: [], 'staged-b': [] });
+    chmodSync(`${root}/a/_data`, 0o713);
+    swap();
+    swap(-1, UNSWAP_SCRIPT);
+    expect(statSync(`${root}/a/_data`).mode & 0o777).toBe(0o713);
+  });
 
   it('changes nothing if the staged data is gone', () => {
     create({ a: ['stale'], 'old-a': [] });

@@ -1,0 +1,44 @@
+// A migration counts as completed whatever becomes of its data, so no deploy runs it again after a restore.
+import type { Service, VolumePin } from '@skep/contracts';
+import { isJob, minuteOf, stackOfSpec } from '@skep/objects';
+import { isOneShot } from '@skep/orchestration';
+import { servicesMounting } from '@skep/scheduling';
+import type { StoreView } from '@skep/store';
+
+/** For the one-shot services of the volumes' stack that may have changed them after `dataAtMs`, in their order. */
+export function migrationWarnings(view: StoreView, pins: readonly VolumePin[], dataAtMs: number): readonly string[] {
+  const users = new Set(pins.flatMap(({ id }) => servicesMounting(view, id)).map(({ service }) => service.id));
+  const stacks = new Set<string | undefined>(pins.flatMap(({ stack }) => stack ?? []));
+  return view
+    .list('service')
+    .filter((service) => users.size > 0 && stacks.has(stackOfSpec(service.spec)) && isOneShot(service))
+    .filter((service) => service.retiring !== true && mayReach(view, service, users))
+    .map((service) => ({ name: service.spec.annotations.name, atMs: completedAtMs(view, service) }))
+    .filter(({ atMs }) => atMs > dataAtMs)
+    .sort((a, b) => a.atMs - b.atMs)
+    .map(
+      ({ name, atMs }) =>
+        `The data is older than the last run of ${name}, at ${minuteOf(atMs)}. If that is a migration of this data, ` +
+        `run "swarmctl job run ${name}" after the restore. A deploy does not run it again.`,
+    );
+}
+
+/** Whether it is one of the users or depends on one. Without any dependency, it may use whichever service. */
+function mayReach(view: StoreView, service: Service, users: ReadonlySet<string>): boolean {
+  const reached = new Set([service]);
+  for (const { spec } of reached) {
+    for (const { service: name } of spec.dependsOn?.services ?? [])
+      reached.add(view.byName('service', name) ?? service);
+  }
+  return reached.size === 1 || [...reached].some(({ id }) => users.has(id));
+}
+
+/** 0 if it has never completed, or is a server that runs now. */
+function completedAtMs(view: StoreView, { id, spec, jobStatus }: Service): number {
+  if (isJob(spec.mode)) {
+    return jobStatus?.runs.findLast(({ state, skipped }) => state === 'succeeded' && skipped !== true)?.endedAtMs ?? 0;
+  }
+  const statuses = view.tasksOfService(id).map(({ status }) => status);
+  if (statuses.some(({ state }) => state === 'running')) return 0;
+  return Math.max(0, ...statuses.filter(({ state }) => state === 'complete').map(({ timestampMs }) => timestampMs));
+}

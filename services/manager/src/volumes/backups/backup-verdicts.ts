@@ -1,0 +1,77 @@
+// Records which backups have passed or failed a verification, in the repository and in the pins.
+import type { VerifiedBackup, VolumeSnapshot } from '@skep/contracts';
+import { isSnapshot, toVolumeSnapshots, type VerdictKind } from '@skep/objects';
+import type { OperationRun } from '../local-volumes/operations/operation-run.ts';
+import { VERIFICATION_STATE } from '../local-volumes/operations/operation-state.ts';
+import type { RepositoryTurns } from './repository-turns.ts';
+import { resticOf } from './restic/operation-restic.ts';
+import { ResticFailure } from './restic/restic.ts';
+import { SnapshotWriter } from './restic/snapshot-writer.ts';
+import { withoutRejection, withRejection, withVerdict } from './verification-status.ts';
+
+export type Proof = Pick<VerifiedBackup, 'passedHealthCheck' | 'passedCheckCommand'>;
+
+export async function recordProof(
+  run: OperationRun,
+  turns: RepositoryTurns,
+  passed: readonly VolumeSnapshot[],
+  proof: Proof,
+): Promise<void> {
+  await write(
+    run,
+    turns,
+    'proof',
+    passed.filter(({ verified }) => verified !== true),
+  );
+  const judged = (await list(run)).map((one) => withVerdict(run.view, one)).filter((one) => one.verified !== undefined);
+  const newerRejected = passed.flatMap(({ volume, clusterId, takenAtMs }) => {
+    const newest = judged.findLast((one) => one.volume === volume && one.clusterId === clusterId);
+    return newest?.verified === false && newest.takenAtMs > takenAtMs ? [[volume, newest.id] as const] : [];
+  });
+  const result = { ...proof, verifiedAtMs: run.context.clock.wallTimeMs() };
+  const verified = passed.map(
+    ({ id, volume, takenAtMs }) => [volume, { snapshotId: id, takenAtMs, ...result }] as const,
+  );
+  await run.save({ parameters: VERIFICATION_STATE.write({ verified, newerRejected }) }, (pin) => {
+    const own = passed.find(({ volume }) => volume === pin.id);
+    return own === undefined ? pin : withoutRejection(pin, own);
+  });
+}
+
+/** Rejects the backups that were staged. A failure of the repository must not hide that of the data. */
+export async function recordRejection(run: OperationRun, turns: RepositoryTurns): Promise<void> {
+  const { operation } = run;
+  const { snapshotIds } = VERIFICATION_STATE.read(operation);
+  const noteFailure = async (error: unknown): Promise<readonly never[]> => {
+    if (!(error instanceof ResticFailure)) throw error;
+    await run.save({ notes: [`Only this cluster knows that the backup has failed. ${error.message}`] });
+    return [];
+  };
+  const failed = (await list(run).catch(noteFailure)).filter((one) => snapshotIds.some((id) => isSnapshot(one, id)));
+  await run.save({ parameters: VERIFICATION_STATE.write({ isRejected: true }) }, (pin) => {
+    const id = snapshotIds[operation.volumes.indexOf(pin.id)];
+    return id ? withRejection(pin, failed.find((one) => isSnapshot(one, id)) ?? { id }, run.keepsRestoreRecords) : pin;
+  });
+  await write(
+    run,
+    turns,
+    'rejection',
+    failed.filter(({ verified }) => verified !== false),
+  ).catch(noteFailure);
+}
+
+async function list(run: OperationRun): Promise<readonly VolumeSnapshot[]> {
+  return toVolumeSnapshots(await resticOf(run, run.operation.targetNodeId).snapshots());
+}
+
+async function write(
+  run: OperationRun,
+  turns: RepositoryTurns,
+  kind: VerdictKind,
+  snapshots: readonly VolumeSnapshot[],
+): Promise<void> {
+  if (snapshots.length === 0) return;
+  const restic = resticOf(run, run.operation.targetNodeId);
+  const writer = new SnapshotWriter({ ...run.context, turns }, restic, (awaited) => run.reportWait(awaited));
+  await turns.share(run.signal, () => writer.recordVerdict(run.view.cluster()?.id ?? '', kind, snapshots));
+}
