@@ -1,7 +1,18 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import {
+  closeSync,
+  constants,
+  mkdirSync,
+  mkdtempSync,
+  openSync,
+  readFileSync,
+  readSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { eventually, needsPrograms, releasedProgram } from '@skep/testing';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { clusterForFile, containerOf, SETTLE_TIMEOUT_MS } from '../cluster-fixture.ts';
 import { expectIntact } from '../losses.ts';
 import { RCLONE, startS3Server } from '../s3-server.ts';
@@ -11,7 +22,7 @@ const PASSPHRASE = 'another staple';
 const KEPT = /kept there as the volume "([^"]+)"/;
 
 /** `db` keeps its rows in one file. Its dump fails on request, and its restore command refuses the row "bad". */
-const compose = (filesPolicy = '{}') => `
+const compose = (filesPolicy = '{}', webMount = '') => `
 x-app: &app
   image: skep/web:1
   stop_grace_period: 0s
@@ -19,7 +30,7 @@ x-app: &app
   deploy: { update_config: { monitor: 1s } }
 services:
   db: { <<: *app, volumes: ["rows:/data"], secrets: [key] }
-  web: { <<: *app, volumes: ["files:/data"] }
+  web: { <<: *app, volumes: ["files:/data", ${webMount}] }
 secrets: { key: { file: ./key } }
 volumes:
   files: { labels: { tier: "a,b" }, x-backup: ${filesPolicy} }
@@ -68,8 +79,8 @@ describe('backups', needsPrograms({ rclone: RCLONE }), () => {
     return `${directory}/${name}`;
   }
 
-  async function deploy(filesPolicy) {
-    const result = await swarmctl('stack', 'deploy', '-c', write('shop.yml', compose(filesPolicy)), 'shop');
+  async function deploy(...options) {
+    const result = await swarmctl('stack', 'deploy', '-c', write('shop.yml', compose(...options)), 'shop');
     expect(result.code, result.stderr).toBe(0);
     return result.stderr;
   }
@@ -193,6 +204,22 @@ describe('backups', needsPrograms({ rclone: RCLONE }), () => {
     await must('volume', 'backup', 'shop_rows');
     expect((await taskOf('shop_db')).id).toBe(before.id);
     await until('the cleanup', async () => expect(await docker('volume', 'ls', '-q')).not.toContain('staging'));
+  });
+
+  it("are verified in a copy that reads a mounted folder's files, but cannot reach its FIFO", async () => {
+    const folder = `${directory}/run`;
+    mkdirSync(folder);
+    write('run/settings', 'on');
+    execFileSync('mkfifo', [`${folder}/db`]);
+    const listener = openSync(`${folder}/db`, constants.O_RDWR | constants.O_NONBLOCK);
+    onTestFinished(() => closeSync(listener));
+    await deploy('{ check: "grep on /db/settings && echo copy 1<>/db/db" }', `"${folder}:/db:ro"`);
+    await must('volume', 'verify', 'shop_files');
+    await inside('shop_web', 'echo live 1<>/db/db');
+    const received = Buffer.alloc(100);
+    expectIntact('what the FIFO received', received.toString('utf8', 0, readSync(listener, received)), 'live\n');
+    await until('the cleanup', async () => expect(await docker('volume', 'ls', '-q')).not.toContain('staging'));
+    await deploy();
   });
 
   it('obey roles and stacks, and are audited', async () => {

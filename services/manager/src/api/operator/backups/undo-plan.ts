@@ -13,6 +13,7 @@ import type { WritePlan } from '../base/store-access.ts';
 import { resolvePin } from '../local-volumes/resolve-pin.ts';
 import type { OperationFacts } from './backup-plan.ts';
 import { migrationWarnings } from './migration-warnings.ts';
+import { separationWarnings } from './restore-target.ts';
 
 /** The change that starts to swap back what a restore replaced, in all of its volumes. Throws RpcError if it cannot. */
 export function planUndo(
@@ -41,7 +42,7 @@ export function planUndo(
     })),
   });
   const { operation, change } = startOperation(pins, { id, kind: 'restore', nowMs, targetNodeId, parameters });
-  const warnings = migrationWarnings(view, pins, replacedAtMs);
+  const warnings = [...separationWarnings(view, volumes, targetNodeId), ...migrationWarnings(view, pins, replacedAtMs)];
   return { kind: 'change', change, result: () => ({ operation, replacedAtMs, warnings }) };
 }
 
