@@ -1,7 +1,7 @@
 import type { Node, Task } from '@skep/contracts';
 import { compareTaskStates, isTerminal } from '@skep/objects';
 import type { StoreView } from '@skep/store';
-import { volumeOf } from './volume-checker.ts';
+import { volumesOf } from './volume-checker.ts';
 
 /** What keeps a task off a node. */
 export type Obstacle =
@@ -72,12 +72,13 @@ const RULES: Readonly<Record<Obstacle, Rule>> = {
     const copies = others.filter((other) => other.serviceId === serviceId && isMeantToRun(other));
     return most === 0 || copies.length < most;
   },
-  volume: (task, { id, description }, _others, view) => {
-    const pin = view.get('pin', volumeOf(task) ?? '');
-    if (pin === undefined) return true;
-    if (pin.operation?.stopsUsers === true) return false;
-    return pin.nodeId === '' ? description?.volumes?.names.includes(pin.id) !== true : pin.nodeId === id;
-  },
+  volume: (task, { id, description }, _others, view) =>
+    volumesOf(task).every((name) => {
+      const pin = view.get('pin', name);
+      if (pin === undefined) return true;
+      if (pin.operation?.stopsUsers === true) return false;
+      return pin.nodeId === '' ? description?.volumes?.names.includes(pin.id) !== true : pin.nodeId === id;
+    }),
 };
 
 /** What Docker's engine calls the architectures that images name otherwise. */
@@ -108,6 +109,7 @@ function hostPortsOf({ ports }: Task): string[] {
 /** The kinds of constraints that runs use. */
 export function meetsAll(node: Node, constraints: readonly string[]): boolean {
   return constraints.every((constraint) => {
+    if (constraint.startsWith('node.id==')) return constraint === `node.id==${node.id}`;
     const [, label = '', operator, value] = /^node\.labels\.(\w+) (==|!=) (\w+)$/.exec(constraint) ?? [];
     return (node.spec.labels[label] === value) === (operator === '==');
   });

@@ -16,7 +16,7 @@ import { drawEngine, drawMachine } from './plane-draws.ts';
 import type { Containers, TaskContainer } from './plane-goal.ts';
 import type { PlaneLeaders } from './plane-leaders.ts';
 import { ReportChecker } from './report-checker.ts';
-import { canBePulled, drawEnd, isBroken } from './sim-image.ts';
+import { canBePulled, DAMAGED_ROW, drawEnd, isBroken, MOUNT_TARGETS } from './sim-image.ts';
 import { SimLoad } from './sim-load.ts';
 import type { SimLog } from './sim-log.ts';
 import { SimWorker } from './sim-worker.ts';
@@ -127,32 +127,41 @@ export class PlaneMachines {
       if (event.action === 'create') checker().created(taskId);
       if (event.action !== 'start') return;
       checker().started(taskId);
-      this.useVolume(nodeId, event.containerId, taskId);
+      this.useVolumes(nodeId, event.containerId, taskId);
       this.runProgram(engine, event.containerId, taskId);
     });
     return engine;
   }
 
-  /** A program that has a volume appends a row when it starts, and more for as long as it runs. */
-  private useVolume(nodeId: string, containerId: string, taskId: string): void {
-    const { scheduler, volumeChecker } = this.parts;
+  /** A program appends a row to each volume when it starts, and to all but a spool for as long as it runs. */
+  private useVolumes(nodeId: string, containerId: string, taskId: string): void {
+    const { scheduler, volumeChecker, log } = this.parts;
     const machine = this.find(nodeId);
     const container = machine?.engine.truth.creationOf(containerId)?.spec;
-    const name = container?.mounts[0]?.source;
-    if (machine === undefined || container === undefined || name === undefined) return;
+    if (machine === undefined || container === undefined) return;
     const { engine, engineApi } = machine;
-    const writer = { machine, name, taskId };
-    volumeChecker.started(writer);
-    const write = (): void => {
-      if (engine.truth.statusOf(containerId) !== 'running') return;
-      if (!engineApi.paused.has(containerId)) {
-        this.rowCount += 1;
-        engineApi.disk.append(name, `${this.rowCount},`);
-        volumeChecker.wrote(writer);
+    const isRunning = (): boolean => engine.truth.statusOf(containerId) === 'running';
+    for (const { source: name, target } of container.mounts) {
+      const isScratch = name === '' || name.startsWith('skep-staging-');
+      const isOnTrial = isScratch || log.store.get('pin', name)?.operation?.kind === 'restore';
+      if (isOnTrial && target === MOUNT_TARGETS.database && engineApi.disk.volumes.get(name)?.includes(DAMAGED_ROW)) {
+        scheduler.schedule(1, undefined, () => isRunning() && engine.truth.exit(containerId, 1));
       }
-      if (!isBroken({ container })) scheduler.schedule(ROW_PERIOD_MS, undefined, write);
-    };
-    write();
+      if (isScratch) continue;
+      const writer = { machine, name, target, taskId };
+      volumeChecker.started(writer);
+      const write = (): void => {
+        if (!isRunning()) return;
+        if (!engineApi.paused.has(containerId)) {
+          this.rowCount += 1;
+          engineApi.disk.append(name, `${this.rowCount},`);
+          volumeChecker.wrote(writer);
+        }
+        if (!isBroken({ container }) && target !== MOUNT_TARGETS.spool)
+          scheduler.schedule(ROW_PERIOD_MS, undefined, write);
+      };
+      write();
+    }
   }
 
   /** Some programs end by themselves. */

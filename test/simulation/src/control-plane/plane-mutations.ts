@@ -1,5 +1,6 @@
-import { OperationRun, RevisionHistory } from '@skep/manager/leadership';
-import { isTerminal } from '@skep/objects';
+import type { VolumePin } from '@skep/contracts';
+import { OperationRun, RevisionHistory, SnapshotWriter } from '@skep/manager/leadership';
+import { copyRecordsOf, isTerminal, withCopyRecords } from '@skep/objects';
 import { ServiceContext } from '@skep/orchestration';
 import { VolumeNeeds } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
@@ -22,6 +23,16 @@ interface Executor {
 
 const runnerClass = TaskRunner.prototype as unknown as Runner;
 const executorClass = TaskExecutor.prototype as unknown as Executor;
+
+/** Changes the pins that a step of an operation stores, if that step stores the parameter `key`. */
+function spoilPins(key: string, spoil: (pin: VolumePin, value: string, before: VolumePin) => VolumePin): () => void {
+  return replaceMethod(OperationRun.prototype, 'save', (save) => {
+    return function spoiled(this: OperationRun, update, change = (pin) => pin) {
+      const value = update.parameters?.[key];
+      return save.call(this, update, (pin) => (value === undefined ? change(pin) : spoil(change(pin), value, pin)));
+    };
+  });
+}
 
 /** Deliberate bugs of a worker or a leader. Each must be found by its checker. */
 export const PLANE_MUTATIONS: readonly Mutation[] = [
@@ -103,6 +114,48 @@ export const PLANE_MUTATIONS: readonly Mutation[] = [
           return nodeId;
         };
       }),
+  },
+  {
+    name: 'takes a restore back without looking for new writes',
+    foundBy: { checker: 'volumes', seed: 1, text: /a failed restore of volume \S+ drops the rows/ },
+    scenario: 'restores',
+    install: () =>
+      replaceMethod(OperationRun.prototype, 'runHelper', (run) => {
+        return async function spoiled(this: OperationRun, nodeId, spec, options) {
+          const result = await run.call(this, nodeId, spec, options);
+          return spec.role === 'find-changes' && this.operation.kind === 'restore' ? { ...result, stdout: '' } : result;
+        };
+      }),
+  },
+  {
+    name: 'keeps no record of the restore of an empty volume',
+    foundBy: { checker: 'volume-operations', seed: 1, text: /an undo covers/ },
+    scenario: 'restores',
+    install: () =>
+      spoilPins('empty', ({ lastRestore, ...pin }, value, before) => {
+        if (lastRestore === undefined) return pin;
+        const volumes = lastRestore.volumes.filter((name) => !value.split(' ').includes(name));
+        if (volumes.includes(pin.id)) return { ...pin, lastRestore: { ...lastRestore, volumes } };
+        const records = copyRecordsOf(pin).filter(({ replacedBy }) => replacedBy !== lastRestore.operationId);
+        return { ...withCopyRecords(pin, records), ...(before.lastRestore && { lastRestore: before.lastRestore }) };
+      }),
+  },
+  {
+    name: 'forgets a rejection when another backup passes',
+    foundBy: { checker: 'volume-operations', seed: 1, text: /installs a backup that was rejected/ },
+    scenario: 'restores',
+    install: () => {
+      const restorePins = spoilPins('verified', (pin) => ({ ...pin, backup: { ...pin.backup, verification: {} } }));
+      const restoreWriter = replaceMethod(SnapshotWriter.prototype, 'recordVerdict', (record) => {
+        return async function spoiled(this: SnapshotWriter, clusterId, kind, snapshots) {
+          if (kind === 'proof') await record.call(this, clusterId, kind, snapshots);
+        };
+      });
+      return () => {
+        restoreWriter();
+        restorePins();
+      };
+    },
   },
   {
     name: 'takes a global service without tasks for converged',

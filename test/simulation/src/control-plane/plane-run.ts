@@ -26,15 +26,16 @@ import { PlaneMachines } from './plane-machines.ts';
 import { PlaneUsers } from './plane-users.ts';
 import { PlaneVolumes } from './plane-volumes.ts';
 import { ReleaseChecker } from './release-checker.ts';
-import { type Scenario, SCENARIOS, scenarioOf } from './scenarios.ts';
+import { hasStacks, SCENARIOS, type Scenario, scenarioOf } from './scenarios.ts';
 import { ScheduleChecker } from './schedule-checker.ts';
 import { createApiClient } from './sim-api.ts';
-import { replaceOutside } from './sim-outside.ts';
 import { SimLog } from './sim-log.ts';
+import { replaceOutside } from './sim-outside.ts';
 import { type SimWorker, STOP_MS } from './sim-worker.ts';
 import { StackUsers } from './stack-users.ts';
 import { StallChecker } from './stall-checker.ts';
 import { VolumeChecker } from './volume-checker.ts';
+import { VolumeCommands } from './volume-commands.ts';
 
 /** A run has about so many faults, however slowly they follow each other: that leaves time for hangs of minutes. */
 const FAULT_COUNT_MIN = 20;
@@ -55,6 +56,8 @@ const LOOK_AFTER_PERIOD_MS = 5_000;
 const AIM_AT_PHASE = { chance: 0.05, fromMs: 0, untilMs: 2_000 };
 /** The directories are renamed at about this time after the phase has begun. */
 const AIM_AT_SWAP = { chance: 0.6, fromMs: 900, untilMs: 1_600 };
+/** Otherwise few runs would get through a series of operations. */
+const AIM_SHARE_OF_RESTORES = 0.1;
 /** The longer one outlasts an operation's patience with a node. */
 const AIMED_CUT_MS = [10_000, 150_000];
 const COMMAND_PERIOD_MS = 4_000;
@@ -195,7 +198,9 @@ class PlaneRun {
     const { scheduler, random, log, machines, leaders, findings, userProcess: process, releaseChecker: checker } = this;
     const api = createApiClient({ scheduler, random, process, leaders, findings });
     this.volumes = new PlaneVolumes({ api, random, log, machines, checker: volumeChecker, mark });
-    this.stackUsers = new StackUsers({ ...truth, api, random, clock: this.clock.of(process), checker });
+    const { repository, operationChecker } = this;
+    const volumeCommands = new VolumeCommands({ ...truth, api, random, repository, volumeChecker, operationChecker });
+    this.stackUsers = new StackUsers({ ...truth, api, random, clock: this.clock.of(process), checker, volumeCommands });
     this.checker = new PlaneChecker(this.findings, view, mark);
     this.containerChecker = new ContainerChecker({
       findings: this.findings,
@@ -264,7 +269,7 @@ class PlaneRun {
   }
 
   private begin(): void {
-    const { log, random } = this;
+    const { log, random, scenario } = this;
     log.write({
       action: 'create',
       kind: 'network',
@@ -273,14 +278,14 @@ class PlaneRun {
     log.write({ action: 'create', kind: 'cluster', object: aCluster({ featureLevel: FEATURE_LEVEL_SUPPORTED }) });
     const nodes = random.nextInt(2, 7);
     for (let at = 0; at < nodes; at += 1) this.machines.add();
-    const services = this.scenario === 'stacks' ? 0 : random.nextInt(1, 4);
+    const services = hasStacks(scenario) ? 0 : random.nextInt(1, 4);
     for (let at = 0; at < services; at += 1) this.users.createService();
     this.leaders.lead();
     this.plan(this.faultPeriodMs, () => this.inflict());
-    if (this.scenario === 'stalls') return;
-    if (this.scenario === 'stacks') this.plan(COMMAND_PERIOD_MS, () => this.stackUsers.act());
+    if (scenario === 'stalls') return;
+    if (hasStacks(scenario)) this.plan(COMMAND_PERIOD_MS, () => this.stackUsers.act(scenario));
     else this.plan(this.faultPeriodMs * random.pick([1, 3]), () => this.users.wish());
-    this.plan(this.faultPeriodMs * (this.scenario === 'stacks' ? 12 : 4), () => this.volumes.disturb());
+    this.plan(this.faultPeriodMs * (hasStacks(scenario) ? 12 : 4), () => this.volumes.disturb());
     this.plan(DRAIN_DOWN_PERIOD_MS, () => this.drainDownNode());
   }
 
@@ -299,7 +304,7 @@ class PlaneRun {
   private maybeAim({ phase, sourceNodeId, targetNodeId }: VolumeOperation): void {
     const { random, scheduler } = this;
     const { chance, fromMs, untilMs } = phase === 'installing' ? AIM_AT_SWAP : AIM_AT_PHASE;
-    if (!random.chance(chance)) return;
+    if (!random.chance(this.scenario === 'restores' ? chance * AIM_SHARE_OF_RESTORES : chance)) return;
     scheduler.schedule(random.nextInt(fromMs, untilMs), undefined, () => {
       const worker = this.machines.find(random.pick([sourceNodeId, targetNodeId || sourceNodeId]));
       if (this.isCalm || worker === undefined) return;
@@ -414,7 +419,7 @@ class PlaneRun {
   }
 
   private lookAfterServices(): void {
-    (this.scenario === 'stacks' ? this.stackUsers : this.users).lookAfter();
+    (hasStacks(this.scenario) ? this.stackUsers : this.users).lookAfter();
     this.volumes.lookAfter();
     this.scheduler.schedule(LOOK_AFTER_PERIOD_MS, undefined, () => this.lookAfterServices());
   }

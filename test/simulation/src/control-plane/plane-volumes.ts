@@ -6,7 +6,7 @@ import { pinAt } from '@skep/scheduling';
 import type { PlaneMachines } from './plane-machines.ts';
 import type { ApiClient } from './sim-api.ts';
 import type { SimLog } from './sim-log.ts';
-import { type VolumeChecker, volumeOf } from './volume-checker.ts';
+import { type VolumeChecker, volumesOf } from './volume-checker.ts';
 
 /** Long enough for the managers to give up on a node's tasks, which run on. */
 const OUTAGE_MS = 8_000;
@@ -52,7 +52,8 @@ export class PlaneVolumes {
   /** A released volume does not start empty beside an old copy. The task's message asks for this. */
   private removeStaleCopies({ id: name }: VolumePin): void {
     const { log, machines, api, mark } = this.parts;
-    const isBlocked = (task: Task): boolean => volumeOf(task) === name && task.status.error.includes('a stale copy');
+    const isBlocked = (task: Task): boolean =>
+      volumesOf(task).includes(name) && task.status.error.includes('a stale copy');
     if (!log.store.list('task').some(isBlocked)) return;
     for (const { nodeId: node } of machines.all.filter(({ engine }) => engine.truth.volumes.has(name))) {
       const removal = api.VolumePins.removeVolumeCopy({ name, node, force: true }, READ);
@@ -71,7 +72,8 @@ export class PlaneVolumes {
     const users = this.usersOf(pin);
     if (truth === undefined || pin.created !== true || users.length !== 1 || users[0]?.status.state !== 'running')
       return;
-    for (const { id } of truth.all) if (truth.creationOf(id)?.spec.mounts[0]?.source === pin.id) truth.destroy(id);
+    for (const { id } of truth.all)
+      if (truth.creationOf(id)?.spec.mounts.some(({ source }) => source === pin.id)) truth.destroy(id);
     truth.volumes.delete(pin.id);
     this.parts.checker.destroyed(pin.id);
     this.parts.mark('volume-vanished', pin.id);
@@ -86,7 +88,7 @@ export class PlaneVolumes {
   private usersOf({ id }: VolumePin): readonly Task[] {
     return this.parts.log.store.list('task').filter((task) => {
       const { state } = task.status;
-      return volumeOf(task) === id && compareTaskStates(state, 'assigned') >= 0 && !isTerminal(state);
+      return volumesOf(task).includes(id) && compareTaskStates(state, 'assigned') >= 0 && !isTerminal(state);
     });
   }
 

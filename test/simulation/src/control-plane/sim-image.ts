@@ -8,6 +8,11 @@ const CRASHING_IMAGE = 'crashing:latest';
 
 export const BROKEN_IMAGES: readonly string[] = [MISSING_IMAGE, CRASHING_IMAGE];
 
+/** Where programs mount volumes. Only one at a time may use a volume in each way. */
+export const MOUNT_TARGETS = { database: '/data', worker: '/shared', spool: '/spool' } as const;
+/** A database refuses to start with this row while the data is on trial. */
+export const DAMAGED_ROW = 'damaged,';
+
 const CRASH_MS_MAX = 2_000;
 const JOB_MS_MAX = 10_000;
 const JOB_FAILURE_CHANCE = 0.1;

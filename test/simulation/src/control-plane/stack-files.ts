@@ -2,7 +2,7 @@ import type { SeededRandom } from '@skep/base';
 import type { ServiceSpec } from '@skep/contracts';
 import type { StackRequest } from '@skep/deploy';
 import { emptyServiceSpec, STACK_LABEL, toBackupRetention } from '@skep/objects';
-import { BROKEN_IMAGES } from './sim-image.ts';
+import { BROKEN_IMAGES, MOUNT_TARGETS } from './sim-image.ts';
 
 const EDITS = ['image', 'image', 'image', 'break', 'break', 'rename', 'rename', 'scale', 'agent'] as const;
 
@@ -11,10 +11,14 @@ interface Member {
   readonly image: string;
 }
 
-/** The file of one stack: a database with a volume, a web service, and at times a global agent. */
+/**
+ * The file of one stack: a database with a volume, a web service, and at times a global agent. In a large file, a
+ * worker shares that volume, and the database has a second one.
+ */
 export class StackFile {
   readonly stack: string;
   readonly volume: string;
+  readonly spool: string | undefined;
   private readonly random: SeededRandom;
   private readonly failureAction: 'pause' | 'rollback';
   private readonly hasSchedule: boolean;
@@ -25,9 +29,10 @@ export class StackFile {
   private replicas = 2;
   private count = 0;
 
-  constructor(stack: string, random: SeededRandom) {
+  constructor(stack: string, random: SeededRandom, isLarge: boolean) {
     this.stack = stack;
     this.volume = `${stack}_rows`;
+    this.spool = isLarge ? `${stack}_spool` : undefined;
     this.random = random;
     this.failureAction = random.pick(['pause', 'rollback'] as const);
     this.hasSchedule = random.chance(0.3);
@@ -56,19 +61,23 @@ export class StackFile {
   }
 
   private toRequest({ db, web }: StackFile['members'], others: readonly ServiceSpec[]): StackRequest {
-    const specs = [this.databaseOf(db), this.specOf(web, this.replicas, 'start-first'), ...others];
+    const specs = [this.databaseOf(db), this.specOf(web, this.replicas, 'start-first'), ...this.workers(), ...others];
     const services = specs.map((spec) => ({ spec, modePlace: 'compose.yaml:1:1' }));
     return { stack: this.stack, prune: true, desired: { networks: [], volumes: [], files: [], services } };
   }
 
   private databaseOf(member: Member): ServiceSpec {
-    const { volume } = this;
-    const spec = this.specOf(member, 1, 'stop-first');
-    const mounts = [{ type: 'volume', source: volume, target: '/data', readOnly: false, tmpfsSizeBytes: 0 }] as const;
+    const { volume, spool } = this;
+    const targets = { [volume]: MOUNT_TARGETS.database, ...(spool !== undefined && { [spool]: MOUNT_TARGETS.spool }) };
+    const spec = withVolumes(this.specOf(member, 1, 'stop-first'), targets);
     const policy = { volume, method: 'stop', dumpCommand: [], restoreCommand: [] } as const;
     const timing = { schedule: { cron: '*/2 * * * *', timeZone: '' }, retention: toBackupRetention({ last: 2 }) };
-    const task = { ...spec.task, container: { ...spec.task.container, mounts } };
-    return { ...spec, task, ...(this.hasSchedule && { backups: { items: [{ ...policy, ...timing }] } }) };
+    return { ...spec, ...(this.hasSchedule && { backups: { items: [{ ...policy, ...timing }] } }) };
+  }
+
+  private workers(): readonly ServiceSpec[] {
+    const spec = this.specOf({ name: 'worker', image: 'worker:0' }, 1, 'stop-first');
+    return this.spool === undefined ? [] : [withVolumes(spec, { [this.volume]: MOUNT_TARGETS.worker })];
   }
 
   private agentOf(image: string): ServiceSpec {
@@ -94,4 +103,11 @@ export class StackFile {
       rollback: { ...update, failureAction: 'pause' },
     };
   }
+}
+
+function withVolumes(spec: ServiceSpec, targets: Readonly<Record<string, string>>): ServiceSpec {
+  const mounts = Object.entries(targets).map(
+    ([source, target]) => ({ type: 'volume', source, target, readOnly: false, tmpfsSizeBytes: 0 }) as const,
+  );
+  return { ...spec, task: { ...spec.task, container: { ...spec.task.container, mounts } } };
 }

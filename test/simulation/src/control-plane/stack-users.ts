@@ -7,12 +7,19 @@ import { machineIn, type PlaneTruth } from './plane-truth.ts';
 import type { ReleaseChecker } from './release-checker.ts';
 import type { ApiClient } from './sim-api.ts';
 import { StackFile } from './stack-files.ts';
+import type { VolumeCommands } from './volume-commands.ts';
 
-const COMMANDS = [
-  ...(['deploy', 'deploy', 'deploy', 'deploy', 'deploy', 'hotfix', 'hotfix', 'rollback', 'remove'] as const),
-  ...(['move', 'move', 'move', 'backup', 'backup', 'backup', 'restore', 'restore', 'restore', 'restore'] as const),
-  'cancel',
-] as const;
+const COMMANDS = {
+  stacks: [
+    ...(['deploy', 'deploy', 'deploy', 'deploy', 'deploy', 'hotfix', 'hotfix', 'rollback', 'remove'] as const),
+    ...(['move', 'move', 'move', 'backup', 'backup', 'backup', 'restore', 'restore', 'restore', 'restore'] as const),
+    ...(['cancel', 'verify', 'undo'] as const),
+  ],
+  restores: [
+    ...(['backup', 'backup', 'restore', 'restore', 'restore', 'undo', 'undo', 'verify', 'verify', 'verify'] as const),
+    ...(['damage', 'emptySpool', 'emptySpool', 'move', 'hotfix'] as const),
+  ],
+} as const;
 const DEPLOYS_AT_ONCE_MAX = 3;
 /** Half of the default, so that a deploy and its rollback can time out within a run. */
 const TIMEOUT_MS = 60_000;
@@ -28,6 +35,7 @@ export interface StackUsersDependencies extends PlaneTruth {
   readonly random: SeededRandom;
   readonly clock: Clock;
   readonly checker: ReleaseChecker;
+  readonly volumeCommands: VolumeCommands;
 }
 
 /** Users who work on the same stacks and volumes through the API, without regard for each other. */
@@ -51,21 +59,24 @@ export class StackUsers {
   }
 
   /** Starts a command, and does not wait for it. */
-  act(): void {
-    const { random, view } = this.parts;
+  act(scenario: keyof typeof COMMANDS): void {
+    const { random, view, volumeCommands } = this.parts;
     if (this.files.length === 0) {
-      this.files = random.pick([['shop'], ['shop'], ['shop', 'wiki']]).map((stack) => new StackFile(stack, random));
+      const stacks = scenario === 'restores' ? ['shop'] : random.pick([['shop'], ['shop'], ['shop', 'wiki']]);
+      this.files = stacks.map((stack) => new StackFile(stack, random, scenario === 'restores' || random.chance(0.3)));
     }
     const isSettingUp = [...this.running].some(({ command }) => command === 'set-up');
     if (view().cluster()?.backups === undefined && !isSettingUp) this.start('set-up', '', () => this.setUpBackups());
     const file = random.pick(this.files);
+    if (scenario === 'restores' && view().get('pin', file.volume)?.operation !== undefined) return;
     const isDeployed = view()
       .list('service')
       .some((service) => stackOf(service) === file.stack);
-    const command = isDeployed ? random.pick(COMMANDS) : 'deploy';
+    const command = isDeployed ? random.pick<(typeof COMMANDS)[typeof scenario][number]>(COMMANDS[scenario]) : 'deploy';
     const deployCount = [...this.running].filter((one) => one.command === 'deploy').length;
     if (command === 'deploy' && deployCount >= DEPLOYS_AT_ONCE_MAX) return;
-    this.start(command, file.stack, () => this[command](file));
+    const isOwn = command === 'deploy' || command === 'hotfix' || command === 'rollback' || command === 'remove';
+    this.start(command, file.stack, async () => (isOwn ? this[command](file) : volumeCommands[command](file)));
   }
 
   /** When all commands have ended, deploys a file that works until that succeeds. */
@@ -73,6 +84,7 @@ export class StackUsers {
     if (this.running.size > 0) return;
     for (const file of this.files.filter(({ stack }) => !this.repaired.has(stack))) {
       this.start('repair', file.stack, async () => {
+        await this.parts.volumeCommands.reunite(file);
         await this.release(file.renew(), { rollbackOnFailure: false, isDetached: false });
         this.repaired.add(file.stack);
       });
@@ -177,29 +189,5 @@ export class StackUsers {
       },
     });
     removed();
-  }
-
-  private move({ volume: name }: StackFile): Promise<unknown> {
-    const { api, random, machines } = this.parts;
-    return api.VolumeOperations.moveVolume({ name, node: random.pick(machines()).nodeId }, READ);
-  }
-
-  private backup({ volume: name }: StackFile): Promise<unknown> {
-    const { api, random } = this.parts;
-    const method = random.pick(['stop', 'pause', 'live'] as const);
-    return api.Backups.backUpVolume({ name, method, allowEmpty: false }, READ);
-  }
-
-  private async restore(file: StackFile): Promise<unknown> {
-    const { api, random, machines } = this.parts;
-    const { volume: name } = file;
-    const { snapshots } = await api.Backups.listVolumeBackups({ name }, READ);
-    if (snapshots.length === 0) return this.backup(file);
-    const node = random.chance(0.25) ? random.pick(machines()).nodeId : '';
-    return api.Backups.restoreVolume({ name, snapshot: random.pick(snapshots).id, node, source: '' }, READ);
-  }
-
-  private cancel({ volume: name }: StackFile): Promise<unknown> {
-    return this.parts.api.VolumeOperations.cancelVolumeOperation({ name }, READ);
   }
 }

@@ -1,4 +1,4 @@
-import type { Task } from '@skep/contracts';
+import type { Task, VolumeOperation } from '@skep/contracts';
 import { TASK_ID_LABEL } from '@skep/objects';
 import type { CommitEvent } from '@skep/store';
 import { machineIn, type PlaneTruth } from './plane-truth.ts';
@@ -7,10 +7,11 @@ import type { SimWorker } from './sim-worker.ts';
 /** A task that has been reported as running for this long has clients. */
 const SERVING_AFTER_MS = 1_000;
 
-/** A running container, and the volume that it mounts. */
+/** A running container, and a volume that it mounts. */
 export interface Writer {
   readonly machine: SimWorker;
   readonly name: string;
+  readonly target: string;
   readonly taskId: string;
 }
 
@@ -19,9 +20,9 @@ interface Ledger {
   rows: string;
 }
 
-/** The volume of a task, worked out without the product's code. Simulated services have at most one. */
-export function volumeOf({ spec, slot }: Task): string | undefined {
-  return spec.container.mounts[0]?.source.replace('{{.Task.Slot}}', String(slot));
+/** The volumes of a task, worked out without the product's code. */
+export function volumesOf({ spec, slot }: Task): readonly string[] {
+  return spec.container.mounts.map(({ source }) => source.replace('{{.Task.Slot}}', String(slot)));
 }
 
 /**
@@ -33,10 +34,10 @@ export class VolumeChecker {
   private readonly ledgers = new Map<string, Ledger>();
   /** By volume: the rows of the backup that a restore puts into service, and what has been added to them. */
   private readonly trials = new Map<string, Ledger & { readonly restored: string }>();
-  /** By task. A task that runs on after a user has given up its data keeps a ledger that nothing else follows. */
+  /** By task and volume. A task that runs on after a user has given up its data keeps a ledger of its own. */
   private readonly followed = new Map<string, Ledger>();
-  /** The volume of every task that has had a node. A container can start after its task has been removed. */
-  private readonly placed = new Map<string, string | undefined>();
+  /** The volumes of every task that has had a node. A container can start after its task has been removed. */
+  private readonly placed = new Map<string, readonly string[]>();
   private readonly runningSinceMs = new Map<string, number>();
   /** Volumes that a user has removed on their engine. */
   private readonly vanished = new Set<string>();
@@ -49,11 +50,17 @@ export class VolumeChecker {
     return this.ledgerOf(name).rows;
   }
 
+  hasVanished(name: string): boolean {
+    return this.vanished.has(name);
+  }
+
   started(writer: Writer): void {
-    const { machine, name, taskId } = writer;
+    const { machine, name, target, taskId } = writer;
     const { truth: engine } = machine.engine;
     const writers = engine.all.filter(
-      ({ id, status }) => status === 'running' && engine.creationOf(id)?.spec.mounts[0]?.source === name,
+      ({ id, status }) =>
+        status === 'running' &&
+        engine.creationOf(id)?.spec.mounts.some((one) => one.source === name && one.target === target),
     );
     if (writers.length > 1) {
       const tasks = writers.map(({ labels }) => labels[TASK_ID_LABEL]).join(' and ');
@@ -61,14 +68,14 @@ export class VolumeChecker {
     }
     const phase = this.truth.view().get('pin', name)?.operation?.phase;
     const trial = phase === 'starting' || phase === 'reverting' ? this.trials.get(name) : undefined;
-    const ledger = this.followed.get(taskId) ?? trial ?? this.ledgerOf(name);
-    this.followed.set(taskId, ledger);
+    const ledger = this.followed.get(`${taskId} ${name}`) ?? trial ?? this.ledgerOf(name);
+    this.followed.set(`${taskId} ${name}`, ledger);
     if (ledger.rows !== '') this.truth.mark('volume-reused', name);
     this.check(machine, name, ledger, `task ${taskId} starts`);
   }
 
   wrote({ machine, name, taskId }: Writer): void {
-    const ledger = this.followed.get(taskId);
+    const ledger = this.followed.get(`${taskId} ${name}`);
     if (ledger === undefined || !this.check(machine, name, ledger, `task ${taskId} writes`)) return;
     const nowMs = this.truth.nowMs();
     const hasClients = nowMs - (this.runningSinceMs.get(taskId) ?? nowMs) >= SERVING_AFTER_MS;
@@ -78,7 +85,7 @@ export class VolumeChecker {
 
   committed({ events }: CommitEvent): void {
     for (const { kind, action, object } of events) {
-      if (kind === 'task' && object.nodeId !== '') this.placed.set(object.id, volumeOf(object));
+      if (kind === 'task' && object.nodeId !== '') this.placed.set(object.id, volumesOf(object));
       if (kind === 'task' && object.status.state === 'running' && !this.runningSinceMs.has(object.id)) {
         this.runningSinceMs.set(object.id, this.truth.nowMs());
       }
@@ -101,31 +108,44 @@ export class VolumeChecker {
     if (machine !== undefined && !this.vanished.has(name)) this.check(machine, name, this.ledgerOf(name), subject);
   }
 
+  /** A user has deleted its rows. */
+  emptied(name: string): void {
+    this.ledgerOf(name).rows = '';
+  }
+
   destroyed(name: string): void {
     this.vanished.add(name);
   }
 
   /** A user has chosen to start empty. The nodes of its tasks may not have heard. */
   released(name: string): void {
-    for (const [taskId, volume] of this.placed) if (volume === name) this.followed.set(taskId, { rows: '' });
+    for (const [taskId, volumes] of this.placed) {
+      if (volumes.includes(name)) this.followed.set(`${taskId} ${name}`, { rows: '' });
+    }
     this.ledgers.delete(name);
     this.vanished.delete(name);
   }
 
-  /** A user has asked for a backup with these rows to be restored. */
+  /** A user has asked for a restore or an undo that puts these rows into service. */
   restoreBegun(name: string, rows: string): void {
     this.trials.set(name, { rows, restored: rows });
   }
 
-  /** Only a restore that has succeeded drops rows. */
-  restoreEnded(name: string, hasSucceeded: boolean): void {
+  /** Rows that were added to the data of a failed restore must be in a copy that its notes name. */
+  restoreEnded(name: string, { state, notes, targetNodeId }: VolumeOperation): void {
     const trial = this.trials.get(name);
     this.trials.delete(name);
     if (trial === undefined) return;
-    if (hasSucceeded) {
+    if (state === 'succeeded') {
       this.ledgers.set(name, trial);
       this.vanished.delete(name);
     } else if (trial.rows !== trial.restored) {
+      const disk = machineIn(this.truth, targetNodeId)?.engineApi.disk;
+      const named = notes.join().split('"');
+      if (disk === undefined || named.some((copy) => disk.volumes.get(copy)?.startsWith(trial.rows))) {
+        this.truth.mark('written-copy-kept', name);
+        return;
+      }
       const lost = trial.rows.slice(trial.restored.length);
       this.report(`a failed restore of volume ${name} drops the rows ${lost} that were added to the restored data`);
     }

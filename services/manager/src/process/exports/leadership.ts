@@ -1,10 +1,5 @@
 // What simulations and benchmarks run of a leader: its components, the operator API, and what they stand on.
-export { UsageBoard } from '../../orchestration/autoscaling/usage-board.ts';
-export { Dispatcher } from '../../orchestration/dispatcher/dispatcher.ts';
-export type { Leadership, ManagerMember, RaftPosition, ReplicatedStore } from '../../state/replicated-store.ts';
-export { ReplicationError } from '../../state/replicated-store.ts';
-export { createControllers } from '../../orchestration/controllers.ts';
-export { ControllerFailures } from '../../state/reconcile/controller-failures.ts';
+
 export { AuditLog } from '../../api/audit/audit-log.ts';
 export { AccessGuard } from '../../api/operator/access.ts';
 export { OPERATOR_METHODS, type OperatorServices } from '../../api/operator/methods.ts';
@@ -14,8 +9,15 @@ export { EngineObserver } from '../../engines/pool/engine-observer.ts';
 export { EnginePool } from '../../engines/pool/engine-pool.ts';
 export type { EngineRequest, NodeEngine } from '../../engines/pool/node-engine.ts';
 export { computeProblems } from '../../monitoring/problems/problems.ts';
+export { UsageBoard } from '../../orchestration/autoscaling/usage-board.ts';
+export { createControllers } from '../../orchestration/controllers.ts';
+export { Dispatcher } from '../../orchestration/dispatcher/dispatcher.ts';
 export { RevisionHistory } from '../../orchestration/revisions/revision-history.ts';
+export { ControllerFailures } from '../../state/reconcile/controller-failures.ts';
+export type { Leadership, ManagerMember, RaftPosition, ReplicatedStore } from '../../state/replicated-store.ts';
+export { ReplicationError } from '../../state/replicated-store.ts';
 export { Restic } from '../../volumes/backups/restic/restic.ts';
+export { SnapshotWriter } from '../../volumes/backups/restic/snapshot-writer.ts';
 export { OperationProgress } from '../../volumes/local-volumes/operation-progress.ts';
 export { OperationRun } from '../../volumes/local-volumes/operations/operation-run.ts';
 export { createLeaderComponents } from '../leader-components.ts';
