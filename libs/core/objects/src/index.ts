@@ -306,6 +306,7 @@ export {
   findAwayNodes,
   findNodesBehind,
   findUnfitNodes,
+  isBrokenPath,
 } from './cluster/cluster-encryption.ts';
 export { blockingFaultOf, isShuttingDown } from './nodes/node-condition.ts';
 export {

@@ -1,6 +1,7 @@
 import type { Runnable } from '@skep/ports';
 import { createBackupComponents } from '../volumes/backups/backup-components.ts';
 import { RootRotator } from '../cluster/ca/root-rotator.ts';
+import { EncryptionGuard } from '../cluster/encryption-guard.ts';
 import { Autoscaler } from '../orchestration/autoscaling/autoscaler.ts';
 import { queryPrometheus } from '../orchestration/autoscaling/prometheus-query.ts';
 import { UsageBoard } from '../orchestration/autoscaling/usage-board.ts';
@@ -54,6 +55,7 @@ export function createLeaderComponents(options: LeaderOptions, wiring: LeaderWir
     ...createControllers(steady),
     new TimeRepairer(steady),
     new RootRotator({ ...dependencies, signer }),
+    new EncryptionGuard({ ...dependencies, control: wiring.api.Control }),
     new Autoscaler({ ...steady, usages, query: queryPrometheus, observer }),
     leading.usageMonitor.hold(new UsageMonitor({ store, clock, usages, selfNodeId: wiring.nodeId })),
     new VolumeController({ ...dependencies, ask: async (...question) => dispatcher.ask(...question), observer }),

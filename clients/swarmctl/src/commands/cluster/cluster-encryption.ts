@@ -1,7 +1,14 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Cluster, NetworkFinding, Node } from '@skep/contracts';
 import { withFreshRead } from '@skep/deploy/control';
-import { describeObstacles, ENCRYPTION_STAGE, findAwayNodes, findNodesBehind, hostnameOf } from '@skep/objects';
+import {
+  describeObstacles,
+  ENCRYPTION_STAGE,
+  findAwayNodes,
+  findNodesBehind,
+  hostnameOf,
+  isBrokenPath,
+} from '@skep/objects';
 import { CliError } from '../../cli/cli-error.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { warn } from '../../cli/warning.ts';
@@ -11,6 +18,8 @@ import { describeFinding, findNetworkErrors } from '../../client/network-errors.
 
 /** How long one stage may take. It allows for five repetitions of a WireGuard handshake. */
 const STAGE_DEADLINE_MS = 30_000;
+/** The leader ends the stage in which it probes the tunnels. This allows for a new leader that starts over. */
+const PROBING_DEADLINE_MS = 90_000;
 const POLL_PERIOD_MS = 250;
 
 /**
@@ -23,37 +32,51 @@ export async function setEncryption(connection: Connection, terminal: Terminal, 
   if (enabled && asked.encryption?.enabled !== true) {
     throw new CliError('failed', 'Encryption cannot be turned on yet. Upgrade all managers first.');
   }
+  const { cluster, nodes } = await awaitSwitch(connection, terminal, enabled);
+  const isJustProbed = wasOff && cluster.encryption?.probed === true;
+  if (enabled && nodes.length > 1 && !isJustProbed) await mustCarryTraffic(connection, terminal, wasOff);
+  report(terminal, enabled, nodes);
+}
+
+async function awaitSwitch(
+  connection: Connection,
+  terminal: Terminal,
+  enabled: boolean,
+): Promise<{ readonly cluster: Cluster; readonly nodes: readonly Node[] }> {
   const goal = enabled ? ENCRYPTION_STAGE.enforced : ENCRYPTION_STAGE.off;
   const word = enabled ? 'on' : 'off';
   let seen = { stage: -1, atMs: 0 };
   for (; ; await delay(POLL_PERIOD_MS)) {
-    const { encryption } = (await connection.control.getCluster({}, READ)).cluster;
+    const { cluster } = await connection.control.getCluster({}, READ);
+    const { encryption, encryptionFailure } = cluster;
     const { nodes } = await listNodes(connection.control);
+    if (enabled && encryptionFailure !== undefined) {
+      await awaitSwitch(connection, terminal, false).catch((error: Error) => warn(terminal, error.message));
+      throw new CliError('failed', `Encryption was turned off again. ${encryptionFailure}`);
+    }
     if ((encryption?.enabled ?? false) !== enabled) {
       throw new CliError('failed', `Encryption was not turned ${word}, because another command has reversed that.`);
     }
     const stage = encryption?.stage ?? ENCRYPTION_STAGE.off;
     const behind = findNodesBehind(encryption, nodes);
-    if (stage === goal && behind.length === 0) {
-      if (enabled && nodes.length > 1) await mustCarryTraffic(connection, terminal, wasOff);
-      return report(terminal, enabled, nodes);
-    }
+    if (stage === goal && behind.length === 0) return { cluster, nodes };
     if (stage !== seen.stage) seen = { stage, atMs: terminal.now() };
-    if (terminal.now() - seen.atMs < STAGE_DEADLINE_MS) continue;
+    const deadlineMs = enabled && stage === ENCRYPTION_STAGE.sending ? PROBING_DEADLINE_MS : STAGE_DEADLINE_MS;
+    if (terminal.now() - seen.atMs < deadlineMs) continue;
     const why = describeObstacles(behind);
     if (enabled && stage === ENCRYPTION_STAGE.tunnels) {
       await request(connection, false);
       throw new CliError('failed', `Encryption was not turned on, and traffic flows as before. ${why}`);
     }
-    const next = 'The cluster continues by itself. Run this command again to wait for it.';
+    const next = 'The cluster continues by itself. See "swarmctl status".';
     throw new CliError('failed', `Encryption is not yet ${word} on every node. ${why} ${next}`);
   }
 }
 
-/** A handshake does not show that a node's firewall lets VXLAN out of the tunnel. */
+/** For encryption that was on already, and for clusters below feature level 11, whose leader does not probe. */
 async function mustCarryTraffic(connection: Connection, terminal: Terminal, wasOff: boolean): Promise<void> {
   const findBroken = async (): Promise<readonly NetworkFinding[]> =>
-    (await findNetworkErrors(connection)).filter(({ code }) => code === 'path-broken' || code === 'tunnel-broken');
+    (await findNetworkErrors(connection)).filter(isBrokenPath);
   // Twice, because a busy node can miss the probes of one round.
   const broken = (await findBroken()).length === 0 ? [] : await findBroken();
   if (broken.length === 0) return;

@@ -1,5 +1,5 @@
 import { compareText } from '@skep/base';
-import type { ClusterEncryption, Node } from '@skep/contracts';
+import type { ClusterEncryption, NetworkFinding, Node } from '@skep/contracts';
 import { hostnameOf } from '../nodes/node-names.ts';
 
 /**
@@ -62,6 +62,11 @@ export function computeEncryptionStep(
   }
   if (enabled) return { enabled, stage: stage + 1 };
   return stage > ENCRYPTION_STAGE.tunnels ? { enabled, stage: stage - 1 } : undefined;
+}
+
+/** Whether a probe has found that one node's traffic does not reach another. */
+export function isBrokenPath({ code }: NetworkFinding): boolean {
+  return code === 'path-broken' || code === 'tunnel-broken';
 }
 
 /** The obstacles' messages as one text. */

@@ -6,9 +6,16 @@ import { toProblem } from './problem.ts';
 /** A step normally takes about a second. */
 const STUCK_AFTER_MS = 30_000;
 
-/** The problem of a switch of encryption that waits for nodes. */
+const ABOUT = { kind: 'node-fault', key: 'encryption', subject: 'cluster' } as const;
+
+/** The problem of a switch of encryption that waits for nodes, or that the leader has given up. */
 export function encryptionProblems(view: StoreView, nowMs: number): readonly Problem[] {
   const cluster = view.cluster();
+  if (cluster?.encryptionFailure !== undefined) {
+    const reason = `${cluster.encryptionFailure} To do without encryption, run "swarmctl cluster update --no-encrypt".`;
+    const command = 'swarmctl cluster update --encrypt';
+    return [toProblem({ ...ABOUT, severity: 'error', title: 'Encryption could not be turned on', reason, command })];
+  }
   if (cluster?.encryption === undefined || nowMs - cluster.meta.updatedAtMs < STUCK_AFTER_MS) return [];
   const { enabled, stage } = cluster.encryption;
   if (enabled && stage === ENCRYPTION_STAGE.enforced) return [];
@@ -16,10 +23,8 @@ export function encryptionProblems(view: StoreView, nowMs: number): readonly Pro
   if (behind.length === 0) return [];
   return [
     toProblem({
-      kind: 'node-fault',
-      key: 'encryption',
+      ...ABOUT,
       severity: enabled ? 'error' : 'warning',
-      subject: 'cluster',
       title: `Encryption is not yet ${enabled ? 'on' : 'off'}`,
       reason: describeObstacles(behind),
       command: 'swarmctl doctor network',

@@ -124,10 +124,12 @@ function planUpdate(view: StoreView, { versionIndex, spec, encrypt }: UpdateClus
     throw new RpcError('failed-precondition', 'nodeCertificateGraceMs: cannot be set yet. Upgrade all managers first.');
   }
   const encryption = encrypt === undefined ? undefined : planEncryption(view, before, encrypt);
-  if (deepEqual(spec, before.spec) && encryption === undefined) return { kind: 'unchanged', result: before };
+  const { encryptionFailure: _, ...withoutFailure } = before;
+  const after = { ...(encrypt === undefined ? before : withoutFailure), spec, ...(encryption && { encryption }) };
+  if (deepEqual(after, before)) return { kind: 'unchanged', result: before };
   return {
     kind: 'change',
-    change: updateOf('cluster', { ...before, spec, ...(encryption && { encryption }) }),
+    change: updateOf('cluster', after),
     result: (commit) => objectIn(commit, 'cluster', id),
   };
 }

@@ -1,0 +1,68 @@
+import { setImmediate as turn } from 'node:timers/promises';
+import { aCluster, aNode, anId } from '@skep/objects/testing';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { aCall, controlFixture } from '../../testing/control-fixture.ts';
+import { silentLogger } from '../../testing/silent-logger.ts';
+import { encryptionProblems } from '../monitoring/problems/encryption-problems.ts';
+import { EncryptionGuard } from './encryption-guard.ts';
+import { computeStageChange } from './encryption-stage.ts';
+
+const BROKEN = { code: 'path-broken', message: 'Nothing arrives.', remedy: 'Open it.' };
+const SILENT = { code: 'node-silent', message: 'No report.', remedy: 'Start it.' };
+
+/** A cluster of two nodes that have been told to send through the tunnels. */
+function sending({ featureLevel = 11, state = 'ready' } = {}) {
+  const fixture = controlFixture();
+  const description = { encryptionProgress: { stage: 2, unreachedNodeIds: [], problem: '' } };
+  fixture.store.seed(
+    { action: 'update', kind: 'cluster', object: aCluster({ featureLevel, encryption: { enabled: true, stage: 2 } }) },
+    { action: 'update', kind: 'node', object: aNode({ id: anId('self'), description }) },
+    { action: 'create', kind: 'node', object: aNode({ id: anId('other'), description, status: { state } }) },
+  );
+  return fixture;
+}
+
+/** Runs a new leader, without any client, for 30 s. */
+async function lead({ store, clock }, probe) {
+  const control = { diagnoseNetwork: async () => ({ findings: await probe() }) };
+  const failures = { noteSuccess() {}, noteFailure: () => 1_000 };
+  const term = new AbortController();
+  onTestFinished(() => term.abort());
+  void new EncryptionGuard({ store, clock, logger: silentLogger(), failures, control }).run(term.signal);
+  for (let second = 0; second < 30; second += 1) clock.pass(await turn(1_000));
+  return store.view.cluster();
+}
+
+function turnOff({ store, handlers }) {
+  const { meta, spec } = store.view.cluster();
+  return handlers.updateCluster({ versionIndex: meta.versionIndex, spec, encrypt: false }, aCall());
+}
+
+describe('refusing clear text', () => {
+  it('needs more than confirmations from feature level 11 on', () => {
+    const stepsAt = (featureLevel) => computeStageChange(sending({ featureLevel }).store.view).length;
+    expect([stepsAt(10), stepsAt(11)]).toEqual([1, 0]);
+  });
+
+  it('follows a good probe, also after a missed one', async () => {
+    const rounds = [[BROKEN], [SILENT], []];
+    expect((await lead(sending(), () => rounds.shift())).encryption).toEqual({ enabled: true, stage: 3, probed: true });
+  });
+
+  it.each([
+    ['a broken path', 'ready', [BROKEN], 'Nothing arrives. Open it.'],
+    ['a node that answers no probe', 'ready', [SILENT], 'No report.'],
+    ['a node that has gone down', 'down', [], 'is down'],
+  ])('is given up for %s, which is a problem until the next request', async (_, state, findings, text) => {
+    const fixture = sending({ state });
+    expect((await lead(fixture, () => findings)).encryption).toEqual({ enabled: false, stage: 2 });
+    expect(encryptionProblems(fixture.store.view, 0)).toMatchObject([{ reason: expect.stringContaining(text) }]);
+    await turnOff(fixture);
+    expect(encryptionProblems(fixture.store.view, 0)).toEqual([]);
+  });
+
+  it('yields to a user who turns encryption off during the probe', async () => {
+    const fixture = sending();
+    expect((await lead(fixture, () => turnOff(fixture).then(() => []))).encryption.enabled).toBe(false);
+  });
+});

@@ -1,0 +1,85 @@
+import type { ControlMethods, NetworkFinding } from '@skep/contracts';
+import { deepEqual, describeObstacles, ENCRYPTION_STAGE, findNodesBehind, isBrokenPath } from '@skep/objects';
+import { ownCall, RpcError, type RpcHandlers } from '@skep/ports';
+import { type ChangeEvent, updateOf } from '@skep/store';
+import { CLUSTER_KEY, KeyedJobs, type LoopDependencies } from '../state/reconcile/keyed-jobs.ts';
+import { proposeUntilApplied } from '../state/reconcile/propose-changes.ts';
+import { awaitsProbe } from './encryption-stage.ts';
+
+/** Traffic may be lost all this time. It ends before an older swarmctl says, after 30 s, that the switch goes on. */
+const PROOF_DEADLINE_MS = 25_000;
+const PROBE_MS = 3_000;
+const RETRY_MS = 250;
+/** A busy node can miss the probes of one round. */
+const BROKEN_ROUNDS_MAX = 2;
+const FINDINGS_NAMED_MAX = 10;
+
+interface GuardDependencies extends LoopDependencies {
+  readonly control: Pick<RpcHandlers<ControlMethods>, 'diagnoseNetwork'>;
+}
+
+type Round = { readonly kind: 'passed' } | { readonly kind: 'broken' | 'unknown'; readonly why: string };
+
+/**
+ * Probes the tunnels once nodes send through them, because a handshake does not show that a node's firewall lets VXLAN
+ * out of a tunnel. It then has clear text refused, or withdraws the request to encrypt. A new leader starts over.
+ */
+export class EncryptionGuard extends KeyedJobs<GuardDependencies> {
+  readonly name = 'encryption-guard';
+
+  protected override follow(event: ChangeEvent): void {
+    if (event.kind !== 'cluster' || event.action !== 'updated') return;
+    if (deepEqual(event.previous.encryption, event.object.encryption)) this.mark(CLUSTER_KEY);
+    else this.restart(CLUSTER_KEY);
+  }
+
+  protected async runJob(_key: string, signal: AbortSignal): Promise<undefined> {
+    const { store } = this.dependencies;
+    if (!awaitsProbe(store.view)) return;
+    const encryptionFailure = await this.findFailure(signal);
+    const outcome =
+      encryptionFailure === undefined
+        ? { encryption: { enabled: true, stage: ENCRYPTION_STAGE.enforced, probed: true } }
+        : { encryption: { enabled: false, stage: ENCRYPTION_STAGE.sending }, encryptionFailure };
+    await proposeUntilApplied(this.dependencies, signal, () => {
+      const cluster = store.view.cluster();
+      return cluster && updateOf('cluster', { ...cluster, ...outcome });
+    });
+  }
+
+  private async findFailure(signal: AbortSignal): Promise<string | undefined> {
+    const { clock } = this.dependencies;
+    const untilMs = clock.monotonicMs() + PROOF_DEADLINE_MS;
+    for (let brokenCount = 0; ; await clock.sleep(RETRY_MS, signal)) {
+      signal.throwIfAborted();
+      const round = await this.probe(signal).catch((error: unknown): Round => {
+        if (!(error instanceof RpcError)) throw error;
+        return { kind: 'unknown', why: error.message };
+      });
+      if (round.kind === 'passed') return undefined;
+      if (round.kind === 'broken') brokenCount += 1;
+      else if (clock.monotonicMs() >= untilMs) return `The tunnels could not be probed in time. ${round.why}`;
+      if (brokenCount === BROKEN_ROUNDS_MAX) return `The tunnels do not carry all traffic. ${round.why}`;
+    }
+  }
+
+  private async probe(signal: AbortSignal): Promise<Round> {
+    const { store, control } = this.dependencies;
+    const all = store.view.list('node');
+    const behind = findNodesBehind(store.view.cluster()?.encryption, all);
+    if (behind.length > 0) return { kind: 'unknown', why: describeObstacles(behind) };
+    // A manager without a worker has no tunnels, and would not answer.
+    const nodes = all.filter(({ description }) => description?.encryptionProgress !== undefined).map(({ id }) => id);
+    if (nodes.length < 2) return { kind: 'passed' };
+    const { findings } = await control.diagnoseNetwork({ durationMs: PROBE_MS, nodes }, ownCall(signal));
+    const broken = findings.filter(isBrokenPath);
+    if (broken.length > 0) return { kind: 'broken', why: describeFindings(broken) };
+    const silent = findings.filter(({ code }) => code === 'node-silent');
+    return silent.length > 0 ? { kind: 'unknown', why: describeFindings(silent) } : { kind: 'passed' };
+  }
+}
+
+function describeFindings(findings: readonly NetworkFinding[]): string {
+  const named = findings.slice(0, FINDINGS_NAMED_MAX);
+  return [...named.map(({ message }) => message), ...new Set(named.map(({ remedy }) => remedy))].join(' ');
+}
