@@ -118,6 +118,27 @@ export interface VolumeBackupPolicy {
   readonly verification?: VerificationPolicy;
 }
 
+/** A volume's own record of its policy, which outlives the service that declared it. */
+export interface StoredBackupPolicy {
+  /** Without commands: those may run only in the service that they were written for, and viewers can list pins. */
+  readonly policy: VolumeBackupPolicy;
+  /** The service that declares it. Empty once that is removed, or no longer mounts the volume. */
+  readonly serviceId: string;
+  /** That service's stack. Empty for none. */
+  readonly stack: string;
+  /** The declaration has a dump, restore or check command. */
+  readonly hasCommands: boolean;
+}
+
+/** What a repository had of a volume when it was set. */
+export interface FoundBackups {
+  readonly checkedAtMs: number;
+  /** When the newest backup was taken. Unset if none was found. */
+  readonly takenAtMs?: number;
+  /** It had the volume's verified backup. */
+  readonly hasVerified: boolean;
+}
+
 export interface VerificationPolicy {
   /** Unset if backups are only verified on request. */
   readonly schedule?: BackupSchedule;

@@ -1,7 +1,7 @@
 // Generated from proto/ by `npm run contracts`. Do not edit.
 
 import type { Rpc } from '../rpc.ts';
-import type { VolumeBackupStatus } from './backups.ts';
+import type { FoundBackups, StoredBackupPolicy, VolumeBackupStatus } from './backups.ts';
 import type { Meta, Platform, PortProtocol, VolumeOptions } from './types.ts';
 import type { VolumeOperation, VolumeOperationHistory } from './volume_operations.ts';
 
@@ -132,6 +132,10 @@ export interface VolumePin {
   readonly lastRestore?: RestoreRecord;
   /** Set after the cluster's state was restored, until the nodes' stamps confirm the pin. No task starts meanwhile. */
   readonly doubt?: PinDoubt;
+  /** Unset without a backup policy. Needs feature level 11. */
+  readonly backupPolicy?: StoredBackupPolicy;
+  /** Unset unless the repository was set after a backup of the volume. Needs feature level 11. */
+  readonly foundBackups?: FoundBackups;
 }
 
 /** The current copy, if there is one, and the latest ones that it has replaced. */

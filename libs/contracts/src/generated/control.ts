@@ -687,7 +687,7 @@ export interface PlannedService {
   readonly warning?: string;
   /**
    * `fields` for people: each path is a key of the Compose file, such as environment.LEVEL. A list has only its removed
-   * and added items. Unset if there are no fields, and by older managers.
+   * and added items. A new service has only its backup policies. Unset if there are none, and by older managers.
    */
   readonly fileKeys?: PlannedFields;
 }

@@ -4638,6 +4638,11 @@ export const descriptor = {
          "oneof": [
           "reservedRange"
          ]
+        },
+        "_encryptionFailure": {
+         "oneof": [
+          "encryptionFailure"
+         ]
         }
        },
        "fields": {
@@ -4706,6 +4711,13 @@ export const descriptor = {
          "type": "ClusterEncryption",
          "id": 900
         },
+        "encryptionFailure": {
+         "type": "string",
+         "id": 901,
+         "options": {
+          "proto3_optional": true
+         }
+        },
         "failingControllers": {
          "type": "FailingControllers",
          "id": 950
@@ -4734,6 +4746,13 @@ export const descriptor = {
        }
       },
       "ClusterEncryption": {
+       "oneofs": {
+        "_probed": {
+         "oneof": [
+          "probed"
+         ]
+        }
+       },
        "fields": {
         "enabled": {
          "type": "bool",
@@ -4742,6 +4761,13 @@ export const descriptor = {
         "stage": {
          "type": "uint32",
          "id": 2
+        },
+        "probed": {
+         "type": "bool",
+         "id": 3,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -5005,6 +5031,53 @@ export const descriptor = {
         "verification": {
          "type": "VerificationPolicy",
          "id": 7
+        }
+       }
+      },
+      "StoredBackupPolicy": {
+       "fields": {
+        "policy": {
+         "type": "VolumeBackupPolicy",
+         "id": 1,
+         "options": {}
+        },
+        "serviceId": {
+         "type": "string",
+         "id": 2
+        },
+        "stack": {
+         "type": "string",
+         "id": 3
+        },
+        "hasCommands": {
+         "type": "bool",
+         "id": 4
+        }
+       }
+      },
+      "FoundBackups": {
+       "oneofs": {
+        "_takenAtMs": {
+         "oneof": [
+          "takenAtMs"
+         ]
+        }
+       },
+       "fields": {
+        "checkedAtMs": {
+         "type": "int64",
+         "id": 1
+        },
+        "takenAtMs": {
+         "type": "int64",
+         "id": 2,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "hasVerified": {
+         "type": "bool",
+         "id": 3
         }
        }
       },
@@ -11004,6 +11077,14 @@ export const descriptor = {
         "doubt": {
          "type": "PinDoubt",
          "id": 16
+        },
+        "backupPolicy": {
+         "type": "StoredBackupPolicy",
+         "id": 19
+        },
+        "foundBackups": {
+         "type": "FoundBackups",
+         "id": 20
         }
        }
       },

@@ -452,6 +452,8 @@ export interface Cluster {
   readonly proxyKeys?: ProxyKeys;
   /** Unset while traffic between nodes is not encrypted. It is not in the spec, which older clients rewrite. */
   readonly encryption?: ClusterEncryption;
+  /** Why the leader withdrew the latest request to encrypt. The next request clears it. Needs feature level 11. */
+  readonly encryptionFailure?: string;
   /** Written by the leader. Unset while no controller keeps failing. */
   readonly failingControllers?: FailingControllers;
 }
@@ -478,6 +480,8 @@ export interface ClusterEncryption {
    * moves it by one, once all nodes have confirmed it.
    */
   readonly stage: number;
+  /** The leader has found that the tunnels carry traffic. From feature level 11 on, stage 3 requires that. */
+  readonly probed?: boolean;
 }
 
 /** The images that a rollback took from a service, which a deploy does not bring back by itself. */

@@ -54,7 +54,7 @@ export interface LocalVolume {
   /** Names of the services and standalone containers that mount it. */
   readonly services: readonly string[];
   readonly containers: readonly string[];
-  /** Unset before the first successful backup. */
+  /** Unset if the present repository has no backup of it. */
   readonly backedUpAtMs?: number;
   /** What to do about its state. Empty if nothing is needed. */
   readonly remedy: string;

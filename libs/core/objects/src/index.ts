@@ -249,6 +249,7 @@ export {
   withLatestPolicies,
   withoutPolicies,
 } from './backups/policy-rollback.ts';
+export { isInRepository, lastBackupOf, withFoundBackups } from './backups/last-backup.ts';
 export { computeScheduleStep, isBackupOverdue } from './backups/backup-schedule.ts';
 export {
   findRepositoryProblem,

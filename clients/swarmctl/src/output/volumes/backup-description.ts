@@ -1,20 +1,20 @@
 import type { BackupRetention, BackupSchedule, Cluster, ServiceSpec, VolumeBackupPolicy } from '@skep/contracts';
-import { RETENTION_PERIODS } from '@skep/objects';
+import { isInRepository, RETENTION_PERIODS } from '@skep/objects';
 
 type Pair = readonly [string, string | undefined];
 
 /** The lines on backups in a cluster's description. */
-export function describeBackupSettings({ backups }: Cluster): readonly Pair[] {
+export function describeBackupSettings(cluster: Cluster): readonly Pair[] {
+  const { backups } = cluster;
   const state = backups?.state;
   const [run] = state?.runs ?? [];
+  const atMs = state?.succeededAtMs;
+  const place = atMs === undefined || isInRepository(cluster, atMs) ? '' : ', to a former repository';
   return [
     ['Backups', backups?.repository],
     ['Prune error', backups?.pruneError],
     ['State backups', state && describePlan(state.schedule, state.retention)],
-    [
-      'Last state backup',
-      state && (state.succeededAtMs === undefined ? 'never' : new Date(state.succeededAtMs).toISOString()),
-    ],
+    ['Last state backup', state && (atMs === undefined ? 'never' : `${new Date(atMs).toISOString()}${place}`)],
     ['State backup error', run?.error],
   ];
 }

@@ -1,5 +1,5 @@
 import type { VolumeCopyRecord, VolumePin } from '@skep/contracts';
-import { copiesNewerThan, hostnameIn, minuteOf } from '@skep/objects';
+import { copiesNewerThan, hostnameIn, lastBackupOf, minuteOf } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { holdersOf } from './volume-site.ts';
 
@@ -7,7 +7,7 @@ import { holdersOf } from './volume-site.ts';
 export function findNewerCopy(
   view: StoreView,
   pin: VolumePin | undefined,
-  backedUpAtMs = pin?.backup?.succeededAtMs ?? 0,
+  backedUpAtMs = lastBackupOf(view.cluster(), pin).atMs ?? 0,
 ): VolumeCopyRecord | undefined {
   return copiesNewerThan(pin, backedUpAtMs).find(({ nodeId, name }) =>
     holdersOf(view, name).some(({ id, status }) => id === nodeId && status.state === 'ready'),

@@ -28,7 +28,7 @@ export function registerBackupMetrics(registry: Registry, view: StoreView, clock
     gauge('overdue', `1 if a scheduled backup of ${subject} is overdue, otherwise 0.`, (one) => Number(one.isOverdue));
     gauge(
       'success_timestamp_seconds',
-      `When the latest successful backup of ${subject} ended; 0 before the first.`,
+      `When the latest successful backup of ${subject} ended; 0 if the repository has none.`,
       ({ succeededAtMs = 0 }) => succeededAtMs / 1000,
     );
   }

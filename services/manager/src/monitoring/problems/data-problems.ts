@@ -3,11 +3,11 @@ import { hostnameIn, minuteOf, NO_BACKUP_REPOSITORY, routesOf, STACK_LABEL } fro
 import type { StoreView } from '@skep/store';
 import {
   type BackupHealth,
-  isBackedUpElsewhere,
   stateBackupHealth,
   verificationHealth,
   volumeBackupHealth,
 } from '../../volumes/backups/backup-health.ts';
+import { orphanedPolicyOf, policyOf } from '../../volumes/backups/volume-policies.ts';
 import { certificateStatusOf } from '../../routes/certificate-status.ts';
 import { holdsUsersSinceMs, kindOf, mustFinish } from '../../volumes/local-volumes/operations/phases.ts';
 import { nodeDownId, toProblem } from './problem.ts';
@@ -26,7 +26,7 @@ export function backupProblems(view: StoreView, nowMs: number): readonly Problem
     const next = { command: `swarmctl volume backups ${name}`, causeId: nodeDownId(pin?.nodeId ?? '') };
     const [finding] = findingsOf(health, `backup of volume ${name}`);
     if (finding !== undefined) return toProblem({ ...about, ...next, ...finding });
-    if (pin?.backup?.schedule === undefined || !isBackedUpElsewhere(view, pin)) return [];
+    if (pin?.backup?.schedule === undefined || !health.isElsewhere) return [];
     const title = `Volume ${name} has no backup in the repository`;
     const reason = 'Its backups stayed in the former one.';
     const command = `swarmctl volume backup ${name}`;
@@ -41,7 +41,19 @@ export function backupProblems(view: StoreView, nowMs: number): readonly Problem
     const next = { key: 'verification', command: `swarmctl volume verify ${name}` };
     return findingsOf(health, `verification of volume ${name}`).map((one) => toProblem({ ...about, ...next, ...one }));
   });
-  return [...volumes, ...verifications, ...state, ...view.list('pin').flatMap((pin) => pinProblems(view, pin, nowMs))];
+  const pins = view.list('pin').flatMap((pin) => [...commandProblems(view, pin), ...pinProblems(view, pin, nowMs)]);
+  return [...volumes, ...verifications, ...state, ...pins];
+}
+
+function commandProblems(view: StoreView, { id, stack = '' }: VolumePin): readonly Problem[] {
+  const policy = orphanedPolicyOf(view, id)?.hasCommands === true ? policyOf(view, id)?.policy : undefined;
+  if (policy === undefined) return [];
+  const about = { kind: 'backup', key: 'commands', subject: 'volume', subjectId: id, stack } as const;
+  const title = `The backup commands of volume ${id} have no service`;
+  const reason =
+    `Theirs was removed, or no longer mounts the volume. Backups go on without them, by the method ${policy.method}. ` +
+    'Deploy "x-backup" with a service that can run them.';
+  return [toProblem({ ...about, severity: 'warning', title, reason, command: `swarmctl stack deploy ${stack}` })];
 }
 
 /** A conflict between the volume's copies, a long pause, or a stop that has no deadline. Others are a service's. */
@@ -77,12 +89,12 @@ function pinProblems(
 }
 
 function findingsOf(
-  { error, isOverdue, succeededAtMs }: BackupHealth,
+  { error, isOverdue, isElsewhere, succeededAtMs }: BackupHealth,
   what: string,
 ): readonly Pick<Problem, 'kind' | 'severity' | 'title' | 'reason'>[] {
   if (error === undefined && !isOverdue) return [];
-  const last =
-    succeededAtMs === undefined ? 'None has succeeded.' : `The last good one ended at ${minuteOf(succeededAtMs)}.`;
+  const none = isElsewhere ? 'The good ones were in a former repository.' : 'None has succeeded.';
+  const last = succeededAtMs === undefined ? none : `The last good one ended at ${minuteOf(succeededAtMs)}.`;
   const failure = error === NO_BACKUP_REPOSITORY ? `The ${what} cannot start` : `The last ${what} failed`;
   const title = isOverdue ? `The ${what} is overdue` : failure;
   const reason = [error, last].filter(Boolean).join(' ');

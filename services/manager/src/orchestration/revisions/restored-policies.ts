@@ -10,7 +10,7 @@ import {
   withLatestPolicies,
 } from '@skep/objects';
 import type { StoreView } from '@skep/store';
-import { whyForeignPolicy } from '../../volumes/backups/volume-policies.ts';
+import { orphanedPolicyOf, whyForeignPolicy } from '../../volumes/backups/volume-policies.ts';
 import { contentOf, type RecordedService, servicesOfStack } from './revision-content.ts';
 import { revisionsOf } from './revision-history.ts';
 
@@ -30,8 +30,22 @@ export function withPresentPolicies(view: StoreView, target: StackRevision): rea
   // A rollback that was interrupted may have removed a policy's service, and not yet written its heir.
   const isUnderWay = revisions[0]?.cause === 'rollback' && revisions[0].state === 'applying';
   const now = [...specsOf(present), ...(isUnderWay ? (later[1] ?? []) : [])];
-  const specs = withLatestPolicies(specsOf(recorded), [now, ...later], (held, heir) => inherit(view, held, heir));
+  const states = [[...now, ...formerHolders(view, target.stack, specsOf(recorded))], ...later];
+  const specs = withLatestPolicies(specsOf(recorded), states, (held, heir) => inherit(view, held, heir));
   return recorded.map((one, index) => ({ ...one, spec: specs[index] ?? one.spec }));
+}
+
+/** Stand-ins that give a stored policy back to the restored service that declared it, with its own commands. */
+function formerHolders(view: StoreView, stack: string, recorded: readonly ServiceSpec[]): readonly ServiceSpec[] {
+  return view.list('pin').flatMap(({ id }) => {
+    const stored = orphanedPolicyOf(view, id);
+    const held = stored?.stack === stack ? policyAmong(recorded, stored.policy.volume) : undefined;
+    if (stored === undefined || held === undefined) return [];
+    // Without mounts, it decides nothing about volumes that no present service has.
+    const { task } = held.holder;
+    const backups = { items: [withCommandsOf(stored.policy, held.policy)] };
+    return { ...held.holder, task: { ...task, container: { ...task.container, mounts: [] } }, backups };
+  });
 }
 
 /** A service for a spec that may not be stored yet. */

@@ -1,4 +1,4 @@
-import { STACK_LABEL, toBackupRetention } from '@skep/objects';
+import { lastBackupOf, STACK_LABEL, toBackupRetention } from '@skep/objects';
 import { aCluster, aNode, anId, aSecret, aService, aTask } from '@skep/objects/testing';
 import { describe, expect, it } from 'vitest';
 import { controlFixture } from '../../../testing/control-fixture.ts';
@@ -6,9 +6,10 @@ import { outcomeOf } from '../../api/audit/audit-log.ts';
 import { planBackup } from '../../api/operator/backups/backup-plan.ts';
 import { checkRestoredVolume, planRestore, resolveSnapshot } from '../../api/operator/backups/restore-plan.ts';
 import { restoreTargets } from '../../api/operator/backups/restore-target.ts';
-import { computeSettings } from '../../api/operator/backups/settings-plan.ts';
+import { computeSettings, planSettings } from '../../api/operator/backups/settings-plan.ts';
 import { prepareSpec } from '../../api/operator/services/service-draft.ts';
 import { backupProblems } from '../../monitoring/problems/data-problems.ts';
+import { volumeBackupHealth } from './backup-health.ts';
 import { backupSchedules } from './backup-schedules.ts';
 import { repositoryOf } from './restic/repository.ts';
 import { volumesWithPolicies } from './volume-policies.ts';
@@ -105,6 +106,41 @@ describe('a scheduled backup', () => {
     const { view, put, service } = setUp({ mounts: [mount(volume)], policy: { ...POLICY, volume } });
     for (const slot of [1, 3]) put('task', aTask({ id: anId(`task${slot}`), serviceId: service.id, slot }));
     expect([...volumesWithPolicies(view).keys()].sort()).toEqual(['db-1', 'db-3']);
+  });
+});
+
+describe("a volume's last backup", () => {
+  const verified = { snapshotId: 'ab', takenAtMs: 10, verifiedAtMs: 20 };
+  const backup = { succeededAtMs: 30, verification: { verified } };
+  const other = { ...SETTINGS, repository: 's3:host/other', setAtMs: 50 };
+
+  it.each([
+    ['an empty repository, at level 10', 10, { ...other, emptyAtMs: 50 }, [], undefined],
+    ['no repository', 11, undefined, undefined, undefined],
+    ['one that no node could check', 11, other, undefined, undefined],
+    ['one with other volumes', 11, other, [{ ...SNAPSHOT, volume: 'logs', takenAtMs: 10 }], undefined],
+    ['one with an older backup', 11, other, [{ ...SNAPSHOT, takenAtMs: 10 }], 10],
+    ['the same one, unchecked', 11, { ...SETTINGS, setAtMs: 50 }, undefined, 30],
+  ])('is what a restore finds after a change to %s', (_, featureLevel, settings, found, atMs) => {
+    const { view, store, put } = setUp({ featureLevel });
+    put('pin', { ...view.get('pin', 'shop_db'), backup });
+    store.seed(...planSettings(view, settings, found).change.actions);
+    expect(volumeBackupHealth(view, 60)).toMatchObject([{ succeededAtMs: atMs, isElsewhere: atMs === undefined }]);
+    expect(lastBackupOf(view.cluster(), view.get('pin', 'shop_db')).verified).toEqual(atMs && verified);
+  });
+
+  it('counts only if it began after the change', () => {
+    const cluster = aCluster({ backups: { ...SETTINGS, emptyAtMs: 25 } });
+    const begunAt = (startedAtMs) =>
+      lastBackupOf(cluster, { backup, history: { items: [{ startedAtMs, endedAtMs: 30 }] } }).atMs;
+    expect([begunAt(24), begunAt(26)]).toEqual([undefined, 30]);
+  });
+
+  it('stays rejected when the schedule of verifications is removed', () => {
+    const { view, put, tick } = setUp();
+    const verification = { schedule: { schedule: POLICY.schedule }, failedSnapshotId: 'ab' };
+    put('pin', { ...view.get('pin', 'shop_db'), backup: { verification } });
+    expect(tick(0).backup.verification).toEqual({ failedSnapshotId: 'ab' });
   });
 });
 

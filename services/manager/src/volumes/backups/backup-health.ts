@@ -1,5 +1,5 @@
-import type { BackupSchedule, VolumePin } from '@skep/contracts';
-import { isBackupOverdue } from '@skep/objects';
+import type { BackupSchedule } from '@skep/contracts';
+import { isBackupOverdue, isInRepository, lastBackupOf } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { volumesWithPolicies } from './volume-policies.ts';
 
@@ -8,19 +8,12 @@ export interface BackupHealth {
   readonly name: string;
   /** Why the latest backup failed. Undefined if it did not. */
   readonly error: string | undefined;
+  /** Counts only the present repository. */
   readonly succeededAtMs: number | undefined;
+  /** All successes were in former repositories. */
+  readonly isElsewhere: boolean;
+  /** A change of the repository does not make a schedule late. */
   readonly isOverdue: boolean;
-}
-
-/** Whether a backup of this time can be in the present repository. */
-export function isInRepository(view: StoreView, backedUpAtMs: number): boolean {
-  return backedUpAtMs > (view.cluster()?.backups?.emptyAtMs ?? -1);
-}
-
-/** Whether all backups of the volume stayed in a former repository. */
-export function isBackedUpElsewhere(view: StoreView, pin: VolumePin | undefined): boolean {
-  const succeededAtMs = pin?.backup?.succeededAtMs;
-  return succeededAtMs !== undefined && !isInRepository(view, succeededAtMs);
 }
 
 /** For each volume that has a policy or has been backed up. One with a schedule but no pin becomes overdue. */
@@ -28,22 +21,28 @@ export function volumeBackupHealth(view: StoreView, nowMs: number): readonly Bac
   const policies = volumesWithPolicies(view);
   const backedUp = view.list('pin').filter(({ backup }) => (backup?.succeededAtMs ?? backup?.error) !== undefined);
   return [...new Set([...policies.keys(), ...backedUp.map(({ id }) => id)])].map((name) => {
-    const { error, succeededAtMs, schedule } = view.get('pin', name)?.backup ?? {};
+    const pin = view.get('pin', name);
+    const { error, succeededAtMs, schedule } = pin?.backup ?? {};
+    const { atMs, isElsewhere } = lastBackupOf(view.cluster(), pin);
     const { service, policy } = policies.get(name) ?? {};
     const sinceMs = schedule?.sinceMs ?? service?.meta.updatedAtMs ?? 0;
-    return { name, error, succeededAtMs, isOverdue: isLate(policy?.schedule, [succeededAtMs, sinceMs], nowMs) };
+    const isOverdue = isLate(policy?.schedule, [succeededAtMs, sinceMs], nowMs);
+    return { name, error, succeededAtMs: atMs, isElsewhere, isOverdue };
   });
 }
 
 /** The same about verifications, for each volume that has a schedule for them or whose last one failed. */
 export function verificationHealth(view: StoreView, nowMs: number): readonly BackupHealth[] {
-  return view.list('pin').flatMap(({ id: name, backup }) => {
-    const { error, succeededAtMs, schedule: status } = backup?.verification ?? {};
+  return view.list('pin').flatMap((pin) => {
+    const { error, succeededAtMs, schedule: status } = pin.backup?.verification ?? {};
     if (error === undefined && status === undefined) return [];
+    const { atMs, verified } = lastBackupOf(view.cluster(), pin);
     // Without a backup, that is the problem.
-    const schedule = backup?.succeededAtMs === undefined ? undefined : status?.schedule;
-    const sinceMs = Math.max(status?.sinceMs ?? 0, succeededAtMs === undefined ? (backup?.succeededAtMs ?? 0) : 0);
-    return [{ name, error, succeededAtMs, isOverdue: isLate(schedule, [succeededAtMs, sinceMs], nowMs) }];
+    const schedule = atMs === undefined ? undefined : status?.schedule;
+    const isElsewhere = verified !== pin.backup?.verification?.verified;
+    const passedAtMs = isElsewhere ? undefined : succeededAtMs;
+    const isOverdue = isLate(schedule, [passedAtMs ?? atMs, status?.sinceMs ?? 0], nowMs);
+    return [{ name: pin.id, error, succeededAtMs: passedAtMs, isElsewhere, isOverdue }];
   });
 }
 
@@ -53,7 +52,9 @@ export function stateBackupHealth(view: StoreView, nowMs: number): readonly Back
   if (cluster?.backups?.state === undefined) return [];
   const { runs, succeededAtMs, schedule, status } = cluster.backups.state;
   const isOverdue = isLate(schedule, [succeededAtMs, status?.sinceMs ?? cluster.meta.updatedAtMs], nowMs);
-  return [{ name: cluster.spec.annotations.name, error: runs[0]?.error || undefined, succeededAtMs, isOverdue }];
+  const isElsewhere = succeededAtMs !== undefined && !isInRepository(cluster, succeededAtMs);
+  const last = { succeededAtMs: isElsewhere ? undefined : succeededAtMs, isElsewhere };
+  return [{ name: cluster.spec.annotations.name, error: runs[0]?.error || undefined, ...last, isOverdue }];
 }
 
 /** Counts from the last success, or from when the schedule took effect if that is later. */

@@ -1,6 +1,6 @@
 import { mustExist } from '@skep/base';
 import type { BackupScheduleStatus, VerificationStatus, VolumeBackupPolicy, VolumePin } from '@skep/contracts';
-import { computeScheduleStep, NO_BACKUP_REPOSITORY, volumeRemedy } from '@skep/objects';
+import { computeScheduleStep, isLocalVolume, lastBackupOf, NO_BACKUP_REPOSITORY, volumeRemedy } from '@skep/objects';
 import { placeOfPin } from '@skep/scheduling';
 import type { ChangeEvent, StoreView } from '@skep/store';
 import type { KeyedDecision, KeyedPlan } from '../../state/reconcile/keyed-controller.ts';
@@ -15,6 +15,7 @@ import { BACKUP_STATE, type BackupRequest, VERIFICATION_STATE } from '../local-v
 import { kindOf } from '../local-volumes/operations/phases.ts';
 import { withBackupResult } from './backup-runner.ts';
 import { backupSetOf, methodOfSet, verifiedSetOf } from './backup-sets.ts';
+import { withStoredPolicy } from './stored-policies.ts';
 import { volumesWithPolicies } from './volume-policies.ts';
 
 const ALL = ['schedules'];
@@ -38,7 +39,10 @@ interface Step {
   readonly untilMs?: number;
 }
 
-/** Starts the backups and verifications that are due, and records the backups that cannot start as failures. */
+/**
+ * Stores each volume's policy with its pin, starts the backups and verifications that are due, and records the backups
+ * that cannot start as failures.
+ */
 export function backupSchedules(newId: () => string): KeyedDecision {
   return {
     name: 'backup-schedules',
@@ -62,9 +66,8 @@ function concerns(event: ChangeEvent): boolean {
   if (event.kind === 'node')
     return event.action !== 'updated' || event.previous.status.state !== event.object.status.state;
   if (event.kind !== 'service') return event.kind === 'pin' || event.kind === 'cluster';
-  return (
-    (event.object.spec.backups ?? (event.action === 'updated' ? event.previous.spec.backups : undefined)) !== undefined
-  );
+  const versions = event.action === 'updated' ? [event.object, event.previous] : [event.object];
+  return versions.some(({ spec }) => spec.task.container.mounts.some(isLocalVolume));
 }
 
 function computeSchedules(occasion: Occasion): KeyedPlan {
@@ -74,7 +77,7 @@ function computeSchedules(occasion: Occasion): KeyedPlan {
   const latest = (pin: VolumePin): VolumePin => changed.get(pin.id) ?? pin;
   let requeueAtMs: number | undefined;
   // A backup goes before a verification that is due at the same time.
-  for (const compute of [computeBackup, computeVerification]) {
+  for (const compute of [computePolicy, computeBackup, computeVerification]) {
     for (const pin of view.list('pin')) {
       const { pins = [], untilMs } = compute({ ...occasion, latest }, latest(pin), policies.get(pin.id)?.policy);
       for (const after of pins) changed.set(after.id, after);
@@ -84,6 +87,11 @@ function computeSchedules(occasion: Occasion): KeyedPlan {
   // The pins of one operation change together.
   const groups = Map.groupBy(changed.values(), ({ id, operation }) => operation?.id ?? id);
   return { changes: [...groups.values()].map(writePins), ...(requeueAtMs !== undefined && { requeueAtMs }) };
+}
+
+function computePolicy({ view }: Pass, pin: VolumePin): Step {
+  const after = withStoredPolicy(view, pin);
+  return after === pin ? {} : { pins: [after] };
 }
 
 function computeBackup(pass: Pass, pin: VolumePin, policy: VolumeBackupPolicy | undefined): Step {
@@ -123,7 +131,7 @@ function computeBackup(pass: Pass, pin: VolumePin, policy: VolumeBackupPolicy | 
 /** A verification stops nothing, so it runs however late it is. */
 function computeVerification(pass: Pass, pin: VolumePin, policy: VolumeBackupPolicy | undefined): Step {
   const { view, nowMs, newId } = pass;
-  const { schedule: before, error: _, failedSnapshotId: __, ...results } = pin.backup?.verification ?? {};
+  const { schedule: before, error: _, ...results } = pin.backup?.verification ?? {};
   const withVerification = (verification: VerificationStatus): VolumePin => ({
     ...pin,
     backup: { ...pin.backup, verification },
@@ -136,7 +144,7 @@ function computeVerification(pass: Pass, pin: VolumePin, policy: VolumeBackupPol
   if (step.kind === 'wait') return { untilMs: step.untilMs ?? untilMs };
   const handled = withVerification({ ...pin.backup?.verification, schedule: step.status });
   const isCovered = pin.operation?.verifies === true;
-  if (step.kind === 'begin' || isCovered || pin.backup?.succeededAtMs === undefined)
+  if (step.kind === 'begin' || isCovered || lastBackupOf(view.cluster(), pin).atMs === undefined)
     return { pins: [handled], untilMs };
   const set = verifiedSetOf(view, pin, policy.method).map((one) => (one.id === pin.id ? handled : pass.latest(one)));
   if (backupObstacleOf(view, pin) !== undefined || firstBusyRefusal(set) !== undefined) return { untilMs };

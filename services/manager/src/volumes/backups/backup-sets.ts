@@ -76,6 +76,6 @@ export function isPlain(view: StoreView, { id, nodeId, definition }: VolumePin):
   return !isConfigured && !hasDriverSettings(definition);
 }
 
-function isStopping(method: BackupMethod): boolean {
+export function isStopping(method: BackupMethod): boolean {
   return method === 'stop' || method === 'pause';
 }

@@ -1,5 +1,14 @@
-import type { Mount, Service, VolumeBackupPolicy } from '@skep/contracts';
-import { isExternalVolume, STACK_LABEL, stackOfSpec, volumeNameOf, volumeScopeOf } from '@skep/objects';
+// A service declares a volume's backup policy, and the volume's pin stores it. See stored-policies.ts.
+import type { Mount, Service, StoredBackupPolicy, VolumeBackupPolicy } from '@skep/contracts';
+import {
+  isExternalVolume,
+  isJob,
+  pinningOf,
+  STACK_LABEL,
+  stackOfSpec,
+  volumeNameOf,
+  volumeScopeOf,
+} from '@skep/objects';
 import { servicesMounting } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 
@@ -13,36 +22,64 @@ interface ServiceMount {
   readonly mount: Mount;
 }
 
-/** Only the volume's own stack gives it a policy. Of several, the first with a schedule counts. */
+/** The policy in force, and the service that its commands run in. A volume that no service mounts has none. */
 export function policyOf(view: StoreView, volume: string): ServicePolicy | undefined {
+  return declaredPoliciesOf(view, volume)[0] ?? inheritedPolicyOf(view, volume);
+}
+
+/** The stored policy, if the service that declared it has left the volume and no other declares one. */
+export function orphanedPolicyOf(view: StoreView, volume: string): StoredBackupPolicy | undefined {
+  const stored = view.get('pin', volume)?.backupPolicy;
+  if (stored === undefined || declaredPoliciesOf(view, volume).length > 0) return undefined;
+  // A service that keeps the mount and drops the policy ends it.
+  return servicesMounting(view, volume).some(({ service }) => service.id === stored.serviceId) ? undefined : stored;
+}
+
+/** There is no command for a dump then. A pause is safe for a database too, and fails no request as a stop would. */
+function inheritedPolicyOf(view: StoreView, volume: string): ServicePolicy | undefined {
+  const stored = orphanedPolicyOf(view, volume);
+  if (stored === undefined) return undefined;
+  const rankOf = ({ service, mount }: ServiceMount): number =>
+    2 * Number(isJob(service.spec.mode)) + Number(mount.readOnly);
+  const [heir] = servicesMounting(view, volume)
+    .filter(({ service }) => (stackOfSpec(service.spec) ?? '') === stored.stack)
+    .filter((use) => pinningOf(use.service.spec, use.mount) !== 'ignores' && !otherOwnerOf(view, volume, use))
+    .sort((a, b) => rankOf(a) - rankOf(b));
+  const method = stored.policy.method === 'dump' ? 'pause' : stored.policy.method;
+  return heir && { service: heir.service, policy: { ...stored.policy, volume: heir.mount.source, method } };
+}
+
+/** Only the volume's own stack gives it a policy. The first counts, and those with a schedule come first. */
+export function declaredPoliciesOf(view: StoreView, volume: string): readonly ServicePolicy[] {
   const pinned = view.get('pin', volume)?.stack;
-  const rankOf = ({ service }: ServicePolicy): number =>
-    2 * Number(stackOfSpec(service.spec) !== pinned) + Number(service.retiring === true);
-  const found = servicesMounting(view, volume)
+  const rankOf = ({ service, policy }: ServicePolicy): number =>
+    4 * Number(policy.schedule === undefined) +
+    2 * Number(stackOfSpec(service.spec) !== pinned) +
+    Number(service.retiring === true);
+  return servicesMounting(view, volume)
     .flatMap(({ service, mount }) =>
       (service.spec.backups?.items ?? [])
         .filter((one) => one.volume === mount.source && otherOwnerOf(view, volume, { service, mount }) === undefined)
         .map((policy) => ({ service, policy })),
     )
     .sort((a, b) => rankOf(a) - rankOf(b));
-  return found.find(({ policy }) => policy.schedule !== undefined) ?? found[0];
 }
 
 /** The volumes that have a policy, by name. The volume of a slot that was scaled away has none. */
 export function volumesWithPolicies(view: StoreView): ReadonlyMap<string, ServicePolicy> {
-  const names = view
-    .list('service')
-    .flatMap((service) =>
-      (service.spec.backups?.items ?? []).flatMap(({ volume }) =>
-        volumesOf(view, service, volume).map(({ name }) => name),
-      ),
-    );
+  const names = view.list('service').flatMap((service) => volumeNamesOf(view, service));
   return new Map(
-    names.flatMap((name) => {
+    [...new Set(names)].flatMap((name) => {
       const found = policyOf(view, name);
       return found === undefined ? [] : [[name, found] as const];
     }),
   );
+}
+
+/** The local volumes that the service mounts, in the slots that have a task. */
+export function volumeNamesOf(view: StoreView, service: Service, extraSlots?: readonly number[]): readonly string[] {
+  const { mounts } = service.spec.task.container;
+  return mounts.flatMap(({ source }) => volumesOf(view, service, source, extraSlots).map(({ name }) => name));
 }
 
 /**

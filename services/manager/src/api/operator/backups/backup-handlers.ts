@@ -1,11 +1,10 @@
 import { isInScope, volumeScopeDenial } from '@skep/access';
 import { nameSome } from '@skep/base';
 import type { BackupSettings, BackupsMethods, Node, VolumeOperation } from '@skep/contracts';
-import { repositoryDirectoryOf, shortSnapshotId } from '@skep/objects';
+import { lastBackupOf, repositoryDirectoryOf, shortSnapshotId } from '@skep/objects';
 import { type CallContext, RpcError, type RpcHandlers } from '@skep/ports';
 import { LEVEL_OF_TASK_PINS, LEVEL_OF_VOLUME_COPIES, type StoreView } from '@skep/store';
 import { resolveNode } from '../../../state/references.ts';
-import { isBackedUpElsewhere } from '../../../volumes/backups/backup-health.ts';
 import { withVerdict } from '../../../volumes/backups/verification-status.ts';
 import { volumesWithPolicies } from '../../../volumes/backups/volume-policies.ts';
 import { OperationFailure } from '../../../volumes/local-volumes/operation-errors.ts';
@@ -55,7 +54,7 @@ export function backupHandlers(
         checked !== undefined && isNamed ? await queries.check(checked, pool.engines(), context.signal) : undefined;
       await access.write(context, (now) => {
         const after = computeSettings(now, request, nowMs, found?.isEmpty);
-        if (hasSameAccess(after, checked)) return planSettings(now, after);
+        if (hasSameAccess(after, checked)) return planSettings(now, after, found?.snapshots);
         throw new RpcError('aborted', 'The backup settings or secrets were changed at the same time. Try again.');
       });
       return {
@@ -152,7 +151,7 @@ function settingsWarnings(
       ...(before?.state === undefined ? [] : ["The schedule for the cluster's state was removed with the repository."]),
     ];
   }
-  const unsaved = view.list('pin').flatMap((pin) => (isBackedUpElsewhere(view, pin) ? [pin.id] : []));
+  const unsaved = view.list('pin').flatMap((pin) => (lastBackupOf(view.cluster(), pin).isElsewhere ? [pin.id] : []));
   const elsewhere =
     `This repository has no backup of ${nameSome(unsaved, VOLUMES_NAMED_MAX)}, and earlier backups are not copied. ` +
     'Run "swarmctl volume backup" for each.';

@@ -15,6 +15,8 @@ interface RepositoryCheck {
   readonly warnings: readonly string[];
   /** It is known to have no backup of this cluster. */
   readonly isEmpty: boolean;
+  /** This cluster's backups of volumes. Unset if no node could look. */
+  readonly snapshots?: readonly VolumeSnapshot[];
 }
 
 /** What the API asks the repository while its caller waits. Rejects with OperationFailure. */
@@ -47,12 +49,16 @@ export class RepositoryQueries {
   async check(settings: BackupSettings, engines: readonly NodeEngine[], signal: AbortSignal): Promise<RepositoryCheck> {
     try {
       const found = await this.ask(settings, engines, signal, (restic) => restic.open());
-      const ownTag = snapshotTag('cluster', this.dependencies.store.view.cluster()?.id ?? '');
-      if (found !== undefined) return { warnings: [], isEmpty: !found.some(({ tags }) => tags.includes(ownTag)) };
+      const clusterId = this.dependencies.store.view.cluster()?.id ?? '';
+      if (found !== undefined) {
+        const isEmpty = !found.some(({ tags }) => tags.includes(snapshotTag('cluster', clusterId)));
+        const snapshots = toVolumeSnapshots(found).filter((one) => one.clusterId === clusterId);
+        return { warnings: [], isEmpty, snapshots };
+      }
       const created =
         `Created a new repository at ${settings.repository}. ` +
         'Keep its password outside the cluster: no restore works without it.';
-      return { warnings: [created], isEmpty: true };
+      return { warnings: [created], isEmpty: true, snapshots: [] };
     } catch (error) {
       if (!(error instanceof ResticUnavailable)) throw error;
       return { warnings: [`The repository could not be checked. ${error.message}`], isEmpty: false };

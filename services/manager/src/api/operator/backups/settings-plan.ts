@@ -1,4 +1,4 @@
-import type { BackupSettings, StateBackups, UpdateBackupSettingsRequest } from '@skep/contracts';
+import type { BackupSettings, StateBackups, UpdateBackupSettingsRequest, VolumeSnapshot } from '@skep/contracts';
 import {
   containerFilesOf,
   deepEqual,
@@ -9,11 +9,21 @@ import {
   toBackupRetention,
   usesSecret,
   validateStateBackups,
+  withFoundBackups,
 } from '@skep/objects';
 import { RpcError } from '@skep/ports';
-import { featureLevelOf, LEVEL_OF_VOLUME_COPIES, type StoreView, updateOf, versionOf } from '@skep/store';
+import {
+  type Change,
+  featureLevelOf,
+  LEVEL_OF_STORED_POLICIES,
+  LEVEL_OF_VOLUME_COPIES,
+  type StoreView,
+  updateOf,
+  versionOf,
+} from '@skep/store';
 import { readPassword, repositoryOf } from '../../../volumes/backups/restic/repository.ts';
 import { refuseProblems } from '../base/errors.ts';
+import { joinChanges } from '../../../state/reconcile/propose-changes.ts';
 import { resolveSecret } from '../../../state/references.ts';
 import type { WritePlan } from '../base/store-access.ts';
 import { mustHaveCluster } from '../cluster/cluster.ts';
@@ -124,19 +134,38 @@ export function hasSameAccess(a: BackupSettings | undefined, b: BackupSettings |
   return (['repository', 'passwordSecretId', 'credentialsSecretId'] as const).every((key) => a?.[key] === b?.[key]);
 }
 
-export function planSettings(view: StoreView, after: BackupSettings | undefined): WritePlan<undefined> {
+/** `found` are this cluster's backups in the repository, if a node has looked. */
+export function planSettings(
+  view: StoreView,
+  after: BackupSettings | undefined,
+  found?: readonly VolumeSnapshot[],
+): WritePlan<undefined> {
   const { backups: before, ...cluster } = mustHaveCluster(view);
   if (deepEqual(after, before)) return { kind: 'unchanged', result: undefined };
   const secrets = [after?.passwordSecretId, after?.credentialsSecretId, after?.state?.passphraseSecretId].flatMap(
     (id = '') => view.get('secret', id) ?? [],
   );
-  return {
-    kind: 'change',
-    change: updateOf('cluster', { ...cluster, ...(after && { backups: after }) }, [
-      ...secrets.map((one) => versionOf('secret', one)),
-    ]),
-    result: () => undefined,
-  };
+  const versions = secrets.map((one) => versionOf('secret', one));
+  const update = updateOf('cluster', { ...cluster, ...(after && { backups: after }) }, versions);
+  return { kind: 'change', change: joinChanges([update, ...noteFound(view, after, found)]), result: () => undefined };
+}
+
+/** A repository that was used before has some of the backups. Until they have been seen there, none counts. */
+function noteFound(
+  view: StoreView,
+  after: BackupSettings | undefined,
+  found?: readonly VolumeSnapshot[],
+): readonly Change[] {
+  if (after?.setAtMs === undefined || featureLevelOf(view.cluster()) < LEVEL_OF_STORED_POLICIES) return [];
+  const { repository, setAtMs } = after;
+  const isNew = repository !== view.cluster()?.backups?.repository;
+  // One node does not see what the others have in a directory.
+  const isComplete = found !== undefined && repositoryDirectoryOf(repository) === undefined;
+  if (!isNew && !isComplete) return [];
+  return view
+    .list('pin')
+    .filter(({ backup, operation }) => (operation?.kind === 'backup' ? isNew : backup?.succeededAtMs !== undefined))
+    .map((pin) => updateOf('pin', withFoundBackups(pin, found ?? [], setAtMs)));
 }
 
 function invalid(message: string): RpcError {

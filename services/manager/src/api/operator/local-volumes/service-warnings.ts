@@ -5,6 +5,7 @@ import type { StoreView } from '@skep/store';
 import { revisionsOf } from '../../../orchestration/revisions/revision-history.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import type { VolumeDataDependencies } from '../base/volume-data-dependencies.ts';
+import { backupStopWarnings } from '../services/backup-stops.ts';
 import { heldImageWarnings } from '../services/service-image.ts';
 import { computeVolumeChangeWarnings, foreignPolicyWarnings, keptPolicyWarnings } from '../services/volume-changes.ts';
 import { findImageVolumeWarnings } from './image-volumes.ts';
@@ -67,7 +68,14 @@ function withRollbackWarnings<T extends Written>(view: StoreView, response: T): 
 }
 
 function changeWarnings(view: StoreView, before: Service | undefined, after: Service): readonly string[] {
-  return computeVolumeChangeWarnings(view, [{ before, after }]).map(({ text }) => text);
+  const exposureOf = ({ spec }: Service): unknown => [
+    spec.backups,
+    spec.routes,
+    spec.endpoint,
+    spec.task.container.mounts,
+  ];
+  const stops = before && deepEqual(exposureOf(before), exposureOf(after)) ? [] : backupStopWarnings(view, after);
+  return [...computeVolumeChangeWarnings(view, [{ before, after }]).map(({ text }) => text), ...stops];
 }
 
 /** A deploy or rollback of a stack has been warned as a whole. Its single steps would mislead. */

@@ -15,6 +15,7 @@ import {
   formerCopiesOf,
   isAnonymousName,
   isOnNodeDisk,
+  lastBackupOf,
   replacedCopyOf,
   STACK_LABEL,
   VOLUME_COPY_OF_LABEL,
@@ -23,7 +24,6 @@ import {
 } from '@skep/objects';
 import { findNewerCopy, newerCopyOffer, placeOfPin, servicesMounting, siteOf } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
-import { isBackedUpElsewhere, isInRepository } from '../../../volumes/backups/backup-health.ts';
 import { policyOf } from '../../../volumes/backups/volume-policies.ts';
 
 /** A node's report has no labels, so what a move or a restore leaves on a silent node is known by its name alone. */
@@ -119,8 +119,7 @@ function toLocalVolume(view: StoreView, engines: EngineVolumes, caller: Principa
     .filter(({ service }) => isInScope(caller, stackOf(view, { kind: 'service', object: service })))
     .map(({ service }) => service.spec.annotations.name);
   const policy = policyOf(view, name)?.policy;
-  const verified = stored?.backup?.verification?.verified;
-  const backedUpAtMs = isBackedUpElsewhere(view, stored) ? undefined : stored?.backup?.succeededAtMs;
+  const { atMs: backedUpAtMs, verified } = lastBackupOf(view.cluster(), stored);
   return {
     name,
     state,
@@ -142,7 +141,7 @@ function toLocalVolume(view: StoreView, engines: EngineVolumes, caller: Principa
     remedy: isLost(state) ? `${newerCopyOffer(view, stored)}${remedyFor(name, state)}` : '',
     ...(policy?.schedule && { backupSchedule: policy.schedule }),
     ...(policy?.verification?.schedule && { verifySchedule: policy.verification.schedule }),
-    ...(verified && isInRepository(view, verified.takenAtMs) && { verified }),
+    ...(verified && { verified }),
     ...(stored?.backup?.verification?.error !== undefined && { verificationFailed: true }),
     ...(stored?.operation?.verifies === true && { verifying: true }),
     ...(stored?.doubt && { doubt: stored.doubt.conflict || 'The nodes have yet to report their copies.' }),
@@ -190,7 +189,7 @@ function ageOf(
   const replacedByRestore = record === replacedCopyOf(pin);
   const isLatest = replacedBy === ADOPTION || replacedByRestore;
   const newer =
-    (isLatest && retiredAtMs > (pin?.backup?.succeededAtMs ?? 0)) ||
+    (isLatest && retiredAtMs > (lastBackupOf(view.cluster(), pin).atMs ?? 0)) ||
     (isLost(state) && record === findNewerCopy(view, pin));
   return {
     ...(record.generation > 0 && { currentUntilMs: retiredAtMs }),

@@ -22,10 +22,13 @@ import {
   hostnameOf,
   isTerminal,
   TASK_STATE_RANK,
+  withoutPolicies,
 } from '@skep/objects';
 import { downtimeWarning, hasFailed, hasHoldCode } from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
 import { withNames } from '../../../state/named-spec.ts';
+import { backupStopWarnings } from '../services/backup-stops.ts';
+import { storedPolicyWarnings } from '../services/policy-warnings.ts';
 import type { ServiceChange, VolumeWarning } from '../services/volume-changes.ts';
 import type { DryRun } from './dry-run.ts';
 
@@ -102,6 +105,18 @@ export function serviceChangesOf(before: StoreView, after: StoreView): readonly 
     .filter((change) => change.before !== change.after);
 }
 
+/** Each warning stands once, with the first changed service that it concerns. */
+export function backupWarnings(before: StoreView, after: StoreView): readonly VolumeWarning[] {
+  const warnings = serviceChangesOf(before, after).flatMap((change) => {
+    const service = change.before ?? change.after;
+    if (service === undefined) return [];
+    const stops = change.after === undefined ? [] : backupStopWarnings(after, change.after);
+    const { name } = service.spec.annotations;
+    return [...storedPolicyWarnings(before, after, service), ...stops].map((text) => ({ name, text }));
+  });
+  return [...Map.groupBy(warnings, ({ text }) => text).values()].flatMap((same) => same.slice(0, 1));
+}
+
 export function withWarnings(
   services: readonly PlannedService[],
   warnings: readonly VolumeWarning[],
@@ -137,6 +152,8 @@ function plannedService(
     deed,
     fields: isChanged ? changedFields(named(before.spec), named(after.spec)) : [],
     ...(isChanged && { fileKeys: { items: changedKeys(named(before.spec), named(after.spec)) } }),
+    ...(before === undefined &&
+      after?.spec.backups && { fileKeys: { items: changedKeys(withoutPolicies(after.spec), after.spec) } }),
     tasks: slots.slice(0, TASKS_LISTED_MAX),
     taskCount: slots.length,
     ...(restartCount === 0 ? {} : { restartCount }),

@@ -17,6 +17,7 @@ import { RpcError, type RpcHandlers } from '@skep/ports';
 import { explainTask, PlacementIndex } from '@skep/scheduling';
 import type { Change } from '@skep/store';
 import {
+  backupWarnings,
   plannedFiles,
   plannedNetworks,
   plannedNodes,
@@ -94,7 +95,10 @@ export function planHandlers(
       const items = await timeSliced(performAll(dryRun, changes, circumstances), limit);
       if (items === undefined) throw tooBusy();
       const refusals = listRefusals ? { refusals: { items } } : {};
-      const warnings = computeVolumeChangeWarnings(before, serviceChangesOf(before, dryRun.store), file);
+      const warnings = [
+        ...computeVolumeChangeWarnings(before, serviceChangesOf(before, dryRun.store), file),
+        ...backupWarnings(before, dryRun.store),
+      ];
       const incomplete =
         !validateOnly && items.length === 0 && (await timeSliced(dryRun.run(STEPS_MAX), limit)) !== true;
       const after = dryRun.store;

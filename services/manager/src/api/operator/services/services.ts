@@ -34,6 +34,7 @@ import {
 } from '@skep/orchestration';
 import { RpcError, type RpcHandlers } from '@skep/ports';
 import {
+  type Change,
   featureLevelOf,
   labelFilterOf,
   LEVEL_OF_FORMER_CREDENTIALS,
@@ -48,6 +49,8 @@ import { refuseBelowLevel, versionMismatch } from '../base/errors.ts';
 import { mergeById } from '../base/paging.ts';
 import { resolveService } from '../../../state/references.ts';
 import { findSuccessor, routeWarnings } from '../routes/route-draft.ts';
+import { joinChanges } from '../../../state/reconcile/propose-changes.ts';
+import { policiesEndedBy } from './ended-policies.ts';
 import { rollbackOffer } from './rollback-offer.ts';
 import { prepareSpec } from './service-draft.ts';
 import { withImagesRolledBackInStack, withRolledBackImages } from './service-image.ts';
@@ -172,10 +175,10 @@ export function planCreate(
   const service = restore?.skipRun === true ? withSkippedRun(view, created, now) : created;
   return {
     kind: 'change',
-    change: {
-      preconditions: filesPresent(view, spec),
-      actions: [{ action: 'create', kind: 'service', object: service }],
-    },
+    change: joinChanges([
+      { preconditions: filesPresent(view, spec), actions: [{ action: 'create', kind: 'service', object: service }] },
+      ...policiesEndedBy(view, service, file),
+    ]),
     result: (commit) => ({ service: redactService(objectIn(commit, 'service', id)), ...warningsOf(view, spec) }),
   };
 }
@@ -236,7 +239,8 @@ export function planUpdate(
     const resumed = retries ? withResumedWait(service, now) : service;
     return request.clearFinishedUpdate ? withoutFinishedUpdate(resumed) : resumed;
   };
-  if (deepEqual(spec, before.spec)) return planRenewal(before, finished(withSortedCredentials(before, given)));
+  const ended = retry === 'always' ? policiesEndedBy(view, { ...before, spec }, file) : [];
+  if (deepEqual(spec, before.spec)) return planRenewal(before, finished(withSortedCredentials(before, given)), ended);
   const changed =
     restore === undefined
       ? withSpec(before, spec, { now, isRolledOut: isRolledOut(view, before) })
@@ -246,7 +250,7 @@ export function planUpdate(
   const downtime = downtimeWarning(view, after);
   return {
     kind: 'change',
-    change: updateOf('service', after, filesPresent(view, spec)),
+    change: joinChanges([updateOf('service', after, filesPresent(view, spec)), ...ended]),
     result: (commit) => ({
       service: withoutFormer(redactService(objectIn(commit, 'service', serviceId))),
       ...warningsOf(view, spec, downtime),
@@ -278,13 +282,14 @@ function withoutFormer(service: Service): Service {
   return service.history === undefined ? service : { ...service, history: { ...service.history, former: [] } };
 }
 
-/** Writes a service whose spec stays as it is, if anything else about it has changed. */
-function planRenewal(before: Service, renewed: Service): WritePlan<{ service: Service }> {
+/** Writes a service whose spec stays as it is, if anything else about it or its volumes has changed. */
+function planRenewal(before: Service, renewed: Service, others: readonly Change[]): WritePlan<{ service: Service }> {
   const { id } = before;
-  if (deepEqual(renewed, before)) return { kind: 'unchanged', result: { service: redactService(before) } };
+  if (deepEqual(renewed, before) && others.length === 0)
+    return { kind: 'unchanged', result: { service: redactService(before) } };
   return {
     kind: 'change',
-    change: updateOf('service', renewed),
+    change: joinChanges([updateOf('service', renewed), ...others]),
     result: (commit) => ({ service: redactService(objectIn(commit, 'service', id)) }),
   };
 }

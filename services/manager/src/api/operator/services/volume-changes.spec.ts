@@ -7,7 +7,9 @@ import { formerVersions, isTerminal } from '@skep/objects';
 import { describe, expect, it } from 'vitest';
 import { aCall } from '../../../../testing/control-fixture.ts';
 import { ReleaseWorld } from '../../../../testing/release-world.ts';
-import { policyOf } from '../../../volumes/backups/volume-policies.ts';
+import { backupProblems } from '../../../monitoring/problems/data-problems.ts';
+import { backupSchedules } from '../../../volumes/backups/backup-schedules.ts';
+import { policyOf, volumesWithPolicies } from '../../../volumes/backups/volume-policies.ts';
 
 class World extends ReleaseWorld {
   /** The most tasks that have run at once. */
@@ -71,6 +73,17 @@ class World extends ReleaseWorld {
     // A container takes its time to stop.
     if (state === 'shutdown' && !isTerminal(task.status.state) && this.random.chance(0.9)) return task.status.state;
     return state;
+  }
+
+  async run(forMs) {
+    await super.run(forMs);
+    const { changes } = backupSchedules(randomUUID).compute(this.store.view, '', this.fixture.clock.nowMs);
+    for (const { actions } of changes) this.store.seed(...actions);
+  }
+
+  async remove(...names) {
+    for (const reference of names) await this.control.removeService({ reference });
+    await this.pass(2);
   }
 
   policy(volume = 'shop_data') {
@@ -306,6 +319,117 @@ describe('a backup policy', () => {
     await expect(world.release({ db: server() }, scheduled('@daily', { verify: '@weekly' }))).rejects.toThrow(
       'level 10',
     );
+  });
+});
+
+describe('the policy of a volume that loses the service that declared it', () => {
+  const web = { web: server('web') };
+  const both = { app: server('app'), ...web };
+  const ended = [expect.stringContaining('loses its backup schedule "@daily"')];
+
+  it('stays in force through a removal and an update, until a file without it is deployed', async () => {
+    const world = await worldWith(both, scheduled('@daily'));
+    await world.remove('shop_app');
+    const { id, meta, spec } = world.service('shop_web');
+    await world.control.updateService({ serviceId: id, versionIndex: meta.versionIndex, spec, retry: 'always' });
+    await world.release({ cache: server('cache', 'other:/data') });
+    expect([world.policy(), ...volumesWithPolicies(world.store.view).keys()]).toEqual(['shop_web @daily', 'shop_data']);
+    expect(await world.preview(web, scheduled('@daily'))).toEqual([]);
+    expect([await world.preview(web), await world.release(web), world.policy()]).toEqual([ended, ended, undefined]);
+  });
+
+  it('stays when that service drops the mount, and when it returns', async () => {
+    const world = await worldWith(both, scheduled('@daily'));
+    const { id, meta, spec } = world.service('shop_app');
+    const task = { ...spec.task, container: { ...spec.task.container, mounts: [] } };
+    const request = { serviceId: id, versionIndex: meta.versionIndex, spec: { ...spec, task } };
+    expect((await world.api.Control.updateService(request, aCall())).warnings).toBeUndefined();
+    await world.pass(15);
+    expect(world.policy()).toBe('shop_web @daily');
+    await world.rollBack('shop_app');
+    expect(world.policy()).toMatch('@daily');
+  });
+
+  it.each([
+    ['prunes it', web],
+    ['renames it', { renamed: server('app') }],
+    ['takes its mount', { app: { image: 'app' }, ...web }],
+    ['takes its mount last', { ...web, app: { image: 'app', depends_on: ['web'] } }],
+  ])('follows the file of a deploy that %s', async (_, services) => {
+    for (const [options, warnings, policy] of [
+      [{}, ended, undefined],
+      [scheduled('@daily'), [], expect.stringContaining('@daily')],
+    ]) {
+      const world = await worldWith(both, scheduled('@daily'));
+      expect([await world.release(services, { ...options, prune: true }), world.policy()]).toEqual([warnings, policy]);
+    }
+  });
+
+  it('rests while its stack is removed, and resumes with a service of that stack from the Docker CLI', async () => {
+    const world = await worldWith(both, scheduled('@daily'));
+    const { spec } = world.service('shop_web');
+    await world.remove('shop_app', 'shop_web');
+    await world.release({ tool: server('tool') }, { stack: 'spy', data: { name: 'shop_data', external: true } });
+    expect(world.policy()).toBeUndefined();
+    await world.control.createService({ spec });
+    expect(world.policy()).toBe('shop_web @daily');
+  });
+
+  it('has no commands and is a problem, until a rollback restores their service', async () => {
+    const commands = { service: 'app', dump: ['hunter2'], restore: ['hunter2'], check: ['hunter2'] };
+    const world = await worldWith(both, scheduled('@weekly', commands));
+    await world.release(both, scheduled('@daily', commands));
+    await world.remove('shop_app');
+    const { view } = world.store;
+    const titles = () =>
+      backupProblems(view, 0)
+        .map(({ title }) => title)
+        .join();
+    expect(JSON.stringify([view.list('pin'), policyOf(view, 'shop_data')])).not.toContain('hunter2');
+    expect([policyOf(view, 'shop_data').policy.method, titles()]).toEqual(['pause', expect.stringMatching('commands')]);
+    await world.rollBack(undefined, { toNumber: 1 });
+    expect([world.policy(), policyOf(view, 'shop_data').policy.method]).toEqual(['shop_app @daily', 'dump']);
+    expect(titles()).not.toContain('commands');
+  });
+
+  it('is not stored below feature level 11', async () => {
+    const world = new World(1, 10);
+    await world.release(both, scheduled('@daily'));
+    expect(world.store.view.get('pin', 'shop_data').backupPolicy).toBeUndefined();
+  });
+});
+
+describe('a backup schedule', () => {
+  const site = server('web', 'data:/data', { ports: ['80:80'] });
+  const twoVolumes = { image: 'app', volumes: ['data:/data', 'other:/other'] };
+
+  it.each([
+    ['a site', { app: server('app'), web: site }, {}, ['stops shop_web,']],
+    ['a site, with a pause', { web: site }, { method: 'pause' }, ['pauses shop_web,']],
+    ["a site's database", { db: server(), web: { ...site, volumes: [], depends_on: ['db'] } }, {}, ['stops shop_db,']],
+    [
+      "a volume that is saved with a site's",
+      { app: twoVolumes, web: { ...site, volumes: ['other:/o'] } },
+      {},
+      ['stops shop_web,'],
+    ],
+    ['a site, with a live copy', { web: site }, { method: 'live' }, []],
+    ['a worker', { app: server('app') }, {}, []],
+  ])('for %s has the plan and the deploy say what it interrupts', async (_, services, more, texts) => {
+    const world = new World();
+    const warnings = texts.map((text) => expect.stringContaining(text));
+    expect(await world.preview(services, scheduled('@daily', more))).toEqual(warnings);
+    expect(await world.release(services, scheduled('@daily', more))).toEqual(warnings);
+  });
+
+  it('of a new service is in the plan', async () => {
+    const world = new World();
+    const { services } = await planStack(world.client('Control'), world.request({ db: server() }, scheduled('@daily')));
+    expect(services[0].fileKeys.items).toContainEqual({
+      path: 'volumes.data.x-backup.method',
+      before: '',
+      after: 'stop',
+    });
   });
 });
 

@@ -1,9 +1,10 @@
 // What a change of services does to their volumes. Writes, plans, deploys and rollbacks all ask here.
-import type { Mount, Service, ServiceSpec, VolumeBackupPolicy } from '@skep/contracts';
-import { deepEqual, isLocalVolume, policyAmong, RETENTION_PERIODS, stackOfSpec } from '@skep/objects';
+import type { Mount, Service, ServiceSpec } from '@skep/contracts';
+import { deepEqual, isLocalVolume, policyAmong, stackOfSpec } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import { whyForeignPolicy } from '../../../volumes/backups/volume-policies.ts';
+import { policyWarnings } from './policy-warnings.ts';
 import { refuseSecondServer, type StackFile, writerWarnings } from './volume-writers.ts';
 
 /** A service that is created, updated or removed. */
@@ -52,7 +53,7 @@ export function computeVolumeChangeWarnings(
   ];
   const removed = relevant.flatMap(({ before, after }) => (after === undefined && before ? [before] : []));
   return relevant.flatMap(({ before, after }) => {
-    const texts = before === undefined ? [] : [...policyWarnings(view, before, resulting)];
+    const texts = before === undefined ? [] : [...policyWarnings(view, before, resulting, file !== undefined)];
     if (after !== undefined) {
       const predecessors = before
         ? [before]
@@ -104,34 +105,4 @@ function switchWarnings(predecessors: readonly Service[], { spec }: Service): re
       `No data is copied: what was written to "${old.source}" stays there.`
     );
   });
-}
-
-function policyWarnings(view: StoreView, before: Service, resulting: readonly Service[]): readonly string[] {
-  const policies = before.spec.backups?.items ?? [];
-  if (policies.length === 0) return [];
-  const specs = resulting.filter((one) => stackOfSpec(one.spec) === stackOfSpec(before.spec)).map(({ spec }) => spec);
-  return policies
-    .filter(({ volume }) => whyForeignPolicy(view, before, volume) === undefined)
-    .flatMap((policy) => lossesOf(policy, policyAmong(specs, policy.volume)?.policy));
-}
-
-function lossesOf(before: VolumeBackupPolicy, after: VolumeBackupPolicy | undefined): readonly string[] {
-  const subject = `Volume "${before.volume}"`;
-  const losses: string[] = [];
-  if (before.schedule !== undefined && after?.schedule === undefined) {
-    losses.push(`${subject} loses its backup schedule "${before.schedule.cron}". Its existing backups are kept.`);
-  }
-  if (before.verification?.schedule !== undefined && after?.verification?.schedule === undefined) {
-    losses.push(`${subject} loses its verification schedule "${before.verification.schedule.cron}".`);
-  }
-  const shorter = RETENTION_PERIODS.flatMap((period) => {
-    const [from, to] = [before.retention[period], after?.retention[period] ?? Infinity];
-    return to < from ? `${period} from ${from} to ${to}` : [];
-  });
-  if (shorter.length > 0) {
-    losses.push(
-      `${subject} gets a shorter retention (${shorter.join(', ')}), so its next backup may delete older ones.`,
-    );
-  }
-  return losses;
 }

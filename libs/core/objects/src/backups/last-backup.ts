@@ -1,0 +1,40 @@
+import type { Cluster, VerifiedBackup, VolumePin, VolumeSnapshot } from '@skep/contracts';
+import { isSnapshot } from './volume-snapshots.ts';
+
+interface LastBackup {
+  /** Undefined if the present repository has none. */
+  readonly atMs: number | undefined;
+  /** The newest one there that has passed a verification. */
+  readonly verified: VerifiedBackup | undefined;
+  /** The volume has been backed up, but only to former repositories. */
+  readonly isElsewhere: boolean;
+}
+
+/** A volume's last backup that a restore can find. The pin's own status also counts those in former repositories. */
+export function lastBackupOf(cluster: Cluster | undefined, pin: VolumePin | undefined): LastBackup {
+  const { succeededAtMs, verification: { verified } = {} } = pin?.backup ?? {};
+  const found = cluster?.backups && pin?.foundBackups;
+  const isRecent = (atMs: number): boolean => isInRepository(cluster, atMs) && atMs > (found?.checkedAtMs ?? -1);
+  // A backup that is running when the repository changes still goes to the former one.
+  const operation = pin?.history?.items.find(({ endedAtMs }) => endedAtMs === succeededAtMs);
+  const startedAtMs = operation?.startedAtMs ?? succeededAtMs;
+  const atMs = startedAtMs !== undefined && isRecent(startedAtMs) ? succeededAtMs : found?.takenAtMs;
+  return {
+    atMs,
+    verified: verified && (found?.hasVerified === true || isRecent(verified.verifiedAtMs)) ? verified : undefined,
+    isElsewhere: succeededAtMs !== undefined && atMs === undefined,
+  };
+}
+
+/** Whether a backup of this time can be in the present repository. */
+export function isInRepository(cluster: Cluster | undefined, atMs: number): boolean {
+  return cluster?.backups !== undefined && atMs > (cluster.backups.emptyAtMs ?? -1);
+}
+
+/** Notes what a repository that has just been set has of the volume. `snapshots` are this cluster's, oldest first. */
+export function withFoundBackups(pin: VolumePin, snapshots: readonly VolumeSnapshot[], checkedAtMs: number): VolumePin {
+  const own = snapshots.filter(({ volume, stack }) => volume === pin.id && stack === pin.stack);
+  const hasVerified = own.some((one) => isSnapshot(one, pin.backup?.verification?.verified?.snapshotId));
+  const newest = own.at(-1);
+  return { ...pin, foundBackups: { checkedAtMs, hasVerified, ...(newest && { takenAtMs: newest.takenAtMs }) } };
+}

@@ -1,0 +1,13 @@
+import type { Service } from '@skep/contracts';
+import { stackOfSpec } from '@skep/objects';
+import type { Change, StoreView } from '@skep/store';
+import { revisionsOf } from '../../../orchestration/revisions/revision-history.ts';
+import { computeEndedPolicies } from '../../../volumes/backups/stored-policies.ts';
+import type { StackFile } from './volume-writers.ts';
+
+/** Empty unless a deploy or its plan writes the service. The Docker CLI, which drops "x-backup", begins no deploy. */
+export function policiesEndedBy(view: StoreView, service: Service, file: StackFile | undefined): readonly Change[] {
+  const [newest] = revisionsOf(view, stackOfSpec(service.spec) ?? '');
+  const isFromFile = file !== undefined || (newest?.cause === 'deploy' && newest.state === 'applying');
+  return isFromFile ? computeEndedPolicies(view, service) : [];
+}

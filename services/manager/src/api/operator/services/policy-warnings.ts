@@ -1,0 +1,64 @@
+// What a change of services takes away from their volumes' backup policies.
+import type { Service, VolumeBackupPolicy } from '@skep/contracts';
+import { policyAmong, RETENTION_PERIODS, stackOfSpec } from '@skep/objects';
+import type { StoreView } from '@skep/store';
+import { sourceOf } from '../../../volumes/backups/stored-policies.ts';
+import {
+  orphanedPolicyOf,
+  policyOf,
+  volumeNamesOf,
+  whyForeignPolicy,
+} from '../../../volumes/backups/volume-policies.ts';
+
+/** About the policies that a service declares before the change. `resulting` are all services after it. */
+export function policyWarnings(
+  view: StoreView,
+  before: Service,
+  resulting: readonly Service[],
+  isFromFile: boolean,
+): readonly string[] {
+  const policies = before.spec.backups?.items ?? [];
+  if (policies.length === 0) return [];
+  const fellows = resulting.filter((one) => stackOfSpec(one.spec) === stackOfSpec(before.spec));
+  const specs = fellows.map(({ spec }) => spec);
+  const inherited = volumeNamesOf(view, before).flatMap((name) => {
+    const users = fellows.filter((one) => sourceOf(one, name) !== undefined);
+    const isInherited = !isFromFile && users.length > 0 && users.every(({ id }) => id !== before.id);
+    return isInherited ? (view.get('pin', name)?.backupPolicy?.policy ?? []) : [];
+  });
+  const successorOf = ({ volume }: VolumeBackupPolicy): VolumeBackupPolicy | undefined =>
+    policyAmong(specs, volume)?.policy ?? inherited.find((one) => one.volume === volume);
+  return policies
+    .filter(({ volume }) => whyForeignPolicy(view, before, volume) === undefined)
+    .flatMap((policy) => lossesOf(policy, successorOf(policy)));
+}
+
+/** About the policies that only the service's volumes have before the change. */
+export function storedPolicyWarnings(before: StoreView, after: StoreView, service: Service): readonly string[] {
+  return volumeNamesOf(before, service).flatMap((name) => {
+    const stored = orphanedPolicyOf(before, name);
+    if (stored === undefined || stored.stack !== stackOfSpec(service.spec)) return [];
+    return lossesOf(stored.policy, policyOf(after, name)?.policy);
+  });
+}
+
+function lossesOf(before: VolumeBackupPolicy, after: VolumeBackupPolicy | undefined): readonly string[] {
+  const subject = `Volume "${before.volume}"`;
+  const losses: string[] = [];
+  if (before.schedule !== undefined && after?.schedule === undefined) {
+    losses.push(`${subject} loses its backup schedule "${before.schedule.cron}". Its existing backups are kept.`);
+  }
+  if (before.verification?.schedule !== undefined && after?.verification?.schedule === undefined) {
+    losses.push(`${subject} loses its verification schedule "${before.verification.schedule.cron}".`);
+  }
+  const shorter = RETENTION_PERIODS.flatMap((period) => {
+    const [from, to] = [before.retention[period], after?.retention[period] ?? Infinity];
+    return to < from ? `${period} from ${from} to ${to}` : [];
+  });
+  if (shorter.length > 0) {
+    losses.push(
+      `${subject} gets a shorter retention (${shorter.join(', ')}), so its next backup may delete older ones.`,
+    );
+  }
+  return losses;
+}
