@@ -160,7 +160,7 @@ const deploy = mapping({
   rebalance: ["Automatic rebalancing (default: the cluster's)", choice(...REBALANCE_MODES)],
   fence_after: ['Stop a task when its node is partitioned from all managers for this long', duration],
   on_node_down: [
-    'Policy for tasks on a down node (default replace-at-once)',
+    'Policy for tasks on a down node (default replace-at-once, but work that must run once waits 5m and then fails)',
     text('replace-at-once, never or "replace-after 5m"'),
   ],
   resources: ['Resource limits and reservations', resources],

@@ -20,6 +20,7 @@ export interface RpcErrorOptions extends ErrorOptions {
   readonly notLeader?: boolean;
   readonly isUnanswered?: boolean;
   readonly isInterrupted?: boolean;
+  readonly isNodeRemoved?: boolean;
 }
 
 /**
@@ -35,6 +36,8 @@ export class RpcError extends Error {
   readonly isUnanswered: boolean;
   /** The connection was lost after the request was sent, so it may still take effect. Never sent to a caller. */
   readonly isInterrupted: boolean;
+  /** The cluster has a record of the calling node's removal. Not set for a node that it merely does not know. */
+  readonly isNodeRemoved: boolean;
 
   constructor(code: RpcErrorCode, message: string, options?: RpcErrorOptions) {
     super(message, options);
@@ -42,6 +45,7 @@ export class RpcError extends Error {
     this.notLeader = options?.notLeader ?? false;
     this.isUnanswered = options?.isUnanswered ?? false;
     this.isInterrupted = options?.isInterrupted ?? false;
+    this.isNodeRemoved = options?.isNodeRemoved ?? false;
   }
 }
 

@@ -66,7 +66,8 @@ const GROUPS: Readonly<Record<string, readonly ScalarFlag[]>> = {
     ],
     [
       '--on-node-down <policy>',
-      "Policy for tasks on a down node: replace-at-once, 'replace-after 5m' or never (default replace-at-once)",
+      "Policy for tasks on a down node: replace-at-once, 'replace-after 5m' or never " +
+        '(default replace-at-once, but work that must run once waits 5m and then fails)',
     ],
     ['--replicas-max-per-node <n>', 'Maximum replicas per node; 0 for unlimited'],
   ],

@@ -26,12 +26,14 @@ const CODE_BY_STATUS: ReadonlyMap<number, RpcErrorCode> = new Map(
 /** Trailers that carry the flags of an RpcError. */
 const NOT_LEADER = 'skep-not-leader';
 const UNANSWERED = 'skep-unanswered';
+const NODE_REMOVED = 'skep-node-removed';
 
 /** The trailers of a failed call. */
-export function trailersOf({ notLeader, isUnanswered }: Pick<RpcError, 'notLeader' | 'isUnanswered'>): Metadata {
+export function trailersOf({ notLeader, isUnanswered, isNodeRemoved }: Partial<RpcError>): Metadata {
   const trailers = new Metadata();
   if (notLeader) trailers.set(NOT_LEADER, '1');
   if (isUnanswered) trailers.set(UNANSWERED, '1');
+  if (isNodeRemoved) trailers.set(NODE_REMOVED, '1');
   return trailers;
 }
 
@@ -68,6 +70,7 @@ export function fromReportedFailure(failure: unknown, where: string): RpcError {
     notLeader: hasTrailer(NOT_LEADER),
     isUnanswered: unanswered !== undefined || hasTrailer(UNANSWERED),
     isInterrupted,
+    isNodeRemoved: hasTrailer(NODE_REMOVED),
   });
 }
 

@@ -32,7 +32,8 @@ export interface ControlMethods {
   readonly judgeServices: Rpc<'one-one', JudgeServicesRequest, JudgeServicesResponse>;
   /**
    * Starts a run of a job now, even if it is suspended. The schedule's concurrency policy applies to an active run, or
-   * forbid if there is no schedule. FAILED_PRECONDITION if the policy forbids another run.
+   * forbid if there is no schedule. FAILED_PRECONDITION if the policy forbids another run. A one-shot service that has
+   * completed or failed runs again through a forced update.
    */
   readonly runJob: Rpc<'one-one', RunJobRequest, RunJobResponse>;
   /** Returns one node. */
@@ -395,7 +396,7 @@ export interface RunJobRequest {
 
 export interface RunJobResponse {
   readonly service: Service;
-  /** Number of the run that was started. */
+  /** Number of the run that was started. For a one-shot service, its new spec version. */
   readonly iteration: number;
 }
 

@@ -3832,6 +3832,11 @@ export const descriptor = {
          "oneof": [
           "skipped"
          ]
+        },
+        "_abandoned": {
+         "oneof": [
+          "abandoned"
+         ]
         }
        },
        "fields": {
@@ -3884,6 +3889,13 @@ export const descriptor = {
         "skipped": {
          "type": "bool",
          "id": 500,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "abandoned": {
+         "type": "bool",
+         "id": 1120,
          "options": {
           "proto3_optional": true
          }
@@ -4721,6 +4733,19 @@ export const descriptor = {
         "failingControllers": {
          "type": "FailingControllers",
          "id": 950
+        },
+        "removedNodes": {
+         "type": "RemovedNodes",
+         "id": 1120
+        }
+       }
+      },
+      "RemovedNodes": {
+       "fields": {
+        "nodeIds": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 1
         }
        }
       },

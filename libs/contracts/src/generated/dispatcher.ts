@@ -12,7 +12,10 @@ import type { NodeVolumes, VolumeOrder, VolumeOrderResult } from './volumes.ts';
 
 /** Serves workers' sessions. */
 export interface DispatcherMethods {
-  /** One node's session with the leader. */
+  /**
+   * One node's session with the leader. PERMISSION_DENIED with the trailer `skep-node-removed` tells the node to stop
+   * its tasks. No other refusal does.
+   */
   readonly session: Rpc<'stream-stream', SessionRequest, SessionResponse>;
 }
 

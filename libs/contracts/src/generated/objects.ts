@@ -99,6 +99,11 @@ export interface JobRun {
   readonly desiredTasks: number;
   /** Whether a rollback recorded the run as succeeded without starting a task. Needs feature level 9. */
   readonly skipped?: boolean;
+  /**
+   * It failed without a task, because an earlier run's outcome is unknown. It is never reopened.
+   * Needs feature level 11.
+   */
+  readonly abandoned?: boolean;
 }
 
 /** The progress of a job's schedule. It is stored, so that a new leader can continue from it. */
@@ -267,8 +272,8 @@ export interface Task {
   readonly jobIteration?: number;
   /**
    * Why the task cannot start yet: "crash-loop" or "dependency", a colon, and a human-readable sentence. On an ended
-   * task, why it has no replacement: one of those, or "max-attempts". Unset if it waits only for preparation, its
-   * predecessor or a node.
+   * task, why it has no replacement: one of those, "max-attempts" or "outcome-unknown". Unset if it waits only for
+   * preparation, its predecessor or a node.
    */
   readonly holdReason?: string;
   /** Set if the task replaces one that exited by itself. */
@@ -456,6 +461,14 @@ export interface Cluster {
   readonly encryptionFailure?: string;
   /** Written by the leader. Unset while no controller keeps failing. */
   readonly failingControllers?: FailingControllers;
+  /** Never shown to callers. Needs feature level 11. */
+  readonly removedNodes?: RemovedNodes;
+}
+
+/** Tells a node that was removed from one that a restored cluster has never known. */
+export interface RemovedNodes {
+  /** The latest 1,000, oldest first. */
+  readonly nodeIds: readonly string[];
 }
 
 /** The leader's controllers whose work keeps ending in an unexpected error. */

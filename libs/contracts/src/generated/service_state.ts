@@ -122,7 +122,7 @@ export interface WatchedChange {
   readonly specVersion: number;
   /** The change is superseded if the service gets another image. */
   readonly image?: string;
-  /** The run of a job. Default: that of the spec version. */
+  /** The run of a job. Default: that of the spec version. If it is set for a one-shot service, that must complete. */
   readonly iteration?: number;
   /** The update was paused before, and the change does not need it to go on. */
   readonly toleratesPause?: boolean;

@@ -254,7 +254,7 @@ export interface ServiceSpec {
   /** Services that this one depends on. */
   readonly dependsOn?: Dependencies;
   readonly disruption?: DisruptionPolicy;
-  /** Default: replace at once. */
+  /** Default: replace at once. Work that must run once waits five minutes for the node instead, and then fails. */
   readonly onNodeDown?: NodeDownPolicy;
   /** Default: the cluster's. Only replicated services are moved. */
   readonly rebalance?: RebalanceMode;

@@ -537,6 +537,7 @@ export type {
   NodeStall,
   NodeStalls,
   Relocation,
+  RemovedNodes,
   RestartRecord,
   RetiredRoot,
   RetiredRoots,

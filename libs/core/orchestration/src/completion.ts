@@ -4,6 +4,7 @@ import type { StoreView } from '@skep/store';
 import { globalSlots } from './global.ts';
 import { latestRun, NO_RUNS } from './jobs/job-status.ts';
 import { computeRestart } from './restart.ts';
+import { hasUnknownOutcome } from './hold.ts';
 import { compareNewestFirst, isSkipped, ServiceContext } from './task-condition.ts';
 
 /** Whether the service can end for good: a job without a schedule, or one that is not restarted after a success. */
@@ -75,7 +76,8 @@ function slotHistories(context: ServiceContext): readonly (readonly Task[])[] {
   return globalSlots(context).flatMap((slot) => {
     const tasks = context.historyAmong(slot.tasks);
     const counts = slot.purpose === 'fill' || isComplete(context, tasks) || tasks.some((task) => context.isLive(task));
-    return counts ? [tasks] : [];
+    const isUnknown = tasks.some((task) => hasUnknownOutcome(task) && !context.isOutdated(task));
+    return counts || isUnknown ? [tasks] : [];
   });
 }
 

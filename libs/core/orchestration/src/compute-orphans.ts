@@ -2,6 +2,7 @@ import { assert, atOnce, inSteps, type Steps } from '@skep/base';
 import type { Node, Service, Task } from '@skep/contracts';
 import { compareTaskStates, isTerminal } from '@skep/objects';
 import type { StoreView } from '@skep/store';
+import { contextOf } from './completion.ts';
 import { computeServiceInSteps } from './compute-service.ts';
 import { replacementDueAtMs } from './lost-node.ts';
 import { ChangeDraft, PlanBuilder, type ServicePlan } from './plan.ts';
@@ -66,7 +67,8 @@ function maybeOrphan(view: StoreView, service: Service, task: Task, run: Run): v
   if (compareTaskStates(task.status.state, 'assigned') < 0) return;
   const node = view.get('node', task.nodeId);
   const reason = orphanReason(service, task, node, run);
-  if (reason === undefined) return;
+  // An orphan is replaced, so work that runs once is left for the orchestrator to fail.
+  if (reason === undefined || contextOf(view, service).awaitsOutcome(task)) return;
   run.plan.add(
     new ChangeDraft().requireNode(task.nodeId, node).orphan(task, reason, run.now, servedUntilOf(view, task)),
   );

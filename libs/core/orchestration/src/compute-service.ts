@@ -10,6 +10,7 @@ import { ChangeDraft, NEW_TASKS_PER_CHANGE_MAX, PlanBuilder, type ServicePlan } 
 import { reap } from './reaper.ts';
 import { replicatedSlots } from './replicated.ts';
 import { ServiceContext } from './task-condition.ts';
+import { computeUnknownOutcomes } from './unknown-outcome.ts';
 import { stepUpdate } from './update.ts';
 
 /**
@@ -39,7 +40,8 @@ export function* computeServiceInSteps(
   const service = view.get('service', serviceId);
   if (service === undefined) return yield* computeRemovedService(view, serviceId);
   const context = new ServiceContext(view, service, now, newId, computeDependencyHold(view, service));
-  const plan = yield* isJob(service.spec.mode) ? computeJob(context) : computeSlots(context);
+  const plan =
+    computeUnknownOutcomes(context) ?? (yield* isJob(service.spec.mode) ? computeJob(context) : computeSlots(context));
   const { wakeAtMs } = context;
   if (wakeAtMs === undefined) return plan;
   return { ...plan, requeueAtMs: Math.min(plan.requeueAtMs ?? wakeAtMs, wakeAtMs) };

@@ -8,7 +8,10 @@ import { whyNotEvacuated } from './evacuation.ts';
 const evacuation = { bootId: 'boot1', startedAtMs: NOW - 10_000, durationMs: 600_000 };
 const nodes = { n1: { evacuation }, n2: {} };
 const startFirst = { delayMs: 0, maxFailureRatio: 0, order: 'start-first' };
-const neverRestarted = { restart: { condition: 'none', maxAttempts: 0 } };
+const neverRestarted = {
+  restart: { condition: 'none', maxAttempts: 0 },
+  container: { health: { test: ['CMD', 'true'] } },
+};
 const mounting = (type, source, readOnly = false) => ({
   container: { mounts: [{ type, source, target: '/data', readOnly }] },
 });

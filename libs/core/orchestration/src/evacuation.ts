@@ -1,12 +1,6 @@
 // Which tasks leave a node before it reboots. The moves themselves are those of a gradual drain: see stepMoves.
 import type { Mount, Service, Task } from '@skep/contracts';
-import {
-  isLocalVolume,
-  resolveDependencies,
-  resolveNodeDownPolicy,
-  resolveRestartPolicy,
-  resolveUpdateConfig,
-} from '@skep/objects';
+import { isLocalVolume, isSingleRun, resolveNodeDownPolicy, resolveUpdateConfig } from '@skep/objects';
 
 export const EVACUATED = 'its node is about to reboot';
 
@@ -19,7 +13,7 @@ export const EVACUATED = 'its node is about to reboot';
 export function whyNotEvacuated(service: Service, task: Task, services: readonly Service[]): string | undefined {
   const { spec } = service;
   if (spec.mode.kind === 'global') return 'it is global, and runs on no other node';
-  if (spec.mode.kind !== 'replicated' || isMigration(service, services)) return 'it runs to completion';
+  if (spec.mode.kind !== 'replicated' || isSingleRun(service, services)) return 'it runs to completion';
   const { action, delayMs } = resolveNodeDownPolicy(spec);
   if (action === 'keep' || delayMs > 0) return 'its --on-node-down policy makes it wait for this node';
   const gap = 'so its replacement starts only after it has stopped';
@@ -30,13 +24,6 @@ export function whyNotEvacuated(service: Service, task: Task, services: readonly
   if (resolveUpdateConfig(spec.update).order === 'start-first') return undefined;
   const written = mounts.find(mayBeSharedForWriting);
   return written && `it writes to "${written.source}" and its update order is stop-first, ${gap}`;
-}
-
-function isMigration({ spec }: Service, services: readonly Service[]): boolean {
-  if (resolveRestartPolicy(spec.task).condition === 'any') return false;
-  return services
-    .flatMap((other) => resolveDependencies(other.spec))
-    .some(({ service, condition }) => condition === 'completed' && service === spec.annotations.name);
 }
 
 /** A path or a named volume can be a network file system, which a task on another node would write to as well. */

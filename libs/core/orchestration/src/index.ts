@@ -49,7 +49,7 @@ export { judgeChanges, judgeService, withAdvice } from './verdicts/judge-service
 export { computePolicyHandover } from './policy-handover.ts';
 export { retiringInTheWay, whyRemovedFirst } from './retirement.ts';
 export { completedReplicas, hasCompleted, hasFailed, isOneShot } from './completion.ts';
-export { withResumedRollback, withResumedWait, withRetry } from './retry.ts';
+export { withRerun, withResumedRollback, withResumedWait, withRetry } from './retry.ts';
 export { withSkippedRun } from './skip-run.ts';
 export { updateFailureOf } from './update-reasons.ts';
 export { MIGRATION_STOPPED, runningMigrationOf } from './migrations.ts';

@@ -33,11 +33,11 @@ export function isReturning(context: ServiceContext, task: Task, slotTasks: read
   );
 }
 
-function keepsOldVersion({ view, service }: ServiceContext): boolean {
+function keepsOldVersion({ view, service, runsOnce }: ServiceContext): boolean {
   const state = service.updateStatus?.state;
   const isRollback = state === 'rollback-started' || state === 'rollback-paused';
   if (!isRollback && state !== 'updating' && state !== 'paused') return false;
-  return startsFirst(service) && featureLevelOf(view.cluster()) >= LEVEL_OF_VERDICTS;
+  return !runsOnce && startsFirst(service) && featureLevelOf(view.cluster()) >= LEVEL_OF_VERDICTS;
 }
 
 /** Whether the service's latest update or rollback starts a new task before it stops the old one. */

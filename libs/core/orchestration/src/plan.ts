@@ -3,7 +3,7 @@ import type { Node, Service, Task, TaskStatus } from '@skep/contracts';
 import { compareTaskStates } from '@skep/objects';
 import { type Change, type Precondition, type StoreAction, versionOf } from '@skep/store';
 import { NODE_DOWN } from './lost-node.ts';
-import { isUnassigned } from './task-condition.ts';
+import { isOrderedToStop, isUnassigned } from './task-condition.ts';
 
 /**
  * One action of a plan, for logs and dry runs.
@@ -159,6 +159,16 @@ export class ChangeDraft {
     this.requireTask(task);
     this.actions.push({ action: 'update', kind: 'task', object: { ...task, status } });
     return this.note('orphan', task, reason);
+  }
+
+  /** Fails a task without a report. Unlike an orphan, it keeps its container and log if its node returns. */
+  fail(task: Task, { error, hold }: { readonly error: string; readonly hold: string }, now: number): this {
+    const ended = { state: 'failed', timestampMs: now, appliedAtMs: now, message: 'given up', error } as const;
+    const desiredState = isOrderedToStop(task) ? task.desiredState : 'shutdown';
+    const object = { ...withHold(task, hold), desiredState, status: { ...task.status, ...ended } };
+    this.requireTask(task);
+    this.actions.push({ action: 'update', kind: 'task', object });
+    return this.note('orphan', task, error);
   }
 
   updateService(before: Service, after: Service, reason: string): this {

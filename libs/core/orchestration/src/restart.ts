@@ -2,7 +2,7 @@ import type { RestartRecord, Task } from '@skep/contracts';
 import { type ResolvedRestartPolicy, resolveRestartPolicy } from '@skep/objects';
 import { computeBackOff, inheritedRecord, RESTART_HISTORY_MAX } from './back-off.ts';
 import { durationText } from './duration-text.ts';
-import { hasHoldCode, holdReason } from './hold.ts';
+import { hasHoldCode, hasUnknownOutcome, holdReason } from './hold.ts';
 import { endedByItself, type ServiceContext, stateSinceMs } from './task-condition.ts';
 
 /** How long after its return a node may take to find out that its containers are gone. */
@@ -35,6 +35,7 @@ export type RestartVerdict =
 export function computeRestart(context: ServiceContext, history: readonly Task[], specVersion: number): RestartVerdict {
   const [newest] = history;
   if (newest === undefined) return { kind: 'start', notBeforeMs: context.now, reason: 'the slot is empty' };
+  if (hasUnknownOutcome(newest)) return { kind: 'rest', reason: 'the previous task may still be running' };
   if (!endedByItself(newest) || endedWhileNodeWasDown(context, newest)) {
     // The task was told to stop or was lost with its node. That is not a failure, so it is not delayed or counted.
     const reason = context.evictionReason(newest) ?? 'the previous task was stopped';

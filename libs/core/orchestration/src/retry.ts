@@ -3,12 +3,22 @@ import { sameApartFromPlacement } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { hasFailed } from './completion.ts';
 import { hasHoldCode } from './hold.ts';
+import { withSpec } from './service-versions.ts';
 import { steerUpdate } from './steering.ts';
 import { updateHoldOf } from './update-reasons.ts';
 
 /** The spec with a forced update, if the service has failed and the spec would not run it again by itself. */
 export function withRetry(view: StoreView, service: Service, spec: ServiceSpec): ServiceSpec {
   if (!sameApartFromPlacement(service.spec.task, spec.task) || !hasFailed(view, service)) return spec;
+  return forced(spec);
+}
+
+/** The one-shot service with a forced update. It keeps its image, and a deploy keeps the count of forced updates. */
+export function withRerun(service: Service, now: number): Service {
+  return withSpec(service, forced(service.spec), { now });
+}
+
+function forced(spec: ServiceSpec): ServiceSpec {
   return { ...spec, task: { ...spec.task, forceUpdate: spec.task.forceUpdate + 1 } };
 }
 

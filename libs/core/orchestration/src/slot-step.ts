@@ -106,7 +106,13 @@ function refill(
   const draft = new ChangeDraft();
   const none = { slot, current: undefined, outdated: [], resting: false, draft };
   const [newest] = known;
-  const verdict = computeRestart(context, known, spec?.version ?? service.specVersion);
+  const specVersion = spec?.version ?? service.specVersion;
+  // It may have completed before the order to stop reaches it, and then needs no replacement.
+  if (context.runsOnce && newest?.specVersion === specVersion && context.isStopping(newest)) {
+    retireGone(context, slot, draft);
+    return none;
+  }
+  const verdict = computeRestart(context, known, specVersion);
   if (verdict.kind === 'rest') {
     retireGone(context, slot, draft, verdict.holdReason);
     return { ...none, resting: true };
@@ -242,8 +248,8 @@ function maybePromote(context: ServiceContext, slot: Slot, prepared: Task, draft
   }
   if (task.startNotBeforeMs !== undefined && context.now < notBeforeMs) return notBeforeMs;
   const stopping = slot.tasks.filter((other) => other !== prepared && context.isStopping(other));
-  // Tasks with fencing must never overlap, so there is no timeout on waiting for one to stop.
-  if (stopping.some((other) => other.spec.fenceAfterMs !== undefined)) return undefined;
+  // Tasks that run once or have fencing must never overlap, so there is no timeout on waiting for one to stop.
+  if (stopping.some((other) => context.runsOnce || other.spec.fenceAfterMs !== undefined)) return undefined;
   const graceMs = Math.max(0, ...stopping.map((other) => context.stopTimeMs(other)));
   const waitEndMs = notBeforeMs + graceMs + PREDECESSOR_WAIT_MAX_MS;
   if (stopping.length > 0 && context.now < waitEndMs) return waitEndMs;

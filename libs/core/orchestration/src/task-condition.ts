@@ -2,22 +2,30 @@ import { compareText } from '@skep/base';
 import type { Node, Service, Task, TaskSpec } from '@skep/contracts';
 import {
   compareTaskStates,
+  drainTimeoutOf,
   isShuttingDown,
+  isSingleRun,
   isTerminal,
   meetsConstraint,
-  type ParsedConstraint,
   parseConstraint,
+  type ParsedConstraint,
   PresentSpec,
   resolveDependencies,
   resolveRestartPolicy,
-  resolveUpdateConfig,
-  sameApartFromPlacement,
-  drainTimeoutOf,
   resolveStopGracePeriodMs,
+  resolveUpdateConfig,
   routesOf,
+  sameApartFromPlacement,
 } from '@skep/objects';
 import { VolumeNeeds } from '@skep/scheduling';
-import { featureLevelOf, LEVEL_OF_STALLS, LEVEL_OF_VERDICTS, RouteReadiness, type StoreView } from '@skep/store';
+import {
+  featureLevelOf,
+  LEVEL_OF_SINGLE_RUNS,
+  LEVEL_OF_STALLS,
+  LEVEL_OF_VERDICTS,
+  RouteReadiness,
+  type StoreView,
+} from '@skep/store';
 import { EVACUATED, whyNotEvacuated } from './evacuation.ts';
 import { hasHoldCode } from './hold.ts';
 import { fenceHorizonMs, leavesAtShutdown, NODE_DOWN, replacementDueAtMs, SHUTTING_DOWN } from './lost-node.ts';
@@ -111,6 +119,7 @@ export class ServiceContext {
   private readiness: RouteReadiness | undefined;
   private healthyAtMs: number | undefined;
   private released: readonly Task[] | undefined;
+  private once: boolean | undefined;
   private rerun: boolean | undefined;
   /** Caches `specBefore`. An empty object means that there is none. */
   private before: { readonly spec?: TaskVersion } | undefined;
@@ -151,6 +160,25 @@ export class ServiceContext {
       this.releasedTasks.some(({ status }) => status.state === 'complete') &&
       this.releasedTasks.every((task) => this.isOutdated(task));
     return this.rerun;
+  }
+
+  /** Whether a task may start only after its predecessor has ended, whatever the update order. */
+  get runsOnce(): boolean {
+    this.once ??=
+      resolveRestartPolicy(this.service.spec.task).condition !== 'any' &&
+      featureLevelOf(this.view.cluster()) >= LEVEL_OF_SINGLE_RUNS &&
+      isSingleRun(this.service, this.view.list('service'));
+    return this.once;
+  }
+
+  /**
+   * Whether the task keeps its slot until its node reports its end, or `computeUnknownOutcomes` ends it. An explicit
+   * policy or fencing decides otherwise, and a stranded task has its stand-in already.
+   */
+  awaitsOutcome(task: Task): boolean {
+    if (!this.runsOnce || this.service.spec.onNodeDown !== undefined) return false;
+    if (task.spec.fenceAfterMs !== undefined || task.stranded === true) return false;
+    return task.nodeId !== '' && !isUnassigned(task) && !isTerminal(task.status.state);
   }
 
   private get hasStarted(): boolean {
@@ -279,10 +307,10 @@ export class ServiceContext {
 
   /**
    * Whether the task's node is removed or down, so that no more reports are expected. A task with fencing counts as
-   * lost only once it is certain to have been fenced.
+   * lost only once it is certain to have been fenced, and one whose outcome is awaited never does.
    */
   hasLostNode(task: Task): boolean {
-    if (task.nodeId === '') return false;
+    if (task.nodeId === '' || this.awaitsOutcome(task)) return false;
     const node = this.nodeOf(task);
     if (node === undefined) return true;
     return node.status.state === 'down' && this.hasPassed(node.status.sinceAtMs + fenceHorizonMs(task));
@@ -290,6 +318,8 @@ export class ServiceContext {
 
   /** Whether the service lets a node that is down keep its tasks for now. */
   keepsDownNode(node: Node, task?: Task): boolean {
+    const isAwaited = (one: Task): boolean => one.serviceId === this.service.id && this.awaitsOutcome(one);
+    if (this.runsOnce && (task === undefined ? this.view.tasksOnNode(node.id) : [task]).some(isAwaited)) return true;
     return !this.hasPassed(replacementDueAtMs(this.service, node, task));
   }
 
@@ -363,6 +393,8 @@ export class ServiceContext {
 
   /** Where a live task is to move, and why. An empty `nodeId` means any node. Undefined if it is to stay. */
   departureOf(task: Task): { readonly nodeId: string; readonly reason: string } | undefined {
+    // A move would interrupt the work and repeat it. Like a job, it may run until a drain's deadline.
+    if (this.runsOnce) return undefined;
     const { relocation } = task;
     const node = this.nodeOf(task);
     if (this.isEvacuated(task)) return { nodeId: '', reason: EVACUATED };

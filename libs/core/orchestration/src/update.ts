@@ -1,4 +1,5 @@
 import { inSteps, pauseAfter, type Steps } from '@skep/base';
+import { deepEqual } from '@skep/objects';
 import { makeTask } from './new-task.ts';
 import { isReturning } from './old-version.ts';
 import { OverlapRoom } from './overlap-room.ts';
@@ -6,6 +7,8 @@ import type { SlotCondition } from './slot-step.ts';
 import type { ChangeDraft, PlanBuilder } from './plan.ts';
 import { needsPrepull, stepPrepull } from './prepull.ts';
 import { Rollout } from './rollout.ts';
+import { rollbackTarget } from './service-versions.ts';
+import { hasUnknownOutcome } from './hold.ts';
 import { isRunning, isUnassigned, type ServiceContext } from './task-condition.ts';
 import { updateFailureOf, updateHoldOf } from './update-reasons.ts';
 import {
@@ -52,14 +55,14 @@ export function* stepUpdate(
     if (rollout.due.length === 0) return undefined;
     return startUpdate(context, needsPrepull(context, rollout));
   }
-  const { config, isRollback } = rollout;
+  const { isRollback } = rollout;
   const failure = rollout.failure();
-  if (failure !== undefined) return failUpdate(context, config.failureAction === 'rollback', failure);
+  if (failure !== undefined) return failUpdate(context, rollsBack(context, rollout), failure);
   if (state === 'canary') return undefined;
   if (status.prepulling === true) return stepPrepull(context, rollout, plan);
   if (isRollback && status.prepulledAtMs === undefined && needsPrepull(context, rollout)) return startPrepull(service);
   const stall = rollout.stall();
-  if (stall !== undefined) return failUpdate(context, config.failureAction === 'rollback', stall, rollout.stallHold);
+  if (stall !== undefined) return failUpdate(context, rollsBack(context, rollout), stall, rollout.stallHold);
   yield* pauseAfter(filled);
   if (rollout.room > 0) {
     // A rollback does not wait for dependencies, because it returns to a spec that has run before.
@@ -81,10 +84,20 @@ export function* stepUpdate(
     : moveUpdate(context, 'completed', 'update completed');
 }
 
+/** A rollback starts a task, which must neither run beside a lost one nor repeat a forced run that has just failed. */
+function rollsBack({ service, runsOnce }: ServiceContext, { config, filled }: Rollout): boolean {
+  if (config.failureAction !== 'rollback') return false;
+  if (!runsOnce) return true;
+  const { task } = service.spec;
+  const former = rollbackTarget(service, { replacesTasks: true })?.spec.task;
+  const isRerun = deepEqual({ ...former, forceUpdate: task.forceUpdate }, task);
+  return !isRerun && !filled.some(({ slot }) => hasUnknownOutcome(slot.tasks[0]));
+}
+
 function* replaceSome(context: ServiceContext, rollout: Rollout): Steps<void> {
   const { config, due, room } = rollout;
   const free = config.parallelism === 0 ? room : Math.min(room, config.parallelism - rollout.unsettledCount());
-  const overlapRoom = config.order === 'start-first' ? new OverlapRoom(context) : undefined;
+  const overlapRoom = config.order === 'start-first' && !context.runsOnce ? new OverlapRoom(context) : undefined;
   yield* inSteps(inUpdateOrder(context, due).slice(0, Math.max(0, free)), (condition) => {
     // A slot that already has a change in this run is handled in the next.
     if (!condition.draft.isEmpty) return;

@@ -1,6 +1,13 @@
 import { compareText } from '@skep/base';
 import type { Cluster, Node, RebalanceMode, Service, Task } from '@skep/contracts';
-import { asPlacedNow, isTerminal, resolveRebalance, resolveReplicas, resolveUpdateConfig } from '@skep/objects';
+import {
+  asPlacedNow,
+  isSingleRun,
+  isTerminal,
+  resolveRebalance,
+  resolveReplicas,
+  resolveUpdateConfig,
+} from '@skep/objects';
 import { type Change, type StoreView, updateOf, versionOf } from '@skep/store';
 import { BetterNodeFinder } from './better-nodes.ts';
 import type { Filter } from './filters.ts';
@@ -114,6 +121,7 @@ class RebalanceRun {
 
   /** Finds a service's movable tasks, and counts its moves in progress. Undefined if it must be skipped for now. */
   private survey(service: Service): MovableService | undefined {
+    if (isSingleRun(service, this.view.list('service'))) return undefined;
     const tasks = this.view.tasksOfService(service.id);
     const live = tasks.filter((task) => isDesired(task) && !isTerminal(task.status.state));
     const running = live.filter(({ status, desiredState }) => status.state === 'running' && desiredState === 'running');

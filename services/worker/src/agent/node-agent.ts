@@ -129,6 +129,7 @@ export async function createNodeAgent(parts: NodeAgentDependencies): Promise<Nod
     tasks: {
       takeSet: (assigned) => tasks.takeSet(assigned),
       takeChange: (updated, removed) => tasks.takeChange(updated, removed),
+      takeRemoval: () => tasks.takeRemoval(),
       takeDirectives: (directives) => {
         volumes.takeVolumes(directives.volumes?.items ?? []);
         tasks.takeDirectives(directives);

@@ -1,5 +1,5 @@
 import type { NetworkState, NodeDescription, SessionResponse, TaskUsage } from '@skep/contracts';
-import type { Logger, Random } from '@skep/ports';
+import { type Logger, type Random, RpcError } from '@skep/ports';
 import { aTask, VirtualClock } from '@skep/testing';
 import { afterEach, describe, expect, it } from 'vitest';
 import { ManagerEnd } from '../../testing/manager-end.ts';
@@ -87,6 +87,7 @@ async function begin(addresses = ['a:1', 'b:1']) {
         images.push(...tasks.map(({ spec }) => spec.container.image));
         sets.push(`set ${tasks.map((task) => task.id).join()}`);
       },
+      takeRemoval: () => sets.push('removal'),
       takeDirectives: () => undefined,
       takeFiles: () => undefined,
       retainedFileIds: () => [],
@@ -138,6 +139,16 @@ async function begin(addresses = ['a:1', 'b:1']) {
 }
 
 describe('a session', () => {
+  it.each([
+    ['stops the tasks when the node was removed', true, ['removal']],
+    ['stops nothing when it is refused for another reason', false, []],
+  ])('%s', async (_name, isNodeRemoved, sets) => {
+    const world = await begin();
+    world.stream().say(new RpcError('permission-denied', 'Node n1 was removed.', { isNodeRemoved }));
+    await world.clock.settle();
+    expect(world.sets).toEqual(sets);
+  });
+
   it('tells what containers use once the leader has registered the node', async () => {
     const world = await begin();
     world.stream().say(registered());

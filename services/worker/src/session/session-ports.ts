@@ -32,6 +32,8 @@ export interface DispatcherConnector {
 export interface AssignmentSink {
   takeSet(tasks: readonly Task[]): void;
   takeChange(updated: readonly Task[], removedTaskIds: readonly string[]): void;
+  /** The managers have removed this node, and replaced its tasks. Called again at each attempt to register. */
+  takeRemoval(): void;
   takeDirectives(directives: NodeDirectives): void;
   takeFiles(files: NodeFiles): void;
   /** Secrets and configs whose contents need not be sent. */

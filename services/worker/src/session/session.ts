@@ -16,7 +16,7 @@ import type {
   SessionResponse,
   Task,
 } from '@skep/contracts';
-import type { Clock, Logger } from '@skep/ports';
+import { type Clock, type Logger, RpcError } from '@skep/ports';
 import type { Reporter } from '../reporter/reporter.ts';
 import type { Contact, ContactMark } from '../fencing/contact.ts';
 import { WakeSignal } from '../wake-signal.ts';
@@ -164,6 +164,7 @@ export class Session {
       await Promise.race([this.read(), this.write(), this.watch(), this.followDescription()]);
     } catch (error) {
       reason = messageOf(error);
+      if (error instanceof RpcError && error.isNodeRemoved) this.parts.tasks.takeRemoval();
     } finally {
       signal.removeEventListener('abort', stop);
       this.over.abort();

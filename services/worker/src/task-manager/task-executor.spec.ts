@@ -28,6 +28,18 @@ describe('images that must stay', () => {
   });
 });
 
+describe('a removed node', () => {
+  it('stops the tasks of an earlier process for good, and keeps their containers', async () => {
+    const world = await World.create();
+    await world.assign(task('t1'));
+    (await world.restart()).takeRemoval();
+    await world.restart();
+    await world.clock.advance(60_000);
+    expect(world.state('t1')).toBe('shutdown');
+    expect(world.engine.journal.map((line) => line.split(' ')[0])).toEqual(['create', 'start', 'stop']);
+  });
+});
+
 describe('a new assignment', () => {
   it('becomes a container step by step, and its network is programmed before it counts as running', async () => {
     const world = await World.create();

@@ -172,6 +172,15 @@ export class TaskExecutor implements Runnable {
     this.saveWake.raise();
   }
 
+  /** Stops every task of a removed node. The containers stay, because their anonymous volumes would go with them. */
+  takeRemoval(): void {
+    const live = [...this.wanted.values()].filter(({ desiredState }) => !isTerminal(desiredState));
+    if (live.length === 0) return;
+    this.parts.logger.warn('node-removed', { stoppedTasks: live.length });
+    const stopped = live.map((task): Task => ({ ...task, desiredState: 'shutdown' }));
+    this.takeChange(stopped, []);
+  }
+
   /** What the node's tasks need beside themselves; replaces what was known before. */
   takeDirectives(directives: NodeDirectives): void {
     const before = credentialsIn(this.directives);

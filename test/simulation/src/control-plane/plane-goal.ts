@@ -96,7 +96,10 @@ function isAsAsked(service: Service, live: readonly Task[], view: StoreView, con
     const run = service.jobStatus?.runs.at(-1);
     // One with a schedule never comes to its end; ScheduleChecker sees to its runs.
     if (service.spec.schedule !== undefined) return run !== undefined;
-    const isDone = run?.state === 'succeeded' && run.specVersion === service.specVersion && live.length === 0;
+    // A migration that has lost its node is left to its user.
+    const isLost = run?.state === 'failed' && run.message.includes('outcome unknown');
+    const isDone =
+      (run?.state === 'succeeded' || isLost) && run.specVersion === service.specVersion && live.length === 0;
     return isDone || (live.length > 0 && live.every((task) => hasNowhereToGo(task, view)));
   }
   const wanted = wantedSlots(service, view);

@@ -11,7 +11,7 @@ import { type ProgressFlags, readProgressFlags, waitForAll } from '../../wait/wa
 export function addJobRun(parent: Command, terminal: Terminal): void {
   const command = parent
     .command('run')
-    .description('Run a job now and wait for it to complete')
+    .description('Run a job or a one-shot service now and wait for it to complete')
     .argument('<job>', 'Name or ID');
   addProgressFlags(command);
   addHostFlag(command);
@@ -19,7 +19,9 @@ export function addJobRun(parent: Command, terminal: Terminal): void {
     'after',
     `
 If a run is in progress, the job's concurrency policy applies: allow, forbid or replace. A job without a schedule uses
-forbid. The schedule is not affected, and suspended jobs can be run too.`,
+forbid. The schedule is not affected, and suspended jobs can be run too.
+
+A one-shot service, such as a Compose migration, must have completed or failed. It runs again with the same image.`,
   );
   command.action(async (given: string, flags: ProgressFlags) => {
     const waiting = readProgressFlags(flags);

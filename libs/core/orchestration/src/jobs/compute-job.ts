@@ -125,7 +125,7 @@ function settleRun(context: ServiceContext, status: JobStatus, summary: RunSumma
   }
   // A scheduled job never reopens a run. New nodes or completions wait for the next one.
   const goesOn = context.service.spec.schedule === undefined && run.specVersion === context.service.specVersion;
-  if (!goesOn) return status;
+  if (!goesOn || run.abandoned === true) return status;
   if (run.skipped === true) {
     const { desiredTasks } = summary;
     const end: RunEnd = { state: 'succeeded', message: run.message, completedTasks: desiredTasks, desiredTasks };

@@ -72,7 +72,7 @@ export function replaceActive(status: JobStatus, by: number, now: number): JobSt
 }
 
 /** How a run ended. */
-export interface RunEnd {
+export interface RunEnd extends Pick<JobRun, 'abandoned'> {
   readonly state: Exclude<JobRunState, 'running'>;
   readonly message: string;
   readonly completedTasks: number;

@@ -5,6 +5,7 @@ import { hasReturned } from '@skep/scheduling';
 import { purposeOf } from '../global.ts';
 import type { Slot } from '../slot.ts';
 import { computeRestart, type RestartVerdict } from '../restart.ts';
+import { hasUnknownOutcome } from '../hold.ts';
 import { compareByProgress, compareNewestFirst, endedByItself, type ServiceContext } from '../task-condition.ts';
 
 /**
@@ -103,6 +104,11 @@ function nodeSlots(context: ServiceContext, tasks: readonly Task[]): Slot[] {
 
 function classifySlot(context: ServiceContext, slot: Slot): RunSlot {
   const known = slot.tasks.filter((task) => task.desiredState !== 'remove');
+  const [newest] = known;
+  // A global job otherwise succeeds without its lost nodes.
+  if (slot.number === 0 && newest !== undefined && hasUnknownOutcome(newest)) {
+    return { slot, state: { kind: 'failed', task: newest }, live: undefined };
+  }
   if (slot.purpose === 'forget') return { slot, state: { kind: 'surplus' }, live: undefined };
   if (known.some((task) => task.status.state === 'complete')) {
     return { slot, state: { kind: 'completed' }, live: undefined };
@@ -114,7 +120,6 @@ function classifySlot(context: ServiceContext, slot: Slot): RunSlot {
     return { slot, state: { kind: 'busy' }, live: undefined };
   }
   if (slot.purpose === 'stop') return { slot, state: { kind: 'idle' }, live: undefined };
-  const [newest] = known;
   if (newest === undefined && slot.purpose === 'keep') return { slot, state: { kind: 'idle' }, live: undefined };
   const verdict = computeRestart(context, known, newest?.specVersion ?? context.service.specVersion);
   if (verdict.kind === 'rest' && newest !== undefined && endedByItself(newest)) {

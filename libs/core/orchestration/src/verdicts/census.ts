@@ -15,6 +15,7 @@ import { contextOf } from '../completion.ts';
 import { purposeOf } from '../global.ts';
 import { isAwaitedToComplete } from '../migrations.ts';
 import { servingSinceMs } from '../serving.ts';
+import { hasUnknownOutcome } from '../hold.ts';
 import {
   compareNewestFirst,
   endedByItself,
@@ -49,13 +50,22 @@ export interface Census {
 /** The store gives the same list of objects until one of them changes. */
 const CENSUSES = new WeakMap<Service, { readonly inputs: readonly unknown[]; readonly census: Census }>();
 
-/** For a job, only the tasks of `run` count. */
-export function censusOf(view: StoreView, service: Service, run: JobRun | undefined): Census {
-  const isAwaited = isAwaitedToComplete(view, service);
-  const inputs = [view, view.tasksOfService(service.id), view.list('node'), view.cluster(), run, isAwaited];
+/** For a job, only the tasks of `run` count. With `isRun`, the caller awaits the service's completion. */
+export function censusOf(view: StoreView, service: Service, run: JobRun | undefined, isRun = false): Census {
+  const isAwaited = isRun || isAwaitedToComplete(view, service);
+  const context = contextOf(view, service);
+  const inputs = [
+    view,
+    view.tasksOfService(service.id),
+    view.list('node'),
+    view.cluster(),
+    run,
+    isAwaited,
+    context.runsOnce,
+  ];
   const known = CENSUSES.get(service);
   if (known?.inputs.every((input, at) => input === inputs[at]) === true) return known.census;
-  const census = takeCensus(rulesOf(contextOf(view, service), isAwaited), run);
+  const census = takeCensus(rulesOf(context, isAwaited), run);
   CENSUSES.set(service, { inputs, census });
   return census;
 }
@@ -142,7 +152,8 @@ function nodeSlots(rules: SlotRules, tasks: readonly Task[]): readonly SlotStand
   const slots = nodes.flatMap((node) => {
     const slot = slotOn(node);
     const { purpose } = purposeOf(context, node);
-    const isKept = slot.isCompleted || (purpose !== 'stop' && slot.tasks.some(isWanted));
+    const isKept =
+      slot.isCompleted || hasUnknownOutcome(slot.ended) || (purpose !== 'stop' && slot.tasks.some(isWanted));
     return isKept || (purpose === 'fill' && node.status.state === 'ready') ? [slot] : [];
   });
   if (slots.length > 0) return slots;

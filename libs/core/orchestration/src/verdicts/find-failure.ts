@@ -1,6 +1,7 @@
 import type { ServiceFailure, Task, WatchedChange } from '@skep/contracts';
+import { isJob } from '@skep/objects';
 import { STABLE_RUN_MS } from '../back-off.ts';
-import { hasHoldCode } from '../hold.ts';
+import { hasHoldCode, hasUnknownOutcome } from '../hold.ts';
 import { servingSinceMs } from '../serving.ts';
 import { isRunning } from '../task-condition.ts';
 import { updateFailureOf } from '../update-reasons.ts';
@@ -45,6 +46,7 @@ export function findFailure(
   if (isUpdating(update)) return undefined;
   const givenUp = census.unsettled.find(({ isGivenUp }) => isGivenUp)?.ended;
   if (givenUp !== undefined) {
+    if (hasUnknownOutcome(givenUp)) return { failure: 'given-up', message: `task ${givenUp.id} was given up` };
     const isExhausted = hasHoldCode('max-attempts', givenUp.holdReason);
     const end = isExhausted ? 'has used up its restart attempts' : 'failed, and its restart condition is none';
     return { failure: 'given-up', message: `task ${givenUp.id} ${end}` };
@@ -84,7 +86,11 @@ export function findSuspect(census: Census, { specVersion, iteration }: WatchedC
   const { view, service } = census.rules.context;
   const own = view
     .tasksOfService(service.id)
-    .filter((task) => (iteration === undefined ? task.specVersion === specVersion : task.jobIteration === iteration));
+    .filter((task) =>
+      iteration === undefined || !isJob(service.spec.mode)
+        ? task.specVersion === specVersion
+        : task.jobIteration === iteration,
+    );
   const late = census.unsettled.find(
     ({ current, closedPorts }) => closedPorts.length > 0 || current?.status.state === 'starting',
   );

@@ -5,6 +5,7 @@ import { findUnmetDependency } from '../dependency.ts';
 import { hasHoldCode } from '../hold.ts';
 import { awaitsProxies, describeAwaitedProxies, servingSinceMs } from '../serving.ts';
 import { isOnDownNode, isRunning } from '../task-condition.ts';
+import { describeSilence, silentTasks } from '../unknown-outcome.ts';
 import { updateHoldOf } from '../update-reasons.ts';
 import { pinsOf } from '../volumes/pinned-volumes.ts';
 import { type Census, createdAtMs, lastOf, latest } from './census.ts';
@@ -22,7 +23,13 @@ export function describeExit({ status }: Task): string {
 export function findWait(census: Census): ServiceWait | undefined {
   const { desiredCount, settledCount, surplusCount } = census.counts;
   if (settledCount >= desiredCount && surplusCount === 0) return undefined;
-  return findVolumeWait(census) ?? findPlacementWait(census) ?? findDependencyWait(census) ?? findTaskWait(census);
+  return (
+    findOutcomeWait(census) ??
+    findVolumeWait(census) ??
+    findPlacementWait(census) ??
+    findDependencyWait(census) ??
+    findTaskWait(census)
+  );
 }
 
 /** The pins of the volumes that unsettled slots need. */
@@ -41,6 +48,12 @@ export function stoppedUntilMs(view: StoreView, serviceId: string, nowMs: number
       return operation?.stopsUsers === true ? nowMs : Math.max(operation?.resumedAtMs ?? 0, wasHeld ? endedAtMs : 0);
     }),
   );
+}
+
+function findOutcomeWait(census: Census): ServiceWait | undefined {
+  const { context } = census.rules;
+  const [task] = silentTasks(context);
+  return task && { ...waitOf(census, 'node-down', describeSilence(context, task), task), nodeId: task.nodeId };
 }
 
 function findVolumeWait(census: Census): ServiceWait | undefined {

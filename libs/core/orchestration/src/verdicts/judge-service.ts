@@ -19,6 +19,7 @@ import type { StoreView } from '@skep/store';
 import { durationText } from '../duration-text.ts';
 import { startingPeersHint } from '../starting-peers.ts';
 import { isUp } from '../task-condition.ts';
+import { silentTasks } from '../unknown-outcome.ts';
 import { type Census, censusOf, latest, SLOTS_LISTED_MAX } from './census.ts';
 import { type Failure, findFailure, findSuspect, isUnstable, lastExitOf, RECENT_MS } from './find-failure.ts';
 import { describeExit, findWait, isUpdating, neededPins, stoppedUntilMs } from './find-wait.ts';
@@ -94,7 +95,7 @@ function asItIs({ id: serviceId, specVersion, spec, jobStatus }: Service): Watch
 function judge(trial: Trial, service: Service, change: WatchedChange): Judgement {
   const { view, nowMs, sinceMs } = trial;
   const run = awaitedRun(service, change);
-  const census = censusOf(view, service, run);
+  const census = censusOf(view, service, run, change.iteration !== undefined && !isJob(service.spec.mode));
   const { counts, rules } = census;
   const ending = isJob(service.spec.mode) ? ruleOnRun(service, change, run) : undefined;
   const monitor = monitorOf(trial, census, change);
@@ -184,6 +185,8 @@ function lastProgressMs(trial: Trial, census: Census, wait: ServiceWait | undefi
   const { spec, updateStatus: update, jobStatus } = census.rules.context.service;
   const isWorking = census.rules.mustComplete && census.unsettled.some(({ isServing }) => isServing);
   if (isWorking || wait?.cause === 'volume-operation') return trial.nowMs;
+  // That wait has its own deadline, and a better explanation than a timeout.
+  if (wait?.cause === 'node-down' && silentTasks(census.rules.context).length > 0) return trial.nowMs;
   // What it waited for counts also just after that has ended, when its own tasks have not moved yet.
   const isUnstarted = census.unsettled.every(
     ({ current }) => !current || compareTaskStates(current.status.state, 'starting') < 0,

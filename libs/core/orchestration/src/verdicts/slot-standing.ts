@@ -1,6 +1,6 @@
 import type { Task } from '@skep/contracts';
 import { isTerminal } from '@skep/objects';
-import { hasHoldCode } from '../hold.ts';
+import { hasHoldCode, hasUnknownOutcome } from '../hold.ts';
 import { closedPortsOf, describeClosedPorts, isRouted } from '../serving.ts';
 import { endedByItself, isOrderedToStop, isRunning, isUp, type ServiceContext } from '../task-condition.ts';
 
@@ -86,7 +86,9 @@ export function standingOf(rules: SlotRules, key: number | string, tasks: readon
     isCompleted,
     isSettled: isCompleted || (isReady && !mustComplete),
     isGivenUp:
-      last !== undefined && last === exits[0] && (!restartsFailures || hasHoldCode('max-attempts', last.holdReason)),
+      last !== undefined &&
+      last === exits[0] &&
+      (!restartsFailures || hasUnknownOutcome(last) || hasHoldCode('max-attempts', last.holdReason)),
   };
 }
 

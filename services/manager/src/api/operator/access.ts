@@ -3,7 +3,7 @@ import { evictOldest } from '@skep/base';
 import { isTerminal } from '@skep/objects';
 import { type Authorise, type CallContext, type Clock, RpcError } from '@skep/ports';
 import type { ChangeEvent, CommitEvent } from '@skep/store';
-import { type Claim, refusalOf, removalMessage } from '../../cluster/recovery/removed-nodes.ts';
+import { type Claim, isRemovalRecorded, refusalOf, removalError } from '../../cluster/recovery/removed-nodes.ts';
 import { type ReplicatedStore, ReplicationError } from '../../state/replicated-store.ts';
 import { type AccessRule, claimsOf, ruleOf } from './access-rules.ts';
 import type { AuditLog } from '../audit/audit-log.ts';
@@ -160,10 +160,11 @@ export class AccessGuard {
    * removal. So that answer is given only after a read barrier.
    */
   private async decideWhenCurrent(rule: AccessRule, claims: readonly Claim[]): Promise<void> {
-    const removed = claims.find(({ nodeId }) => this.removed.has(nodeId));
-    if (removed !== undefined) throw new RpcError('permission-denied', removalMessage(removed.nodeId));
+    const { view } = this.options.store;
+    const removed = claims.find(({ nodeId }) => this.removed.has(nodeId) || isRemovalRecorded(view, nodeId));
+    if (removed !== undefined) throw removalError(removed.nodeId);
     // A new member's store is empty until the leader's first messages get through.
-    const isNewMember = rule === 'raft-peer' && this.options.store.view.cluster() === undefined;
+    const isNewMember = rule === 'raft-peer' && view.cluster() === undefined;
     const isCurrent = !isNewMember && (await this.catchUp());
     const refusal = this.refusal(claims);
     if (refusal === undefined) return;

@@ -1,6 +1,18 @@
-import type { NodeRole } from '@skep/contracts';
-import { FeatureLevelError, featureLevelOf, type StoreView } from '@skep/store';
+import type { Node, NodeRole } from '@skep/contracts';
+import { RpcError } from '@skep/ports';
+import {
+  type Change,
+  FeatureLevelError,
+  featureLevelOf,
+  LEVEL_OF_SINGLE_RUNS,
+  removalOf,
+  type StoreView,
+  updateOf,
+} from '@skep/store';
 import type { ManagerMember } from '../../state/replicated-store.ts';
+
+/** Keeps the record at about 25 KB of the cluster's object. */
+const RECORDED_REMOVALS_MAX = 1_000;
 
 /** What a call relies on: that a node is in the cluster, with at least this role. */
 export interface Claim {
@@ -27,7 +39,26 @@ export function refusalOf(view: StoreView, members: () => readonly ManagerMember
   return `Node ${nodeId} is a worker, not a manager. Run "swarmctl node promote ${nodeId}" to promote it.`;
 }
 
+/** Removes the node and records that, because a node is also absent from a backup that is older than its join. */
+export function nodeRemovalOf(view: StoreView, node: Node): Change {
+  const removal = removalOf('node', node);
+  const cluster = view.cluster();
+  if (cluster === undefined || featureLevelOf(cluster) < LEVEL_OF_SINGLE_RUNS) return removal;
+  const nodeIds = [...(cluster.removedNodes?.nodeIds ?? []), node.id].slice(-RECORDED_REMOVALS_MAX);
+  const record = updateOf('cluster', { ...cluster, removedNodes: { nodeIds } }, removal.preconditions);
+  return { ...record, actions: [...removal.actions, ...record.actions] };
+}
+
+export function isRemovalRecorded(view: StoreView, nodeId: string): boolean {
+  return view.cluster()?.removedNodes?.nodeIds.includes(nodeId) === true;
+}
+
+/** The refusal that makes a node stop its tasks. Only for a node whose removal is certain. */
+export function removalError(nodeId: string): RpcError {
+  return new RpcError('permission-denied', removalMessage(nodeId), { isNodeRemoved: true });
+}
+
 /** What a node that is not in the store is told. */
-export function removalMessage(nodeId: string): string {
+function removalMessage(nodeId: string): string {
   return `Node ${nodeId} was removed from this cluster. Join it again as a new node.`;
 }

@@ -10,7 +10,7 @@ import type {
 } from '@skep/contracts';
 import { type CallContext, type Clock, type Logger, type Random, RpcError, type Runnable } from '@skep/ports';
 import type { Change, ChangeEvent, CommitEvent, EventOf } from '@skep/store';
-import { removalMessage } from '../../cluster/recovery/removed-nodes.ts';
+import { removalError } from '../../cluster/recovery/removed-nodes.ts';
 import type { UsageBoard } from '../autoscaling/usage-board.ts';
 import { timeSliced } from '../../state/reconcile/time-slice.ts';
 import { PROPOSAL_DEADLINE_MS, proposeChanges } from '../../state/reconcile/propose-changes.ts';
@@ -230,7 +230,7 @@ export class Dispatcher implements Runnable {
   /** Throws an error that tells the worker if its session ended because its node was removed. */
   private refuseRemoved(nodeId: string): void {
     if (!this.running || this.dependencies.store.view.get('node', nodeId) !== undefined) return;
-    throw new RpcError('permission-denied', removalMessage(nodeId));
+    throw removalError(nodeId);
   }
 
   private open(nodeId: string, register: Register): NodeSession {

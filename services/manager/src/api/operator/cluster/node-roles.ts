@@ -1,9 +1,10 @@
 import type { ControlMethods, Node, NodeRole } from '@skep/contracts';
 import { hostnameIn, hostnameOf } from '@skep/objects';
 import { type CallContext, RpcError, type RpcHandlers } from '@skep/ports';
-import { removalOf, type StoreView, updateOf } from '@skep/store';
+import { type StoreView, updateOf } from '@skep/store';
 import { presentNode } from '../../../state/presentation.ts';
 import { memberOfNode, missingWithout } from '../../../cluster/raft/member-choice.ts';
+import { nodeRemovalOf } from '../../../cluster/recovery/removed-nodes.ts';
 import { ReplicationError } from '../../../state/replicated-store.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { fromReplicationError } from '../base/errors.ts';
@@ -145,7 +146,7 @@ function planRemoval(view: StoreView, nodeId: string, force: boolean): WritePlan
   if (!force) refuseLiveNode(node, false);
   return {
     kind: 'change',
-    change: removalOf('node', node),
+    change: nodeRemovalOf(view, node),
     result: () => undefined,
   };
 }

@@ -41,7 +41,7 @@ describe('runJob', () => {
   });
 
   it.each<[string, DeepPartial<Service>, string]>([
-    ['a service that is no job', { spec: { mode: { kind: 'global' } } }, 'its mode is global. Only a replicated-job'],
+    ['a service that is no job', { spec: { mode: { kind: 'global' } } }, 'neither a job nor a one-shot service'],
     ['a job that is running and forbids another', { jobStatus: { iteration: 4, runs: [run] } }, 'run 4 is in progress'],
   ])('refuses %s', async (_name, overrides, message) => {
     const { handlers, store } = withJob(overrides);

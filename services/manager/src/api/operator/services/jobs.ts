@@ -1,6 +1,6 @@
 import type { ControlMethods, Service } from '@skep/contracts';
-import { isJob } from '@skep/objects';
-import { startRun } from '@skep/orchestration';
+import { isJob, resolveReplicas } from '@skep/objects';
+import { hasCompleted, hasFailed, isOneShot, startRun, withRerun } from '@skep/orchestration';
 import { RpcError, type RpcHandlers } from '@skep/ports';
 import { type StoreView, updateOf } from '@skep/store';
 import { redactService } from '../../../state/presentation.ts';
@@ -8,7 +8,7 @@ import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { resolveService } from '../../../state/references.ts';
 import { objectIn, type StoreAccess, type WritePlan } from '../base/store-access.ts';
 
-/** Runs of jobs that operators ask for; all others are the orchestrator's. */
+/** Runs of jobs and one-shot services that operators ask for; all others are the orchestrator's. */
 export function jobHandlers(
   access: StoreAccess,
   { clock }: ControlDependencies,
@@ -24,26 +24,33 @@ function planRun(
   nowMs: number,
 ): WritePlan<{ service: Service; iteration: number }> {
   const service = resolveService(view, reference);
-  const { name } = service.spec.annotations;
-  if (!isJob(service.spec.mode)) {
-    throw new RpcError(
-      'failed-precondition',
-      `Cannot run service ${name}: its mode is ${service.spec.mode.kind}. ` +
-        'Only a replicated-job or global-job can be run.',
-    );
-  }
-  const started = startRun(service, { kind: 'request' }, nowMs);
-  if (started.kind === 'refused') {
-    throw new RpcError('failed-precondition', `Cannot run job ${name} now: ${started.reason}.`);
-  }
-  const { status } = started;
-  const after: Service = { ...service, jobStatus: status };
+  const after = isJob(service.spec.mode) ? withNewRun(service, nowMs) : withOneShotRun(view, service, nowMs);
   return {
     kind: 'change',
     change: updateOf('service', after),
     result: (commit) => ({
       service: redactService(objectIn(commit, 'service', service.id)),
-      iteration: status.iteration,
+      iteration: after.jobStatus?.iteration ?? after.specVersion,
     }),
   };
+}
+
+function withNewRun(job: Service, nowMs: number): Service {
+  const started = startRun(job, { kind: 'request' }, nowMs);
+  if (started.kind === 'started') return { ...job, jobStatus: started.status };
+  throw new RpcError('failed-precondition', `Cannot run job ${job.spec.annotations.name} now: ${started.reason}.`);
+}
+
+function withOneShotRun(view: StoreView, service: Service, nowMs: number): Service {
+  const { name } = service.spec.annotations;
+  const refusal = (reason: string): RpcError =>
+    new RpcError('failed-precondition', `Cannot run service ${name}: ${reason}.`);
+  const force = `"swarmctl service update --force ${name}"`;
+  if (!isOneShot(service)) throw refusal(`it is neither a job nor a one-shot service. To restart it, run ${force}`);
+  if (resolveReplicas(service.spec.mode) === 0)
+    throw refusal(`it has no replicas. Run "swarmctl service scale ${name}=1"`);
+  if (!hasCompleted(view, service) && !hasFailed(view, service)) {
+    throw refusal(`it has not finished. Wait for it, or interrupt and restart it with ${force}`);
+  }
+  return withRerun(service, nowMs);
 }

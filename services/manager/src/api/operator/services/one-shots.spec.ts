@@ -32,6 +32,33 @@ describe.each(['replicated', 'global', 'replicated-job', 'global-job'])('a %s mi
     expect(world.started).toEqual([]);
   });
 
+  it('runs again on request, but not for a second request meanwhile or the next deploy', async () => {
+    const world = new DeployWorld();
+    await world.deploy(release(1));
+    world.started = [];
+    await world.control.runJob({ reference: 'migrate' }, READ);
+    await expect(world.control.runJob({ reference: 'migrate' }, READ)).rejects.toThrow(/not finished|in progress/);
+    await world.run();
+    expect(startedIn(world)).toEqual(['once:1']);
+    expect(await world.deploy(release(1))).toEqual({ migrate: 'unchanged', web: 'unchanged' });
+    expect(world.started).toEqual([]);
+  });
+
+  it.each([
+    ['complete', 'succeeded'],
+    ['failed', 'failed'],
+    ['running', 'progressing'],
+  ])('has a requested run that is %s judged as %s, although nothing depends on it', async (outcome, verdict) => {
+    const world = new DeployWorld();
+    await world.deploy([migrate(1)]);
+    world.outcome = outcome;
+    const { service, iteration } = await world.control.runJob({ reference: 'migrate' }, READ);
+    await world.run();
+    const changes = [{ serviceId: service.id, specVersion: service.specVersion, iteration }];
+    const { states } = await world.control.judgeServices({ changes, timeoutMs: 0, sinceAtMs: 0 }, READ);
+    expect(states[0].verdict).toBe(verdict);
+  });
+
   it('runs again after a failure, and then releases an update that has given up waiting', async () => {
     const world = new DeployWorld();
     await world.deploy(release(1));
@@ -123,7 +150,6 @@ describe.each(['replicated', 'global', 'replicated-job', 'global-job'])('a %s mi
     await world.control.createService({ spec: migrate(1), ...SKIP }, READ);
     await world.deploy(release(1));
     expect(startedIn(world)).toEqual(['web:1']);
-    if (!kind.endsWith('job')) return;
     await world.control.runJob({ reference: 'migrate' }, READ);
     await world.run();
     expect(startedIn(world)).toEqual(['web:1', 'once:1']);

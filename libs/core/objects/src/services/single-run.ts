@@ -1,0 +1,49 @@
+// Which work must never run beside a copy of itself.
+import type { Service } from '@skep/contracts';
+import { routesOf } from '../networks/routes.ts';
+import { isJob, resolveDependencies, resolveRestartPolicy } from '../specs/defaults.ts';
+import { OPERATION_LABEL } from '../volumes/local-volumes.ts';
+import { resolveJobSchedule } from './job-schedule.ts';
+
+type AwaitedNames = Readonly<Record<'toComplete' | 'toRun', ReadonlySet<string>>>;
+
+/** The store gives the same list of services until one of them changes. */
+const AWAITED_NAMES = new WeakMap<readonly Service[], AwaitedNames>();
+
+/** Whether the service is a migration, may not be retried, or has a schedule whose runs may not overlap. */
+export function isSingleRun(service: Service, services: readonly Service[]): boolean {
+  const { mode, schedule, task } = service.spec;
+  if (schedule !== undefined && resolveJobSchedule(schedule).concurrency !== 'allow') return true;
+  if (isMigration(service, services)) return true;
+  return resolveRestartPolicy(task).condition === 'none' && (isJob(mode) || !isServer(service, services));
+}
+
+/** Whether one of `services` waits for the service to complete. */
+export function isMigration({ spec }: Service, services: readonly Service[]): boolean {
+  if (resolveRestartPolicy(spec.task).condition === 'any') return false;
+  return awaitedNames(services).toComplete.has(spec.annotations.name);
+}
+
+/** Compose files also give servers `restart: "no"`, and those must fail over. A restore's scratch copy is one too. */
+function isServer({ spec }: Service, services: readonly Service[]): boolean {
+  const [healthTest = 'NONE'] = spec.task.container.health?.test ?? [];
+  return (
+    (spec.endpoint?.ports.length ?? 0) > 0 ||
+    routesOf(spec).length > 0 ||
+    healthTest !== 'NONE' ||
+    spec.onNodeDown?.action === 'replace' ||
+    OPERATION_LABEL in spec.annotations.labels ||
+    awaitedNames(services).toRun.has(spec.annotations.name)
+  );
+}
+
+function awaitedNames(services: readonly Service[]): AwaitedNames {
+  const known = AWAITED_NAMES.get(services);
+  if (known !== undefined) return known;
+  const names = { toComplete: new Set<string>(), toRun: new Set<string>() };
+  for (const { service, condition } of services.flatMap(({ spec }) => resolveDependencies(spec))) {
+    names[condition === 'completed' ? 'toComplete' : 'toRun'].add(service);
+  }
+  AWAITED_NAMES.set(services, names);
+  return names;
+}

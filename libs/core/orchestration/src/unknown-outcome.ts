@@ -1,0 +1,101 @@
+/**
+ * Work that runs once gets no stand-in, because a silent node may still be doing it.
+ *
+ *   node down ──► waits ──the node returns──► goes on, or reports how it ended
+ *                   └─────the deadline passes, or the node is removed──► failed: outcome unknown
+ *
+ * Whatever was queued behind the task fails with it. Only a later request or scheduled time starts the work again.
+ */
+import type { Node, Task } from '@skep/contracts';
+import { hostnameIn, isTerminal } from '@skep/objects';
+import { durationText } from './duration-text.ts';
+import { holdReason } from './hold.ts';
+import { activeRuns, endRun, NO_RUNS } from './jobs/job-status.ts';
+import { NODE_DOWN } from './lost-node.ts';
+import { ChangeDraft, PlanBuilder, type ServicePlan } from './plan.ts';
+import { isOnDownNode, type ServiceContext } from './task-condition.ts';
+
+/** Long enough for a reboot, and short enough that a lost machine costs a schedule few runs. */
+export const OUTCOME_WAIT_MS = 5 * 60_000;
+
+/** The service's tasks that are waited for, although their node is down or removed. */
+export function silentTasks(context: ServiceContext): readonly Task[] {
+  if (!context.runsOnce) return [];
+  const { view, service } = context;
+  return view
+    .tasksOfService(service.id)
+    .filter((task) => context.awaitsOutcome(task) && (isOnDownNode(view, task) || !context.nodeOf(task)));
+}
+
+export function describeSilence({ view }: ServiceContext, { nodeId }: Task): string {
+  return (
+    `a task may still be running on node ${hostnameIn(view, nodeId)}, which is down; ` +
+    `waiting up to ${durationText(OUTCOME_WAIT_MS)} for the node, so that it does not run twice`
+  );
+}
+
+/** Ends the silent tasks whose wait is over. Undefined if there are none. The rest of the service must wait for it. */
+export function computeUnknownOutcomes(context: ServiceContext): ServicePlan | undefined {
+  const { service, now } = context;
+  const silent = silentTasks(context);
+  const unstarted = silent.filter(wasNeverReleased);
+  const isOverdue = (task: Task): boolean => {
+    const node = context.nodeOf(task);
+    return node === undefined || context.hasPassed(node.status.sinceAtMs + OUTCOME_WAIT_MS);
+  };
+  const due = unstarted.length > 0 ? unstarted : [...silent.filter(isOverdue), ...lostAtStart(context)];
+  if (due.length === 0) return undefined;
+  const plan = new PlanBuilder();
+  for (const task of due) {
+    const draft = new ChangeDraft().requireService(service).requireNode(task.nodeId, context.nodeOf(task));
+    if (wasNeverReleased(task)) draft.orphan(task, NODE_DOWN, now, {});
+    else giveUp(context, task, draft);
+    plan.add(draft);
+    // The next task may have the same queue behind it, and a plan writes each object once.
+    if (draft.actionCount > 1) break;
+  }
+  return plan.build();
+}
+
+/** A worker fails a task whose start its engine never confirms, although the container may be running. */
+function lostAtStart(context: ServiceContext): readonly Task[] {
+  if (!context.runsOnce) return [];
+  return context.view.tasksOfService(context.service.id).filter((task) => {
+    const { state, causedByNode, runningSinceMs } = task.status;
+    const isUnconfirmed = state === 'failed' && causedByNode === true && runningSinceMs === undefined;
+    return (
+      isUnconfirmed &&
+      task.desiredState === 'running' &&
+      context.nodeOf(task)?.description?.engine.problem !== undefined
+    );
+  });
+}
+
+function fateOf(node: Node | undefined): string {
+  if (node === undefined) return 'was removed';
+  return node.status.state === 'down' ? `was down for ${durationText(OUTCOME_WAIT_MS)}` : 'lost its engine';
+}
+
+/** The last reported state proves nothing, since the node may have started the task since. Promotion clears a hold. */
+function wasNeverReleased(task: Task): boolean {
+  return task.desiredState === 'ready' || task.holdReason !== undefined;
+}
+
+function giveUp(context: ServiceContext, lost: Task, draft: ChangeDraft): void {
+  const { view, service, now } = context;
+  const fate = fateOf(context.nodeOf(lost));
+  const error =
+    `outcome unknown: node ${hostnameIn(view, lost.nodeId)} ${fate}, and task ${lost.id} may still run there. ` +
+    `Make sure that it has stopped, and check its work. To repeat it, run "swarmctl job run ${lost.serviceName}"`;
+  const hold = holdReason('outcome-unknown', 'it is not retried automatically');
+  const tasks = view.tasksOfService(service.id);
+  const isQueued = ({ slot, desiredState, status }: Task): boolean =>
+    slot !== 0 && slot === lost.slot && desiredState === 'ready' && !isTerminal(status.state);
+  for (const task of [lost, ...tasks.filter(isQueued)]) draft.fail(task, { error, hold }, now);
+
+  const { jobStatus = NO_RUNS } = service;
+  const [run] = activeRuns(jobStatus);
+  if (run === undefined || tasks.some(({ jobIteration }) => jobIteration === run.iteration)) return;
+  const end = { state: 'failed', message: error, completedTasks: 0, desiredTasks: 0, abandoned: true } as const;
+  draft.updateService(service, { ...service, jobStatus: endRun(jobStatus, run.iteration, end, now) }, error);
+}
