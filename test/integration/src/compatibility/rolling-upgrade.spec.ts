@@ -190,7 +190,7 @@ for (const release of releasesToUpgradeFrom())
       await restart(last, CURRENT_RELEASE);
       const swarmctl = swarmctlOf(CURRENT_RELEASE, last);
       await until('the new feature level, with w2 connected', async () => {
-        expect(await swarmctl('cluster', 'inspect', '--format', '{{.featureLevel}}')).toBe('10\n');
+        expect(await swarmctl('cluster', 'inspect', '--format', '{{.featureLevel}}')).toBe('11\n');
         expect((await fixture.nodes()).filter(({ status }) => status.state === 'ready')).toHaveLength(2);
       });
       if (!hasRootRotation)

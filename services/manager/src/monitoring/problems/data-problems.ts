@@ -39,7 +39,12 @@ export function backupProblems(view: StoreView, nowMs: number): readonly Problem
     const { name } = health;
     const about = { subject: 'volume', subjectId: name, stack: view.get('pin', name)?.stack ?? '' } as const;
     const next = { key: 'verification', command: `swarmctl volume verify ${name}` };
-    return findingsOf(health, `verification of volume ${name}`).map((one) => toProblem({ ...about, ...next, ...one }));
+    // The error of a rejected backup outlasts the success of an older one.
+    const latest = view.get('pin', name)?.history?.items.find(({ verifies }) => verifies === true);
+    const isEarlier = latest?.state !== 'failed' && !health.isOverdue;
+    const earlier = isEarlier && { title: `A verification of volume ${name} has failed` };
+    const findings = findingsOf(health, `verification of volume ${name}`);
+    return findings.map((one) => toProblem({ ...about, ...next, ...one, ...earlier }));
   });
   const pins = view.list('pin').flatMap((pin) => [...commandProblems(view, pin), ...pinProblems(view, pin, nowMs)]);
   return [...volumes, ...verifications, ...state, ...pins];

@@ -576,7 +576,7 @@ describe('a rejection', () => {
   ])('that the repository %s stays until the same backup passes', async (_, prepare) => {
     const world = await rejectedTwice(prepare);
     expect(world.accept(2)).toThrow('has failed its verification');
-    expect(world.problems()).toHaveLength(2);
+    expect(world.problems()).toEqual(VOLUMES.map((name) => `A verification of volume ${name} has failed`));
     await Object.assign(world, { worksWith: () => true })
       .verify()
       .finish();

@@ -1,4 +1,4 @@
-// What the copy of a service gets in place of the original's mounts. See decision 42.
+// What the copy of a service gets in place of the original's mounts. See decision 41.
 import type { Mount, Service, VolumeOperation } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api';
 import { mountsVolume, OPERATION_LABEL, VOLUME_PIN_LABEL } from '@skep/objects';
