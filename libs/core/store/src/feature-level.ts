@@ -29,7 +29,7 @@ import type { Cluster } from '@skep/contracts';
  *    Nodes fetch the image of a start-first update in advance. A node can be evacuated before its reboot.
  *    All traffic between nodes can be encrypted.
  * 11. A volume stores its backup policy, its rejected backups and what an undo of its last restore swaps back.
- *    A second server of a data directory waits. Work that must run once waits for its lost node.
+ *    Work that must run once waits for its lost node. Removals of nodes are recorded.
  *    The leader requires a probe of the tunnels before clear text is refused.
  */
 export const FEATURE_LEVEL_SUPPORTED = 11;
@@ -161,9 +161,6 @@ export const LEVEL_OF_RESTORE_RECORDS = 11;
 
 /** From this level on a pin stores its volume's backup policy. */
 export const LEVEL_OF_STORED_POLICIES = 11;
-
-/** From this level on the second server of a data directory waits. */
-export const LEVEL_OF_SOLE_SERVERS = 11;
 
 /** From this level on work that must run once waits for its lost node, and is not started again. */
 export const LEVEL_OF_SINGLE_RUNS = 11;
