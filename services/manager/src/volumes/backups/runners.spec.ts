@@ -170,7 +170,7 @@ describe.each([
     expect(await failAtEveryStep(async () => (await aBackedUpWorld()).restore(), fail, check)).toEqual(states);
   });
 
-  it('a restore that breaks the service is taken back with its writes kept, or says that it may be broken', async () => {
+  it('a restore that breaks the service keeps its writes, and is taken back or says it may be broken', async () => {
     const start = async () => writesAndCrashes(await aBackedUpWorld(), 'data 1').restore();
     const check = (world) => {
       if (world.source.written.size > 0) expect([...world.source.volumes.values()]).toContain('an order');
