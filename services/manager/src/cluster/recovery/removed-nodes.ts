@@ -9,6 +9,7 @@ import {
   type StoreView,
   updateOf,
 } from '@skep/store';
+import { joinChanges } from '../../state/reconcile/propose-changes.ts';
 import type { ManagerMember } from '../../state/replicated-store.ts';
 
 /** Keeps the record at about 25 KB of the cluster's object. */
@@ -45,8 +46,7 @@ export function nodeRemovalOf(view: StoreView, node: Node): Change {
   const cluster = view.cluster();
   if (cluster === undefined || featureLevelOf(cluster) < LEVEL_OF_SINGLE_RUNS) return removal;
   const nodeIds = [...(cluster.removedNodes?.nodeIds ?? []), node.id].slice(-RECORDED_REMOVALS_MAX);
-  const record = updateOf('cluster', { ...cluster, removedNodes: { nodeIds } }, removal.preconditions);
-  return { ...record, actions: [...removal.actions, ...record.actions] };
+  return joinChanges([removal, updateOf('cluster', { ...cluster, removedNodes: { nodeIds } })]);
 }
 
 export function isRemovalRecorded(view: StoreView, nodeId: string): boolean {

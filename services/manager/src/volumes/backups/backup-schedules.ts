@@ -1,5 +1,5 @@
 import { mustExist } from '@skep/base';
-import type { BackupScheduleStatus, VerificationStatus, VolumeBackupPolicy, VolumePin } from '@skep/contracts';
+import type { BackupScheduleStatus, VolumeBackupPolicy, VolumePin } from '@skep/contracts';
 import { computeScheduleStep, isLocalVolume, lastBackupOf, NO_BACKUP_REPOSITORY, volumeRemedy } from '@skep/objects';
 import { placeOfPin } from '@skep/scheduling';
 import type { ChangeEvent, StoreView } from '@skep/store';
@@ -16,6 +16,7 @@ import { kindOf } from '../local-volumes/operations/phases.ts';
 import { withBackupResult } from './backup-runner.ts';
 import { backupSetOf, methodOfSet, verifiedSetOf } from './backup-sets.ts';
 import { withStoredPolicy } from './stored-policies.ts';
+import { withVerification } from './verification-status.ts';
 import { volumesWithPolicies } from './volume-policies.ts';
 
 const ALL = ['schedules'];
@@ -132,17 +133,13 @@ function computeBackup(pass: Pass, pin: VolumePin, policy: VolumeBackupPolicy | 
 function computeVerification(pass: Pass, pin: VolumePin, policy: VolumeBackupPolicy | undefined): Step {
   const { view, nowMs, newId } = pass;
   const { schedule: before, error: _, ...results } = pin.backup?.verification ?? {};
-  const withVerification = (verification: VerificationStatus): VolumePin => ({
-    ...pin,
-    backup: { ...pin.backup, verification },
-  });
   const schedule = policy?.verification?.schedule;
   if (policy === undefined || schedule === undefined)
-    return before === undefined ? {} : { pins: [withVerification(results)] };
+    return before === undefined ? {} : { pins: [withVerification(pin, results)] };
   const step = computeScheduleStep(schedule, before, nowMs);
   const untilMs = nowMs + SLEEP_MS_MAX;
   if (step.kind === 'wait') return { untilMs: step.untilMs ?? untilMs };
-  const handled = withVerification({ ...pin.backup?.verification, schedule: step.status });
+  const handled = withVerification(pin, { ...pin.backup?.verification, schedule: step.status });
   const isCovered = pin.operation?.verifies === true;
   if (step.kind === 'begin' || isCovered || lastBackupOf(view.cluster(), pin).atMs === undefined)
     return { pins: [handled], untilMs };

@@ -16,7 +16,7 @@ export function withVerdict(view: StoreView, snapshot: VolumeSnapshot): VolumeSn
 
 export function withRejection(pin: VolumePin, snapshot: Identified, keepsEarlier: boolean): VolumePin {
   const { verified, ...status } = pin.backup?.verification ?? {};
-  const unproven = isSnapshot(snapshot, verified?.snapshotId) ? withStatus(pin, status) : pin;
+  const unproven = isSnapshot(snapshot, verified?.snapshotId) ? withVerification(pin, status) : pin;
   return withRejectedIds(unproven, [
     snapshot.id,
     ...(keepsEarlier ? rejectedIdsOf(withoutRejection(pin, snapshot)) : []),
@@ -36,13 +36,13 @@ export function withVerificationResult(pin: VolumePin, operation: VolumeOperatio
   const { volume, snapshotIds, verified: results, newerRejected } = VERIFICATION_STATE.read(operation);
   const { error: _, ...status } = pin.backup?.verification ?? {};
   const wasStaged = Boolean(snapshotIds[volumes.indexOf(pin.id)]);
-  if (state === 'failed' && (wasStaged || volume === pin.id)) return withStatus(pin, { ...status, error });
+  if (state === 'failed' && (wasStaged || volume === pin.id)) return withVerification(pin, { ...status, error });
   const result = new Map(results).get(pin.id);
   if (state !== 'succeeded' || result === undefined) return pin;
   const verified = status.verified && status.verified.takenAtMs > result.takenAtMs ? status.verified : result;
   const rejectedId = new Map(newerRejected).get(pin.id);
   const standing = rejectedId !== undefined && { error: describeNewerRejection(rejectedId) };
-  return withStatus(pin, { ...status, verified, succeededAtMs: endedAtMs, ...standing });
+  return withVerification(pin, { ...status, verified, succeededAtMs: endedAtMs, ...standing });
 }
 
 function describeNewerRejection(id: string): string {
@@ -60,13 +60,13 @@ function rejectedIdsOf(pin: VolumePin | undefined): readonly string[] {
 
 function withRejectedIds(pin: VolumePin, [failedSnapshotId, ...earlier]: readonly string[]): VolumePin {
   const { failedSnapshotId: _, rejected: __, ...status } = pin.backup?.verification ?? {};
-  return withStatus(pin, {
+  return withVerification(pin, {
     ...status,
     ...(failedSnapshotId !== undefined && { failedSnapshotId }),
     ...(earlier.length > 0 && { rejected: { snapshotIds: earlier.slice(0, EARLIER_REJECTIONS_MAX) } }),
   });
 }
 
-function withStatus(pin: VolumePin, verification: VerificationStatus): VolumePin {
+export function withVerification(pin: VolumePin, verification: VerificationStatus): VolumePin {
   return { ...pin, backup: { ...pin.backup, verification } };
 }

@@ -1,6 +1,6 @@
 // A migration counts as completed whatever becomes of its data, so no deploy runs it again after a restore.
 import type { Service, VolumePin } from '@skep/contracts';
-import { isJob, minuteOf, stackOfSpec } from '@skep/objects';
+import { isJob, minuteOf, resolveDependencies, stackOfSpec } from '@skep/objects';
 import { isOneShot } from '@skep/orchestration';
 import { servicesMounting } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
@@ -27,8 +27,7 @@ export function migrationWarnings(view: StoreView, pins: readonly VolumePin[], d
 function mayReach(view: StoreView, service: Service, users: ReadonlySet<string>): boolean {
   const reached = new Set([service]);
   for (const { spec } of reached) {
-    for (const { service: name } of spec.dependsOn?.services ?? [])
-      reached.add(view.byName('service', name) ?? service);
+    for (const { service: name } of resolveDependencies(spec)) reached.add(view.byName('service', name) ?? service);
   }
   return reached.size === 1 || [...reached].some(({ id }) => users.has(id));
 }
