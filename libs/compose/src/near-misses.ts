@@ -5,6 +5,7 @@ import {
   REACH_STARTING_KEY,
   REACH_STARTING_LABEL,
   ROUTES_LABEL,
+  SHARE_VOLUMES_LABEL,
   TAKE_PORTS_LABEL,
   VOLUME_PIN_LABEL,
 } from '@skep/objects';
@@ -64,6 +65,7 @@ const SETTINGS: readonly Setting[] = [
       [API_SOCKET_LABEL, CONTAINER_LABELS],
     ],
   },
+  { words: ['sharevolumes', 'sharevolume'], spellings: [[SHARE_VOLUMES_LABEL, SERVICE_LABELS]] },
   { words: ['takeports'], spellings: [[TAKE_PORTS_LABEL, SERVICE_LABELS]] },
 ];
 

@@ -1,4 +1,5 @@
-import type { Service } from '@skep/contracts';
+import type { CreateServiceRequest, Service } from '@skep/contracts';
+import { deployedWithOf } from '@skep/objects';
 import { applyObjects, networkMethods, volumeMethods } from './apply-objects.ts';
 import { findModeChanges } from './checks.ts';
 import { withFreshRead } from './control/conflict.ts';
@@ -19,6 +20,8 @@ export interface AppliedService {
 interface WarnedService extends AppliedService {
   readonly warnings: readonly string[];
 }
+
+type RequestFields = Pick<CreateServiceRequest, 'checkIndex' | 'deployedWith'>;
 
 export interface ApplyOptions {
   readonly onStep: OnStep;
@@ -52,6 +55,7 @@ export async function applyDesiredState(
 
   const counts: Record<Action, number> = { created: 0, updated: 0, unchanged: 0 };
   const applied: AppliedService[] = [];
+  const specs = desired.services.map(({ spec }) => spec);
   try {
     for (const service of desired.services) {
       const listed = current.get(keyOf(service));
@@ -59,7 +63,8 @@ export async function applyDesiredState(
       // The first write advances the index. Later writes rely on the listed versions.
       const isFirst = !hasResources && counts.created + counts.updated === 0;
       const guard = checkIndex !== undefined && isFirst ? { checkIndex } : {};
-      const { warnings, ...done } = await applyService(control, resolved, listed, { guard, retries });
+      const fields = { ...guard, ...deployedWithOf(service.spec, specs) };
+      const { warnings, ...done } = await applyService(control, resolved, listed, { fields, retries });
       onStep({ kind: 'service', name: nameOf(service), action: done.action });
       for (const message of warnings) onStep({ kind: 'warning', message });
       counts[done.action] += 1;
@@ -75,9 +80,9 @@ async function applyService(
   control: Control,
   { spec, registryCredentials }: DesiredService,
   listed: Service | undefined,
-  { guard, retries }: { readonly guard: { readonly checkIndex?: number }; readonly retries: boolean },
+  { fields, retries }: { readonly fields: RequestFields; readonly retries: boolean },
 ): Promise<WarnedService> {
-  const extras = { ...guard, ...(registryCredentials === undefined ? {} : { registryCredentials }) };
+  const extras = { ...fields, ...(registryCredentials === undefined ? {} : { registryCredentials }) };
   if (listed === undefined) {
     const created = await control.createService({ spec, ...extras }, READ);
     return { service: created.service, action: 'created', warnings: serviceWarningsOf(created, spec) };

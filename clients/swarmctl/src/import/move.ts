@@ -1,7 +1,7 @@
 import { present } from '@skep/compose/values';
 import type { ServiceSpec } from '@skep/contracts';
 import { PLAN_DEADLINE_MS, withFreshRead } from '@skep/deploy/control';
-import { emptyPlacement, TAKE_PORTS_LABEL } from '@skep/objects';
+import { deployedWithOf, emptyPlacement, TAKE_PORTS_LABEL } from '@skep/objects';
 import { CliError } from '../cli/cli-error.ts';
 import { READ } from '../client/listing.ts';
 import { readImageCredentials } from '../registry/image-flags.ts';
@@ -18,13 +18,15 @@ const SECRET_DEADLINE_MS = 120_000;
 export async function moveToSkep(context: ImportContext, first: Survey): Promise<void> {
   await copyNodes(context, first);
   await createObjects(context, first);
+  // Services that shared a volume in Swarm go on sharing it, as those of one file do.
+  const specs = first.plan.groups.flatMap(({ services }) => services.map(({ spec }) => spec));
   for (const { services } of first.plan.groups) {
     if (services.every(({ isMoved }) => isMoved)) continue;
     // Swarm may have moved a task since the plan was made.
     const { plan, existing } = await survey(context);
     if (plan.obstacles.length > 0) throw new CliError('failed', plan.obstacles.join('\n'));
     const group = plan.groups.find((one) => one.services.some(({ name }) => name === services[0]?.name));
-    if (group !== undefined) await moveGroup(context, group, existing.services);
+    if (group !== undefined) await moveGroup(context, group, existing.services, specs);
   }
 }
 
@@ -61,7 +63,12 @@ async function createObjects({ connection, client, report }: ImportContext, { sw
   }
 }
 
-async function moveGroup(context: ImportContext, group: Group, existing: ReadonlySet<string>): Promise<void> {
+async function moveGroup(
+  context: ImportContext,
+  group: Group,
+  existing: ReadonlySet<string>,
+  specs: readonly ServiceSpec[],
+): Promise<void> {
   const waiting = group.services.filter(({ isMoved }) => !isMoved);
   const live = waiting.filter(({ hasEnded }) => !hasEnded);
   const missing = waiting.filter(({ name }) => !existing.has(name));
@@ -78,7 +85,7 @@ async function moveGroup(context: ImportContext, group: Group, existing: Readonl
   if (!group.overlaps) await clientsFirst(live, (service) => stopInSwarm(context, service));
   await pinVolumes(context, missing, true);
   for (const service of missing.toSorted((a, b) => Number(b.hasData) - Number(a.hasData))) {
-    await create(context, service, !group.overlaps);
+    await create(context, service, !group.overlaps, specs);
   }
   await waitForServices(context, live);
   if (group.overlaps) {
@@ -116,7 +123,12 @@ async function refuseUnplaceable({ connection }: ImportContext, services: readon
   );
 }
 
-async function create(context: ImportContext, service: PlannedService, takesPorts: boolean): Promise<void> {
+async function create(
+  context: ImportContext,
+  service: PlannedService,
+  takesPorts: boolean,
+  specs: readonly ServiceSpec[],
+): Promise<void> {
   const { connection, terminal, report } = context;
   const { name, spec, hasEnded } = service;
   report(hasEnded ? `Creating ${name} without running it` : `Starting ${name} in Skep`);
@@ -124,7 +136,10 @@ async function create(context: ImportContext, service: PlannedService, takesPort
   const request = hasEnded
     ? { spec, restore: { skipRun: true } }
     : { spec: withTakenPorts(withSameNodes(spec, service, true), takesPorts) };
-  await connection.control.createService({ ...request, ...present('registryCredentials', credentials) }, READ);
+  await connection.control.createService(
+    { ...request, ...deployedWithOf(spec, specs), ...present('registryCredentials', credentials) },
+    READ,
+  );
 }
 
 async function waitForServices(context: ImportContext, services: readonly PlannedService[]): Promise<void> {

@@ -229,6 +229,12 @@ export interface CreateServiceRequest {
   /** The request fails with ABORTED if the store has changed since this index, which PlanChanges returns. */
   readonly checkIndex?: number;
   readonly restore?: ServiceRestore;
+  /** Other services of the same file. They may write to the same volumes. Unset if the spec comes from no file. */
+  readonly deployedWith?: ServiceNames;
+}
+
+export interface ServiceNames {
+  readonly items: readonly string[];
 }
 
 /**
@@ -328,6 +334,8 @@ export interface UpdateServiceRequest {
    * update that was paused because it waited too long for a dependency. Default: neither.
    */
   readonly retry?: FailureRetry;
+  /** As in CreateServiceRequest. */
+  readonly deployedWith?: ServiceNames;
 }
 
 /** When an update tries again what has failed. */

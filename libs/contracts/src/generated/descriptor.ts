@@ -597,6 +597,19 @@ export const descriptor = {
         "restore": {
          "type": "ServiceRestore",
          "id": 4
+        },
+        "deployedWith": {
+         "type": "ServiceNames",
+         "id": 5
+        }
+       }
+      },
+      "ServiceNames": {
+       "fields": {
+        "items": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 1
         }
        }
       },
@@ -920,6 +933,10 @@ export const descriptor = {
          "options": {
           "proto3_optional": true
          }
+        },
+        "deployedWith": {
+         "type": "ServiceNames",
+         "id": 501
         }
        }
       },
@@ -4184,6 +4201,10 @@ export const descriptor = {
          "options": {
           "proto3_optional": true
          }
+        },
+        "sharing": {
+         "type": "SharingDecisions",
+         "id": 721
         }
        },
        "reserved": [
@@ -4196,6 +4217,31 @@ export const descriptor = {
          6
         ]
        ]
+      },
+      "SharingDecisions": {
+       "fields": {
+        "items": {
+         "rule": "repeated",
+         "type": "SharingDecision",
+         "id": 1
+        }
+       }
+      },
+      "SharingDecision": {
+       "fields": {
+        "serviceId": {
+         "type": "string",
+         "id": 1
+        },
+        "allowed": {
+         "type": "bool",
+         "id": 2
+        },
+        "sequence": {
+         "type": "uint64",
+         "id": 3
+        }
+       }
       },
       "FormerCredentials": {
        "fields": {

@@ -236,6 +236,25 @@ export interface Service {
    * over its routes. Any update but scaling clears the mark. Needs feature level 10.
    */
   readonly retiring?: boolean;
+  /**
+   * Whether it may run beside other writers of its pinned volumes. Two services of which neither lists the other may.
+   * Needs feature level 11.
+   */
+  readonly sharing?: SharingDecisions;
+}
+
+export interface SharingDecisions {
+  readonly items: readonly SharingDecision[];
+}
+
+/** Whether two services may write to one data directory at the same time. */
+export interface SharingDecision {
+  /** The other service. The service's own ID stands for its other replicas. */
+  readonly serviceId: string;
+  /** If false, the service that has this decision waits for the other. */
+  readonly allowed: boolean;
+  /** If both services have a decision about each other, the one with the higher number counts. */
+  readonly sequence: number;
 }
 
 export interface FormerCredentials {

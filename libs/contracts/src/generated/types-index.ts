@@ -251,6 +251,7 @@ export type {
   RunJobResponse,
   SecretObject,
   SecretWanted,
+  ServiceNames,
   ServiceObject,
   ServiceRemoval,
   ServiceRestore,
@@ -549,6 +550,8 @@ export type {
   ServiceHistory,
   ServiceLabels,
   ServiceVersion,
+  SharingDecision,
+  SharingDecisions,
   Task,
 } from './objects.ts';
 export type {

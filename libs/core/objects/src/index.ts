@@ -353,3 +353,11 @@ export {
 export { findRouteObstacle } from './networks/route-obstacle.ts';
 export { validateProxySettings } from './validation/route-check.ts';
 export { SAVED_VOLUME_LABEL, withKeptSavedMounts, withSavedMounts } from './volumes/saved-mounts.ts';
+export {
+  deployedWithOf,
+  directoryOf,
+  SHARE_VOLUMES_LABEL,
+  sharesVolumes,
+  sharingBetween,
+  writesOverlap,
+} from './volumes/volume-sharing.ts';

@@ -344,13 +344,15 @@ const canHaveClusterVolumes: FilterMaker = (_task, { volumes }) => {
 const hasLocalData: FilterMaker = (_task, { localVolumes }) => {
   if (localVolumes === undefined) return undefined;
   const { view, needs } = localVolumes;
+  const taken = needs.describeFirstServer();
   const reasonOf = ({ node }: Candidate): string => {
     const need = needs.refusing(node.id);
-    return need === undefined ? 'the previous task may still write to its volume' : describeNeed(view, need);
+    if (need !== undefined) return describeNeed(view, need);
+    return taken ?? 'the previous task may still write to its volume';
   };
   return {
     code: 'local-volume',
-    accepts: ({ node }) => needs.refusing(node.id) === undefined && needs.stillWrittenOn(node.id) === undefined,
+    accepts: ({ node }) => (taken ?? needs.refusing(node.id) ?? needs.stillWrittenOn(node.id)) === undefined,
     explain: (count) => `local volume unavailable on ${nodes(count)}`,
     detail: (refused) => [...new Set(refused.map(reasonOf))].slice(0, KINDS_NAMED_MAX).join('; '),
   };

@@ -22,3 +22,4 @@ export { findUnmetConstraint } from './node-constraints.ts';
 export { type FoundCopy, resolveDoubt, withDoubt } from './local-volumes/pin-doubts.ts';
 export { findNewerCopy, newerCopyOffer } from './local-volumes/newer-copy.ts';
 export { hasReturned } from './returned-task.ts';
+export { describeSecondServer } from './local-volumes/first-server.ts';

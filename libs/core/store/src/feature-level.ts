@@ -165,6 +165,9 @@ export const LEVEL_OF_STORED_POLICIES = 11;
 /** From this level on work that must run once waits for its lost node, and is not started again. */
 export const LEVEL_OF_SINGLE_RUNS = 11;
 
+/** From this level on a second server of a data directory waits for the first. */
+export const LEVEL_OF_SHARING_DECISIONS = 11;
+
 /** From this level on the leader requires a probe of the tunnels before clear text is refused. */
 export const LEVEL_OF_ENCRYPTION_PROBES = 11;
 

@@ -104,8 +104,10 @@ const servicesConcerned = followKinds<Iterable<string>, [StoreView, GlobalServic
 
 /** Services that may have waited for what has just happened to another. */
 function dependentsConcerned(event: ChangeEvent, dependents: Dependents): readonly string[] {
-  if (event.kind === 'service') return dependents.of(event.object.spec.annotations.name);
-  return event.kind === 'task' && stateChanged(event) ? dependents.of(event.object.serviceName) : [];
+  if (event.kind === 'service') return dependents.of(event.object.spec.annotations.name, event.object.id);
+  return event.kind === 'task' && stateChanged(event)
+    ? dependents.of(event.object.serviceName, event.object.serviceId)
+    : [];
 }
 
 /** A node's own services, and all global ones and global jobs, which may want to be there or must not any longer. */

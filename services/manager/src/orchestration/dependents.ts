@@ -7,11 +7,11 @@ import type { ChangeEvent, StoreView } from '@skep/store';
  * to look at every service; created again for each term of a leader.
  */
 export class Dependents {
-  private readonly byName = new Map<string, Set<string>>();
+  private readonly byKey = new Map<string, Set<string>>();
 
   /** Takes in every service there is. */
   fill(view: StoreView): void {
-    this.byName.clear();
+    this.byKey.clear();
     for (const service of view.list('service')) this.add(service);
   }
 
@@ -22,27 +22,30 @@ export class Dependents {
     else this.add(event.object);
   }
 
-  /** Ids of the services that depend on the one with this name. */
-  of(name: string): readonly string[] {
-    return [...(this.byName.get(keyOf(name)) ?? [])];
+  /** Ids of the services that depend on this one, or wait for its volumes. */
+  of(name: string, id: string): readonly string[] {
+    return [...(this.byKey.get(keyOf(name)) ?? []), ...(this.byKey.get(id) ?? [])];
   }
 
-  private add({ id, spec }: Service): void {
-    for (const { service } of resolveDependencies(spec)) {
-      const key = keyOf(service);
-      const ids = this.byName.get(key);
-      if (ids === undefined) this.byName.set(key, new Set([id]));
-      else ids.add(id);
-    }
+  private add(service: Service): void {
+    for (const key of awaitedKeys(service))
+      this.byKey.set(key, (this.byKey.get(key) ?? new Set<string>()).add(service.id));
   }
 
-  private drop({ id, spec }: Service): void {
-    for (const { service } of resolveDependencies(spec)) {
-      const ids = this.byName.get(keyOf(service));
-      ids?.delete(id);
-      if (ids?.size === 0) this.byName.delete(keyOf(service));
+  private drop(service: Service): void {
+    for (const key of awaitedKeys(service)) {
+      const ids = this.byKey.get(key);
+      ids?.delete(service.id);
+      if (ids?.size === 0) this.byKey.delete(key);
     }
   }
+}
+
+function awaitedKeys({ spec, sharing }: Service): readonly string[] {
+  return [
+    ...resolveDependencies(spec).map(({ service }) => keyOf(service)),
+    ...(sharing?.items ?? []).flatMap(({ serviceId, allowed }) => (allowed ? [] : serviceId)),
+  ];
 }
 
 /** Names are compared without regard to case. */

@@ -106,7 +106,8 @@ function mayGiveWay({ object, previous }: Extract<ChangeEvent, { kind: 'service'
 
 /** Whether a task follows a pin depends on every service that mounts the volume. */
 function mayChangePinning(event: EventOf<'service'>): boolean {
-  if (event.action === 'updated' && event.object.spec === event.previous.spec) return false;
+  if (event.action === 'updated' && event.object.spec === event.previous.spec)
+    return event.object.sharing !== event.previous.sharing;
   const versions = event.action === 'updated' ? [event.object, event.previous] : [event.object];
   return versions.some(({ spec }) => spec.task.container.mounts.some(isLocalVolume));
 }

@@ -13,6 +13,7 @@ import { meetsConstraintsOf } from '../node-constraints.ts';
 import { firstPinAt, pinAt } from './pin-changes.ts';
 import { siteOf, type VolumeSite } from './volume-site.ts';
 import { servicesMounting, tasksMounting, volumesBoundTogether } from './volume-users.ts';
+import { describeSecondServer, findFirstServer } from './first-server.ts';
 
 export interface VolumeNeed extends LocalVolumeUse {
   readonly site: VolumeSite;
@@ -69,17 +70,30 @@ export class VolumeNeeds {
 
   /**
    * A volume on the node that the task's predecessor may still write to, although it was told to stop. A task with the
-   * desired state `ready` does not wait for that.
+   * desired state `ready` waits here only for a removed service, because the orchestrator orders those of one slot.
    */
   stillWrittenOn(nodeId: string): VolumeNeed | undefined {
     const { view, task } = this;
-    if (task.desiredState === 'ready') return undefined;
     const isPredecessor = ({ serviceId, serviceName, slot }: Task): boolean =>
-      (serviceName === task.serviceName && slot === task.slot) || view.get('service', serviceId) === undefined;
+      (task.desiredState !== 'ready' && serviceName === task.serviceName && slot === task.slot) ||
+      view.get('service', serviceId) === undefined;
     return this.needs.find(({ name, mount, site }) => {
       if (site.kind !== 'only' || mount.readOnly) return false;
       return tasksMounting(view, name, nodeId).some((other) => isPredecessor(other) && isWindingDown(other));
     });
+  }
+
+  /** Why the task must wait for another server of one of its volumes. Undefined if there is none. */
+  describeFirstServer(): string | undefined {
+    const { view, service, task } = this;
+    for (const need of this.needs) {
+      const first = findFirstServer(view, { service, task }, need);
+      if (first === undefined) continue;
+      return view.get('service', first.serviceId) === undefined
+        ? `volume "${need.name}" is in use by the removed service "${first.serviceName}", which has yet to stop`
+        : describeSecondServer(need.name, first.serviceName, task.serviceName);
+    }
+    return undefined;
   }
 
   /**

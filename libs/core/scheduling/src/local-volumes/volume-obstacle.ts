@@ -19,5 +19,6 @@ export function volumeObstacleOf(view: StoreView, task: Task): string | undefine
     return filters.find((filter) => !filter.accepts(candidate))?.detail([candidate]);
   };
   const nodes = nodeIds.flatMap((id) => view.get('node', id) ?? []);
-  return nodes.some((node) => refusalOn(node) === undefined) ? undefined : describeVolumeWait(view, needs, refusalOn);
+  const hasNode = nodes.some((node) => refusalOn(node) === undefined);
+  return hasNode ? needs.describeFirstServer() : describeVolumeWait(view, needs, refusalOn);
 }

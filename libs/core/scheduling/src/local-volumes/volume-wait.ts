@@ -51,6 +51,8 @@ export function describeVolumeWait(
     const remedy = remedyOf(view, need, refusalOn);
     if (remedy !== undefined) return `${describeNeed(view, need)}. ${remedy}`;
   }
+  const taken = needs.describeFirstServer();
+  if (taken !== undefined) return taken;
   const placed = needs.needs.filter(({ site }) => site.kind === 'only');
   const [first] = placed;
   if (first === undefined) return undefined;

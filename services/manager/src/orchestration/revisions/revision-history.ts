@@ -1,6 +1,6 @@
 // The life of a revision: applying, converging, and then succeeded, failed or superseded.
 import type { DeployWatch, Release, ReleasedService, Service, StackRevision, WrittenServices } from '@skep/contracts';
-import { EMPTY_META } from '@skep/objects';
+import { EMPTY_META, stackOfSpec } from '@skep/objects';
 import {
   hasCompleted,
   historyOf,
@@ -53,6 +53,12 @@ export function isLeased({ watch }: StackRevision, nowMs: number): boolean {
 export function revisionsOf(view: StoreView, stack: string): readonly StackRevision[] {
   const found = view.list('revision').filter((revision) => revision.stack === stack);
   return found.sort((a, b) => b.number - a.number);
+}
+
+/** Whether a deploy or rollback is writing the services of this one's stack. */
+export function isBeingReleased(view: StoreView, { spec }: Service): boolean {
+  const stack = stackOfSpec(spec);
+  return stack !== undefined && revisionsOf(view, stack)[0]?.state === 'applying';
 }
 
 /** A draft of one stack's revisions. Its methods change the draft, and `toChange` gives the result for the store. */

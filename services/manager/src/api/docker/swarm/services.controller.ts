@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { Controller, Delete, Get, Param, Post } from '@nestjs/common';
-import type { RegistryCredentials, Service, ServiceSpec } from '@skep/contracts';
+import type { RegistryCredentials, Service, ServiceSpec, UpdateServiceResponse } from '@skep/contracts';
 import {
   awaitsEndpoint,
   DockerError,
@@ -25,6 +25,7 @@ import { Call, DockerCall } from '../docker-call.ts';
 import { about, hasCode } from './errors.ts';
 import { versionsFor } from './file-versions.ts';
 import { Formats } from './formats.ts';
+import { noteServiceList, withinDeploy } from './stack-deploys.ts';
 
 const ALLOCATION_WAIT_MS = 2000;
 const ALLOCATION_POLL_MS = 10;
@@ -41,6 +42,7 @@ export class ServicesController {
   async list(@Call() call: DockerCall): Promise<void> {
     const filters = call.filters(SERVICE_FILTERS);
     const matches = serviceFilter(filters);
+    noteServiceList(call.request.socket, [...(filters.get('label') ?? [])]);
     const withStatuses = call.flag('status');
     const { services: all, statuses } = await listServices(call, { withStatuses });
     const { networks, ...writers } = await this.formats.current(call);
@@ -72,7 +74,9 @@ export class ServicesController {
       withFileVersions(value, await versionsFor(call, value)),
       randomBytes(4).toString('hex'),
     );
-    const creation = Control.createService({ spec, ...credentialsOf(call, spec) }, call.context);
+    const creation = withinDeploy(call.request.socket, spec, (file) =>
+      Control.createService({ spec, ...file, ...credentialsOf(call, spec) }, call.context),
+    );
     const created = await about('service', spec.annotations.name, this.explained(call, spec, creation));
     const { service } = created;
     const warnings = [...ignored, ...serviceWarningsOf(created)];
@@ -134,7 +138,9 @@ export class ServicesController {
     const request = { serviceId, versionIndex: meta.versionIndex, spec, clearFinishedUpdate: true };
     // "docker stack deploy" sends each service of the stack, also if it has not changed.
     const retry = STACK_LABEL in spec.annotations.labels ? ({ retry: 'if-unchanged' } as const) : {};
-    const update = call.api.Control.updateService({ ...request, ...retry, ...credentialsOf(call, spec) }, call.context);
+    const write = (file = {}): Promise<UpdateServiceResponse> =>
+      call.api.Control.updateService({ ...request, ...retry, ...file, ...credentialsOf(call, spec) }, call.context);
+    const update = isDeploy ? withinDeploy(call.request.socket, spec, write) : write();
     return [...warnings, ...serviceWarningsOf(await about('service', serviceId, this.explained(call, spec, update)))];
   }
 

@@ -1,8 +1,8 @@
 import type { ControlMethods, Service, ServiceWarnings } from '@skep/contracts';
-import { deepEqual, formerVersions, STACK_LABEL } from '@skep/objects';
+import { deepEqual, formerVersions } from '@skep/objects';
 import type { RpcHandlers } from '@skep/ports';
 import type { StoreView } from '@skep/store';
-import { revisionsOf } from '../../../orchestration/revisions/revision-history.ts';
+import { isBeingReleased } from '../../../orchestration/revisions/revision-history.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import type { VolumeDataDependencies } from '../base/volume-data-dependencies.ts';
 import { backupStopWarnings } from '../services/backup-stops.ts';
@@ -30,6 +30,7 @@ export function withVolumeWarnings(
       ...held,
       ...computeVolumeWarnings(store.view, response.service),
       ...foreignPolicyWarnings(store.view, response.service),
+      // A deploy or rollback of a stack has been warned as a whole. Its single steps would mislead.
       ...(isBeingReleased(store.view, response.service) ? [] : changeWarnings(store.view, before, response.service)),
       ...(asksEngines ? await findImageVolumeWarnings(store.view, pool, container) : []),
     ];
@@ -76,10 +77,4 @@ function changeWarnings(view: StoreView, before: Service | undefined, after: Ser
   ];
   const stops = before && deepEqual(exposureOf(before), exposureOf(after)) ? [] : backupStopWarnings(view, after);
   return [...computeVolumeChangeWarnings(view, [{ before, after }]).map(({ text }) => text), ...stops];
-}
-
-/** A deploy or rollback of a stack has been warned as a whole. Its single steps would mislead. */
-function isBeingReleased(view: StoreView, { spec }: Service): boolean {
-  const stack = spec.annotations.labels[STACK_LABEL];
-  return stack !== undefined && revisionsOf(view, stack)[0]?.state === 'applying';
 }

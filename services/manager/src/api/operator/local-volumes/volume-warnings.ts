@@ -10,6 +10,7 @@ import {
 } from '@skep/objects';
 import { placeOfPin, servicesMounting, siteOf } from '@skep/scheduling';
 import { featureLevelOf, LEVEL_OF_TASK_PINS, type StoreView } from '@skep/store';
+import { holdsReplicas } from '../services/sharing-decisions.ts';
 
 /** What may surprise a user about a service's local volumes. The sentences do not name the service. */
 export function computeVolumeWarnings(view: StoreView, service: Service): readonly string[] {
@@ -32,6 +33,7 @@ function warningOf(view: StoreView, service: Service, mount: Mount): string | un
     // Its replicas keep to the nodes that have the volume, which somebody created there on purpose.
     if (site.kind === 'only' && (!site.pins || (pin === undefined && !isClaimed(view, name)))) return undefined;
     if (!isFree) {
+      if (holdsReplicas(service)) return undefined;
       const place = pin?.nodeId ? `node ${placeOfPin(view, pin)}` : 'one node';
       return (
         `${subject} is pinned to ${place}, so all replicas run there and share it. For a separate copy on each ` +

@@ -12,7 +12,7 @@ import type {
   ServiceWanted,
   VolumeSpec,
 } from '@skep/contracts';
-import { type FileKind, validateFileAnnotations } from '@skep/objects';
+import { deployedWithOf, type FileKind, validateFileAnnotations } from '@skep/objects';
 import { RpcError, type RpcHandlers } from '@skep/ports';
 import { explainTask, PlacementIndex } from '@skep/scheduling';
 import type { Change } from '@skep/store';
@@ -91,7 +91,9 @@ export function planHandlers(
       if (before === undefined || store === undefined) throw tooBusy();
       const dryRun = new DryRun(store, clock.wallTimeMs());
       const file = stackFileOf(request);
-      const circumstances = { selfNodeId, nowMs: clock.wallTimeMs(), listRefusals, review: context.review, file };
+      const specs = changes.flatMap((change) => (change.kind === 'service' ? change.spec : []));
+      const { review } = context;
+      const circumstances = { selfNodeId, nowMs: clock.wallTimeMs(), listRefusals, review, file, specs };
       const items = await timeSliced(performAll(dryRun, changes, circumstances), limit);
       if (items === undefined) throw tooBusy();
       const refusals = listRefusals ? { refusals: { items } } : {};
@@ -139,6 +141,8 @@ interface Circumstances {
   readonly listRefusals: boolean;
   readonly review: WriteReview | undefined;
   readonly file: StackFile | undefined;
+  /** The services of the plan, which count as one file. */
+  readonly specs: readonly ServiceSpec[];
 }
 
 function* performAll(
@@ -278,13 +282,14 @@ function wantedFile(dryRun: DryRun, kind: FileKind, annotations: Annotations): W
 function wantedService(
   dryRun: DryRun,
   { spec, retry }: ServiceWanted,
-  { nowMs, file, review }: Circumstances,
+  { nowMs, file, review, specs }: Circumstances,
 ): WritePlan<unknown> {
   const { store } = dryRun;
   const before = store.byName('service', spec.annotations.name);
   const principal = review?.principal();
+  const origin = { principal, ...(specs.length > 0 && deployedWithOf(spec, specs)) };
   if (before === undefined)
-    return planCreate(store, { spec, id: dryRun.newId(), registryCredentials: undefined, principal }, nowMs, file);
+    return planCreate(store, { spec, id: dryRun.newId(), registryCredentials: undefined, ...origin }, nowMs, file);
   // An update's errors, and whether it changes anything, tell what the stored spec has.
   deny(principal && objectDenial(store, principal, { kind: 'service', object: before }));
   // As apply does it: the name as it is, and what counts replacements by force is not the file's to say.
@@ -293,7 +298,7 @@ function wantedService(
     annotations: { ...spec.annotations, name: before.spec.annotations.name },
     task: { ...spec.task, forceUpdate: before.spec.task.forceUpdate },
   };
-  const request = { serviceId: before.id, versionIndex: before.meta.versionIndex, spec: kept, retry, principal };
+  const request = { serviceId: before.id, versionIndex: before.meta.versionIndex, spec: kept, retry, ...origin };
   return planUpdate(store, request, nowMs, file);
 }
 

@@ -18,6 +18,7 @@ import { resolveService } from '../../../state/references.ts';
 import { checkFormerSpec } from './service-draft.ts';
 import { refuseSecondServer } from './volume-writers.ts';
 import { objectIn, type StoreAccess, type WritePlan } from '../base/store-access.ts';
+import { withSharingDecisions } from './sharing-decisions.ts';
 
 /** What operators do about updates: go back to former versions, pause, resume, abort and promote. */
 export function serviceUpdateHandlers(
@@ -66,7 +67,7 @@ function planRollback(
 
 function planWrite(view: StoreView, before: Service, wanted: Service): WritePlan<{ service: Service }> {
   const { id } = before;
-  const { rolledBack: after, heirs } = computePolicyHandover(view, before, wanted);
+  const { rolledBack: after, heirs } = computePolicyHandover(view, before, withSharingDecisions(view, wanted));
   refuseSecondServer(view, after);
   const downtime = downtimeWarning(view, after);
   return {

@@ -4,6 +4,7 @@ import type {
   FailureRetry,
   RegistryCredentials,
   Service,
+  ServiceNames,
   ServiceRestore,
   ServiceSpec,
   ServiceState,
@@ -65,6 +66,7 @@ import {
   type StoreAccess,
   type WritePlan,
 } from '../base/store-access.ts';
+import { withSharingDecisions } from './sharing-decisions.ts';
 
 type ServiceMethod =
   | 'createService'
@@ -82,13 +84,14 @@ export function serviceHandlers(
   { random, clock }: ControlDependencies,
 ): RpcHandlers<Pick<ControlMethods, ServiceMethod>> {
   return {
-    createService: ({ spec, registryCredentials, checkIndex, restore }, context: ReviewedContext) => {
+    createService: ({ spec, registryCredentials, checkIndex, restore, deployedWith }, context: ReviewedContext) => {
       // Chosen once: a plan that is made again is for the same service.
       const id = random.objectId();
       return access.write(context, (view) => {
         refuseNewerStore(view, checkIndex);
         const principal = context.review?.principal();
-        return planCreate(view, { spec, id, registryCredentials, restore, principal }, clock.wallTimeMs());
+        const request = { spec, id, registryCredentials, restore, deployedWith, principal };
+        return planCreate(view, request, clock.wallTimeMs());
       });
     },
 
@@ -145,6 +148,7 @@ export function planCreate(
     readonly id: string;
     readonly registryCredentials: RegistryCredentials | undefined;
     readonly restore?: ServiceRestore | undefined;
+    readonly deployedWith?: ServiceNames | undefined;
     readonly principal?: Principal | undefined;
   },
   now: number,
@@ -171,7 +175,8 @@ export function planCreate(
     ...(registryCredentials === undefined ? {} : { registryCredentials }),
   };
   refuseVolumeHazards(view, fresh, file);
-  const created = restore === undefined ? fresh : withImagesRolledBackInStack(view, fresh);
+  const decided = withSharingDecisions(view, fresh, request.deployedWith);
+  const created = restore === undefined ? decided : withImagesRolledBackInStack(view, decided);
   const service = restore?.skipRun === true ? withSkippedRun(view, created, now) : created;
   return {
     kind: 'change',
@@ -198,6 +203,7 @@ export function planUpdate(
     readonly clearFinishedUpdate?: boolean;
     readonly restore?: ServiceRestore | undefined;
     readonly retry?: FailureRetry | undefined;
+    readonly deployedWith?: ServiceNames | undefined;
     readonly principal?: Principal | undefined;
   },
   now: number,
@@ -233,7 +239,8 @@ export function planUpdate(
     throw new RpcError('failed-precondition', `One of its routes already leads to service "${successor}". ${remedy}.`);
   }
   const finished = (updated: Service): Service => {
-    const service = onlyScales || successor !== undefined ? updated : withoutRetirement(updated);
+    const decided = withSharingDecisions(view, updated, request.deployedWith);
+    const service = onlyScales || successor !== undefined ? decided : withoutRetirement(decided);
     if (restore?.skipRun === true) return withSkippedRun(view, service, now);
     if (restore !== undefined) return withResumedRollback(service, now);
     const resumed = retries ? withResumedWait(service, now) : service;

@@ -1,102 +1,17 @@
 // Deploys and rollbacks beside data: one server for a volume, and policies that belong to their volumes.
-import { randomUUID } from 'node:crypto';
 import { computeChangeDenial } from '@skep/access';
-import { readStackFile } from '@skep/compose';
-import { deployStack, planStack } from '@skep/deploy';
-import { formerVersions, isTerminal } from '@skep/objects';
+import { formerVersions } from '@skep/objects';
 import { describe, expect, it } from 'vitest';
+import { planStack } from '@skep/deploy';
 import { aCall } from '../../../../testing/control-fixture.ts';
-import { ReleaseWorld } from '../../../../testing/release-world.ts';
+import { server, StackWorld } from '../../../../testing/stack-world.ts';
 import { backupProblems } from '../../../monitoring/problems/data-problems.ts';
-import { backupSchedules } from '../../../volumes/backups/backup-schedules.ts';
 import { policyOf, volumesWithPolicies } from '../../../volumes/backups/volume-policies.ts';
 
-class World extends ReleaseWorld {
-  /** The most tasks that have run at once. */
-  peak = 0;
-
-  client(name) {
-    return new Proxy({}, { get: (_, method) => (request) => this.api[name][method](request, aCall()) });
-  }
-
-  request(services, { stack = 'shop', prune = false, data = {} }) {
-    const bytes = Buffer.from(JSON.stringify({ services, volumes: { data, other: {} } }));
-    const read = readStackFile([{ name: '/compose.yml', bytes }], {
-      stack,
-      environment: {},
-      readBytes: () => Buffer.alloc(0),
-    });
-    return { stack, prune, desired: { networks: read.networks, volumes: [], files: [], services: read.services } };
-  }
-
-  /** Returns the warnings, without those about the missing repository. */
-  async release(services, options = {}) {
-    const warnings = [];
-    const revision = {
-      ...{ stacks: this.client('Stacks'), token: randomUUID(), file: {}, timeoutMs: 20_000, onBusy() {} },
-      rollbackOnFailure: options.rollbackOnFailure ?? false,
-      sleep: (_, signal) => new Promise((resolve) => signal.addEventListener('abort', resolve)),
-    };
-    const onStep = ({ kind, message }) => kind === 'warning' && warnings.push(message);
-    await deployStack(this.client('Control'), this.request(services, options), { revision, onStep });
-    await this.pass(options.seconds ?? 15);
-    return warnings.filter((text) => !text.includes('cannot be backed up'));
-  }
-
-  async preview(services, options = {}) {
-    const plan = await planStack(this.client('Control'), this.request(services, options));
-    return plan.services.flatMap(({ warning }) => warning ?? []);
-  }
-
-  async rollBack(service, request = {}) {
-    const { warnings } = await (service === undefined
-      ? this.api.Stacks.rollBackStack({ stack: 'shop', ...request }, aCall())
-      : this.api.Control.rollBackService({ reference: service, ...request }, aCall()));
-    await this.pass(15);
-    return warnings?.items ?? [];
-  }
-
-  /** Changes a service without any check, as an earlier release may have stored it. */
-  force(name, fields) {
-    const service = this.service(name);
-    this.store.seed({
-      action: 'update',
-      kind: 'service',
-      object: { ...service, spec: { ...service.spec, ...fields } },
-    });
-  }
-
-  nextState(task) {
-    const running = this.store.view.list('task').filter(({ status }) => status.state === 'running');
-    this.peak = Math.max(this.peak, running.length);
-    const state = super.nextState(task);
-    // A container takes its time to stop.
-    if (state === 'shutdown' && !isTerminal(task.status.state) && this.random.chance(0.9)) return task.status.state;
-    return state;
-  }
-
-  async run(forMs) {
-    await super.run(forMs);
-    const { changes } = backupSchedules(randomUUID).compute(this.store.view, '', this.fixture.clock.nowMs);
-    for (const { actions } of changes) this.store.seed(...actions);
-  }
-
-  async remove(...names) {
-    for (const reference of names) await this.control.removeService({ reference });
-    await this.pass(2);
-  }
-
-  policy(volume = 'shop_data') {
-    const found = policyOf(this.store.view, volume);
-    return found && `${found.service.spec.annotations.name} ${found.policy.schedule?.cron}`;
-  }
-}
-
-const server = (image = 'pg:16', mount = 'data:/data', more = {}) => ({ image, volumes: [mount], ...more });
 const scheduled = (schedule, more = {}) => ({ data: { 'x-backup': { schedule, ...more } } });
 
 async function worldWith(services, options) {
-  const world = new World();
+  const world = new StackWorld();
   await world.release(services, options);
   return world;
 }
@@ -127,7 +42,7 @@ describe('a new writer of a pinned volume', () => {
   it.each([
     ['in one file', { db: server() }, { db: server(), twin: server() }, {}],
     ['if it only reads', { db: server() }, { report: server('pg:16', 'data:/data:ro') }, {}],
-    ['if the volume is external', { db: server() }, { twin: server() }, { external: true }],
+    ['if the volume is external', { db: server() }, { tool: server('tool') }, { external: true }],
     ['if each node has a copy', { db: server() }, { twin: server() }, { 'x-pin': false }],
     ['in another directory', { db: server('pg', subpath('a')) }, { twin: server('pg', subpath('ab')) }, {}],
   ])('is free %s', async (_, first, second, data) => {
@@ -157,7 +72,7 @@ describe('a new writer of a pinned volume', () => {
       return world.api.Control.createService({ spec: { ...spec, task: { ...spec.task, networks: [] } } }, aCall());
     };
     await expect(create('copy')).rejects.toThrow('same image and command');
-    expect((await create('shop')).warnings.items).toEqual([expect.stringContaining('beside service "shop_db"')]);
+    expect((await create('shop')).warnings.items).toEqual([expect.stringContaining('in use by service "shop_db"')]);
   });
 
   it('is refused in a rollback, if another stack has taken the volume over', async () => {
@@ -315,7 +230,7 @@ describe('a backup policy', () => {
   });
 
   it('has no verification below feature level 10', async () => {
-    const world = new World(1, 9);
+    const world = new StackWorld(1, 9);
     await expect(world.release({ db: server() }, scheduled('@daily', { verify: '@weekly' }))).rejects.toThrow(
       'level 10',
     );
@@ -393,7 +308,7 @@ describe('the policy of a volume that loses the service that declared it', () =>
   });
 
   it('is not stored below feature level 11', async () => {
-    const world = new World(1, 10);
+    const world = new StackWorld(1, 10);
     await world.release(both, scheduled('@daily'));
     expect(world.store.view.get('pin', 'shop_data').backupPolicy).toBeUndefined();
   });
@@ -416,14 +331,14 @@ describe('a backup schedule', () => {
     ['a site, with a live copy', { web: site }, { method: 'live' }, []],
     ['a worker', { app: server('app') }, {}, []],
   ])('for %s has the plan and the deploy say what it interrupts', async (_, services, more, texts) => {
-    const world = new World();
+    const world = new StackWorld();
     const warnings = texts.map((text) => expect.stringContaining(text));
     expect(await world.preview(services, scheduled('@daily', more))).toEqual(warnings);
     expect(await world.release(services, scheduled('@daily', more))).toEqual(warnings);
   });
 
   it('of a new service is in the plan', async () => {
-    const world = new World();
+    const world = new StackWorld();
     const { services } = await planStack(world.client('Control'), world.request({ db: server() }, scheduled('@daily')));
     expect(services[0].fileKeys.items).toContainEqual({
       path: 'volumes.data.x-backup.method',

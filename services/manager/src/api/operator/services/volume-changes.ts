@@ -6,6 +6,8 @@ import type { StoreView } from '@skep/store';
 import { whyForeignPolicy } from '../../../volumes/backups/volume-policies.ts';
 import { policyWarnings } from './policy-warnings.ts';
 import { refuseSecondServer, type StackFile, writerWarnings } from './volume-writers.ts';
+import { targetOf } from './fellow-writers.ts';
+import { sharingWarnings } from './sharing-decisions.ts';
 
 /** A service that is created, updated or removed. */
 export interface ServiceChange {
@@ -58,7 +60,11 @@ export function computeVolumeChangeWarnings(
       const predecessors = before
         ? [before]
         : removed.filter((one) => stackOfSpec(one.spec) === stackOfSpec(after.spec));
-      texts.push(...switchWarnings(predecessors, after), ...writerWarnings(view, { before, after }, resulting, file));
+      texts.push(
+        ...switchWarnings(predecessors, after),
+        ...writerWarnings(view, { before, after }, resulting, file),
+        ...sharingWarnings(view, { before, after }, resulting),
+      );
     }
     return texts.map((text) => ({ name: (after ?? before)?.spec.annotations.name ?? '', text }));
   });
@@ -89,19 +95,18 @@ export function toSentences(warnings: readonly VolumeWarning[]): readonly string
 
 /** A new service is compared with the removed ones, one of which it may be under another name. */
 function switchWarnings(predecessors: readonly Service[], { spec }: Service): readonly string[] {
-  const pathOf = ({ target }: Mount): string => target.replace(/(.)\/+$/, '$1');
   const describe = ({ type, source }: Mount): string => {
     if (source === '') return type === 'volume' ? 'an anonymous volume' : `a ${type} mount`;
     return type === 'bind' ? `the directory "${source}"` : `volume "${source}"`;
   };
   const former = predecessors.flatMap((one) => one.spec.task.container.mounts);
   return spec.task.container.mounts.flatMap((mount) => {
-    const there = former.filter((one) => pathOf(one) === pathOf(mount));
+    const there = former.filter((one) => targetOf(one) === targetOf(mount));
     const old = there.find(({ source }) => source !== '');
     if (old === undefined || ![old, mount].some(isLocalVolume)) return [];
     if (there.some(({ source }) => source === mount.source)) return [];
     return (
-      `At ${pathOf(mount)} it gets ${describe(mount)} instead of ${describe(old)}. ` +
+      `At ${targetOf(mount)} it gets ${describe(mount)} instead of ${describe(old)}. ` +
       `No data is copied: what was written to "${old.source}" stays there.`
     );
   });

@@ -1,0 +1,67 @@
+// Enforces the sharing decisions that the API has stored with the services.
+import type { Service, Task } from '@skep/contracts';
+import {
+  compareTaskStates,
+  isTerminal,
+  type LocalVolumeUse,
+  localVolumesOf,
+  SHARE_VOLUMES_LABEL,
+  sharingBetween,
+  writesOverlap,
+} from '@skep/objects';
+import type { StoreView } from '@skep/store';
+import type { VolumeSite } from './volume-site.ts';
+import { servicesMounting } from './volume-users.ts';
+
+/**
+ * A task beside which `task` must not write to the volume. The service that goes first keeps its place between two of
+ * its tasks, so a restart or a backup does not hand the data to the other.
+ */
+export function findFirstServer(
+  view: StoreView,
+  { service, task }: { readonly service: Service; readonly task: Task },
+  { name, mount, site }: LocalVolumeUse & { readonly site: VolumeSite },
+): Task | undefined {
+  if (site.kind !== 'only' && site.kind !== 'new') return undefined;
+  const writes = (other: Task): boolean =>
+    localVolumesOf(other).some((use) => use.name === name && writesOverlap(use.mount, mount));
+  for (const [serviceId, goesFirst] of excludedServices(view, service, name)) {
+    const isReplica = serviceId === service.id;
+    const found = view.tasksOfService(serviceId).find((other) => {
+      if (isReplica && other.slot === task.slot) return false;
+      const hasNode = compareTaskStates(other.status.state, 'assigned') >= 0;
+      if (hasNode && !(site.kind === 'only' && site.nodeIds.includes(other.nodeId))) return false;
+      const isWanted = compareTaskStates(other.desiredState, 'running') <= 0;
+      const isAhead = isWanted && (isReplica ? other.slot < task.slot : goesFirst);
+      return (isAhead || (hasNode && !isTerminal(other.status.state))) && writes(other);
+    });
+    if (found !== undefined) return found;
+  }
+  return undefined;
+}
+
+/** By ID, whether each goes first. A service that is removed, or has dropped the mount, may still have tasks. */
+function excludedServices(view: StoreView, service: Service, volume: string): ReadonlyMap<string, boolean> {
+  const own = new Map(service.sharing?.items.map((one) => [one.serviceId, one]));
+  const others = servicesMounting(view, volume).filter((use) => use.service.sharing !== undefined);
+  return new Map(
+    [...own.keys(), ...others.map((use) => use.service.id)].flatMap((id) => {
+      const other = view.get('service', id);
+      const decision = other === undefined ? own.get(id) : sharingBetween(service, other);
+      return decision?.allowed === false ? [[id, decision.serviceId === id] as const] : [];
+    }),
+  );
+}
+
+/** The problem and its remedies. `first` and `second` are service names, and equal for replicas. */
+export function describeSecondServer(volume: string, first: string, second: string): string {
+  const [user, remedy] =
+    first === second
+      ? ['another replica', `Keep one replica ("swarmctl service scale ${first}=1")`]
+      : [`service "${first}"`, `If this service replaces it, run "swarmctl service rm ${first}"`];
+  return (
+    `volume "${volume}" is in use by ${user}, and two servers can corrupt its data. ${remedy}. ` +
+    'If the program allows two writers, run ' +
+    `"swarmctl service update --label-add ${SHARE_VOLUMES_LABEL}=true ${second}".`
+  );
+}

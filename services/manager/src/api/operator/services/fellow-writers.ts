@@ -1,0 +1,75 @@
+// Which services write to the same directory of a pinned volume.
+import type { Mount, Service, ServiceSpec } from '@skep/contracts';
+import {
+  deepEqual,
+  directoryOf,
+  isExternalVolume,
+  isOnNodeDisk,
+  listedImageName,
+  pinningOf,
+  volumeNameOf,
+  writesOverlap,
+} from '@skep/objects';
+import type { StoreView } from '@skep/store';
+
+export interface ServiceWrite {
+  readonly before: Service | undefined;
+  readonly after: Service;
+}
+
+export interface FellowWriter {
+  readonly volume: string;
+  readonly other: Service;
+  /** The service did not write there before the change. */
+  readonly isNew: boolean;
+  /** One of the two declares the volume as external. */
+  readonly isExternal: boolean;
+  /** Both have the volume at the same path. */
+  readonly hasSameTarget: boolean;
+}
+
+/** The other services that write where `after` does, once for each pair of mounts. */
+export function findFellowWriters(
+  view: StoreView,
+  { before, after }: ServiceWrite,
+  services: readonly Service[],
+): readonly FellowWriter[] {
+  const had = before === undefined ? [] : writesOf(before);
+  return writesOf(after).flatMap(({ volume, mount: own }) => {
+    const isNew = !had.some((one) => one.volume === volume && directoryOf(own).startsWith(directoryOf(one.mount)));
+    const pin = view.get('pin', volume);
+    return services.flatMap((other) =>
+      (other.id === after.id ? [] : writesOf(other)).flatMap(({ volume: name, mount }) => {
+        if (name !== volume || !writesOverlap(own, mount)) return [];
+        const pinnings = [pinningOf(after.spec, own), pinningOf(other.spec, mount)];
+        const isPinned = pinnings.includes('claims') || (pin !== undefined && pinnings.includes('follows'));
+        if (!isPinned || ![pin?.definition, mount.volume].every(isOnNodeDisk)) return [];
+        const isExternal = isExternalVolume(after.spec.task, own) || isExternalVolume(other.spec.task, mount);
+        return [{ volume, other, isNew, isExternal, hasSameTarget: targetOf(own) === targetOf(mount) }];
+      }),
+    );
+  });
+}
+
+/** The first slot stands for all. */
+export function writesOf(service: Service): readonly { readonly volume: string; readonly mount: Mount }[] {
+  return service.spec.task.container.mounts.flatMap((mount) => {
+    const volume = mount.readOnly ? undefined : volumeNameOf(service, mount, 1);
+    return volume === undefined ? [] : [{ volume, mount }];
+  });
+}
+
+export function targetOf({ target }: Mount): string {
+  return target.replace(/(.)\/+$/, '$1');
+}
+
+/** The digest does not count, because each deploy may pin the same tag to another. */
+export function runsSameProgram(first: ServiceSpec, second: ServiceSpec, tags: 'same-tag' | 'any-tag'): boolean {
+  const [a, b] = [first.task.container, second.task.container];
+  const nameOf = (image: string): string => {
+    const name = listedImageName(image.replace(/@.*/, ''));
+    return (tags === 'any-tag' ? name?.replace(/:[^:]*$/, '') : name) ?? image;
+  };
+  const isSameImage = nameOf(a.image) === nameOf(b.image) || (Boolean(a.imageId) && a.imageId === b.imageId);
+  return isSameImage && deepEqual([a.command, a.args], [b.command, b.args]);
+}

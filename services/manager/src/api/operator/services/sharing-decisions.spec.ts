@@ -1,0 +1,186 @@
+import { SHARE_VOLUMES_LABEL, STACK_LABEL } from '@skep/objects';
+import { judgeService } from '@skep/orchestration';
+import { describe, expect, it } from 'vitest';
+import { aCall } from '../../../../testing/control-fixture.ts';
+import { server, StackWorld } from '../../../../testing/stack-world.ts';
+import { serviceProblems } from '../../../monitoring/problems/service-problems.ts';
+import { noteServiceList, withinDeploy } from '../../docker/swarm/stack-deploys.ts';
+
+class World extends StackWorld {
+  /** Writes the services one by one, as "docker stack deploy" does. A tool such as Terraform does not list them. */
+  async docker(services, { lists = true, ...options } = {}) {
+    const connection = {};
+    if (lists) noteServiceList(connection, [`${STACK_LABEL}=shop`]);
+    for (const [name, service] of Object.entries(services)) {
+      const [{ spec: read }] = this.request({ [name]: service }, options).desired.services;
+      const spec = { ...read, task: { ...read.task, networks: [] } };
+      const before = this.store.view.byName('service', spec.annotations.name);
+      const target = { serviceId: before?.id, versionIndex: before?.meta.versionIndex };
+      await withinDeploy(connection, spec, (file) =>
+        this.control[before ? 'updateService' : 'createService']({ ...target, ...file, spec }),
+      );
+    }
+    await this.pass(15);
+  }
+
+  async update(name, fieldsOf) {
+    const { id, meta, spec } = this.service(`shop_${name}`);
+    const request = { serviceId: id, versionIndex: meta.versionIndex, spec: { ...spec, ...fieldsOf(spec) } };
+    const { warnings } = await this.api.Control.updateService(request, aCall());
+    await this.pass(15);
+    return warnings?.items ?? [];
+  }
+
+  scale(name, replicas) {
+    return this.update(name, () => ({ mode: { kind: 'replicated', replicas } }));
+  }
+
+  restart(name) {
+    return this.update(name, ({ task }) => ({ task: { ...task, forceUpdate: task.forceUpdate + 1 } }));
+  }
+
+  allow(name) {
+    return this.update(name, ({ annotations }) => ({
+      annotations: { ...annotations, labels: { ...annotations.labels, [SHARE_VOLUMES_LABEL]: 'true' } },
+    }));
+  }
+
+  get running() {
+    const tasks = this.store.view.list('task').filter(({ status }) => status.state === 'running');
+    return tasks
+      .map(({ serviceName }) => serviceName.replace('shop_', ''))
+      .sort()
+      .join(' ');
+  }
+
+  problems(name) {
+    const [{ view }, { nowMs }, service] = [this.store, this.fixture.clock, this.service(`shop_${name}`)];
+    return serviceProblems(view, service, judgeService(view, service, nowMs), nowMs);
+  }
+}
+
+async function worldAfter(files, options = {}) {
+  const world = new World();
+  for (const services of files) await world.docker(services, options);
+  return world;
+}
+
+const RENAME = [{ db: server() }, { postgres: server() }];
+const waitWith = (remedy) => [{ kind: 'volume-wait', reason: expect.stringContaining(remedy) }];
+
+describe('a second server of a data directory', () => {
+  it.each([
+    ['the same image', server(), {}],
+    ['another image and command', server('vector', 'data:/data', { command: 'serve' }), {}],
+    ['a newer tag, from a client that shows no file', server('pg:17'), { lists: false }],
+    ['an external volume', server(), { data: { external: true } }],
+  ])('waits with %s, also while the first restarts, until that is removed', async (_, postgres, options) => {
+    const world = await worldAfter([{ db: server() }, { postgres }, { postgres }], options);
+    await world.restart('db');
+    expect(world.running).toBe('db');
+    expect(world.problems('postgres')).toMatchObject(waitWith('"swarmctl service rm shop_db"'));
+    await world.remove('shop_db');
+    expect([world.running, world.peak]).toEqual(['postgres', 1]);
+  });
+
+  it.each([
+    ['a label on it', (world) => world.allow('postgres')],
+    ['a label on the first', (world) => world.allow('db')],
+    ['a deploy of both by Docker', (world) => world.docker({ postgres: server(), db: server() })],
+    ['a deploy of both by swarmctl', (world) => world.release({ postgres: server(), db: server() })],
+  ])('starts after %s', async (_, allow) => {
+    const world = await worldAfter(RENAME);
+    await allow(world);
+    expect(world.running).toBe('db postgres');
+  });
+
+  it.each(['docker', 'release'])('is the one that is scaled up last, after a rename by %s', async (deploy) => {
+    const world = await worldAfter([{ db: server() }]);
+    await world.scale('db', 0);
+    await world[deploy]({ postgres: server('vector') });
+    expect(await world.scale('db', 1)).toEqual([expect.stringContaining('in use by service "shop_postgres"')]);
+    await world.restart('postgres');
+    expect(world.running).toBe('postgres');
+    await world.scale('postgres', 0);
+    expect([world.running, world.peak]).toEqual(['db', 1]);
+  });
+
+  it('keeps its old task while an update to the volume waits', async () => {
+    const world = await worldAfter([{ db: server(), twin: { image: 'pg:16' } }, { twin: server() }]);
+    expect([world.running, world.stopped]).toEqual(['db twin', []]);
+    expect(world.problems('twin')).toMatchObject(waitWith('service rm shop_db'));
+  });
+
+  it('waits for a pruned one to stop, even if it was prepared for a dependency', async () => {
+    const world = await worldAfter([{ db: server() }]);
+    const nextState = world.nextState.bind(world);
+    world.nextState = (task) => (task.serviceName === 'shop_db' ? undefined : nextState(task));
+    const postgres = server('pg:16', 'data:/data', { depends_on: ['cache'] });
+    await world.release({ cache: { image: 'cache' }, postgres }, { prune: true });
+    expect(world.running).toBe('cache db');
+  });
+});
+
+describe('services that share', () => {
+  const [a, b] = [server('app'), server('app')];
+
+  it.each([[[{ a, b }]], [[{ a }, { b, a }]], [[{ a }, { a, b }]]])('run when they are in one file', async (files) => {
+    const world = await worldAfter(files);
+    expect(world.running).toBe('a b');
+    for (const replicas of [0, 1]) for (const name of ['a', 'b']) await world.scale(name, replicas);
+    await world.scale('b', 2);
+    expect(world.running).toBe('a b b');
+  });
+
+  it.each([
+    ['another program at another path', server('tool', 'data:/source'), {}],
+    ['another command, from a client that shows no file', { ...b, command: 'work' }, { lists: false }],
+    ['a job', { ...b, deploy: { mode: 'replicated-job' } }, {}],
+  ])('run when the second is %s', async (_, second, options) => {
+    expect((await worldAfter([{ a }, { b: second }], options)).running).toBe('a b');
+  });
+
+  it('keep running if they did before feature level 11', async () => {
+    const world = new World(1, 10);
+    for (const services of RENAME) await world.docker(services);
+    world.store.seed({
+      action: 'update',
+      kind: 'cluster',
+      object: { ...world.store.view.cluster(), featureLevel: 11 },
+    });
+    await world.docker({ postgres: server('pg:17') });
+    await world.restart('db');
+    expect(world.running).toBe('db postgres');
+  });
+});
+
+describe('a second replica on a pinned volume', () => {
+  it('waits until the label allows it, and the first keeps running', async () => {
+    const world = await worldAfter([{ db: server() }]);
+    expect(await world.scale('db', 3)).toEqual([expect.stringContaining('New replicas wait')]);
+    expect(world.problems('db')).toMatchObject(waitWith('"swarmctl service scale shop_db=1"'));
+    await world.scale('db', 1);
+    expect([world.stopped, world.problems('db')]).toEqual([[], []]);
+    for (const replicas of [0, 2]) await world.scale('db', replicas);
+    expect([world.running, world.peak]).toEqual(['db', 1]);
+    await world.allow('db');
+    expect(world.running).toBe('db db');
+  });
+
+  it('is announced by a plan', async () => {
+    const world = await worldAfter([{ db: server() }]);
+    expect(await world.preview({ db: { ...server(), scale: 2 } })).toEqual([expect.stringContaining('replicas wait')]);
+  });
+
+  it.each([
+    ['has had several', { scale: 2 }, {}],
+    ['is pinned explicitly', {}, { 'x-pin': true }],
+    ['has a volume for each slot', {}, { name: 'data-{{.Task.Slot}}' }],
+    ['overlaps in updates', { deploy: { update_config: { order: 'start-first' } } }, {}],
+    ['has a route', { 'x-routes': ['shop.example.com:80'] }, {}],
+  ])('starts if the service %s', async (_, more, data) => {
+    const world = await worldAfter([{ web: server('web', 'data:/data', more) }], { data });
+    for (const replicas of [1, 2]) await world.scale('web', replicas);
+    expect(world.running).toBe('web web');
+  });
+});

@@ -1,0 +1,138 @@
+// Decides, when a service is written, whether it may run beside the other writers of its volumes. See decision 42.
+import type { Service, ServiceNames, ServiceSpec } from '@skep/contracts';
+import {
+  deepEqual,
+  isOnNodeDisk,
+  pinSettingOf,
+  resolveReplicas,
+  routesOf,
+  runsOneTask,
+  sharesVolumes,
+  sharingBetween,
+  stackOfSpec,
+  volumeScopeOf,
+} from '@skep/objects';
+import { describeSecondServer } from '@skep/scheduling';
+import { featureLevelOf, LEVEL_OF_SHARING_DECISIONS, type StoreView } from '@skep/store';
+import { isBeingReleased } from '../../../orchestration/revisions/revision-history.ts';
+import {
+  type FellowWriter,
+  findFellowWriters,
+  runsSameProgram,
+  type ServiceWrite,
+  writesOf,
+} from './fellow-writers.ts';
+
+interface Circumstances extends ServiceWrite {
+  /** The services of the same file, in lower case. Undefined if the client has named no file. */
+  readonly fileNames: ReadonlySet<string> | undefined;
+  /** A stack's rollback, or a deploy by an older client, which has dealt with the running services that left. */
+  readonly isCheckedRelease: boolean;
+}
+
+/** The service with the decisions that this write calls for. No other service has to change. */
+export function withSharingDecisions(view: StoreView, after: Service, deployedWith?: ServiceNames): Service {
+  if (after.spec.mode.kind !== 'replicated' || writesOf(after).length === 0) return after;
+  if (featureLevelOf(view.cluster()) < LEVEL_OF_SHARING_DECISIONS) return after;
+  const write: Circumstances = {
+    before: view.get('service', after.id),
+    after,
+    fileNames: deployedWith && new Set(deployedWith.items.map((name) => name.toLowerCase())),
+    isCheckedRelease: deployedWith === undefined && isBeingReleased(view, after),
+  };
+  const decisions = new Map(after.sharing?.items.map((one) => [one.serviceId, one]));
+  const decide = (other: Service, allowed: boolean | undefined): void => {
+    const known = sharingBetween(after, other);
+    if (allowed === undefined || known?.allowed === true) return;
+    decisions.set(other.id, { serviceId: other.id, allowed, sequence: (known?.sequence ?? 0) + 1 });
+  };
+  const servers = view.list('service').filter(({ spec }) => spec.mode.kind === 'replicated');
+  const fellows = findFellowWriters(view, write, servers);
+  decide(after, mayReplicasShare(view, write, fellows));
+  for (const fellow of fellows) decide(fellow.other, mayShare(write, fellow));
+  if (deepEqual([...decisions.values()], after.sharing?.items ?? [])) return after;
+  const exists = (id: string): boolean => view.get('service', id) !== undefined || view.tasksOfService(id).length > 0;
+  return { ...after, sharing: { items: [...decisions.values()].filter(({ serviceId }) => exists(serviceId)) } };
+}
+
+/** Undefined if there is nothing new to store. */
+function mayShare(write: Circumstances, fellow: FellowWriter): boolean | undefined {
+  const { before, after, fileNames } = write;
+  const { other } = fellow;
+  const isInFile = fileNames?.has(other.spec.annotations.name.toLowerCase()) === true;
+  const isMeant = isInFile || [after.spec, other.spec].some(sharesVolumes);
+  const wasWriting = before !== undefined && !fellow.isNew && hasReplicas(before);
+  const starts = fellow.isNew || (!wasWriting && hasReplicas(after));
+  if (sharingBetween(after, other) !== undefined) return isMeant || starts ? isMeant : undefined;
+
+  const isSameProgram = runsSameProgram(after.spec, other.spec, 'any-tag');
+  if (!isSameProgram && !fellow.hasSameTarget) return undefined;
+  const stack = stackOfSpec(after.spec);
+  const isSameStack = stack !== undefined && stack === stackOfSpec(other.spec);
+  if (isMeant || (hasReplicas(other) && (wasWriting || (isSameStack && write.isCheckedRelease)))) {
+    // Services that run together need no record until one of them is scaled to 0.
+    return hasReplicas(after) && hasReplicas(other) ? undefined : true;
+  }
+  const isOtherSole = runsOneTask(other.spec) || holdsReplicas(other);
+  if (!starts || !isOtherSole || other.retiring === true) return undefined;
+  const hasLeftFile = isSameStack && fileNames !== undefined;
+  const isSecond = fellow.isExternal ? isSameProgram && isSameStack : isSameProgram || hasLeftFile;
+  return isSecond ? false : undefined;
+}
+
+/** The same for the service's own replicas. */
+function mayReplicasShare(
+  view: StoreView,
+  { before, after }: ServiceWrite,
+  fellows: readonly FellowWriter[],
+): boolean | undefined {
+  if (before === undefined) return undefined;
+  if (holdsReplicas(before)) return expectsWriters(after.spec) || soleVolumesOf(view, after).length === 0 || undefined;
+  if (runsOneTask(before.spec) === runsOneTask(after.spec)) return undefined;
+  // It has had several replicas, and may have them again.
+  if (runsOneTask(after.spec)) return true;
+  const isShared = (name: string): boolean =>
+    fellows.some(
+      ({ volume, other, hasSameTarget }) =>
+        volume === name && hasSameTarget && sharingBetween(after, other)?.allowed !== false,
+    );
+  return expectsWriters(after.spec) || soleVolumesOf(view, after).every(isShared) ? undefined : false;
+}
+
+/** Whether the spec shows that the program is a web application, or is meant to run beside a copy of itself. */
+function expectsWriters(spec: ServiceSpec): boolean {
+  const overlaps = spec.update?.order === 'start-first' || spec.autoscale !== undefined;
+  return overlaps || sharesVolumes(spec) || routesOf(spec).length > 0;
+}
+
+/** The volumes that all replicas would write to, although the user has never asked for one shared copy. */
+function soleVolumesOf(view: StoreView, service: Service): readonly string[] {
+  return writesOf(service).flatMap(({ volume, mount }) => {
+    const pin = view.get('pin', volume);
+    const isPinned = pin?.hostname !== undefined && pin.perNode !== true && isOnNodeDisk(pin.definition);
+    return isPinned && volumeScopeOf(mount) === 'service' && pinSettingOf(mount) === undefined ? volume : [];
+  });
+}
+
+export function holdsReplicas(service: Service): boolean {
+  return sharingBetween(service, service)?.allowed === false;
+}
+
+function hasReplicas({ spec }: Service): boolean {
+  return resolveReplicas(spec.mode) !== 0;
+}
+
+/** Says what the service's tasks will wait for. `services` are all those after the change. */
+export function sharingWarnings(view: StoreView, write: ServiceWrite, services: readonly Service[]): readonly string[] {
+  const { after } = write;
+  if (after.sharing === undefined || !hasReplicas(after)) return [];
+  const ahead = findFellowWriters(view, write, services).find(({ other }) => {
+    const decision = sharingBetween(after, other);
+    return decision?.allowed === false && decision.serviceId === other.id && hasReplicas(other);
+  });
+  const { name } = after.spec.annotations;
+  if (ahead)
+    return [`It waits, because ${describeSecondServer(ahead.volume, ahead.other.spec.annotations.name, name)}`];
+  const [volume] = holdsReplicas(after) && !runsOneTask(after.spec) ? soleVolumesOf(view, after) : [];
+  return volume === undefined ? [] : [`New replicas wait, because ${describeSecondServer(volume, name, name)}`];
+}
