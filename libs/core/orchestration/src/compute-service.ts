@@ -10,7 +10,7 @@ import { ChangeDraft, NEW_TASKS_PER_CHANGE_MAX, PlanBuilder, type ServicePlan } 
 import { reap } from './reaper.ts';
 import { replicatedSlots } from './replicated.ts';
 import { ServiceContext } from './task-condition.ts';
-import { computeUnknownOutcomes } from './unknown-outcome.ts';
+import { computeUnknownOutcomes, rememberedUntilMs } from './unknown-outcome.ts';
 import { stepUpdate } from './update.ts';
 
 /**
@@ -38,7 +38,7 @@ export function* computeServiceInSteps(
   newId: () => string,
 ): Steps<ServicePlan> {
   const service = view.get('service', serviceId);
-  if (service === undefined) return yield* computeRemovedService(view, serviceId);
+  if (service === undefined) return yield* computeRemovedService(view, serviceId, now);
   const context = new ServiceContext(view, service, now, newId, computeDependencyHold(view, service));
   const plan =
     computeUnknownOutcomes(context) ?? (yield* isJob(service.spec.mode) ? computeJob(context) : computeSlots(context));
@@ -83,15 +83,19 @@ function* addSlotDrafts(conditions: readonly SlotCondition[], serviceChanges: bo
   plan.add(fresh);
 }
 
-function* computeRemovedService(view: StoreView, serviceId: string): Steps<ServicePlan> {
+function* computeRemovedService(view: StoreView, serviceId: string, now: number): Steps<ServicePlan> {
   const plan = new PlanBuilder();
   yield* inSteps(view.tasksOfService(serviceId), (task) => {
     const draft = new ChangeDraft();
     const node = task.nodeId === '' ? undefined : view.get('node', task.nodeId);
     const lost = task.nodeId !== '' && (node === undefined || node.status.state === 'down');
     const reason = 'its service was removed';
-    if (isTerminal(task.status.state) || lost) draft.delete(task, reason);
-    else if (task.desiredState !== 'remove') draft.forget(task, reason);
+    const untilMs = lost ? rememberedUntilMs(view, task) : Infinity;
+    if (isTerminal(task.status.state) || untilMs <= now) draft.delete(task, reason);
+    else if (lost) {
+      if (task.desiredState !== 'remove' || task.networks.length > 0) draft.detach(task, reason);
+      plan.requeueAt(untilMs);
+    } else if (task.desiredState !== 'remove') draft.forget(task, reason);
     plan.add(draft);
   });
   return plan.build();

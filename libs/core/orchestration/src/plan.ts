@@ -162,13 +162,17 @@ export class ChangeDraft {
   }
 
   /** Fails a task without a report. Unlike an orphan, it keeps its container and log if its node returns. */
-  fail(task: Task, { error, hold }: { readonly error: string; readonly hold: string }, now: number): this {
-    const ended = { state: 'failed', timestampMs: now, appliedAtMs: now, message: 'given up', error } as const;
-    const desiredState = isOrderedToStop(task) ? task.desiredState : 'shutdown';
-    const object = { ...withHold(task, hold), desiredState, status: { ...task.status, ...ended } };
+  fail(task: Task, failure: Failure, now: number): this {
     this.requireTask(task);
-    this.actions.push({ action: 'update', kind: 'task', object });
-    return this.note('orphan', task, error);
+    this.actions.push({ action: 'update', kind: 'task', object: toFailed(task, failure, now) });
+    return this.note('orphan', task, failure.error);
+  }
+
+  /** Like `forget`, but the task gives up its addresses at once, so that its networks can be removed. */
+  detach(task: Task, reason: string): this {
+    this.requireTask(task);
+    this.actions.push({ action: 'update', kind: 'task', object: { ...task, desiredState: 'remove', networks: [] } });
+    return this.note('forget', task, reason);
   }
 
   updateService(before: Service, after: Service, reason: string): this {
@@ -216,6 +220,17 @@ export class ChangeDraft {
     this.facts.push({ kind, serviceId: task.serviceId, taskId: task.id, reason });
     return this;
   }
+}
+
+interface Failure {
+  readonly error: string;
+  readonly hold: string;
+}
+
+export function toFailed(task: Task, { error, hold }: Failure, now: number): Task {
+  const ended = { state: 'failed', timestampMs: now, appliedAtMs: now, message: 'given up', error } as const;
+  const desiredState = isOrderedToStop(task) ? task.desiredState : 'shutdown';
+  return { ...withHold(task, hold), desiredState, status: { ...task.status, ...ended } };
 }
 
 function withHold(task: Task, reason: string | undefined): Task {

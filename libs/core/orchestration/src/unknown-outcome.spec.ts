@@ -75,6 +75,7 @@ function begin(spec, { condition = '', featureLevel = LEVEL_OF_SINGLE_RUNS } = {
 describe.each([
   ['a one-shot service', ONE_SHOT, {}],
   ['a start-first migration with retries', { mode: ONE, task: RETRY, update: EAGER }, { condition: 'completed' }],
+  ['a one-shot service in a short depends_on', ONE_SHOT, { condition: 'started' }],
   ['a job without retries', { mode: JOB, task: NO_RETRY }, {}],
   ['a job that is a migration', { mode: JOB, task: RETRY }, { condition: 'completed' }],
 ])('%s', (_name, spec, options) => {
@@ -141,6 +142,28 @@ describe('a lost node', () => {
     expect(state().message).toContain('outcome unknown');
   });
 
+  it('does not hold up a service in a short depends_on that has run like a server', () => {
+    const run = begin(ONE_SHOT, { condition: 'started' });
+    run.pass(10 * 60_000);
+    run.stall();
+    expect(run.started.size).toBe(2);
+  });
+
+  it('fails an update that had yet to create its task', () => {
+    const { world, id, ...run } = begin(ONE_SHOT);
+    run.stall();
+    world.updateService(id, (spec) => ({ ...spec, dependsOn: { services: [{ service: 'late' }] } }));
+    run.deploy();
+    run.pass(OUTCOME_WAIT_MS);
+    world.updateService(id, ({ dependsOn: _, ...spec }) => spec);
+    run.pass();
+    expect(run.started.size).toBe(1);
+    expect(run.state()).toMatchObject({ verdict: 'failed', message: expect.stringContaining('outcome unknown') });
+    world.updateService(id, (same) => withRetry(world.store, world.service(id), same));
+    run.pass();
+    expect(run.started.size).toBe(2);
+  });
+
   it('gives up a task at once that was only prepared', () => {
     const { world } = begin(ONE_SHOT);
     const dependsOn = { services: [{ service: 'work', condition: 'completed' }] };
@@ -160,7 +183,7 @@ describe('a lost node', () => {
   it.each([
     ['a server that restarts on failure', { mode: ONE, task: RETRY }, {}],
     ['a server with a port', { ...ONE_SHOT, endpoint: { ports: [{ targetPort: 80 }] } }, {}],
-    ['a server that another needs', ONE_SHOT, { condition: 'started' }],
+    ['a server that another needs', ONE_SHOT, { condition: 'healthy' }],
     ['a job with retries', { mode: JOB, task: RETRY }, {}],
     ['a migration with a policy', { ...ONE_SHOT, onNodeDown: { action: 'replace' } }, { condition: 'completed' }],
     ['a one-shot service before the level', ONE_SHOT, { featureLevel: LEVEL_OF_SINGLE_RUNS - 1 }],

@@ -7,13 +7,15 @@
  * Whatever was queued behind the task fails with it. Only a later request or scheduled time starts the work again.
  */
 import type { Node, Task } from '@skep/contracts';
-import { hostnameIn, isTerminal } from '@skep/objects';
+import { hostnameIn, isTerminal, resolveRestartPolicy } from '@skep/objects';
+import { featureLevelOf, LEVEL_OF_SINGLE_RUNS, type StoreView } from '@skep/store';
 import { durationText } from './duration-text.ts';
 import { holdReason } from './hold.ts';
 import { activeRuns, endRun, NO_RUNS } from './jobs/job-status.ts';
 import { NODE_DOWN } from './lost-node.ts';
-import { ChangeDraft, PlanBuilder, type ServicePlan } from './plan.ts';
-import { isOnDownNode, type ServiceContext } from './task-condition.ts';
+import { ChangeDraft, PlanBuilder, type ServicePlan, toFailed } from './plan.ts';
+import { isOnDownNode, isUnassigned, type ServiceContext } from './task-condition.ts';
+import { makeTask } from './new-task.ts';
 
 /** Long enough for a reboot, and short enough that a lost machine costs a schedule few runs. */
 export const OUTCOME_WAIT_MS = 5 * 60_000;
@@ -57,6 +59,17 @@ export function computeUnknownOutcomes(context: ServiceContext): ServicePlan | u
   return plan.build();
 }
 
+/**
+ * Until when a removed service's task on a down node stays in the store, so that a new service of the same name waits
+ * for it. Its service no longer says whether it must run once. 0 if it can go now.
+ */
+export function rememberedUntilMs(view: StoreView, task: Task): number {
+  const node = view.get('node', task.nodeId);
+  if (node === undefined || featureLevelOf(view.cluster()) < LEVEL_OF_SINGLE_RUNS) return 0;
+  const mayRun = !isUnassigned(task) && !wasNeverReleased(task) && task.stranded !== true;
+  return mayRun && resolveRestartPolicy(task.spec).condition !== 'any' ? node.status.sinceAtMs + OUTCOME_WAIT_MS : 0;
+}
+
 /** A worker fails a task whose start its engine never confirms, although the container may be running. */
 function lostAtStart(context: ServiceContext): readonly Task[] {
   if (!context.runsOnce) return [];
@@ -81,6 +94,13 @@ function wasNeverReleased(task: Task): boolean {
   return task.desiredState === 'ready' || task.holdReason !== undefined;
 }
 
+/** An update that still pulls its image or waits for a dependency has no task yet, and must fail as well. */
+function awaitsUpdate(context: ServiceContext, lost: Task): boolean {
+  const { service } = context;
+  const isReplica = service.spec.mode.kind === 'replicated' && context.historyAmong([lost]).length > 0;
+  return isReplica && context.isOutdated(lost);
+}
+
 function giveUp(context: ServiceContext, lost: Task, draft: ChangeDraft): void {
   const { view, service, now } = context;
   const fate = fateOf(context.nodeOf(lost));
@@ -91,7 +111,20 @@ function giveUp(context: ServiceContext, lost: Task, draft: ChangeDraft): void {
   const tasks = view.tasksOfService(service.id);
   const isQueued = ({ slot, desiredState, status }: Task): boolean =>
     slot !== 0 && slot === lost.slot && desiredState === 'ready' && !isTerminal(status.state);
-  for (const task of [lost, ...tasks.filter(isQueued)]) draft.fail(task, { error, hold }, now);
+  const queued = tasks.filter(isQueued);
+  for (const task of [lost, ...queued]) draft.fail(task, { error, hold }, now);
+  if (queued.length === 0 && awaitsUpdate(context, lost)) {
+    const slot = {
+      number: lost.slot,
+      nodeId: '',
+      tasks: [lost],
+      purpose: 'fill',
+      reason: '',
+      updatable: true,
+    } as const;
+    const next = makeTask(context, { slot, desiredState: 'ready', replaces: lost });
+    draft.create(toFailed(next, { error, hold }, now), error);
+  }
 
   const { jobStatus = NO_RUNS } = service;
   const [run] = activeRuns(jobStatus);

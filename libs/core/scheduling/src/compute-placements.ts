@@ -391,6 +391,7 @@ const UNCACHEABLE_CODES: ReadonlySet<RefusalCode> = new Set([
   'network',
   'cluster-volume',
   'local-volume',
+  'former-run',
 ]);
 
 /** A cache key that covers the inputs of every filter not in `UNCACHEABLE_CODES`. */

@@ -5,6 +5,7 @@ import {
   blockingFaultOf,
   canonicalArchitecture,
   formatBytes,
+  hostnameIn,
   meetsConstraint,
   parseConstraint,
 } from '@skep/objects';
@@ -14,6 +15,7 @@ import { describeNeed } from './local-volumes/volume-wait.ts';
 import { type Candidate, freeGeneric, hostPortKeys } from './node-usage.ts';
 import { VolumeChooser } from './volume-choice.ts';
 import type { VolumeUses } from './volume-uses.ts';
+import { findFormerRun } from './former-run.ts';
 
 /** The machine-readable reason why a filter rejects a node. It becomes the `code` of a PlacementReason. */
 export type RefusalCode =
@@ -33,7 +35,8 @@ export type RefusalCode =
   | 'network'
   | 'cluster-volume'
   | 'local-volume'
-  | 'evacuation';
+  | 'evacuation'
+  | 'former-run';
 
 /** A check that can exclude a node for a task. It is stateless, and is created once for a group of identical tasks. */
 export interface Filter {
@@ -66,11 +69,14 @@ export interface FilterContext {
   readonly volumes: VolumeChooser | undefined;
   /** Undefined for a task without local volumes. */
   readonly localVolumes?: { readonly view: StoreView; readonly needs: VolumeNeeds } | undefined;
+  /** The name of a node on which a removed service may still be doing this task's work. */
+  readonly formerRunOn?: string | undefined;
 }
 
 /** The lookups that filters need from the placement index. */
 export interface FilterIndex {
   readonly volumeUses: VolumeUses;
+  readonly servicesOnNodes: Iterable<string>;
   copiesOf(serviceId: string): ReadonlyMap<string, number>;
   nodesInside(subnet: string): ReadonlySet<string>;
 }
@@ -78,12 +84,14 @@ export interface FilterIndex {
 /** The filter context of a task. It is the same for all tasks of its service, unless their local volumes differ. */
 export function filterContextOf(index: FilterIndex, task: Task, view: StoreView): FilterContext {
   const needs = VolumeNeeds.for(task, view);
+  const former = findFormerRun(view, task, index.servicesOnNodes);
   return {
     // Look the map up on every call, because it does not exist until the service's first task is placed.
     copiesOn: (nodeId) => index.copiesOf(task.serviceId).get(nodeId) ?? 0,
     nodesInside: (networkId) => index.nodesInside(view.get('network', networkId)?.subnet ?? ''),
     volumes: VolumeChooser.for(task, view, index.volumeUses),
     localVolumes: needs && { view, needs },
+    formerRunOn: former && hostnameIn(view, former.nodeId),
   };
 }
 
@@ -369,6 +377,12 @@ const avoidsEvacuation: FilterMaker = ({ slot }, { localVolumes }) => {
   };
 };
 
+const followsFormerRun: FilterMaker = (_task, { formerRunOn }) => {
+  if (formerRunOn === undefined) return undefined;
+  const text = `waiting for a removed service of the same name, which may still be running on node ${formerRunOn}`;
+  return { code: 'former-run', accepts: () => false, explain: () => text, detail: () => text };
+};
+
 /** The order matters: a rejected node is reported under the first filter that rejects it. */
 const OF_NODE: readonly NodeFilterMaker[] = [
   isReady,
@@ -381,6 +395,7 @@ const OF_NODE: readonly NodeFilterMaker[] = [
 ];
 const OF_ROOM: readonly FilterMaker[] = [
   hasLocalData,
+  followsFormerRun,
   avoidsEvacuation,
   hasCpu,
   hasMemory,

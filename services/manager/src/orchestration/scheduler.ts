@@ -94,6 +94,7 @@ const concernsWaitingTasks = followKinds<boolean>(
     volume: (event) => event.action !== 'updated' || volumeChanged(event),
     container: (event) => event.action !== 'updated' || containerChanged(event),
     pin: () => true,
+    revision: (event) => event.action !== 'updated' || event.object.state !== event.previous.state,
   },
   false,
 );

@@ -1,11 +1,11 @@
 // Which work must never run beside a copy of itself.
-import type { Service } from '@skep/contracts';
+import type { DependencyCondition, Service } from '@skep/contracts';
 import { routesOf } from '../networks/routes.ts';
 import { isJob, resolveDependencies, resolveRestartPolicy } from '../specs/defaults.ts';
 import { OPERATION_LABEL } from '../volumes/local-volumes.ts';
 import { resolveJobSchedule } from './job-schedule.ts';
 
-type AwaitedNames = Readonly<Record<'toComplete' | 'toRun', ReadonlySet<string>>>;
+type AwaitedNames = Readonly<Record<DependencyCondition, ReadonlySet<string>>>;
 
 /** The store gives the same list of services until one of them changes. */
 const AWAITED_NAMES = new WeakMap<readonly Service[], AwaitedNames>();
@@ -21,7 +21,13 @@ export function isSingleRun(service: Service, services: readonly Service[]): boo
 /** Whether one of `services` waits for the service to complete. */
 export function isMigration({ spec }: Service, services: readonly Service[]): boolean {
   if (resolveRestartPolicy(spec.task).condition === 'any') return false;
-  return awaitedNames(services).toComplete.has(spec.annotations.name);
+  return awaitedNames(services).completed.has(spec.annotations.name);
+}
+
+/** A short `depends_on` names servers and migrations alike, so only the service's tasks can tell which it is. */
+export function mayBeServer(service: Service, services: readonly Service[]): boolean {
+  const { mode, annotations } = service.spec;
+  return !isJob(mode) && !isMigration(service, services) && awaitedNames(services).started.has(annotations.name);
 }
 
 /** Compose files also give servers `restart: "no"`, and those must fail over. A restore's scratch copy is one too. */
@@ -33,16 +39,16 @@ function isServer({ spec }: Service, services: readonly Service[]): boolean {
     healthTest !== 'NONE' ||
     spec.onNodeDown?.action === 'replace' ||
     OPERATION_LABEL in spec.annotations.labels ||
-    awaitedNames(services).toRun.has(spec.annotations.name)
+    awaitedNames(services).healthy.has(spec.annotations.name)
   );
 }
 
 function awaitedNames(services: readonly Service[]): AwaitedNames {
   const known = AWAITED_NAMES.get(services);
   if (known !== undefined) return known;
-  const names = { toComplete: new Set<string>(), toRun: new Set<string>() };
+  const names = { started: new Set<string>(), healthy: new Set<string>(), completed: new Set<string>() };
   for (const { service, condition } of services.flatMap(({ spec }) => resolveDependencies(spec))) {
-    names[condition === 'completed' ? 'toComplete' : 'toRun'].add(service);
+    names[condition].add(service);
   }
   AWAITED_NAMES.set(services, names);
   return names;

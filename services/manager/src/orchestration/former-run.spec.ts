@@ -1,0 +1,46 @@
+import { expect, it } from 'vitest';
+import { StackWorld } from '../../testing/stack-world.ts';
+
+/** The first task's node does not report, and the service is removed and deployed again. */
+async function recreated(service, nodeState, others = {}) {
+  const world = new StackWorld();
+  await world.release({ work: service });
+  const [first] = world.started;
+  const nextState = world.nextState.bind(world);
+  world.nextState = (task) => (task.id === first.id ? undefined : nextState(task));
+  const node = world.store.view.get('node', first.nodeId);
+  const status = { ...node.status, state: nodeState, sinceAtMs: world.fixture.clock.nowMs };
+  world.store.seed({ action: 'update', kind: 'node', object: { ...node, status } });
+  await world.remove('shop_work');
+  if (nodeState === 'down') await world.control.removeNetwork({ reference: 'shop_default' });
+  const { createService } = world.api.Control;
+  world.api.Control.createService = async (...call) => {
+    await world.run(1_000);
+    return createService(...call);
+  };
+  await world.release({ work: service, ...others });
+  return { world, report: () => Object.assign(world, { nextState }) };
+}
+
+it.each(['no', 'on-failure'])('starts work with restart %s after its removed namesake has stopped', async (restart) => {
+  const web = { image: 'web', depends_on: { work: { condition: 'service_completed_successfully' } } };
+  const { world, report } = await recreated({ image: 'work', restart }, 'ready', { web });
+  expect(world.started).toHaveLength(1);
+  report();
+  await world.pass(5);
+  expect([world.status('shop_work').runningTasks, world.peak]).toEqual([1, 1]);
+});
+
+it('waits five minutes for a removed namesake on a down node', async () => {
+  const { world } = await recreated({ image: 'work', restart: 'no' }, 'down');
+  await world.run(4 * 60_000);
+  const [waiting] = world.store.view.tasksOfService(world.service('shop_work').id);
+  expect(waiting.status.error).toContain('may still be running on node');
+  await world.run(60_000);
+  expect(world.started).toHaveLength(2);
+});
+
+it.each([{}, { restart: 'on-failure' }])('starts the server %j at once', async (more) => {
+  const { world } = await recreated({ image: 'web', ...more }, 'down');
+  expect(world.started).toHaveLength(2);
+});
