@@ -51,6 +51,8 @@ export interface StateBackups {
   readonly succeededAtMs?: number;
   /** The latest runs, newest first. */
   readonly runs: readonly StateBackupRun[];
+  /** The repository that has the last successful backup, if another was set since. Needs feature level 11. */
+  readonly succeededIn?: string;
 }
 
 export interface StateBackupRun {

@@ -4944,6 +4944,11 @@ export const descriptor = {
          "oneof": [
           "succeededAtMs"
          ]
+        },
+        "_succeededIn": {
+         "oneof": [
+          "succeededIn"
+         ]
         }
        },
        "fields": {
@@ -4976,6 +4981,13 @@ export const descriptor = {
          "rule": "repeated",
          "type": "StateBackupRun",
          "id": 6
+        },
+        "succeededIn": {
+         "type": "string",
+         "id": 7,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },

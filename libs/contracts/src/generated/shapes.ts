@@ -288,7 +288,7 @@ export const messages: Readonly<Record<string, MessageShape>> = {
   ClusterEncryption: {"fields":[{"field":"probed","holder":"one","optional":true}]},
   RolledBackImages: {"fields":[]},
   BackupSettings: {"fields":[{"field":"state","holder":"one","message":"StateBackups","required":false},{"field":"setAtMs","holder":"one","optional":true},{"field":"emptyAtMs","holder":"one","optional":true}]},
-  StateBackups: {"fields":[{"field":"schedule","holder":"one","message":"BackupSchedule","required":true},{"field":"retention","holder":"one","message":"BackupRetention","required":true},{"field":"status","holder":"one","message":"BackupScheduleStatus","required":false},{"field":"succeededAtMs","holder":"one","optional":true},{"field":"runs","holder":"list","message":"StateBackupRun","required":false}]},
+  StateBackups: {"fields":[{"field":"schedule","holder":"one","message":"BackupSchedule","required":true},{"field":"retention","holder":"one","message":"BackupRetention","required":true},{"field":"status","holder":"one","message":"BackupScheduleStatus","required":false},{"field":"succeededAtMs","holder":"one","optional":true},{"field":"runs","holder":"list","message":"StateBackupRun","required":false},{"field":"succeededIn","holder":"one","optional":true}]},
   StateBackupRun: {"fields":[]},
   BackupSchedule: {"fields":[]},
   BackupScheduleStatus: {"fields":[{"field":"schedule","holder":"one","message":"BackupSchedule","required":true}]},

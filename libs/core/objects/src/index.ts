@@ -250,7 +250,7 @@ export {
   withLatestPolicies,
   withoutPolicies,
 } from './backups/policy-rollback.ts';
-export { isInRepository, lastBackupOf, withFoundBackups } from './backups/last-backup.ts';
+export { isStateBackupElsewhere, lastBackupOf, withFoundBackups } from './backups/last-backup.ts';
 export { computeScheduleStep, isBackupOverdue } from './backups/backup-schedule.ts';
 export {
   findRepositoryProblem,

@@ -1,5 +1,5 @@
 import type { BackupRetention, BackupSchedule, Cluster, ServiceSpec, VolumeBackupPolicy } from '@skep/contracts';
-import { isInRepository, RETENTION_PERIODS } from '@skep/objects';
+import { isStateBackupElsewhere, RETENTION_PERIODS } from '@skep/objects';
 
 type Pair = readonly [string, string | undefined];
 
@@ -9,7 +9,7 @@ export function describeBackupSettings(cluster: Cluster): readonly Pair[] {
   const state = backups?.state;
   const [run] = state?.runs ?? [];
   const atMs = state?.succeededAtMs;
-  const place = atMs === undefined || isInRepository(cluster, atMs) ? '' : ', to a former repository';
+  const place = isStateBackupElsewhere(cluster) ? ', to a former repository' : '';
   return [
     ['Backups', backups?.repository],
     ['Prune error', backups?.pruneError],

@@ -26,8 +26,15 @@ export function lastBackupOf(cluster: Cluster | undefined, pin: VolumePin | unde
   };
 }
 
+/** Whether the last backup of the cluster's state is in a former repository. */
+export function isStateBackupElsewhere(cluster: Cluster): boolean {
+  const { repository, state } = cluster.backups ?? {};
+  if (state?.succeededAtMs === undefined) return false;
+  return (state.succeededIn ?? repository) !== repository || !isInRepository(cluster, state.succeededAtMs);
+}
+
 /** Whether a backup of this time can be in the present repository. */
-export function isInRepository(cluster: Cluster | undefined, atMs: number): boolean {
+function isInRepository(cluster: Cluster | undefined, atMs: number): boolean {
   return cluster?.backups !== undefined && atMs > (cluster.backups.emptyAtMs ?? -1);
 }
 

@@ -56,8 +56,8 @@ function commandProblems(view: StoreView, { id, stack = '' }: VolumePin): readon
   const about = { kind: 'backup', key: 'commands', subject: 'volume', subjectId: id, stack } as const;
   const title = `The backup commands of volume ${id} have no service`;
   const reason =
-    `Theirs was removed, or no longer mounts the volume. Backups go on without them, by the method ${policy.method}. ` +
-    'Deploy "x-backup" with a service that can run them.';
+    `Theirs was removed, or no longer mounts the volume. Backups go on without them, by the method ${policy.method}, ` +
+    'and are not verified. Deploy "x-backup" with a service that can run them.';
   return [toProblem({ ...about, severity: 'warning', title, reason, command: `swarmctl stack deploy ${stack}` })];
 }
 

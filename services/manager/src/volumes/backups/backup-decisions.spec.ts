@@ -9,7 +9,7 @@ import { restoreTargets } from '../../api/operator/backups/restore-target.ts';
 import { computeSettings, planSettings } from '../../api/operator/backups/settings-plan.ts';
 import { prepareSpec } from '../../api/operator/services/service-draft.ts';
 import { backupProblems } from '../../monitoring/problems/data-problems.ts';
-import { volumeBackupHealth } from './backup-health.ts';
+import { stateBackupHealth, volumeBackupHealth } from './backup-health.ts';
 import { backupSchedules } from './backup-schedules.ts';
 import { repositoryOf } from './restic/repository.ts';
 import { volumesWithPolicies } from './volume-policies.ts';
@@ -214,6 +214,20 @@ describe('the settings', () => {
     expect(problems()).toEqual(titles);
     backUp(7);
     expect(problems()).toEqual([]);
+  });
+
+  it("count the state's last backup only in the repository that has it", () => {
+    const { store, put } = setUp({ featureLevel: 11 });
+    const secret = aSecret({ id: anId('phrase'), spec: { annotations: { name: 'phrase' }, data: btoa('other') } });
+    store.seed({ action: 'create', kind: 'secret', object: secret });
+    const state = { schedule: POLICY.schedule, passphraseSecretId: secret.id, runs: [], succeededAtMs: 1 };
+    put('cluster', { ...store.view.cluster(), backups: { ...SETTINGS, state } });
+    const lastIn = (repository) => {
+      const backups = computeSettings(store.view, { repository, passwordSecret: 'password' }, 5, false);
+      put('cluster', { ...store.view.cluster(), backups });
+      return stateBackupHealth(store.view, 9)[0].succeededAtMs;
+    };
+    expect(['s3:a/b', 's3:c/d', SETTINGS.repository].map(lastIn)).toEqual([undefined, undefined, 1]);
   });
 
   it("do not send one repository's secrets to another", () => {

@@ -1,5 +1,5 @@
 import type { BackupSchedule } from '@skep/contracts';
-import { isBackupOverdue, isInRepository, lastBackupOf } from '@skep/objects';
+import { isBackupOverdue, isStateBackupElsewhere, lastBackupOf } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { volumesWithPolicies } from './volume-policies.ts';
 
@@ -52,7 +52,7 @@ export function stateBackupHealth(view: StoreView, nowMs: number): readonly Back
   if (cluster?.backups?.state === undefined) return [];
   const { runs, succeededAtMs, schedule, status } = cluster.backups.state;
   const isOverdue = isLate(schedule, [succeededAtMs, status?.sinceMs ?? cluster.meta.updatedAtMs], nowMs);
-  const isElsewhere = succeededAtMs !== undefined && !isInRepository(cluster, succeededAtMs);
+  const isElsewhere = isStateBackupElsewhere(cluster);
   const last = { succeededAtMs: isElsewhere ? undefined : succeededAtMs, isElsewhere };
   return [{ name: cluster.spec.annotations.name, error: runs[0]?.error || undefined, ...last, isOverdue }];
 }

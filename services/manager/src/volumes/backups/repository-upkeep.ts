@@ -217,5 +217,7 @@ function isUntidy({ backup }: VolumePin): boolean {
 function withRun(state: StateBackups, status: BackupScheduleStatus, run: StateBackupRun | undefined): StateBackups {
   if (run === undefined) return { ...state, status };
   const runs = [run, ...state.runs].slice(0, STATE_RUNS_MAX);
-  return { ...state, status, runs, ...(run.error === '' && { succeededAtMs: run.endedAtMs }) };
+  if (run.error !== '') return { ...state, status, runs };
+  const { succeededIn: _, ...rest } = state;
+  return { ...rest, status, runs, succeededAtMs: run.endedAtMs };
 }

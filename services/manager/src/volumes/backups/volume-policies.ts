@@ -46,7 +46,10 @@ function inheritedPolicyOf(view: StoreView, volume: string): ServicePolicy | und
     .filter((use) => pinningOf(use.service.spec, use.mount) !== 'ignores' && !otherOwnerOf(view, volume, use))
     .sort((a, b) => rankOf(a) - rankOf(b));
   const method = stored.policy.method === 'dump' ? 'pause' : stored.policy.method;
-  return heir && { service: heir.service, policy: { ...stored.policy, volume: heir.mount.source, method } };
+  // Without its commands, a scheduled verification would pass a backup that they would reject.
+  const { verification: _, ...unverified } = stored.policy;
+  const policy = stored.hasCommands ? unverified : stored.policy;
+  return heir && { service: heir.service, policy: { ...policy, volume: heir.mount.source, method } };
 }
 
 /** Only the volume's own stack gives it a policy. The first counts, and those with a schedule come first. */

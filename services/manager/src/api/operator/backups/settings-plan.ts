@@ -50,7 +50,7 @@ export function computeSettings(
   const kept = repository === before?.repository ? before : undefined;
   const passwordSecretId = secretIdOf(view, request.passwordSecret ?? kept?.passwordSecretId);
   if (passwordSecretId === '') throw invalid('A repository needs a password. Add --backup-password-secret NAME.');
-  const state = computeState(view, request, before?.state);
+  const state = computeState(view, request, kept ? kept.state : stateOnLeaving(view, before));
   const setAtMs = request.repository === undefined ? kept?.setAtMs : nowMs;
   // Another node may have backups in the same directory.
   const isFreshStart = isEmpty && (kept === undefined || repositoryDirectoryOf(repository) === undefined);
@@ -73,6 +73,11 @@ export function computeSettings(
     );
   }
   return settings;
+}
+
+function stateOnLeaving(view: StoreView, before: BackupSettings | undefined): StateBackups | undefined {
+  if (before?.state === undefined || featureLevelOf(view.cluster()) < LEVEL_OF_STORED_POLICIES) return before?.state;
+  return { succeededIn: before.repository, ...before.state };
 }
 
 function computeState(

@@ -291,7 +291,7 @@ describe('the policy of a volume that loses the service that declared it', () =>
   });
 
   it('has no commands and is a problem, until a rollback restores their service', async () => {
-    const commands = { service: 'app', dump: ['hunter2'], restore: ['hunter2'], check: ['hunter2'] };
+    const commands = { service: 'app', dump: ['hunter2'], restore: ['hunter2'], check: ['hunter2'], verify: '@weekly' };
     const world = await worldWith(both, scheduled('@weekly', commands));
     await world.release(both, scheduled('@daily', commands));
     await world.remove('shop_app');
@@ -302,7 +302,9 @@ describe('the policy of a volume that loses the service that declared it', () =>
         .join();
     expect(JSON.stringify([view.list('pin'), policyOf(view, 'shop_data')])).not.toContain('hunter2');
     expect([policyOf(view, 'shop_data').policy.method, titles()]).toEqual(['pause', expect.stringMatching('commands')]);
+    expect(policyOf(view, 'shop_data').policy.verification).toBeUndefined();
     await world.rollBack(undefined, { toNumber: 1 });
+    expect(policyOf(view, 'shop_data').policy.verification.schedule.cron).toBe('@weekly');
     expect([world.policy(), policyOf(view, 'shop_data').policy.method]).toEqual(['shop_app @daily', 'dump']);
     expect(titles()).not.toContain('commands');
   });
