@@ -1,7 +1,7 @@
 // The replicas that a move, backup or restore stops, and whether they are healthy again.
 import type { Service, Task } from '@skep/contracts';
 import { isJob, isTerminal, localVolumesOf, pinningOf, resolveUpdateConfig } from '@skep/objects';
-import { servicesMounting } from '@skep/scheduling';
+import { servicesMounting, VolumeNeeds } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 import { closedPortsOf, servingSinceMs } from '../serving.ts';
 import { compareNewestFirst, isUp } from '../task-condition.ts';
@@ -112,8 +112,9 @@ function isExit({ status }: Task): boolean {
   return status.state === 'failed' || status.state === 'rejected' || status.state === 'complete';
 }
 
-/** Its volumes are on several nodes, or one has vanished. */
+/** Its volumes are on several nodes, one has vanished, or another server has one. */
 function lacksVolume(view: StoreView, task: Task): boolean {
+  if (VolumeNeeds.for(task, view)?.describeFirstServer() !== undefined) return true;
   const pins = pinsOf(view, task).filter(({ nodeId, hostname }) => nodeId !== '' && hostname !== undefined);
   return new Set(pins.map(({ nodeId }) => nodeId)).size > 1 || pins.some(({ missing }) => missing === true);
 }

@@ -1,5 +1,5 @@
 import { SHARE_VOLUMES_LABEL, STACK_LABEL } from '@skep/objects';
-import { judgeService } from '@skep/orchestration';
+import { judgeMember, judgeService, membersOf } from '@skep/orchestration';
 import { describe, expect, it } from 'vitest';
 import { aCall } from '../../../../testing/control-fixture.ts';
 import { server, StackWorld } from '../../../../testing/stack-world.ts';
@@ -71,7 +71,7 @@ const waitWith = (remedy) => [{ kind: 'volume-wait', reason: expect.stringContai
 describe('a second server of a data directory', () => {
   it.each([
     ['the same image', server(), {}],
-    ['another image and command', server('vector', 'data:/data', { command: 'serve' }), {}],
+    ['another image, path and command', server('vector', 'data:/rows', { command: 'serve' }), {}],
     ['a newer tag, from a client that shows no file', server('pg:17'), { lists: false }],
     ['an external volume', server(), { data: { external: true } }],
   ])('waits with %s, also while the first restarts, until that is removed', async (_, postgres, options) => {
@@ -105,6 +105,13 @@ describe('a second server of a data directory', () => {
     expect([world.running, world.peak]).toEqual(['db', 1]);
   });
 
+  it('is not awaited by a backup, move or restore', async () => {
+    const { store, fixture } = await worldAfter(RENAME);
+    const times = { sinceMs: fixture.clock.nowMs, nowMs: fixture.clock.nowMs, isMonitored: false };
+    const verdicts = membersOf(store.view, ['shop_data']).map((member) => judgeMember(store.view, member, times).kind);
+    expect(verdicts.sort()).toEqual(['excused', 'healthy']);
+  });
+
   it('keeps its old task while an update to the volume waits', async () => {
     const world = await worldAfter([{ db: server(), twin: { image: 'pg:16' } }, { twin: server() }]);
     expect([world.running, world.stopped]).toEqual(['db twin', []]);
@@ -133,7 +140,7 @@ describe('services that share', () => {
   });
 
   it.each([
-    ['another program at another path', server('tool', 'data:/source'), {}],
+    ['a reader', server('app', 'data:/data:ro'), {}],
     ['another command, from a client that shows no file', { ...b, command: 'work' }, { lists: false }],
     ['a job', { ...b, deploy: { mode: 'replicated-job' } }, {}],
   ])('run when the second is %s', async (_, second, options) => {

@@ -66,9 +66,9 @@ function mayShare(write: Circumstances, fellow: FellowWriter): boolean | undefin
   if (sharingBetween(after, other) !== undefined) return isMeant || starts ? isMeant : undefined;
 
   const isSameProgram = runsSameProgram(after.spec, other.spec, 'any-tag');
-  if (!isSameProgram && !fellow.hasSameTarget) return undefined;
   const stack = stackOfSpec(after.spec);
   const isSameStack = stack !== undefined && stack === stackOfSpec(other.spec);
+  if (!isSameProgram && !isSameStack) return undefined;
   if (isMeant || (hasReplicas(other) && (wasWriting || (isSameStack && write.isCheckedRelease)))) {
     // Services that run together need no record until one of them is scaled to 0.
     return hasReplicas(after) && hasReplicas(other) ? undefined : true;
