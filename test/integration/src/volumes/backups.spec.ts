@@ -1,5 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import {
+  chownSync,
   closeSync,
   constants,
   mkdirSync,
@@ -206,16 +207,20 @@ describe('backups', needsPrograms({ rclone: RCLONE }), () => {
     await until('the cleanup', async () => expect(await docker('volume', 'ls', '-q')).not.toContain('staging'));
   });
 
-  it("are verified in a copy that reads a mounted folder's files, but cannot reach its FIFO", async () => {
+  it("are verified in a copy that uses a mounted folder's files, but cannot change them or reach its FIFO", async () => {
     const folder = `${directory}/run`;
     mkdirSync(folder);
     write('run/settings', 'on');
     execFileSync('mkfifo', [`${folder}/db`]);
     const listener = openSync(`${folder}/db`, constants.O_RDWR | constants.O_NONBLOCK);
     onTestFinished(() => closeSync(listener));
-    await deploy('{ check: "grep on /db/settings && echo copy 1<>/db/db" }', `"${folder}:/db:ro"`);
+    chownSync(folder, 70, 70);
+    const reads = 'grep on /db/settings && echo copy 1<>/db/db';
+    const writes = 'echo off >/rw/settings && echo copy 1<>/rw/db && stat -c %u /rw | grep 70';
+    await deploy(`{ check: "${reads} && ${writes}" }`, `"${folder}:/db:ro", "${folder}:/rw"`);
     await must('volume', 'verify', 'shop_files');
     await inside('shop_web', 'echo live 1<>/db/db');
+    expectIntact('the live file', readFileSync(`${folder}/settings`, 'utf8'), 'on');
     const received = Buffer.alloc(100);
     expectIntact('what the FIFO received', received.toString('utf8', 0, readSync(listener, received)), 'live\n');
     await until('the cleanup', async () => expect(await docker('volume', 'ls', '-q')).not.toContain('staging'));

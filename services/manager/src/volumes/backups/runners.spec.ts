@@ -593,6 +593,19 @@ describe('a rejection', () => {
     expect(world.accept(2, { name: 'copy', source: 'data' })).toThrow('--snapshot latest --from data copy');
   });
 
+  it.each([false, true])('stays when its service is gone; another one has the volume: %s', async (hasHeir) => {
+    const world = Object.assign(await rejectedTwice(), { worksWith: () => true });
+    world.store.seed({ action: 'remove', kind: 'service', id: anId('db') });
+    if (hasHeir) {
+      world.addService('web', VOLUMES);
+      const backupPolicy = { policy: policy().backups.items[0], serviceId: '', stack: '', hasCommands: true };
+      world.put('pin', { ...world.pins[0], backupPolicy });
+    }
+    await world.verify().finish();
+    expect(world.operation.error).toContain('stays rejected');
+    expect(world.accept(2)).toThrow('has failed its verification');
+  });
+
   it('overrules an earlier proof', async () => {
     const world = await aBackedUpWorld();
     await world.verify().settle();
@@ -611,10 +624,11 @@ describe("a verification's copy", () => {
     readOnly,
     tmpfsSizeBytes: 0,
   });
-  async function verifyWith(mounts, others) {
+  async function verifyWith(mounts, others, worksWith = () => true) {
     const world = await aBackedUpWorld({
       task: { container: { mounts: [mount('volume', 'data'), ...mounts], ...others } },
     });
+    world.worksWith = worksWith;
     world.onStep = () => (world.copy ??= world.store.view.byName('service', 'skep-verify-op2')?.spec);
     await world.verify().finish();
     return world;
@@ -634,13 +648,19 @@ describe("a verification's copy", () => {
       ['skep-staging-op2-2', true],
       ['', false],
       ['/file', true],
-      ['skep-staging-op2-3', true],
+      ['skep-staging-op2-4', false],
       ['', false],
     ]);
     expect(networks).toMatchObject([{ target: 'none' }]);
     expect(JSON.stringify(container)).not.toMatch(/privileged|ttyUSB|188/);
     expect(world.operation.notes[0]).toContain('an empty folder at /at/a,bdirectory');
     expectServing(world, 2);
+  });
+
+  it('that fails without one of its folders does not blame the backup', async () => {
+    const world = await verifyWith([mount('bind', '/a,b/directory')], {}, (data) => data !== 'data 1');
+    expect(world.operation.error).toContain('lacked a mounted folder');
+    expect(world.accept(0)).not.toThrow();
   });
 
   it('that cannot be set up does not blame the backup', async () => {

@@ -6,6 +6,7 @@ import { Interruption, SetupFailure } from '../local-volumes/operation-errors.ts
 import type { OperationRun } from '../local-volumes/operations/operation-run.ts';
 import { STAGING_STATE } from '../local-volumes/operations/operation-state.ts';
 import { stagingNameOf, temporaryNameOf } from '../local-volumes/operations/staging.ts';
+import { WRITE_CAPABILITIES } from '../local-volumes/helper-containers/helper-spec.ts';
 
 /** Prints a line for each path. A socket, a FIFO and a device are "special". */
 const KINDS_SCRIPT = `
@@ -13,6 +14,9 @@ for path; do
   if [ -d "$path" ]; then echo directory; elif [ -f "$path" ]; then echo file
   elif [ -e "$path" ]; then echo special; else echo missing; fi
 done`;
+/** The root of an overlay has the owner and mode of its upper directory. */
+const UPPER_LAYER_SCRIPT = `
+cd /layer && mkdir -p upper work && chown "$(stat -c %u:%g /live)" upper && chmod "$(stat -c %a /live)" upper`;
 const INERT_DEVICE = /^\/dev\/(null|zero|u?random)$/;
 /** These have a meaning in the options of a mount. */
 const OPTION_SYNTAX = /[,:"\\]/;
@@ -36,7 +40,8 @@ export async function removeViews(run: OperationRun): Promise<void> {
   const { operation, view } = run;
   const { viewed } = STAGING_STATE.read(operation);
   if (viewed.length === 0 || view.get('node', operation.targetNodeId) === undefined) return;
-  const names = [...viewed.map((directory) => viewNameOf(operation, directory)), emptyLayerNameOf(operation)];
+  // An overlay goes before its layers.
+  const names = viewed.map((_, index) => viewNameOf(operation, index)).reverse();
   for (const name of names) await run.node(operation.targetNodeId).remove(name);
 }
 
@@ -51,29 +56,71 @@ async function isolateBind(run: OperationRun, mount: Mount, kind: string | undef
 async function isolateVolume(run: OperationRun, service: Service, mount: Mount): Promise<Mount> {
   const { operation, view } = run;
   const staged = operation.volumes.find((name) => mountsVolume(service, mount, name));
-  if (staged !== undefined) return namedVolume(mount, stagingNameOf(operation, staged), false);
+  if (staged !== undefined)
+    return namedVolume(mount, stagingNameOf(operation, staged), { readOnly: false, isView: false });
   const pin = mount.type === 'volume' && mount.readOnly ? view.get('pin', mount.source) : undefined;
   const live = pin?.nodeId === operation.targetNodeId ? await run.node(pin.nodeId).inspect(pin.id) : undefined;
   return live?.isPlain === true ? viewOf(run, mount, live.mountpoint) : emptyVolume(mount);
 }
 
-/** A read-only overlay has the directory's files under inodes of its own, so its sockets and FIFOs lead nowhere. */
+/** An overlay has the directory's files under inodes of its own, so its sockets and FIFOs lead nowhere. */
 async function viewOf(run: OperationRun, mount: Mount, directory: string): Promise<Mount> {
-  const node = run.node(run.operation.targetNodeId);
-  const viewed = [...new Set([...STAGING_STATE.read(run.operation).viewed, directory])];
-  await run.save({ parameters: STAGING_STATE.write({ viewed }) });
-  const { operation } = run;
-  const labels = { [OPERATION_LABEL]: operation.id };
-  const name = viewNameOf(operation, directory);
-  await node.create(emptyLayerNameOf(operation), labels);
-  const layers = [directory, (await node.inspect(emptyLayerNameOf(operation)))?.mountpoint ?? ''];
-  if (!layers.some((layer) => OPTION_SYNTAX.test(layer))) {
-    await node.create(name, labels, { type: 'overlay', device: 'overlay', o: `ro,nodev,lowerdir=${layers.join(':')}` });
-    if (await canMount(run, name)) return namedVolume(mount, name, true);
+  const writable = mount.readOnly ? undefined : await createWritableView(run, directory);
+  if (writable !== undefined) {
+    const note = `What the restore command wrote to the mounted folder ${mount.target}, if anything, was discarded.`;
+    if (run.operation.verifies !== true) await run.save({ notes: [note] });
+    return namedVolume(mount, writable, { readOnly: false, isView: true });
   }
-  const note = `The copy had an empty folder at ${mount.target}, of which node ${node.name} cannot mount an overlay.`;
-  await run.save({ notes: [note] });
+  // An overlay without a writable layer needs two lower ones.
+  const { path: empty } = await createLayer(run, 'empty');
+  const name = await createOverlay(run, [directory, empty], `ro,lowerdir=${directory}:${empty}`);
+  if (name !== undefined) return namedVolume(mount, name, { readOnly: true, isView: true });
+  const host = run.node(run.operation.targetNodeId).name;
+  const note = `The copy had an empty folder at ${mount.target}, of which node ${host} cannot mount an overlay.`;
+  await run.save({ notes: [note], parameters: STAGING_STATE.write({ lacksFolder: true }) });
   return emptyVolume(mount);
+}
+
+/** Undefined if the engine's file system cannot be the upper layer of an overlay. */
+async function createWritableView(run: OperationRun, directory: string): Promise<string | undefined> {
+  const { name, path } = await createLayer(run, directory);
+  const { exitCode } = await run.runHelper(run.operation.targetNodeId, {
+    role: 'layer',
+    command: ['sh', '-c', UPPER_LAYER_SCRIPT],
+    volumes: [{ name, target: '/layer', readOnly: false }],
+    binds: [{ source: directory, target: '/live' }],
+    capabilities: WRITE_CAPABILITIES,
+    hostUsers: true,
+  });
+  const options = `index=off,lowerdir=${directory},upperdir=${path}/upper,workdir=${path}/work`;
+  return exitCode === 0 ? createOverlay(run, [directory, path], options) : undefined;
+}
+
+async function createLayer(run: OperationRun, key: string): Promise<{ readonly name: string; readonly path: string }> {
+  const node = run.node(run.operation.targetNodeId);
+  const name = await reserveName(run, key);
+  await node.create(name, { [OPERATION_LABEL]: run.operation.id });
+  return { name, path: (await node.inspect(name))?.mountpoint ?? '' };
+}
+
+/** The name of its volume. Undefined if the node cannot mount it. */
+async function createOverlay(
+  run: OperationRun,
+  paths: readonly string[],
+  options: string,
+): Promise<string | undefined> {
+  if (paths.some((path) => OPTION_SYNTAX.test(path))) return undefined;
+  const name = await reserveName(run, options);
+  const driverOptions = { type: 'overlay', device: 'overlay', o: `nodev,${options}` };
+  await run.node(run.operation.targetNodeId).create(name, { [OPERATION_LABEL]: run.operation.id }, driverOptions);
+  return (await canMount(run, name)) ? name : undefined;
+}
+
+/** Stored before the volume is created, so that any leader can remove it. */
+async function reserveName(run: OperationRun, key: string): Promise<string> {
+  const viewed = [...new Set([...STAGING_STATE.read(run.operation).viewed, key])];
+  await run.save({ parameters: STAGING_STATE.write({ viewed }) });
+  return viewNameOf(run.operation, viewed.indexOf(key));
 }
 
 async function kindsOf(run: OperationRun, mounts: readonly Mount[]): Promise<readonly string[]> {
@@ -101,23 +148,21 @@ async function canMount(run: OperationRun, name: string): Promise<boolean> {
   }
 }
 
-/** An overlay without a writable layer needs two lower ones. */
-function emptyLayerNameOf({ id, volumes }: VolumeOperation): string {
-  return temporaryNameOf(id, volumes.length);
-}
-
-function viewNameOf(operation: VolumeOperation, directory: string): string {
-  const index = STAGING_STATE.read(operation).viewed.indexOf(directory);
-  return temporaryNameOf(operation.id, operation.volumes.length + 1 + index);
+function viewNameOf({ id, volumes }: VolumeOperation, index: number): string {
+  return temporaryNameOf(id, volumes.length + index);
 }
 
 function emptyVolume({ target }: Mount): Mount {
   return { type: 'volume', source: '', target, readOnly: false, tmpfsSizeBytes: 0 };
 }
 
-function namedVolume(mount: Mount, source: string, readOnly: boolean): Mount {
+function namedVolume(
+  mount: Mount,
+  source: string,
+  { readOnly, isView }: Record<'readOnly' | 'isView', boolean>,
+): Mount {
   const { noCopy = false, subpath = '' } = mount.volume ?? {};
   const labels = { [VOLUME_PIN_LABEL]: 'false' };
-  const volume = { noCopy: noCopy || readOnly, subpath, labels, driver: '', driverOptions: {} };
+  const volume = { noCopy: noCopy || isView, subpath, labels, driver: '', driverOptions: {} };
   return { ...emptyVolume(mount), source, readOnly, volume };
 }

@@ -142,7 +142,7 @@ async function startFailure(
       `A copy of the service "${spec.annotations.name}" could not be started: ${reason}. Correct that, and try again.`,
     );
   }
-  const { volume } = STAGING_STATE.read(operation);
+  const { volume, lacksFolder } = STAGING_STATE.read(operation);
   const [what, remedy] =
     data === 'empty'
       ? [
@@ -151,9 +151,12 @@ async function startFailure(
         ]
       : [
           'stay healthy on the restored data',
-          'Do not rely on this backup, unless the service only failed because the copy can reach no other service.',
+          lacksFolder
+            ? 'The backup is not rejected, because the copy lacked a mounted folder. Let the service start without it.'
+            : 'Do not rely on this backup, unless the service only failed because the copy can reach no other service.',
         ];
-  return new OperationFailure(
+  const Failure = lacksFolder ? SetupFailure : OperationFailure;
+  return new Failure(
     `A copy of the service "${spec.annotations.name}" did not ${what}: ${reason}. ` +
       `${log && `Its log ends with: ${log}. `}${remedy}`,
   );

@@ -1,5 +1,5 @@
 import { mustExist } from '@skep/base';
-import type { Service, Task, VolumeOperation } from '@skep/contracts';
+import type { Service, Task, VolumeOperation, VolumeSnapshot } from '@skep/contracts';
 import { isJob, minuteOf, pinningOf, shortSnapshotId } from '@skep/objects';
 import { isOneShot } from '@skep/orchestration';
 import { servicesMounting } from '@skep/scheduling';
@@ -20,8 +20,8 @@ import {
 } from './scratch-service.ts';
 import { fillStaging } from './staged-data.ts';
 import { execInContainer } from './task-exec.ts';
-import { withVerificationResult } from './verification-status.ts';
-import { policyOf } from './volume-policies.ts';
+import { withVerdict, withVerificationResult } from './verification-status.ts';
+import { orphanedPolicyOf, policyOf } from './volume-policies.ts';
 
 const CHECK_MS_MAX = 30 * 60_000;
 const CHECK_POLL_MS = 250;
@@ -36,6 +36,8 @@ interface Trial {
   /** Those whose own check, if they have one, is among them. */
   readonly volumes: readonly string[];
   readonly canLoadDump: boolean;
+  /** The service that declared one of the volumes' policies is gone, and its checks with it. */
+  readonly isInherited: boolean;
 }
 
 /**
@@ -71,6 +73,7 @@ async function verify(run: OperationRun, turns: RepositoryTurns): Promise<void> 
   const named = mustExist(snapshots.get(volume), "the named volume's snapshot");
   const isFile = named.method === 'dump' && !trial.canLoadDump;
   const service = isFile ? undefined : trial.service;
+  if (service === undefined || trial.isInherited) refuseRejected(view, [...snapshots.values()]);
   await run.save({ phase: 'checking' });
   const proof = service && (await prove(run, service, trial.checks));
   await run.save({ phase: 'finishing' });
@@ -85,6 +88,16 @@ async function verify(run: OperationRun, turns: RepositoryTurns): Promise<void> 
   await run.save({ notes: [`${subject}${outcome}`] });
 }
 
+/** A trial without the checks that a backup has failed must not clear its rejection. */
+function refuseRejected(view: StoreView, snapshots: readonly VolumeSnapshot[]): void {
+  const rejected = snapshots.find((one) => withVerdict(view, one).verified === false);
+  if (rejected === undefined) return;
+  throw new SetupFailure(
+    `The backup ${shortSnapshotId(rejected.id)} stays rejected, because the service or the commands that check it ` +
+      'are gone. Deploy them, and try again, or take another backup.',
+  );
+}
+
 function planTrial(view: StoreView, operation: VolumeOperation): Trial {
   const { volume } = VERIFICATION_STATE.read(operation);
   const service = verifiedServiceOf(view, volume);
@@ -94,7 +107,14 @@ function planTrial(view: StoreView, operation: VolumeOperation): Trial {
   );
   const checks = new Map(volumes.map(checkOf).map((command) => [JSON.stringify(command), command]));
   const canLoadDump = (policyOf(view, volume)?.policy.restoreCommand.length ?? 0) > 0;
-  return { service, volumes, canLoadDump, checks: [...checks.values()].filter(({ length }) => length > 0) };
+  const isInherited = operation.volumes.some((name) => orphanedPolicyOf(view, name) !== undefined);
+  return {
+    service,
+    volumes,
+    canLoadDump,
+    isInherited,
+    checks: [...checks.values()].filter(({ length }) => length > 0),
+  };
 }
 
 /** The service that holds the volume's policy, or else one that writes to it. */

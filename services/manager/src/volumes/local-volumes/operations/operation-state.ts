@@ -63,8 +63,10 @@ export const STAGING_STATE = new StateCodec({
   snapshotIds: words('snapshots'),
   /** The service whose restore command must load the dump. Empty if the snapshot's files may be restored. */
   serviceId: text('service'),
-  /** The directories of the node that the copy of the service has views of. It only grows. */
+  /** A key for each temporary volume through which the copy of the service sees live folders. It only grows. */
   viewed: json<readonly string[]>('viewed', []),
+  /** The copy has an empty folder in place of a live one. */
+  lacksFolder: latch('lacksFolder'),
 });
 
 export const MOVE_STATE = new StateCodec({
