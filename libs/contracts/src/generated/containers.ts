@@ -161,6 +161,17 @@ export interface VolumeCopyRecord {
   readonly replacedBy?: string;
   /** Its stamp has been written. */
   readonly stamped: boolean;
+  /** The latest periods whose writes it lacks because of restores, the oldest first. Needs feature level 11. */
+  readonly gaps?: DataGaps;
+}
+
+export interface DataGaps {
+  readonly items: readonly DataGap[];
+}
+
+export interface DataGap {
+  readonly fromMs: number;
+  readonly untilMs: number;
 }
 
 /** The latest restore, undo or move back that replaced a volume's data. */

@@ -11227,6 +11227,31 @@ export const descriptor = {
         "stamped": {
          "type": "bool",
          "id": 7
+        },
+        "gaps": {
+         "type": "DataGaps",
+         "id": 8
+        }
+       }
+      },
+      "DataGaps": {
+       "fields": {
+        "items": {
+         "rule": "repeated",
+         "type": "DataGap",
+         "id": 1
+        }
+       }
+      },
+      "DataGap": {
+       "fields": {
+        "fromMs": {
+         "type": "int64",
+         "id": 1
+        },
+        "untilMs": {
+         "type": "int64",
+         "id": 2
         }
        }
       },

@@ -89,6 +89,8 @@ export type {
   AbandonContainerRequest,
   AbandonContainerResponse,
   ContainersMethods,
+  DataGap,
+  DataGaps,
   FixedAddress,
   FoundVolume,
   LeaseContainerRequest,

@@ -21,6 +21,7 @@ export interface Succession {
   readonly asideName?: string | undefined;
   /** The name that the new copy had on the node before. */
   readonly formerName?: string;
+  readonly gaps?: VolumeCopyRecord['gaps'];
 }
 
 export function copyRecordsOf(pin: VolumePin | undefined): readonly VolumeCopyRecord[] {
@@ -48,7 +49,7 @@ export function retiredRecords(pin: VolumePin, nowMs: number, replacedBy?: strin
 
 /** The records after a move or a restore. `pin` is as it was before. */
 export function succeededRecords(pin: VolumePin, next: Succession): readonly VolumeCopyRecord[] {
-  const { nodeId, identity, nowMs, asideName, asideReplacedBy, formerName } = next;
+  const { nodeId, identity, nowMs, asideName, asideReplacedBy, formerName, gaps } = next;
   const mark = asideReplacedBy === undefined ? {} : { replacedBy: asideReplacedBy };
   const former = retiredRecords(pin, nowMs, next.replacedBy).flatMap((one) => {
     if (one.nodeId !== nodeId) return [one];
@@ -56,7 +57,8 @@ export function succeededRecords(pin: VolumePin, next: Succession): readonly Vol
       return asideName === undefined ? [] : [{ ...one, ...mark, name: asideName, stamped: false }];
     return one.name === formerName ? [] : [one];
   });
-  return [{ nodeId, name: pin.id, identity, generation: nextGeneration(pin, nowMs), stamped: false }, ...former];
+  const generation = nextGeneration(pin, nowMs);
+  return [{ nodeId, name: pin.id, identity, generation, stamped: false, ...(gaps && { gaps }) }, ...former];
 }
 
 export function withCopyRecords(pin: VolumePin, items: readonly VolumeCopyRecord[]): VolumePin {

@@ -51,7 +51,7 @@ async function prepare(run: OperationRun, turns: RepositoryTurns): Promise<void>
     const labels = name === named ? planned : restoredLabels(view.get('pin', name), snapshot);
     // A backup of another volume starts a new history. A dump continues that of each volume which it fills.
     const identity = isOwn ? (snapshot.identity ?? '') : name === named ? operation.id : undefined;
-    return { labels, identity };
+    return { labels, identity, dataAtMs: snapshot.takenAtMs };
   });
   await run.save({ phase: 'stopping', parameters: RESTORE_STATE.write({ staged }) });
 }

@@ -1,5 +1,5 @@
 import { DockerError } from '@skep/docker-api';
-import { currentCopyOf, toBackupRetention, toVolumeSnapshots, validateServiceSpec } from '@skep/objects';
+import { currentCopyOf, minuteOf, toBackupRetention, toVolumeSnapshots, validateServiceSpec } from '@skep/objects';
 import { aCluster, anId, aSecret } from '@skep/objects/testing';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { FakeRestic } from '../../../testing/fake-restic.ts';
@@ -395,7 +395,7 @@ describe('a restore', () => {
     await world.restore(world[node]).finish();
     expectServing(world, 2);
     expect(namedCopies(world)).toEqual(['data 1', 'an order']);
-    expect(world.undo).toThrow('there has been none');
+    expect(world.undo).toThrow('none has succeeded');
   });
 
   it('that is taken back without its node names the copies there', async () => {
@@ -520,6 +520,17 @@ describe('an undo', () => {
     for (const pin of world.pins) world.put('pin', { ...pin, history: { items: [] } });
     expect(world.undo).toThrow(reason);
     await world.stop();
+  });
+
+  it('of an undo says that the data is that of the backup', async () => {
+    const world = await aBackedUpWorld();
+    const facts = { principal: { role: 'admin', stacks: [] }, id: 'plan', nowMs: 0 };
+    const warnings = () => planUndo(world.store.view, 'data', facts).result().warnings;
+    await world.restore().settle();
+    expect(warnings()).toEqual([]);
+    await world.undo().finish();
+    const [{ takenAtMs }] = world.backups('data');
+    expect(warnings()).toEqual([expect.stringContaining(`lacks what was written from ${minuteOf(takenAtMs)}`)]);
   });
 
   it('is refused if one of the volumes has been restored alone since', async () => {

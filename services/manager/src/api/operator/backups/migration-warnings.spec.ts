@@ -38,3 +38,8 @@ it.each([
   const warnings = migrationWarnings(aShop(), [{ id, stack: 'shop' }], takenAtMs);
   expect(warnings.map((text) => /"swarmctl job run (\w+)"/.exec(text)[1])).toEqual(names);
 });
+
+it('an undo to restored data names the migrations that this has missed', () => {
+  const warnings = migrationWarnings(aShop(), [{ id: 'rows', stack: 'shop' }], 99, [{ fromMs: 15, untilMs: 25 }]);
+  expect(warnings).toEqual([expect.stringContaining('job run migrate')]);
+});

@@ -1,12 +1,17 @@
 // A migration counts as completed whatever becomes of its data, so no deploy runs it again after a restore.
-import type { Service, VolumePin } from '@skep/contracts';
+import type { DataGap, Service, VolumePin } from '@skep/contracts';
 import { isJob, minuteOf, resolveDependencies, stackOfSpec } from '@skep/objects';
 import { isOneShot } from '@skep/orchestration';
 import { servicesMounting } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 
-/** For the one-shot services of the volumes' stack that may have changed them after `dataAtMs`, in their order. */
-export function migrationWarnings(view: StoreView, pins: readonly VolumePin[], dataAtMs: number): readonly string[] {
+/** For the one-shot services of the volumes' stack that ran after `dataAtMs` or in one of the gaps, in their order. */
+export function migrationWarnings(
+  view: StoreView,
+  pins: readonly VolumePin[],
+  dataAtMs: number,
+  gaps: readonly DataGap[] = [],
+): readonly string[] {
   const users = new Set(pins.flatMap(({ id }) => servicesMounting(view, id)).map(({ service }) => service.id));
   const stacks = new Set<string | undefined>(pins.flatMap(({ stack }) => stack ?? []));
   return view
@@ -14,7 +19,7 @@ export function migrationWarnings(view: StoreView, pins: readonly VolumePin[], d
     .filter((service) => users.size > 0 && stacks.has(stackOfSpec(service.spec)) && isOneShot(service))
     .filter((service) => service.retiring !== true && mayReach(view, service, users))
     .map((service) => ({ name: service.spec.annotations.name, atMs: completedAtMs(view, service) }))
-    .filter(({ atMs }) => atMs > dataAtMs)
+    .filter(({ atMs }) => atMs > dataAtMs || gaps.some(({ fromMs, untilMs }) => fromMs < atMs && atMs < untilMs))
     .sort((a, b) => a.atMs - b.atMs)
     .map(
       ({ name, atMs }) =>

@@ -1,6 +1,6 @@
 import { compareText } from '@skep/base';
-import type { UndoVolumeRestoreResponse, VolumeCopyRecord, VolumePin } from '@skep/contracts';
-import { hostnameIn, replacedCopyOf, restoredTogether } from '@skep/objects';
+import type { DataGaps, UndoVolumeRestoreResponse, VolumeCopyRecord, VolumePin } from '@skep/contracts';
+import { hostnameIn, minuteOf, replacedCopyOf, restoredTogether } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import { LEVEL_OF_VOLUME_COPIES, type StoreView } from '@skep/store';
 import { restoredLabels } from '../../../volumes/backups/restored-labels.ts';
@@ -27,7 +27,7 @@ export function planUndo(
     .map((one) => resolvePin(view, principal, one.id))
     .sort((a, b) => compareText(a.id, b.id));
   refuse(firstBusyRefusal([pin, ...pins]));
-  const { nodeId: targetNodeId, retiredAtMs: replacedAtMs = 0 } = mustFindReplaced(view, pin, pins);
+  const { nodeId: targetNodeId, retiredAtMs: replacedAtMs = 0, gaps } = mustFindReplaced(view, pin, pins);
   const volumes = pins.map((one) => one.id);
   const node = view.get('node', targetNodeId);
   if (node === undefined) throw cannotUndo(name, 'the node with the replaced data has left the cluster');
@@ -39,10 +39,16 @@ export function planUndo(
     staged: pins.map((one) => ({
       labels: restoredLabels(one, { labels: {} }),
       identity: replacedCopyOf(one)?.identity,
+      dataAtMs: replacedAtMs,
+      gaps: replacedCopyOf(one)?.gaps?.items,
     })),
   });
   const { operation, change } = startOperation(pins, { id, kind: 'restore', nowMs, targetNodeId, parameters });
-  const warnings = [...separationWarnings(view, volumes, targetNodeId), ...migrationWarnings(view, pins, replacedAtMs)];
+  const warnings = [
+    ...(gaps ? [describeGaps(gaps)] : []),
+    ...separationWarnings(view, volumes, targetNodeId),
+    ...migrationWarnings(view, pins, replacedAtMs, gaps?.items),
+  ];
   return { kind: 'change', change, result: () => ({ operation, replacedAtMs, warnings }) };
 }
 
@@ -53,10 +59,7 @@ function mustFindReplaced(view: StoreView, pin: VolumePin, pins: readonly Volume
   const copy = pins.map(replacedCopyOf).find((one) => one !== undefined && one.replacedBy === restoreOf(pin));
   if (copy === undefined) {
     const wasRestored = (pin.lastRestore ?? pin.backup?.restoredAtMs) !== undefined;
-    throw cannotUndo(
-      pin.id,
-      wasRestored ? 'no copy is known to have the data that it replaced' : 'there has been none',
-    );
+    throw cannotUndo(pin.id, wasRestored ? 'no copy is known to have the data that it replaced' : 'none has succeeded');
   }
   const findObstacle = (other: VolumePin): string | undefined => {
     const own = replacedCopyOf(other);
@@ -71,6 +74,11 @@ function mustFindReplaced(view: StoreView, pin: VolumePin, pins: readonly Volume
     if (obstacle !== undefined) throw cannotUndo(pin.id, `it included the volume "${other.id}", which ${obstacle}`);
   }
   return copy;
+}
+
+function describeGaps({ items }: DataGaps): string {
+  const periods = items.map(({ fromMs, untilMs }) => `from ${minuteOf(fromMs)} to ${minuteOf(untilMs)}`);
+  return `That data came from a restore or an undo, so it lacks what was written ${periods.join(', and ')}.`;
 }
 
 function cannotUndo(name: string, reason: string): RpcError {

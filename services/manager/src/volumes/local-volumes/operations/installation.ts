@@ -1,5 +1,6 @@
 // The end of a move or a restore: the staged data goes into service, and stays only if the services work with it.
 
+import type { DataGaps, VolumePin } from '@skep/contracts';
 import { copyRecordsOf, currentCopyOf, hostnameIn, succeededRecords, withCopyRecords } from '@skep/objects';
 import { pinAt } from '@skep/scheduling';
 import { OperationFailure } from '../operation-errors.ts';
@@ -13,6 +14,7 @@ import { resumeUsers, unstoppedNotes } from './volume-users.ts';
 
 /** Stamps are written in the background. This covers a node that answers. */
 const STAMP_WAIT_MS_MAX = 10_000;
+const GAPS_MAX = 5;
 
 /**
  * Continues from the phase in which the users are stopped and the staged data is complete, or from any later one.
@@ -71,11 +73,17 @@ async function switchPins(
       asideReplacedBy: isReturnMove(operation) ? id : undefined,
       asideName: setAside.includes(pin.id) ? asideNameOf(operation, pin.id) : undefined,
       formerName: stagedNameOf(operation, pin.id),
+      gaps: run.keepsRestoreRecords ? gapsOf(pin, staged(pin.id), nowMs) : undefined,
     });
     const isUndoable = run.keepsRestoreRecords && (kind === 'restore' || isReturnMove(operation));
     const lastRestore = { operationId: id, volumes, hadCopy: records.some(({ replacedBy }) => replacedBy === id) };
     return withCopyRecords(isUndoable ? { ...switched, lastRestore } : switched, records);
   });
+}
+
+function gapsOf(pin: VolumePin, { dataAtMs, gaps = [] }: StagedVolume, nowMs: number): DataGaps | undefined {
+  if (dataAtMs === undefined) return currentCopyOf(pin)?.gaps;
+  return { items: [...gaps, { fromMs: dataAtMs, untilMs: nowMs }].slice(-GAPS_MAX) };
 }
 
 async function judge(run: OperationRun): Promise<void> {

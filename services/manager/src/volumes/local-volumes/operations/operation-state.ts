@@ -1,5 +1,5 @@
 // What each kind of operation stores between its steps. A list with an item for each volume has the operation's order.
-import type { BackupMethod, VerifiedBackup, VolumePin } from '@skep/contracts';
+import type { BackupMethod, DataGap, VerifiedBackup, VolumePin } from '@skep/contracts';
 import { BACKUP_METHODS } from '@skep/objects';
 import type { Member } from '@skep/orchestration';
 import { type Field, flag, integer, json, latch, StateCodec, text, words } from './state-codec.ts';
@@ -15,6 +15,9 @@ export interface StagedVolume {
   readonly labels: Labels;
   /** Default: that of the data which it replaces. */
   readonly identity?: string | undefined;
+  /** It has the writes until this time, except those in `gaps`. Unset for a copy of the current data. */
+  readonly dataAtMs?: number;
+  readonly gaps?: readonly DataGap[] | undefined;
 }
 
 /** The volume that was named, or whose schedule was due. */

@@ -122,8 +122,8 @@ async function leaveWrittenCopy(run: OperationRun): Promise<void> {
   const parameters = INSTALLATION_STATE.write({ before: undefined });
   await run.save({ phase: 'reverted', stopsUsers: false, notes: keptNotes(run, (name) => name), parameters }, (pin) => {
     const former = formerPin(run, pin);
-    const identity = currentCopyOf(former)?.identity ?? id;
-    return withCopyRecords(former, succeededRecords(pin, { nodeId, identity, nowMs, replacedBy: ADOPTION }));
+    const { identity = id, gaps } = currentCopyOf(former) ?? {};
+    return withCopyRecords(former, succeededRecords(pin, { nodeId, identity, gaps, nowMs, replacedBy: ADOPTION }));
   });
   await resumeUsers(run);
 }
