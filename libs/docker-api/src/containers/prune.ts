@@ -1,4 +1,4 @@
-import { isAnonymousName } from '@skep/objects';
+import { isAnonymousName, OPERATION_LABEL, VOLUME_COPY_OF_LABEL } from '@skep/objects';
 import { DockerError } from '../docker-error.ts';
 import { parseUntil } from '../images/until.ts';
 import { type Filters, matchesLabels } from '../query.ts';
@@ -30,6 +30,8 @@ export function volumePruneFilter(
   return (volume) =>
     isPlainVolume(volume) &&
     !isKept(volume.Name) &&
+    // No container has the data that a restore has set aside, or has yet to install.
+    [VOLUME_COPY_OF_LABEL, OPERATION_LABEL].every((label) => volume.Labels?.[label] === undefined) &&
     (includesNamed || isAnonymousName(volume.Name)) &&
     hasPruneLabels(volume.Labels ?? {}, filters);
 }

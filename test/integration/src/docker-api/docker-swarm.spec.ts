@@ -320,6 +320,25 @@ describe("the docker CLI's swarm commands", needsPrograms({ docker: DOCKER }), (
     }
   });
 
+  it('lets the services of one file share a volume, and holds a renamed one until the old one is gone', async () => {
+    const file = `${pool.configDirectory}/data.yml`;
+    const deploy = (...names) => {
+      const service = { image: 'skep/web:1', stop_grace_period: '0s', volumes: ['rows:/data'] };
+      const services = Object.fromEntries(names.map((name) => [name, service]));
+      writeFileSync(file, JSON.stringify({ version: '3.9', services, volumes: { rows: {} } }));
+      return docker(`stack deploy --resolve-image never -c ${file} data`);
+    };
+    const until = (what, check) => eventually(check, { timeoutMs: SETTLE_TIMEOUT_MS, what });
+    const replicas = () => lines('stack services data --format', '{{.Name}} {{.Replicas}}');
+    await deploy('a', 'b');
+    await until('both run', async () => expect(await replicas()).toEqual(['data_a 1/1', 'data_b 1/1']));
+    await deploy('a', 'c');
+    await until('c waits', async () => expect(await docker('service ps --no-trunc data_c')).toContain('rm data_b'));
+    await docker('service rm data_b');
+    await until('c runs', async () => expect(await replicas()).toEqual(['data_a 1/1', 'data_c 1/1']));
+    await docker('stack rm data');
+  });
+
   it('creates, lists, removes and prunes networks', async () => {
     const id = await docker('network create --subnet 10.77.0.0/22 --label a=b plain');
     await docker('network create --driver overlay --opt com.docker.network.driver.mtu=1300 wide');

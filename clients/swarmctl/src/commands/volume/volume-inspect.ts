@@ -70,5 +70,8 @@ async function findClusterVolume(
 function mustFind(volumes: readonly LocalVolume[], name: string): LocalVolume {
   const volume = volumes.find((one) => one.name === name);
   if (volume !== undefined) return volume;
-  throw new CliError('failed', `There is no volume "${name}". See "swarmctl volume ls".`);
+  throw new CliError(
+    'failed',
+    `There is no volume "${name}". See "swarmctl volume ls". For a stale copy, name its volume.`,
+  );
 }

@@ -93,6 +93,11 @@ describe('the list of local volumes', () => {
     ]);
   });
 
+  it('has a set-aside copy that was pinned as a volume of its own', async () => {
+    const w1 = [volume('db', { Labels: { [VOLUME_COPY_OF_LABEL]: 'origin' } })];
+    expect(await cluster({ w1 }).list()).toMatchObject([{ name: 'db', state: 'pinned' }]);
+  });
+
   it('calls no copy stale that replicas still use', async () => {
     const replicas = { ...service({}, { annotations: { name: 'cache' }, mode: { replicas: 2 } }), id: anId('cache') };
     const objects = [

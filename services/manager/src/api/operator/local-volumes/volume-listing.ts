@@ -60,7 +60,10 @@ export function computeLocalVolumes(
   caller: Principal,
   wanted: ReadonlySet<string> = new Set(),
 ): readonly LocalVolume[] {
-  const copies = Map.groupBy(copiesIn(view, engines), ({ name, listed }) => originOf(name, listed));
+  // A copy that was set aside becomes a volume of its own when it is pinned.
+  const copies = Map.groupBy(copiesIn(view, engines), ({ name, listed, nodeId }) =>
+    view.get('pin', name)?.nodeId === nodeId ? name : originOf(name, listed),
+  );
   const mounts = view.list('container').flatMap((one) => one.spec.volumes.map((name) => ({ name, one })));
   const containers = Map.groupBy(mounts, ({ name }) => name);
   const named = [...copies.keys()].filter(
