@@ -63,13 +63,19 @@ export function targetOf({ target }: Mount): string {
   return target.replace(/(.)\/+$/, '$1');
 }
 
+type TagRule = 'same-tag' | 'any-tag';
+
+export function runsSameProgram(first: ServiceSpec, second: ServiceSpec, tags: TagRule): boolean {
+  const [a, b] = [first.task.container, second.task.container];
+  return hasSameImage(first, second, tags) && deepEqual([a.command, a.args], [b.command, b.args]);
+}
+
 /** The digest does not count, because each deploy may pin the same tag to another. */
-export function runsSameProgram(first: ServiceSpec, second: ServiceSpec, tags: 'same-tag' | 'any-tag'): boolean {
+export function hasSameImage(first: ServiceSpec, second: ServiceSpec, tags: TagRule): boolean {
   const [a, b] = [first.task.container, second.task.container];
   const nameOf = (image: string): string => {
     const name = listedImageName(image.replace(/@.*/, ''));
     return (tags === 'any-tag' ? name?.replace(/:[^:]*$/, '') : name) ?? image;
   };
-  const isSameImage = nameOf(a.image) === nameOf(b.image) || (Boolean(a.imageId) && a.imageId === b.imageId);
-  return isSameImage && deepEqual([a.command, a.args], [b.command, b.args]);
+  return nameOf(a.image) === nameOf(b.image) || (Boolean(a.imageId) && a.imageId === b.imageId);
 }

@@ -174,6 +174,12 @@ describe('a second replica on a pinned volume', () => {
     expect(world.running).toBe('db db');
   });
 
+  it('waits although a backup tool has the volume too', async () => {
+    const world = await worldAfter([{ db: server(), tool: server('tool') }]);
+    await world.scale('db', 2);
+    expect(world.running).toBe('db tool');
+  });
+
   it('is announced by a plan', async () => {
     const world = await worldAfter([{ db: server() }]);
     expect(await world.preview({ db: { ...server(), scale: 2 } })).toEqual([expect.stringContaining('replicas wait')]);

@@ -18,6 +18,7 @@ import { isBeingReleased } from '../../../orchestration/revisions/revision-histo
 import {
   type FellowWriter,
   findFellowWriters,
+  hasSameImage,
   runsSameProgram,
   type ServiceWrite,
   writesOf,
@@ -73,8 +74,7 @@ function mayShare(write: Circumstances, fellow: FellowWriter): boolean | undefin
     // Services that run together need no record until one of them is scaled to 0.
     return hasReplicas(after) && hasReplicas(other) ? undefined : true;
   }
-  const isOtherSole = runsOneTask(other.spec) || holdsReplicas(other);
-  if (!starts || !isOtherSole || other.retiring === true) return undefined;
+  if (!starts || !isSole(other) || other.retiring === true) return undefined;
   const hasLeftFile = isSameStack && fileNames !== undefined;
   const isSecond = fellow.isExternal ? isSameProgram && isSameStack : isSameProgram || hasLeftFile;
   return isSecond ? false : undefined;
@@ -91,11 +91,12 @@ function mayReplicasShare(
   if (runsOneTask(before.spec) === runsOneTask(after.spec)) return undefined;
   // It has had several replicas, and may have them again.
   if (runsOneTask(after.spec)) return true;
-  const isShared = (name: string): boolean =>
-    fellows.some(
-      ({ volume, other, hasSameTarget }) =>
-        volume === name && hasSameTarget && sharingBetween(after, other)?.allowed !== false,
-    );
+  // A backup tool beside a database shows nothing, but another part of the same application does.
+  const showsSharing = ({ other, hasSameTarget }: FellowWriter): boolean =>
+    hasSameTarget &&
+    sharingBetween(after, other)?.allowed !== false &&
+    (hasSameImage(after.spec, other.spec, 'any-tag') || expectsWriters(other.spec) || !isSole(other));
+  const isShared = (name: string): boolean => fellows.some((one) => one.volume === name && showsSharing(one));
   return expectsWriters(after.spec) || soleVolumesOf(view, after).every(isShared) ? undefined : false;
 }
 
@@ -116,6 +117,10 @@ function soleVolumesOf(view: StoreView, service: Service): readonly string[] {
 
 export function holdsReplicas(service: Service): boolean {
   return sharingBetween(service, service)?.allowed === false;
+}
+
+function isSole(service: Service): boolean {
+  return runsOneTask(service.spec) || holdsReplicas(service);
 }
 
 function hasReplicas({ spec }: Service): boolean {
