@@ -10,7 +10,7 @@ import { ChangeDraft, NEW_TASKS_PER_CHANGE_MAX, PlanBuilder, type ServicePlan } 
 import { reap } from './reaper.ts';
 import { replicatedSlots } from './replicated.ts';
 import { ServiceContext } from './task-condition.ts';
-import { computeUnknownOutcomes, rememberedUntilMs } from './unknown-outcome.ts';
+import { computeUnknownOutcomes, failSuccessors, rememberedUntilMs } from './unknown-outcome.ts';
 import { stepUpdate } from './update.ts';
 
 /**
@@ -91,8 +91,12 @@ function* computeRemovedService(view: StoreView, serviceId: string, now: number)
     const lost = task.nodeId !== '' && (node === undefined || node.status.state === 'down');
     const reason = 'its service was removed';
     const untilMs = lost ? rememberedUntilMs(view, task) : Infinity;
-    if (isTerminal(task.status.state) || untilMs <= now) draft.delete(task, reason);
-    else if (lost) {
+    if (isTerminal(task.status.state) || untilMs === 0) draft.delete(task, reason);
+    else if (untilMs <= now) {
+      const namesake = view.byName('service', task.serviceName);
+      if (namesake !== undefined) failSuccessors(new ServiceContext(view, namesake, now, () => ''), task, draft);
+      draft.delete(task, reason);
+    } else if (lost) {
       if (task.desiredState !== 'remove' || task.networks.length > 0) draft.detach(task, reason);
       plan.requeueAt(untilMs);
     } else if (task.desiredState !== 'remove') draft.forget(task, reason);

@@ -222,7 +222,7 @@ export class ChangeDraft {
   }
 }
 
-interface Failure {
+export interface Failure {
   readonly error: string;
   readonly hold: string;
 }

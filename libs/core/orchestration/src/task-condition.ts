@@ -4,9 +4,7 @@ import {
   compareTaskStates,
   drainTimeoutOf,
   isShuttingDown,
-  isSingleRun,
   isTerminal,
-  mayBeServer,
   meetsConstraint,
   parseConstraint,
   type ParsedConstraint,
@@ -28,16 +26,14 @@ import {
   type StoreView,
 } from '@skep/store';
 import { EVACUATED, whyNotEvacuated } from './evacuation.ts';
-import { hasHoldCode, hasUnknownOutcome } from './hold.ts';
+import { hasHoldCode } from './hold.ts';
 import { fenceHorizonMs, leavesAtShutdown, NODE_DOWN, replacementDueAtMs, SHUTTING_DOWN } from './lost-node.ts';
 import { isPlacedSinceLastChange, tasksWithoutRoom } from './node-room.ts';
 import { rollbackTarget } from './service-versions.ts';
 import { awaitsProxies, isRouted } from './serving.ts';
 import { hasExclusiveVolume, lostVolumeReason } from './volumes/lost-volume.ts';
 import { pinnedVolumeReason } from './volumes/pinned-volumes.ts';
-
-/** A service that others need, and that runs this long without ever completing, is taken for a server. */
-const SERVER_AFTER_MS = 10 * 60_000;
+import { mustRunOnce } from './run-once.ts';
 
 const DRAINED = 'its node is drained';
 
@@ -171,23 +167,8 @@ export class ServiceContext {
     this.once ??=
       resolveRestartPolicy(this.service.spec.task).condition !== 'any' &&
       featureLevelOf(this.view.cluster()) >= LEVEL_OF_SINGLE_RUNS &&
-      isSingleRun(this.service, this.view.list('service')) &&
-      !this.hasActedAsServer();
+      mustRunOnce(this.view, this.service, this.now);
     return this.once;
-  }
-
-  private hasActedAsServer(): boolean {
-    if (!mayBeServer(this.service, this.view.list('service'))) return false;
-    const lastSeenAtMs = (task: Task): number => {
-      if (isTerminal(task.status.state)) return stateSinceMs(task, this.now);
-      const status = this.nodeOf(task)?.status;
-      if (status === undefined) return task.meta.updatedAtMs;
-      return status.state === 'down' ? status.sinceAtMs : this.now;
-    };
-    const hasLasted = (task: Task): boolean =>
-      !hasUnknownOutcome(task) && lastSeenAtMs(task) - (task.status.runningSinceMs ?? Infinity) >= SERVER_AFTER_MS;
-    const tasks = this.view.tasksOfService(this.service.id);
-    return tasks.some(hasLasted) && tasks.every(({ status }) => status.state !== 'complete');
   }
 
   /**

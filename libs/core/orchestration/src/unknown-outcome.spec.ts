@@ -149,6 +149,18 @@ describe('a lost node', () => {
     expect(run.started.size).toBe(2);
   });
 
+  it('holds up a service with retries that has completed before', () => {
+    const { world, id, ...run } = begin({ mode: ONE, task: RETRY });
+    run.returnCompleted();
+    run.deploy();
+    run.pass();
+    const [{ nodeId }] = world.running(id);
+    world.silence(nodeId);
+    world.setNode(nodeId, (node) => ({ ...node, status: { ...node.status, state: 'down', sinceAtMs: world.now } }));
+    run.pass();
+    expect(run.started.size).toBe(2);
+  });
+
   it('fails an update that had yet to create its task', () => {
     const { world, id, ...run } = begin(ONE_SHOT);
     run.stall();

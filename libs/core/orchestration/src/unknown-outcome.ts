@@ -4,16 +4,16 @@
  *   node down ──► waits ──the node returns──► goes on, or reports how it ended
  *                   └─────the deadline passes, or the node is removed──► failed: outcome unknown
  *
- * Whatever was queued behind the task fails with it. Only a later request or scheduled time starts the work again.
+ * Whatever was queued behind the task fails with it. While the node stays down, no deploy starts the work again.
  */
-import type { Node, Task } from '@skep/contracts';
+import type { Node, Service, Task } from '@skep/contracts';
 import { hostnameIn, isTerminal, resolveRestartPolicy } from '@skep/objects';
 import { featureLevelOf, LEVEL_OF_SINGLE_RUNS, type StoreView } from '@skep/store';
 import { durationText } from './duration-text.ts';
-import { holdReason } from './hold.ts';
+import { hasUnknownOutcome, holdReason } from './hold.ts';
 import { activeRuns, endRun, NO_RUNS } from './jobs/job-status.ts';
 import { NODE_DOWN } from './lost-node.ts';
-import { ChangeDraft, PlanBuilder, type ServicePlan, toFailed } from './plan.ts';
+import { ChangeDraft, type Failure, PlanBuilder, type ServicePlan, toFailed } from './plan.ts';
 import { isOnDownNode, isUnassigned, type ServiceContext } from './task-condition.ts';
 import { makeTask } from './new-task.ts';
 
@@ -70,6 +70,28 @@ export function rememberedUntilMs(view: StoreView, task: Task): number {
   return mayRun && resolveRestartPolicy(task.spec).condition !== 'any' ? node.status.sinceAtMs + OUTCOME_WAIT_MS : 0;
 }
 
+/** Fails the tasks that have waited for a removed namesake's task. They take its node, since that task is deleted. */
+export function failSuccessors(context: ServiceContext, lost: Task, draft: ChangeDraft): void {
+  const { view, service, now } = context;
+  if (!context.awaitsOutcome(lost) || lost.slot === 0) return;
+  for (const task of view.tasksOfService(service.id)) {
+    if (task.slot !== lost.slot || !isUnassigned(task)) continue;
+    draft.fail({ ...task, nodeId: lost.nodeId }, failureOf(context, lost), now);
+  }
+}
+
+/** A task with an unknown outcome whose node has not been back since, unless somebody has run the service again. */
+export function findUnresolvedTask(view: StoreView, { id, spec }: Service): Task | undefined {
+  if (spec.schedule !== undefined || spec.onNodeDown !== undefined) return undefined;
+  const tasks = view.tasksOfService(id);
+  const runOf = ({ jobIteration, specVersion }: Task): number => jobIteration ?? specVersion;
+  return tasks.find((task) => {
+    if (!hasUnknownOutcome(task) || task.slot === 0 || !isOnDownNode(view, task)) return false;
+    const isRerun = (other: Task): boolean => !hasUnknownOutcome(other) && runOf(other) > runOf(task);
+    return (view.get('node', task.nodeId)?.status.sinceAtMs ?? 0) <= task.status.timestampMs && !tasks.some(isRerun);
+  });
+}
+
 /** A worker fails a task whose start its engine never confirms, although the container may be running. */
 function lostAtStart(context: ServiceContext): readonly Task[] {
   if (!context.runsOnce) return [];
@@ -101,13 +123,17 @@ function awaitsUpdate(context: ServiceContext, lost: Task): boolean {
   return isReplica && context.isOutdated(lost);
 }
 
+function failureOf(context: ServiceContext, lost: Task): Failure {
+  const cause = `node ${hostnameIn(context.view, lost.nodeId)} ${fateOf(context.nodeOf(lost))}`;
+  const error =
+    `outcome unknown: ${cause}, and task ${lost.id} may still run there. ` +
+    `Make sure that it has stopped, and check its work. To repeat it, run "swarmctl job run ${lost.serviceName}"`;
+  return { error, hold: holdReason('outcome-unknown', 'it is not retried automatically') };
+}
+
 function giveUp(context: ServiceContext, lost: Task, draft: ChangeDraft): void {
   const { view, service, now } = context;
-  const fate = fateOf(context.nodeOf(lost));
-  const error =
-    `outcome unknown: node ${hostnameIn(view, lost.nodeId)} ${fate}, and task ${lost.id} may still run there. ` +
-    `Make sure that it has stopped, and check its work. To repeat it, run "swarmctl job run ${lost.serviceName}"`;
-  const hold = holdReason('outcome-unknown', 'it is not retried automatically');
+  const { error, hold } = failureOf(context, lost);
   const tasks = view.tasksOfService(service.id);
   const isQueued = ({ slot, desiredState, status }: Task): boolean =>
     slot !== 0 && slot === lost.slot && desiredState === 'ready' && !isTerminal(status.state);

@@ -31,12 +31,17 @@ it.each(['no', 'on-failure'])('starts work with restart %s after its removed nam
   expect([world.status('shop_work').runningTasks, world.peak]).toEqual([1, 1]);
 });
 
-it('waits five minutes for a removed namesake on a down node', async () => {
-  const { world } = await recreated({ image: 'work', restart: 'no' }, 'down');
+it.each(['replicated', 'replicated-job'])('fails %s work whose removed namesake stays on a down node', async (mode) => {
+  const work = { image: 'work', restart: 'no', deploy: { mode } };
+  const { world } = await recreated(work, 'down');
   await world.run(4 * 60_000);
   const [waiting] = world.store.view.tasksOfService(world.service('shop_work').id);
   expect(waiting.status.error).toContain('may still be running on node');
   await world.run(60_000);
+  await expect(world.release({ work })).rejects.toThrow('outcome of shop_work is unknown');
+  expect(world.started).toHaveLength(1);
+  await world.control.runJob({ reference: 'shop_work' });
+  await world.run(1_000);
   expect(world.started).toHaveLength(2);
 });
 

@@ -31,7 +31,7 @@ export function mayBeServer(service: Service, services: readonly Service[]): boo
 }
 
 /** Compose files also give servers `restart: "no"`, and those must fail over. A restore's scratch copy is one too. */
-function isServer({ spec }: Service, services: readonly Service[]): boolean {
+export function isServer({ spec }: Service, services: readonly Service[]): boolean {
   const [healthTest = 'NONE'] = spec.task.container.health?.test ?? [];
   return (
     (spec.endpoint?.ports.length ?? 0) > 0 ||

@@ -46,6 +46,7 @@ import {
   type WriteReview,
 } from '../base/store-access.ts';
 import { newVolume, planUpdate as planVolumeUpdate } from '../cluster-volumes/volumes.ts';
+import { refuseUnresolvedRun } from '../services/unknown-outcomes.ts';
 
 /** Changes in one plan. */
 const CHANGES_MAX = 1_000;
@@ -208,8 +209,9 @@ function storeChange(dryRun: DryRun, change: HypotheticalChange, circumstances: 
     case 'volume':
       return wantedVolume(dryRun, change.spec);
     case 'service-removal': {
-      const { id } = resolveService(store, change.reference);
-      return { preconditions: [], actions: [{ action: 'remove', kind: 'service', id }] };
+      const service = resolveService(store, change.reference);
+      if (circumstances.file !== undefined) refuseUnresolvedRun(store, service);
+      return { preconditions: [], actions: [{ action: 'remove', kind: 'service', id: service.id }] };
     }
     case 'service-scaling': {
       const { spec } = resolveService(store, change.reference);

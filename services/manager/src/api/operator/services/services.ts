@@ -67,6 +67,7 @@ import {
   type WritePlan,
 } from '../base/store-access.ts';
 import { withSharingDecisions } from './sharing-decisions.ts';
+import { refuseRenamedRun, refuseUnresolvedRun } from './unknown-outcomes.ts';
 
 type ServiceMethod =
   | 'createService'
@@ -175,6 +176,7 @@ export function planCreate(
     ...(registryCredentials === undefined ? {} : { registryCredentials }),
   };
   refuseVolumeHazards(view, fresh, file);
+  if (restore === undefined) refuseRenamedRun(view, fresh);
   const decided = withSharingDecisions(view, fresh, request.deployedWith);
   const created = restore === undefined ? decided : withImagesRolledBackInStack(view, decided);
   const service = restore?.skipRun === true ? withSkippedRun(view, created, now) : created;
@@ -254,6 +256,7 @@ export function planUpdate(
       : withRestoredSpec(before, spec, now);
   const after = finished(withCredentials(view, withRolledBackImages(view, changed), given));
   refuseVolumeHazards(view, after, file);
+  if (retry !== undefined && after.specVersion !== before.specVersion) refuseUnresolvedRun(view, after);
   const downtime = downtimeWarning(view, after);
   return {
     kind: 'change',

@@ -1,0 +1,29 @@
+// Where a spec fits both a server and a migration, what the service's tasks have done decides.
+import type { Service, Task } from '@skep/contracts';
+import { isServer, isSingleRun, isTerminal, mayBeServer, resolveReplicas } from '@skep/objects';
+import type { StoreView } from '@skep/store';
+import { hasUnknownOutcome } from './hold.ts';
+
+/** A task that has run this long is taken for a server's. */
+const SERVER_AFTER_MS = 10 * 60_000;
+
+/** For a service that is not restarted after a success. */
+export function mustRunOnce(view: StoreView, service: Service, now: number): boolean {
+  const services = view.list('service');
+  const tasks = view.tasksOfService(service.id);
+  const hasCompleted = (): boolean => tasks.some(({ status }) => status.state === 'complete');
+  const hasLasted = (): boolean => tasks.some((task) => knownRunTimeMs(view, task, now) >= SERVER_AFTER_MS);
+  if (isSingleRun(service, services)) return !mayBeServer(service, services) || hasCompleted() || !hasLasted();
+  const isCandidate = resolveReplicas(service.spec.mode) === 1 && !isServer(service, services);
+  return isCandidate && hasCompleted() && !hasLasted();
+}
+
+/** The time since its node fell silent does not count. */
+function knownRunTimeMs(view: StoreView, task: Task, now: number): number {
+  const { state, runningSinceMs, timestampMs, appliedAtMs = timestampMs } = task.status;
+  if (runningSinceMs === undefined || hasUnknownOutcome(task)) return 0;
+  if (isTerminal(state)) return appliedAtMs - runningSinceMs;
+  const node = view.get('node', task.nodeId);
+  if (node === undefined) return task.meta.updatedAtMs - runningSinceMs;
+  return (node.status.state === 'down' ? node.status.sinceAtMs : now) - runningSinceMs;
+}

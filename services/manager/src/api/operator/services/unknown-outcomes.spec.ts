@@ -1,0 +1,47 @@
+import { expect, it } from 'vitest';
+import { StackWorld } from '../../../../testing/stack-world.ts';
+
+const file = (command, name = 'migrate') => ({
+  [name]: { image: 'once', command, restart: 'no' },
+  web: { image: 'web', depends_on: { [name]: { condition: 'service_completed_successfully' } } },
+});
+
+/** The second release's migration was running on a node that has been down for six minutes. */
+async function afterUnknownOutcome() {
+  const world = new StackWorld();
+  await world.release(file('v1'));
+  world.outcome = 'running';
+  await world.release(file('v2'));
+  const { nodeId } = world.started.findLast(({ serviceName }) => serviceName === 'shop_migrate');
+  const setState = (state) => {
+    const node = world.store.view.get('node', nodeId);
+    const status = { ...node.status, state, sinceAtMs: world.fixture.clock.nowMs };
+    world.store.seed({ action: 'update', kind: 'node', object: { ...node, status } });
+  };
+  setState('down');
+  await world.run(6 * 60_000);
+  await world.pass(1);
+  return Object.assign(world, { nodeId, setState, outcome: 'complete' });
+}
+
+it.each([
+  ['the node is back', (world) => world.setState('ready')],
+  ['the node is removed', (world) => world.store.seed({ action: 'remove', kind: 'node', id: world.nodeId })],
+  ['a user runs the migration', (world) => world.control.runJob({ reference: 'shop_migrate' })],
+])('refuses deploys after an unknown outcome until %s', async (_, resolve) => {
+  const world = await afterUnknownOutcome();
+  for (const services of [file('v2'), file('v3'), file('v2', 'renamed')]) {
+    for (const prune of [false, true])
+      await expect(world.release(services, { prune })).rejects.toThrow('outcome of shop_migrate is unknown');
+  }
+  await resolve(world);
+  await world.pass(5);
+  await world.release(file('v3'));
+  expect(world.revisions[0].state).toBe('succeeded');
+});
+
+it('still rolls the stack back after an unknown outcome', async () => {
+  const world = await afterUnknownOutcome();
+  await world.rollBack();
+  expect(world.revisions[0]).toMatchObject({ cause: 'rollback', state: 'succeeded' });
+});
