@@ -5,7 +5,7 @@ import type { ServiceContext, TaskVersion } from './task-condition.ts';
 
 /** What distinguishes a new task from the other tasks of its service. */
 export interface NewTaskOptions {
-  readonly slot: Slot;
+  readonly slot: Pick<Slot, 'number' | 'nodeId' | 'tasks'>;
   /** `ready` prepares the task, which then waits to be promoted to `running`. */
   readonly desiredState: 'ready' | 'running';
   readonly startNotBeforeMs?: number;
@@ -49,7 +49,7 @@ export function makeTask(context: ServiceContext, options: NewTaskOptions): Task
 }
 
 /** What marks a task that is created or promoted while its slot has a stranded one. */
-export function standInOf(context: ServiceContext, slot: Slot): Pick<Task, 'standsInFor'> {
+export function standInOf(context: ServiceContext, slot: Pick<Slot, 'tasks'>): Pick<Task, 'standsInFor'> {
   const stranded = slot.tasks.find((task) => context.mayBeStranded(task));
   return stranded === undefined ? {} : { standsInFor: stranded.id };
 }

@@ -178,7 +178,16 @@ export class ServiceContext {
   awaitsOutcome(task: Task): boolean {
     if (!this.runsOnce || this.service.spec.onNodeDown !== undefined) return false;
     if (task.spec.fenceAfterMs !== undefined || task.stranded === true) return false;
-    return task.nodeId !== '' && !isUnassigned(task) && !isTerminal(task.status.state);
+    return task.nodeId !== '' && !isUnassigned(task) && !isTerminal(task.status.state) && !this.wasReplaced(task);
+  }
+
+  /** Whether a lost task got a replacement before its service counted as work that runs once. */
+  private wasReplaced(task: Task): boolean {
+    if (!isOrderedToStop(task) || task.slot === 0 || this.nodeOf(task)?.status.state === 'ready') return false;
+    const hasRun = ({ status }: Task): boolean => status.runningSinceMs !== undefined || status.state === 'complete';
+    return this.view
+      .tasksOfService(task.serviceId)
+      .some((other) => other.slot === task.slot && compareNewestFirst(other, task) < 0 && hasRun(other));
   }
 
   private get hasStarted(): boolean {

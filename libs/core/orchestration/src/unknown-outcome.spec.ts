@@ -161,6 +161,16 @@ describe('a lost node', () => {
     expect(run.started.size).toBe(2);
   });
 
+  it('is not waited for once the replacement of its task has completed', () => {
+    const { world, id, ...run } = begin({ mode: ONE, task: RETRY });
+    run.stall();
+    world.hazards = { ...world.hazards, finish: 1 };
+    run.pass();
+    run.deploy();
+    run.pass(120_000);
+    expect([run.started.size, hasCompleted(world.store, world.service(id))]).toEqual([3, true]);
+  });
+
   it('fails an update that had yet to create its task', () => {
     const { world, id, ...run } = begin(ONE_SHOT);
     run.stall();

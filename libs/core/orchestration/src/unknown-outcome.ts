@@ -133,28 +133,21 @@ function failureOf(context: ServiceContext, lost: Task): Failure {
 
 function giveUp(context: ServiceContext, lost: Task, draft: ChangeDraft): void {
   const { view, service, now } = context;
-  const { error, hold } = failureOf(context, lost);
+  const failure = failureOf(context, lost);
   const tasks = view.tasksOfService(service.id);
   const isQueued = ({ slot, desiredState, status }: Task): boolean =>
     slot !== 0 && slot === lost.slot && desiredState === 'ready' && !isTerminal(status.state);
   const queued = tasks.filter(isQueued);
-  for (const task of [lost, ...queued]) draft.fail(task, { error, hold }, now);
+  for (const task of [lost, ...queued]) draft.fail(task, failure, now);
   if (queued.length === 0 && awaitsUpdate(context, lost)) {
-    const slot = {
-      number: lost.slot,
-      nodeId: '',
-      tasks: [lost],
-      purpose: 'fill',
-      reason: '',
-      updatable: true,
-    } as const;
+    const slot = { number: lost.slot, nodeId: '', tasks: [lost] };
     const next = makeTask(context, { slot, desiredState: 'ready', replaces: lost });
-    draft.create(toFailed(next, { error, hold }, now), error);
+    draft.create(toFailed(next, failure, now), failure.error);
   }
 
   const { jobStatus = NO_RUNS } = service;
   const [run] = activeRuns(jobStatus);
   if (run === undefined || tasks.some(({ jobIteration }) => jobIteration === run.iteration)) return;
-  const end = { state: 'failed', message: error, completedTasks: 0, desiredTasks: 0, abandoned: true } as const;
-  draft.updateService(service, { ...service, jobStatus: endRun(jobStatus, run.iteration, end, now) }, error);
+  const end = { state: 'failed', message: failure.error, completedTasks: 0, desiredTasks: 0, abandoned: true } as const;
+  draft.updateService(service, { ...service, jobStatus: endRun(jobStatus, run.iteration, end, now) }, end.message);
 }

@@ -207,7 +207,7 @@ describe('backups', needsPrograms({ rclone: RCLONE }), () => {
     await until('the cleanup', async () => expect(await docker('volume', 'ls', '-q')).not.toContain('staging'));
   });
 
-  it("are verified in a copy that uses a mounted folder, but cannot change it or reach its FIFO", async () => {
+  it('are verified in a copy that uses a mounted folder, but cannot change it or reach its FIFO', async () => {
     const folder = `${directory}/run`;
     mkdirSync(folder);
     write('run/settings', 'on');
