@@ -78,6 +78,12 @@ export class StackWorld extends ReleaseWorld {
     for (const { actions } of changes) this.store.seed(...actions);
   }
 
+  setNodeState(nodeId, state) {
+    const node = this.store.view.get('node', nodeId);
+    const status = { ...node.status, state, sinceAtMs: this.fixture.clock.nowMs };
+    this.store.seed({ action: 'update', kind: 'node', object: { ...node, status } });
+  }
+
   async remove(...names) {
     for (const reference of names) await this.control.removeService({ reference });
     await this.pass(2);

@@ -32,9 +32,8 @@ export function* computeOrphansInSteps(view: StoreView, now: number, ownerIds: r
   const plan = new PlanBuilder();
   for (const id of ownerIds) {
     if (view.get('service', id) === undefined && view.tasksOfService(id).length > 0) {
-      const { changes, facts, requeueAtMs } = yield* computeServiceInSteps(view, id, now, neverNewId);
+      const { changes, facts } = yield* computeServiceInSteps(view, id, now, neverNewId);
       plan.addAll(changes, facts);
-      if (requeueAtMs !== undefined) plan.requeueAt(requeueAtMs);
     }
     for (const task of view.tasksOnNode(id)) {
       const service = view.get('service', task.serviceId);

@@ -10,7 +10,7 @@ import { ChangeDraft, NEW_TASKS_PER_CHANGE_MAX, PlanBuilder, type ServicePlan } 
 import { reap } from './reaper.ts';
 import { replicatedSlots } from './replicated.ts';
 import { ServiceContext } from './task-condition.ts';
-import { computeUnknownOutcomes, failSuccessors, rememberedUntilMs } from './unknown-outcome.ts';
+import { computeUnknownOutcomes, failRemovedTask, isUnresolved } from './unknown-outcome.ts';
 import { stepUpdate } from './update.ts';
 
 /**
@@ -87,19 +87,13 @@ function* computeRemovedService(view: StoreView, serviceId: string, now: number)
   const plan = new PlanBuilder();
   yield* inSteps(view.tasksOfService(serviceId), (task) => {
     const draft = new ChangeDraft();
+    // It stays until its node is back or removed, so that a new service of its name is refused.
+    if (isUnresolved(view, task) || failRemovedTask(view, task, draft, now)) return plan.add(draft);
     const node = task.nodeId === '' ? undefined : view.get('node', task.nodeId);
     const lost = task.nodeId !== '' && (node === undefined || node.status.state === 'down');
     const reason = 'its service was removed';
-    const untilMs = lost ? rememberedUntilMs(view, task) : Infinity;
-    if (isTerminal(task.status.state) || untilMs === 0) draft.delete(task, reason);
-    else if (untilMs <= now) {
-      const namesake = view.byName('service', task.serviceName);
-      if (namesake !== undefined) failSuccessors(new ServiceContext(view, namesake, now, () => ''), task, draft);
-      draft.delete(task, reason);
-    } else if (lost) {
-      if (task.desiredState !== 'remove' || task.networks.length > 0) draft.detach(task, reason);
-      plan.requeueAt(untilMs);
-    } else if (task.desiredState !== 'remove') draft.forget(task, reason);
+    if (isTerminal(task.status.state) || lost) draft.delete(task, reason);
+    else if (task.desiredState !== 'remove') draft.forget(task, reason);
     plan.add(draft);
   });
   return plan.build();

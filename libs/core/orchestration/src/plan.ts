@@ -168,13 +168,6 @@ export class ChangeDraft {
     return this.note('orphan', task, failure.error);
   }
 
-  /** Like `forget`, but the task gives up its addresses at once, so that its networks can be removed. */
-  detach(task: Task, reason: string): this {
-    this.requireTask(task);
-    this.actions.push({ action: 'update', kind: 'task', object: { ...task, desiredState: 'remove', networks: [] } });
-    return this.note('forget', task, reason);
-  }
-
   updateService(before: Service, after: Service, reason: string): this {
     this.requireService(before);
     this.actions.push({ action: 'update', kind: 'service', object: after });

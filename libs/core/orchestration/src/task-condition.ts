@@ -81,6 +81,16 @@ export function compareNewestFirst(a: Task, b: Task): number {
   return compareText(a.id, b.id);
 }
 
+/** Whether a task on a lost node was told to stop, and its slot has run another since. */
+export function wasReplaced(view: StoreView, task: Task): boolean {
+  if (!isOrderedToStop(task) || task.slot === 0 || view.get('node', task.nodeId)?.status.state === 'ready')
+    return false;
+  const hasRun = ({ status }: Task): boolean => status.runningSinceMs !== undefined || status.state === 'complete';
+  return view
+    .tasksOfService(task.serviceId)
+    .some((other) => other.slot === task.slot && compareNewestFirst(other, task) < 0 && hasRun(other));
+}
+
 /** Most advanced state first. Of several tasks in one slot, the first is the one to keep. */
 export function compareByProgress(a: Task, b: Task): number {
   return (
@@ -178,16 +188,7 @@ export class ServiceContext {
   awaitsOutcome(task: Task): boolean {
     if (!this.runsOnce || this.service.spec.onNodeDown !== undefined) return false;
     if (task.spec.fenceAfterMs !== undefined || task.stranded === true) return false;
-    return task.nodeId !== '' && !isUnassigned(task) && !isTerminal(task.status.state) && !this.wasReplaced(task);
-  }
-
-  /** Whether a lost task got a replacement before its service counted as work that runs once. */
-  private wasReplaced(task: Task): boolean {
-    if (!isOrderedToStop(task) || task.slot === 0 || this.nodeOf(task)?.status.state === 'ready') return false;
-    const hasRun = ({ status }: Task): boolean => status.runningSinceMs !== undefined || status.state === 'complete';
-    return this.view
-      .tasksOfService(task.serviceId)
-      .some((other) => other.slot === task.slot && compareNewestFirst(other, task) < 0 && hasRun(other));
+    return task.nodeId !== '' && !isUnassigned(task) && !isTerminal(task.status.state) && !wasReplaced(this.view, task);
   }
 
   private get hasStarted(): boolean {

@@ -6,7 +6,7 @@
  *
  * Whatever was queued behind the task fails with it. While the node stays down, no deploy starts the work again.
  */
-import type { Node, Service, Task } from '@skep/contracts';
+import type { Node, Task } from '@skep/contracts';
 import { hostnameIn, isTerminal, resolveRestartPolicy } from '@skep/objects';
 import { featureLevelOf, LEVEL_OF_SINGLE_RUNS, type StoreView } from '@skep/store';
 import { durationText } from './duration-text.ts';
@@ -14,7 +14,7 @@ import { hasUnknownOutcome, holdReason } from './hold.ts';
 import { activeRuns, endRun, NO_RUNS } from './jobs/job-status.ts';
 import { NODE_DOWN } from './lost-node.ts';
 import { ChangeDraft, type Failure, PlanBuilder, type ServicePlan, toFailed } from './plan.ts';
-import { isOnDownNode, isUnassigned, type ServiceContext } from './task-condition.ts';
+import { isOnDownNode, isUnassigned, ServiceContext, wasReplaced } from './task-condition.ts';
 import { makeTask } from './new-task.ts';
 
 /** Long enough for a reboot, and short enough that a lost machine costs a schedule few runs. */
@@ -60,36 +60,31 @@ export function computeUnknownOutcomes(context: ServiceContext): ServicePlan | u
 }
 
 /**
- * Until when a removed service's task on a down node stays in the store, so that a new service of the same name waits
- * for it. Its service no longer says whether it must run once. 0 if it can go now.
+ * Fails a removed service's task on a down node if it may be work that runs once, with the tasks of a new namesake that
+ * have waited for it. Returns false if there is no need to remember it.
  */
-export function rememberedUntilMs(view: StoreView, task: Task): number {
-  const node = view.get('node', task.nodeId);
-  if (node === undefined || featureLevelOf(view.cluster()) < LEVEL_OF_SINGLE_RUNS) return 0;
-  const mayRun = !isUnassigned(task) && !wasNeverReleased(task) && task.stranded !== true;
-  return mayRun && resolveRestartPolicy(task.spec).condition !== 'any' ? node.status.sinceAtMs + OUTCOME_WAIT_MS : 0;
+export function failRemovedTask(view: StoreView, task: Task, draft: ChangeDraft, now: number): boolean {
+  const { condition } = resolveRestartPolicy(task.spec);
+  if (condition === 'any' || task.slot === 0 || featureLevelOf(view.cluster()) < LEVEL_OF_SINGLE_RUNS) return false;
+  if (!isOnDownNode(view, task) || isTerminal(task.status.state)) return false;
+  if (isUnassigned(task) || wasNeverReleased(task) || task.stranded === true || wasReplaced(view, task)) return false;
+  const namesake = view.byName('service', task.serviceName);
+  const isAwaited = namesake !== undefined && new ServiceContext(view, namesake, now, () => '').awaitsOutcome(task);
+  // A server's task would have been stranded or stopped.
+  if (!isAwaited && condition !== 'none' && task.desiredState !== 'running') return false;
+  const failure = failureOf(view, task, 'is down');
+  const waiting = isAwaited ? view.tasksOfService(namesake.id).filter(isUnassigned) : [];
+  for (const one of [task, ...waiting.filter(({ slot }) => slot === task.slot)])
+    draft.fail({ ...one, nodeId: task.nodeId }, failure, now);
+  return true;
 }
 
-/** Fails the tasks that have waited for a removed namesake's task. They take its node, since that task is deleted. */
-export function failSuccessors(context: ServiceContext, lost: Task, draft: ChangeDraft): void {
-  const { view, service, now } = context;
-  if (!context.awaitsOutcome(lost) || lost.slot === 0) return;
-  for (const task of view.tasksOfService(service.id)) {
-    if (task.slot !== lost.slot || !isUnassigned(task)) continue;
-    draft.fail({ ...task, nodeId: lost.nodeId }, failureOf(context, lost), now);
-  }
-}
-
-/** A task with an unknown outcome whose node has not been back since, unless somebody has run the service again. */
-export function findUnresolvedTask(view: StoreView, { id, spec }: Service): Task | undefined {
-  if (spec.schedule !== undefined || spec.onNodeDown !== undefined) return undefined;
-  const tasks = view.tasksOfService(id);
+/** Whether the task's outcome is unknown, its node has not been back since, and nobody has run its service again. */
+export function isUnresolved(view: StoreView, task: Task): boolean {
+  if (!hasUnknownOutcome(task) || task.slot === 0 || !isOnDownNode(view, task)) return false;
+  if ((view.get('node', task.nodeId)?.status.sinceAtMs ?? 0) > task.status.timestampMs) return false;
   const runOf = ({ jobIteration, specVersion }: Task): number => jobIteration ?? specVersion;
-  return tasks.find((task) => {
-    if (!hasUnknownOutcome(task) || task.slot === 0 || !isOnDownNode(view, task)) return false;
-    const isRerun = (other: Task): boolean => !hasUnknownOutcome(other) && runOf(other) > runOf(task);
-    return (view.get('node', task.nodeId)?.status.sinceAtMs ?? 0) <= task.status.timestampMs && !tasks.some(isRerun);
-  });
+  return view.tasksOfService(task.serviceId).every((other) => hasUnknownOutcome(other) || runOf(other) <= runOf(task));
 }
 
 /** A worker fails a task whose start its engine never confirms, although the container may be running. */
@@ -123,17 +118,16 @@ function awaitsUpdate(context: ServiceContext, lost: Task): boolean {
   return isReplica && context.isOutdated(lost);
 }
 
-function failureOf(context: ServiceContext, lost: Task): Failure {
-  const cause = `node ${hostnameIn(context.view, lost.nodeId)} ${fateOf(context.nodeOf(lost))}`;
+function failureOf(view: StoreView, lost: Task, fate: string): Failure {
   const error =
-    `outcome unknown: ${cause}, and task ${lost.id} may still run there. ` +
+    `outcome unknown: node ${hostnameIn(view, lost.nodeId)} ${fate}, and task ${lost.id} may still run there. ` +
     `Make sure that it has stopped, and check its work. To repeat it, run "swarmctl job run ${lost.serviceName}"`;
   return { error, hold: holdReason('outcome-unknown', 'it is not retried automatically') };
 }
 
 function giveUp(context: ServiceContext, lost: Task, draft: ChangeDraft): void {
   const { view, service, now } = context;
-  const failure = failureOf(context, lost);
+  const failure = failureOf(view, lost, fateOf(context.nodeOf(lost)));
   const tasks = view.tasksOfService(service.id);
   const isQueued = ({ slot, desiredState, status }: Task): boolean =>
     slot !== 0 && slot === lost.slot && desiredState === 'ready' && !isTerminal(status.state);

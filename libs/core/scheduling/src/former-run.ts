@@ -14,11 +14,8 @@ export function findFormerRun(view: StoreView, task: Task, serviceIds: Iterable<
   const isDeploying = (): boolean =>
     view.list('revision').some(({ stack, state }) => state === 'applying' && stack === stackOfSpec(service.spec));
   if (!isSingleRun(service, view.list('service')) && !isDeploying()) return undefined;
-  const mayRun = ({ serviceName, status, nodeId }: Task): boolean =>
-    serviceName === task.serviceName &&
-    compareTaskStates(status.state, 'assigned') >= 0 &&
-    !isTerminal(status.state) &&
-    (service.spec.onNodeDown === undefined || view.get('node', nodeId)?.status.state !== 'down');
+  const mayRun = ({ serviceName, status }: Task): boolean =>
+    serviceName === task.serviceName && compareTaskStates(status.state, 'assigned') >= 0 && !isTerminal(status.state);
   for (const id of serviceIds) {
     const found = view.get('service', id) === undefined ? view.tasksOfService(id).find(mayRun) : undefined;
     if (found !== undefined) return found;

@@ -8,18 +8,16 @@ async function recreated(service, nodeState, others = {}) {
   const [first] = world.started;
   const nextState = world.nextState.bind(world);
   world.nextState = (task) => (task.id === first.id ? undefined : nextState(task));
-  const node = world.store.view.get('node', first.nodeId);
-  const status = { ...node.status, state: nodeState, sinceAtMs: world.fixture.clock.nowMs };
-  world.store.seed({ action: 'update', kind: 'node', object: { ...node, status } });
+  world.setNodeState(first.nodeId, nodeState);
+  await world.run(1_000);
   await world.remove('shop_work');
-  if (nodeState === 'down') await world.control.removeNetwork({ reference: 'shop_default' });
   const { createService } = world.api.Control;
   world.api.Control.createService = async (...call) => {
     await world.run(1_000);
     return createService(...call);
   };
   await world.release({ work: service, ...others });
-  return { world, report: () => Object.assign(world, { nextState }) };
+  return { world, nodeId: first.nodeId, report: () => Object.assign(world, { nextState }) };
 }
 
 it.each(['no', 'on-failure'])('starts work with restart %s after its removed namesake has stopped', async (restart) => {
@@ -31,13 +29,13 @@ it.each(['no', 'on-failure'])('starts work with restart %s after its removed nam
   expect([world.status('shop_work').runningTasks, world.peak]).toEqual([1, 1]);
 });
 
-it.each(['replicated', 'replicated-job'])('fails %s work whose removed namesake stays on a down node', async (mode) => {
+it.each(['replicated', 'replicated-job'])('fails %s work whose removed namesake loses its node', async (mode) => {
   const work = { image: 'work', restart: 'no', deploy: { mode } };
-  const { world } = await recreated(work, 'down');
-  await world.run(4 * 60_000);
+  const { world, nodeId } = await recreated(work, 'ready');
   const [waiting] = world.store.view.tasksOfService(world.service('shop_work').id);
   expect(waiting.status.error).toContain('may still be running on node');
-  await world.run(60_000);
+  world.setNodeState(nodeId, 'down');
+  await world.run(1_000);
   await expect(world.release({ work })).rejects.toThrow('outcome of shop_work is unknown');
   expect(world.started).toHaveLength(1);
   await world.control.runJob({ reference: 'shop_work' });
@@ -45,7 +43,10 @@ it.each(['replicated', 'replicated-job'])('fails %s work whose removed namesake 
   expect(world.started).toHaveLength(2);
 });
 
-it.each([{}, { restart: 'on-failure' }])('starts the server %j at once', async (more) => {
-  const { world } = await recreated({ image: 'web', ...more }, 'down');
-  expect(world.started).toHaveLength(2);
-});
+it.each([{}, { restart: 'on-failure' }, { restart: 'no', healthcheck: { test: 'true' } }])(
+  'starts the server %j at once',
+  async (more) => {
+    const { world } = await recreated({ image: 'web', ...more }, 'down');
+    expect(world.status('shop_work').runningTasks).toBe(1);
+  },
+);

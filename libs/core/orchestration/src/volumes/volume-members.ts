@@ -82,8 +82,10 @@ export function judgeMember(
   }
   const { wait, verdict, failure, message } = judgeService(view, service, nowMs);
   if (verdict === 'succeeded' && newest.status.state === 'complete') return { kind: 'healthy' };
-  const about = { service: service.spec.annotations.name, reason: wait?.text ?? message };
-  if (!wasServing && (wait?.cause === 'dependency' || lacksVolume(view, newest))) return { ...about, kind: 'excused' };
+  const taken = VolumeNeeds.for(newest, view)?.describeFirstServer();
+  const about = { service: service.spec.annotations.name, reason: taken ?? wait?.text ?? message };
+  if (!wasServing && (taken !== undefined || wait?.cause === 'dependency' || lacksVolume(view, newest)))
+    return { ...about, kind: 'excused' };
   const exits = tasks.filter((task) => isExit(task) && changedAtMs(task) >= sinceMs);
   const elapsedMs = nowMs - sinceMs;
   const isUnderWay =
@@ -112,9 +114,8 @@ function isExit({ status }: Task): boolean {
   return status.state === 'failed' || status.state === 'rejected' || status.state === 'complete';
 }
 
-/** Its volumes are on several nodes, one has vanished, or another server has one. */
+/** Its volumes are on several nodes, or one has vanished. */
 function lacksVolume(view: StoreView, task: Task): boolean {
-  if (VolumeNeeds.for(task, view)?.describeFirstServer() !== undefined) return true;
   const pins = pinsOf(view, task).filter(({ nodeId, hostname }) => nodeId !== '' && hostname !== undefined);
   return new Set(pins.map(({ nodeId }) => nodeId)).size > 1 || pins.some(({ missing }) => missing === true);
 }

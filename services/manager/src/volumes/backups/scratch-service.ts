@@ -11,6 +11,7 @@ import {
   resolveUpdateConfig,
 } from '@skep/objects';
 import type { StoreAction } from '@skep/store';
+import { isUnresolved } from '@skep/orchestration';
 import { proposeChanges } from '../../state/reconcile/propose-changes.ts';
 import { Interruption, OperationFailure, SetupFailure } from '../local-volumes/operation-errors.ts';
 import type { OperationRun } from '../local-volumes/operations/operation-run.ts';
@@ -116,7 +117,9 @@ export async function stopScratchService(run: OperationRun): Promise<void> {
   const { operation, view } = run;
   await removeScratchService(run);
   const isGone = (): boolean =>
-    !view.tasksOnNode(operation.targetNodeId).some((task) => task.serviceName === nameOf(operation));
+    !view
+      .tasksOnNode(operation.targetNodeId)
+      .some((task) => task.serviceName === nameOf(operation) && !isUnresolved(view, task));
   if (await run.waitUntil(isGone, STOP_WAIT_MS_MAX, POLL_MS)) return;
   throw new OperationFailure(
     `The copy of the service did not stop. Check node ${run.node(operation.targetNodeId).name}.`,

@@ -67,7 +67,7 @@ import {
   type WritePlan,
 } from '../base/store-access.ts';
 import { withSharingDecisions } from './sharing-decisions.ts';
-import { refuseRenamedRun, refuseUnresolvedRun } from './unknown-outcomes.ts';
+import { refuseRecreatedRun, refuseUnresolvedRun } from './unknown-outcomes.ts';
 
 type ServiceMethod =
   | 'createService'
@@ -176,7 +176,7 @@ export function planCreate(
     ...(registryCredentials === undefined ? {} : { registryCredentials }),
   };
   refuseVolumeHazards(view, fresh, file);
-  if (restore === undefined) refuseRenamedRun(view, fresh);
+  if (restore === undefined) refuseRecreatedRun(view, fresh);
   const decided = withSharingDecisions(view, fresh, request.deployedWith);
   const created = restore === undefined ? decided : withImagesRolledBackInStack(view, decided);
   const service = restore?.skipRun === true ? withSkippedRun(view, created, now) : created;

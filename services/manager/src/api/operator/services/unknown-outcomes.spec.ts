@@ -6,26 +6,21 @@ const file = (command, name = 'migrate') => ({
   web: { image: 'web', depends_on: { [name]: { condition: 'service_completed_successfully' } } },
 });
 
-/** The second release's migration was running on a node that has been down for six minutes. */
-async function afterUnknownOutcome() {
+/** The second release's migration was running on a node that has been down for some minutes. */
+async function afterUnknownOutcome(minutes = 6) {
   const world = new StackWorld();
   await world.release(file('v1'));
   world.outcome = 'running';
   await world.release(file('v2'));
   const { nodeId } = world.started.findLast(({ serviceName }) => serviceName === 'shop_migrate');
-  const setState = (state) => {
-    const node = world.store.view.get('node', nodeId);
-    const status = { ...node.status, state, sinceAtMs: world.fixture.clock.nowMs };
-    world.store.seed({ action: 'update', kind: 'node', object: { ...node, status } });
-  };
-  setState('down');
-  await world.run(6 * 60_000);
+  world.setNodeState(nodeId, 'down');
+  await world.run(minutes * 60_000);
   await world.pass(1);
-  return Object.assign(world, { nodeId, setState, outcome: 'complete' });
+  return Object.assign(world, { nodeId, outcome: 'complete' });
 }
 
 it.each([
-  ['the node is back', (world) => world.setState('ready')],
+  ['the node is back', (world) => world.setNodeState(world.nodeId, 'ready')],
   ['the node is removed', (world) => world.store.seed({ action: 'remove', kind: 'node', id: world.nodeId })],
   ['a user runs the migration', (world) => world.control.runJob({ reference: 'shop_migrate' })],
 ])('refuses deploys after an unknown outcome until %s', async (_, resolve) => {
@@ -44,4 +39,17 @@ it('still rolls the stack back after an unknown outcome', async () => {
   const world = await afterUnknownOutcome();
   await world.rollBack();
   expect(world.revisions[0]).toMatchObject({ cause: 'rollback', state: 'succeeded' });
+});
+
+it.each([1, 6])('refuses a stack that was removed after %i minutes, until the node is back', async (minutes) => {
+  const world = await afterUnknownOutcome(minutes);
+  await world.remove('shop_web', 'shop_migrate');
+  await world.control.removeNetwork({ reference: 'shop_default' });
+  await world.run(10 * 60_000);
+  await expect(world.release(file('v2'))).rejects.toThrow(/outcome of shop_migrate is unknown.*node rm \w+"\./);
+  world.setNodeState(world.nodeId, 'ready');
+  await world.pass(1);
+  expect(world.store.view.list('task')).toEqual([]);
+  await world.release(file('v2'));
+  expect(world.revisions[0].state).toBe('succeeded');
 });

@@ -1,25 +1,42 @@
-import type { Service } from '@skep/contracts';
-import { hostnameIn, stackOfSpec } from '@skep/objects';
-import { findUnresolvedTask, isOneShot } from '@skep/orchestration';
+// A deploy may be a pipeline's retry, or have been queued, so it is no sign that somebody has checked a lost node.
+import type { Service, Task } from '@skep/contracts';
+import { hostnameIn, routesOf, stackOfSpec } from '@skep/objects';
+import { isOneShot, isUnresolved } from '@skep/orchestration';
 import { RpcError } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 
-/** A deploy may be a pipeline's retry, or have been queued, so it is no sign that somebody has checked the node. */
+/** Throws RpcError if the service's last run may still be at work on a lost node. */
 export function refuseUnresolvedRun(view: StoreView, service: Service): void {
-  const task = findUnresolvedTask(view, service);
+  if (isGuarded(service)) refuseAmong(view, view.tasksOfService(service.id));
+}
+
+/** The same for a new service, which may be a removed one, or one of its stack's under another name. */
+export function refuseRecreatedRun(view: StoreView, created: Service): void {
+  if (!isGuarded(created)) return;
+  const { spec } = created;
+  const services = view.list('service');
+  // A migration can have a health check, from a YAML anchor that it shares with the application.
+  if (routesOf(spec).length > 0 || (spec.endpoint?.ports.length ?? 0) > 0) return;
+  const lost = view.list('node').flatMap(({ id, status }) => (status.state === 'down' ? view.tasksOnNode(id) : []));
+  const namesakes = lost.filter(({ serviceName }) => serviceName === spec.annotations.name);
+  refuseAmong(view, namesakes);
+  const stack = stackOfSpec(spec);
+  if (stack === undefined) return;
+  for (const other of services) if (stackOfSpec(other.spec) === stack) refuseUnresolvedRun(view, other);
+}
+
+function isGuarded(service: Service): boolean {
+  return isOneShot(service) && service.spec.onNodeDown === undefined;
+}
+
+function refuseAmong(view: StoreView, tasks: readonly Task[]): void {
+  const task = tasks.find((one) => isUnresolved(view, one));
   if (task === undefined) return;
   const host = hostnameIn(view, task.nodeId);
+  const rerun = view.get('service', task.serviceId) ? ` or "swarmctl job run ${task.serviceName}"` : '';
   throw new RpcError(
     'failed-precondition',
     `The outcome of ${task.serviceName} is unknown, and it may still be running on node ${host}. Deploy again when ` +
-      `the node is back. Or switch its machine off, and first run "swarmctl node rm ${host}" or ` +
-      `"swarmctl job run ${task.serviceName}".`,
+      `the node is back. Or switch its machine off, and first run "swarmctl node rm ${host}"${rerun}.`,
   );
-}
-
-/** A new one-shot service may be one of its stack's under another name. */
-export function refuseRenamedRun(view: StoreView, created: Service): void {
-  const stack = stackOfSpec(created.spec);
-  if (stack === undefined || !isOneShot(created)) return;
-  for (const other of view.list('service')) if (stackOfSpec(other.spec) === stack) refuseUnresolvedRun(view, other);
 }
