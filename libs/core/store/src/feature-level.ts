@@ -31,6 +31,7 @@ import type { Cluster } from '@skep/contracts';
  * 11. A volume stores its backup policy, its rejected backups and what an undo of its last restore swaps back.
  *    Work that must run once waits for its lost node. Removals of nodes are recorded.
  *    The leader requires a probe of the tunnels before clear text is refused.
+ *    A second server of a data directory waits. A copy of a volume records which writes it lacks.
  */
 export const FEATURE_LEVEL_SUPPORTED = 11;
 

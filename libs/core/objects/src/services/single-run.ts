@@ -1,5 +1,5 @@
 // Which work must never run beside a copy of itself.
-import type { DependencyCondition, Service } from '@skep/contracts';
+import type { DependencyCondition, Service, ServiceSpec } from '@skep/contracts';
 import { routesOf } from '../networks/routes.ts';
 import { isJob, resolveDependencies, resolveRestartPolicy } from '../specs/defaults.ts';
 import { OPERATION_LABEL } from '../volumes/local-volumes.ts';
@@ -34,13 +34,17 @@ export function mayBeServer(service: Service, services: readonly Service[]): boo
 export function isServer({ spec }: Service, services: readonly Service[]): boolean {
   const [healthTest = 'NONE'] = spec.task.container.health?.test ?? [];
   return (
-    (spec.endpoint?.ports.length ?? 0) > 0 ||
-    routesOf(spec).length > 0 ||
+    isExposed(spec) ||
     healthTest !== 'NONE' ||
     spec.onNodeDown?.action === 'replace' ||
     OPERATION_LABEL in spec.annotations.labels ||
     awaitedNames(services).healthy.has(spec.annotations.name)
   );
+}
+
+/** Whether the service has a published port or a route. */
+export function isExposed(spec: ServiceSpec): boolean {
+  return (spec.endpoint?.ports.length ?? 0) > 0 || routesOf(spec).length > 0;
 }
 
 function awaitedNames(services: readonly Service[]): AwaitedNames {

@@ -1,6 +1,6 @@
 // Which scheduled backups interrupt requests.
 import type { Service } from '@skep/contracts';
-import { isJob, pinningOf, resolveDependencies, routesOf, runsOneTask, volumeScopeOf } from '@skep/objects';
+import { isExposed, isJob, pinningOf, resolveDependencies, runsOneTask, volumeScopeOf } from '@skep/objects';
 import { servicesMounting } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 import { companionsOf, isStopping } from '../../../volumes/backups/backup-sets.ts';
@@ -41,7 +41,7 @@ function servesRequests(view: StoreView, service: Service): boolean {
   const reached = new Set([service]);
   for (const { spec } of reached) {
     if (isJob(spec.mode) || (spec.mode.kind === 'replicated' && spec.mode.replicas === 0)) continue;
-    if (routesOf(spec).length > 0 || (spec.endpoint?.ports.length ?? 0) > 0) return true;
+    if (isExposed(spec)) return true;
     for (const other of view.list('service')) {
       const dependency = resolveDependencies(other.spec).find((one) => one.service === spec.annotations.name);
       if (dependency !== undefined && dependency.condition !== 'completed') reached.add(other);

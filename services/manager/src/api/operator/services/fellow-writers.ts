@@ -51,12 +51,21 @@ export function findFellowWriters(
   });
 }
 
+type Writes = readonly { readonly volume: string; readonly mount: Mount }[];
+
+/** Each write of a service asks for those of all others, which stay the same objects until they change. */
+const WRITES = new WeakMap<Service, Writes>();
+
 /** The first slot stands for all. */
-export function writesOf(service: Service): readonly { readonly volume: string; readonly mount: Mount }[] {
-  return service.spec.task.container.mounts.flatMap((mount) => {
+export function writesOf(service: Service): Writes {
+  const known = WRITES.get(service);
+  if (known !== undefined) return known;
+  const writes = service.spec.task.container.mounts.flatMap((mount) => {
     const volume = mount.readOnly ? undefined : volumeNameOf(service, mount, 1);
     return volume === undefined ? [] : [{ volume, mount }];
   });
+  WRITES.set(service, writes);
+  return writes;
 }
 
 export function targetOf({ target }: Mount): string {

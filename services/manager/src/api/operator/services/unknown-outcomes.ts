@@ -1,6 +1,6 @@
 // A deploy may be a pipeline's retry, or have been queued, so it is no sign that somebody has checked a lost node.
 import type { Service, Task } from '@skep/contracts';
-import { hostnameIn, routesOf, stackOfSpec } from '@skep/objects';
+import { hostnameIn, isExposed, stackOfSpec } from '@skep/objects';
 import { isOneShot, isUnresolved } from '@skep/orchestration';
 import { RpcError } from '@skep/ports';
 import type { StoreView } from '@skep/store';
@@ -16,7 +16,7 @@ export function refuseRecreatedRun(view: StoreView, created: Service): void {
   const { spec } = created;
   const services = view.list('service');
   // A migration can have a health check, from a YAML anchor that it shares with the application.
-  if (routesOf(spec).length > 0 || (spec.endpoint?.ports.length ?? 0) > 0) return;
+  if (isExposed(spec)) return;
   const lost = view.list('node').flatMap(({ id, status }) => (status.state === 'down' ? view.tasksOnNode(id) : []));
   const namesakes = lost.filter(({ serviceName }) => serviceName === spec.annotations.name);
   refuseAmong(view, namesakes);
