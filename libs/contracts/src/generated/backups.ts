@@ -179,6 +179,8 @@ export interface VerificationStatus {
   readonly failedSnapshotId?: string;
   /** Its earlier values, in case the repository has no record of them. Needs feature level 11. */
   readonly rejected?: RejectedBackups;
+  /** The name of the service whose copy last failed. Needs feature level 11. */
+  readonly rejectedBy?: string;
 }
 
 export interface RejectedBackups {

@@ -5279,6 +5279,11 @@ export const descriptor = {
          "oneof": [
           "failedSnapshotId"
          ]
+        },
+        "_rejectedBy": {
+         "oneof": [
+          "rejectedBy"
+         ]
         }
        },
        "fields": {
@@ -5314,6 +5319,13 @@ export const descriptor = {
         "rejected": {
          "type": "RejectedBackups",
          "id": 6
+        },
+        "rejectedBy": {
+         "type": "string",
+         "id": 7,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },

@@ -4,6 +4,7 @@ import { computeBackOff, inheritedRecord, RESTART_HISTORY_MAX } from './back-off
 import { durationText } from './duration-text.ts';
 import { hasHoldCode, hasUnknownOutcome, holdReason } from './hold.ts';
 import { endedByItself, type ServiceContext, stateSinceMs } from './task-condition.ts';
+import { pinsOf } from './volumes/pinned-volumes.ts';
 
 /** How long after its return a node may take to find out that its containers are gone. */
 const REPORT_AFTER_REBOOT_MS_MAX = 60_000;
@@ -39,7 +40,11 @@ export function computeRestart(context: ServiceContext, history: readonly Task[]
   if (!endedByItself(newest) || endedWhileNodeWasDown(context, newest)) {
     // The task was told to stop or was lost with its node. That is not a failure, so it is not delayed or counted.
     const reason = context.evictionReason(newest) ?? 'the previous task was stopped';
-    const restarts = inheritedRecord(newest, specVersion);
+    // Other data may fix the failures, and a backoff would delay the verdict on it.
+    const isRestored = pinsOf(context.view, newest).some(
+      ({ operation }) => operation?.stopsUsers === true && operation.kind === 'restore',
+    );
+    const restarts = isRestored ? undefined : inheritedRecord(newest, specVersion);
     return { kind: 'start', notBeforeMs: context.now, reason, ...(restarts === undefined ? {} : { restarts }) };
   }
   const state = newest.status.state;

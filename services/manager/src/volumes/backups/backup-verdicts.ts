@@ -7,7 +7,7 @@ import type { RepositoryTurns } from './repository-turns.ts';
 import { resticOf } from './restic/operation-restic.ts';
 import { ResticFailure } from './restic/restic.ts';
 import { SnapshotWriter } from './restic/snapshot-writer.ts';
-import { withoutRejection, withRejection, withVerdict } from './verification-status.ts';
+import { withoutRejection, withRejection, withVerdict, withVerification } from './verification-status.ts';
 
 export type Proof = Pick<VerifiedBackup, 'passedHealthCheck' | 'passedCheckCommand'>;
 
@@ -39,7 +39,7 @@ export async function recordProof(
 }
 
 /** Rejects the backups that were staged. A failure of the repository must not hide that of the data. */
-export async function recordRejection(run: OperationRun, turns: RepositoryTurns): Promise<void> {
+export async function recordRejection(run: OperationRun, turns: RepositoryTurns, rejectedBy = ''): Promise<void> {
   const { operation } = run;
   const { snapshotIds } = VERIFICATION_STATE.read(operation);
   const noteFailure = async (error: unknown): Promise<readonly never[]> => {
@@ -50,7 +50,9 @@ export async function recordRejection(run: OperationRun, turns: RepositoryTurns)
   const failed = (await list(run).catch(noteFailure)).filter((one) => snapshotIds.some((id) => isSnapshot(one, id)));
   await run.save({ parameters: VERIFICATION_STATE.write({ isRejected: true }) }, (pin) => {
     const id = snapshotIds[operation.volumes.indexOf(pin.id)];
-    return id ? withRejection(pin, failed.find((one) => isSnapshot(one, id)) ?? { id }, run.keepsRestoreRecords) : pin;
+    if (!id) return pin;
+    const signed = run.keepsRestoreRecords ? withVerification(pin, { ...pin.backup?.verification, rejectedBy }) : pin;
+    return withRejection(signed, failed.find((one) => isSnapshot(one, id)) ?? { id }, run.keepsRestoreRecords);
   });
   await write(
     run,

@@ -604,11 +604,11 @@ describe('a rejection', () => {
     expect(world.accept(2, { name: 'copy', source: 'data' })).toThrow('--snapshot latest --from data copy');
   });
 
-  it.each([false, true])('stays when its service is gone; another one has the volume: %s', async (hasHeir) => {
+  it.each(['nothing', 'volume', 'policy'])('stays when its service is gone, and leaves another: %s', async (left) => {
     const world = Object.assign(await rejectedTwice(), { worksWith: () => true });
     world.store.seed({ action: 'remove', kind: 'service', id: anId('db') });
-    if (hasHeir) {
-      world.addService('web', VOLUMES);
+    if (left !== 'nothing') world.addService('web', VOLUMES);
+    if (left === 'policy') {
       const backupPolicy = { policy: policy().backups.items[0], serviceId: '', stack: '', hasCommands: true };
       world.put('pin', { ...world.pins[0], backupPolicy });
     }

@@ -7,6 +7,7 @@ import type { OperationRun } from '../local-volumes/operations/operation-run.ts'
 import { STAGING_STATE } from '../local-volumes/operations/operation-state.ts';
 import { stagingNameOf, temporaryNameOf } from '../local-volumes/operations/staging.ts';
 import { WRITE_CAPABILITIES } from '../local-volumes/helper-containers/helper-spec.ts';
+import { isInPhase } from '../local-volumes/operations/phases.ts';
 
 /** Prints a line for each path. A socket, a FIFO and a device are "special". */
 const KINDS_SCRIPT = `
@@ -18,6 +19,8 @@ done`;
 const UPPER_LAYER_SCRIPT = `
 cd /layer && mkdir -p upper work && chown "$(stat -c %u:%g /live)" upper && chmod "$(stat -c %a /live)" upper`;
 const INERT_DEVICE = /^\/dev\/(null|zero|u?random)$/;
+/** Where a program writes what is not its data. */
+const DISPOSABLE_TARGET = /^\/(var\/)?(log|run|tmp)(\/|$)|\/logs\/?$/;
 /** These have a meaning in the options of a mount. */
 const OPTION_SYNTAX = /[,:"\\]/;
 
@@ -65,12 +68,10 @@ async function isolateVolume(run: OperationRun, service: Service, mount: Mount):
 
 /** An overlay has the directory's files under inodes of its own, so its sockets and FIFOs lead nowhere. */
 async function viewOf(run: OperationRun, mount: Mount, directory: string): Promise<Mount> {
-  const writable = mount.readOnly ? undefined : await createWritableView(run, directory);
-  if (writable !== undefined) {
-    const note = `What the restore command wrote to the mounted folder ${mount.target}, if anything, was discarded.`;
-    if (run.operation.verifies !== true) await run.save({ notes: [note] });
-    return namedVolume(mount, writable, { readOnly: false, isView: true });
-  }
+  // Writes to a view are discarded, so a dump with data for such a folder, as for a tablespace, must fail to load.
+  const mayDiscard = isInPhase(run.operation, 'checking') || DISPOSABLE_TARGET.test(mount.target);
+  const writable = !mount.readOnly && mayDiscard ? await createWritableView(run, directory) : undefined;
+  if (writable !== undefined) return namedVolume(mount, writable, { readOnly: false, isView: true });
   // An overlay without a writable layer needs two lower ones.
   const { path: empty } = await createLayer(run, 'empty');
   const name = await createOverlay(run, [directory, empty], `ro,lowerdir=${directory}:${empty}`);
@@ -78,7 +79,7 @@ async function viewOf(run: OperationRun, mount: Mount, directory: string): Promi
   const host = run.node(run.operation.targetNodeId).name;
   const note = `The copy had an empty folder at ${mount.target}, of which node ${host} cannot mount an overlay.`;
   await run.save({ notes: [note], parameters: STAGING_STATE.write({ lacksFolder: true }) });
-  return emptyVolume(mount);
+  return mayDiscard ? emptyVolume(mount) : { ...emptyVolume(mount), type: 'tmpfs', readOnly: true };
 }
 
 /** Undefined if the engine's file system cannot be the upper layer of an overlay. */

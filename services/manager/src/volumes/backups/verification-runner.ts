@@ -36,7 +36,7 @@ interface Trial {
   /** Those whose own check, if they have one, is among them. */
   readonly volumes: readonly string[];
   readonly canLoadDump: boolean;
-  /** The service that declared one of the volumes' policies is gone, and its checks with it. */
+  /** The service that declared a volume's policy, or rejected its backup, is gone, and its checks with it. */
   readonly isInherited: boolean;
 }
 
@@ -48,14 +48,15 @@ export function verificationRunner(turns: RepositoryTurns): OperationRunner {
   return {
     kind: 'verification',
     run: async (run) => {
+      const trial = planTrial(run.view, run.operation);
       try {
-        await verify(run, turns);
+        await verify(run, turns, trial);
       } catch (error) {
         const isAboutData =
           error instanceof OperationFailure && !(error instanceof ResticFailure || error instanceof SetupFailure);
         if (isAboutData && isInPhase(run.operation, 'loading', 'checking') && !run.hasMissedNode()) {
           await removeScratchService(run);
-          await recordRejection(run, turns);
+          await recordRejection(run, turns, trial.service?.spec.annotations.name);
         }
         throw error;
       }
@@ -65,10 +66,9 @@ export function verificationRunner(turns: RepositoryTurns): OperationRunner {
   };
 }
 
-async function verify(run: OperationRun, turns: RepositoryTurns): Promise<void> {
+async function verify(run: OperationRun, turns: RepositoryTurns, trial: Trial): Promise<void> {
   const { view, operation } = run;
   const { volume } = VERIFICATION_STATE.read(operation);
-  const trial = planTrial(view, operation);
   const snapshots = await fillStaging(run, turns);
   const named = mustExist(snapshots.get(volume), "the named volume's snapshot");
   const isFile = named.method === 'dump' && !trial.canLoadDump;
@@ -107,7 +107,10 @@ function planTrial(view: StoreView, operation: VolumeOperation): Trial {
   );
   const checks = new Map(volumes.map(checkOf).map((command) => [JSON.stringify(command), command]));
   const canLoadDump = (policyOf(view, volume)?.policy.restoreCommand.length ?? 0) > 0;
-  const isInherited = operation.volumes.some((name) => orphanedPolicyOf(view, name) !== undefined);
+  const rejectedBy = policyOf(view, volume) ? undefined : view.get('pin', volume)?.backup?.verification?.rejectedBy;
+  const isInherited =
+    (rejectedBy !== undefined && rejectedBy !== service?.spec.annotations.name) ||
+    operation.volumes.some((name) => orphanedPolicyOf(view, name) !== undefined);
   return {
     service,
     volumes,
