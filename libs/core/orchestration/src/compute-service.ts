@@ -10,7 +10,13 @@ import { ChangeDraft, NEW_TASKS_PER_CHANGE_MAX, PlanBuilder, type ServicePlan } 
 import { reap } from './reaper.ts';
 import { replicatedSlots } from './replicated.ts';
 import { ServiceContext } from './task-condition.ts';
-import { computeUnknownOutcomes, failRemovedTask, isUnresolved } from './unknown-outcome.ts';
+import {
+  awaitsReturnedCopy,
+  computeUnknownOutcomes,
+  failRemovedTask,
+  isUnresolved,
+  stoppedAtMs,
+} from './unknown-outcome.ts';
 import { stepUpdate } from './update.ts';
 
 /**
@@ -40,8 +46,10 @@ export function* computeServiceInSteps(
   const service = view.get('service', serviceId);
   if (service === undefined) return yield* computeRemovedService(view, serviceId, now);
   const context = new ServiceContext(view, service, now, newId, computeDependencyHold(view, service));
-  const plan =
-    computeUnknownOutcomes(context) ?? (yield* isJob(service.spec.mode) ? computeJob(context) : computeSlots(context));
+  const plan = awaitsReturnedCopy(context)
+    ? new PlanBuilder().build()
+    : (computeUnknownOutcomes(context) ??
+      (yield* isJob(service.spec.mode) ? computeJob(context) : computeSlots(context)));
   const { wakeAtMs } = context;
   if (wakeAtMs === undefined) return plan;
   return { ...plan, requeueAtMs: Math.min(plan.requeueAtMs ?? wakeAtMs, wakeAtMs) };
@@ -89,6 +97,7 @@ function* computeRemovedService(view: StoreView, serviceId: string, now: number)
     const draft = new ChangeDraft();
     // It stays until its node is back or removed, so that a new service of its name is refused.
     if (isUnresolved(view, task) || failRemovedTask(view, task, draft, now)) return plan.add(draft);
+    if (stoppedAtMs(view, task) > now) return plan.requeueAt(stoppedAtMs(view, task));
     const node = task.nodeId === '' ? undefined : view.get('node', task.nodeId);
     const lost = task.nodeId !== '' && (node === undefined || node.status.state === 'down');
     const reason = 'its service was removed';

@@ -40,7 +40,7 @@ function begin(spec, { condition = '', featureLevel = LEVEL_OF_SINGLE_RUNS } = {
     world.setNode(nodeId, (node) => ({ ...node, status: { ...node.status, state, sinceAtMs: world.now } }));
   const changes = () => [{ serviceId: id, specVersion: world.service(id).specVersion }];
   return {
-    ...{ world, id, started, pass, copiesMax: () => copiesMax },
+    ...{ world, id, started, pass, setState, copiesMax: () => copiesMax },
     state: () => judgeChanges(world.store, { changes: changes(), timeoutMs: 1_000, sinceAtMs: 0 }, world.now).states[0],
     stall: () => {
       world.silence(nodeId);
@@ -122,14 +122,31 @@ describe.each([
 });
 
 describe('a lost node', () => {
-  it.each(['forbid', 'replace'])('holds up a schedule with %s until the deadline', (concurrency) => {
+  it.each(['forbid', 'replace'])('holds up a schedule with %s until it is removed', (concurrency) => {
     const run = begin(scheduled(concurrency));
     run.stall();
     run.pass(OUTCOME_WAIT_MS - 29_000);
     expect(run.started.size).toBe(1);
     expect(run.world.service(run.id).jobStatus.runs.at(-1).message).toContain('outcome unknown');
-    run.pass(70_000);
+    run.pass(180_000);
+    expect(run.started.size).toBe(1);
+    expect(run.world.service(run.id).jobStatus.schedule.skipReason).toContain('may still be running');
+    run.remove();
+    run.pass(60_000);
     expect(run.started.size).toBe(2);
+  });
+
+  it('that returns after the deadline gets the time to stop its copy', () => {
+    const { world, id, ...run } = begin(ONE_SHOT);
+    run.stall();
+    run.pass(OUTCOME_WAIT_MS);
+    run.setState('ready');
+    run.deploy();
+    run.pass(12_000);
+    expect(world.tasks(id)).toHaveLength(1);
+    world.silent.clear();
+    run.pass();
+    expect([run.started.size, run.copiesMax()]).toEqual([2, 1]);
   });
 
   it.each(['global', 'global-job'])('fails a %s migration that completed elsewhere', (kind) => {

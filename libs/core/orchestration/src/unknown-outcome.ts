@@ -4,10 +4,17 @@
  *   node down ──► waits ──the node returns──► goes on, or reports how it ended
  *                   └─────the deadline passes, or the node is removed──► failed: outcome unknown
  *
- * Whatever was queued behind the task fails with it. While the node stays down, no deploy starts the work again.
+ * Whatever was queued behind the task fails with it. While the node stays down, no deploy or schedule starts the work
+ * again. When it returns, it gets the time to stop its copy.
  */
 import type { Node, Task } from '@skep/contracts';
-import { hostnameIn, isTerminal, resolveRestartPolicy } from '@skep/objects';
+import {
+  hostnameIn,
+  isTerminal,
+  resolveJobSchedule,
+  resolveRestartPolicy,
+  resolveStopGracePeriodMs,
+} from '@skep/objects';
 import { featureLevelOf, LEVEL_OF_SINGLE_RUNS, type StoreView } from '@skep/store';
 import { durationText } from './duration-text.ts';
 import { hasUnknownOutcome, holdReason } from './hold.ts';
@@ -17,8 +24,10 @@ import { ChangeDraft, type Failure, PlanBuilder, type ServicePlan, toFailed } fr
 import { isOnDownNode, isUnassigned, ServiceContext, wasReplaced } from './task-condition.ts';
 import { makeTask } from './new-task.ts';
 
-/** Long enough for a reboot, and short enough that a lost machine costs a schedule few runs. */
+/** Long enough for a reboot. */
 export const OUTCOME_WAIT_MS = 5 * 60_000;
+/** For a returned node to get its assignments, and for its engine to kill a container. */
+const STOP_MARGIN_MS = 5_000;
 
 /** The service's tasks that are waited for, although their node is down or removed. */
 export function silentTasks(context: ServiceContext): readonly Task[] {
@@ -85,6 +94,32 @@ export function isUnresolved(view: StoreView, task: Task): boolean {
   if ((view.get('node', task.nodeId)?.status.sinceAtMs ?? 0) > task.status.timestampMs) return false;
   const runOf = ({ jobIteration, specVersion }: Task): number => jobIteration ?? specVersion;
   return view.tasksOfService(task.serviceId).every((other) => hasUnknownOutcome(other) || runOf(other) <= runOf(task));
+}
+
+/** When the returned node of a task with an unknown outcome has stopped it. It cannot report that for a failed task. */
+export function stoppedAtMs(view: StoreView, task: Task): number {
+  const status = hasUnknownOutcome(task) ? view.get('node', task.nodeId)?.status : undefined;
+  if (status === undefined || status.state === 'down' || status.sinceAtMs <= task.status.timestampMs) return 0;
+  return status.sinceAtMs + resolveStopGracePeriodMs(task.spec) + STOP_MARGIN_MS;
+}
+
+/** Whether a returned node may still be stopping a copy of this work, which can be a removed namesake's. */
+export function awaitsReturnedCopy(context: ServiceContext): boolean {
+  const { view, service, now } = context;
+  if (resolveRestartPolicy(service.spec.task).condition === 'any') return false;
+  const sinceMs = now - resolveStopGracePeriodMs(service.spec.task) - STOP_MARGIN_MS;
+  return view
+    .list('node')
+    .flatMap(({ id, status }) => (status.sinceAtMs > sinceMs ? view.tasksOnNode(id) : []))
+    .some((task) => task.serviceName === service.spec.annotations.name && !context.hasPassed(stoppedAtMs(view, task)));
+}
+
+/** Why a schedule whose runs may not overlap must skip its times. Undefined if it may go on. */
+export function describeUnresolvedRun({ view, service }: ServiceContext): string | undefined {
+  const { schedule, onNodeDown } = service.spec;
+  if (!schedule || onNodeDown || resolveJobSchedule(schedule).concurrency === 'allow') return undefined;
+  const task = view.tasksOfService(service.id).find((one) => isUnresolved(view, one));
+  return task && `an earlier run may still be running on node ${hostnameIn(view, task.nodeId)}`;
 }
 
 /** A worker fails a task whose start its engine never confirms, although the container may be running. */

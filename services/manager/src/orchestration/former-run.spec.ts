@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { StackWorld } from '../../testing/stack-world.ts';
+import { computeProblems } from '../monitoring/problems/problems.ts';
 
 /** The first task's node does not report, and the service is removed and deployed again. */
 async function recreated(service, nodeState, others = {}) {
@@ -37,6 +38,8 @@ it.each(['replicated', 'replicated-job'])('fails %s work whose removed namesake 
   world.setNodeState(nodeId, 'down');
   await world.run(1_000);
   await expect(world.release({ work })).rejects.toThrow('outcome of shop_work is unknown');
+  const problems = computeProblems(world.store.view, { hasLeader: true, members: [] }, world.fixture.clock.nowMs);
+  expect(problems.map(({ title }) => title)).toContainEqual(expect.stringContaining('shop_work may still be running'));
   expect(world.started).toHaveLength(1);
   await world.control.runJob({ reference: 'shop_work' });
   await world.run(1_000);

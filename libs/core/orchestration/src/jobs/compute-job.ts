@@ -19,6 +19,7 @@ import {
 import { mayRun, type RunSummary, summariseRun } from './run-summary.ts';
 import { stepRun } from './step-run.ts';
 import { stuckTaskOf } from './stuck-run.ts';
+import { describeUnresolvedRun, isUnresolved } from '../unknown-outcome.ts';
 
 /**
  * The longest requeue delay for a scheduled job. It bounds the effect of a clock change, and avoids timers that are set
@@ -97,7 +98,8 @@ function stepStatus(context: ServiceContext, summaries: readonly RunSummary[], p
     }
   } else {
     const own = service.jobStatus === undefined ? service : { ...service, jobStatus: status };
-    const step = stepSchedule(own, schedule, now, (held) => endStuckRuns(context, held, summaries));
+    const makeRoom = (held: JobStatus): JobStatus => endStuckRuns(context, held, summaries);
+    const step = stepSchedule(own, schedule, now, makeRoom, describeUnresolvedRun(context));
     status = step.status;
     if (!schedule.suspend) plan.requeueAt(Math.min(step.nextAtMs ?? Number.POSITIVE_INFINITY, now + REQUEUE_MS_MAX));
   }
@@ -176,6 +178,7 @@ function* retireRuns(context: ServiceContext, status: JobStatus, plan: PlanBuild
 }
 
 function forget(context: ServiceContext, task: Task, draft: ChangeDraft): void {
+  if (isUnresolved(context.view, task)) return;
   const reason = 'its run is no longer retained';
   if (isTerminal(task.status.state) || context.hasLostNode(task)) draft.delete(task, reason);
   else if (task.desiredState !== 'remove') draft.forget(task, reason);

@@ -28,13 +28,14 @@ export interface ScheduleStep {
  *
  * Times before the service was created, or before this schedule was first seen, do not count as missed.
  *
- * If active runs are in the way of the due one, `makeRoom` may end some of them.
+ * If active runs are in the way of the due one, `makeRoom` may end some of them. With an `obstacle`, it is skipped.
  */
 export function stepSchedule(
   service: Service,
   schedule: JobSchedule,
   now: number,
   makeRoom: (status: JobStatus) => JobStatus = (same) => same,
+  obstacle?: string,
 ): ScheduleStep {
   const status = service.jobStatus ?? NO_RUNS;
   const settled = settledStatus(service, schedule, now);
@@ -51,8 +52,8 @@ export function stepSchedule(
   const windowMs = Math.max(LATENESS_MS, resolveJobSchedule(schedule).missedRunWindowMs);
   // The schedule may have been rewound for a clock that was itself wrong, in which case this time ran already.
   const mayHaveRun = dueAtMs <= (settled.rewoundFromMs ?? 0) && now - dueAtMs > REWOUND_LATENESS_MS;
-  if (mayHaveRun || now - dueAtMs > windowMs) {
-    const skipReason = mayHaveRun ? MAY_HAVE_RUN : 'it was later than the missed run window allows';
+  if (obstacle !== undefined || mayHaveRun || now - dueAtMs > windowMs) {
+    const skipReason = obstacle ?? (mayHaveRun ? MAY_HAVE_RUN : 'it was later than the missed run window allows');
     return { status: withSchedule(status, { ...done, skippedAtMs: dueAtMs, skipReason }), ...next };
   }
   const cause = { kind: 'schedule', scheduledAtMs: dueAtMs } as const;

@@ -14,6 +14,7 @@ import { routeProblems } from './route-problems.ts';
 import { serviceProblems } from './service-problems.ts';
 import { stackProblems } from './stack-problems.ts';
 import { stallProblem } from './stall-problem.ts';
+import { unresolvedRuns } from './unresolved-runs.ts';
 
 /**
  * What is wrong with the cluster: errors first, and causes before what they explain. What is normal, such as an update
@@ -32,6 +33,7 @@ export function computeProblems(view: StoreView, quorum: Quorum, nowMs: number):
     ...pathProblems(view),
     ...encryptionProblems(view, nowMs),
     ...ofServices,
+    ...nodes.flatMap((node) => unresolvedRuns(view, node)),
     ...stackProblems(view, ofServices, nowMs),
     ...memberProblems(view),
     ...backupProblems(view, nowMs),

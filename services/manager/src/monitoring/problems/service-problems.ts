@@ -91,7 +91,10 @@ function findShortfall(view: StoreView, service: Service, state: ServiceState, n
   const wantedCount = state.desiredCount - state.completedCount;
   const finding = { kind: 'replicas', key: 'tasks', severity: servingCount === 0 ? 'error' : 'warning' } as const;
   const isUnexcused = wait?.cause === 'volume-operation' && !hasStoppedUsers(view, wait);
-  if (wait !== undefined && (isUnexcused || isOverdue(wait, nowMs) || nowMs - outageSinceAtMs >= OUTAGE_MS)) {
+  const hasRun = (): boolean =>
+    view.tasksOfService(service.id).some(({ status }) => status.runningSinceMs !== undefined);
+  const isOutage = nowMs - outageSinceAtMs >= OUTAGE_MS && (wait?.cause !== 'dependency' || hasRun());
+  if (wait !== undefined && (isUnexcused || isOverdue(wait, nowMs) || isOutage)) {
     const explained = { ...finding, ...explain(wait) };
     if (wait.cause === 'closed-port')
       return { ...explained, kind: 'route', title: `${name} has not opened the port of its route` };

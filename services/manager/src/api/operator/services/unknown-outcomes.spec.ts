@@ -48,7 +48,7 @@ it.each([1, 6])('refuses a stack that was removed after %i minutes, until the no
   await world.run(10 * 60_000);
   await expect(world.release(file('v2'))).rejects.toThrow(/outcome of shop_migrate is unknown.*node rm \w+"\./);
   world.setNodeState(world.nodeId, 'ready');
-  await world.pass(1);
+  await world.pass(16);
   expect(world.store.view.list('task')).toEqual([]);
   await world.release(file('v2'));
   expect(world.revisions[0].state).toBe('succeeded');
