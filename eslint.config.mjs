@@ -68,7 +68,10 @@ export default tseslint.config(
             { sourceTag: 'type:contracts', onlyDependOnLibsWithTags: [] },
             { sourceTag: 'type:format', onlyDependOnLibsWithTags: ['type:core', 'type:contracts', 'type:testing'] },
             { sourceTag: 'type:port', onlyDependOnLibsWithTags: ['type:core', 'type:contracts'] },
-            { sourceTag: 'type:use-case', onlyDependOnLibsWithTags: ['type:core', 'type:port', 'type:contracts'] },
+            {
+              sourceTag: 'type:use-case',
+              onlyDependOnLibsWithTags: ['type:core', 'type:port', 'type:format', 'type:contracts'],
+            },
             {
               sourceTag: 'type:adapter',
               onlyDependOnLibsWithTags: ['type:port', 'type:core', 'type:contracts', 'type:testing'],

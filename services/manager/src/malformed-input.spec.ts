@@ -14,6 +14,7 @@ import { Store } from '@skep/store';
 import { checkParser, inChunks, malformedBytes, malformedJson, malformedText } from '@skep/testing/malformed';
 import { Header } from 'tar';
 import { expect, it } from 'vitest';
+import { demultiplex, ErrorLines } from '@skep/helpers';
 import { PagedView } from './api/operator/base/paging.ts';
 import {
   describeErrors,
@@ -25,7 +26,6 @@ import {
 import { readAnswer } from './orchestration/autoscaling/prometheus-query.ts';
 import { decodeBuild, decodeFrontendOptions, decodeResultDigests } from './api/docker/images/buildkit.ts';
 import { scanContext } from './api/docker/images/context-scan.ts';
-import { demultiplex, ErrorLines } from './volumes/local-volumes/helper-containers/helper-output.ts';
 
 /** A protobuf field of less than 128 bytes. */
 const field = (number, text) => String.fromCharCode(number * 8 + 2, text.length) + text;

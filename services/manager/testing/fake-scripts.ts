@@ -1,4 +1,4 @@
-import type { HelperSpec } from '../src/volumes/local-volumes/helper-containers/helper-spec.ts';
+import type { HelperSpec } from '@skep/helpers';
 
 /** A text for each volume, by name. */
 export interface VolumeTexts {

@@ -2,11 +2,11 @@
 import type { Mount, Service, VolumeOperation } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api';
 import { mountsVolume, OPERATION_LABEL, VOLUME_PIN_LABEL } from '@skep/objects';
+import { WRITE_CAPABILITIES } from '@skep/helpers';
 import { Interruption, SetupFailure } from '../local-volumes/operation-errors.ts';
 import type { OperationRun } from '../local-volumes/operations/operation-run.ts';
 import { STAGING_STATE } from '../local-volumes/operations/operation-state.ts';
 import { stagingNameOf, temporaryNameOf } from '../local-volumes/operations/staging.ts';
-import { WRITE_CAPABILITIES } from '../local-volumes/helper-containers/helper-spec.ts';
 import { isInPhase } from '../local-volumes/operations/phases.ts';
 
 /** Prints a line for each path. A socket, a FIFO and a device are "special". */

@@ -1,8 +1,8 @@
 import { type Duplex, PassThrough, type Readable } from 'node:stream';
 import { messageOf } from '@skep/base';
 import { DockerError } from '@skep/docker-api';
+import { demultiplex, ErrorLines } from '@skep/helpers';
 import type { NodeEngine } from '../../engines/pool/node-engine.ts';
-import { demultiplex, ErrorLines } from '../local-volumes/helper-containers/helper-output.ts';
 import { Interruption } from '../local-volumes/operation-errors.ts';
 
 const ANSWER_DEADLINE_MS = 30_000;

@@ -1,9 +1,9 @@
 import { DockerError, isPlainVolume, type VolumeJson } from '@skep/docker-api';
 import { readFrames } from '@skep/docker-api/stream-frames';
 import { isSwarmContainer, OPERATION_LABEL, TASK_ID_LABEL } from '@skep/objects';
+import { removeHelper } from '@skep/helpers';
 import { volumePath } from '../../engines/pool/engine-volumes.ts';
 import type { EngineRequest, NodeEngine } from '../../engines/pool/node-engine.ts';
-import { removeHelper } from './helper-containers/helper-creation.ts';
 
 const ANSWER_DEADLINE_MS = 30_000;
 /** For stopping a container, and for deleting a volume's files. */

@@ -1,9 +1,9 @@
 import { buffer } from 'node:stream/consumers';
 import { DockerError } from '@skep/docker-api';
 import type { Clock } from '@skep/ports';
+import { ensureHelperImage } from '@skep/helpers';
 import { execInContainer } from '../../../volumes/backups/task-exec.ts';
 import type { NodeEngine } from '../../../engines/pool/node-engine.ts';
-import { ensureHelperImage } from '../../../volumes/local-volumes/helper-containers/helper-image.ts';
 
 const READ_DEADLINE_MS = 90_000;
 const REMOVAL_DEADLINE_MS = 10_000;

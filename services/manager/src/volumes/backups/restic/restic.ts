@@ -1,13 +1,8 @@
 import { createInterface } from 'node:readline';
 import type { Writable } from 'node:stream';
 import type { RepositorySnapshot } from '@skep/objects';
+import { type Helper, type HelperOptions, type HelperSpec, startHelper } from '@skep/helpers';
 import type { NodeEngine } from '../../../engines/pool/node-engine.ts';
-import {
-  type Helper,
-  type HelperOptions,
-  startHelper,
-} from '../../local-volumes/helper-containers/helper-container.ts';
-import type { HelperSpec } from '../../local-volumes/helper-containers/helper-spec.ts';
 import { OperationFailure } from '../../local-volumes/operation-errors.ts';
 import type { Repository } from './repository.ts';
 import { describeErrors, MISSING_REPOSITORY, parseProgress, parseSnapshots, parseUnreadFile } from './restic-output.ts';

@@ -1,6 +1,6 @@
 // A stopped task is replaced by a new one, which gets new anonymous volumes.
 import { isAnonymousName } from '@skep/objects';
-import { READ_CAPABILITIES } from '../helper-containers/helper-spec.ts';
+import { READ_CAPABILITIES } from '@skep/helpers';
 import type { OperationRun } from '../operations/operation-run.ts';
 
 /**

@@ -1,5 +1,5 @@
+import { READ_CAPABILITIES } from '@skep/helpers';
 // Staged data shares its disk with the volumes that are in service, so it must not fill that disk.
-import { READ_CAPABILITIES } from '../helper-containers/helper-spec.ts';
 import { OperationFailure } from '../operation-errors.ts';
 import type { OperationRun } from '../operations/operation-run.ts';
 import { stagingNameOf } from '../operations/staging.ts';

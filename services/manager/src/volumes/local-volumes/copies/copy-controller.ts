@@ -11,10 +11,10 @@ import {
 } from '@skep/objects';
 import { type FoundCopy, resolveDoubt } from '@skep/scheduling';
 import { type ChangeEvent, featureLevelOf, LEVEL_OF_VOLUME_COPIES, writeOf } from '@skep/store';
+import { runHelper } from '@skep/helpers';
 import type { NodeEngine } from '../../../engines/pool/node-engine.ts';
 import { CLUSTER_KEY, KeyedJobs } from '../../../state/reconcile/keyed-jobs.ts';
 import { proposeChanges } from '../../../state/reconcile/propose-changes.ts';
-import { runHelper } from '../helper-containers/helper-container.ts';
 import { OperationFailure } from '../operation-errors.ts';
 import { operationsOf } from '../operations/operation-records.ts';
 import type { VolumeDataContext } from '../volume-data-context.ts';

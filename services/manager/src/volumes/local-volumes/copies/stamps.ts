@@ -1,8 +1,7 @@
 // A copy's stamp is a file in the engine's directory of the volume, beside `_data`. It is deleted with the volume.
 import { posix } from 'node:path';
 import { type CopyStamp, formatStamp, parseStamp } from '@skep/objects';
-import type { HelperExit } from '../helper-containers/helper-container.ts';
-import { type HelperSpec, WRITE_CAPABILITIES } from '../helper-containers/helper-spec.ts';
+import { type HelperExit, type HelperSpec, WRITE_CAPABILITIES } from '@skep/helpers';
 import { OperationFailure } from '../operation-errors.ts';
 import type { NodeVolume } from '../volume-node.ts';
 

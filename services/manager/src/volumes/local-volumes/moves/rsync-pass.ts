@@ -1,10 +1,11 @@
-import type { Helper, HelperExit } from '../helper-containers/helper-container.ts';
 import {
   ALL_XATTRS,
+  type Helper,
+  type HelperExit,
   type HelperVolume,
   READ_CAPABILITIES,
   WRITE_CAPABILITIES,
-} from '../helper-containers/helper-spec.ts';
+} from '@skep/helpers';
 import { Interruption, OperationFailure } from '../operation-errors.ts';
 import type { OperationRun } from '../operations/operation-run.ts';
 import { stagingNameOf } from '../operations/staging.ts';

@@ -1,8 +1,7 @@
 import type { VolumeOperation, VolumePin } from '@skep/contracts';
 import { featureLevelOf, LEVEL_OF_RESTORE_RECORDS, LEVEL_OF_VOLUME_COPIES, type StoreView } from '@skep/store';
+import { type Helper, type HelperOptions, type HelperSpec, runHelper, startHelper } from '@skep/helpers';
 import { proposeUntilApplied } from '../../../state/reconcile/propose-changes.ts';
-import { type Helper, type HelperOptions, runHelper, startHelper } from '../helper-containers/helper-container.ts';
-import type { HelperSpec } from '../helper-containers/helper-spec.ts';
 import { Interruption, OperationFailure } from '../operation-errors.ts';
 import type { VolumeDataContext } from '../volume-data-context.ts';
 import { VolumeNode } from '../volume-node.ts';

@@ -1,8 +1,8 @@
 import { mustExist } from '@skep/base';
 import type { VolumeOperation } from '@skep/contracts';
 import { OPERATION_LABEL, replacedCopyOf, STACK_LABEL, VOLUME_COPY_OF_LABEL } from '@skep/objects';
+import { WRITE_CAPABILITIES } from '@skep/helpers';
 import { directoryOfVolumes } from '../copies/stamps.ts';
-import { WRITE_CAPABILITIES } from '../helper-containers/helper-spec.ts';
 import { OperationFailure } from '../operation-errors.ts';
 import type { NodeVolume, VolumeNode } from '../volume-node.ts';
 import type { OperationRun } from './operation-run.ts';

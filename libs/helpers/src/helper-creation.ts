@@ -1,7 +1,6 @@
 import { DockerError } from '@skep/docker-api';
-import { volumePath } from '../../../engines/pool/engine-volumes.ts';
-import type { NodeEngine } from '../../../engines/pool/node-engine.ts';
-import { Interruption, OperationFailure } from '../operation-errors.ts';
+import type { HelperEngine } from './helper-engine.ts';
+import { Interruption, OperationFailure } from './helper-errors.ts';
 import { ensureHelperImage } from './helper-image.ts';
 import { bindsOf, type HelperSpec, helperNameOf, toContainerBody } from './helper-spec.ts';
 
@@ -13,7 +12,7 @@ const MISSING_PATH = /bind source path does not exist: (.+)$/;
 
 /** Creates a helper's container, and returns its ID. `confirm` rejects unless the caller may replace another's. */
 export async function createHelper(
-  engine: NodeEngine,
+  engine: HelperEngine,
   spec: HelperSpec,
   { signal, confirm }: { readonly signal: AbortSignal; readonly confirm: () => Promise<void> },
 ): Promise<string> {
@@ -47,7 +46,7 @@ export async function createHelper(
 }
 
 /** Kills a helper, and resolves when it is gone. */
-export async function removeHelper(engine: NodeEngine, id: string): Promise<void> {
+export async function removeHelper(engine: HelperEngine, id: string): Promise<void> {
   const signal = AbortSignal.timeout(REMOVAL_DEADLINE_MS);
   try {
     await engine.find({ method: 'DELETE', path: `/containers/${id}`, query: { force: '1', v: '1' }, signal });
@@ -59,8 +58,8 @@ export async function removeHelper(engine: NodeEngine, id: string): Promise<void
 }
 
 /** The engine would create a missing volume, and the helper would take it for the data. */
-async function mustHaveVolume(engine: NodeEngine, name: string, signal: AbortSignal): Promise<void> {
-  if ((await engine.find({ path: volumePath(name), signal })) !== undefined) return;
+async function mustHaveVolume(engine: HelperEngine, name: string, signal: AbortSignal): Promise<void> {
+  if ((await engine.find({ path: `/volumes/${encodeURIComponent(name)}`, signal })) !== undefined) return;
   throw new OperationFailure(
     `The volume "${name}" no longer exists on node ${engine.name}. Run "swarmctl volume ls" to see what is left.`,
   );

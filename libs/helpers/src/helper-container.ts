@@ -2,8 +2,8 @@ import { type Duplex, PassThrough, type Readable, type Writable } from 'node:str
 import { json } from 'node:stream/consumers';
 import { messageOf } from '@skep/base';
 import { DockerError } from '@skep/docker-api';
-import type { NodeEngine } from '../../../engines/pool/node-engine.ts';
-import { Interruption, OperationFailure } from '../operation-errors.ts';
+import type { HelperEngine } from './helper-engine.ts';
+import { Interruption, OperationFailure } from './helper-errors.ts';
 import { createHelper, removeHelper } from './helper-creation.ts';
 import { demultiplex, ErrorLines } from './helper-output.ts';
 import { type HelperSpec, MISSING_PROGRAM, toPreamble } from './helper-spec.ts';
@@ -49,7 +49,7 @@ export interface Helper {
 }
 
 /** Starts a command on a node. */
-export async function startHelper(engine: NodeEngine, spec: HelperSpec, options: HelperOptions): Promise<Helper> {
+export async function startHelper(engine: HelperEngine, spec: HelperSpec, options: HelperOptions): Promise<Helper> {
   const { confirm = () => Promise.resolve(), deadlineMs = RUN_DEADLINE_MS, awaitNode } = options;
   const preamble = toPreamble(spec);
   const abandoned = new AbortController();
@@ -116,7 +116,7 @@ export async function startHelper(engine: NodeEngine, spec: HelperSpec, options:
 
 /** Runs a command to its end, and collects its output. Rejects as `Helper.exited` does. */
 export async function runHelper(
-  engine: NodeEngine,
+  engine: HelperEngine,
   spec: HelperSpec,
   options: HelperOptions & { readonly input?: string | Uint8Array },
 ): Promise<HelperExit & { readonly stdout: string }> {
@@ -136,7 +136,7 @@ export async function runHelper(
   return { ...exit, stdout: Buffer.concat(chunks).toString() };
 }
 
-async function attach(engine: NodeEngine, id: string, signal: AbortSignal): Promise<Duplex> {
+async function attach(engine: HelperEngine, id: string, signal: AbortSignal): Promise<Duplex> {
   const { message, upgraded } = await engine.send({
     method: 'POST',
     path: `/containers/${id}/attach`,
@@ -149,7 +149,7 @@ async function attach(engine: NodeEngine, id: string, signal: AbortSignal): Prom
   throw new DockerError(500, `node ${engine.name} answered an attach request with ${message.resume().statusCode}`);
 }
 
-function judge({ name }: NodeEngine, exit: HelperExit): HelperExit {
+function judge({ name }: HelperEngine, exit: HelperExit): HelperExit {
   if (exit.exitCode === 127 && exit.stderr.startsWith(MISSING_PROGRAM)) {
     const program = exit.stderr.slice(MISSING_PROGRAM.length);
     throw new OperationFailure(

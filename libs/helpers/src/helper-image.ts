@@ -1,5 +1,5 @@
 import { DockerError } from '@skep/docker-api';
-import type { NodeEngine } from '../../../engines/pool/node-engine.ts';
+import type { HelperEngine } from './helper-engine.ts';
 
 const REPOSITORY = 'skep-volume-helper';
 const TAG = 'empty';
@@ -14,7 +14,7 @@ interface ImageJson {
 }
 
 /** The ID of an image without files, which is imported if the engine does not have it. */
-export async function ensureHelperImage(engine: NodeEngine, signal: AbortSignal): Promise<string> {
+export async function ensureHelperImage(engine: HelperEngine, signal: AbortSignal): Promise<string> {
   const inspect = (): Promise<ImageJson | undefined> =>
     engine.find<ImageJson>({ path: `/images/${REPOSITORY}:${TAG}/json`, signal });
   const existing = await inspect();
