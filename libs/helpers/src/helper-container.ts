@@ -1,7 +1,7 @@
 import { type Duplex, PassThrough, type Readable, type Writable } from 'node:stream';
 import { json } from 'node:stream/consumers';
 import { messageOf } from '@skep/base';
-import { DockerError } from '@skep/docker-api';
+import { DockerError } from '@skep/docker-api/error';
 import type { HelperEngine } from './helper-engine.ts';
 import { Interruption, OperationFailure } from './helper-errors.ts';
 import { createHelper, removeHelper } from './helper-creation.ts';

@@ -1,4 +1,4 @@
-import { DockerError } from '@skep/docker-api';
+import { DockerError } from '@skep/docker-api/error';
 import type { HelperEngine } from './helper-engine.ts';
 import { Interruption, OperationFailure } from './helper-errors.ts';
 import { ensureHelperImage } from './helper-image.ts';

@@ -1,4 +1,4 @@
-import { DockerError } from '@skep/docker-api';
+import { DockerError } from '@skep/docker-api/error';
 import type { HelperEngine } from './helper-engine.ts';
 
 const REPOSITORY = 'skep-volume-helper';

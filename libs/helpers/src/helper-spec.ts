@@ -39,6 +39,8 @@ export interface HelperSpec {
   readonly command: readonly string[];
   /** An image in the place of the empty one. Its contents are not trusted, so the command runs as nobody. */
   readonly image?: string;
+  /** It is never started, and the node's programs must not hide the image's files. */
+  readonly isOnlyRead?: boolean;
   /** Programs that the node must have, each named like its package. */
   readonly programs?: readonly string[];
   /** Sent over stdin, so that the engine never shows it. */
@@ -79,7 +81,8 @@ export function helperNameOf({ operationId, role }: HelperSpec): string {
   return `skep-helper-${operationId}-${role}`;
 }
 
-export function bindsOf({ hostNetwork, binds = [] }: HelperSpec): readonly HelperBind[] {
+export function bindsOf({ hostNetwork, isOnlyRead, binds = [] }: HelperSpec): readonly HelperBind[] {
+  if (isOnlyRead === true) return binds;
   const paths = hostNetwork === true ? [...SYSTEM_PATHS, ...NETWORK_PATHS] : SYSTEM_PATHS;
   return [...paths.map((source) => ({ source, optional: true })), ...binds];
 }

@@ -11,4 +11,4 @@ export {
   WRITE_CAPABILITIES,
 } from './helper-spec.ts';
 export { type Helper, type HelperExit, type HelperOptions, runHelper, startHelper } from './helper-container.ts';
-export { removeHelper } from './helper-creation.ts';
+export { createHelper, removeHelper } from './helper-creation.ts';

@@ -2,6 +2,7 @@ import type {
   ContainerSpec,
   DnsConfig,
   LogDriver,
+  Mount,
   NodeDescription,
   PortConfig,
   ResourceRequirements,
@@ -38,6 +39,8 @@ export interface MountedFile {
   readonly source: string;
   /** Absolute path in the container. */
   readonly target: string;
+  /** Other containers mount it too. */
+  readonly isShared?: boolean;
 }
 
 export interface FileOwner {
@@ -60,6 +63,8 @@ export interface ContainerCreation {
   readonly networks: readonly ContainerNetwork[];
   /** Secrets and configs: mounted read-only, and under SELinux labelled for this container alone. */
   readonly files?: readonly MountedFile[];
+  /** Volumes that the container keeps in use without seeing them. Only for engines that have no subpaths. */
+  readonly heldVolumes?: readonly Mount[];
   /** Absolute path of a file to mount at /etc/resolv.conf, in the same way. */
   readonly resolvConf?: string;
   /** Ports bound straight to the host: publish mode `host`. */
@@ -75,6 +80,8 @@ export interface ContainerCreation {
 
 export interface ContainerInspection {
   readonly id: string;
+  /** Their names, by target. Absent when there are none. */
+  readonly anonymousVolumes?: Readonly<Record<string, string>>;
   readonly name: string;
   readonly labels: Readonly<Record<string, string>>;
   readonly image: string;

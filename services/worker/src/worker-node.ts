@@ -68,6 +68,8 @@ import { VolumeMounts } from './volumes/volume-mounts.ts';
 import { VolumePlugins } from './volumes/volume-plugins.ts';
 import { WakeSignal } from './wake-signal.ts';
 import type { WorkerMetrics } from './telemetry/worker-metrics.ts';
+import { LocalEngine } from './projects/local-engine.ts';
+import { ProjectMounts } from './projects/project-mounts.ts';
 
 /** Beside the programs, in a release as here. */
 const ACCELERATOR = fileURLToPath(new URL('../bpf', import.meta.url));
@@ -188,7 +190,14 @@ export class WorkerNode implements Runnable {
     const { dockerSocketPath } = settings;
     const directory = `${state.workerPath}/layers`;
     const transfers = new LayerTransfers({ socketPath: dockerSocketPath, directory, clock, logger });
-    const tunnels = new TunnelAgent({ credentials, engine, gate, transfers, dockerSocketPath });
+    const projects: ProjectMounts = new ProjectMounts({
+      ...{ engine, clusterId, clock, logger, directory: `${state.workerPath}/projects` },
+      local: new LocalEngine(dockerSocketPath, settings.hostname),
+      tasks: () => agent.tasks.allTasks(),
+      fetchFiles: (request, within) => fetcher.fetchFiles(request, within),
+      onStored: () => descriptionChanged.raise(),
+    });
+    const tunnels = new TunnelAgent({ credentials, engine, gate, transfers, projects, dockerSocketPath });
     const dockerSocket = this.createDockerSocket(credentials, address.advertised, network);
     const files = createTaskFiles(this.parts, nodeId);
     const apiSockets = this.createApiSockets(credentials, files, dialled);
@@ -216,6 +225,7 @@ export class WorkerNode implements Runnable {
       volumes,
       outputs,
       hooks: {
+        mounts: projects,
         beforeCreate: async (creation, task) => apiSockets.beforeCreate(await dockerSocket.redirect(creation, task)),
         beforeStart: async (task, containerId, within) => {
           await dockerSocket.beforeStart(task);
@@ -250,6 +260,7 @@ export class WorkerNode implements Runnable {
         ...(await describeMachine(within)),
         ...(health.faults.length === 0 ? {} : { faults: { items: health.faults } }),
         ...(paths.silent.length === 0 ? {} : { silentPaths: { items: paths.silent } }),
+        ...((await projects.hasFiles()) && { hasProjectFiles: true }),
         certificateExpiresAtMs: certificate().untilMs,
         rootDigest: renewal.rootDigest,
         ...(reservedRange === undefined ? {} : { reservedRange }),
@@ -297,7 +308,7 @@ export class WorkerNode implements Runnable {
     };
     logger.info('worker-started', { advertiseAddress, managers: managers.all });
     const parts = [health, dataPlane, ...runnables, collector, renewal, role, logs, tunnels, dockerSocket, apiSockets];
-    await new RunnableGroup('worker', [...parts, paths, volumeWatch, transfers], logger).run(signal);
+    await new RunnableGroup('worker', [...parts, paths, volumeWatch, transfers, projects], logger).run(signal);
   }
 
   private watchHealth(node: {
@@ -506,6 +517,7 @@ function machineDescriber(parts: {
       servesApiSockets: true,
       prepullsImages: true,
       transfersLayers: true,
+      mountsProjects: true,
       skepVersion: VERSION,
       bootId,
       rebootRequired: existsSync(REBOOT_REQUIRED_PATH),

@@ -1,6 +1,8 @@
 import type { PortConfig } from '@skep/contracts';
 import type { ContainerInspection } from '@skep/ports';
+import { isAnonymousName } from '@skep/objects';
 import type { ContainerJson, PortBindingJson } from './engine-json.ts';
+import { HELD_VOLUMES_PATH } from './mount-body.ts';
 
 const STATUSES: readonly ContainerInspection['status'][] = [
   'created',
@@ -59,7 +61,10 @@ export function toInspection(json: ContainerJson): ContainerInspection {
   // The engine then reports the source of that mount, which is the user's file.
   const mountsResolvConf = json.Mounts?.some(({ Destination }) => Destination === '/etc/resolv.conf') === true;
   const volumeTargets = (json.Mounts ?? []).flatMap(({ Type, Destination }) =>
-    Type === 'volume' ? (Destination ?? []) : [],
+    Type === 'volume' && !Destination?.startsWith(HELD_VOLUMES_PATH) ? (Destination ?? []) : [],
+  );
+  const anonymous = (json.Mounts ?? []).flatMap(({ Name = '', Destination = '' }) =>
+    isAnonymousName(Name) ? [[Destination, Name] as const] : [],
   );
   return {
     id: json.Id ?? '',
@@ -80,6 +85,7 @@ export function toInspection(json: ContainerJson): ContainerInspection {
     ...(json.ResolvConfPath === undefined || mountsResolvConf ? {} : { resolvConfPath: json.ResolvConfPath }),
     dns: { nameservers: nameservers ?? [], search: search ?? [], options: options ?? [] },
     ...(exposedPorts.length === 0 ? {} : { exposedPorts }),
+    ...(anonymous.length === 0 ? {} : { anonymousVolumes: Object.fromEntries(anonymous) }),
     ...(volumeTargets.length === 0 ? {} : { volumeTargets: volumeTargets.sort() }),
     ...(hostPorts.length === 0 ? {} : { hostPorts }),
     ...(Object.keys(macAddresses).length === 0 ? {} : { macAddresses }),

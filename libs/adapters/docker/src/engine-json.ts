@@ -70,7 +70,7 @@ export interface ContainerJson {
   readonly Id?: string;
   readonly Name?: string;
   readonly ResolvConfPath?: string;
-  readonly Mounts?: readonly { readonly Type?: string; readonly Destination?: string }[] | null;
+  readonly Mounts?: readonly { readonly Type?: string; readonly Name?: string; readonly Destination?: string }[] | null;
   readonly State?: {
     readonly Status?: string;
     readonly Pid?: number;

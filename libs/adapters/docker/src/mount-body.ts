@@ -4,6 +4,15 @@ import { API_SINCE } from './api-versions.ts';
 import type { EngineTraits } from './engine-traits.ts';
 import { listOrAbsent, mapOrAbsent, textOrAbsent, withoutAbsent } from './json-body.ts';
 
+export const HELD_VOLUMES_PATH = '/dev/.skep';
+/** What engines before 26 mask by default. A container's own list replaces theirs. */
+const MASKED_PATHS = [
+  ...'asound acpi kcore keys latency_stats timer_list timer_stats sched_debug scsi'
+    .split(' ')
+    .map((name) => `/proc/${name}`),
+  ...['/sys/firmware', '/sys/devices/virtual/powercap'],
+];
+
 /**
  * The fields of HostConfig that hold mounts. Most go into Mounts. Binds is the older form, and the only one that sets
  * an SELinux label or, below API 1.42, creates a missing source.
@@ -16,11 +25,21 @@ export function toMountFields(creation: ContainerCreation, traits: EngineTraits)
       binds.push(`${mount.source}:${mount.target}:${mount.readOnly ? 'ro' : 'rw'},${mount.propagation ?? 'rprivate'}`);
     } else mounts.push(toMount(mount));
   }
-  for (const { source, target } of workerFiles(creation)) {
-    if (traits.hasSelinux) binds.push(`${source}:${target}:ro,Z`);
+  for (const { source, target, isShared } of workerFiles(creation)) {
+    if (traits.hasSelinux) binds.push(`${source}:${target}:ro,${isShared === true ? 'z' : 'Z'}`);
     else mounts.push({ Type: 'bind', Source: source, Target: target, ReadOnly: true });
   }
-  return { Mounts: listOrAbsent(mounts), Binds: listOrAbsent(binds), Tmpfs: toTmpfs(creation.spec.mounts) };
+  const { heldVolumes = [], spec } = creation;
+  mounts.push(
+    ...heldVolumes.map((one, at) => toMount({ ...one, target: `${HELD_VOLUMES_PATH}/${at}`, readOnly: true })),
+  );
+  const masks = heldVolumes.length > 0 && spec.privileged !== true;
+  return {
+    ...(masks && { MaskedPaths: [...MASKED_PATHS, HELD_VOLUMES_PATH] }),
+    Mounts: listOrAbsent(mounts),
+    Binds: listOrAbsent(binds),
+    Tmpfs: toTmpfs(creation.spec.mounts),
+  };
 }
 
 /** The files that the worker made for the container, as opposed to its user's mounts. */

@@ -1,6 +1,7 @@
 import type { ChildProcessWithoutNullStreams } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { CommandError, type CommandOptions, type CommandResult } from '@skep/ports';
+import { shellQuote } from '@skep/base';
 import { OUTPUT_BYTES_MAX } from './process-command-runner.ts';
 import { spawnPiped } from './spawn-piped.ts';
 
@@ -133,14 +134,10 @@ export class ResidentShell {
 
 /** A script that runs one program, then prints its exit code and the marker to stdout, and the marker to stderr. */
 function scriptOf(argv: readonly string[], input: string | undefined, mark: string): string {
-  const command = argv.map(quote).join(' ');
+  const command = argv.map(shellQuote).join(' ');
   const from = input === undefined || input === '' ? '</dev/null\n' : `<<'${mark}'\n${withNewline(input)}${mark}\n`;
-  const check = `[ $code != 127 ] || command -v ${quote(argv[0] ?? '')} >/dev/null || code=${NOT_FOUND}`;
+  const check = `[ $code != 127 ] || command -v ${shellQuote(argv[0] ?? '')} >/dev/null || code=${NOT_FOUND}`;
   return `${command} ${from}code=$?; ${check}; printf ' %d%s\\n' $code ${mark}; echo ${mark} >&2\n`;
-}
-
-function quote(word: string): string {
-  return `'${word.replaceAll("'", `'\\''`)}'`;
 }
 
 function withNewline(text: string): string {

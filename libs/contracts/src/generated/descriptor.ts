@@ -4283,6 +4283,11 @@ export const descriptor = {
          "oneof": [
           "stranded"
          ]
+        },
+        "_keepsAnonymousVolumes": {
+         "oneof": [
+          "keepsAnonymousVolumes"
+         ]
         }
        },
        "fields": {
@@ -4401,6 +4406,13 @@ export const descriptor = {
         "stranded": {
          "type": "bool",
          "id": 761,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "keepsAnonymousVolumes": {
+         "type": "bool",
+         "id": 1100,
          "options": {
           "proto3_optional": true
          }
@@ -6680,6 +6692,11 @@ export const descriptor = {
          "oneof": [
           "exitCode"
          ]
+        },
+        "_hasAnonymousVolumes": {
+         "oneof": [
+          "hasAnonymousVolumes"
+         ]
         }
        },
        "fields": {
@@ -6694,6 +6711,13 @@ export const descriptor = {
         "exitCode": {
          "type": "int32",
          "id": 3,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "hasAnonymousVolumes": {
+         "type": "bool",
+         "id": 4,
          "options": {
           "proto3_optional": true
          }
@@ -7410,6 +7434,16 @@ export const descriptor = {
           "transfersLayers"
          ]
         },
+        "_mountsProjects": {
+         "oneof": [
+          "mountsProjects"
+         ]
+        },
+        "_hasProjectFiles": {
+         "oneof": [
+          "hasProjectFiles"
+         ]
+        },
         "_skepVersion": {
          "oneof": [
           "skepVersion"
@@ -7560,6 +7594,20 @@ export const descriptor = {
         "transfersLayers": {
          "type": "bool",
          "id": 880,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "mountsProjects": {
+         "type": "bool",
+         "id": 1100,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "hasProjectFiles": {
+         "type": "bool",
+         "id": 1101,
          "options": {
           "proto3_optional": true
          }
@@ -8671,6 +8719,54 @@ export const descriptor = {
          "options": {
           "proto3_optional": true
          }
+        },
+        "project": {
+         "type": "ProjectMount",
+         "id": 13
+        }
+       }
+      },
+      "ProjectMount": {
+       "fields": {
+        "stack": {
+         "type": "string",
+         "id": 1
+        },
+        "path": {
+         "type": "string",
+         "id": 2
+        },
+        "filesId": {
+         "type": "string",
+         "id": 3
+        },
+        "isFile": {
+         "type": "bool",
+         "id": 4
+        },
+        "overwriteId": {
+         "type": "string",
+         "id": 5
+        },
+        "pin": {
+         "type": "HostPin",
+         "id": 6
+        }
+       }
+      },
+      "HostPin": {
+       "fields": {
+        "volume": {
+         "type": "string",
+         "id": 1
+        },
+        "path": {
+         "type": "string",
+         "id": 2
+        },
+        "isExplicit": {
+         "type": "bool",
+         "id": 3
         }
        }
       },
@@ -13972,6 +14068,32 @@ export const descriptor = {
          "options": {
           "proto3_optional": true
          }
+        },
+        "files": {
+         "type": "FilesEnd",
+         "id": 2
+        }
+       }
+      },
+      "FilesEnd": {
+       "oneofs": {
+        "_sentFilesId": {
+         "oneof": [
+          "sentFilesId"
+         ]
+        }
+       },
+       "fields": {
+        "stack": {
+         "type": "string",
+         "id": 1
+        },
+        "sentFilesId": {
+         "type": "string",
+         "id": 2,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -14120,8 +14242,27 @@ export const descriptor = {
          "requestType": "FetchImageRequest",
          "responseType": "FetchImageResponse",
          "responseStream": true
+        },
+        "FetchFiles": {
+         "requestType": "FetchFilesRequest",
+         "responseType": "FetchFilesResponse"
         }
        }
+      },
+      "FetchFilesRequest": {
+       "fields": {
+        "taskId": {
+         "type": "string",
+         "id": 1
+        },
+        "filesId": {
+         "type": "string",
+         "id": 2
+        }
+       }
+      },
+      "FetchFilesResponse": {
+       "fields": {}
       },
       "ResolveImageRequest": {
        "fields": {
@@ -16989,6 +17130,10 @@ export const descriptor = {
          "requestType": "BeginDeployRequest",
          "responseType": "BeginDeployResponse"
         },
+        "SpreadFiles": {
+         "requestType": "SpreadFilesRequest",
+         "responseType": "SpreadFilesResponse"
+        },
         "AdvanceDeploy": {
          "requestType": "AdvanceDeployRequest",
          "responseType": "AdvanceDeployResponse"
@@ -17509,6 +17654,37 @@ export const descriptor = {
         }
        }
       },
+      "SpreadFilesRequest": {
+       "fields": {
+        "stack": {
+         "type": "string",
+         "id": 1
+        },
+        "filesId": {
+         "type": "string",
+         "id": 2
+        },
+        "nodeIds": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 3
+        }
+       }
+      },
+      "SpreadFilesResponse": {
+       "fields": {
+        "nodeIds": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 1
+        },
+        "failures": {
+         "keyType": "string",
+         "type": "string",
+         "id": 2
+        }
+       }
+      },
       "Users": {
        "methods": {
         "CreateUser": {
@@ -17782,6 +17958,10 @@ export const descriptor = {
         "AdoptVolume": {
          "requestType": "AdoptVolumeRequest",
          "responseType": "AdoptVolumeResponse"
+        },
+        "InspectHostPaths": {
+         "requestType": "InspectHostPathsRequest",
+         "responseType": "InspectHostPathsResponse"
         },
         "RemoveVolumeCopy": {
          "requestType": "RemoveVolumeCopyRequest",
@@ -18078,6 +18258,10 @@ export const descriptor = {
         "node": {
          "type": "string",
          "id": 2
+        },
+        "hostPath": {
+         "type": "ProjectMount",
+         "id": 3
         }
        }
       },
@@ -18118,6 +18302,54 @@ export const descriptor = {
       },
       "RemoveLocalVolumeResponse": {
        "fields": {}
+      },
+      "InspectHostPathsRequest": {
+       "fields": {
+        "paths": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 1
+        }
+       }
+      },
+      "InspectHostPathsResponse": {
+       "fields": {
+        "findings": {
+         "rule": "repeated",
+         "type": "HostPathFinding",
+         "id": 1
+        }
+       }
+      },
+      "HostPathFinding": {
+       "fields": {
+        "nodeId": {
+         "type": "string",
+         "id": 1
+        },
+        "path": {
+         "type": "string",
+         "id": 2
+        },
+        "kind": {
+         "type": "HostPathKind",
+         "id": 3
+        },
+        "isShared": {
+         "type": "bool",
+         "id": 4
+        }
+       }
+      },
+      "HostPathKind": {
+       "values": {
+        "HOST_PATH_KIND_UNSPECIFIED": 0,
+        "HOST_PATH_KIND_MISSING": 1,
+        "HOST_PATH_KIND_EMPTY": 2,
+        "HOST_PATH_KIND_FOLDER": 3,
+        "HOST_PATH_KIND_FILE": 4,
+        "HOST_PATH_KIND_SPECIAL": 5
+       }
       }
      }
     }

@@ -47,6 +47,15 @@ export interface TunnelTarget {
 export interface TransferEnd {
   /** The ID of the image that the node sends. Unset: the node receives an image, which gets no name. */
   readonly sentImageId?: string;
+  /** Set for the sent files of a stack, instead of an image. Needs a worker that `mounts_projects`. */
+  readonly files?: FilesEnd;
+}
+
+export interface FilesEnd {
+  /** Empty for the inventory of all stacks, which needs an admin. */
+  readonly stack: string;
+  /** The files that the node sends, which needs an admin. Unset: it receives files, or compares them with a volume. */
+  readonly sentFilesId?: string;
 }
 
 export interface DialNodeRequest {

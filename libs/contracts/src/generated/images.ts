@@ -33,7 +33,16 @@ export interface ImageCopiesMethods {
    * belongs to the cluster, but no node has its image), UNAVAILABLE (try again).
    */
   readonly fetchImage: Rpc<'one-stream', FetchImageRequest, FetchImageResponse>;
+  /** The same for the sent files of one of a task's mounts. */
+  readonly fetchFiles: Rpc<'one-one', FetchFilesRequest, FetchFilesResponse>;
 }
+
+export interface FetchFilesRequest {
+  readonly taskId: string;
+  readonly filesId: string;
+}
+
+export type FetchFilesResponse = Readonly<Record<never, never>>;
 
 export interface ResolveImageRequest {
   /** A reference with a tag. */

@@ -320,6 +320,8 @@ export interface Task {
    * is the last one that its node reported. Needs feature level 10.
    */
   readonly stranded?: boolean;
+  /** It takes over the anonymous volumes of its slot's previous task on its node. Needs feature level 11. */
+  readonly keepsAnonymousVolumes?: boolean;
 }
 
 export interface ServiceLabels {

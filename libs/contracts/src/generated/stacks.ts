@@ -10,6 +10,8 @@ export interface StacksMethods {
    * Callers: operators.
    */
   readonly beginDeploy: Rpc<'one-one', BeginDeployRequest, BeginDeployResponse>;
+  /** Copies sent files that a node has to the given nodes, and to a second one. Callers: operators. */
+  readonly spreadFiles: Rpc<'one-one', SpreadFilesRequest, SpreadFilesResponse>;
   /** Renews the lease, and records how far the deploy has come. ABORTED if the lease was lost. Callers: operators. */
   readonly advanceDeploy: Rpc<'one-one', AdvanceDeployRequest, AdvanceDeployResponse>;
   /** Starts to restore the services of a revision. Callers: operators. */
@@ -237,4 +239,18 @@ export interface GetRevisionFileRequest {
 export interface GetRevisionFileResponse {
   /** As JSON. */
   readonly file: string;
+}
+
+export interface SpreadFilesRequest {
+  readonly stack: string;
+  /** See ProjectMount. */
+  readonly filesId: string;
+  readonly nodeIds: readonly string[];
+}
+
+export interface SpreadFilesResponse {
+  /** The nodes that have them now. Empty if they have to be sent first. */
+  readonly nodeIds: readonly string[];
+  /** Why a copy has failed, by node ID. */
+  readonly failures: Readonly<Record<string, string>>;
 }

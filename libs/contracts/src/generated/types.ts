@@ -56,14 +56,15 @@ export interface ContainerStatus {
   readonly pid: number;
   /** Meaningful once the container has ended. */
   readonly exitCode?: number;
+  readonly hasAnonymousVolumes?: boolean;
 }
 
 /** One reason why nodes were rejected. */
 export interface PlacementReason {
   /**
    * A stable code: not-ready, constraint, platform, plugin, volume, files, api-socket, cpu, memory, pids, generic,
-   * host-port, max-replicas, network, cluster-volume, local-volume, evacuation or former-run. node-gone means that the
-   * task's node is not in the cluster.
+   * host-port, max-replicas, network, cluster-volume, local-volume, evacuation, former-run or project. node-gone
+   * means that the task's node is not in the cluster.
    */
   readonly code: string;
   /** The number of nodes rejected. Each node counts only for its first reason. */
@@ -406,6 +407,10 @@ export interface NodeDescription {
   readonly silentPaths?: SilentPaths;
   /** Whether the worker sends and receives images layer by layer. See TunnelTarget. */
   readonly transfersLayers?: boolean;
+  /** Whether the worker knows ProjectMount. */
+  readonly mountsProjects?: boolean;
+  /** Whether it stores any sent files. */
+  readonly hasProjectFiles?: boolean;
   /** The version of its worker. Unset if the worker is too old to report it, like the next two fields. */
   readonly skepVersion?: string;
   /** The kernel's ID of the current boot. */
@@ -887,6 +892,38 @@ export interface Mount {
    * and nodev.
    */
   readonly tmpfsOptions?: string;
+  /** Needs feature level 11. An update that leaves it out of an otherwise equal mount keeps it. */
+  readonly project?: ProjectMount;
+}
+
+/**
+ * What a bind mount of a Compose project has become:
+ * - a read-only volume without a source: the sent files themselves;
+ * - a named volume: a folder or file that containers write to, which follows the sent files if there are any;
+ * - a bind mount: a path of the node, which may be pinned.
+ */
+export interface ProjectMount {
+  /** The stack that owns the files. */
+  readonly stack: string;
+  /** The source as written, such as ./data. For a subpath, that of the whole volume. */
+  readonly path: string;
+  /** The SHA-256 of the list of sent files. Empty for none. Redacted for viewers. */
+  readonly filesId: string;
+  /** It is a single file, which the volume's subpath names. */
+  readonly isFile: boolean;
+  /** Identifies the last deploy with --overwrite. The nodes that had the volume then know the paths, and use them once. */
+  readonly overwriteId: string;
+  /** Bind mounts only. */
+  readonly pin?: HostPin;
+}
+
+/** A path of a node that is pinned. A volume that binds the path stands for it in lists and backups. */
+export interface HostPin {
+  readonly volume: string;
+  /** The mount's source, or a folder above or below it. */
+  readonly path: string;
+  /** As with `x-pin: true`. */
+  readonly isExplicit: boolean;
 }
 
 /** Bind mount propagation, as in mount_namespaces(7). */

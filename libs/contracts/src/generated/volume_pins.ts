@@ -2,6 +2,7 @@
 
 import type { Rpc } from '../rpc.ts';
 import type { BackupSchedule, VerifiedBackup } from './backups.ts';
+import type { ProjectMount } from './types.ts';
 
 /** Callers: operators. */
 export interface VolumePinsMethods {
@@ -11,6 +12,8 @@ export interface VolumePinsMethods {
   readonly releaseVolume: Rpc<'one-one', ReleaseVolumeRequest, ReleaseVolumeResponse>;
   /** Pins a volume to a node that has a copy of it. Needs feature level 9. */
   readonly adoptVolume: Rpc<'one-one', AdoptVolumeRequest, AdoptVolumeResponse>;
+  /** Looks at paths on nodes. Callers: admins. */
+  readonly inspectHostPaths: Rpc<'one-one', InspectHostPathsRequest, InspectHostPathsResponse>;
   /** Deletes one node's copy of a volume, and the containers of ended tasks that refer to it. Never the pinned copy. */
   readonly removeVolumeCopy: Rpc<'one-one', RemoveVolumeCopyRequest, RemoveVolumeCopyResponse>;
   /**
@@ -121,6 +124,8 @@ export interface AdoptVolumeRequest {
   readonly name: string;
   /** Hostname or ID. */
   readonly node: string;
+  /** A pinned bind mount. Its volume is created on the node, which must have the path. Callers: admins. */
+  readonly hostPath?: ProjectMount;
 }
 
 export interface AdoptVolumeResponse {
@@ -143,3 +148,29 @@ export interface RemoveLocalVolumeRequest {
 }
 
 export type RemoveLocalVolumeResponse = Readonly<Record<never, never>>;
+
+export interface InspectHostPathsRequest {
+  readonly paths: readonly string[];
+}
+
+export interface InspectHostPathsResponse {
+  /** Nodes that cannot be asked are left out. */
+  readonly findings: readonly HostPathFinding[];
+}
+
+export interface HostPathFinding {
+  readonly nodeId: string;
+  readonly path: string;
+  readonly kind: HostPathKind;
+  /** It is on a network file system, or would be created on one. */
+  readonly isShared: boolean;
+}
+
+export type HostPathKind =
+  | 'missing'
+  /** A folder without entries. */
+  | 'empty'
+  | 'folder'
+  | 'file'
+  /** A socket, FIFO or device. */
+  | 'special';

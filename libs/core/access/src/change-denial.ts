@@ -3,6 +3,7 @@ import type { Route, Service, ServiceSpec, Volume } from '@skep/contracts';
 import {
   asksForApiSocket,
   deepEqual,
+  filesKeyOf,
   formerVersions,
   hostsOverlap,
   isArchiveFile,
@@ -13,6 +14,7 @@ import {
   resolvePort,
   routesOf,
   secretsOfRoute,
+  sentFilesOf,
   serviceFilesOf,
   STACK_LABEL,
   TAKE_PORTS_LABEL,
@@ -22,7 +24,7 @@ import {
 import { type Change, nameOf, type StoreAction, type StoredObject, type StoreView } from '@skep/store';
 import { findIn } from './fields/field-rules.ts';
 import { SERVICE_FIELDS } from './fields/spec-fields.ts';
-import { hasRole, type Principal, roleDenial, scopeDenial, stackOf } from './principal.ts';
+import { hasRole, type Principal, roleDenial, scopeDenial, stackDenial, stackOf } from './principal.ts';
 import { reservedPortDenial } from './reserved-ports.ts';
 import { inheritedRootAccessOf, rootAccessOf } from './root-access.ts';
 import { nameDenial } from './stack-names.ts';
@@ -256,6 +258,9 @@ function stackGrantsOf({ view, principal, volumes }: Question, service: Service)
     ...(container.files?.secrets ?? []).map(({ source }) => reference('secret', source)),
     ...(container.files?.configs ?? []).map(({ source }) => reference('config', source)),
     ...mounts,
+    ...sentFilesOf(service.spec.task).map((files) =>
+      grant(`files ${filesKeyOf(files)}`, () => stackDenial(principal, files.stack)),
+    ),
     ...routesOf(service.spec).flatMap((route) => [
       grant(`host ${route.host}`, () => hostDenial(view, principal, route.host)),
       ...secretsOfRoute(route).map(({ source }) => reference('secret', source)),

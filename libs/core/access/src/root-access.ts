@@ -29,7 +29,9 @@ export function inheritedRootAccessOf(
     ...existing.filter(volumeReachesNode).map(({ Name }) => Name),
   ];
   const declared = view.list('service').flatMap((other) => {
-    const binding = other.spec.task.container.mounts.filter((one) => isLocalVolume(one) && isBinding(one.volume));
+    const binding = other.spec.task.container.mounts.filter(
+      (one) => isLocalVolume(one) && (one.type === 'bind' || isBinding(one.volume)),
+    );
     return binding.map((mount) => volumeNamesOf(other, mount));
   });
   const mayBeBinding = (names: VolumeNames): boolean =>

@@ -26,9 +26,13 @@ export interface VolumeNames {
 
 const MOUNTING_STACKS = new WeakMap<object, ReadonlyMap<string, readonly { readonly stack: string | undefined }[]>>();
 
-export function volumeNamesOf({ id, spec }: Service, { source }: Mount): VolumeNames {
+export function volumeNamesOf({ id, spec }: Service, { source, project }: Mount): VolumeNames {
   const { name, labels } = spec.annotations;
-  return fixedStartOf(source, { id, name, label: (key) => (Object.hasOwn(labels, key) ? labels[key] : undefined) });
+  return fixedStartOf(project?.pin?.volume ?? source, {
+    id,
+    name,
+    label: (key) => (Object.hasOwn(labels, key) ? labels[key] : undefined),
+  });
 }
 
 export function matchesName({ start, isExact }: VolumeNames, name: string): boolean {

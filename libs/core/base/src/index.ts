@@ -8,3 +8,4 @@ export { nameSome } from './name-some.ts';
 export { SeededRandom } from './seeded-random.ts';
 export { atOnce, inSteps, mapInSteps, pauseAfter, type Steps } from './steps.ts';
 export { compareText } from './text-order.ts';
+export { shellQuote } from './shell-quote.ts';

@@ -361,3 +361,45 @@ export {
   sharingBetween,
   writesOverlap,
 } from './volumes/volume-sharing.ts';
+export {
+  filesKeyOf,
+  folderOfVolume,
+  hasSubpaths,
+  hostPinLabelOf,
+  hostVolumeOf,
+  isCheckablePath,
+  isSentMount,
+  isSystemPath,
+  KEPT_VOLUMES_LABEL,
+  mapMounts,
+  pathWithin,
+  PROJECT_PATH_LABEL,
+  type SentFilesKey,
+  sentFilesOf,
+  withDeferredPins,
+  withKeptProjectMounts,
+} from './projects/project-mounts.ts';
+export {
+  type FileSet,
+  filesIn,
+  FILL_RECORD_NAME,
+  findSetProblem,
+  isDigest,
+  isValidEntry,
+  parentOf,
+  PROJECT_BYTES_MAX,
+  PROJECT_FILES_MAX,
+  type SentEntry,
+  type SentFile,
+} from './projects/file-sets.ts';
+export {
+  ancestorsOf,
+  computeMerge,
+  type Content,
+  describeUnapplied,
+  editsOf,
+  type FileEdit,
+  type MergeInput,
+  type Unapplied,
+} from './projects/file-merge.ts';
+export { findUnmetConstraint, isEligibleFor, meetsConstraintsOf } from './services/node-constraints.ts';

@@ -1,5 +1,6 @@
 import type { RestartRecord, Task } from '@skep/contracts';
-import { mayAskForLabels } from '@skep/objects';
+import { isJob, mayAskForLabels, stackOfSpec } from '@skep/objects';
+import { featureLevelOf, LEVEL_OF_PROJECT_MOUNTS } from '@skep/store';
 import type { Slot } from './slot.ts';
 import type { ServiceContext, TaskVersion } from './task-condition.ts';
 
@@ -41,6 +42,7 @@ export function makeTask(context: ServiceContext, options: NewTaskOptions): Task
   return {
     ...task,
     ...(asksForLabels ? { serviceLabels: { items: labels } } : {}),
+    ...(keepsAnonymousVolumes(context, options) && { keepsAnonymousVolumes: true }),
     ...standInOf(context, options.slot),
     ...(options.startNotBeforeMs === undefined ? {} : { startNotBeforeMs: options.startNotBeforeMs }),
     ...(options.restarts === undefined ? {} : { restarts: options.restarts }),
@@ -52,4 +54,16 @@ export function makeTask(context: ServiceContext, options: NewTaskOptions): Task
 export function standInOf(context: ServiceContext, slot: Pick<Slot, 'tasks'>): Pick<Task, 'standsInFor'> {
   const stranded = slot.tasks.find((task) => context.mayBeStranded(task));
   return stranded === undefined ? {} : { standsInFor: stranded.id };
+}
+
+/** With `start-first`, two containers would have the same volume. */
+function keepsAnonymousVolumes(
+  { view, service: { spec, updateStatus } }: ServiceContext,
+  { slot }: NewTaskOptions,
+): boolean {
+  if (slot.tasks.length === 0 || stackOfSpec(spec) === undefined || isJob(spec.mode)) return false;
+  const configs = updateStatus?.state === 'rollback-started' ? [spec.update, spec.rollback] : [spec.update];
+  return (
+    configs.every((one) => one?.order !== 'start-first') && featureLevelOf(view.cluster()) >= LEVEL_OF_PROJECT_MOUNTS
+  );
 }

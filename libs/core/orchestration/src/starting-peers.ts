@@ -52,7 +52,8 @@ function arePeers(a: Service, b: Service): boolean {
   if (mentions(a, b, word) && mentions(b, a, word)) return true;
   // Members that are configured by files are recognised by being alike.
   const [one, other] = [a.spec.task.container, b.spec.task.container];
-  const hasFiles = (one.files?.configs.length ?? 0) > 0 || one.mounts.some(({ type }) => type === 'bind');
+  const hasFiles =
+    (one.files?.configs.length ?? 0) > 0 || one.mounts.some(({ type, project }) => type === 'bind' || project?.filesId);
   return hasFiles && one.image === other.image && deepEqual(one.health, other.health);
 }
 

@@ -132,7 +132,6 @@ class SchedulingRun {
         if (this.changes.length > length) this.volumeCost += VOLUME_COST * needs.needs.length;
       }
     } else if (first.nodeId !== '') for (const task of tasks) this.placePreassigned(task, filters);
-    else if (needs === undefined) this.placeAnywhere(tasks, first, filters);
     else this.placeAnywhere(this.returnToCopies(tasks, first, filters), first, filters);
   }
 
@@ -170,14 +169,19 @@ class SchedulingRun {
   }
 
   /**
-   * Replicas that have a copy of a volume on each node go back to their previous node, unless it refuses them or they
-   * keep failing there. Returns the others.
+   * Replicas that have a copy of a volume on each node, or keep anonymous volumes, go back to their previous node,
+   * unless it refuses them. The former also leave a node where they keep failing. Returns the others.
    */
   private returnToCopies(tasks: readonly Task[], first: Task, filters: Filters): readonly Task[] {
+    const hasCopies = VolumeNeeds.for(first, this.view) !== undefined;
+    if (!hasCopies && !tasks.some((task) => task.keepsAnonymousVolumes)) return tasks;
     const failures = this.index.failuresOf(first, this.now);
     return tasks.filter((task) => {
-      const previous = this.index.candidate(this.view.get('task', task.replacesTaskId)?.nodeId ?? '');
-      if (previous === undefined || this.isFull || notedFailures(failures.get(previous.node.id) ?? 0) > 0) return true;
+      const holder = anonymousHolderOf(this.view, task);
+      const former = holder ?? (hasCopies ? this.view.get('task', task.replacesTaskId) : undefined);
+      const previous = this.index.candidate(former?.nodeId ?? '');
+      if (previous === undefined || this.isFull) return true;
+      if (holder === undefined && notedFailures(failures.get(previous.node.id) ?? 0) > 0) return true;
       if (!passesAll(allOf(filters), previous)) return true;
       this.place(task, previous);
       return false;
@@ -397,4 +401,12 @@ const UNCACHEABLE_CODES: ReadonlySet<RefusalCode> = new Set([
 /** A cache key that covers the inputs of every filter not in `UNCACHEABLE_CODES`. */
 function demandsKey(task: Task): string {
   return `${task.slot === 0} ${nodeDemandsKey(task)} ${JSON.stringify(task.spec.resources?.reservations)}`;
+}
+
+/** The last of the task's predecessors that had a container, if the task can take over its anonymous volumes. */
+function anonymousHolderOf(view: StoreView, task: Task): Task | undefined {
+  let former = task.keepsAnonymousVolumes === true ? view.get('task', task.replacesTaskId) : undefined;
+  while (former && !former.status.container && !former.status.causedByNode)
+    former = view.get('task', former.replacesTaskId);
+  return former?.status.container?.hasAnonymousVolumes === true && !former.relocation ? former : undefined;
 }

@@ -36,7 +36,8 @@ export type RefusalCode =
   | 'cluster-volume'
   | 'local-volume'
   | 'evacuation'
-  | 'former-run';
+  | 'former-run'
+  | 'project';
 
 /** A check that can exclude a node for a task. It is stateless, and is created once for a group of identical tasks. */
 export interface Filter {
@@ -232,6 +233,16 @@ const servesApiSocket: NodeFilterMaker = ({ spec }) => {
   };
 };
 
+const mountsProjects: NodeFilterMaker = ({ spec }) => {
+  if (!spec.container.mounts.some(({ project }) => project)) return undefined;
+  return {
+    code: 'project',
+    accepts: ({ node }) => node.description?.mountsProjects === true,
+    explain: (count) => `worker too old for a project's mounts on ${nodes(count)}`,
+    detail: () => "worker too old for a project's mounts: upgrade it",
+  };
+};
+
 const hasCpu: FilterMaker = (task) => {
   const wanted = task.spec.resources?.reservations?.nanoCpus ?? 0;
   if (wanted <= 0) return undefined;
@@ -392,6 +403,7 @@ const OF_NODE: readonly NodeFilterMaker[] = [
   hasVolumes,
   takesFiles,
   servesApiSocket,
+  mountsProjects,
 ];
 const OF_ROOM: readonly FilterMaker[] = [
   hasLocalData,
@@ -426,9 +438,11 @@ export function passesAll(filters: readonly Filter[], candidate: Candidate): boo
 /** A cache key that covers all inputs of `nodeFiltersFor`. Tasks with equal keys are eligible for the same nodes. */
 export function nodeDemandsKey({ spec }: Task): string {
   const { constraints = [], platforms = [] } = spec.placement ?? {};
-  const mounts = spec.container.mounts.flatMap(({ source, volume, existingVolume }) => {
+  const mounts = spec.container.mounts.flatMap(({ source, volume, existingVolume, project }) => {
     const driver = volume?.driver ?? '';
-    return existingVolume === true || driver !== '' ? [[existingVolume === true ? source : '', driver]] : [];
+    return existingVolume === true || driver !== '' || project
+      ? [[existingVolume === true ? source : '', driver, project !== undefined]]
+      : [];
   });
   const log = spec.logDriver?.name ?? '';
   const hasFiles = spec.container.files !== undefined;

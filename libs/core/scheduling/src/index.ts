@@ -18,7 +18,6 @@ export { volumeObstacleOf } from './local-volumes/volume-obstacle.ts';
 export { holdersOf, lastUserOf, siteOf } from './local-volumes/volume-site.ts';
 export { firstPinAt, pinAt, placeOfPin } from './local-volumes/pin-changes.ts';
 export { servicesMounting, tasksMounting, volumesBoundTogether } from './local-volumes/volume-users.ts';
-export { findUnmetConstraint } from './node-constraints.ts';
 export { type FoundCopy, resolveDoubt, withDoubt } from './local-volumes/pin-doubts.ts';
 export { findNewerCopy, newerCopyOffer } from './local-volumes/newer-copy.ts';
 export { hasReturned } from './returned-task.ts';

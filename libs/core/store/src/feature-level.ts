@@ -172,6 +172,9 @@ export const LEVEL_OF_SHARING_DECISIONS = 11;
 /** From this level on the leader requires a probe of the tunnels before clear text is refused. */
 export const LEVEL_OF_ENCRYPTION_PROBES = 11;
 
+/** From this level on a mount can have a project's files or a pinned host path, and anonymous volumes are kept. */
+export const LEVEL_OF_PROJECT_MOUNTS = 11;
+
 /** The level assumed for a member that reports none. Managers at level 1 did not report their level. */
 export const FEATURE_LEVEL_UNSAID = 1;
 

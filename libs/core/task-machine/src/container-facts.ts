@@ -10,6 +10,8 @@ export interface ContainerFacts {
   /** The engine's own words when it could not start it; else empty. */
   readonly error: string;
   readonly oomKilled: boolean;
+  /** Absent when there are none. */
+  readonly anonymousVolumes?: object;
   readonly health: 'none' | 'starting' | 'healthy' | 'unhealthy';
   /** Ports bound on the host while it runs; absent when there are none. */
   readonly hostPorts?: readonly PortConfig[];

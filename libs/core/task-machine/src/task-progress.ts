@@ -226,7 +226,8 @@ export function moveTo(status: TaskStatus, move: Move): TaskStatus {
 
 function containerStatus(container: ContainerFacts): ContainerStatus {
   const { id: containerId, pid } = container;
-  return phaseOf(container) === 'ended' ? { containerId, pid: 0, exitCode: container.exitCode } : { containerId, pid };
+  const status = { containerId, pid, ...(container.anonymousVolumes && { hasAnonymousVolumes: true }) };
+  return phaseOf(container) === 'ended' ? { ...status, pid: 0, exitCode: container.exitCode } : status;
 }
 
 function isSameContainer(a: ContainerStatus | undefined, b: ContainerStatus | undefined): boolean {

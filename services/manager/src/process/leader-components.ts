@@ -27,6 +27,8 @@ import { createMoveComponents } from '../volumes/local-volumes/move-components.t
 import type { ReplicatedStore } from '../state/replicated-store.ts';
 import type { ApiWiring } from './api-wiring.ts';
 import type { ClusterRuntimeOptions } from './runtime-options.ts';
+import { FileKeeper } from '../engines/projects/file-keeper.ts';
+import { contentOf } from '../orchestration/revisions/revision-content.ts';
 
 interface LeaderOptions extends Pick<ClusterRuntimeOptions, 'clock' | 'random' | 'logger' | 'signer'> {
   readonly metrics: Pick<
@@ -67,6 +69,7 @@ export function createLeaderComponents(options: LeaderOptions, wiring: LeaderWir
     new Notifier({ ...steady, send: sendRequest }),
     new BuildTagCollector(dependencies),
     new ImageKeeper({ ...dependencies, pool }),
+    new FileKeeper({ ...dependencies, pool, servicesOf: (revision) => contentOf(revision)?.services ?? [] }),
     new StaleNameSweeper({ ...dependencies, pool }),
     leading.dispatcher.hold(dispatcher),
     leading.logBroker.hold(new LogBroker(dependencies)),

@@ -1,11 +1,12 @@
 import { evictOldest } from '@skep/base';
-import type { FetchImageRequest, ImageCopiesMethods, PoolImage } from '@skep/contracts';
+import type { FetchFilesRequest, FetchImageRequest, ImageCopiesMethods, PoolImage } from '@skep/contracts';
 import { listedImageName } from '@skep/objects';
 import { EngineError, type RpcClient, RpcError } from '@skep/ports';
 import type { ImageRecord } from './image-record.ts';
 import type { OnReceived } from './pull-traffic.ts';
 
 const LOCAL_IDS_MAX = 1_000;
+const FILES_DEADLINE_MS = 30 * 60_000;
 
 export interface ImageFetcherDependencies {
   readonly record: Pick<ImageRecord, 'poolImages' | 'notePoolImages'>;
@@ -59,6 +60,14 @@ export class ImageFetcher {
 
   localIdOf(pinnedId: string): string {
     return this.localIds.get(pinnedId) ?? pinnedId;
+  }
+
+  async fetchFiles(request: FetchFilesRequest, signal: AbortSignal): Promise<void> {
+    if (this.managerAddress === undefined) throw new Error('no manager answers');
+    const connection = this.dependencies.connect(this.managerAddress);
+    await connection.client
+      .fetchFiles(request, { signal, deadlineMs: FILES_DEADLINE_MS })
+      .finally(() => connection.close());
   }
 
   /** Undefined when the cluster has no such image. Rejects with EngineError, as a pull does. */

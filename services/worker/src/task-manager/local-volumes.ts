@@ -67,12 +67,15 @@ export async function awaitEarlierWriters(
   dependencies: LocalVolumeDependencies,
   task: Task,
   signal: AbortSignal,
+  hasKeptVolumes = false,
 ): Promise<void> {
   const names = writtenVolumes(task);
-  if (names.length === 0) return;
-  const isEarlierWriter = ({ task: other, isAssigned }: StoppingTask): boolean =>
-    (!isAssigned || (other.serviceName === task.serviceName && other.slot === task.slot)) &&
-    writtenVolumes(other).some((name) => names.includes(name));
+  if (names.length === 0 && !hasKeptVolumes) return;
+  const isEarlierWriter = ({ task: other, isAssigned }: StoppingTask): boolean => {
+    const isOfSlot = other.serviceName === task.serviceName && other.slot === task.slot;
+    const writesThere = writtenVolumes(other).some((name) => names.includes(name));
+    return isOfSlot ? writesThere || hasKeptVolumes : writesThere && !isAssigned;
+  };
   await until(dependencies.clock, () => dependencies.stoppingTasks()?.some(isEarlierWriter) === false, signal);
 }
 

@@ -247,6 +247,11 @@ export class TaskExecutor implements Runnable {
       .map(({ task, isLeaving }) => ({ task, isAssigned: !isLeaving }));
   }
 
+  /** With what has become of them here. */
+  allTasks(): readonly Task[] {
+    return [...this.runners.values()].map(({ task }) => task);
+  }
+
   /** The containers of the tasks that run. */
   runningTasks(): readonly RunningTask[] {
     return [...this.runners.values()].flatMap(({ task }) => {

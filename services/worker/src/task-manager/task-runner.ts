@@ -329,6 +329,7 @@ export class TaskRunner {
         const id = await createContainer(parts, withImage(assigned, image), signals);
         const created = await findContainer(parts, assigned, id, signals.process);
         const warnings = [warning, await findDataWarning(parts, assigned, created, signals.step)];
+        if (parts.hooks?.mounts) warnings.push(...(await parts.hooks.mounts.findWarnings(assigned, signals.step)));
         return { kind: 'prepared', container: this.toFacts(created), warning: warnings.filter(Boolean).join('; ') };
       }
       case 'start': {
@@ -351,6 +352,7 @@ export class TaskRunner {
         if (container === undefined) return { kind: 'removed' };
         await parts.outputs?.beforeRemove(this.taskId, container);
         await parts.engine.removeContainer(container.id, signals.process);
+        if (parts.hooks?.mounts) await parts.hooks.mounts.afterRemove(container, signals.process);
         return { kind: 'removed' };
       }
       case 'wait':

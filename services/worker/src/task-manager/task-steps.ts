@@ -3,6 +3,7 @@ import type { LogDriver, Task } from '@skep/contracts';
 import {
   anonymousVolumeWarning,
   fullTaskName,
+  KEPT_VOLUMES_LABEL,
   type PredefinedNetwork,
   predefinedNetworkOf,
   resolveStopGracePeriodMs,
@@ -31,8 +32,17 @@ import {
 import type { ImageDependencies } from './prepare-image.ts';
 import { type ContainerNode, fillInTemplates, templateContextOf } from './task-template.ts';
 
+/** Prepares the mounts that an engine cannot provide by itself. */
+export interface MountHooks {
+  beforeCreate(task: Task, creation: ContainerCreation, signal: AbortSignal): Promise<ContainerCreation>;
+  findWarnings(task: Task, signal: AbortSignal): Promise<readonly string[]>;
+  beforeStart(task: Task, container: ContainerInspection, signal: AbortSignal): Promise<void>;
+  afterRemove(container: ContainerInspection, signal: AbortSignal): Promise<void>;
+}
+
 /** Features of a real node that take part in creating and starting a container. */
 interface TaskHooks {
+  readonly mounts?: MountHooks;
   /** Returns what is to be created instead. */
   beforeCreate(creation: ContainerCreation, task: Task): Promise<ContainerCreation>;
   beforeStart(task: Task, containerId: string, signal: AbortSignal): Promise<void>;
@@ -98,7 +108,8 @@ export async function createContainer(parts: TaskStepDependencies, task: Task, s
     node: await parts.describeNode(signals.step),
     defaultLogDriver: parts.defaultLogDriver(),
   });
-  const planned = await withKnownVolumes(parts, asked, signals.step);
+  const known = await withKnownVolumes(parts, asked, signals.step);
+  const planned = parts.hooks?.mounts ? await parts.hooks.mounts.beforeCreate(task, known, signals.step) : known;
   const creation = parts.hooks === undefined ? planned : await parts.hooks.beforeCreate(planned, task);
   return await parts.changes.hold(signals.step, async () => {
     // Not cut short by a new order: the engine would go on by itself, and we would not know what it made.
@@ -177,7 +188,7 @@ export async function startContainer(
   signals: StepSignals,
 ): Promise<ContainerInspection | undefined> {
   if (container.status === 'created') {
-    await awaitEarlierWriters(parts, task, signals.step);
+    await awaitEarlierWriters(parts, task, signals.step, KEPT_VOLUMES_LABEL in container.labels);
     await awaitAddresses(parts, task, signals.step);
     // Here and not when it was created: then the task that it replaces may still have had them.
     const held = await parts.network.findHostPortConflict(task, signals.step);
@@ -186,6 +197,7 @@ export async function startContainer(
     // directory in the place of each volume.
     await parts.volumes.prepare(task, signals.step);
     await writeFiles(parts, task, signals);
+    if (parts.hooks?.mounts) await parts.hooks.mounts.beforeStart(task, container, signals.step);
     if (parts.hooks !== undefined) await parts.hooks.beforeStart(task, container.id, signals.step);
     await parts.changes.hold(signals.step, async () => {
       await parts.engine.startContainer(container.id, signals.process);

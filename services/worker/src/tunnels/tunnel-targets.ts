@@ -7,12 +7,14 @@ import type { TunnelTarget } from '@skep/contracts';
 import type { ContainerEngine } from '@skep/ports';
 import type { LayerTransfers } from '../images/layer-transfers.ts';
 import type { AttachGate } from './attach-gate.ts';
+import type { ProjectMounts } from '../projects/project-mounts.ts';
 
 export interface TargetDependencies {
   readonly dockerSocketPath: string;
   readonly engine: Pick<ContainerEngine, 'inspectContainer'>;
   readonly gate: Pick<AttachGate, 'noteAttached'>;
   readonly transfers: Pick<LayerTransfers, 'open'>;
+  readonly projects: Pick<ProjectMounts, 'open'>;
 }
 
 /** Connects to what a tunnel leads to. Rejects with a reason that completes "Node x reported an error: ". */
@@ -21,6 +23,7 @@ export async function connectTarget(
   { containerId, port, transfer }: TunnelTarget,
   signal: AbortSignal,
 ): Promise<Duplex> {
+  if (transfer?.files) return dependencies.projects.open(transfer.files);
   if (transfer !== undefined) return dependencies.transfers.open(transfer);
   if (containerId === undefined) return connectEngine(dependencies.dockerSocketPath, signal);
   const container = await dependencies.engine.inspectContainer(containerId, signal);

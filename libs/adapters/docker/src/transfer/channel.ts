@@ -10,9 +10,11 @@
 //                                      ◄──  loadedId or failure
 //
 // Each message is a gRPC frame, with flags of its own. The compressed ones of a direction form one zstd stream.
+// file-transfer.ts has the messages for a project's files.
 import type { Duplex, Transform } from 'node:stream';
 import { constants, createZstdCompress, createZstdDecompress } from 'node:zlib';
 import type { ImageTransfer } from '@skep/contracts';
+import type { FileSet, Unapplied } from '@skep/objects';
 import { framed, readFrames } from '../grpc-frames.ts';
 import type { ImageOffer } from './image-offer.ts';
 import { TransferError } from './transfer-error.ts';
@@ -31,6 +33,13 @@ const ZSTD_MATCH_BYTES_MIN = 5;
 const ZSTD_WINDOW_LOG_MAX = 23;
 
 export interface Message {
+  readonly fileSet?: FileSet;
+  /** With `fileSet`: compare it with a volume. With an ID, the node remembers `forced` for the next task. */
+  readonly compare?: { readonly volume: string; readonly forced: readonly string[]; readonly overwriteId: string };
+  readonly unapplied?: Unapplied;
+  /** Asks for the keys of the node's sets. With `keep`, it may delete the others. */
+  readonly inventory?: { readonly keep?: readonly string[] };
+  readonly held?: readonly string[];
   readonly offer?: ImageOffer;
   readonly want?: readonly string[];
   /** The digest of the layer whose data follows. */

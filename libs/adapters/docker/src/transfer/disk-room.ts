@@ -9,11 +9,11 @@ const RESERVE_RATIO = 0.1;
 const CHECK_AFTER_BYTES = 16 * 1024 * 1024;
 
 /** Throws TransferError unless the directory's file system takes so much more and keeps its reserve. */
-export async function requireRoom(directory: string, sizeBytes: number): Promise<void> {
+export async function requireRoom(directory: string, sizeBytes: number, what = "the image's layers"): Promise<void> {
   const { bavail, blocks, bsize } = await statfs(directory);
   const freeBytes = bavail * bsize;
   if (freeBytes - sizeBytes >= Math.min(RESERVE_BYTES, blocks * bsize * RESERVE_RATIO)) return;
-  const message = `the disk of ${directory} has no room for the image's layers, with ${formatBytes(freeBytes)} free`;
+  const message = `the disk of ${directory} has no room for ${what}, with ${formatBytes(freeBytes)} free`;
   throw new TransferError(message, { lacksRoom: true });
 }
 

@@ -1,4 +1,4 @@
-import { API_SOCKET_LABEL, VOLUME_PIN_LABEL } from '@skep/objects';
+import { API_SOCKET_LABEL, PROJECT_PATH_LABEL, VOLUME_PIN_LABEL } from '@skep/objects';
 
 type TextMap = Readonly<Record<string, string>>;
 
@@ -34,7 +34,7 @@ export function findUnsafeLogging(driver: string, options: TextMap): string | un
 }
 
 export function findReservedLabel(labels: TextMap): string | undefined {
-  const isForUsers = (name: string): boolean => name === API_SOCKET_LABEL || name === VOLUME_PIN_LABEL;
+  const isForUsers = (name: string): boolean => [API_SOCKET_LABEL, VOLUME_PIN_LABEL, PROJECT_PATH_LABEL].includes(name);
   const names = Object.keys(labels).filter((name) => RESERVED_LABEL.test(name) && !isForUsers(name));
   return names.length === 0 ? undefined : `the reserved label ${names.join(' and ')}`;
 }

@@ -1,6 +1,6 @@
 // Who may set and who may see each field of a service, and the same setting of a standalone container.
 import type { Confinement, ContainerSpec, Mount, ServiceSpec, TaskSpec, VolumeOptions } from '@skep/contracts';
-import { redactCommand, redactEnvironment, redactOptions } from '../redacted-values.ts';
+import { redactCommand, REDACTED, redactEnvironment, redactOptions } from '../redacted-values.ts';
 import { type AnyRule, type DockerRules, open, type Rows, type Rule, whenSet } from './field-rules.ts';
 import {
   asDriver,
@@ -59,6 +59,14 @@ const MOUNT_FIELDS: Rows<Mount> = {
   readOnly: { docker: `${MOUNT}.ReadOnly ${MOUNT}.Consistency` },
   tmpfsOptions: { docker: `${MOUNT}.TmpfsOptions HostConfig.Tmpfs` },
   volume: { fields: VOLUME_FIELDS },
+  project: {
+    fields: {
+      ...open('stack', 'path', 'isFile', 'overwriteId'),
+      // With the digest, one could test guesses at a password in a file.
+      filesId: { redact: (id: string) => id && REDACTED },
+      pin: { fields: open('volume', 'path', 'isExplicit') },
+    },
+  },
 };
 
 const CONTAINER_FIELDS: Rows<ContainerSpec> = {

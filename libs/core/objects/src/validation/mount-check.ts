@@ -9,6 +9,7 @@ import {
 } from '../services/template.ts';
 import { checkLabels, checkName } from './text-check.ts';
 import { groupOfMount } from './volume-spec-check.ts';
+import { isDigest } from '../projects/file-sets.ts';
 
 /** All permission bits, with setuid, setgid and sticky. */
 const FILE_MODE_MAX = 0o7777;
@@ -32,6 +33,7 @@ export function checkMounts(list: ProblemList, path: string, mounts: readonly Mo
     checkTmpfs(list, at, mount);
     checkBind(list, at, mount);
     checkVolume(list, at, mount);
+    checkProject(list, `${at}.project`, mount);
   });
 }
 
@@ -152,5 +154,26 @@ function checkSubpath(list: ProblemList, path: string, mount: Mount, { subpath }
   if (subpath === '') return;
   const isInside = !subpath.startsWith('/') && !subpath.split('/').includes('..');
   list.check(isInside, `${path}.volume.subpath`, subpath, 'a relative path within the volume, without ".."');
-  list.check(mount.source !== '', `${path}.source`, '', 'a volume name, because an anonymous volume has no subpaths');
+  list.check(
+    mount.source !== '' || mount.project !== undefined,
+    `${path}.source`,
+    '',
+    'a volume name, because an anonymous volume has no subpaths',
+  );
+}
+
+function checkProject(list: ProblemList, path: string, { type, source, readOnly, volume, project }: Mount): void {
+  if (project === undefined) return;
+  const { stack, filesId, overwriteId, isFile, pin } = project;
+  const isPlain = (type === 'bind' || type === 'volume') && !source.includes('{{');
+  list.check(isPlain, path, type, 'a bind mount or a volume, without template placeholders');
+  list.check(/^[a-z0-9][\w-]*$/i.test(stack), `${path}.stack`, stack, "a stack's name");
+  const isSent = type === 'volume' && source === '';
+  list.check(isDigest(filesId) || (filesId === '' && !isSent), `${path}.filesId`, filesId, 'the ID of sent files');
+  list.check(!isSent || readOnly, path, source, 'a read-only mount, or a named volume');
+  list.check(/^[\w-]{0,64}$/.test(overwriteId), `${path}.overwriteId`, overwriteId, 'at most 64 letters and digits');
+  list.check(!isFile || Boolean(volume?.subpath), `${path}.isFile`, 'true', 'a subpath that names the file');
+  if (pin === undefined) return;
+  const isValid = type === 'bind' && /^[a-zA-Z0-9][\w.-]+$/.test(pin.volume) && pin.path.startsWith('/');
+  list.check(isValid, `${path}.pin`, pin.volume, "a volume's name and an absolute path, on a bind mount");
 }

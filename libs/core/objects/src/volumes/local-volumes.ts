@@ -34,9 +34,9 @@ export interface LocalVolumeUse {
   readonly mount: Mount;
 }
 
-/** Whether the mount is a named volume of the engine. */
-export function isLocalVolume({ type, source }: Mount): boolean {
-  return type === 'volume' && source !== '';
+/** Whether the mount is a named volume of the engine, or a host path that is pinned like one. */
+export function isLocalVolume({ type, source, project }: Mount): boolean {
+  return type === 'volume' ? source !== '' : project?.pin !== undefined;
 }
 
 /** The definition of a volume that an engine describes. */
@@ -66,12 +66,15 @@ function hasLocalDriver({ driver }: VolumeOptions): boolean {
 }
 
 /** Whether a stack's file declares the volume as external. Both CLIs give every other volume the stack's label. */
-export function isExternalVolume({ container }: TaskSpec, { volume }: Mount): boolean {
-  return container.labels[STACK_LABEL] !== undefined && volume?.labels[STACK_LABEL] === undefined;
+export function isExternalVolume({ container }: TaskSpec, { volume, project }: Mount): boolean {
+  return (
+    project === undefined && container.labels[STACK_LABEL] !== undefined && volume?.labels[STACK_LABEL] === undefined
+  );
 }
 
 /** The mount's explicit choice; undefined if it leaves pinning to the defaults. */
-export function pinSettingOf({ volume }: Mount): boolean | undefined {
+export function pinSettingOf({ volume, project }: Mount): boolean | undefined {
+  if (project?.pin?.isExplicit === true) return true;
   const value = volume?.labels[VOLUME_PIN_LABEL];
   return value === 'true' || value === 'false' ? value === 'true' : undefined;
 }
@@ -110,7 +113,7 @@ export function localVolumesOf(task: Task, node?: Node): readonly LocalVolumeUse
           mount.source,
           templateContextOf(task, fullTaskName(task), node?.description ?? UNKNOWN_NODE),
         )
-      : mount.source;
+      : (mount.project?.pin?.volume ?? mount.source);
     return name === undefined ? [] : [{ name, mount }];
   });
 }
@@ -119,7 +122,7 @@ export function localVolumesOf(task: Task, node?: Node): readonly LocalVolumeUse
 export function volumeNameOf({ id, spec }: Service, mount: Mount, slot: number | string): string | undefined {
   if (!isLocalVolume(mount) || volumeScopeOf(mount) === 'other') return undefined;
   const { name, labels } = spec.annotations;
-  return maybeExpandTemplate(mount.source, {
+  return maybeExpandTemplate(mount.project?.pin?.volume ?? mount.source, {
     service: { id, name, label: (key) => (Object.hasOwn(labels, key) ? labels[key] : undefined) },
     node: { id: '', hostname: '', os: '', architecture: '' },
     task: { id: '', name: '', slot: String(slot) },
@@ -175,7 +178,8 @@ export function anonymousVolumeWarning(mounts: readonly Mount[], volumeTargets: 
   if (targets.length === 0) return '';
   return (
     `the image declares a volume at ${targets.sort(compareText).join(', ')}, ` +
-    'which has no named mount, so data there ends with the task; mount a named volume at that path to keep it'
+    'which has no named mount, so data there has no backup and can end with the task; ' +
+    'mount a named volume at that path to keep it'
   );
 }
 

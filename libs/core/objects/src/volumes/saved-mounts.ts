@@ -8,7 +8,7 @@ export function withSavedMounts(spec: ServiceSpec, saved: readonly Mount[]): Ser
   if (saved.length === 0) return spec;
   const { container } = spec.task;
   const kept = container.mounts.map((mount) => {
-    const isAnonymous = mount.type === 'volume' && mount.source === '';
+    const isAnonymous = mount.type === 'volume' && mount.source === '' && mount.project === undefined;
     return (isAnonymous && saved.find(({ target }) => target === mount.target)) || mount;
   });
   const added = saved.filter(({ target }) => !kept.some((mount) => mount.target === target));

@@ -3,13 +3,13 @@ import {
   compareTaskStates,
   isLocalVolume,
   isTerminal,
-  type LocalVolumeUse,
   localVolumesOf,
+  type LocalVolumeUse,
+  meetsConstraintsOf,
   pinningOf,
   STACK_LABEL,
 } from '@skep/objects';
 import { type Change, featureLevelOf, LEVEL_OF_TASK_PINS, type StoreView, writeOf } from '@skep/store';
-import { meetsConstraintsOf } from '../node-constraints.ts';
 import { firstPinAt, pinAt } from './pin-changes.ts';
 import { siteOf, type VolumeSite } from './volume-site.ts';
 import { servicesMounting, tasksMounting, volumesBoundTogether } from './volume-users.ts';

@@ -5,12 +5,12 @@ import {
   isOnNodeDisk,
   isTerminal,
   type LocalVolumeUse,
+  meetsConstraintsOf,
   pinningOf,
   pinSettingOf,
   runsOneTask,
 } from '@skep/objects';
 import type { StoreView } from '@skep/store';
-import { meetsConstraintsOf } from '../node-constraints.ts';
 import { nodesOfReplicas, servicesMounting, tasksWithVolume, type VolumeTask } from './volume-users.ts';
 
 /**
@@ -46,7 +46,7 @@ function siteAtRest(view: StoreView, spec: ServiceSpec, use: LocalVolumeUse, pin
   const claims = [{ spec, mount }, ...others].filter((one) => pinningOf(one.spec, one.mount) === 'claims');
   const definition = pin?.definition;
   if (!isOnNodeDisk(definition) && !claims.some((one) => pinSettingOf(one.mount) === true)) return FREE;
-  if (claims.length === 0 && hasDriverSettings(definition)) return FREE;
+  if (claims.length === 0 && hasDriverSettings(definition) && mount.type !== 'bind') return FREE;
   const isReplica = pinningOf(spec, mount) === 'follows' && !runsOneTask(spec);
   const needsNoPin = pin === undefined || (isReplica && pin.hostname === undefined) || awaitsDefinition(view, pin);
   if ((claims.length === 0 && needsNoPin) || (isReplica && hasCopyOnEachNode(view, name, pin))) {
@@ -98,7 +98,7 @@ function siteToPin(
   const holders = holdersOf(view, name);
   const isUsable = pin !== undefined && (!pin.unused || holders.length === 0);
   const user = lastUserOf(view, name, spec.annotations.name) ?? lastUserOf(view, name);
-  const known = user?.task.nodeId ?? (isUsable ? pin.nodeId : undefined);
+  const known = user?.task.nodeId ?? (isUsable ? pin.nodeId : unpinnedUserOf(view, name)?.nodeId);
   if (known !== undefined) return { kind: 'only', nodeIds: [known], pins: true };
   if (holders.length === 0) return { kind: 'new', nodeIds: [] };
   const eligible = holders.filter((node) => meetsConstraintsOf(spec.task, node));
@@ -106,6 +106,16 @@ function siteToPin(
     return { kind: 'ambiguous', nodeIds: idsOf(eligible) };
   }
   return { kind: 'only', nodeIds: idsOf(eligible.length === 0 ? holders : eligible), pins: true };
+}
+
+/** The latest task that ran with a host path before its mount had the pin. */
+function unpinnedUserOf(view: StoreView, name: string): Task | undefined {
+  const hasRunWith = ({ spec, status }: Task, path: string): boolean =>
+    status.container !== undefined && spec.container.mounts.some(({ source }) => source === path);
+  return servicesMounting(view, name)
+    .filter(({ mount }) => mount.type === 'bind' && !mount.readOnly)
+    .flatMap(({ service, mount }) => view.tasksOfService(service.id).filter((task) => hasRunWith(task, mount.source)))
+    .sort((a, b) => b.meta.createdAtMs - a.meta.createdAtMs)[0];
 }
 
 function acceptsAnyCopy(holders: readonly Node[], name: string, { existingVolume }: Mount): boolean {

@@ -180,6 +180,7 @@ export const OPERATOR_METHODS: MethodTable = {
     // The changes of a deploy have their own records.
     beginDeploy: { ...CHANGE_STACK, isAudited: false },
     advanceDeploy: { ...CHANGE_STACK, isAudited: false },
+    spreadFiles: { ...CHANGE_STACK, ...READ, filter: nothingHidden, quota: 'node-requests' },
     rollBackStack: CHANGE_STACK,
     listRevisions: { ...VIEW, object: 'revision', scope: namedStack, filter: filters.revisionList },
     getRevisionChanges: { ...VIEW, object: 'revision', scope: namedStack, filter: messages },
@@ -207,6 +208,7 @@ export const OPERATOR_METHODS: MethodTable = {
   VolumePins: {
     listLocalVolumes: { ...VIEW, object: 'pin', scope: inHandler, filter: messages },
     releaseVolume: CHANGE_VOLUME,
+    inspectHostPaths: { ...READ, ...ADMIN, object: 'node' },
     adoptVolume: CHANGE_VOLUME,
     removeVolumeCopy: CHANGE_VOLUME,
     removeLocalVolume: CHANGE_VOLUME,

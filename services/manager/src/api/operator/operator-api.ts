@@ -27,6 +27,8 @@ import { type UserDependencies, userHandlers } from './users/user-handlers.ts';
 import { volumeOperationHandlers } from './local-volumes/operation-handlers.ts';
 import { volumePinHandlers } from './local-volumes/pin-handlers.ts';
 import { withVolumeWarnings } from './local-volumes/service-warnings.ts';
+import { spreadFiles, takeInventory } from '../../engines/projects/file-copies.ts';
+import { withBindChecks } from './services/bind-sources.ts';
 
 /** Everything that an operator can ask of a cluster, independent of the transport. */
 export type OperatorApi = { readonly [S in keyof OperatorServices]: RpcHandlers<OperatorServices[S]> };
@@ -58,8 +60,12 @@ export function createOperatorApi(dependencies: OperatorApiDependencies): Operat
   const access = new StoreAccess(dependencies.store, dependencies.clock, dependencies.selfNodeId);
   const control = createControlHandlers(dependencies);
   const useCases: OperatorApi = {
-    Control: withVolumeWarnings(control, dependencies),
-    Stacks: stackHandlers(access, { ...dependencies, planChanges: control.planChanges }),
+    Control: withVolumeWarnings(withBindChecks(control, dependencies), dependencies),
+    Stacks: {
+      ...stackHandlers(access, { ...dependencies, planChanges: control.planChanges }),
+      spreadFiles: async (request, { signal }) =>
+        spreadFiles(dependencies.pool, await takeInventory(dependencies.pool, signal), request, signal),
+    },
     Containers: createContainerHandlers(dependencies),
     VolumePins: volumePinHandlers(access, dependencies),
     VolumeOperations: volumeOperationHandlers(access, dependencies),

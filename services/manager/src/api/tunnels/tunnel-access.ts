@@ -1,4 +1,4 @@
-import { hasRole, roleDenial } from '@skep/access';
+import { hasRole, roleDenial, stackDenial } from '@skep/access';
 import type { TunnelTarget } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api';
 import { hostnameIn } from '@skep/objects';
@@ -26,7 +26,11 @@ export async function dialAsCaller<T>(
   const { nodeId, containerId, port, transfer } = target;
   const entry =
     containerId === undefined
-      ? { action: transfer === undefined ? 'dialNode' : 'image.begin-transfer', objectKind: 'node', objectName: nodeId }
+      ? {
+          action: transfer === undefined ? 'dialNode' : `${transfer.files ? 'files' : 'image'}.begin-transfer`,
+          objectKind: 'node',
+          objectName: nodeId,
+        }
       : {
           action: port === undefined ? 'container.attach' : 'container.port-forward',
           objectKind: 'container',
@@ -47,9 +51,15 @@ export function transfersLayers(view: StoreView, nodeId: string): boolean {
   return isOn && view.get('node', nodeId)?.description?.transfersLayers === true;
 }
 
-function requireTransfer(view: StoreView, { nodeId, containerId, port }: TunnelTarget): void {
+function requireTransfer(view: StoreView, { nodeId, containerId, port, transfer }: TunnelTarget): void {
   if (containerId !== undefined || port !== undefined) {
     throw new RpcError('invalid-argument', 'A tunnel leads to a transfer or to a container. Name only one.');
+  }
+  if (transfer?.files && view.get('node', nodeId)?.description?.mountsProjects !== true) {
+    throw new RpcError(
+      'failed-precondition',
+      `Node ${hostnameIn(view, nodeId)} cannot take files. Upgrade its worker.`,
+    );
   }
   if (transfersLayers(view, nodeId)) return;
   const problem = `Node ${hostnameIn(view, nodeId)} cannot transfer single layers`;
@@ -63,6 +73,11 @@ async function findDenial(
 ): Promise<string | undefined> {
   const principal = guard.principalOf(context);
   if (hasRole(principal, 'admin')) return undefined;
+  if (transfer?.files) {
+    const { stack, sentFilesId } = transfer.files;
+    const reads = stack === '' || (sentFilesId ?? transfer.sentImageId) !== undefined;
+    return reads ? roleDenial(principal, 'admin', "Reading a node's sent files") : stackDenial(principal, stack);
+  }
   // Like loading an archive without names. Naming the image is checked by itself.
   if (transfer !== undefined && transfer.sentImageId === undefined) return undefined;
   // A name could mean another container by the time that the worker looks it up.

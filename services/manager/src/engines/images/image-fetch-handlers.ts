@@ -1,16 +1,17 @@
 import type { ContainerSpec, ImageCopiesMethods, Service, Task } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api';
-import { isPrefetching, isTransferred } from '@skep/objects';
+import { isPrefetching, isTransferred, sentFilesOf } from '@skep/objects';
 import { type CallContext, type Clock, RpcError, type RpcHandlers } from '@skep/ports';
 import type { EnginePool } from '../pool/engine-pool.ts';
 import { computePrecedents } from './image-precedents.ts';
 import type { CopyProgress } from './image-relay.ts';
 import type { ImageSupply } from './image-supply.ts';
+import { type FilePool, spreadFiles, takeInventory } from '../projects/file-copies.ts';
 
 const PROGRESS_PERIOD_MS = 1_000;
 
 export interface ImageFetchDependencies {
-  readonly pool: Pick<EnginePool, 'engine'>;
+  readonly pool: Pick<EnginePool, 'engine'> & FilePool;
   readonly images: Pick<ImageSupply, 'ensure' | 'copyPinned' | 'copyPrecedent'>;
   readonly taskOf: (taskId: string, context: CallContext) => Promise<Task | undefined>;
   readonly serviceOf: (serviceId: string) => Service | undefined;
@@ -21,13 +22,25 @@ export interface ImageFetchDependencies {
 /** Serves the nodes' requests for images. A node gets only the images of its own tasks and of their services. */
 export function imageFetchHandlers(dependencies: ImageFetchDependencies): RpcHandlers<ImageCopiesMethods> {
   const { pool, images, taskOf, serviceOf, tasksOf, clock } = dependencies;
+  const ownTask = async (taskId: string, context: CallContext): Promise<Task> => {
+    const { caller } = context;
+    const task = await taskOf(taskId, context);
+    if (caller.kind === 'certificate' && task?.nodeId === caller.nodeId) return task;
+    throw new RpcError('permission-denied', `Task ${taskId} is not assigned to this node.`);
+  };
   return {
+    fetchFiles: async ({ taskId, filesId }, context) => {
+      const { spec, nodeId } = await ownTask(taskId, context);
+      const files = sentFilesOf(spec).find((one) => one.filesId === filesId);
+      if (files === undefined) throw new RpcError('permission-denied', `Task ${taskId} does not mount these files.`);
+      const inventory = await takeInventory(pool, context.signal);
+      const { nodeIds, failures } = await spreadFiles(pool, inventory, { ...files, nodeIds: [nodeId] }, context.signal);
+      if (nodeIds.includes(nodeId)) return {};
+      throw new RpcError('unavailable', failures[nodeId] ?? 'no node that answers has them. Deploy the stack again');
+    },
     fetchImage: async ({ taskId, image: requested, acceptsUnnamed, pinnedId }, context, out) => {
-      const { caller, signal } = context;
-      const task = await taskOf(taskId, context);
-      if (caller.kind !== 'certificate' || task?.nodeId !== caller.nodeId) {
-        throw new RpcError('permission-denied', `Task ${taskId} is not assigned to this node.`);
-      }
+      const { signal } = context;
+      const task = await ownTask(taskId, context);
       const image = requested ?? task.spec.container.image;
       const service = serviceOf(task.serviceId);
       const isUsedBy = (container: ContainerSpec | undefined): boolean =>

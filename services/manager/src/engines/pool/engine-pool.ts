@@ -126,6 +126,11 @@ export class EnginePool {
     return { answers: answers.filter((answer) => answer !== undefined), silent };
   }
 
+  /** A tunnel to something on a node other than its engine. */
+  dial(target: TunnelTarget, signal: AbortSignal): Promise<Duplex> {
+    return this.dependencies.dial(target, signal);
+  }
+
   /** Containers and exec instances never move, so their nodes are remembered by their full IDs. */
   remember(engine: NodeEngine, id: string): Located {
     this.locations.set(id, engine.nodeId);

@@ -18,7 +18,10 @@ import { policyOf } from './volume-policies.ts';
 /** The other volumes that the volume's writers write to, in the same slot. Sorted. */
 export function companionsOf(view: StoreView, name: string): readonly string[] {
   const isWritten = (service: Service, mount: Mount): boolean =>
-    !mount.readOnly && pinningOf(service.spec, mount) !== 'ignores' && !hasDriverSettings(mount.volume);
+    mount.type === 'volume' &&
+    !mount.readOnly &&
+    pinningOf(service.spec, mount) !== 'ignores' &&
+    !hasDriverSettings(mount.volume);
   const writers = servicesMounting(view, name).filter(({ service, mount }) => isWritten(service, mount));
   const servers = writers.filter(({ service }) => !isJob(service.spec.mode));
   const names = servers.flatMap(({ service, mount }) => {

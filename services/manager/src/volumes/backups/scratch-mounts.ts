@@ -1,7 +1,7 @@
 // What the copy of a service gets in place of the original's mounts. See decision 41.
 import type { Mount, Service, VolumeOperation } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api';
-import { mountsVolume, OPERATION_LABEL, VOLUME_PIN_LABEL } from '@skep/objects';
+import { isSentMount, mountsVolume, OPERATION_LABEL, pathWithin, VOLUME_PIN_LABEL } from '@skep/objects';
 import { WRITE_CAPABILITIES } from '@skep/helpers';
 import { Interruption, SetupFailure } from '../local-volumes/operation-errors.ts';
 import type { OperationRun } from '../local-volumes/operations/operation-run.ts';
@@ -31,9 +31,13 @@ export async function isolateMounts(run: OperationRun, service: Service): Promis
   const kinds = await kindsOf(run, binds);
   const isolated: Mount[] = [];
   for (const mount of mounts) {
-    if (mount.type === 'tmpfs') isolated.push(mount);
-    else if (mount.type === 'bind') isolated.push(...(await isolateBind(run, mount, kinds[binds.indexOf(mount)])));
-    else isolated.push(await isolateVolume(run, service, mount));
+    const { project: _, ...unpinned } = mount;
+    const kind = kinds[binds.indexOf(mount)];
+    const staged = stagedMountOf(run.operation, service, mount, kind);
+    if (staged !== undefined) isolated.push(staged);
+    else if (mount.type === 'tmpfs' || isSentMount(mount)) isolated.push(mount);
+    else if (mount.type === 'bind') isolated.push(...(await isolateBind(run, unpinned, kind)));
+    else isolated.push(await isolateVolume(run, mount));
   }
   return isolated;
 }
@@ -56,11 +60,30 @@ async function isolateBind(run: OperationRun, mount: Mount, kind: string | undef
   throw new SetupFailure(`Node ${run.node(run.operation.targetNodeId).name} has no path ${mount.source}. Create it.`);
 }
 
-async function isolateVolume(run: OperationRun, service: Service, mount: Mount): Promise<Mount> {
+function stagedMountOf(operation: VolumeOperation, service: Service, mount: Mount, kind?: string): Mount | undefined {
+  const name = operation.volumes.find((one) => mountsVolume(service, mount, one));
+  if (name === undefined) return undefined;
+  const staged = namedVolume(mount, stagingNameOf(operation, name), { readOnly: false, isView: false });
+  if (mount.project === undefined) return staged;
+  const { pin, ...project } = mount.project;
+  if (pin === undefined) return { ...staged, project };
+  const subpath = pathWithin(pin.path, mount.source);
+  if (subpath === undefined) return undefined;
+  return {
+    ...staged,
+    volume: { ...staged.volume, noCopy: true, subpath },
+    project: { ...project, isFile: kind === 'file' },
+  };
+}
+
+async function isolateVolume(run: OperationRun, mount: Mount): Promise<Mount> {
   const { operation, view } = run;
-  const staged = operation.volumes.find((name) => mountsVolume(service, mount, name));
-  if (staged !== undefined)
-    return namedVolume(mount, stagingNameOf(operation, staged), { readOnly: false, isView: false });
+  const { project, readOnly } = mount;
+  if (project && (!readOnly || project.isFile)) {
+    // The worker fills the new volume with the project's files.
+    const { name } = await createLayer(run, mount.source);
+    return { ...namedVolume(mount, name, { readOnly, isView: false }), project };
+  }
   const pin = mount.type === 'volume' && mount.readOnly ? view.get('pin', mount.source) : undefined;
   const live = pin?.nodeId === operation.targetNodeId ? await run.node(pin.nodeId).inspect(pin.id) : undefined;
   return live?.isPlain === true ? viewOf(run, mount, live.mountpoint) : emptyVolume(mount);
@@ -161,7 +184,7 @@ function namedVolume(
   mount: Mount,
   source: string,
   { readOnly, isView }: Record<'readOnly' | 'isView', boolean>,
-): Mount {
+): Mount & Required<Pick<Mount, 'volume'>> {
   const { noCopy = false, subpath = '' } = mount.volume ?? {};
   const labels = { [VOLUME_PIN_LABEL]: 'false' };
   const volume = { noCopy: noCopy || isView, subpath, labels, driver: '', driverOptions: {} };

@@ -1,6 +1,6 @@
 import { DockerError, isPlainVolume, type VolumeJson } from '@skep/docker-api';
 import { readFrames } from '@skep/docker-api/stream-frames';
-import { isSwarmContainer, OPERATION_LABEL, TASK_ID_LABEL } from '@skep/objects';
+import { hostPinLabelOf, isSwarmContainer, KEPT_VOLUMES_LABEL, OPERATION_LABEL, TASK_ID_LABEL } from '@skep/objects';
 import { removeHelper } from '@skep/helpers';
 import { volumePath } from '../../engines/pool/engine-volumes.ts';
 import type { EngineRequest, NodeEngine } from '../../engines/pool/node-engine.ts';
@@ -38,6 +38,8 @@ export interface VolumeUser {
   readonly createdAtS: number;
   /** Its volumes. */
   readonly mounts: readonly { readonly name: string; readonly target: string }[];
+  /** The anonymous volumes that are older than the container. */
+  readonly keptVolumes: readonly string[];
 }
 
 interface ListedVolume extends VolumeJson {
@@ -59,8 +61,10 @@ interface ContainerJson {
 export class VolumeNode {
   private readonly engine: NodeEngine;
   private readonly signal: AbortSignal;
+  private readonly isHostPath: (volume: string) => boolean;
 
-  constructor(engine: NodeEngine, signal: AbortSignal) {
+  constructor(engine: NodeEngine, signal: AbortSignal, isHostPath: VolumeNode['isHostPath'] = () => false) {
+    this.isHostPath = isHostPath;
     this.engine = engine;
     this.signal = signal;
   }
@@ -106,8 +110,12 @@ export class VolumeNode {
 
   /** The users of any of the volumes. Helpers do not count. */
   async usersOf(volumes: readonly string[]): Promise<readonly VolumeUser[]> {
-    const found = await this.containers({ volume: volumes }, false);
-    return found
+    // A container has a pinned host path as a bind mount, so a label names its volume.
+    const labelled = volumes.filter(this.isHostPath).map((name) => ({ label: [hostPinLabelOf(name)] }));
+    const found = await Promise.all(
+      [{ volume: volumes }, ...labelled].map((filters) => this.containers(filters, false)),
+    );
+    return [...new Map(found.flat().map((one) => [one.Id, one])).values()]
       .filter(({ Labels }) => Labels?.[OPERATION_LABEL] === undefined)
       .map(({ Id, Names, Labels, ImageID = '', Created = 0, Mounts }) => ({
         id: Id,
@@ -116,6 +124,7 @@ export class VolumeNode {
         isOfSwarm: isSwarmContainer(Labels),
         imageId: ImageID,
         createdAtS: Created,
+        keptVolumes: Labels?.[KEPT_VOLUMES_LABEL]?.split(' ') ?? [],
         mounts: (Mounts ?? []).map(({ Name = '', Destination }) => ({ name: Name, target: Destination })),
       }));
   }

@@ -22,7 +22,7 @@ export function restoreTargets(
   const definitions = [pin?.definition, ...servicesMounting(view, name).map(({ mount }) => mount.volume)];
   if (definitions.some(hasDriverSettings)) {
     throw refused(
-      `The volume "${name}" has a driver or driver options, so its data cannot be set aside. ` +
+      `The volume "${name}" is a host path, or has a driver or driver options, so its data cannot be set aside. ` +
         `Restore into a new volume with "swarmctl volume restore --from ${name} NEW_VOLUME", and copy the files.`,
     );
   }

@@ -1,7 +1,8 @@
-import { volumeMountDenial } from '@skep/access';
+import { roleDenial, volumeMountDenial } from '@skep/access';
 import type { VolumePinsMethods } from '@skep/contracts';
 import { RpcError, type RpcHandlers } from '@skep/ports';
 import { LEVEL_OF_TASK_PINS } from '@skep/store';
+import { servicesMounting } from '@skep/scheduling';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { deny, refuseBelowLevel } from '../base/errors.ts';
 import { resolveNode } from '../../../state/references.ts';
@@ -13,6 +14,7 @@ import { listLocalVolumes } from './list-local-volumes.ts';
 import { mustFindCopy, rethrowEngineError } from './node-copies.ts';
 import { changeablePin, planAdoption, planRelease } from './pin-plans.ts';
 import { removeLocalVolume } from './volume-removal.ts';
+import { createHostVolume, inspectHostPaths } from '../../../engines/projects/host-paths.ts';
 
 /** What the engines have is not in the store, so these handlers apply the caller's rights to it themselves. */
 export function volumePinHandlers(
@@ -32,7 +34,8 @@ export function volumePinHandlers(
     },
     releaseVolume: ({ name }, context) =>
       access.write(context, (view) => planRelease(view, guard.principalOf(context), name, clock.wallTimeMs())),
-    adoptVolume: ({ name, node: reference }, context) =>
+    inspectHostPaths: async ({ paths }, { signal }) => ({ findings: await inspectHostPaths(pool, paths, signal) }),
+    adoptVolume: ({ name, node: reference, hostPath }, context) =>
       exclusively(name, async () => {
         const action = `adopt volume "${name}"`;
         const caller = guard.principalOf(context);
@@ -40,6 +43,11 @@ export function volumePinHandlers(
         refuseBelowLevel(before, LEVEL_OF_TASK_PINS, action);
         changeablePin(before, caller, name);
         const node = resolveNode(before, reference, selfNodeId);
+        const project = hostPath ?? servicesMounting(before, name)[0]?.mount.project;
+        if (project?.pin?.volume === name) {
+          deny(roleDenial(caller, 'admin', 'Adopting a path of a node'));
+          await createHostVolume(pool, node.id, project, context.signal).catch(rethrowEngineError(action));
+        }
         const copy = await mustFindCopy(pool, node, name, context.signal).catch(rethrowEngineError(action));
         return access.write(context, (view) => {
           deny(volumeMountDenial(view, caller, copy));

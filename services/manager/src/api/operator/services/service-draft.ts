@@ -2,7 +2,6 @@ import type { Principal } from '@skep/access';
 import type { NetworkAttachmentConfig, PortConfig, Service, ServiceSpec } from '@skep/contracts';
 import {
   asksForApiSocket,
-  takesPorts,
   deepEqual,
   isBackupSecret,
   normaliseServiceSpec,
@@ -12,7 +11,10 @@ import {
   type ResolvedPort,
   resolvePort,
   routesOf,
+  takesPorts,
   validateServiceSpec,
+  withDeferredPins,
+  withKeptProjectMounts,
   withRequestedPolicies,
   withStoredSpelling,
 } from '@skep/objects';
@@ -20,6 +22,7 @@ import { RpcError } from '@skep/ports';
 import {
   featureLevelOf,
   LEVEL_OF_API_SOCKETS,
+  LEVEL_OF_PROJECT_MOUNTS,
   LEVEL_OF_SHARED_ENGINES,
   LEVEL_OF_STARTING_PEERS,
   LEVEL_OF_TASK_PINS,
@@ -36,6 +39,7 @@ import { authoriseRoutes, refuseBadSecrets, refuseTakenRoutes, withRequestedRout
 import { dependenciesOf } from './service-dependencies.ts';
 import { withPinnedImage, withRestoredImage } from './service-image.ts';
 import { refuseOversizedService, refuseOversizedTask } from './service-size.ts';
+import { refuseLostProjectMount } from './bind-sources.ts';
 
 interface Occasion {
   /** Empty for a new service. */
@@ -66,7 +70,8 @@ export function prepareSpec(
     : withRequestedRoutes(view, withRequestedPolicies(withKeptSwitches(given, stored), stored), stored);
   if (principal !== undefined) authoriseRoutes(view, principal, requested, stored);
   // Before the rest, for where a file is to be may follow from its name.
-  const named = withKnownFiles(view, requested);
+  const named = withKnownFiles(view, withKeptProjectMounts(requested, stored));
+  if (!isRestored) refuseLostProjectMount(named, stored);
   refuseOversizedTask(named, stored);
   refuseProblems(newProblemsOf(named, stored));
   const spec = normaliseServiceSpec(withAutoscaledReplicas(view, named, serviceId));
@@ -75,6 +80,9 @@ export function prepareSpec(
   refuseIneffectiveOptions(view, spec, serviceId);
   refusePrivileged(view, spec);
   if (asksForApiSocket(spec.task.container)) refuseBelowLevel(view, LEVEL_OF_API_SOCKETS, 'give tasks an API socket');
+  if (spec.task.container.mounts.some(({ project }) => project)) {
+    refuseBelowLevel(view, LEVEL_OF_PROJECT_MOUNTS, "mount a project's files");
+  }
   if (takesPorts(spec)) refuseBelowLevel(view, LEVEL_OF_SHARED_ENGINES, 'take ports from other programs');
   if (reachesStarting(spec)) refuseBelowLevel(view, LEVEL_OF_STARTING_PEERS, 'let a name reach starting tasks');
   if (spec.backups !== undefined) refuseBelowLevel(view, LEVEL_OF_TASK_PINS, 'use a backup policy');
@@ -93,7 +101,9 @@ export function prepareSpec(
     ...(dependsOn === undefined ? {} : { dependsOn }),
   };
   const prepared = isRestored || stored === undefined ? resolved : withStoredSpelling(resolved, stored);
-  const pinned = isRestored ? withRestoredImage(view, prepared) : withPinnedImage(view, prepared, before);
+  const pinned = isRestored
+    ? withRestoredImage(view, prepared)
+    : withDeferredPins(withPinnedImage(view, prepared, before), stored);
   refuseOversizedService(view, pinned, serviceId);
   // This default alone is no reason to update a service that an earlier release has stored.
   return given.rollback?.order !== undefined || deepEqual(pinned, stored) ? pinned : withUpdateOrder(view, pinned);

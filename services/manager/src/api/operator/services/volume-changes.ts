@@ -95,7 +95,8 @@ export function toSentences(warnings: readonly VolumeWarning[]): readonly string
 
 /** A new service is compared with the removed ones, one of which it may be under another name. */
 function switchWarnings(predecessors: readonly Service[], { spec }: Service): readonly string[] {
-  const describe = ({ type, source }: Mount): string => {
+  const describe = ({ type, source, project }: Mount): string => {
+    if (source === '' && project) return `the sent files of ${project.path}`;
     if (source === '') return type === 'volume' ? 'an anonymous volume' : `a ${type} mount`;
     return type === 'bind' ? `the directory "${source}"` : `volume "${source}"`;
   };

@@ -33,7 +33,10 @@ export interface StackDependencies {
   readonly planChanges: RpcHandlers<ControlMethods>['planChanges'];
 }
 
-export function stackHandlers(access: StoreAccess, dependencies: StackDependencies): RpcHandlers<StacksMethods> {
+export function stackHandlers(
+  access: StoreAccess,
+  dependencies: StackDependencies,
+): RpcHandlers<Omit<StacksMethods, 'spreadFiles'>> {
   const { clock } = dependencies;
   const historyIn = (view: StoreView, stack: string): RevisionHistory => {
     refuseBelowLevel(view, LEVEL_OF_REVISIONS, 'keep the history of a stack');

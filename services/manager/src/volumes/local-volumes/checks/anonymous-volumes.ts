@@ -1,4 +1,4 @@
-// A stopped task is replaced by a new one, which gets new anonymous volumes.
+// A stopped task is replaced by a new one, which may get new anonymous volumes.
 import { isAnonymousName } from '@skep/objects';
 import { READ_CAPABILITIES } from '@skep/helpers';
 import type { OperationRun } from '../operations/operation-run.ts';
@@ -31,7 +31,10 @@ export async function findAnonymousData(run: OperationRun): Promise<string | und
       '-c',
       FIND_WRITTEN,
       'find',
-      ...candidates.flatMap(({ path, user }) => [path, String(user.createdAtS)]),
+      ...candidates.flatMap(({ path, user, mount }) => [
+        path,
+        String(user.keptVolumes.includes(mount.name) ? 0 : user.createdAtS),
+      ]),
     ],
     volumes: candidates.map(({ mount, path }) => ({ name: mount.name, target: path, readOnly: true })),
     capabilities: READ_CAPABILITIES,
@@ -40,6 +43,6 @@ export async function findAnonymousData(run: OperationRun): Promise<string | und
   return (
     written &&
     `The task ${written.user.name} has written files to an anonymous volume at ${written.mount.target}, which a ` +
-      'restart would lose. Copy them out and mount a named volume there, or mount a tmpfs if they are disposable.'
+      'restart can lose. Copy them out and mount a named volume there, or mount a tmpfs if they are disposable.'
   );
 }

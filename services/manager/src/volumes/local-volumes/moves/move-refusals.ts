@@ -1,5 +1,6 @@
 import type { Node, PortConfig, Service, Task, VolumePin } from '@skep/contracts';
 import {
+  findUnmetConstraint,
   hasDriverSettings,
   hostnameOf,
   isTerminal,
@@ -10,13 +11,7 @@ import {
   volumeRemedy,
   volumeScopeOf,
 } from '@skep/objects';
-import {
-  findUnmetConstraint,
-  hasAnyPlatform,
-  placeOfPin,
-  servicesMounting,
-  volumesBoundTogether,
-} from '@skep/scheduling';
+import { hasAnyPlatform, placeOfPin, servicesMounting, volumesBoundTogether } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 import { busyRefusal } from '../operations/operation-records.ts';
 
@@ -43,8 +38,9 @@ export function sourceRefusal(view: StoreView, pin: VolumePin): string | undefin
 
 export function configuredRefusal(name: string): string {
   return (
-    `The volume "${name}" has a driver or driver options, so the engine does not hold its data. Make the data ` +
-    `available on the other node yourself, create the volume there, and run "swarmctl volume adopt ${name} NODE".`
+    `The volume "${name}" is a host path, or has a driver or driver options, so the engine does not hold its data. ` +
+    'Stop its services, put the path or the volume on the other node yourself, and run ' +
+    `"swarmctl volume adopt ${name} NODE".`
   );
 }
 

@@ -1,6 +1,7 @@
 import type { VolumeOperation, VolumePin } from '@skep/contracts';
 import { featureLevelOf, LEVEL_OF_RESTORE_RECORDS, LEVEL_OF_VOLUME_COPIES, type StoreView } from '@skep/store';
 import { type Helper, type HelperOptions, type HelperSpec, runHelper, startHelper } from '@skep/helpers';
+import { servicesMounting } from '@skep/scheduling';
 import { proposeUntilApplied } from '../../../state/reconcile/propose-changes.ts';
 import { Interruption, OperationFailure } from '../operation-errors.ts';
 import type { VolumeDataContext } from '../volume-data-context.ts';
@@ -92,7 +93,9 @@ export class OperationRun {
 
   /** Throws DockerError if the node cannot be asked. */
   node(nodeId: string): VolumeNode {
-    return new VolumeNode(this.context.pool.engine(nodeId), this.signal);
+    const isHostPath = (name: string): boolean =>
+      servicesMounting(this.view, name).some(({ mount }) => mount.type === 'bind');
+    return new VolumeNode(this.context.pool.engine(nodeId), this.signal, isHostPath);
   }
 
   isReachable(nodeId: string): boolean {

@@ -1,0 +1,100 @@
+// The mounts that a Compose project's bind mounts become. See decision 43.
+import type { Mount, ProjectMount, ServiceSpec, TaskSpec } from '@skep/contracts';
+import { STACK_LABEL } from '../services/stack.ts';
+import { deepEqual } from '../specs/spec-equality.ts';
+import { withStoredSpelling } from '../specs/stored-spelling.ts';
+
+/** On a volume: the path that it stands for, as the Compose file has it. */
+export const PROJECT_PATH_LABEL = 'com.skep.path';
+
+/** On a container: the anonymous volumes that it has taken over, separated by spaces. */
+export const KEPT_VOLUMES_LABEL = 'com.skep.kept-volumes';
+
+const SUBPATH_API_MINOR = 45;
+const SYSTEM_TREES = /^\/(dev|proc|sys|run|boot|s?bin|lib(64)?|usr(?!\/local\/)|var\/(run|log|lib\/docker))(\/|$)/;
+const SYSTEM_FILES =
+  /^\/(etc\/(localtime|timezone|hosts|hostname|resolv\.conf|passwd|group|machine-id)|tmp\/\.X11-unix)$/;
+const SYSTEM_ROOTS = /^\/(dev|proc|sys|run|etc|tmp|var|var\/(run|lib|tmp))?$/;
+
+export type SentFilesKey = Pick<ProjectMount, 'stack' | 'filesId'>;
+
+export function isSentMount({ type, source, project }: Mount): boolean {
+  return type === 'volume' && source === '' && project !== undefined;
+}
+
+export function sentFilesOf({ container }: TaskSpec): readonly ProjectMount[] {
+  return container.mounts.flatMap(({ project }) => (project?.filesId ? [project] : []));
+}
+
+export function filesKeyOf({ stack, filesId }: SentFilesKey): string {
+  return `${stack}/${filesId}`;
+}
+
+/** The path from `folder` to `path`, which is empty if they are equal. Undefined if it lies outside. */
+export function pathWithin(folder: string, path: string): string | undefined {
+  const [outer, inner] = [folder, path].map((one) => `${one}/`.replace(/\/+/g, '/')) as [string, string];
+  return inner.startsWith(outer) ? inner.slice(outer.length, -1) : undefined;
+}
+
+/** The folder, as written, that the root of the mount's volume stands for. A file's own volume holds only the file. */
+export function folderOfVolume({ project, volume }: Mount): string {
+  const { path = '', isFile } = project ?? {};
+  return isFile === true && path.endsWith(`/${volume?.subpath}`) ? path.slice(0, path.lastIndexOf('/')) : path;
+}
+
+/** Whether an engine with this API version can mount a part of a volume. */
+export function hasSubpaths(apiVersion: string): boolean {
+  return Number(apiVersion.split('.')[1]) >= SUBPATH_API_MINOR;
+}
+
+/** A path that belongs to its machine, so that each node's own is meant. */
+export function isSystemPath(path: string): boolean {
+  return [SYSTEM_TREES, SYSTEM_FILES, SYSTEM_ROOTS].some((pattern) => pattern.test(path)) || path.endsWith('.sock');
+}
+
+/** False for what every node has, what a worker provides, and what only the task's node can expand. */
+export function isCheckablePath(path: string): boolean {
+  return !SYSTEM_ROOTS.test(path) && !path.endsWith('/docker.sock') && !path.includes('{{');
+}
+
+/** On a container that has the volume's host path. */
+export function hostPinLabelOf(volume: string): string {
+  return `com.skep.host-path.${volume}`;
+}
+
+/** The engine's create request for the volume that stands for a pinned host path. */
+export function hostVolumeOf({ stack, path, pin }: ProjectMount): object {
+  const Labels = { [STACK_LABEL]: stack, [PROJECT_PATH_LABEL]: path };
+  return { Name: pin?.volume, Driver: 'local', DriverOpts: { type: 'none', o: 'rbind', device: pin?.path }, Labels };
+}
+
+/** Docker's clients and older ones drop the field, and the service would then start without its files or its pin. */
+export function withKeptProjectMounts(spec: ServiceSpec, stored: ServiceSpec | undefined): ServiceSpec {
+  if (!stored?.task.container.mounts.some(({ project }) => project)) return spec;
+  return mapMounts(spec, (mount) => {
+    const { project, createSource } = counterpartOf(mount, stored) ?? {};
+    return mount.project || !project ? mount : { ...mount, project, ...(createSource && { createSource }) };
+  });
+}
+
+/** A pin that nobody has asked for is no reason to replace tasks, so it waits for a change that does. */
+export function withDeferredPins(spec: ServiceSpec, stored: ServiceSpec | undefined): ServiceSpec {
+  if (stored === undefined || !spec.task.container.mounts.some(({ project }) => project?.pin)) return spec;
+  const unpinned = mapMounts(spec, (mount) => {
+    const { project, ...plain } = mount;
+    const isAsked = project?.pin?.isExplicit || spec.backups?.items.some(({ volume }) => volume === mount.source);
+    return project?.pin && !isAsked && !counterpartOf(mount, stored)?.project ? plain : mount;
+  });
+  const spelled = withStoredSpelling(unpinned, stored);
+  return deepEqual({ ...spelled.task, forceUpdate: stored.task.forceUpdate }, stored.task) ? spelled : spec;
+}
+
+function counterpartOf(mount: Mount, stored: ServiceSpec): Mount | undefined {
+  const keys = ['type', 'source', 'target', 'readOnly'] as const;
+  return stored.task.container.mounts.find((one) => keys.every((key) => one[key] === mount[key]));
+}
+
+export function mapMounts(spec: ServiceSpec, change: (mount: Mount) => Mount | readonly Mount[]): ServiceSpec {
+  const { container } = spec.task;
+  return { ...spec, task: { ...spec.task, container: { ...container, mounts: container.mounts.flatMap(change) } } };
+}

@@ -1,0 +1,36 @@
+import { EngineClient, type EngineRequest, type EngineResponse, exchange } from '@skep/adapter-docker/client';
+import { messageOf } from '@skep/base';
+import { DockerError } from '@skep/docker-api/error';
+import type { HelperEngine } from '@skep/helpers';
+
+/** This node's engine, as helpers use it. */
+export class LocalEngine extends EngineClient implements HelperEngine {
+  readonly name: string;
+  private readonly socketPath: string;
+
+  constructor(socketPath: string, hostname: string) {
+    super();
+    this.socketPath = socketPath;
+    this.name = hostname;
+  }
+
+  send(request: EngineRequest): Promise<EngineResponse> {
+    return exchange({ socketPath: this.socketPath, agent: false }, request).catch((cause: unknown) =>
+      Promise.reject(this.unanswered(cause)),
+    );
+  }
+
+  find<T>(request: EngineRequest): Promise<T | undefined> {
+    return this.json<T>(request).catch((error: Error) =>
+      error instanceof DockerError && error.status === 404 ? undefined : Promise.reject(error),
+    );
+  }
+
+  protected unanswered(cause: unknown): DockerError {
+    return new DockerError(503, `the engine did not answer: ${messageOf(cause)}`);
+  }
+
+  protected refused(status: number, reason: string): DockerError {
+    return new DockerError(status, reason);
+  }
+}

@@ -1,0 +1,117 @@
+import { createHash } from 'node:crypto';
+import { posix } from 'node:path';
+import type { Mount, ProjectMount, Task } from '@skep/contracts';
+import type { HelperEngine } from '@skep/helpers';
+import { type FileSet, STACK_LABEL, type Unapplied } from '@skep/objects';
+import type { FileOwner } from '@skep/ports';
+import type { FileStore } from './file-store.ts';
+import { linkScript } from './fill-scripts.ts';
+import { SHELL_DIRECTORY, withShell } from './helper-shell.ts';
+import { compareVolume, fillVolume } from './volume-fill.ts';
+
+const TREE = '/files';
+
+export type VolumeMount = Mount & { readonly project: ProjectMount };
+
+export interface ProjectVolumesDependencies {
+  readonly local: HelperEngine;
+  readonly store: FileStore;
+  readonly clusterId: string;
+  /** This node's tasks that have not ended. */
+  readonly liveTasks: () => readonly Task[];
+}
+
+interface VolumeJson {
+  readonly Mountpoint: string;
+  readonly Labels: Readonly<Record<string, string>> | null;
+  readonly Options: object | null;
+}
+
+export function volumeMountsOf({ spec }: Task): readonly VolumeMount[] {
+  return spec.container.mounts.filter(
+    (one): one is VolumeMount => one.type === 'volume' && one.source !== '' && one.project !== undefined,
+  );
+}
+
+/** The volumes that stand for a project's writable files and folders on this node. */
+export class ProjectVolumes {
+  /** By volume, the ID of the files that this process last gave it. */
+  readonly filledWith = new Map<string, string>();
+  private readonly parts: ProjectVolumesDependencies;
+  private readonly turns = new Map<string, Promise<unknown>>();
+
+  constructor(parts: ProjectVolumesDependencies) {
+    this.parts = parts;
+  }
+
+  /** Undefined unless this node has such a volume of the stack. */
+  async compare(
+    { stack, volume, set, forced }: { stack: string; volume: string; set: FileSet; forced: readonly string[] },
+    signal: AbortSignal,
+  ): Promise<Unapplied | undefined> {
+    const { local, clusterId } = this.parts;
+    const found = await local.find<VolumeJson>({ path: `/volumes/${encodeURIComponent(volume)}`, signal });
+    if (found?.Labels?.[STACK_LABEL] !== stack || Object.keys(found.Options ?? {}).length > 0) return undefined;
+    const volumes = [{ name: volume, target: SHELL_DIRECTORY, readOnly: true }];
+    return this.inTurn(volume, () =>
+      withShell(local, { volumes }, signal, (shell) => compareVolume(shell, { set, forced, clusterId })),
+    );
+  }
+
+  /** `isWanted` is asked when the volume's turn has come. */
+  fill(
+    { source: name, project }: VolumeMount,
+    { isWanted, ...users }: { readonly owner: FileOwner; readonly root: FileOwner; readonly isWanted?: () => boolean },
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { local, store, clusterId, liveTasks } = this.parts;
+    return this.inTurn(name, async () => {
+      if (isWanted?.() === false) return;
+      const grant = { ...project, volume: name };
+      const forced = await store.granted(grant);
+      const set = project.filesId === '' ? undefined : await store.read(project);
+      const binds = set === undefined ? [] : [{ source: await store.unpack(project, users.root), target: TREE }];
+      const subpaths = liveTasks()
+        .flatMap(volumeMountsOf)
+        .filter((one) => one.source === name && one.project.filesId === project.filesId)
+        .flatMap(({ volume, project: { isFile } }) => (volume?.subpath ? [{ path: volume.subpath, isFile }] : []));
+      const volumes = [{ name, target: SHELL_DIRECTORY, readOnly: false }];
+      this.filledWith.delete(name);
+      await withShell(local, { volumes, binds }, signal, (shell) =>
+        fillVolume(shell, { ...users, set, forced, clusterId, subpaths, tree: TREE }),
+      );
+      await store.revoke(grant);
+      this.filledWith.set(name, project.filesId);
+    });
+  }
+
+  /** Where an engine without subpaths finds the mount's file. Creates the volume, which decides that. */
+  async linkPathOf({ source: Name, volume }: Mount, signal: AbortSignal): Promise<string> {
+    const { local } = this.parts;
+    const { Mountpoint } =
+      (await local.find<VolumeJson>({ path: `/volumes/${Name}`, signal })) ??
+      (await local.json<VolumeJson>({
+        method: 'POST',
+        path: '/volumes/create',
+        json: { Name, Labels: volume?.labels },
+        signal,
+      }));
+    if (!Mountpoint.endsWith(`/${Name}/_data`)) throw new Error(`the volume ${Name} is not a local one`);
+    return `${posix.dirname(Mountpoint)}/skep-file-${createHash('sha256')
+      .update(volume?.subpath ?? '')
+      .digest('hex')}`;
+  }
+
+  async link(mount: Mount, signal: AbortSignal): Promise<void> {
+    const { dir, base } = posix.parse(await this.linkPathOf(mount, signal));
+    const binds = [{ source: dir, target: SHELL_DIRECTORY, writable: true }];
+    const script = linkScript(mount.volume?.subpath ?? '', base);
+    await this.inTurn(mount.source, () => withShell(this.parts.local, { binds }, signal, (shell) => shell(script)));
+  }
+
+  private inTurn<T>(volume: string, work: () => Promise<T>): Promise<T> {
+    const turn = (this.turns.get(volume) ?? Promise.resolve()).then(work, work);
+    this.turns.set(volume, turn);
+    return turn.finally(() => this.turns.get(volume) === turn && this.turns.delete(volume));
+  }
+}

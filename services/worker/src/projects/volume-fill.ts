@@ -1,0 +1,112 @@
+// Brings a volume in line with a project's files, without touching what containers wrote.
+import { Interruption } from '@skep/helpers';
+import {
+  ancestorsOf,
+  computeMerge,
+  type Content,
+  deepEqual,
+  editsOf,
+  type FileEdit,
+  type FileSet,
+  type MergeInput,
+  type Unapplied,
+} from '@skep/objects';
+import type { FileOwner } from '@skep/ports';
+import { type FillRecord, formatRecord, parseRecord } from './fill-record.ts';
+import * as scripts from './fill-scripts.ts';
+
+/** Runs a script in the volume, and resolves with its output. */
+export type Shell = (script: string) => Promise<string>;
+
+export interface Comparison {
+  readonly set: FileSet;
+  readonly forced: readonly string[];
+  readonly clusterId: string;
+}
+
+export interface Fill extends Omit<Comparison, 'set'> {
+  /** Undefined for a volume that only holds data. */
+  readonly set: FileSet | undefined;
+  /** Where the shell finds the set's files. */
+  readonly tree: string;
+  /** The container's user if it writes to the volume, and else `root`. Both have the node's IDs. */
+  readonly owner: FileOwner;
+  readonly root: FileOwner;
+  /** Those that containers mount. */
+  readonly subpaths: readonly { readonly path: string; readonly isFile: boolean }[];
+}
+
+interface Survey {
+  readonly record: FillRecord | undefined;
+  readonly use: MergeInput['use'];
+}
+
+/** What a fill would leave out. Changes nothing. */
+export async function compareVolume(shell: Shell, { set, forced, clusterId }: Comparison): Promise<Unapplied> {
+  const { record, use } = await survey(shell, clusterId);
+  const input = { base: record?.entries, wanted: set.entries, use, forced };
+  const { conflicts, held, databases } = computeMerge(input, await lookAt(shell, editsOf(input)));
+  return { conflicts, held, databases };
+}
+
+/** It can be repeated from any point. */
+export async function fillVolume(shell: Shell, fill: Fill): Promise<void> {
+  const { set, root, subpaths } = fill;
+  const found = await survey(shell, fill.clusterId);
+  const { record, use } = found;
+  const { uid, gid } = record === undefined || fill.owner.uid !== root.uid ? fill.owner : record;
+  const owner = { uid, gid };
+  if (set !== undefined) await applyEdits(shell, { ...fill, set, owner }, found);
+  else if (use === 'new') await shell(scripts.openScript(owner));
+  if (uid !== root.uid && (record === undefined ? use === 'empty' : record.uid !== uid)) {
+    await shell(
+      scripts.handOverScript(['', ...[...(record?.entries ?? []), ...subpaths].map(({ path }) => path)], root, owner),
+    );
+  }
+  for (const { path, isFile } of subpaths) await shell(scripts.subpathScript(path, isFile, owner));
+}
+
+async function applyEdits(shell: Shell, fill: Fill & Comparison, { record, use }: Survey): Promise<void> {
+  const { set, forced, owner, clusterId } = fill;
+  const save = (next: FillRecord): Promise<string> => shell(scripts.recordScript(formatRecord(next, clusterId)));
+  if (use === 'new') {
+    await save({ entries: [], ...owner, isNew: true });
+    await shell(scripts.openScript(owner));
+  }
+  const input = { base: record?.entries, wanted: set.entries, use, forced };
+  const found = await lookAt(shell, editsOf(input));
+  const { applied, base } = computeMerge(input, found);
+  if (applied.length > 0) {
+    await shell(scripts.stageScript(applied, fill.tree, owner));
+    if (!deepEqual(computeMerge(input, await lookAt(shell, editsOf(input))).applied, applied)) {
+      await shell(scripts.UNSTAGE_SCRIPT);
+      throw new Interruption('a container has changed the files meanwhile');
+    }
+    const inPlace = applied
+      .filter(({ path, after }) => after?.kind === 'file' && found.get(path)?.startsWith('file'))
+      .flatMap(({ path }) => (fill.subpaths.some((one) => one.path === path) ? path : []));
+    await shell(scripts.commitScript(applied, inPlace, owner));
+  }
+  if (base !== undefined && !deepEqual(record, { entries: base, ...owner })) await save({ entries: base, ...owner });
+}
+
+async function survey(shell: Shell, clusterId: string): Promise<Survey> {
+  const text = await shell(scripts.SURVEY_SCRIPT);
+  const end = text.indexOf('\n');
+  const [mode, holds] = text.slice(0, end).split(' ');
+  const record = parseRecord(text.slice(end + 1), clusterId);
+  // The engine creates a volume with this mode, and the first fill changes it.
+  const isNew = record?.isNew ?? (mode === '755' && holds === 'nothing');
+  return { record, use: isNew ? 'new' : holds === 'written' ? 'written' : 'empty' };
+}
+
+/** A database is not read, since it may be large and is never merged. */
+async function lookAt(shell: Shell, edits: readonly FileEdit[]): Promise<ReadonlyMap<string, Content>> {
+  const paths = [...new Set(edits.flatMap(({ path }) => [...ancestorsOf(path), path]))];
+  const kinds = (await shell(scripts.kindsScript(paths))).split('\0');
+  const found = new Map(paths.map((path, at) => [path, (kinds[at] === 'file' ? 'file unread' : kinds[at]) as Content]));
+  const files = edits.flatMap(({ path, isData }) => (!isData && found.get(path) === 'file unread' ? path : []));
+  const lines = (await shell(scripts.digestsScript(files))).split('\n');
+  files.forEach((path, at) => found.set(path, `file ${/[0-9a-f]{64}/.exec(lines[at] ?? '')?.[0]}`));
+  return found;
+}
