@@ -1,7 +1,7 @@
 export type { DesiredFile } from './file-document.ts';
 export { findComposeFiles, readProjectName } from './load/find-project.ts';
 export { type ReadServices, readServiceFiles } from './service-files.ts';
-export type { FileEntry } from './stack/sent-files.ts';
+export { type FileEntry, sentConfigOf } from './stack/sent-files.ts';
 export type { StackBuild } from './stack/stack-build.ts';
 export { type ReadStack, readStackFile } from './stack/stack-file.ts';
 export { SECTION_SCHEMAS, stackSchema } from './stack/stack-schema.ts';
@@ -11,3 +11,4 @@ export { networkSchema } from './network-document.ts';
 export { serviceSchema } from './service-schema.ts';
 export { volumeSchema } from './volume-document.ts';
 export { readText, type SourceBytes } from './source/decode.ts';
+export type { HostMount } from './stack/host-mounts.ts';

@@ -23,6 +23,8 @@ export interface StackRequest {
   /** Removes the stack's services that are not desired. */
   readonly prune?: boolean;
   readonly resolveImage?: ImageResolver;
+  /** Runs once everything is checked, before the first write. */
+  readonly prepare?: (() => Promise<void>) | undefined;
   /** Problems that the caller has found, to be reported with the others. */
   readonly problems?: readonly Problem[];
 }

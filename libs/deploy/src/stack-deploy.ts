@@ -70,10 +70,12 @@ export async function deployStack(control: Control, request: StackRequest, optio
     lease?.mustHold();
   };
   try {
-    const checked = await checkStack(control, request, true).catch(async (error: unknown) => {
+    const giveUp = async (error: unknown): Promise<never> => {
       await lease?.end('unchanged');
       throw error;
-    });
+    };
+    const checked = await checkStack(control, request, true).catch(giveUp);
+    await request.prepare?.().catch(giveUp);
     lease?.mustHold();
     if (revision?.rollbackOnFailure === true && lease?.fallbackNumber === undefined) {
       onStep({ kind: 'warning', message: 'No revision of this stack has succeeded, so a failure is not rolled back.' });

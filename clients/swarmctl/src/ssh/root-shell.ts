@@ -2,6 +2,7 @@ import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { Duplex } from 'node:stream';
+import { shellQuote } from '@skep/base';
 import { CliError } from '../cli/cli-error.ts';
 import { formatSshAddress, type SshAddress, sshTarget } from './address.ts';
 
@@ -52,9 +53,7 @@ export interface ScriptOptions {
 }
 
 /** A word for the remote shell. */
-export function quote(text: string): string {
-  return `'${text.replaceAll("'", "'\\''")}'`;
-}
+export const quote = shellQuote;
 
 /**
  * A root shell on another machine, through one run of the user's `ssh`, so that it asks for a password once. Scripts

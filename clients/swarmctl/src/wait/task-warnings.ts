@@ -6,7 +6,7 @@ export class TaskWarnings {
   /** `printed` has the command's earlier warnings, in the form of `serviceWarningsOf`. */
   constructor(serviceName: string, printed: readonly string[]) {
     const prefix = `service ${serviceName}: `;
-    this.said = printed.filter((one) => one.startsWith(prefix)).map((one) => one.slice(prefix.length));
+    this.said = printed.map((one) => (one.startsWith(prefix) ? one.slice(prefix.length) : one));
   }
 
   newIn(warnings: readonly string[]): readonly string[] {

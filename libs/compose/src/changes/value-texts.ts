@@ -1,11 +1,12 @@
 // Values in the short syntax of a Compose file, followed by the options that it has no room for.
-import type { FileReference, Mount, PortConfig } from '@skep/contracts';
-import { VOLUME_PIN_LABEL } from '@skep/objects';
+import type { FileReference, Mount, PortConfig, ProjectMount } from '@skep/contracts';
+import { folderOfVolume, VOLUME_PIN_LABEL } from '@skep/objects';
 import { formatBytes } from '../values/size.ts';
 
 type Short = (name: string) => string;
 type Options = Readonly<Record<string, string | number | boolean | undefined>>;
 
+const SHORT_ID_LENGTH = 12;
 const DOCKER_LABEL_PREFIX = 'com.docker.';
 
 /** Quoted only if it could not be seen otherwise. */
@@ -37,7 +38,8 @@ export function writePort(port: PortConfig): string {
 }
 
 export function writeMount(mount: Mount, short: Short): string {
-  const { type, source, volume } = mount;
+  const { type, source, volume, project } = mount;
+  if (project && type === 'volume') return writeProjectMount(mount, project);
   const { [VOLUME_PIN_LABEL]: pin, ...labels } = volume?.labels ?? {};
   const prefixed = (key: string, pairs: Options = {}): Options =>
     Object.fromEntries(
@@ -58,7 +60,7 @@ export function writeMount(mount: Mount, short: Short): string {
     nocopy: volume?.noCopy,
     subpath: volume?.subpath,
     driver: volume?.driver,
-    'x-pin': pin,
+    'x-pin': project?.pin ? true : pin,
     ...prefixed('driver_opts', volume?.driverOptions),
     ...prefixed('labels', labels),
   });
@@ -74,4 +76,15 @@ export function writeFile({ name, source, target, uid, gid, mode }: FileReferenc
 function withOptions(text: string, options: Options): string {
   const set = Object.entries(options).flatMap(([name, value]) => (value ? [`${name}: ${value}`] : []));
   return set.length === 0 ? text : `${text} (${set.join(', ')})`;
+}
+
+function writeProjectMount(mount: Mount, { filesId, overwriteId }: ProjectMount): string {
+  const { source, target, readOnly, volume } = mount;
+  const path = [folderOfVolume(mount), volume?.subpath].filter(Boolean).join('/');
+  return withOptions(`${path}:${target}${readOnly ? ':ro' : ''}`, {
+    volume: source,
+    files: filesId.slice(0, SHORT_ID_LENGTH),
+    overwrite: overwriteId,
+    'x-pin': volume?.labels[VOLUME_PIN_LABEL],
+  });
 }

@@ -103,7 +103,12 @@ export class ProjectFiles {
     const done = new Map<SourceNode, SourceNode>();
     const expand = (node: SourceNode): SourceNode => {
       if (node.kind !== 'scalar') return mapChildren(node, visit);
-      const expanded = orRefused(() => ({ ...node, text: interpolator.expand(node.text, node.place) }));
+      const startsWith = /^\$\{?(PWD|HOME)\b/.exec(node.text)?.[1];
+      const expanded = orRefused(() => ({
+        ...node,
+        ...(startsWith && { startsWith }),
+        text: interpolator.expand(node.text, node.place),
+      }));
       if (!('problems' in expanded)) return expanded;
       if (problems.push(...expanded.problems) >= PROBLEMS_MAX || this.budget.isExceeded) throw new Refusal(problems);
       return node;

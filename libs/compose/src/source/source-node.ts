@@ -19,6 +19,8 @@ export interface ScalarNode {
   readonly written: 'string' | 'number' | 'boolean' | 'null';
   /** The text has an absolute path that was written as a relative one, in another directory's file. */
   readonly isRebased?: true;
+  /** The text began with this variable, whose value differs between the people who deploy. */
+  readonly startsWith?: string;
   readonly place: Place;
 }
 

@@ -5,10 +5,9 @@ import { FILE_BYTES_MAX, formatBytes } from '@skep/objects';
 import type { DocumentPath } from '../document-path.ts';
 import { codeOf } from '../load/project-files.ts';
 import type { FileReferenceDocument } from '../service-document.ts';
-import type { SourceNode } from '../source/source-node.ts';
-import { nodeAt } from '../source/tree.ts';
 import type { MountDocument, NormalResource, NormalService } from './stack-document.ts';
 import type { Report } from './stack-report.ts';
+import { hasRelativeSource } from './host-mounts.ts';
 
 /** Each file is a config in the managers' memory, and a mount of its container. These limits are for one stack. */
 const SENT_FILES_MAX = 100;
@@ -43,7 +42,7 @@ interface Sending {
   readonly covered: ReadonlySet<string>;
 }
 
-/** Warns of the bind mounts with a relative source, or replaces them by configs. */
+/** Replaces the bind mounts with a relative source by configs, for --send-files. */
 export class SentFiles {
   /** By key in the model. Services that mount the same file share its config. */
   readonly configs = new Map<string, SentConfig>();
@@ -59,12 +58,12 @@ export class SentFiles {
     this.inspect = inspect;
   }
 
-  apply(service: NormalService, report: Report): NormalService {
+  apply(service: NormalService, report: Report, isChosen: (target: string) => boolean): NormalService {
     const { volumes: mounts = [], ...rest } = service;
     const configs = [...(service.configs ?? [])];
     const covered = new Set([...mounts, ...configs].map(({ target = '' }) => path.posix.resolve('/', target)));
     const volumes = report.flatMap(['volumes'], mounts, (mount, at) => {
-      if (mount.type !== 'bind' || !hasRelativeSource(report.node(at))) return [mount];
+      if (mount.type !== 'bind' || !hasRelativeSource(report.node(at)) || !isChosen(mount.target)) return [mount];
       const references = this.replace(mount, at, covered, report);
       for (const reference of references ?? []) report.move(at, ['configs', configs.push(reference) - 1]);
       return references === undefined ? [mount] : [];
@@ -81,14 +80,7 @@ export class SentFiles {
     report: Report,
   ): readonly FileReferenceDocument[] | undefined {
     const { inspect } = this;
-    if (inspect === undefined) {
-      const remedy =
-        isReadOnly === true
-          ? 'Use --send-files to deliver it'
-          : 'Use a named volume for data, or make it read-only and use --send-files';
-      report.warn(at, `mounts ${source}, which other nodes may not have. ${remedy}.`);
-      return undefined;
-    }
+    if (inspect === undefined) return undefined;
     if (isReadOnly === true) return this.send(source, target, true, { inspect, report, at, covered });
     report.problem(
       at,
@@ -134,23 +126,27 @@ export class SentFiles {
     return [{ source, target, mode: (entry.mode & 0o111) === 0 ? '0444' : '0555' }];
   }
 
-  /** Returns the config's key. It depends only on the path within the project, so every checkout has the same. */
+  /** Returns the config's key. */
   private define(file: string, bytes: number, report: Report): string {
-    const { stack } = this;
-    const hash = createHash('sha256').update(`${stack}/${path.relative(this.directory, file)}`);
-    const suffix = `-${hash.digest('hex').slice(0, HASH_LENGTH)}`;
-    const stem = path.basename(file).replace(/[^\w.-]/g, '_');
-    const key = stem.slice(0, NAME_STEM_LENGTH_MAX) + suffix;
+    const { key, name } = sentConfigOf(this.stack, this.directory, file);
     if (this.configs.has(key)) return key;
-    const name = `${stack}_${stem}`.slice(0, NAME_STEM_LENGTH_MAX) + suffix;
     this.configs.set(key, { resource: { name, file }, report });
     this.bytes += bytes;
     return key;
   }
 }
 
-/** Whether a bind mount's source was written relative to a Compose file. */
-function hasRelativeSource(mount: SourceNode | undefined): boolean {
-  const source = mount?.kind === 'mapping' ? nodeAt(mount, ['source']) : mount;
-  return source?.kind === 'scalar' && (source.isRebased === true || !/^(\/|~|\{\{|$)/.test(source.text.trim()));
+/** It depends only on the path within the project, so every checkout has the same. */
+export function sentConfigOf(
+  stack: string,
+  directory: string,
+  file: string,
+): { readonly key: string; readonly name: string } {
+  const hash = createHash('sha256').update(`${stack}/${path.relative(directory, file)}`);
+  const suffix = `-${hash.digest('hex').slice(0, HASH_LENGTH)}`;
+  const stem = path.basename(file).replace(/[^\w.-]/g, '_');
+  return {
+    key: stem.slice(0, NAME_STEM_LENGTH_MAX) + suffix,
+    name: `${stack}_${stem}`.slice(0, NAME_STEM_LENGTH_MAX) + suffix,
+  };
 }

@@ -42,6 +42,8 @@ interface DependencyDocument {
 
 export interface MountDocument extends VolumeDocument {
   readonly consistency?: string;
+  readonly 'x-pin'?: boolean;
+  readonly 'x-backup'?: BackupDocument;
   readonly bind?: VolumeDocument['bind'] & { readonly selinux?: string };
 }
 

@@ -23,6 +23,7 @@ import { normaliseResource, toStackFile, toStackNetwork } from './stack-resource
 import { SECTION_SCHEMAS, type Section, stackSchema } from './stack-schema.ts';
 import { toStackService } from './stack-service.ts';
 import { withBackupPolicies } from './volume-backups.ts';
+import { type HostMount, hostMountsOf } from './host-mounts.ts';
 
 /** Inputs besides the Compose files. */
 export interface StackOptions extends LoadOptions {
@@ -30,12 +31,18 @@ export interface StackOptions extends LoadOptions {
   readonly stack: string;
   /** If given, bind mounts with a relative source become configs. */
   readonly sendFiles?: InspectPath | undefined;
+  /** Limits that to these mounts. */
+  readonly sentMounts?: readonly Pick<HostMount, 'service' | 'target'>[] | undefined;
 }
 
 type StackObjects = Omit<Extract<ReadServices, { kind: 'services' }>, 'warnings'> & {
   /** The merged and normalised model, as a Compose file that gives the same stack. */
   readonly config: ComposeModel;
   readonly builds: readonly StackBuild[];
+  /** The services' specs have them as plain bind mounts. */
+  readonly hostMounts: readonly HostMount[];
+  /** What `.` and `~` stand for. */
+  readonly folders: { readonly project: string; readonly home: string };
 };
 
 /** The objects of a stack, or all problems of its files. */
@@ -69,7 +76,7 @@ export function readStackFile(files: readonly SourceBytes[], options: StackOptio
   if ('problems' in project) return { kind: 'problems', lines: findingLines(project.problems) };
   const sent = new SentFiles(options.stack, project.directory, options.sendFiles);
   const reading = new StackReading(project.root, options.stack, new StackInputs(project, options.readBytes), sent);
-  const objects = reading.read();
+  const objects = reading.read(options.sentMounts);
   const { problems, warnings } = reading.findings;
   if (problems.length > 0) return { kind: 'problems', lines: findingLines(problems) };
   return { ...objects, warnings: findingLines([...project.warnings, ...warnings]), notes: project.notes };
@@ -90,7 +97,7 @@ class StackReading {
   }
 
   /** The result is valid only if there are no problems. */
-  read(): StackObjects {
+  read(sentMounts: StackOptions['sentMounts']): StackObjects {
     const { stack, inputs } = this;
     this.checkTopLevel();
     this.checkLabels();
@@ -98,11 +105,15 @@ class StackReading {
     const volumes = this.readResources('volumes');
     const secrets = this.readResources('secrets');
     const ownConfigs = this.readResources('configs');
-    const entries = this.readServices();
+    const serviceNames = this.nameServices();
+    const nameOf = (key: string): string => serviceNames.get(key)?.name ?? key;
+    const entries = this.readServices(
+      (key, target) => sentMounts?.some((one) => one.service === nameOf(key) && one.target === target) ?? true,
+    );
     const configs = new Map([...ownConfigs, ...this.sent.configs]);
     const names: StackNames = {
       stack,
-      services: this.nameServices(),
+      services: serviceNames,
       networks: resourcesOf(networks),
       volumes: resourcesOf(volumes),
       secrets: resourcesOf(secrets),
@@ -141,6 +152,8 @@ class StackReading {
       files: [...this.toFiles('Secret', secrets), ...this.toFiles('Config', configs)],
       config: escapeModel({ name: stack, ...Object.fromEntries(sections) }),
       builds,
+      hostMounts: [...entries].flatMap(([key, entry]) => hostMountsOf(nameOf(key), entry, inputs)),
+      folders: { project: inputs.resolve('.'), home: inputs.resolve('~') },
     };
   }
 
@@ -194,13 +207,23 @@ class StackReading {
   }
 
   /** Those that have a valid shape. */
-  private readServices(): ReadonlyMap<string, ServiceEntry> {
+  private readServices(isSent: (key: string, target: string) => boolean): ReadonlyMap<string, ServiceEntry> {
     return new Map(
       this.definitions('services').flatMap(([key, node]) => {
         const report = this.report('services', key);
         const given = report.acceptShape(checkService(node));
         if (given === undefined) return [];
-        return [[key, { report, service: this.sent.apply(normaliseService(given, this.inputs, report), report) }]];
+        return [
+          [
+            key,
+            {
+              report,
+              service: this.sent.apply(normaliseService(given, this.inputs, report), report, (target) =>
+                isSent(key, target),
+              ),
+            },
+          ],
+        ];
       }),
     );
   }

@@ -27,6 +27,11 @@ export class Report {
     return placeOf(this.root, [...this.base, ...this.origin(path)], part);
   }
 
+  /** For a part of the definition. */
+  below(path: DocumentPath): Report {
+    return new Report(this.root, [...this.base, ...this.origin(path)], this.findings);
+  }
+
   /** The value as it was written. */
   node(path: DocumentPath): SourceNode | undefined {
     return nodeAt(this.root, [...this.base, ...this.origin(path)]);

@@ -144,64 +144,6 @@ function withoutHeader(schema: Schema): Schema {
   return { ...schema, properties: Object.fromEntries(kept), required: [] };
 }
 
-const stackServiceSchema: Schema = extend(withoutHeader(serviceSchema), {
-  '': serviceKeys,
-  'depends_on.*': {
-    required: ['With false, the dependency may be absent from the stack (default true)', flag],
-    restart: ignored('Updating a service does not restart the services that depend on it'),
-  },
-  'deploy.restart_policy': {
-    condition: [
-      'When to restart (default any; on-failure for jobs)',
-      choice('none', 'on-failure', 'any', 'no', 'always', 'unless-stopped'),
-    ],
-  },
-  'deploy.resources.reservations.devices.[]': { options: ['Driver options', pairs()] },
-  'gpus.[]': { options: ['Driver options', pairs()] },
-  'networks.*': {
-    ipv4_address: ADDRESS,
-    ipv6_address: ADDRESS,
-    link_local_ips: ADDRESS,
-    mac_address: ADDRESS,
-    driver_opts: INTERFACE,
-    gw_priority: INTERFACE,
-    interface_name: INTERFACE,
-    priority: INTERFACE,
-  },
-  'ports.[]': { app_protocol: ignored('Ports are balanced by connection, whatever the application protocol') },
-  'volumes.[]': {
-    consistency: ignored('It is only for Docker Desktop'),
-    image: refused('Tasks cannot mount images. Copy the files into the image or a volume'),
-  },
-  'volumes.[].bind': { selinux: ignored('Nodes do not relabel files. Set the SELinux label on each node') },
-});
-
-function resourceKeys(kind: string, hasExtensions: boolean): Keys {
-  const external = mapping({ name: ['Older form of name', text()] });
-  return {
-    name: [`Name of the ${kind} in the cluster (default STACK_NAME)`, text()],
-    external: [
-      `Use an existing ${kind} instead of creating one`,
-      { ...external, type: ['boolean', 'object'], expected: 'true or false', hasExtensions },
-    ],
-    labels: [`Labels of the ${kind}`, pairs()],
-  };
-}
-
-const stackNetworkSchema: Schema = extend(withoutHeader(networkSchema), {
-  '': {
-    ...resourceKeys('network', true),
-    driver: ['Any driver gives an overlay network; others than overlay give a warning', text('a network driver')],
-    driver_opts: ['encrypted, mtu and node-addresses; other options give a warning', scalars('a mapping of options')],
-    enable_ipv4: ['Networks always have IPv4, so false gives a warning', flag],
-  },
-  ipam: {
-    driver: ['The cluster assigns addresses, so others than default give a warning', text('an IPAM driver')],
-    options: ignored('The cluster assigns addresses without an IPAM driver'),
-  },
-  'ipam.config.[]': { aux_addresses: ignored('Use ip_range to keep addresses free') },
-});
-
 const retention: Schema = {
   ...mapping({
     last: ['Newest backups', integer()],
@@ -235,6 +177,66 @@ const backup: Schema = {
   expected: 'a mapping such as { schedule: "0 3 * * *" }',
   hasExtensions: false,
 };
+
+const stackServiceSchema: Schema = extend(withoutHeader(serviceSchema), {
+  '': serviceKeys,
+  'depends_on.*': {
+    required: ['With false, the dependency may be absent from the stack (default true)', flag],
+    restart: ignored('Updating a service does not restart the services that depend on it'),
+  },
+  'deploy.restart_policy': {
+    condition: [
+      'When to restart (default any; on-failure for jobs)',
+      choice('none', 'on-failure', 'any', 'no', 'always', 'unless-stopped'),
+    ],
+  },
+  'deploy.resources.reservations.devices.[]': { options: ['Driver options', pairs()] },
+  'gpus.[]': { options: ['Driver options', pairs()] },
+  'networks.*': {
+    ipv4_address: ADDRESS,
+    ipv6_address: ADDRESS,
+    link_local_ips: ADDRESS,
+    mac_address: ADDRESS,
+    driver_opts: INTERFACE,
+    gw_priority: INTERFACE,
+    interface_name: INTERFACE,
+    priority: INTERFACE,
+  },
+  'ports.[]': { app_protocol: ignored('Ports are balanced by connection, whatever the application protocol') },
+  'volumes.[]': {
+    'x-pin': ['For a bind mount: keep all its users on one node (default: if it has one writer)', flag],
+    'x-backup': ['For a bind mount: how and when it is backed up', backup],
+    consistency: ignored('It is only for Docker Desktop'),
+    image: refused('Tasks cannot mount images. Copy the files into the image or a volume'),
+  },
+  'volumes.[].bind': { selinux: ignored('Nodes do not relabel files. Set the SELinux label on each node') },
+});
+
+function resourceKeys(kind: string, hasExtensions: boolean): Keys {
+  const external = mapping({ name: ['Older form of name', text()] });
+  return {
+    name: [`Name of the ${kind} in the cluster (default STACK_NAME)`, text()],
+    external: [
+      `Use an existing ${kind} instead of creating one`,
+      { ...external, type: ['boolean', 'object'], expected: 'true or false', hasExtensions },
+    ],
+    labels: [`Labels of the ${kind}`, pairs()],
+  };
+}
+
+const stackNetworkSchema: Schema = extend(withoutHeader(networkSchema), {
+  '': {
+    ...resourceKeys('network', true),
+    driver: ['Any driver gives an overlay network; others than overlay give a warning', text('a network driver')],
+    driver_opts: ['encrypted, mtu and node-addresses; other options give a warning', scalars('a mapping of options')],
+    enable_ipv4: ['Networks always have IPv4, so false gives a warning', flag],
+  },
+  ipam: {
+    driver: ['The cluster assigns addresses, so others than default give a warning', text('an IPAM driver')],
+    options: ignored('The cluster assigns addresses without an IPAM driver'),
+  },
+  'ipam.config.[]': { aux_addresses: ignored('Use ip_range to keep addresses free') },
+});
 
 const stackVolumeSchema: Schema = mapping({
   ...resourceKeys('volume', true),

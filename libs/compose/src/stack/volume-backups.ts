@@ -43,7 +43,7 @@ export function withBackupPolicies(
   return result;
 }
 
-function toPolicy(volume: string, document: BackupDocument, report: Report): VolumeBackupPolicy {
+export function toPolicy(volume: string, document: BackupDocument, report: Report): VolumeBackupPolicy {
   const { schedule, verify, time_zone: timeZone, dump, restore, check } = document;
   if ((schedule ?? verify) === undefined && timeZone !== undefined) {
     report.ignore([KEY, 'time_zone'], 'There is no schedule');

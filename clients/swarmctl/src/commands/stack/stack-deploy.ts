@@ -13,7 +13,7 @@ import { addProgressFlags } from '../../spec/service-flags.ts';
 import { waitForRelease } from '../../wait/release.ts';
 import { isInterruption, type ProgressFlags, readProgressFlags, type WaitOptions } from '../../wait/wait.ts';
 import { printStep, rethrowProblems, waitForApplied } from '../apply/deploy-shell.ts';
-import { addComposeFlags, type ComposeFlags, readStack, STACK_ARGUMENT } from './stack-input.ts';
+import { addComposeFlags, addMountFlags, type ComposeFlags, readStack, STACK_ARGUMENT } from './stack-input.ts';
 import { type RequestFlags, toStackRequest } from './stack-request.ts';
 import { busyNotice, DATA_NOTE } from './stack-rollback.ts';
 import { printUrls } from './stack-urls.ts';
@@ -23,6 +23,7 @@ Services are named STACK_NAME and reach each other by NAME. Networks, volumes, s
 unless they are external or set their own name. Variables such as \${TAG:-latest} come from the environment and .env.
 Redeploying changes only what differs. A service without deploy.replicas keeps its current number of replicas.
 A secret or config whose content has changed gets a new version, and its services are updated.
+From another machine, mounted files of the project are sent, and its writable folders become pinned volumes.
 A deploy that changes something is a revision in "stack history". It waits for another deploy of the stack to end.
 A deploy that succeeds ends with the stack's URLs and published ports, unless you give --quiet or --detach.
 
@@ -46,7 +47,7 @@ export function addStackDeploy(parent: Command, terminal: Terminal): void {
     .alias('up')
     .description('Deploy or update a stack from Compose files and wait for it to converge')
     .argument('[stack]', STACK_ARGUMENT);
-  addComposeFlags(command)
+  addMountFlags(addComposeFlags(command))
     .option('--build', 'Build the images of services that have "build" in the cluster')
     .option('--prune', 'Remove services that are no longer in the file, once the deploy has succeeded')
     .option('--rollback-on-failure', 'Roll the stack back if the deploy fails, also if this command has ended');
@@ -68,7 +69,7 @@ export function addStackDeploy(parent: Command, terminal: Terminal): void {
         revision: {
           stacks: connection.stacks,
           token: randomUUID(),
-          file: input.config,
+          file: request.file,
           rollbackOnFailure: flags.rollbackOnFailure === true,
           timeoutMs: waiting.stallMs,
           sleep: (durationMs, signal) => sleep(durationMs, undefined, { signal }).catch(() => undefined),

@@ -1,4 +1,4 @@
-import type { ReadStack } from '@skep/compose';
+import type { HostMount, ReadStack } from '@skep/compose';
 import type { Command } from 'commander';
 import { CliError } from '../../cli/cli-error.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
@@ -20,9 +20,12 @@ export interface ComposeFlags extends ProjectFlags {
 }
 
 /** What a stack's Compose files define. */
-export interface StackInput extends Pick<Extract<ReadStack, { kind: 'services' }>, 'builds' | 'config'> {
+export interface StackInput
+  extends Pick<Extract<ReadStack, { kind: 'services' }>, 'builds' | 'config' | 'hostMounts' | 'folders'> {
   readonly stack: string;
   readonly defined: DefinedState;
+  /** The stack with these bind mounts as configs, if their sources are relative. */
+  readonly withConfigs: (mounts: readonly HostMount[]) => Promise<StackInput>;
 }
 
 export function addComposeFlags(command: Command): Command {
@@ -36,6 +39,15 @@ export function addComposeFlags(command: Command): Command {
     .addOption(repeatable('--env-file <file>', 'File of variables to read instead of .env'))
     .addOption(repeatable('--profile <name>', 'Also include the services of this profile'))
     .option('--send-files', 'Deliver read-only bind mounts with a relative source as configs');
+}
+
+/** For the commands that ask the cluster what a mount becomes. */
+export function addMountFlags(command: Command): Command {
+  return command
+    .option('--no-send-files', 'Replace the configs of an earlier --send-files with ordinary mounts')
+    .addOption(
+      repeatable('--overwrite <path>', "Replace what containers wrote at this path with the project's version"),
+    );
 }
 
 /** Reads and merges the files, and prints their notes and warnings. Throws CliError `usage` listing every problem. */
@@ -57,19 +69,19 @@ export async function readStack(
     printLine(terminal.err, `using ${files.map(({ name }) => name).join(' and ')} for stack ${stack}`);
   }
   const { readStackFile } = await import('@skep/compose');
-  const read = readStackFile(files, {
-    stack,
-    environment,
-    envFiles,
-    profiles: flags.profile ?? [],
-    readBytes,
-    sendFiles: flags.sendFiles === true ? inspectPath : undefined,
-  });
-  const { notes, warnings, builds, config } =
-    read.kind === 'services' ? read : { notes: [], warnings: [], builds: [], config: {} };
-  for (const note of new Set([...project.notes, ...notes])) printLine(terminal.err, note);
-  warn(terminal, ...warnings);
-  return { stack, builds, config, defined: await toDesiredState(read, verb) };
+  const said = new Set<string>();
+  const isNews = (line: string): boolean => !said.has(line) && Boolean(said.add(line));
+  const withConfigs = async (sentMounts: readonly HostMount[]): Promise<StackInput> => {
+    const options = { stack, environment, envFiles, profiles: flags.profile ?? [], readBytes };
+    const read = readStackFile(files, { ...options, sendFiles: inspectPath, sentMounts });
+    const { notes, warnings } = read.kind === 'services' ? read : { notes: [], warnings: [] };
+    for (const note of [...project.notes, ...notes].filter(isNews)) printLine(terminal.err, note);
+    warn(terminal, ...warnings.filter(isNews));
+    const defined = await toDesiredState(read, verb);
+    const { builds, config, hostMounts, folders } = read as Extract<ReadStack, { kind: 'services' }>;
+    return { stack, builds, config, hostMounts, folders, defined, withConfigs };
+  };
+  return withConfigs([]);
 }
 
 /** The given name, or else that of the Compose project in or above the working directory. */

@@ -9,7 +9,7 @@ import { verdictOf } from '../../output/services/plan-description.ts';
 import { addImageFlags } from '../../registry/image-flags.ts';
 import { rethrowProblems } from '../apply/deploy-shell.ts';
 import { inPlan, printPlan, rejectIncompletePlan } from '../apply/plan.ts';
-import { addComposeFlags, type ComposeFlags, readStack, STACK_ARGUMENT } from './stack-input.ts';
+import { addComposeFlags, addMountFlags, type ComposeFlags, readStack, STACK_ARGUMENT } from './stack-input.ts';
 import { type RequestFlags, toStackRequest } from './stack-request.ts';
 
 const HELP = `
@@ -35,7 +35,7 @@ export function addStackPlan(parent: Command, terminal: Terminal): void {
     .command('plan')
     .description('Show what a deploy would create, restart and remove, without changing anything')
     .argument('[stack]', STACK_ARGUMENT);
-  addComposeFlags(command)
+  addMountFlags(addComposeFlags(command))
     .option('--build', 'Include changes of source, by building images without naming them')
     .option('--prune', 'Include the removal of services that are no longer in the file')
     .option('--format <format>', 'Output format: table or json');

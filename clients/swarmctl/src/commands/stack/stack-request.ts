@@ -1,29 +1,33 @@
-import { findMissingVolumes, type StackRequest } from '@skep/deploy';
+import { DeployError, findMissingVolumes, type StackRequest } from '@skep/deploy';
 import { withImageId } from '@skep/objects';
 import type { Terminal } from '../../cli/terminal.ts';
 import { warn } from '../../cli/warning.ts';
 import type { Connection } from '../../client/connection.ts';
 import type { ImageFlags } from '../../registry/image-flags.ts';
 import { readFiles } from '../apply/apply-files.ts';
-import { imageResolver } from '../apply/deploy-shell.ts';
+import { imageResolver, rethrowProblems } from '../apply/deploy-shell.ts';
 import { buildImages, findBuiltImages } from './stack-images.ts';
 import type { StackInput } from './stack-input.ts';
+import type { MountedStack, MountFlags } from './stack-mounts.ts';
 
-export interface RequestFlags extends ImageFlags {
+export interface RequestFlags extends ImageFlags, MountFlags {
   readonly prune?: boolean;
   readonly build?: boolean;
-  readonly quiet?: boolean;
-  /** Not a flag: `stack plan` sets it. */
-  readonly isPlan?: boolean;
 }
 
 /** Does the work that needs the disk or the Docker API. Its problems go into the request. */
 export async function toStackRequest(
   connection: Connection,
-  input: StackInput,
+  given: StackInput,
   flags: RequestFlags,
   terminal: Terminal,
-): Promise<StackRequest> {
+): Promise<StackRequest & { readonly file: StackInput['config'] }> {
+  const { input, ...mounted }: MountedStack =
+    given.hostMounts.length > 0 || flags.overwrite
+      ? await (await import('./stack-mounts.ts')).planMounts(connection, given, flags, terminal)
+      : { input: given, problems: [] };
+  // The specs are incomplete, and a build would only delay the answer.
+  if (mounted.problems.length > 0) rethrowProblems(flags.isPlan ? 'plan' : 'deploy')(new DeployError(mounted.problems));
   const { stack, defined } = input;
   const { files, problems } = await readFiles(defined.files, terminal);
   const missingVolumes = await findMissingVolumes(connection.volumePins, defined.services, (one) =>
@@ -36,6 +40,8 @@ export async function toStackRequest(
   const resolveInRegistry = imageResolver(connection, flags, terminal);
   return {
     stack,
+    file: input.config,
+    prepare: mounted.prepare,
     desired: { ...defined, files },
     prune: flags.prune === true,
     problems: [...problems, ...missingVolumes, ...built.problems],

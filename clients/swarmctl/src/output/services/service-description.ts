@@ -27,6 +27,7 @@ import {
   type FileKind,
   hostnameOf,
   isJob,
+  isSentMount,
   resolveDependencies,
   resolveRestartPolicy,
   resolveUpdateConfig,
@@ -66,7 +67,15 @@ export function describeService(
     ['Arguments', container.args.join(' ')],
     ['Environment', container.env.join(' ')],
     ['User', container.user],
-    ['Mounts', container.mounts.map((mount) => `${mount.type} ${mount.source} at ${mount.target}`).join(', ')],
+    [
+      'Mounts',
+      container.mounts
+        .map(
+          (mount) =>
+            `${isSentMount(mount) ? `sent ${mount.project?.path}` : `${mount.type} ${mount.source}`} at ${mount.target}`,
+        )
+        .join(', '),
+    ],
     ['Backups', describeBackupPolicies(spec)],
     ['Secrets', describeFiles(container, 'secret')],
     ['Configs', describeFiles(container, 'config')],

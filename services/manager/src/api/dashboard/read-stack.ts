@@ -66,6 +66,9 @@ function readStack(
     ...(sources.some((source) => source.startsWith(DIRECTORY))
       ? ['A bind mount has a relative source, and a pasted file has no directory. Use an absolute path.']
       : []),
+    ...(read.hostMounts.some(({ pin, policy }) => (pin ?? policy) !== undefined)
+      ? ['The dashboard cannot apply x-pin or x-backup to a bind mount. Use "swarmctl stack deploy".']
+      : []),
     ...(read.builds.length > 0
       ? ['The dashboard cannot build images. Remove "build", or use "swarmctl stack deploy --build".']
       : []),

@@ -1,0 +1,146 @@
+// Decides what a stack's bind mounts become, from the project's folder and the cluster. See decision 43.
+import path from 'node:path';
+import { type HostMount, sentConfigOf } from '@skep/compose';
+import type { HostPathFinding } from '@skep/contracts';
+import type { Problem } from '@skep/deploy';
+import { listNodes, listServices, listTasks, READ } from '@skep/deploy/control';
+import { isCheckablePath, pathWithin, stackOfSpec } from '@skep/objects';
+import { featureLevelOf, LEVEL_OF_PROJECT_MOUNTS } from '@skep/store';
+import { failedWith } from '../../cli/cli-error.ts';
+import { printLine, type Terminal } from '../../cli/terminal.ts';
+import { warn } from '../../cli/warning.ts';
+import { type Connection, isRemote } from '../../client/connection.ts';
+import { compareVolumes, deliver } from '../../project/deliveries.ts';
+import { HostPaths } from '../../project/host-paths.ts';
+import { chooseModes, formerHostPaths } from '../../project/mount-modes.ts';
+import { type MountFacts, MountPlan } from '../../project/mount-plan.ts';
+import { ProjectDisk } from '../../project/project-disk.ts';
+import { describeFiles, planProjectFiles } from '../../project/project-files.ts';
+import type { StackInput } from './stack-input.ts';
+
+const STABLE_NAME_LENGTH = 48;
+
+export interface MountFlags {
+  readonly sendFiles?: boolean;
+  readonly overwrite?: readonly string[];
+  readonly quiet?: boolean;
+  readonly format?: string;
+  /** Not a flag: `stack plan` sets it. */
+  readonly isPlan?: boolean;
+}
+
+export interface MountedStack {
+  readonly input: StackInput;
+  readonly problems: readonly Problem[];
+  /** Sends the files, and pins the host paths. */
+  readonly prepare?: () => Promise<void>;
+}
+
+export async function planMounts(
+  connection: Connection,
+  given: StackInput,
+  flags: MountFlags,
+  terminal: Terminal,
+): Promise<MountedStack> {
+  const { isSupported, ...cluster } = await readCluster(connection, given.stack);
+  const isOnNode = !isRemote(connection.address);
+  const asConfigs = given.hostMounts.filter((use) =>
+    flags.sendFiles === undefined
+      ? runsAsConfigs(given, cluster.running, use)
+      : flags.sendFiles && (use.readOnly || isOnNode || !isSupported),
+  );
+  const input = asConfigs.length === 0 ? given : await given.withConfigs(asConfigs);
+  const { stack, folders, hostMounts, defined } = input;
+  const specs = new Map(defined.services.map(({ spec }) => [spec.annotations.name, spec]));
+  const plan = new MountPlan({ ...cluster, stack, folders, specs });
+  if (!isSupported) {
+    for (const use of hostMounts) explainOldCluster(plan, use);
+    warn(terminal, ...plan.warnings);
+    return { input, problems: plan.problems };
+  }
+  const onNodes = hostMounts.filter((use) => isOnNode || use.path === use.source).map(({ source }) => source);
+  const findings = await inspect(connection, [...onNodes, ...formerHostPaths(plan, hostMounts).values()]);
+  const { hostPaths, projectFiles } = chooseModes(plan, hostMounts, { isOnNode, findings });
+  const disk = new ProjectDisk(folders);
+  planProjectFiles(plan, disk, projectFiles, flags.overwrite ?? []);
+  new HostPaths(plan, hostPaths, findings).apply();
+  const say = (text: string): void =>
+    void (flags.quiet || printLine(flags.isPlan && flags.format !== 'json' ? terminal.out : terminal.err, text));
+  const lines = plan.problems.length > 0 ? [] : plan.lines.filter(({ isNew }) => isNew || flags.isPlan);
+  for (const text of lines.map((line) => line.text).sort()) say(`mount of ${text}`);
+  warn(terminal, ...plan.warnings, ...(flags.isPlan ? await compareVolumes(connection, plan, false) : []));
+  const services = defined.services.map((one) => ({
+    ...one,
+    spec: plan.specOf({ service: one.spec.annotations.name }),
+  }));
+  const prepare = async (): Promise<void> => {
+    const sent = await deliver(connection, plan, disk, (text) => warn(terminal, text));
+    if (sent.length > 0) say(`sent ${describeFiles(sent)}`);
+    warn(terminal, ...(await compareVolumes(connection, plan, true)));
+    for (const [name, adoption] of plan.adoptions) await connection.volumePins.adoptVolume({ name, ...adoption }, READ);
+  };
+  return { input: { ...input, defined: { ...defined, services } }, problems: plan.problems, prepare };
+}
+
+async function readCluster(
+  { control, volumePins }: Connection,
+  stack: string,
+): Promise<Pick<MountFacts, 'running' | 'tasks' | 'nodes' | 'volumes'> & { readonly isSupported: boolean }> {
+  const [{ cluster }, { nodes }, listed] = await Promise.all([
+    control.getCluster({}, READ),
+    listNodes(control),
+    listServices(control),
+  ]);
+  const services = listed.map(({ service }) => service).filter(({ spec }) => stackOfSpec(spec) === stack);
+  const running = new Map(services.map(({ spec }) => [spec.annotations.name, spec]));
+  const workers = nodes.filter(({ status, description }) => status.state !== 'down' && description?.engine.version);
+  const isSupported =
+    services.some(({ spec }) => spec.task.container.mounts.some(({ project }) => project)) ||
+    (featureLevelOf(cluster) >= LEVEL_OF_PROJECT_MOUNTS &&
+      workers.every(({ description }) => description?.mountsProjects));
+  if (!isSupported) return { isSupported, running, nodes, tasks: [], volumes: [] };
+  const [tasks, { volumes }] = await Promise.all([
+    services.length === 0 ? [] : listTasks(control, { services: services.map(({ id }) => id) }),
+    volumePins.listLocalVolumes({ names: [], withSizes: false }, READ),
+  ]);
+  return { isSupported, running, nodes, tasks, volumes };
+}
+
+/** Whether the stack has the mount from a deploy with --send-files. */
+function runsAsConfigs({ stack, folders }: StackInput, running: MountFacts['running'], use: HostMount): boolean {
+  const own = running.get(use.service);
+  const configs = (own ? [own] : [...running.values()]).flatMap(({ task }) => task.container.files?.configs ?? []);
+  return configs.some(({ name, target }) => {
+    const inner = use.readOnly ? pathWithin(use.target, target) : undefined;
+    // A later version of the config has a suffix, for which its name may have been cut.
+    return (
+      inner !== undefined &&
+      name.startsWith(
+        sentConfigOf(stack, folders.project, path.join(use.source, inner)).name.slice(0, STABLE_NAME_LENGTH),
+      )
+    );
+  });
+}
+
+function explainOldCluster(plan: MountPlan, use: HostMount): void {
+  const remedy = 'Upgrade all nodes with "swarmctl cluster upgrade"';
+  if (use.pin === true || use.policy)
+    plan.refuse(use, `this cluster cannot pin or back up a bind mount. ${remedy}`, 'refused');
+  else if (use.path !== use.source) {
+    plan.warn(
+      use,
+      `mounts ${use.source}, which other nodes may not have. ${remedy}${use.readOnly ? ', or use --send-files' : ''}`,
+    );
+  }
+}
+
+/** Only admins may ask, and only they may add a bind mount. */
+async function inspect({ volumePins }: Connection, all: readonly string[]): Promise<readonly HostPathFinding[]> {
+  const paths = [...new Set(all)].filter(isCheckablePath);
+  try {
+    return paths.length === 0 ? [] : (await volumePins.inspectHostPaths({ paths }, READ)).findings;
+  } catch (error) {
+    if (failedWith(error, 'permission-denied')) return [];
+    throw error;
+  }
+}

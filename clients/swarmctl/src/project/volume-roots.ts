@@ -1,0 +1,88 @@
+// Which volume holds each path of the project. A path that has a volume keeps it, whatever else the file mounts.
+import path from 'node:path';
+import type { HostMount } from '@skep/compose';
+import { folderOfVolume, hasSubpaths, pathWithin, PROJECT_PATH_LABEL } from '@skep/objects';
+import type { MountPlan } from './mount-plan.ts';
+import type { ProjectDisk } from './project-disk.ts';
+
+/** The file or folder that a volume stands for. */
+export interface VolumeRoot extends Pick<HostMount, 'path' | 'source'> {
+  readonly name: string;
+  readonly isFile: boolean;
+  readonly exists: boolean;
+}
+
+export interface ProjectUse extends HostMount {
+  readonly isFile: boolean;
+  /** Undefined for a mount of sent files. */
+  readonly root: VolumeRoot | undefined;
+  /** The file has only the mount of a folder above it. */
+  readonly isNested?: boolean;
+}
+
+/** The stack's volumes for paths of the project. */
+export function existingRoots(plan: MountPlan): readonly VolumeRoot[] {
+  const listed = plan.facts.volumes.map(({ name, labels }) => [name, labels[PROJECT_PATH_LABEL]] as const);
+  const mounted = plan.runningMounts().map(({ source, project }) => [source, project?.path] as const);
+  return [...new Map([...listed, ...mounted])].flatMap(([name, written]) => {
+    const roots = written === undefined ? [] : [true, false].map((isFile) => rootAt(plan, written, isFile));
+    return roots.filter((one) => one.name === name).map((one) => ({ ...one, exists: true }));
+  });
+}
+
+export function allHaveSubpaths({ facts }: MountPlan): boolean {
+  return facts.nodes.every(
+    ({ description }) => !description?.engine.version || hasSubpaths(description.engine.apiVersion),
+  );
+}
+
+/** Outer paths come first, so that inner ones find their volumes. */
+export function assignRoots(plan: MountPlan, disk: ProjectDisk, mounts: readonly HostMount[]): readonly ProjectUse[] {
+  const roots = [...existingRoots(plan)];
+  const written = mounts.filter(({ readOnly }) => !readOnly);
+  const sorted = mounts.toSorted(
+    (a, b) => a.source.length - b.source.length || Number(a.readOnly) - Number(b.readOnly),
+  );
+  return sorted.map((use) => {
+    const { source, readOnly } = use;
+    const kind = disk.kindOf(source);
+    const isFile = kind === 'missing' ? wasFile(plan, use, roots) : kind === 'file';
+    const isSetting = kind === 'file' && !disk.isDatabase(source);
+    const isShared = written.some((one) =>
+      isSetting ? one.source === source : pathWithin(one.source, source) !== undefined,
+    );
+    if (readOnly && (!isShared || (kind === 'missing' && plan.runningAt(use)?.source === '')))
+      return { ...use, isFile, root: undefined };
+    const outer = roots
+      .filter((one) => (one.source === source ? one.isFile === isFile : !one.isFile && pathWithin(one.source, source)))
+      .sort((a, b) => b.source.length - a.source.length)[0];
+    const needsOwn = (from: VolumeRoot): boolean => {
+      if (mounts.some((one) => one.source === source && (one.pin ?? one.policy) !== undefined)) return true;
+      if (isFile) return isSetting && disk.isIgnored(source);
+      // A database inside a mounted source tree must not restart with each edit.
+      return !allHaveSubpaths(plan) || (!readOnly && disk.hasFiles(from.source) && !disk.hasFiles(source));
+    };
+    if (outer && (outer.exists || outer.source === source || !needsOwn(outer))) return { ...use, isFile, root: outer };
+    const root = rootAt(plan, use.path, isFile);
+    roots.push(root);
+    return { ...use, isFile, root };
+  });
+}
+
+/** A file that Git ignores, such as acme.json, is missing in other checkouts. */
+function wasFile(plan: MountPlan, { source }: HostMount, roots: readonly VolumeRoot[]): boolean {
+  return (
+    roots.some((one) => one.isFile && one.source === source) ||
+    plan
+      .runningMounts()
+      .some(
+        (one) =>
+          one.project?.isFile && path.join(plan.resolve(folderOfVolume(one)), one.volume?.subpath ?? '') === source,
+      )
+  );
+}
+
+function rootAt(plan: MountPlan, written: string, isFile: boolean): VolumeRoot {
+  const name = plan.volumeName(written, isFile ? 'file' : 'folder');
+  return { name, path: written, source: plan.resolve(written), isFile, exists: false };
+}
