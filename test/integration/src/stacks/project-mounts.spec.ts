@@ -1,0 +1,199 @@
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname } from 'node:path';
+import { condaForgeProgram, eventually, mustRunCommand, needsPrograms, releasedProgram } from '@skep/testing';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { clusterForFile, containerOf, SETTLE_TIMEOUT_MS } from '../cluster-fixture.ts';
+
+const COMPOSE = await condaForgeProgram('docker-compose', 'docker-compose', { ignoresPath: true });
+
+const APP = `{ image: "skep/web:1", command: [sleep, "9999"], network_mode: none, stop_grace_period: 0s,
+  deploy: { update_config: { monitor: 1s }, rollback_config: { monitor: 1s } } }`;
+const FILES = {
+  'compose.yaml': `
+x-app: &app ${APP}
+services:
+  db:
+    <<: *app
+    user: "1000"
+    volumes:
+      - { type: bind, source: ./data, target: /m/data, x-backup: { check: "test -s /m/data/rows -a -s /m/acme.json" } }
+      - ./conf:/m/conf
+      - ./acme.json:/m/acme.json
+  reader: { <<: *app, volumes: ["./data/public:/m/public:ro"] }
+  web: { <<: *app, user: "1000", volumes: ["./site:/www:ro", "./key:/m/key:ro"] }`,
+  '.gitignore': 'data\n',
+  'acme.json': '',
+  key: 'private',
+  'conf/app.ini': 'one',
+  'conf/old.ini': 'old',
+  "site/it's here/index.html": 'one',
+  'site/empty': '',
+  'site/run.sh': 'true',
+};
+const MODES = { key: 0o600, 'acme.json': 0o600, 'site/run.sh': 0o755 };
+const LIST = `find /m /www ! -name .skep-files | sort | while read -r one; do
+  echo "$one $(stat -c %F "$one") $([ -x "$one" ] && echo x) $([ -f "$one" ] && md5sum <"$one")"; done`;
+
+describe("a project's mounts", needsPrograms({ compose: COMPOSE }), () => {
+  const fixture = clusterForFile('it-projects', { managers: 1, workers: 2 });
+  const root = mkdtempSync(`${tmpdir()}/skep-projects-`);
+  afterAll(() => rmSync(root, { recursive: true }));
+  const must = (...args) => fixture.cluster.mustSwarmctl(args);
+  const taskOf = async (service) => (await fixture.running(service, 1))[0];
+  const nodeOf = async (service) => fixture.workerOf(await taskOf(service));
+  const until = (what, check) => eventually(check, { timeoutMs: SETTLE_TIMEOUT_MS, what });
+
+  /** The nodes have an empty folder at the checkout's path. */
+  function laptop(line, { user = 'shop', checkout = 'mine' } = {}) {
+    const script = `mkdir -p "$0/${checkout}"; mount --bind "$0/laptop" "$0/${checkout}"; cd "$0/${checkout}"; exec "$@"`;
+    const argv = ['unshare', '-m', 'sh', '-ec', script, root, releasedProgram('swarmctl'), ...line.split(' ')];
+    return fixture.cluster.client.exec(argv, {
+      env: { SKEP_CONFIG: root, SKEP_CONTEXT: user },
+      timeoutMs: SETTLE_TIMEOUT_MS,
+    });
+  }
+
+  async function deploy(rest = 'shop', options = {}) {
+    const { code, stdout, stderr } = await laptop(`stack deploy --no-resolve-image ${rest}`, options);
+    expect(code, stderr).toBe(0);
+    return stdout + stderr;
+  }
+
+  function write(files, folders = ['laptop', 'compose']) {
+    for (const folder of folders) {
+      for (const [name, text] of Object.entries(files)) {
+        const path = `${root}/${folder}/${name}`;
+        mkdirSync(dirname(path), { recursive: true });
+        if (text === null) rmSync(path, { recursive: true });
+        else writeFileSync(path, text, { mode: MODES[name] ?? 0o644 });
+      }
+    }
+  }
+
+  async function inSkep(service, script) {
+    const task = await taskOf(service);
+    return (await (await fixture.workerOf(task)).host.engine.exec(containerOf(task), ['sh', '-c', script])).output;
+  }
+
+  async function inCompose(service, script) {
+    return (await fixture.cluster.node('w1').host.engine.exec(`compose-${service}-1`, ['sh', '-c', script])).output;
+  }
+
+  async function expectSame() {
+    for (const service of ['db', 'reader', 'web']) {
+      const expected = await inCompose(service, LIST);
+      expect(expected).toMatch(/^\/m\/.* [0-9a-f]{32}/m);
+      expect(await inSkep(`shop_${service}`, LIST)).toBe(expected);
+    }
+  }
+
+  const volumeOf = async (start) =>
+    (await must('volume', 'ls')).split(/\s+/).find((name) => name.startsWith(start));
+
+  beforeAll(async () => {
+    write(FILES);
+    write({ 'data/rows': 'development' }, ['laptop']);
+    for (const folder of ['laptop', 'compose']) symlinkSync('empty', `${root}/${folder}/site/link`);
+    for (const folder of ['repository', 'compose/data/public']) mkdirSync(`${root}/${folder}`, { recursive: true });
+    await mustRunCommand(['chown', '-hR', '1000', `${root}/compose`]);
+    const env = { DOCKER_HOST: `unix://${fixture.cluster.node('w1').host.dockerSocket}` };
+    await mustRunCommand([COMPOSE, '-f', `${root}/compose/compose.yaml`, 'up', '-d'], { env });
+    await must('secret', 'create', 'password', `${root}/laptop/key`);
+    await must(
+      'cluster',
+      'update',
+      '--backup-repository',
+      `${root}/repository`,
+      '--backup-password-secret',
+      'password',
+    );
+    for (const [name, ...role] of [
+      ['shop', 'operator', '--stack', 'shop'],
+      ['boss', 'admin'],
+      ['guest', 'viewer'],
+    ]) {
+      await must('user', 'create', name, '--role', ...role, '--output', `${root}/${name}.tar`);
+      await laptop(`context import ${name} ${root}/${name}.tar`, { user: '' });
+    }
+  });
+
+  it('look as under Compose, when an operator of the stack deploys them', async () => {
+    expect(await deploy()).toContain('Staying on this machine: all of ./data (ignored by Git)');
+    const writes = 'cd /m; echo row >>data/rows; echo a >data/public/a; echo state >conf/state; echo cert >acme.json';
+    expect([await inSkep('shop_db', writes), await inCompose('db', writes)]).toEqual(['', '']);
+    await expectSame();
+    expect(await inSkep('shop_db', 'stat -c %a /m/acme.json; ls /dev/.skep/* 2>/dev/null')).toBe('600\n');
+    expect((await laptop('service inspect shop_web', { user: 'guest' })).stdout).toMatch(/"filesId": "[^0-9a-f]/);
+    expect(await deploy('shop', { checkout: 'theirs' })).toContain('3 unchanged');
+  });
+
+  it('follow an edit and a rollback', async () => {
+    write({ 'conf/app.ini': 'two', 'conf/old.ini': null, 'conf/more/new.ini': 'new', 'site/run.sh': 'false' });
+    expect(await deploy()).toContain('sent 3 files');
+    await expectSame();
+    await must('stack', 'rollback', 'shop');
+    write({ 'conf/app.ini': 'one', 'conf/old.ini': 'old', 'conf/more': null, 'site/run.sh': 'true' });
+    await expectSame();
+  });
+
+  it('stay the same through a drain, a verification and a restore', async () => {
+    const { name } = await nodeOf('shop_db');
+    await must('node', 'update', '--availability', 'drain', '--move-volumes', name);
+    await until('web has left', async () => (await nodeOf('shop_web')).name !== name);
+    expect((await nodeOf('shop_db')).name).not.toBe(name);
+    await expectSame();
+    await must('node', 'update', '--availability', 'active', name);
+    const volume = await volumeOf('shop_data-');
+    await must('volume', 'backup', volume);
+    await inSkep('shop_db', 'cd /m; echo mistake | tee data/rows conf/state acme.json');
+    await must('volume', 'verify', volume);
+    await must('volume', 'restore', volume);
+    await expectSame();
+  });
+
+  it('replace what a container wrote only on request, and only once', async () => {
+    write({ 'acme.json': 'laptop' }, ['laptop']);
+    expect((await deploy()).match(/--overwrite \.\/acme\.json/g)).toHaveLength(1);
+    await expectSame();
+    await deploy('--overwrite ./acme.json shop');
+    expect(await inSkep('shop_db', 'cat /m/acme.json; echo renewed >/m/acme.json')).toBe('laptop');
+    await must('service', 'update', '--force', 'shop_db');
+    expect(await inSkep('shop_db', 'cat /m/acme.json')).toBe('renewed\n');
+  });
+
+  it('pin a host path, keep an anonymous volume, and stop nothing for a missing path', async () => {
+    const file = (more) => ({
+      'host.yaml': `x-app: &app ${APP}\nservices: { db: { <<: *app, volumes: ["${root}/host:/host", /kept, /www, ${more}] } }`,
+    });
+    write(file(''));
+    await deploy('-c host.yaml srv', { user: 'boss' });
+    await inSkep('srv_db', 'echo row | tee /host/rows /kept/rows /www/rows');
+    await must('volume', 'backup', await volumeOf('srv_'));
+    await must('volume', 'verify', await volumeOf('srv_'));
+    write(file('./key:/key:ro'));
+    await deploy('-c host.yaml srv', { user: 'boss' });
+    expect(await inSkep('srv_db', 'ls -1 /*/rows')).toBe('/host/rows\n/kept/rows\n');
+    const [{ id }, { host }] = [await taskOf('srv_db'), await nodeOf('srv_db')];
+    write(file(`${root}/typo:/typo:ro`));
+    const refusal = { code: 1, stderr: expect.stringContaining('bind source path does not exist') };
+    expect(await laptop('stack deploy -c host.yaml srv', { user: 'boss' })).toMatchObject(refusal);
+    expect(
+      await laptop(`service update --mount-add type=bind,src=${root}/typo,dst=/typo srv_db`, { user: 'boss' }),
+    ).toMatchObject(refusal);
+    expect((await taskOf('srv_db')).id).toBe(id);
+    await must('stack', 'rm', 'srv');
+    await until(
+      'no anonymous volume is left',
+      async () => !/"Name":"[0-9a-f]{64}"/.test(JSON.stringify(await host.engine.json('GET', '/volumes'))),
+    );
+  });
+
+  it('outlive the node that serves them', async () => {
+    const expected = await inSkep('shop_web', LIST);
+    const node = await nodeOf('shop_web');
+    await node.kill();
+    await until('web runs elsewhere', async () => (await nodeOf('shop_web')) !== node);
+    expect(await inSkep('shop_web', LIST)).toBe(expected);
+  });
+});
