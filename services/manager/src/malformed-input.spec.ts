@@ -14,7 +14,7 @@ import { Store } from '@skep/store';
 import { checkParser, inChunks, malformedBytes, malformedJson, malformedText } from '@skep/testing/malformed';
 import { Header } from 'tar';
 import { expect, it } from 'vitest';
-import { demultiplex, ErrorLines } from '@skep/helpers';
+import { demultiplex, ErrorLines } from '@skep/helper-containers';
 import { PagedView } from './api/operator/base/paging.ts';
 import {
   describeErrors,

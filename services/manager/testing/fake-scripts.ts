@@ -1,4 +1,4 @@
-import type { HelperSpec } from '@skep/helpers';
+import type { HelperSpec } from '@skep/helper-containers';
 
 /** A text for each volume, by name. */
 export interface VolumeTexts {

@@ -2,7 +2,7 @@ import type { Service, Task, VolumeOperation, VolumePin } from '@skep/contracts'
 import { DockerError } from '@skep/docker-api';
 import { EMPTY_META, isTerminal, localVolumesOf, OPERATION_LABEL, TASK_ID_LABEL } from '@skep/objects';
 import { aCluster, anId, aNode, aService, aTask, SimRandom, VirtualClock } from '@skep/testing';
-import type { HelperSpec } from '@skep/helpers';
+import type { HelperSpec } from '@skep/helper-containers';
 import type { EnginePool } from '../src/engines/pool/engine-pool.ts';
 import type { EngineRequest } from '../src/engines/pool/node-engine.ts';
 import { CopyController } from '../src/volumes/local-volumes/copies/copy-controller.ts';

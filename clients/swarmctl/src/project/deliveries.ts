@@ -26,7 +26,8 @@ export async function compareVolumes(
       withChannel(connection, plan, nodeId, (channel) => channel.ask(message)).then(
         ({ unapplied }) => (unapplied ? describeUnapplied(unapplied, folderOfVolume(mount)) : []),
         (cause: unknown) => {
-          const problem = `Cannot compare ${mount.project.path} with its volume on node ${hostname}: ${messageOf(cause)}`;
+          const problem =
+            `Cannot compare ${mount.project.path} with its volume on node ${hostname}: ` + `${messageOf(cause)}`;
           if (overwriteId !== '') throw new CliError('failed', problem, { cause });
           return [problem];
         },

@@ -74,7 +74,9 @@ export class HostPaths {
       }
       // Services that are placed apart mean the path of their own nodes.
       const [usual, apart] = [plan.volumeName(use.source, 'host'), plan.volumeName(use.source, `host ${use.service}`)];
-      const isApart = this.pinnedNodeOf(apart) !== undefined || groups.some(({ pin }) => pin.volume === usual);
+      const runsElsewhere = this.nodesRunning(use).some((id) => id !== (this.pinnedNodeOf(usual) ?? id));
+      const isApart =
+        runsElsewhere || this.pinnedNodeOf(apart) !== undefined || groups.some(({ pin }) => pin.volume === usual);
       const pin = stored ?? { volume: isApart ? apart : usual, path: use.source };
       const pinnedTo = this.pinnedNodeOf(pin.volume);
       if (stored ?? pinnedTo ?? plan.claims(use))
@@ -128,7 +130,8 @@ export class HostPaths {
     if (filled.length > 1)
       plan.warn(
         first,
-        `${pin.path} has data on ${namesOf(filled)}, and is pinned to ${hostnameOf(node)}. For another, run "swarmctl volume adopt ${pin.volume} NODE" while its services are stopped`,
+        `${pin.path} has data on ${namesOf(filled)}, and is pinned to ${hostnameOf(node)}. For another, run ` +
+          `"swarmctl volume adopt ${pin.volume} NODE" while its services are stopped`,
       );
     settle(node.id);
     plan.adoptions.set(pin.volume, {
@@ -178,7 +181,8 @@ export class HostPaths {
     } else if (lacking.length > 0 && !isCreated) {
       plan.warn(
         use,
-        `${use.service} cannot start on ${namesOf(lacking)}, where ${use.source} is missing. Create it, or add a placement constraint`,
+        `${use.service} cannot start on ${namesOf(lacking)}, where ${use.source} is missing. Create it, or ` +
+          'add a placement constraint',
       );
     }
     this.report(use, pin, { home, isCreated: isCreated && isNowhere });
@@ -208,10 +212,19 @@ export class HostPaths {
       running.createSource === mount?.createSource;
     const pinned = pin ? `${isDeferred ? 'to be ' : ''}pinned${place} as ${pin.volume}` : 'not pinned';
     plan.describe(use, `${what}, ${pinned}.${isCreated ? ' It is created empty.' : ''}`);
+    if (
+      !pin &&
+      plan.claims(use) &&
+      !isSystemPath(use.source) &&
+      !this.findings.some((one) => one.path === use.source)
+    ) {
+      plan.warn(use, `${use.source} is not pinned, because no node could be asked about it. Deploy again as an admin`);
+    }
     if (isDeferred && !use.readOnly) {
       plan.warn(
         use,
-        `${use.source} is pinned only by a deploy that restarts ${use.service}. Until then a drain leaves its data behind. To pin it now, set "x-pin: true"`,
+        `${use.source} is pinned only by a deploy that restarts ${use.service}. Until then a drain leaves ` +
+          'its data behind. To pin it now, set "x-pin: true"',
       );
     }
   }

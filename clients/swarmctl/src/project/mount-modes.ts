@@ -78,7 +78,8 @@ export function chooseModes(
       if (!isOnNode || source !== use.source)
         plan.warn(
           use,
-          `${use.path} stays the node's ${source}, which the stack already uses, so nothing is sent. To send it, give it another name in the project`,
+          `${use.path} stays the node's ${source}, which the stack already uses, so nothing is sent. To send ` +
+            'it, give it another name in the project',
         );
     } else if (use.path === use.source || (isOnNode && !isOfProject)) hostPaths.push(use);
     else projectFiles.push(use);

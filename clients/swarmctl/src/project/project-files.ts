@@ -164,6 +164,9 @@ function planVolume(
     )
       return [];
     overwritten.set(given, true);
+    if (disk.kindOf(plan.resolve(given)) === 'missing') {
+      plan.warnings.add(`--overwrite ${given} is not in the project. It is removed if an earlier deploy has sent it.`);
+    }
     return [inner];
   });
   // A checkout that lacks the files says nothing about them.
@@ -196,7 +199,9 @@ function planVolume(
     plan.replace(use, () => mount);
     const follows = isPinned && (pin ?? !plan.isGlobal(use));
     checkVolumeUse(plan, use, root, { follows, hasPolicy: users.some((one) => one.policy && !one.isNested) });
-    const place = `${use.source === root.source ? 'is' : 'is in'} the ${follows ? 'pinned volume' : 'per-node volume'} ${root.name}`;
+    const place =
+      `${use.source === root.source ? 'is' : 'is in'} the ${follows ? 'pinned volume' : 'per-node volume'} ` +
+      `${root.name}`;
     const hint =
       follows && !use.readOnly && set.entries.length > 0
         ? ' If it is only read, ":ro" frees the service from this pin.'
@@ -220,7 +225,8 @@ function checkVolumeUse(
   }
   plan.backUp(use, undefined, `It is part of the volume of ${root.path}. Put x-backup on a mount of that folder`);
   if (use.isFile || allHaveSubpaths(plan) || plan.runningAt(use)?.source === root.name) return;
-  const problem = `${use.path} is part of the volume ${root.name}, and mounting a part needs Docker Engine 26 on all nodes`;
+  const problem =
+    `${use.path} is part of the volume ${root.name}, and mounting a part needs Docker Engine 26 on all ` + 'nodes';
   plan.refuse(use, `${problem}. Upgrade them, mount all of ${root.path}, or use a folder outside it`, 'refused');
 }
 

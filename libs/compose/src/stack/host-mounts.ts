@@ -36,7 +36,7 @@ export function hostMountsOf(
     const { type, source = '', target, 'x-pin': pin, 'x-backup': backup } = mount;
     const at = ['volumes', index];
     if (type !== 'bind' || source.includes('{{')) {
-      const reason = 'It needs a bind mount with a fixed source. For a volume, put it under the top-level "volumes"';
+      const reason = 'It belongs under a volume in the top-level "volumes", or on a bind mount with a fixed source';
       for (const key of ['x-pin', 'x-backup'] as const)
         if (mount[key] !== undefined) report.ignore([...at, key], reason);
       return [];

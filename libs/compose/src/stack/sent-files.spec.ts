@@ -38,11 +38,11 @@ const containerOf = ({ services }) => services[0].spec.task.container;
 const sentOf = (stack) => containerOf(stack).files.configs.map(({ target, mode }) => `${target} ${mode.toString(8)}`);
 
 describe('a bind mount with a relative source', () => {
-  it('gets a warning, which others do not', () => {
-    expect(web('"./a.conf:/a:ro", "/host:/h", "~/x:/x", "./data:/d"', { sends: false }).warnings).toEqual([
-      expect.stringMatching(/:1:40: services.web.volumes\[0\] mounts \/srv\/a.conf, .* Use --send-files/),
-      expect.stringMatching(/volumes\[3\] mounts \/srv\/data, .* Use a named volume/),
-    ]);
+  it('has the same path for everybody', () => {
+    const { hostMounts } = web('"./a.conf:/a:ro", "/srv/host/:/h", "~/x:/x", "./b/../../data/:/d", ".:/p"', {
+      sends: false,
+    });
+    expect(hostMounts.map(({ path }) => path)).toEqual(['./a.conf', '/srv/host', '~/x', '../data', '.']);
   });
 
   it('is sent as configs, with its paths and executable bits', () => {

@@ -97,10 +97,7 @@ describe('a Compose file as a stack', () => {
     expect(files).toMatchObject([
       { kind: 'secret', annotations: { name: 'shop_password', labels }, content: { path: '/srv/password.txt' } },
     ]);
-    expect(warnings).toEqual([
-      expect.stringMatching(/compose\.yml:9:5: services\.web\.container_name is ignored\. /),
-      expect.stringContaining('volumes[0] mounts /srv/conf'),
-    ]);
+    expect(warnings).toEqual([expect.stringMatching(/compose\.yml:9:5: services\.web\.container_name is ignored\. /)]);
   });
 
   it('names each key that has no effect', () => {
@@ -277,7 +274,7 @@ describe('single-host habits', () => {
       { source: '/srv/site' },
       { type: 'tmpfs', tmpfsSizeBytes: 2 ** 26, tmpfsMode: 0o1777 },
     ]);
-    expect(warned).toEqual(['volumes[0]', 'volumes[1]', 'volumes[3]']);
+    expect(warned).toEqual(['volumes[0]', 'volumes[1]']);
   });
 
   it('give an overlay for a bridge network, without fixed addresses', () => {

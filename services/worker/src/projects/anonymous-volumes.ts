@@ -1,7 +1,7 @@
 // As in Compose, a new container takes over the anonymous volumes of the one that it replaces.
 import { posix } from 'node:path';
 import type { Mount, Task } from '@skep/contracts';
-import type { HelperEngine } from '@skep/helpers';
+import type { HelperEngine } from '@skep/helper-containers';
 import { KEPT_VOLUMES_LABEL } from '@skep/objects';
 import type { ContainerCreation, ContainerEngine, ContainerInspection } from '@skep/ports';
 import { hasFilesAt, inspectImage } from './image-files.ts';

@@ -90,6 +90,14 @@ export class FileStore {
     return unpacked;
   }
 
+  /** Unpacks a new set for the stack's present users, so that a `stop-first` update does not wait for that. */
+  async unpackAhead(files: SentFilesKey): Promise<void> {
+    for (const name of await namesIn(this.pathOf(files.stack, 'trees'))) {
+      const [id, uid, gid] = name.split('-');
+      if (isDigest(id)) await this.unpack(files, { uid: Number(uid), gid: Number(gid) });
+    }
+  }
+
   grant(grant: Grant, paths: readonly string[]): Promise<void> {
     return this.writing(grant.stack, () => writeWhole(this.grantPath(grant), JSON.stringify(paths)));
   }

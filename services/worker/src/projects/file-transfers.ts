@@ -54,6 +54,7 @@ async function serve(
     await channel.write({ want: lacking.map(({ digest }) => digest) });
     return fileReaderOf(channel);
   });
+  await store.unpackAhead({ stack, filesId: loadedId });
   parts.onStored();
   return { loadedId };
 }

@@ -1,5 +1,11 @@
 import { randomUUID } from 'node:crypto';
-import { type HelperEngine, type HelperSpec, OperationFailure, startHelper, WRITE_CAPABILITIES } from '@skep/helpers';
+import {
+  type HelperEngine,
+  type HelperSpec,
+  OperationFailure,
+  startHelper,
+  WRITE_CAPABILITIES,
+} from '@skep/helper-containers';
 import type { Shell } from './volume-fill.ts';
 
 export const SHELL_DIRECTORY = '/volume';

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { posix } from 'node:path';
 import { DockerError } from '@skep/docker-api/error';
-import { createHelper, type HelperEngine, removeHelper } from '@skep/helpers';
+import { createHelper, type HelperEngine, removeHelper } from '@skep/helper-containers';
 import type { FileOwner } from '@skep/ports';
 import { Parser } from 'tar';
 

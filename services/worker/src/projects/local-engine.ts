@@ -1,7 +1,7 @@
 import { EngineClient, type EngineRequest, type EngineResponse, exchange } from '@skep/adapter-docker/client';
 import { messageOf } from '@skep/base';
 import { DockerError } from '@skep/docker-api/error';
-import type { HelperEngine } from '@skep/helpers';
+import type { HelperEngine } from '@skep/helper-containers';
 
 /** This node's engine, as helpers use it. */
 export class LocalEngine extends EngineClient implements HelperEngine {

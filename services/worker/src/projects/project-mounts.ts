@@ -3,7 +3,7 @@ import type { Duplex } from 'node:stream';
 import { evictOldest, messageOf } from '@skep/base';
 import type { FetchFilesRequest, FilesEnd, Mount, ProjectMount, Task } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api/error';
-import { Interruption } from '@skep/helpers';
+import { Interruption } from '@skep/helper-containers';
 import {
   describeUnapplied,
   filesIn,
@@ -179,7 +179,6 @@ export class ProjectMounts implements MountHooks, Runnable {
         files.push({ source: await this.sentPathOf(project, volume?.subpath ?? '', user), target, isShared: true });
         continue;
       }
-      // Now, while the task that this one replaces may still serve.
       if (project?.filesId) await this.store.unpack(project, await engine.containerRoot(signal));
       if (project?.pin) {
         await local.json({ method: 'POST', path: '/volumes/create', json: hostVolumeOf(project), signal });

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { posix } from 'node:path';
 import type { Mount, ProjectMount, Task } from '@skep/contracts';
-import type { HelperEngine } from '@skep/helpers';
+import type { HelperEngine } from '@skep/helper-containers';
 import { type FileSet, STACK_LABEL, type Unapplied } from '@skep/objects';
 import type { FileOwner } from '@skep/ports';
 import type { FileStore } from './file-store.ts';

@@ -1,5 +1,5 @@
 // Brings a volume in line with a project's files, without touching what containers wrote.
-import { Interruption } from '@skep/helpers';
+import { Interruption } from '@skep/helper-containers';
 import {
   ancestorsOf,
   computeMerge,
@@ -57,7 +57,11 @@ export async function fillVolume(shell: Shell, fill: Fill): Promise<void> {
   const { uid, gid } = record === undefined || fill.owner.uid !== root.uid ? fill.owner : record;
   const owner = { uid, gid };
   if (set !== undefined) await applyEdits(shell, { ...fill, set, owner }, found);
-  else if (use === 'new') await shell(scripts.openScript(owner));
+  else if (use === 'new') {
+    // After an interrupted first fill, the next one must not take this container's data for its own leftovers.
+    if (record) await shell(scripts.recordScript(formatRecord({ entries: [], ...owner }, fill.clusterId)));
+    await shell(scripts.openScript(owner));
+  }
   if (uid !== root.uid && (record === undefined ? use === 'empty' : record.uid !== uid)) {
     await shell(
       scripts.handOverScript(['', ...[...(record?.entries ?? []), ...subpaths].map(({ path }) => path)], root, owner),

@@ -46,7 +46,8 @@ describe("a project's mounts", needsPrograms({ compose: COMPOSE }), () => {
 
   /** The nodes have an empty folder at the checkout's path. */
   function laptop(line, { user = 'shop', checkout = 'mine' } = {}) {
-    const script = `mkdir -p "$0/${checkout}"; mount --bind "$0/laptop" "$0/${checkout}"; cd "$0/${checkout}"; exec "$@"`;
+    const script =
+      `mkdir -p "$0/${checkout}"; mount --bind "$0/laptop" "$0/${checkout}"; cd "$0/${checkout}"; exec ` + '"$@"';
     const argv = ['unshare', '-m', 'sh', '-ec', script, root, releasedProgram('swarmctl'), ...line.split(' ')];
     return fixture.cluster.client.exec(argv, {
       env: { SKEP_CONFIG: root, SKEP_CONTEXT: user },
@@ -88,8 +89,7 @@ describe("a project's mounts", needsPrograms({ compose: COMPOSE }), () => {
     }
   }
 
-  const volumeOf = async (start) =>
-    (await must('volume', 'ls')).split(/\s+/).find((name) => name.startsWith(start));
+  const volumeOf = async (start) => (await must('volume', 'ls')).split(/\s+/).find((name) => name.startsWith(start));
 
   beforeAll(async () => {
     write(FILES);
@@ -164,7 +164,8 @@ describe("a project's mounts", needsPrograms({ compose: COMPOSE }), () => {
 
   it('pin a host path, keep an anonymous volume, and stop nothing for a missing path', async () => {
     const file = (more) => ({
-      'host.yaml': `x-app: &app ${APP}\nservices: { db: { <<: *app, volumes: ["${root}/host:/host", /kept, /www, ${more}] } }`,
+      'host.yaml': `x-app: &app ${APP}
+services: { db: { <<: *app, volumes: ["${root}/host:/host", /kept, /www, ${more}] } }`,
     });
     write(file(''));
     await deploy('-c host.yaml srv', { user: 'boss' });

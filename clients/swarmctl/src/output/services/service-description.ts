@@ -12,6 +12,7 @@ import {
 } from '@skep/compose/values';
 import type {
   ContainerSpec,
+  Mount,
   Node,
   PortConfig,
   PublishFinding,
@@ -67,15 +68,7 @@ export function describeService(
     ['Arguments', container.args.join(' ')],
     ['Environment', container.env.join(' ')],
     ['User', container.user],
-    [
-      'Mounts',
-      container.mounts
-        .map(
-          (mount) =>
-            `${isSentMount(mount) ? `sent ${mount.project?.path}` : `${mount.type} ${mount.source}`} at ${mount.target}`,
-        )
-        .join(', '),
-    ],
+    ['Mounts', container.mounts.map(describeMount).join(', ')],
     ['Backups', describeBackupPolicies(spec)],
     ['Secrets', describeFiles(container, 'secret')],
     ['Configs', describeFiles(container, 'config')],
@@ -239,4 +232,9 @@ function describeFindings(service: Service, nodes: readonly Node[]): readonly (r
           [isNotOpen(finding) ? 'Not open on' : 'Warning', `${hostnameOf(node)}: ${finding.message}`] as const,
       );
   });
+}
+
+function describeMount(mount: Mount): string {
+  const source = isSentMount(mount) ? `sent ${mount.project?.path}` : `${mount.type} ${mount.source}`;
+  return `${source} at ${mount.target}`;
 }

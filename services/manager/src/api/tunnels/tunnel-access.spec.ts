@@ -5,7 +5,18 @@ import { dialAsCaller } from './tunnel-access.ts';
 
 const CONTAINER = 'c'.repeat(64);
 
+const files = (end) => ({
+  role: 'operator',
+  target: { transfer: { files: end } },
+  description: { transfersLayers: true, mountsProjects: true },
+});
+
 it.each([
+  { ...files({ stack: 'shop' }), outcome: 'files.begin-transfer' },
+  { ...files({ stack: 'blog' }), outcome: 'permission-denied' },
+  { ...files({ stack: '' }), outcome: 'permission-denied' },
+  { ...files({ stack: 'shop', sentFilesId: 'a' }), outcome: 'permission-denied' },
+  { ...files({ stack: 'shop' }), description: { transfersLayers: true }, outcome: 'failed-precondition' },
   { role: 'operator', target: { transfer: {} }, outcome: 'image.begin-transfer' },
   { role: 'operator', target: { transfer: { sentImageId: 'app' } }, outcome: 'permission-denied' },
   { role: 'operator', target: { transfer: { sentImageId: '' } }, outcome: 'permission-denied' },
@@ -23,7 +34,7 @@ it.each([
   let action = '';
   const cluster = {
     store: { view },
-    guard: { principalOf: () => ({ name: 'user', role, stacks: [] }) },
+    guard: { principalOf: () => ({ name: 'user', role, stacks: role === 'admin' ? [] : ['shop'] }) },
     audit: { record: (_context, entry) => (action = entry.action) },
   };
   const dialled = dialAsCaller(cluster, { nodeId: 'n', ...target }, aCall(), async () => undefined);

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import type { HostPathFinding, HostPathKind, ProjectMount } from '@skep/contracts';
-import { READ_CAPABILITIES, runHelper } from '@skep/helpers';
+import { READ_CAPABILITIES, runHelper } from '@skep/helper-containers';
 import { ancestorsOf, hostVolumeOf, isCheckablePath } from '@skep/objects';
 import { DockerError } from '@skep/docker-api';
 import type { EnginePool } from '../pool/engine-pool.ts';

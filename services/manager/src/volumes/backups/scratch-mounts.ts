@@ -2,7 +2,7 @@
 import type { Mount, Service, VolumeOperation } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api';
 import { isSentMount, mountsVolume, OPERATION_LABEL, pathWithin, VOLUME_PIN_LABEL } from '@skep/objects';
-import { WRITE_CAPABILITIES } from '@skep/helpers';
+import { WRITE_CAPABILITIES } from '@skep/helper-containers';
 import { Interruption, SetupFailure } from '../local-volumes/operation-errors.ts';
 import type { OperationRun } from '../local-volumes/operations/operation-run.ts';
 import { STAGING_STATE } from '../local-volumes/operations/operation-state.ts';

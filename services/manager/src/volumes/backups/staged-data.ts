@@ -4,7 +4,7 @@ import { mustExist } from '@skep/base';
 import type { VolumeSnapshot } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api';
 import { currentCopyOf, isSnapshot, latestSnapshot, setOf, shortSnapshotId, toVolumeSnapshots } from '@skep/objects';
-import { ALL_XATTRS, WRITE_CAPABILITIES } from '@skep/helpers';
+import { ALL_XATTRS, WRITE_CAPABILITIES } from '@skep/helper-containers';
 import { withFreeSpace } from '../local-volumes/checks/free-space.ts';
 import { Interruption, OperationFailure } from '../local-volumes/operation-errors.ts';
 import type { OperationRun } from '../local-volumes/operations/operation-run.ts';

@@ -1,7 +1,7 @@
 import { type Duplex, PassThrough, type Readable } from 'node:stream';
 import { messageOf } from '@skep/base';
 import { DockerError } from '@skep/docker-api';
-import { demultiplex, ErrorLines } from '@skep/helpers';
+import { demultiplex, ErrorLines } from '@skep/helper-containers';
 import type { NodeEngine } from '../../engines/pool/node-engine.ts';
 import { Interruption } from '../local-volumes/operation-errors.ts';
 

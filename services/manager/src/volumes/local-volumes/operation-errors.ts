@@ -1,5 +1,5 @@
 import { DockerError } from '@skep/docker-api';
-import { Interruption, OperationFailure } from '@skep/helpers';
+import { Interruption, OperationFailure } from '@skep/helper-containers';
 import { ReplicationError } from '../../state/replicated-store.ts';
 
 export { Interruption, OperationFailure };

@@ -1,7 +1,7 @@
 import { DockerError, isPlainVolume, type VolumeJson } from '@skep/docker-api';
 import { readFrames } from '@skep/docker-api/stream-frames';
 import { hostPinLabelOf, isSwarmContainer, KEPT_VOLUMES_LABEL, OPERATION_LABEL, TASK_ID_LABEL } from '@skep/objects';
-import { removeHelper } from '@skep/helpers';
+import { removeHelper } from '@skep/helper-containers';
 import { volumePath } from '../../engines/pool/engine-volumes.ts';
 import type { EngineRequest, NodeEngine } from '../../engines/pool/node-engine.ts';
 

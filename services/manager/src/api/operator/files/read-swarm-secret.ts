@@ -1,7 +1,7 @@
 import { buffer } from 'node:stream/consumers';
 import { DockerError } from '@skep/docker-api';
 import type { Clock } from '@skep/ports';
-import { ensureHelperImage } from '@skep/helpers';
+import { ensureHelperImage } from '@skep/helper-containers';
 import { execInContainer } from '../../../volumes/backups/task-exec.ts';
 import type { NodeEngine } from '../../../engines/pool/node-engine.ts';
 

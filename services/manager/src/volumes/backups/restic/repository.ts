@@ -7,7 +7,7 @@ import {
   repositoryDirectoryOf,
 } from '@skep/objects';
 import type { StoreView } from '@skep/store';
-import type { HelperBind } from '@skep/helpers';
+import type { HelperBind } from '@skep/helper-containers';
 import { OperationFailure } from '../../local-volumes/operation-errors.ts';
 
 const DIRECTORY_TARGET = '/repository';

@@ -1,7 +1,7 @@
 import { createInterface } from 'node:readline';
 import type { Writable } from 'node:stream';
 import type { RepositorySnapshot } from '@skep/objects';
-import { type Helper, type HelperOptions, type HelperSpec, startHelper } from '@skep/helpers';
+import { type Helper, type HelperOptions, type HelperSpec, startHelper } from '@skep/helper-containers';
 import type { NodeEngine } from '../../../engines/pool/node-engine.ts';
 import { OperationFailure } from '../../local-volumes/operation-errors.ts';
 import type { Repository } from './repository.ts';

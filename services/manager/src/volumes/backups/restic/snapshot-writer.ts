@@ -1,6 +1,6 @@
 import type { VolumeSnapshot } from '@skep/contracts';
 import { confirmationTag, RECEIPT_TAG, snapshotTag, type VerdictKind, verdictTag } from '@skep/objects';
-import { ALL_XATTRS, READ_CAPABILITIES } from '@skep/helpers';
+import { ALL_XATTRS, READ_CAPABILITIES } from '@skep/helper-containers';
 import { Interruption } from '../../local-volumes/operation-errors.ts';
 import { writeChunk } from '../trailed-command.ts';
 import { type LockContext, withLockWait } from './repository-locks.ts';

@@ -1,6 +1,6 @@
 // A stopped task is replaced by a new one, which may get new anonymous volumes.
 import { isAnonymousName } from '@skep/objects';
-import { READ_CAPABILITIES } from '@skep/helpers';
+import { READ_CAPABILITIES } from '@skep/helper-containers';
 import type { OperationRun } from '../operations/operation-run.ts';
 
 /**

@@ -1,4 +1,4 @@
-import { READ_CAPABILITIES } from '@skep/helpers';
+import { READ_CAPABILITIES } from '@skep/helper-containers';
 // Staged data shares its disk with the volumes that are in service, so it must not fill that disk.
 import { OperationFailure } from '../operation-errors.ts';
 import type { OperationRun } from '../operations/operation-run.ts';

@@ -11,7 +11,7 @@ import {
 } from '@skep/objects';
 import { type FoundCopy, resolveDoubt } from '@skep/scheduling';
 import { type ChangeEvent, featureLevelOf, LEVEL_OF_VOLUME_COPIES, writeOf } from '@skep/store';
-import { runHelper } from '@skep/helpers';
+import { runHelper } from '@skep/helper-containers';
 import type { NodeEngine } from '../../../engines/pool/node-engine.ts';
 import { CLUSTER_KEY, KeyedJobs } from '../../../state/reconcile/keyed-jobs.ts';
 import { proposeChanges } from '../../../state/reconcile/propose-changes.ts';

@@ -1,7 +1,7 @@
 // A copy's stamp is a file in the engine's directory of the volume, beside `_data`. It is deleted with the volume.
 import { posix } from 'node:path';
 import { type CopyStamp, formatStamp, parseStamp } from '@skep/objects';
-import { type HelperExit, type HelperSpec, WRITE_CAPABILITIES } from '@skep/helpers';
+import { type HelperExit, type HelperSpec, WRITE_CAPABILITIES } from '@skep/helper-containers';
 import { OperationFailure } from '../operation-errors.ts';
 import type { NodeVolume } from '../volume-node.ts';
 

@@ -5,7 +5,7 @@ import {
   type HelperVolume,
   READ_CAPABILITIES,
   WRITE_CAPABILITIES,
-} from '@skep/helpers';
+} from '@skep/helper-containers';
 import { Interruption, OperationFailure } from '../operation-errors.ts';
 import type { OperationRun } from '../operations/operation-run.ts';
 import { stagingNameOf } from '../operations/staging.ts';

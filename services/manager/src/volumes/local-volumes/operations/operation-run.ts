@@ -1,6 +1,6 @@
 import type { VolumeOperation, VolumePin } from '@skep/contracts';
 import { featureLevelOf, LEVEL_OF_RESTORE_RECORDS, LEVEL_OF_VOLUME_COPIES, type StoreView } from '@skep/store';
-import { type Helper, type HelperOptions, type HelperSpec, runHelper, startHelper } from '@skep/helpers';
+import { type Helper, type HelperOptions, type HelperSpec, runHelper, startHelper } from '@skep/helper-containers';
 import { servicesMounting } from '@skep/scheduling';
 import { proposeUntilApplied } from '../../../state/reconcile/propose-changes.ts';
 import { Interruption, OperationFailure } from '../operation-errors.ts';

@@ -1,7 +1,7 @@
 import { mustExist } from '@skep/base';
 import type { VolumeOperation } from '@skep/contracts';
 import { OPERATION_LABEL, replacedCopyOf, STACK_LABEL, VOLUME_COPY_OF_LABEL } from '@skep/objects';
-import { WRITE_CAPABILITIES } from '@skep/helpers';
+import { WRITE_CAPABILITIES } from '@skep/helper-containers';
 import { directoryOfVolumes } from '../copies/stamps.ts';
 import { OperationFailure } from '../operation-errors.ts';
 import type { NodeVolume, VolumeNode } from '../volume-node.ts';

@@ -1,0 +1,180 @@
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname } from 'node:path';
+import { aNode, aTask } from '@skep/objects/testing';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { readStack } from './stack-input.ts';
+import { planMounts } from './stack-mounts.ts';
+
+/**
+ * Plans a new checkout. `disks` has the kinds of paths on n1 and n2. `after` is an earlier result, which runs on n2.
+ * A service is its list of mounts, or a definition.
+ */
+async function plan(services, files = {}, options = {}) {
+  const { after, disks = {}, apiVersion = '1.47', address = 'ssh://n1', featureLevel = 11, volumes = [] } = options;
+  const home = mkdtempSync(`${tmpdir()}/skep-mounts-`);
+  onTestFinished(() => rmSync(home, { recursive: true }));
+  const project = `${home}/shop`;
+  const defined = Object.entries(services).map(([key, one]) => [
+    key,
+    { image: 'a', ...(Array.isArray(one) ? { volumes: one } : one) },
+  ]);
+  for (const [name, text] of Object.entries({
+    ...files,
+    'c.yml': JSON.stringify({ services: Object.fromEntries(defined) }),
+  })) {
+    mkdirSync(dirname(`${project}/${name}`), { recursive: true });
+    writeFileSync(`${project}/${name}`, text);
+  }
+  options.prepare?.(project);
+  const nodes = ['n1', 'n2'].map((id) =>
+    aNode({ id, description: { hostname: id, mountsProjects: true, engine: { version: '1', apiVersion } } }),
+  );
+  const running = after?.specs ?? [];
+  const status = { state: 'running', container: { containerId: 'c' } };
+  const tasks = running.map(({ annotations, task }) => ({
+    ...aTask({ serviceName: annotations.name, nodeId: 'n2', status }),
+    spec: task,
+  }));
+  const page = (items) => async () => ({ ...items, nextPageToken: '' });
+  const findingsOf = (path) =>
+    nodes.flatMap(({ id }, at) => {
+      const kind = disks[path]?.[at] ?? 'missing';
+      return kind === 'silent'
+        ? []
+        : { nodeId: id, path, kind: kind === 'nfs' ? 'folder' : kind, isShared: kind === 'nfs' };
+    });
+  const connection = {
+    address,
+    control: {
+      getCluster: page({ cluster: { featureLevel } }),
+      listNodes: page({ nodes }),
+      listServices: page({ services: running.map((spec) => ({ spec })), statuses: [] }),
+      listTasks: page({ tasks: options.neverRan ? [] : tasks }),
+    },
+    volumePins: {
+      listLocalVolumes: page({ volumes }),
+      inspectHostPaths: async ({ paths }) => ({ findings: paths.flatMap(findingsOf) }),
+    },
+  };
+  let said = '';
+  const sink = { write: (text) => (said += text) };
+  const terminal = { out: sink, err: sink, environment: { HOME: home, PWD: project } };
+  const given = await readStack('shop', { composeFile: [`${project}/c.yml`] }, terminal, 'plan');
+  const { input, problems } = await planMounts(connection, given, { isPlan: true, ...options.flags }, terminal);
+  const specs = input.defined.services.map(({ spec }) => spec);
+  const mounts = specs.flatMap(({ task }) => task.container.mounts);
+  const shown = mounts.map(({ source, volume, target }) =>
+    [source.replace(/-[0-9a-f]{6}$/, '') || 'sent', volume?.subpath, target].filter(Boolean).join(' '),
+  );
+  return { specs, mounts, shown, said, refusal: problems.map(({ message }) => message).join('\n') };
+}
+
+describe("a project's paths", () => {
+  const services = { db: ['./a.conf:/a:ro', './acme.json:/b', './conf:/c', '${PWD}/data:/d', '~/app:/e'] };
+  const files = { 'a.conf': 'a', 'acme.json': '', 'conf/b': 'b', 'data/.gitkeep': '' };
+
+  it('become the same in every checkout, also one that lacks the files or is on a node', async () => {
+    const after = await plan(services, files);
+    expect(after.shown).toEqual([
+      'sent a.conf /a',
+      'shop_acme.json acme.json /b',
+      'shop_conf /c',
+      'shop_data /d',
+      'shop_home-app /e',
+    ]);
+    expect(after.mounts.map(({ project }) => project.filesId !== '')).toEqual([true, true, true, false, false]);
+    expect((await plan(services, files)).specs).toEqual(after.specs);
+    expect((await plan(services, {}, { after })).specs).toEqual(after.specs);
+    expect((await plan(services, files, { after, address: 'unix:///m' })).specs).toEqual(after.specs);
+  });
+
+  it.each([true, false])('leave data behind; in a repository: %s', async (isRepository) => {
+    const prepare = (cwd) => isRepository && execFileSync('git', ['init', '-q'], { cwd });
+    const { said } = await plan(
+      { a: ['.:/app'] },
+      { '.gitignore': '*.log', 'a.log': 'a', 'pg/PG_VERSION': '17' },
+      { prepare },
+    );
+    expect(said).toMatch(/\(2 files, .*a\.log \(ignored by Git\); pg \(a database\)/);
+  });
+
+  it.each([
+    ['~/.ssh:/a:ro', 'not among the files'],
+    ['./link:/a', 'not among the files'],
+    ['./sub/.git:/a:ro', 'not among the files'],
+    ['./typo.conf:/a:ro', 'does not exist'],
+    ['./big:/a:ro', '10,000 files and 200 MiB'],
+  ])('are refused: %s', async (mount, reason) => {
+    const prepare = (project) => (symlinkSync('../.ssh', `${project}/link`), truncateSync(`${project}/big`, 2 ** 28));
+    const { refusal } = await plan({ a: [mount] }, { '../.ssh/key': 'k', 'sub/.git/config': '', big: '' }, { prepare });
+    expect(refusal).toContain(reason);
+  });
+
+  it('keep their volumes when folders above or below them come and go', async () => {
+    const [outer, inner] = [{ a: ['./d:/d'] }, { b: ['./d/x:/x'] }];
+    const both = { ...outer, ...inner };
+    const apart = ['shop_d /d', 'shop_d-x /d/x', 'shop_d-x /x'];
+    const after = await plan(both);
+    expect(after.shown).toEqual(['shop_d /d', 'shop_d x /x']);
+    expect((await plan(inner, {}, { after })).shown).toEqual(['shop_d x /x']);
+    expect((await plan(both, {}, { after: await plan(inner) })).shown).toEqual(apart);
+    expect((await plan(both, { 'd/code': 'c' })).shown).toEqual(apart);
+    expect((await plan(both, {}, { apiVersion: '1.41' })).shown).toEqual(apart);
+    expect((await plan(both, {}, { apiVersion: '1.41', after: await plan(outer) })).refusal).toContain('Engine 26');
+  });
+
+  it('stay host paths where a service runs with them', async () => {
+    const after = await plan({ a: ['./d:/d'] }, {}, { featureLevel: 10 });
+    const [{ source }] = after.mounts;
+    const next = { a: ['./d:/d'], b: ['./d/x:/x'] };
+    expect((await plan(next, {}, { after })).shown).toEqual([`${source} /d`, `${source}/x /x`]);
+    expect((await plan(next, {}, { after, neverRan: true })).shown).toEqual(['shop_d /d', 'shop_d x /x']);
+  });
+});
+
+describe('a host path', () => {
+  const on = (node) => ({
+    volumes: ['/srv/db:/d'],
+    deploy: { placement: { constraints: [`node.hostname==${node}`] } },
+  });
+
+  it.each([
+    [['empty', 'folder'], /pinned to node n2/],
+    [['missing', 'empty'], /pinned to node n2/],
+    [['missing', 'missing'], /pinned as .*created empty/],
+    [['folder', 'folder'], /has data on nodes n1, n2/],
+    [['missing', 'silent'], /may be on node n2/],
+    [['nfs', 'nfs'], /not pinned/],
+    [['special', 'special'], /not pinned/],
+  ])('that is %j on the nodes: %s', async (kinds, text) => {
+    const { said, refusal } = await plan({ a: ['/srv/db:/d'] }, {}, { disks: { '/srv/db': kinds } });
+    expect(said + refusal).toMatch(text);
+  });
+
+  it.each([
+    [{ a: ['/srv/db:/d'], b: ['/srv/db/x:/x:ro'] }, 1],
+    [{ a: on('n1'), b: on('n2') }, 2],
+    [{ a: { volumes: ['/srv/db:/d'], deploy: { mode: 'global' } } }, 0],
+    [{ a: { volumes: ['/srv/db:/d'], deploy: { replicas: 2 } } }, 0],
+    [{ a: ['/var/run/docker.sock:/s', '/var/log/app:/l'] }, 0],
+  ])('of %j has %i pins', async (services, count) => {
+    const after = await plan(services);
+    expect([after.refusal, new Set(after.mounts.flatMap(({ project }) => project?.pin?.volume ?? [])).size]).toEqual([
+      '',
+      count,
+    ]);
+    expect((await plan(services, {}, { after, disks: { '/srv/db': ['missing', 'folder'] } })).specs).toEqual(
+      after.specs,
+    );
+  });
+
+  it.each(['/srv/typo:/t:ro', '/srv/typo:/d', { type: 'bind', source: '/srv/typo', target: '/t' }])(
+    'is not created for %j',
+    async (mount) => {
+      const { refusal } = await plan({ a: [mount] }, {}, { after: await plan({ a: ['/srv/db:/d'] }) });
+      expect(refusal).toContain('does not exist on nodes n1, n2');
+    },
+  );
+});

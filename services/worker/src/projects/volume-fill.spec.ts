@@ -1,0 +1,157 @@
+import { execFileSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import * as fs from 'node:fs';
+import { tmpdir, userInfo } from 'node:os';
+import { dirname } from 'node:path';
+import { ancestorsOf } from '@skep/objects';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { linkScript } from './fill-scripts.ts';
+import { compareVolume, fillVolume } from './volume-fill.ts';
+
+const { uid, gid } = userInfo();
+
+function write(folder, files) {
+  for (const [name, text] of Object.entries(files)) {
+    fs.mkdirSync(dirname(`${folder}/${name}`), { recursive: true });
+    if (text === null) fs.rmSync(`${folder}/${name}`);
+    else fs.writeFileSync(`${folder}/${name}`, text);
+  }
+}
+
+/** A folder that the real scripts work on. Files whose names end in .db are databases. */
+function aVolume() {
+  const top = fs.realpathSync(fs.mkdtempSync(`${tmpdir()}/skep-fill-`));
+  onTestFinished(() => fs.rmSync(top, { recursive: true }));
+  const path = `${top}/_data`;
+  fs.mkdirSync(path);
+  fs.chmodSync(path, 0o755);
+  const run = (input, cwd = path) => execFileSync('sh', ['-e'], { cwd, input, encoding: 'utf8', stdio: 'pipe' });
+  async function deploy(files, { forced = [], onScript = (_) => {}, subpaths = [] } = {}) {
+    const tree = fs.mkdtempSync(`${top}/tree-`);
+    write(tree, files ?? {});
+    const folders = [...new Set(Object.keys(files ?? {}).flatMap(ancestorsOf))].map((one) => ({
+      path: one,
+      kind: 'folder',
+    }));
+    const entries = Object.entries(files ?? {}).map(([name, text]) => ({
+      ...{ path: name, kind: 'file', size: text.length, mode: 0o644, ...(name.endsWith('.db') && { isData: true }) },
+      digest: createHash('sha256').update(text).digest('hex'),
+    }));
+    const set = files && { version: 1, entries: [...folders, ...entries] };
+    const fill = { set, tree, forced, subpaths, clusterId: 'c', owner: { uid, gid }, root: { uid, gid } };
+    const unapplied = set && (await compareVolume(async (script) => run(script), fill));
+    await fillVolume(async (script) => (onScript(script), run(script)), fill);
+    return Object.values(unapplied ?? {}).flat();
+  }
+  const read = () =>
+    Object.fromEntries(
+      run('find . -type f ! -name .skep-files -printf "%P\\0"')
+        .split('\0')
+        .filter(Boolean)
+        .map((name) => [name, fs.readFileSync(`${path}/${name}`, 'utf8')]),
+    );
+  return { top, path, run, deploy, read, write: (files) => write(path, files) };
+}
+
+describe.runIf(process.platform === 'linux')('a fill', () => {
+  const ODD = "-a b/'$(x)\n\\";
+  it.each([
+    [
+      'edits beside data',
+      { a: '1', b: '1' },
+      { c: 'own' },
+      { a: '2', [ODD]: '2' },
+      { a: '2', c: 'own', [ODD]: '2' },
+      [],
+    ],
+    ['an odd name', { [ODD]: '1' }, {}, { [ODD]: '2' }, { [ODD]: '2' }, []],
+    [
+      "a container's changes",
+      { a: '1', b: '1', c: '1' },
+      { a: 'own', b: null },
+      { a: '1', b: '1', c: '2' },
+      { a: 'own', c: '2' },
+      [],
+    ],
+    ['a change on both sides', { a: '1', b: '1' }, { a: 'own' }, { a: '2', b: '2' }, { a: 'own', b: '1' }, ['a', 'b']],
+    ['the same change on both sides', { a: '1', b: '1' }, { a: '2' }, { a: '2', b: '2' }, { a: '2', b: '2' }, []],
+    ['the removal of a written file', { a: '1', b: '1' }, { a: 'own' }, { b: '1' }, { a: 'own', b: '1' }, ['a']],
+    ['the removal of a folder with data', { 'd/a': '1' }, { 'd/b': 'own' }, { c: '2' }, { 'd/b': 'own', c: '2' }, []],
+    ['a file that becomes a folder', { a: '1' }, {}, { 'a/b': '2' }, { 'a/b': '2' }, []],
+    [
+      'a folder with data that becomes a file',
+      { 'a/b': '1' },
+      { 'a/c': 'own' },
+      { a: '2' },
+      { 'a/b': '1', 'a/c': 'own' },
+      ['a', 'a/b'],
+    ],
+    ['files for a volume with data', undefined, { a: 'own' }, { b: '2' }, { a: 'own' }, ['b']],
+    ['files for an empty volume', undefined, {}, { a: '2', 'b.db': '2' }, { a: '2' }, ['b.db']],
+    [
+      'a database',
+      { a: '1', 'b.db': '1', 'c.db': '1' },
+      {},
+      { a: '2', 'b.db': '2' },
+      { a: '2', 'b.db': '1', 'c.db': '1' },
+      ['b.db'],
+    ],
+    ['a damaged record', { a: '1' }, { '.skep-files': '# x' }, { a: '2' }, { a: '1' }, ['a']],
+  ])('handles %s', async (...[, first, written, second, expected, named]) => {
+    const volume = aVolume();
+    await volume.deploy(first);
+    volume.write(written);
+    expect(await volume.deploy(second)).toEqual(named);
+    await volume.deploy(second);
+    expect(volume.read()).toEqual(expected);
+  });
+
+  it('overwrites a database only by its own name, and drops its journal', async () => {
+    const volume = aVolume();
+    await volume.deploy({ a: '1', 'b.db': '1', c: '1' });
+    volume.write({ a: 'own', 'b.db': 'own', 'b.db-wal': 'own', c: 'own' });
+    await volume.deploy({ a: '2', 'b.db': '2', c: '1' }, { forced: [''] });
+    expect(volume.read()).toEqual({ a: '2', 'b.db': 'own', 'b.db-wal': 'own', c: 'own' });
+    await volume.deploy({ a: '2', 'b.db': '2', c: '1' }, { forced: ['b.db'] });
+    expect(volume.read()).toEqual({ a: '2', 'b.db': '2', c: 'own' });
+  });
+
+  it('keeps what a container writes while the files are staged', async () => {
+    const volume = aVolume();
+    await volume.deploy({ a: '1' });
+    const onScript = (script) => script.includes('--parents') && volume.write({ a: 'own' });
+    await expect(volume.deploy({ a: '2' }, { onScript })).rejects.toThrow('meanwhile');
+    expect(volume.read()).toEqual({ a: 'own' });
+  });
+
+  it.each([1, 2, 3, 4, 5, 6, 7, 8, 9])('goes on after an interruption at script %i', async (step) => {
+    const volume = aVolume();
+    for (const files of [
+      { a: '1', 'b.db': '1' },
+      { 'c/a': '2', 'b.db': '1' },
+    ]) {
+      let count = 0;
+      await volume.deploy(files, { onScript: () => expect(count++).not.toBe(step) }).catch(() => undefined);
+      expect([await volume.deploy(files), volume.read()]).toEqual([[], files]);
+    }
+  });
+
+  it("writes nothing through a container's link", async () => {
+    const volume = aVolume();
+    await volume.deploy({ 'd/a': '1' });
+    volume.run('mv d ../outside; ln -s ../outside d');
+    expect(await volume.deploy({ 'd/a': '2' }, { forced: [''] })).toEqual(['d/a']);
+    expect(volume.run('cat ../outside/a')).toBe('1');
+  });
+
+  it('links only a regular file of the volume, whose edits the link then has', async () => {
+    const { top, run, deploy } = aVolume();
+    await deploy({ a: '1' });
+    run(linkScript('a', 'link'), top);
+    await deploy({ a: '2' }, { subpaths: [{ path: 'a', isFile: true }] });
+    expect(run('cat ../link')).toBe('2');
+    run('ln -s a b; ln -s .. up');
+    for (const path of ['b', 'up/link'])
+      expect(() => run(linkScript(path, 'other'), top)).toThrow('not a regular file');
+  });
+});
