@@ -1,16 +1,55 @@
 // Brings a project's files to the nodes, before any service is changed.
-import { FileChannel, sendFiles } from '@skep/adapter-docker/transfer';
+import { FileChannel, idOfSet, type Message, sendFiles } from '@skep/adapter-docker/transfer';
 import { messageOf } from '@skep/base';
-import type { Node, SpreadFilesResponse } from '@skep/contracts';
-import { describeUnapplied, folderOfVolume, hostnameOf, type SentFile } from '@skep/objects';
+import type { LocalVolumeCopy, Mount, Node, SpreadFilesResponse } from '@skep/contracts';
+import { describeUnapplied, folderOfVolume, hostnameOf, isDigest, type SentFile } from '@skep/objects';
 import { CliError } from '../cli/cli-error.ts';
 import type { Connection } from '../client/connection.ts';
 import { dialNode } from '../client/node-engine.ts';
 import type { Delivery, MountPlan } from './mount-plan.ts';
 import type { ProjectDisk } from './project-disk.ts';
+import { reviseSet } from './checkout-differences.ts';
 
 const SPREAD = { deadlineMs: 30 * 60_000 };
 const UPLOAD_ATTEMPTS_MAX = 3;
+
+/** Compares each changed folder with what the cluster has. A node that cannot be asked has no say. */
+export async function reviseDeliveries(connection: Connection, plan: MountPlan, disk: ProjectDisk): Promise<void> {
+  const ask = (nodeId: string, message: Message): Promise<Message> =>
+    withChannel(connection, plan, nodeId, (channel) => channel.ask(message)).catch(() => ({}));
+  for (const delivery of [...plan.deliveries]) {
+    const { source, project } = delivery.mount;
+    const previousId = previousIdOf(plan, delivery);
+    if (previousId === project.filesId || disk.kindOf(plan.resolve(project.path)) !== 'folder') continue;
+    const [holder] = await holdersOf(connection, plan, previousId);
+    const previous = holder === undefined ? undefined : (await ask(holder, { listSet: previousId })).fileSet;
+    const answers = await Promise.all(copiesOf(plan, source).map(({ nodeId }) => ask(nodeId, { listVolume: source })));
+    const volumes = answers.flatMap(({ volumeFiles }) => volumeFiles ?? []);
+    try {
+      const set = reviseSet(plan, disk, delivery, { previous, volumes });
+      plan.revise(delivery, set, source !== '' && set.entries.length === 0 ? previousId : idOfSet(set));
+    } catch (error) {
+      plan.problems.push({ kind: 'invalid', message: `cannot send ${project.path}: ${messageOf(error)}.` });
+    }
+  }
+}
+
+function previousIdOf(plan: MountPlan, { mount, services }: Delivery): string {
+  const own = plan.facts.running.get(services[0] ?? '')?.task.container.mounts ?? [];
+  const isSame = ({ source, project }: Mount): boolean =>
+    source === mount.source && project?.path === mount.project.path;
+  return [...own, ...plan.runningMounts()].find(isSame)?.project?.filesId ?? '';
+}
+
+async function holdersOf({ stacks }: Connection, { facts }: MountPlan, filesId: string): Promise<readonly string[]> {
+  return isDigest(filesId)
+    ? (await stacks.spreadFiles({ stack: facts.stack, filesId, nodeIds: [] }, SPREAD)).nodeIds
+    : [];
+}
+
+function copiesOf({ facts }: MountPlan, volume: string): readonly LocalVolumeCopy[] {
+  return facts.volumes.find(({ name }) => name === volume)?.copies.filter(({ stale }) => !stale) ?? [];
+}
 
 /** The edits that the volumes' nodes will not apply. With `grants`, those nodes remember the forced ones. */
 export async function compareVolumes(
@@ -19,10 +58,9 @@ export async function compareVolumes(
   grants: boolean,
 ): Promise<readonly string[]> {
   const asked = plan.deliveries.flatMap(({ mount, set, forced }) => {
-    const copies = plan.facts.volumes.find(({ name }) => name === mount.source)?.copies.filter(({ stale }) => !stale);
     const overwriteId = grants && forced.length > 0 ? mount.project.overwriteId : '';
     const message = { fileSet: set, compare: { volume: mount.source, forced, overwriteId } };
-    return (copies ?? []).map(({ nodeId, hostname }) =>
+    return copiesOf(plan, mount.source).map(({ nodeId, hostname }) =>
       withChannel(connection, plan, nodeId, (channel) => channel.ask(message)).then(
         ({ unapplied }) => (unapplied ? describeUnapplied(unapplied, folderOfVolume(mount)) : []),
         (cause: unknown) => {
@@ -55,16 +93,15 @@ export async function deliver(
       ({ serviceName, desiredState }) => delivery.services.includes(serviceName) && desiredState === 'running',
     );
     const nodeIds = [...new Set(live.map(({ nodeId }) => nodeId))];
-    const spread = (filesId: string, to: readonly string[]): Promise<SpreadFilesResponse> =>
-      connection.stacks.spreadFiles({ stack, filesId, nodeIds: to }, SPREAD);
-    let result = await spread(project.filesId, nodeIds);
+    const spread = (): Promise<SpreadFilesResponse> =>
+      connection.stacks.spreadFiles({ stack, filesId: project.filesId, nodeIds }, SPREAD);
+    let result = await spread();
     if (result.nodeIds.length === 0) {
       // A node with the previous version lacks only what has changed.
-      const previousId = plan.runningMounts().find((one) => one.project?.path === project.path)?.project?.filesId;
-      const holders = previousId ? (await spread(previousId, [])).nodeIds : [];
+      const holders = await holdersOf(connection, plan, previousIdOf(plan, delivery));
       const targets = nodes.toSorted((a, b) => Number(holders.includes(b.id)) - Number(holders.includes(a.id)));
       sent.push(...(await upload(connection, plan, { ...delivery, disk }, targets)));
-      result = await spread(project.filesId, nodeIds);
+      result = await spread();
     }
     for (const node of nodes.filter(({ id }) => result.failures[id] !== undefined)) {
       const problem = `Cannot copy ${project.path} to node ${hostnameOf(node)}: ${result.failures[node.id]}.`;

@@ -98,6 +98,18 @@ export class MountPlan {
     );
   }
 
+  /** Gives a delivery's mounts other files. A volume without any needs no delivery. */
+  revise(delivery: Delivery, set: FileSet, filesId: string): void {
+    const { mount, services } = delivery;
+    const isOwn = ({ source, target }: Mount): boolean =>
+      source === mount.source && (source !== '' || target === mount.target);
+    const revised = <T extends Mount>(one: T): T =>
+      isOwn(one) ? { ...one, project: { ...one.project, filesId } } : one;
+    for (const service of services) this.specs.set(service, mapMounts(this.specOf({ service }), revised));
+    const next = mount.source !== '' && set.entries.length === 0 ? [] : [{ ...delivery, set, mount: revised(mount) }];
+    this.deliveries.splice(this.deliveries.indexOf(delivery), 1, ...next);
+  }
+
   /** Gives the mount's policy to its service. `source` is undefined if the mount has no single copy of its own. */
   backUp(use: HostMount, source: string | undefined, remedy: string): void {
     if (use.policy === undefined) return;

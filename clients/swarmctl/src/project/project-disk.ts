@@ -11,10 +11,10 @@ import {
   type SentEntry,
   type SentFile,
 } from '@skep/objects';
-import { findProjectRoot, listIgnored } from './git-files.ts';
+import { filterIgnored, findProjectRoot, listIgnored, listTracked } from './git-files.ts';
 
 /** They only keep a folder in Git, or are a file manager's. */
-const PLACEHOLDERS = ['.gitkeep', '.keep', '.gitignore', '.DS_Store'];
+export const PLACEHOLDERS = ['.gitkeep', '.keep', '.gitignore', '.DS_Store'];
 /** In the data directories of PostgreSQL, MySQL, MariaDB, MongoDB, LevelDB, RocksDB and Prometheus. */
 const DATABASE_MARKER = /^(PG_VERSION|ibdata1|aria_log_control|WiredTiger|MANIFEST-\d{6}|chunks_head)$/;
 const DATABASE_FILE = /(\.\w+-(wal|shm|journal)|\.rdb|\.aof(\.manifest)?)$/;
@@ -41,6 +41,7 @@ export class ProjectDisk {
   private readonly project: string;
   private readonly root: string;
   private readonly ignored = new Map<string, ReadonlySet<string>>();
+  private readonly tops = new Map<string, string>();
   private readonly files = new Map<string, Omit<SentFile, 'path'>>();
   private readonly counted = new Set<string>();
   private readonly totals = { files: 0, folders: 0, bytes: 0 };
@@ -85,6 +86,19 @@ export class ProjectDisk {
     return this.ignores(fs.realpathSync(source));
   }
 
+  /** Those of the names in a folder that Git tracks, or would ignore. They need not exist. */
+  select(source: string, names: readonly string[], state: 'tracked' | 'ignored'): ReadonlySet<string> {
+    const real = fs.realpathSync(source);
+    const byTop = Map.groupBy(
+      names.map((name) => path.join(real, name)),
+      (one) => this.topOf(path.dirname(one)),
+    );
+    const found = new Set(
+      [...byTop].flatMap(([top, paths]) => (state === 'tracked' ? listTracked(top) : filterIgnored(top, paths))),
+    );
+    return new Set(names.filter((name) => found.has(path.join(real, name))));
+  }
+
   isDatabase(file: string): boolean {
     const handle = fs.openSync(file, 'r');
     const head = Buffer.alloc(SQLITE_HEADER.length);
@@ -115,7 +129,9 @@ export class ProjectDisk {
 
   private *walk(top: string, name: string, isWritable: boolean, skipped: readonly string[]): Generator<Found> {
     const absolute = path.join(top, name);
-    const stats = fs.lstatSync(absolute);
+    const stats = fs.lstatSync(absolute, { throwIfNoEntry: false });
+    if (stats === undefined)
+      throw new Error(`${name} has vanished, or its name is not UTF-8. Rename it, and try again`);
     const kind = stats.isDirectory() ? 'folder' : stats.isSymbolicLink() ? 'link' : 'file';
     const names = kind !== 'folder' ? [] : isWritable ? namesIn(absolute) : fs.readdirSync(absolute);
     if (name === '' && names?.length === 0) return;
@@ -140,18 +156,24 @@ export class ProjectDisk {
     return this.ignoredIn(path.dirname(real)).has(real) || this.ignores(path.dirname(real));
   }
 
-  /** The list of the repository that the folder belongs to, which may be a submodule. */
   private ignoredIn(folder: string): ReadonlySet<string> {
+    const top = this.topOf(folder);
+    const list = this.ignored.get(top) ?? new Set(listIgnored(top));
+    this.ignored.set(top, list);
+    return list;
+  }
+
+  /** The root of the repository that the folder belongs to, which may be a submodule. */
+  private topOf(folder: string): string {
+    const parent = path.dirname(folder);
     const isTop = (): boolean =>
-      folder === this.root ||
+      !pathWithin(this.root, folder) ||
       fs.existsSync(path.join(folder, '.git')) ||
       // A repository says nothing about the files of a project that it ignores as a whole.
-      (folder === this.project &&
-        (this.ignoredIn(path.dirname(folder)).has(folder) || this.ignores(path.dirname(folder))));
-    const list =
-      this.ignored.get(folder) ?? (isTop() ? new Set(listIgnored(folder)) : this.ignoredIn(path.dirname(folder)));
-    this.ignored.set(folder, list);
-    return list;
+      (folder === this.project && (this.ignoredIn(parent).has(folder) || this.ignores(parent)));
+    const top = this.tops.get(folder) ?? (isTop() ? folder : this.topOf(parent));
+    this.tops.set(folder, top);
+    return top;
   }
 
   /** Before anything is read, so that too much is refused quickly. */

@@ -14,6 +14,7 @@ import {
   PROJECT_PATH_LABEL,
   type SentEntry,
   STACK_LABEL,
+  toFileSet,
   VOLUME_PIN_LABEL,
 } from '@skep/objects';
 import type { Delivery, MountPlan } from './mount-plan.ts';
@@ -61,11 +62,13 @@ export function planProjectFiles(
     const [first] = users as [ProjectUse];
     const { root } = first;
     attempt(first, () =>
-      root ? planVolume(plan, disk, { root, users, roots }, forced) : planSent(plan, disk, first, uses),
+      root
+        ? planVolume(plan, disk, { root, users, roots }, forced)
+        : planSent(plan, disk, { use: first, all: uses }, forced),
     );
   }
   for (const [one] of plan.problems.length > 0 ? [] : [...forced].filter(([, isUsed]) => !isUsed)) {
-    const remedy = 'Name a file or folder that a writable mount sends, relative to the Compose file';
+    const remedy = 'Name a file or folder that a mount sends, relative to the Compose file';
     plan.problems.push({ kind: 'invalid', message: `--overwrite ${one} matches nothing. ${remedy}.` });
   }
 }
@@ -90,11 +93,18 @@ function addNested(plan: MountPlan, use: ProjectUse, roots: readonly VolumeRoot[
     });
 }
 
-function planSent(plan: MountPlan, disk: ProjectDisk, use: ProjectUse, all: readonly ProjectUse[]): void {
+function planSent(
+  plan: MountPlan,
+  disk: ProjectDisk,
+  { use, all }: { use: ProjectUse; all: readonly ProjectUse[] },
+  overwritten: Map<string, boolean>,
+): void {
   plan.backUp(use, undefined, 'It is read-only, and sent with each deploy. Remove x-backup');
   if (use.pin === true) plan.warn(use, `x-pin is ignored, because ${use.path} is sent to any node that needs it`);
   const running = plan.runningAt(use);
-  if (disk.kindOf(use.source) === 'missing') {
+  const points = mountPointsOf(plan, use, all);
+  const holdsVolumes = all.some(({ root, source }) => root && pathWithin(use.source, source));
+  if (disk.kindOf(use.source) === 'missing' && !holdsVolumes) {
     if (running?.source === '' && running.project?.path === use.path) {
       plan.replace(use, () => running);
       return plan.warn(use, `${use.path} does not exist here, so ${use.service} keeps what was last sent`);
@@ -102,7 +112,6 @@ function planSent(plan: MountPlan, disk: ProjectDisk, use: ProjectUse, all: read
     if (running || !use.createsSource || FILE_NAME.test(use.path)) throw new Error('it does not exist. Check the path');
     plan.warn(use, `${use.path} does not exist, so ${use.service} gets an empty folder`);
   }
-  const points = mountPointsOf(plan, use, all);
   const scan = disk.scan(use.source, false, [...points.keys()]);
   const entries = new Map<string, SentEntry>(scan.entries.map((entry) => [entry.path, entry]));
   // The engine cannot create them in a read-only folder.
@@ -112,13 +121,13 @@ function planSent(plan: MountPlan, disk: ProjectDisk, use: ProjectUse, all: read
     const isFileHere = isFile || disk.kindOf(path.join(use.source, name)) === 'file';
     entries.set(name, isFileHere ? { path: name, ...EMPTY_FILE } : { path: name, kind: 'folder' });
   }
-  const set: FileSet = { version: 1, entries: [...entries.values()] };
+  const set = toFileSet(entries.values());
   const mount = toMount(use, '', plan.projectOf(use.path, { filesId: idOfSet(set) }), {
     labels: {},
     subpath: use.isFile ? path.basename(use.source) : '',
   });
   plan.replace(use, () => mount);
-  plan.deliveries.push({ mount, set, services: [use.service], forced: [] });
+  plan.deliveries.push({ mount, set, services: [use.service], forced: forcedIn(plan, use, [], overwritten) });
   plan.describe(use, `is sent (${sizeOf(set)}).${describeLeft(use.path, scan)}`);
 }
 
@@ -150,25 +159,11 @@ function planVolume(
     true,
     roots.flatMap(({ source }) => pathWithin(root.source, source) || []),
   );
-  const set: FileSet = { version: 1, entries: scan.entries };
-  const forced = [...overwritten.keys()].flatMap((given) => {
-    const inner =
-      pathWithin(root.source, plan.resolve(given)) === undefined ? undefined : pathWithin(top, plan.resolve(given));
-    if (inner === undefined || set.entries.length === 0) return [];
-    const isKept = scan.left.some((one) => pathWithin(`/${one.path}`, `/${inner}`) !== undefined);
-    if (
-      isKept ||
-      roots.some(
-        (one) => pathWithin(root.source, one.source) && pathWithin(one.source, plan.resolve(given)) !== undefined,
-      )
-    )
-      return [];
-    overwritten.set(given, true);
-    if (disk.kindOf(plan.resolve(given)) === 'missing') {
-      plan.warnings.add(`--overwrite ${given} is not in the project. It is removed if an earlier deploy has sent it.`);
-    }
-    return [inner];
-  });
+  const set = toFileSet(scan.entries);
+  const forced = set.entries.length === 0 ? [] : forcedIn(plan, root, roots, overwritten);
+  for (const name of forced.filter((one) => one !== '' && !set.entries.some((entry) => entry.path === one))) {
+    plan.warnings.add(`--overwrite: ${root.path}/${name} is not among the sent files. It is removed if it once was.`);
+  }
   // A checkout that lacks the files says nothing about them.
   const { filesId = '', overwriteId = '' } =
     plan.runningMounts().find(({ source }) => source === root.name)?.project ?? {};
@@ -212,6 +207,22 @@ function planVolume(
   }
 }
 
+/** The paths of --overwrite that lie in the source, and in no volume inside it. Marks them as used. */
+function forcedIn(
+  plan: MountPlan,
+  { source, isFile }: Pick<VolumeRoot, 'source' | 'isFile'>,
+  roots: readonly VolumeRoot[],
+  overwritten: Map<string, boolean>,
+): readonly string[] {
+  const inner = roots.filter((one) => pathWithin(source, one.source));
+  return [...overwritten.keys()].flatMap((given) => {
+    const name = pathWithin(source, plan.resolve(given));
+    if (name === undefined || inner.some((one) => pathWithin(one.source, plan.resolve(given)) !== undefined)) return [];
+    overwritten.set(given, true);
+    return [isFile ? path.basename(source) : name];
+  });
+}
+
 function checkVolumeUse(
   plan: MountPlan,
   use: ProjectUse,
@@ -245,7 +256,8 @@ function sizeOf(set: FileSet): string {
 }
 
 export function describeFiles(files: readonly { readonly size: number }[]): string {
-  return `${files.length} file${files.length === 1 ? '' : 's'}, ${formatBytes(files.reduce((sum, { size }) => sum + size, 0))}`;
+  const bytes = files.reduce((sum, { size }) => sum + size, 0);
+  return `${files.length} file${files.length === 1 ? '' : 's'}, ${formatBytes(bytes)}`;
 }
 
 function describeLeft(folder: string, { left }: Scan): string {

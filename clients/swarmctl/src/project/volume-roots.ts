@@ -40,6 +40,12 @@ export function allHaveSubpaths({ facts }: MountPlan): boolean {
 export function assignRoots(plan: MountPlan, disk: ProjectDisk, mounts: readonly HostMount[]): readonly ProjectUse[] {
   const roots = [...existingRoots(plan)];
   const written = mounts.filter(({ readOnly }) => !readOnly);
+  // The volumes whose writers have just been given ":ro".
+  const freed = new Set(
+    mounts.flatMap((use) =>
+      use.readOnly && plan.runningAt(use)?.readOnly === false ? plan.runningAt(use)?.source : [],
+    ),
+  );
   const sorted = mounts.toSorted(
     (a, b) => a.source.length - b.source.length || Number(a.readOnly) - Number(b.readOnly),
   );
@@ -48,11 +54,17 @@ export function assignRoots(plan: MountPlan, disk: ProjectDisk, mounts: readonly
     const kind = disk.kindOf(source);
     const isFile = kind === 'missing' ? wasFile(plan, use, roots) : kind === 'file';
     const isSetting = kind === 'file' && !disk.isDatabase(source);
-    const isShared = written.some((one) =>
-      isSetting ? one.source === source : pathWithin(one.source, source) !== undefined,
+    const holds = (one: Pick<HostMount, 'source'>): boolean =>
+      isSetting ? one.source === source : pathWithin(one.source, source) !== undefined;
+    const running = plan.runningAt(use)?.source;
+    // The writer may be in a profile that this deploy leaves out.
+    const readsVolume = roots.some(
+      (one) =>
+        holds(one) &&
+        (running === undefined ? !isSetting && !disk.hasFiles(source) : running === one.name && !freed.has(one.name)),
     );
-    if (readOnly && (!isShared || (kind === 'missing' && plan.runningAt(use)?.source === '')))
-      return { ...use, isFile, root: undefined };
+    const isShared = readsVolume || (written.some(holds) && !(kind === 'missing' && running === ''));
+    if (readOnly && !isShared) return { ...use, isFile, root: undefined };
     const outer = roots
       .filter((one) => (one.source === source ? one.isFile === isFile : !one.isFile && pathWithin(one.source, source)))
       .sort((a, b) => b.source.length - a.source.length)[0];

@@ -391,6 +391,7 @@ export {
   PROJECT_FILES_MAX,
   type SentEntry,
   type SentFile,
+  toFileSet,
 } from './projects/file-sets.ts';
 export {
   ancestorsOf,
@@ -401,5 +402,6 @@ export {
   type FileEdit,
   type MergeInput,
   type Unapplied,
+  type VolumeFiles,
 } from './projects/file-merge.ts';
 export { findUnmetConstraint, isEligibleFor, meetsConstraintsOf } from './services/node-constraints.ts';

@@ -49,7 +49,7 @@ it.each([
   [setOf({ path: 'l', kind: 'link', target: 'x' }, file('l/a')), 'shop', 'is invalid'],
   [setOf({ ...file('a'), mode: 0o4755 }), 'shop', 'is invalid'],
   [setOf(file('a'), file('a')), 'shop', 'is invalid'],
-  [setOf(null), 'shop', 'is invalid'],
+  [setOf({ path: 'a', kind: 'device' }), 'shop', 'is invalid'],
   [setOf({ ...file('a'), size: 2 ** 30 }), 'shop', 'too large'],
   [setOf({ ...file('a'), path: 'b' }), 'shop', 'has changed'],
   [FIRST, '..', 'is invalid'],

@@ -9,7 +9,7 @@ const COMPARE_MS_MAX = 100_000;
 
 export interface FileTransferDependencies {
   readonly store: FileStore;
-  readonly volumes: Pick<ProjectVolumes, 'compare'>;
+  readonly volumes: Pick<ProjectVolumes, 'compare' | 'list'>;
   readonly onKeep: (keys: readonly string[]) => void;
   readonly onStored: () => void;
 }
@@ -37,15 +37,20 @@ async function serve(
     await sendFiles(channel, await store.read({ stack, filesId }), (file) => store.blobOf(stack, file));
     return {};
   }
-  const { inventory, fileSet: set, compare } = await channel.read();
+  const { inventory, fileSet: set, compare, listVolume, listSet } = await channel.read();
   if (stack === '') {
     if (inventory?.keep) parts.onKeep(inventory.keep);
     return { held: await store.keys() };
   }
+  if (listSet !== undefined) return { fileSet: await store.read({ stack, filesId: listSet }) };
+  const signal = AbortSignal.any([channel.signal, AbortSignal.timeout(COMPARE_MS_MAX)]);
+  if (listVolume !== undefined) {
+    const volumeFiles = await volumes.list({ stack, volume: listVolume }, signal);
+    return volumeFiles ? { volumeFiles } : {};
+  }
   const problem = set ? findSetProblem(set) : 'the list of files is missing';
   if (!set || problem !== undefined) throw new Error(problem);
   if (compare) {
-    const signal = AbortSignal.any([channel.signal, AbortSignal.timeout(COMPARE_MS_MAX)]);
     const unapplied = await volumes.compare({ ...compare, stack, set }, signal);
     if (unapplied && compare.overwriteId) await store.grant({ ...compare, stack }, compare.forced.map(String));
     return unapplied ? { unapplied } : {};

@@ -12,6 +12,8 @@ export const RECORD_BYTES_MAX = 8 * 1024 * 1024;
 
 export interface FillRecord {
   readonly entries: readonly SentEntry[];
+  /** See MergeInput. */
+  readonly adopted: readonly string[];
   /** The owner that new files get. */
   readonly uid: number;
   readonly gid: number;
@@ -41,7 +43,9 @@ export function parseRecord(text: string, clusterId: string): FillRecord | undef
     decipher.setAuthTag(sealed.subarray(-TAG_BYTES));
     const packed = Buffer.concat([decipher.update(sealed.subarray(NONCE_BYTES, -TAG_BYTES)), decipher.final()]);
     const record = JSON.parse(gunzipSync(packed, { maxOutputLength: 2 * RECORD_BYTES_MAX }).toString()) as FillRecord;
-    return record.entries.every(isValidEntry) && [record.uid, record.gid].every(Number.isSafeInteger)
+    return record.entries.every(isValidEntry) &&
+      Array.isArray(record.adopted) &&
+      [record.uid, record.gid].every(Number.isSafeInteger)
       ? record
       : undefined;
   } catch {

@@ -24,12 +24,17 @@ export function kindsScript(paths: readonly string[]): string {
 done`;
 }
 
+/** Prints the paths of the first entries in a folder that are no folders, each with a NUL after it. */
+export function listScript(folder: string, countMax: number): string {
+  return `find ${words([folder])} -path './${RECORD}*' -prune -o ! -type d -print0 | head -zn ${countMax}`;
+}
+
 /** Prints a line for each file. */
 export function digestsScript(paths: readonly string[]): string {
   return each('sha256sum', paths);
 }
 
-/** Copies the new files into the volume, so that a full disk fails before anything is replaced. */
+/** Copies the new files into the volume, so that a full disk fails before anything is replaced. Owners are kept. */
 export function stageScript(edits: readonly FileEdit[], tree: string, owner: FileOwner): string {
   const placed = placedBy(edits);
   // Such a file is there to be written, and its program may give up root without changing the owner.
@@ -40,6 +45,9 @@ export function stageScript(edits: readonly FileEdit[], tree: string, owner: Fil
 (cd ${shellQuote(tree)}; ${each('cp -P --parents --preserve=mode -t "$stage"', pathsOf(placed))})
 (cd ${STAGE}; ${each('chmod 666', pathsOf(open))})
 chown -hR ${idsOf(owner)} ${STAGE}
+for path in ${words(pathsOf(placed))}; do
+  [ ! -f "$path" ] || [ -O "$path" ] || chown -h --reference="$path" "${STAGE}/$path"
+done
 sync -f .`;
 }
 
@@ -87,9 +95,9 @@ export function openScript(owner: FileOwner): string {
   return `chown ${idsOf(owner)} .; chmod 777 .`;
 }
 
-/** Passes on what root still owns, when a writer that is not root comes second. */
-export function handOverScript(paths: readonly string[], root: FileOwner, owner: FileOwner): string {
-  return `${each(`chown -h --from=${root.uid} ${idsOf(owner)}`, paths)} 2>/dev/null || true`;
+/** Passes on what the former owner still has. */
+export function handOverScript(paths: readonly string[], former: FileOwner, owner: FileOwner): string {
+  return `${each(`chown -h --from=${former.uid} ${idsOf(owner)}`, paths)} 2>/dev/null || true`;
 }
 
 /** Creates a subpath that is missing. */

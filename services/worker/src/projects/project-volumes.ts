@@ -2,12 +2,12 @@ import { createHash } from 'node:crypto';
 import { posix } from 'node:path';
 import type { Mount, ProjectMount, Task } from '@skep/contracts';
 import type { HelperEngine } from '@skep/helper-containers';
-import { type FileSet, STACK_LABEL, type Unapplied } from '@skep/objects';
+import { STACK_LABEL, type Unapplied, type VolumeFiles } from '@skep/objects';
 import type { FileOwner } from '@skep/ports';
 import type { FileStore } from './file-store.ts';
 import { linkScript } from './fill-scripts.ts';
 import { SHELL_DIRECTORY, withShell } from './helper-shell.ts';
-import { compareVolume, fillVolume } from './volume-fill.ts';
+import { compareVolume, type Comparison, fillVolume, listVolume, type Shell } from './volume-fill.ts';
 
 const TREE = '/files';
 
@@ -20,6 +20,8 @@ export interface ProjectVolumesDependencies {
   /** This node's tasks that have not ended. */
   readonly liveTasks: () => readonly Task[];
 }
+
+type VolumeKey = Readonly<Record<'stack' | 'volume', string>>;
 
 interface VolumeJson {
   readonly Mountpoint: string;
@@ -44,18 +46,25 @@ export class ProjectVolumes {
     this.parts = parts;
   }
 
+  compare(what: VolumeKey & Omit<Comparison, 'clusterId'>, signal: AbortSignal): Promise<Unapplied | undefined> {
+    return this.read(what, signal, (shell) => compareVolume(shell, { ...what, clusterId: this.parts.clusterId }));
+  }
+
+  list(key: VolumeKey, signal: AbortSignal): Promise<VolumeFiles | undefined> {
+    return this.read(key, signal, (shell) => listVolume(shell, this.parts.clusterId));
+  }
+
   /** Undefined unless this node has such a volume of the stack. */
-  async compare(
-    { stack, volume, set, forced }: { stack: string; volume: string; set: FileSet; forced: readonly string[] },
+  private async read<T>(
+    { stack, volume }: VolumeKey,
     signal: AbortSignal,
-  ): Promise<Unapplied | undefined> {
-    const { local, clusterId } = this.parts;
+    use: (shell: Shell) => Promise<T>,
+  ): Promise<T | undefined> {
+    const { local } = this.parts;
     const found = await local.find<VolumeJson>({ path: `/volumes/${encodeURIComponent(volume)}`, signal });
     if (found?.Labels?.[STACK_LABEL] !== stack || Object.keys(found.Options ?? {}).length > 0) return undefined;
     const volumes = [{ name: volume, target: SHELL_DIRECTORY, readOnly: true }];
-    return this.inTurn(volume, () =>
-      withShell(local, { volumes }, signal, (shell) => compareVolume(shell, { set, forced, clusterId })),
-    );
+    return this.inTurn(volume, () => withShell(local, { volumes }, signal, use));
   }
 
   /** `isWanted` is asked when the volume's turn has come. */
@@ -76,9 +85,13 @@ export class ProjectVolumes {
         .filter((one) => one.source === name && one.project.filesId === project.filesId)
         .flatMap(({ volume, project: { isFile } }) => (volume?.subpath ? [{ path: volume.subpath, isFile }] : []));
       const volumes = [{ name, target: SHELL_DIRECTORY, readOnly: false }];
+      const writers = liveTasks().filter((task) =>
+        volumeMountsOf(task).some((one) => one.source === name && !one.readOnly),
+      );
+      const isShared = new Set(writers.map(({ serviceId }) => serviceId)).size > 1;
       this.filledWith.delete(name);
       await withShell(local, { volumes, binds }, signal, (shell) =>
-        fillVolume(shell, { ...users, set, forced, clusterId, subpaths, tree: TREE }),
+        fillVolume(shell, { ...users, set, forced, clusterId, subpaths, isShared, tree: TREE }),
       );
       await store.revoke(grant);
       this.filledWith.set(name, project.filesId);

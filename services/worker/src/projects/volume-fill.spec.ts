@@ -75,7 +75,23 @@ describe.runIf(process.platform === 'linux')('a fill', () => {
     ],
     ['a change on both sides', { a: '1', b: '1' }, { a: 'own' }, { a: '2', b: '2' }, { a: 'own', b: '1' }, ['a', 'b']],
     ['the same change on both sides', { a: '1', b: '1' }, { a: '2' }, { a: '2', b: '2' }, { a: '2', b: '2' }, []],
-    ['the removal of a written file', { a: '1', b: '1' }, { a: 'own' }, { b: '1' }, { a: 'own', b: '1' }, ['a']],
+    [
+      'the removal of a written file',
+      { a: '1', b: '1', c: '1' },
+      { a: 'own' },
+      { b: '2' },
+      { a: 'own', b: '2', c: '1' },
+      ['a', 'c'],
+    ],
+    ['a folder that becomes a file', { 'a/b': '1' }, {}, { a: '2' }, { a: '2' }, []],
+    [
+      'a changed folder that becomes a file',
+      { 'a/b': '1' },
+      { 'a/b': 'own' },
+      { a: '2' },
+      { 'a/b': 'own' },
+      ['a/b', 'a'],
+    ],
     ['the removal of a folder with data', { 'd/a': '1' }, { 'd/b': 'own' }, { c: '2' }, { 'd/b': 'own', c: '2' }, []],
     ['a file that becomes a folder', { a: '1' }, {}, { 'a/b': '2' }, { 'a/b': '2' }, []],
     [
@@ -114,6 +130,17 @@ describe.runIf(process.platform === 'linux')('a fill', () => {
     expect(volume.read()).toEqual({ a: '2', 'b.db': 'own', 'b.db-wal': 'own', c: 'own' });
     await volume.deploy({ a: '2', 'b.db': '2', c: '1' }, { forced: ['b.db'] });
     expect(volume.read()).toEqual({ a: '2', 'b.db': '2', c: 'own' });
+  });
+
+  it('rolls back no file that the project has copied from a container', async () => {
+    const volume = aVolume();
+    const own = { a: 'own', b: 'own' };
+    await volume.deploy({ a: '1' });
+    volume.write(own);
+    await volume.deploy(own);
+    expect([await volume.deploy({ a: '1' }), volume.read()]).toEqual([['a'], own]);
+    await volume.deploy({ a: '2' }, { forced: ['a'] });
+    expect([await volume.deploy({ a: '3' }), volume.read()]).toEqual([[], { a: '3', b: 'own' }]);
   });
 
   it('keeps what a container writes while the files are staged', async () => {

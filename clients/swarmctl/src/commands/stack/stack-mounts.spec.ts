@@ -125,6 +125,16 @@ describe("a project's paths", () => {
     expect((await plan(both, {}, { apiVersion: '1.41', after: await plan(outer) })).refusal).toContain('Engine 26');
   });
 
+  it('stay with their reader when the writer is left out, until that only reads too', async () => {
+    const reader = { b: ['./d:/d:ro'] };
+    const after = await plan({ a: ['./d:/d'], ...reader });
+    expect((await plan(reader, {}, { after })).shown).toEqual(['shop_d /d']);
+    expect((await plan({ a: ['./d:/d:ro'], ...reader }, { 'd/a': 'a' }, { after })).shown).toEqual([
+      'sent /d',
+      'sent /d',
+    ]);
+  });
+
   it('stay host paths where a service runs with them', async () => {
     const after = await plan({ a: ['./d:/d'] }, {}, { featureLevel: 10 });
     const [{ source }] = after.mounts;

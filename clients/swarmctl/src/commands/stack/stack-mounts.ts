@@ -10,7 +10,7 @@ import { failedWith } from '../../cli/cli-error.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { warn } from '../../cli/warning.ts';
 import { type Connection, isRemote } from '../../client/connection.ts';
-import { compareVolumes, deliver } from '../../project/deliveries.ts';
+import { compareVolumes, deliver, reviseDeliveries } from '../../project/deliveries.ts';
 import { HostPaths } from '../../project/host-paths.ts';
 import { chooseModes, formerHostPaths } from '../../project/mount-modes.ts';
 import { type MountFacts, MountPlan } from '../../project/mount-plan.ts';
@@ -63,6 +63,7 @@ export async function planMounts(
   const { hostPaths, projectFiles } = chooseModes(plan, hostMounts, { isOnNode, findings });
   const disk = new ProjectDisk(folders);
   planProjectFiles(plan, disk, projectFiles, flags.overwrite ?? []);
+  if (plan.problems.length === 0) await reviseDeliveries(connection, plan, disk);
   new HostPaths(plan, hostPaths, findings).apply();
   const say = (text: string): void =>
     void (flags.quiet || printLine(flags.isPlan && flags.format !== 'json' ? terminal.out : terminal.err, text));

@@ -14,7 +14,7 @@
 import type { Duplex, Transform } from 'node:stream';
 import { constants, createZstdCompress, createZstdDecompress } from 'node:zlib';
 import type { ImageTransfer } from '@skep/contracts';
-import type { FileSet, Unapplied } from '@skep/objects';
+import type { FileSet, Unapplied, VolumeFiles } from '@skep/objects';
 import { framed, readFrames } from '../grpc-frames.ts';
 import type { ImageOffer } from './image-offer.ts';
 import { TransferError } from './transfer-error.ts';
@@ -37,6 +37,11 @@ export interface Message {
   /** With `fileSet`: compare it with a volume. With an ID, the node remembers `forced` for the next task. */
   readonly compare?: { readonly volume: string; readonly forced: readonly string[]; readonly overwriteId: string };
   readonly unapplied?: Unapplied;
+  /** Asks for the `fileSet` with this ID. */
+  readonly listSet?: string;
+  /** Asks for the `volumeFiles` of this volume. */
+  readonly listVolume?: string;
+  readonly volumeFiles?: VolumeFiles;
   /** Asks for the keys of the node's sets. With `keep`, it may delete the others. */
   readonly inventory?: { readonly keep?: readonly string[] };
   readonly held?: readonly string[];

@@ -6,12 +6,14 @@ import { pathWithin } from './project-mounts.ts';
 
 const NAMED_MAX = 5;
 
-/** What is at a path. `other` is anything that the project cannot have put there. */
-export type Content = 'none' | 'folder' | 'other' | `file ${string}` | `link ${string}`;
+/** What is at a path. `sent-folder` is known to have only the project's files, and `other` is a socket or the like. */
+export type Content = 'none' | 'folder' | 'sent-folder' | 'other' | `file ${string}` | `link ${string}`;
 
 export interface MergeInput {
   /** What the volume was last given. Undefined if it never was given anything. */
   readonly base: readonly SentEntry[] | undefined;
+  /** The paths of `base` whose content a container wrote before the project had it. They stay the container's. */
+  readonly adopted: readonly string[];
   readonly wanted: readonly SentEntry[];
   /** `new`: no container has had the volume. `empty`: it has no file with content. */
   readonly use: 'new' | 'empty' | 'written';
@@ -34,13 +36,21 @@ export interface Unapplied {
   readonly databases: readonly string[];
 }
 
+export interface VolumeFiles {
+  /** The paths that the project has put there. */
+  readonly given: readonly string[];
+  /** A sample of the other files. */
+  readonly written: readonly string[];
+}
+
 export interface Merge extends Unapplied {
   readonly applied: readonly FileEdit[];
+  readonly adopted: readonly string[];
   /** The next base. Undefined if the volume still has none. */
   readonly base: readonly SentEntry[] | undefined;
 }
 
-export function contentOf(entry: SentEntry | undefined): Content {
+function contentOf(entry: SentEntry | undefined): Content {
   if (entry === undefined) return 'none';
   if (entry.kind === 'folder') return 'folder';
   return entry.kind === 'file' ? `file ${entry.digest}` : `link ${entry.target}`;
@@ -68,17 +78,25 @@ export function computeMerge(input: MergeInput, found: ReadonlyMap<string, Conte
   for (const edit of edits) verdicts.set(edit.path, judge(input, edit, found, verdicts));
   const having = (...wanted: readonly (Verdict | undefined)[]): readonly FileEdit[] =>
     edits.filter(({ path }) => wanted.includes(verdicts.get(path)));
-  const isBlocked = having('conflict').length > 0;
-  const applied = isBlocked ? having('forced') : having('forced', 'safe');
+  const isBlocked = having('conflict').some(({ after }) => after !== undefined);
+  // A file that may not be removed holds back only what removes files, so that a rollback still restores the others.
+  const keepsFiles = having('conflict').length > 0;
+  const waits = ({ path, after }: FileEdit): boolean =>
+    verdicts.get(path) === 'safe' &&
+    (isBlocked || (keepsFiles && (after === undefined || found.get(path) === 'sent-folder')));
+  const applied = having('forced', 'safe').filter((edit) => !waits(edit));
+  const adopted = new Set([...input.adopted, ...(input.use === 'new' ? [] : having('done').map(({ path }) => path))]);
+  for (const { path } of having('forced')) adopted.delete(path);
   const next = byPath(input.base ?? []);
   for (const { path, after } of [...applied, ...having('done', 'database')]) {
     if (after === undefined) next.delete(path);
     else next.set(path, after);
   }
-  const held = isBlocked ? having('safe').filter(({ before, after }) => (after ?? before)?.kind !== 'folder') : [];
+  const held = edits.filter(waits).filter(({ before, after }) => (after ?? before)?.kind !== 'folder');
   const pathsOf = (some: readonly FileEdit[]): readonly string[] => some.map(({ path }) => path);
   return {
     applied,
+    adopted: [...adopted].filter((path) => (next.get(path)?.kind ?? 'folder') !== 'folder'),
     base: isBlocked && input.base === undefined ? undefined : [...next.values()],
     conflicts: pathsOf(having('conflict')),
     held: pathsOf(held),
@@ -89,14 +107,14 @@ export function computeMerge(input: MergeInput, found: ReadonlyMap<string, Conte
 type Verdict = 'done' | 'safe' | 'forced' | 'conflict' | 'database';
 
 function judge(
-  { base, use, forced }: MergeInput,
+  { base, adopted, use, forced }: MergeInput,
   { path, before, after, isData }: FileEdit,
   found: ReadonlyMap<string, Content>,
   earlier: ReadonlyMap<string, Verdict>,
 ): Verdict {
   const isForced = forced.some((one) => one === path || (!isData && pathWithin(`/${one}`, `/${path}`) !== undefined));
   if (isData && !isForced && use !== 'new') return after === undefined ? 'done' : 'database';
-  const obstacle = ancestorsOf(path).find((one) => found.get(one) !== 'folder' && found.get(one) !== 'none');
+  const obstacle = ancestorsOf(path).find((one) => !['folder', 'sent-folder', 'none'].includes(found.get(one) ?? ''));
   const present = obstacle === undefined ? found.get(path) : 'none';
   if (after === undefined && (present === 'none' || before?.kind === 'folder')) {
     // A folder is removed only if it is empty.
@@ -106,7 +124,8 @@ function judge(
   if (present === contentOf(after)) return after?.kind === 'file' && contentOf(before) === present ? 'safe' : 'done';
   if (present === 'folder' && after === undefined) return 'done';
   if (isForced) return 'forced';
-  if (use === 'new') return 'safe';
+  if (use === 'new' || present === 'sent-folder') return 'safe';
+  if (adopted.includes(path)) return after === undefined ? 'done' : 'conflict';
   const wouldMix = base === undefined && use === 'written' && after?.kind !== 'folder';
   return present === contentOf(before) && present !== 'folder' && !wouldMix ? 'safe' : 'conflict';
 }
@@ -125,8 +144,9 @@ export function describeUnapplied({ conflicts, held, databases }: Unapplied, fol
   const waiting = held.length === 0 ? '' : ` Neither are those to ${named(held)}, which may belong with them.`;
   return [
     conflicts.length > 0 &&
-      `Your changes to ${named(conflicts)} are not applied, because a container has written there.${waiting} ` +
-        `To replace what it wrote, run ${command(conflicts.length > NAMED_MAX ? [folder] : written(conflicts))}.`,
+      `The changes to ${named(conflicts)} are not applied, because a container has written there.${waiting} ` +
+        'To replace that with your files, run ' +
+        `${command(conflicts.length > NAMED_MAX ? [folder] : written(conflicts))}.`,
     databases.length > 0 &&
       `The database ${named(databases)} is not applied, because its volume is in use. ` +
         `To replace the cluster's data with it, run ${command(written(databases.slice(0, NAMED_MAX)))}.`,

@@ -1,4 +1,5 @@
 // The list of a mount's sent files. Nodes store it as JSON, whose SHA-256 is its ID.
+import { compareText } from '@skep/base';
 
 /** For one stack. Folders are counted separately, up to the same number. */
 export const PROJECT_FILES_MAX = 10_000;
@@ -36,6 +37,11 @@ export function isDigest(text: unknown): boolean {
   return typeof text === 'string' && /^[0-9a-f]{64}$/.test(text);
 }
 
+/** The same entries always give the same ID. */
+export function toFileSet(entries: Iterable<SentEntry>): FileSet {
+  return { version: 1, entries: [...entries].sort((a, b) => compareText(a.path, b.path)) };
+}
+
 export function filesIn({ entries }: FileSet): readonly SentFile[] {
   return entries.filter((entry) => entry.kind === 'file');
 }
@@ -47,7 +53,7 @@ export function parentOf(path: string): string {
 
 /** Why a node must not unpack the set. Each parent is a folder of the set, so no entry is written through a link. */
 export function findSetProblem(set: FileSet): string | undefined {
-  if (set.version !== 1 || !Array.isArray(set.entries as unknown)) return 'the list of files has an unknown format';
+  if (set.version !== 1 || !Number.isInteger(set.entries?.length)) return 'the list of files has an unknown format';
   if (set.entries.length > 2 * PROJECT_FILES_MAX) return 'there are too many files';
   const kinds = new Map([['', 'folder']]);
   for (const entry of set.entries) {
