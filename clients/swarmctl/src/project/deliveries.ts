@@ -48,7 +48,10 @@ async function holdersOf({ stacks }: Connection, { facts }: MountPlan, filesId: 
 }
 
 function copiesOf({ facts }: MountPlan, volume: string): readonly LocalVolumeCopy[] {
-  return facts.volumes.find(({ name }) => name === volume)?.copies.filter(({ stale }) => !stale) ?? [];
+  return (
+    facts.volumes.find(({ name }) => name === volume)?.copies.filter(({ stale, confirmed }) => !stale && confirmed) ??
+    []
+  );
 }
 
 /** The edits that the volumes' nodes will not apply. With `grants`, those nodes remember the forced ones. */
@@ -59,6 +62,17 @@ export async function compareVolumes(
 ): Promise<readonly string[]> {
   const asked = plan.deliveries.flatMap(({ mount, set, forced }) => {
     const overwriteId = grants && forced.length > 0 ? mount.project.overwriteId : '';
+    if (
+      overwriteId !== '' &&
+      plan.facts.volumes.some(
+        ({ name, copies }) => name === mount.source && copies.some((one) => !one.stale && !one.confirmed),
+      )
+    ) {
+      throw new CliError(
+        'failed',
+        `Cannot overwrite files of ${mount.source}: its node does not answer. Try again later.`,
+      );
+    }
     const message = { fileSet: set, compare: { volume: mount.source, forced, overwriteId } };
     return copiesOf(plan, mount.source).map(({ nodeId, hostname }) =>
       withChannel(connection, plan, nodeId, (channel) => channel.ask(message)).then(

@@ -4,6 +4,7 @@ import type { HostMount } from '@skep/compose';
 import type { HostPathFinding, HostPin, Node } from '@skep/contracts';
 import {
   hostnameOf,
+  hostPathOf,
   isCheckablePath,
   isEligibleFor,
   isSystemPath,
@@ -72,17 +73,28 @@ export class HostPaths {
         if (!stored) shared.nodeIds = shared.nodeIds.filter((id) => nodeIds.includes(id));
         continue;
       }
-      // Services that are placed apart mean the path of their own nodes.
-      const [usual, apart] = [plan.volumeName(use.source, 'host'), plan.volumeName(use.source, `host ${use.service}`)];
-      const runsElsewhere = this.nodesRunning(use).some((id) => id !== (this.pinnedNodeOf(usual) ?? id));
-      const isApart =
-        runsElsewhere || this.pinnedNodeOf(apart) !== undefined || groups.some(({ pin }) => pin.volume === usual);
-      const pin = stored ?? { volume: isApart ? apart : usual, path: use.source };
+      const pin = stored ?? this.choosePin(use, groups);
       const pinnedTo = this.pinnedNodeOf(pin.volume);
       if (stored ?? pinnedTo ?? plan.claims(use))
         groups.push({ pin, uses: [use], nodeIds: pinnedTo ? [pinnedTo] : nodeIds });
     }
     return groups;
+  }
+
+  /** Another stack's pin of the same folder is shared, so that two servers of its data are noticed. */
+  private choosePin(use: HostMount, groups: readonly PinGroup[]): PinGroup['pin'] {
+    const { plan } = this;
+    // Services that are placed apart mean the path of their own nodes.
+    const [usual, apart] = [plan.volumeName(use.source, 'host'), plan.volumeName(use.source, `host ${use.service}`)];
+    const existing = plan.facts.volumes
+      .filter(({ nodeId }) => this.nodesOf(use).includes(nodeId) && nodeId === (this.homeOf(use) ?? nodeId))
+      .flatMap((one) => [hostPathOf(one) ?? []].flat().map((folder) => ({ volume: one.name, path: folder })))
+      .find((one) => (use.policy ? one.path === use.source : pathWithin(one.path, use.source) !== undefined));
+    if (existing && !this.pinnedNodeOf(usual) && !this.pinnedNodeOf(apart)) return existing;
+    const runsElsewhere = this.nodesRunning(use).some((id) => id !== (this.pinnedNodeOf(usual) ?? id));
+    const isApart =
+      runsElsewhere || this.pinnedNodeOf(apart) !== undefined || groups.some(({ pin }) => pin.volume === usual);
+    return { volume: isApart ? apart : usual, path: use.source };
   }
 
   private mayPin(use: HostMount): boolean {
@@ -162,8 +174,16 @@ export class HostPaths {
           !plan.claims(use) &&
           group.uses.some((one) => plan.claims(one))),
     };
-    const hasProject = pin !== undefined || createSource || plan.runningAt(use)?.project !== undefined;
-    const project = plan.projectOf(use.path, pin && { pin });
+    const having = plan.facts.nodes.filter(({ id }) => (this.kindAt(id, use.source) ?? 'missing') !== 'missing');
+    const isMixed =
+      !pin &&
+      !createSource &&
+      !plan.isGlobal(use) &&
+      plan.facts.nodes.some(({ id }) => this.kindAt(id, use.source) === 'missing');
+    const foundOn = isMixed ? having.map(({ id }) => id) : [];
+    const hasProject =
+      pin !== undefined || createSource || isMixed || use.pin === false || plan.runningAt(use)?.project !== undefined;
+    const project = plan.projectOf(use.path, { foundOn, ...(pin && { pin }) });
     let isCreated = createSource;
     plan.replace(use, (mount) => {
       isCreated ||= mount.createSource === true;
@@ -206,7 +226,7 @@ export class HostPaths {
     const isDeferred =
       pin &&
       running &&
-      !running.project &&
+      !running.project?.pin &&
       !pin.isExplicit &&
       !use.policy &&
       running.createSource === mount?.createSource;
@@ -220,11 +240,18 @@ export class HostPaths {
     ) {
       plan.warn(use, `${use.source} is not pinned, because no node could be asked about it. Deploy again as an admin`);
     }
+    if (!pin && !use.readOnly && use.pin === undefined && this.nodesOf(use).length > 1 && this.mayPin(use)) {
+      plan.warn(
+        use,
+        `several replicas write to ${use.source}, and each node has its own. To run them all with one, set ` +
+          '"x-pin: true"',
+      );
+    }
     if (isDeferred && !use.readOnly) {
       plan.warn(
         use,
-        `${use.source} is pinned only by a deploy that restarts ${use.service}. Until then a drain leaves ` +
-          'its data behind. To pin it now, set "x-pin: true"',
+        `${use.service} runs without a pin of ${use.source}, and gets it when a deploy restarts it. To ` +
+          'restart it for that alone, set "x-pin: true"',
       );
     }
   }

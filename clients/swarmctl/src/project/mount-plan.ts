@@ -79,7 +79,15 @@ export class MountPlan {
   }
 
   projectOf(written: string, fields: Partial<ProjectMount> = {}): ProjectMount {
-    return { stack: this.facts.stack, path: written, filesId: '', isFile: false, overwriteId: '', ...fields };
+    return {
+      stack: this.facts.stack,
+      path: written,
+      filesId: '',
+      isFile: false,
+      overwriteId: '',
+      foundOn: [],
+      ...fields,
+    };
   }
 
   isGlobal(use: HostMount): boolean {

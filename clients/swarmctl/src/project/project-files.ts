@@ -11,6 +11,7 @@ import {
   filesIn,
   formatBytes,
   pathWithin,
+  pinSettingOf,
   PROJECT_PATH_LABEL,
   type SentEntry,
   STACK_LABEL,
@@ -179,8 +180,15 @@ function planVolume(
   }
   const content =
     set.entries.length === 0 ? (root.exists ? '' : ', and starts empty') : `, and follows the project (${sizeOf(set)})`;
-  const isClaimed = users.some((use) => plan.claims(use));
-  const isPinned = isClaimed || plan.facts.volumes.some(({ name, nodeId }) => name === root.name && nodeId !== '');
+  const hasPin = plan.facts.volumes.some(({ name, nodeId }) => name === root.name && nodeId !== '');
+  const wasClaimed = plan.runningMounts().some((one) => one.source === root.name && pinSettingOf(one) === true);
+  const sharers = new Set(
+    users.filter((use) => use.pin !== false && !plan.isGlobal(use)).map(({ service }) => service),
+  );
+  // Services that share a folder share its data, unless they already have a copy on each node.
+  const isShared = !root.isFile && sharers.size > 1 && !root.exists;
+  const isClaimed = isShared || wasClaimed || users.some((use) => plan.claims(use));
+  const isPinned = isClaimed || hasPin;
   for (const use of users) {
     const subpath = pathWithin(top, use.source) ?? '';
     // Without the label, a reader that is created before the writer would start on any node.

@@ -8751,6 +8751,11 @@ export const descriptor = {
         "pin": {
          "type": "HostPin",
          "id": 6
+        },
+        "foundOn": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 7
         }
        }
       },

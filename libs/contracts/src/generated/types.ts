@@ -915,6 +915,8 @@ export interface ProjectMount {
   readonly overwriteId: string;
   /** Bind mounts only. */
   readonly pin?: HostPin;
+  /** Bind mounts only: the IDs of the nodes that had the path, if others lacked it. Tasks prefer them. */
+  readonly foundOn: readonly string[];
 }
 
 /** A path of a node that is pinned. A volume that binds the path stands for it in lists and backups. */

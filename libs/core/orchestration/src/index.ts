@@ -7,7 +7,7 @@ export { computeServiceInSteps } from './compute-service.ts';
 export { downtimeWarning } from './downtime.ts';
 export { whyNotEvacuated } from './evacuation.ts';
 export { isStepOfFirstStart } from './first-start.ts';
-export { hasHoldCode } from './hold.ts';
+export { hasHoldCode, hasUnknownOutcome } from './hold.ts';
 export { nextRunAtMs } from './jobs/due-run.ts';
 export { jobProgress } from './jobs/job-progress.ts';
 export { startRun } from './jobs/job-status.ts';

@@ -155,7 +155,7 @@ function awaitsUpdate(context: ServiceContext, lost: Task): boolean {
 
 function failureOf(view: StoreView, lost: Task, fate: string): Failure {
   const error =
-    `outcome unknown: node ${hostnameIn(view, lost.nodeId)} ${fate}, and task ${lost.id} may still run there. ` +
+    `outcome unknown: node ${hostnameIn(view, lost.nodeId)} ${fate}, and task ${lost.id} may have gone on. ` +
     `Make sure that it has stopped, and check its work. To repeat it, run "swarmctl job run ${lost.serviceName}"`;
   return { error, hold: holdReason('outcome-unknown', 'it is not retried automatically') };
 }

@@ -132,7 +132,7 @@ class SchedulingRun {
         if (this.changes.length > length) this.volumeCost += VOLUME_COST * needs.needs.length;
       }
     } else if (first.nodeId !== '') for (const task of tasks) this.placePreassigned(task, filters);
-    else this.placeAnywhere(this.returnToCopies(tasks, first, filters), first, filters);
+    else this.placeAnywhere(this.placeAtPaths(this.returnToCopies(tasks, first, filters), filters), first, filters);
   }
 
   /** Places a task whose local volumes may restrict it to certain nodes. */
@@ -150,8 +150,16 @@ class SchedulingRun {
       return;
     }
     const prefers = needs.preference();
-    if (prefers !== undefined && this.placePreferred(task, filters, prefers)) return;
-    this.placeAnywhere(needs.isFree ? this.returnToCopies([task], task, filters) : [task], task, filters);
+    if (prefers !== undefined && this.placePreferred(task, filters, (node) => prefers(node) && hasPaths(task, node)))
+      return;
+    const homeless = needs.isFree ? this.returnToCopies([task], task, filters) : [task];
+    this.placeAnywhere(this.placeAtPaths(homeless, filters), task, filters);
+  }
+
+  /** Places tasks on the nodes that are known to have their bind sources. Returns the others. */
+  private placeAtPaths(tasks: readonly Task[], filters: Filters): readonly Task[] {
+    if (!tasks[0]?.spec.container.mounts.some(({ project }) => project?.foundOn.length)) return tasks;
+    return tasks.filter((task) => this.isFull || !this.placePreferred(task, filters, (node) => hasPaths(task, node)));
   }
 
   /** Returns false if the task fits on none of the preferred nodes. */
@@ -409,4 +417,8 @@ function anonymousHolderOf(view: StoreView, task: Task): Task | undefined {
   while (former && !former.status.container && !former.status.causedByNode)
     former = view.get('task', former.replacesTaskId);
   return former?.status.container?.hasAnonymousVolumes === true && !former.relocation ? former : undefined;
+}
+
+function hasPaths({ spec }: Task, { id }: Node): boolean {
+  return spec.container.mounts.every(({ project }) => !project?.foundOn.length || project.foundOn.includes(id));
 }

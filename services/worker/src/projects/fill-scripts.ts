@@ -95,6 +95,11 @@ export function openScript(owner: FileOwner): string {
   return `chown ${idsOf(owner)} .; chmod 777 .`;
 }
 
+/** Gives a folder away if it is as the engine has created it. A network file system may refuse that. */
+export function claimScript(folder: string, owner: FileOwner): string {
+  return `find ${words([folder])} -maxdepth 0 -type d -empty -uid 0 -perm 755 -exec chown ${idsOf(owner)} {} + || true`;
+}
+
 /** Passes on what the former owner still has. */
 export function handOverScript(paths: readonly string[], former: FileOwner, owner: FileOwner): string {
   return `${each(`chown -h --from=${former.uid} ${idsOf(owner)}`, paths)} 2>/dev/null || true`;

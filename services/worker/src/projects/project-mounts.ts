@@ -33,6 +33,8 @@ import { FileStore } from './file-store.ts';
 import { openFileTransfer } from './file-transfers.ts';
 import { inspectImage, resolveUser } from './image-files.ts';
 import { ProjectVolumes, type VolumeMount, volumeMountsOf } from './project-volumes.ts';
+import { SHELL_DIRECTORY, withShell } from './helper-shell.ts';
+import { claimScript } from './fill-scripts.ts';
 
 const STEP_MS_MAX = 30 * 60_000;
 const RESYNC_PERIOD_MS = 1_000;
@@ -180,6 +182,7 @@ export class ProjectMounts implements MountHooks, Runnable {
         continue;
       }
       if (project?.filesId) await this.store.unpack(project, await engine.containerRoot(signal));
+      if (project && mount.createSource && !readOnly) await this.createHostFolder(mount.source, user, signal);
       if (project?.pin) {
         await local.json({ method: 'POST', path: '/volumes/create', json: hostVolumeOf(project), signal });
         labels[hostPinLabelOf(project.pin.volume)] = '';
@@ -201,6 +204,13 @@ export class ProjectMounts implements MountHooks, Runnable {
       } else mounts.push(mount);
     }
     return { ...creation, labels, files, heldVolumes, spec: { ...spec, mounts } };
+  }
+
+  /** The engine would create it for root, and the container's user could not write to it. */
+  private async createHostFolder(source: string, user: FileOwner, signal: AbortSignal): Promise<void> {
+    if (user.uid === 0 || source.includes(':')) return;
+    const binds = [{ source, target: `${SHELL_DIRECTORY}/folder`, isCreated: true }];
+    await withShell(this.parts.local, { binds }, signal, (shell) => shell(claimScript('folder', user)));
   }
 
   /** The engine would follow a link, so a subpath must be one of the set's files. */

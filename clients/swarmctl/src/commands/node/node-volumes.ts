@@ -1,5 +1,5 @@
 import type { LocalVolume, Node } from '@skep/contracts';
-import { hostnameOf, isOnNodeDisk, volumeRemedy } from '@skep/objects';
+import { hostnameOf, hostPathOf, isOnNodeDisk, volumeRemedy } from '@skep/objects';
 import { CliError, failedWith, isFailedCall } from '../../cli/cli-error.ts';
 import { escapeLine } from '../../cli/escape.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
@@ -21,7 +21,7 @@ export async function listPinnedVolumes(connection: Connection): Promise<readonl
 /** Names the volumes that stay on a drained node. */
 export function warnOfWaitingVolumes(terminal: Terminal, volumes: readonly LocalVolume[], node: Node): void {
   for (const volume of volumes.filter(({ nodeId }) => nodeId === node.id)) {
-    const remedy = volumeRemedy(volume.name, volume.state === 'node-down' ? 'unreachable' : 'reachable');
+    const remedy = volumeRemedy(volume.name, volume.state === 'node-down' ? 'unreachable' : 'reachable', volume);
     warn(terminal, `The volume "${volume.name}" stays on node ${hostnameOf(node)}${consequenceOf(volume)}. ${remedy}`);
   }
 }
@@ -84,10 +84,10 @@ export async function moveVolumesAway(connection: Connection, node: Node, termin
 /** The volumes whose data is on one node. */
 export async function mustListPinnedVolumes({ volumePins }: Connection): Promise<readonly LocalVolume[]> {
   const { volumes } = await volumePins.listLocalVolumes({ names: [], withSizes: false }, READ);
-  return volumes.filter(
-    ({ nodeId, driver, driverOptions, labels }) =>
-      nodeId !== '' && isOnNodeDisk({ driver, driverOptions, labels, noCopy: false, subpath: '' }),
-  );
+  // A host path that nothing mounts is the node's own again.
+  return volumes
+    .filter((one) => one.nodeId !== '' && isOnNodeDisk({ ...one, noCopy: false, subpath: '' }))
+    .filter((one) => hostPathOf(one) === undefined || one.services.length > 0);
 }
 
 function consequenceOf({ services }: LocalVolume): string {

@@ -135,6 +135,14 @@ describe("a project's paths", () => {
     ]);
   });
 
+  it('are pinned for replicas only if another service shares them', async () => {
+    const a = { volumes: ['./d:/d'], deploy: { replicas: 2 } };
+    expect((await plan({ a })).said).toContain('per-node volume');
+    const after = await plan({ a, b: a });
+    expect(after.said).not.toContain('per-node volume');
+    expect((await plan({ a, b: a }, {}, { after })).specs).toEqual(after.specs);
+  });
+
   it('stay host paths where a service runs with them', async () => {
     const after = await plan({ a: ['./d:/d'] }, {}, { featureLevel: 10 });
     const [{ source }] = after.mounts;
@@ -178,6 +186,14 @@ describe('a host path', () => {
     expect((await plan(services, {}, { after, disks: { '/srv/db': ['missing', 'folder'] } })).specs).toEqual(
       after.specs,
     );
+  });
+
+  it("shares another stack's pin, unless it is placed elsewhere", async () => {
+    const volumes = [
+      { name: 'blog_db', nodeId: 'n2', labels: { 'com.skep.path': '/srv/db' }, driverOptions: { device: '/srv/db' } },
+    ];
+    const pinOn = async (node) => (await plan({ a: on(node) }, {}, { volumes })).mounts[0].project.pin.volume;
+    expect([await pinOn('n2'), await pinOn('n1')]).toEqual(['blog_db', expect.stringMatching(/^shop_/)]);
   });
 
   it.each(['/srv/typo:/t:ro', '/srv/typo:/d', { type: 'bind', source: '/srv/typo', target: '/t' }])(

@@ -1,5 +1,5 @@
 import type { LocalVolume, VolumeOperation } from '@skep/contracts';
-import { hostnameOf } from '@skep/objects';
+import { hostnameOf, hostPathOf, readOnlyAdvice } from '@skep/objects';
 import { CliError, isFailedCall } from '../../cli/cli-error.ts';
 import { escapeLine } from '../../cli/escape.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
@@ -57,7 +57,7 @@ async function startRestores(
   terminal: Terminal,
 ): Promise<readonly VolumeOperation[]> {
   const started: VolumeOperation[] = [];
-  for (const { name } of volumes) {
+  for (const { name, labels, driverOptions } of volumes) {
     if (started.some((operation) => operation.volumes.includes(name))) continue;
     try {
       const request = { name, node, snapshot: '', source: '' };
@@ -71,7 +71,7 @@ async function startRestores(
       warn(terminal, ...warnings);
     } catch (error) {
       if (!isAboutVolume(error)) throw error;
-      failures.set(name, error.message);
+      failures.set(name, error.message + (hostPathOf({ labels, driverOptions }) ? '' : readOnlyAdvice(labels)));
     }
   }
   return started;

@@ -1,6 +1,7 @@
 import { formatBytes } from '@skep/compose/values';
 import type { LocalVolume } from '@skep/contracts';
 import type { Command } from 'commander';
+import { hostPathOf } from '@skep/objects';
 import { CliError, failedWith } from '../../cli/cli-error.ts';
 import { forEachObject } from '../../cli/each-object.ts';
 import { escapeLine } from '../../cli/escape.ts';
@@ -88,6 +89,8 @@ async function confirmRemoval(volume: LocalVolume, { force, yes }: RmFlags, term
   const users = [...services.map((one) => `service ${one}`), ...containers.map((one) => `container ${one}`)];
   if (users.length > 0)
     throw kept(volume, `It is mounted by ${users.join(', ')}. Remove the users or their mounts first.`);
+  const path = hostPathOf(volume);
+  if (path !== undefined) return printLine(terminal.err, `The files in ${path} stay on node ${volume.hostname}.`);
   if (yes === true) return;
   const answer = await terminal.ask(escapeLine(`${describeLoss(volume, terminal.now())} Continue? [y/N] `));
   if (answer === undefined) throw kept(volume, `To delete it with all of its data, add --yes. ${oneCopy}`);

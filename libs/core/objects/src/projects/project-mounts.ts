@@ -1,5 +1,5 @@
 // The mounts that a Compose project's bind mounts become. See decision 43.
-import type { Mount, ProjectMount, ServiceSpec, TaskSpec } from '@skep/contracts';
+import type { Mount, ProjectMount, ServiceSpec, TaskSpec, VolumeOptions } from '@skep/contracts';
 import { STACK_LABEL } from '../services/stack.ts';
 import { deepEqual } from '../specs/spec-equality.ts';
 import { withStoredSpelling } from '../specs/stored-spelling.ts';
@@ -57,6 +57,11 @@ export function isCheckablePath(path: string): boolean {
   return !SYSTEM_ROOTS.test(path) && !path.endsWith('/docker.sock') && !path.includes('{{');
 }
 
+/** The path of the node that a volume stands for. Undefined for any other volume. */
+export function hostPathOf(volume: Pick<VolumeOptions, 'labels' | 'driverOptions'> | undefined): string | undefined {
+  return volume?.labels[PROJECT_PATH_LABEL] === undefined ? undefined : volume.driverOptions['device'];
+}
+
 /** On a container that has the volume's host path. */
 export function hostPinLabelOf(volume: string): string {
   return `com.skep.host-path.${volume}`;
@@ -69,21 +74,22 @@ export function hostVolumeOf({ stack, path, pin }: ProjectMount): object {
 }
 
 /** Docker's clients and older ones drop the field, and the service would then start without its files or its pin. */
-export function withKeptProjectMounts(spec: ServiceSpec, stored: ServiceSpec | undefined): ServiceSpec {
-  if (!stored?.task.container.mounts.some(({ project }) => project)) return spec;
+export function withKeptProjectMounts(spec: ServiceSpec, stored: ServiceSpec): ServiceSpec {
+  if (!stored.task.container.mounts.some(({ project }) => project)) return spec;
   return mapMounts(spec, (mount) => {
     const { project, createSource } = counterpartOf(mount, stored) ?? {};
     return mount.project || !project ? mount : { ...mount, project, ...(createSource && { createSource }) };
   });
 }
 
-/** A pin that nobody has asked for is no reason to replace tasks, so it waits for a change that does. */
+/** A pin or preference that nobody asked for is no reason to replace tasks, so it waits for a change that does. */
 export function withDeferredPins(spec: ServiceSpec, stored: ServiceSpec | undefined): ServiceSpec {
-  if (stored === undefined || !spec.task.container.mounts.some(({ project }) => project?.pin)) return spec;
+  if (stored === undefined || !spec.task.container.mounts.some(({ project }) => project)) return spec;
   const unpinned = mapMounts(spec, (mount) => {
     const { project, ...plain } = mount;
     const isAsked = project?.pin?.isExplicit || spec.backups?.items.some(({ volume }) => volume === mount.source);
-    return project?.pin && !isAsked && !counterpartOf(mount, stored)?.project ? plain : mount;
+    const former = counterpartOf(mount, stored)?.project;
+    return mount.type !== 'bind' || isAsked || former?.pin ? mount : { ...plain, ...(former && { project: former }) };
   });
   const spelled = withStoredSpelling(unpinned, stored);
   return deepEqual({ ...spelled.task, forceUpdate: stored.task.forceUpdate }, stored.task) ? spelled : spec;

@@ -4,6 +4,7 @@ import { resolveReplicas, resolveReplicatedJob } from '../specs/defaults.ts';
 import { STACK_LABEL } from '../services/stack.ts';
 import { fullTaskName } from '../services/task-names.ts';
 import { isTemplate, maybeExpandTemplate, templateContextOf } from '../services/template.ts';
+import { hostPathOf, PROJECT_PATH_LABEL } from '../projects/project-mounts.ts';
 
 /** A mount's volume label that chooses pinning explicitly: "true" or "false". As a label, Docker's tools can set it. */
 export const VOLUME_PIN_LABEL = 'com.skep.pin';
@@ -149,7 +150,18 @@ export function mountsVolume(service: Service, mount: Mount, name: string): bool
 }
 
 /** What a user can do about a volume whose node takes no tasks, by what is still possible on that node. */
-export function volumeRemedy(name: string, node: 'reachable' | 'unreachable' | 'removed'): string {
+export function volumeRemedy(
+  name: string,
+  node: 'reachable' | 'unreachable' | 'removed',
+  volume?: Pick<VolumeOptions, 'labels' | 'driverOptions'>,
+): string {
+  const path = hostPathOf(volume);
+  if (path !== undefined) {
+    return (
+      `Bring the node back, or copy ${path} to another one and run "swarmctl volume adopt ${name} NODE". ` +
+      `To get the files of a backup, run "swarmctl volume restore --from ${name} NEW_VOLUME".`
+    );
+  }
   const move = `move the volume ("swarmctl volume move ${name} NODE")`;
   const first = {
     reachable: `Wait for the node, ${move}`,
@@ -158,8 +170,14 @@ export function volumeRemedy(name: string, node: 'reachable' | 'unreachable' | '
   }[node];
   return (
     `${first}, restore a backup ("swarmctl volume restore ${name} --node NODE"), ` +
-    `or start empty ("swarmctl volume release ${name}").`
+    `or start empty ("swarmctl volume release ${name}").${readOnlyAdvice(volume?.labels)}`
   );
+}
+
+/** A sentence to append for a volume that stands for a path of a project. Empty for any other. */
+export function readOnlyAdvice(labels: VolumeOptions['labels'] | undefined): string {
+  const path = labels?.[PROJECT_PATH_LABEL];
+  return path === undefined ? '' : ` If its services only read ${path}, add ":ro" to the mount and deploy.`;
 }
 
 /** The same for a volume that its node's engine no longer has. */

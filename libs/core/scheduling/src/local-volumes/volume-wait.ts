@@ -54,9 +54,11 @@ export function describeVolumeWait(
   const taken = needs.describeFirstServer();
   if (taken !== undefined) return taken;
   const placed = needs.needs.filter(({ site }) => site.kind === 'only');
-  const [first] = placed;
+  const isLost = (id: string): boolean => (view.get('node', id)?.status.state ?? 'down') === 'down';
+  const lost = placed.find(({ site }) => site.kind === 'only' && site.nodeIds.every(isLost));
+  const first = lost ?? placed[0];
   if (first === undefined) return undefined;
-  const [nodeId] = needs.nodeIds ?? [];
+  const [nodeId] = lost?.site.kind === 'only' ? lost.site.nodeIds : (needs.nodeIds ?? []);
   const move = `"swarmctl volume move ${first.name} NODE"`;
   if (nodeId === undefined) {
     const places = placed.map((need) => describeNeed(view, need)).join(', but ');
@@ -64,14 +66,16 @@ export function describeVolumeWait(
   }
   const node = view.get('node', nodeId);
   const place = `volume "${first.name}" is on ${nodeNames(view, first.name, [nodeId])}`;
-  const offer = newerCopyOffer(view, view.get('pin', first.name));
-  if (node === undefined) return `${place}, which has left the cluster. ${offer}${volumeRemedy(first.name, 'removed')}`;
+  const pin = view.get('pin', first.name);
+  const offer = newerCopyOffer(view, pin);
+  const remedy = (state: Parameters<typeof volumeRemedy>[1]): string =>
+    volumeRemedy(first.name, state, pin?.definition);
+  if (node === undefined) return `${place}, which has left the cluster. ${offer}${remedy('removed')}`;
   const { status, spec } = node;
-  if (status.state !== 'ready')
-    return `${place}, which is ${status.state}. ${offer}${volumeRemedy(first.name, 'unreachable')}`;
+  if (status.state !== 'ready') return `${place}, which is ${status.state}. ${offer}${remedy('unreachable')}`;
   if (spec.availability !== 'active') {
     const state = spec.availability === 'drain' ? 'drained' : 'paused';
-    return `${place}, which is ${state}. ${volumeRemedy(first.name, 'reachable')}`;
+    return `${place}, which is ${state}. ${remedy('reachable')}`;
   }
   const refusal = refusalOn(node);
   if (refusal !== undefined) {

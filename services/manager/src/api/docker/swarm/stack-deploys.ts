@@ -1,7 +1,7 @@
 // The Engine API has no stacks. "docker stack deploy" lists its stack's services, and then creates or updates every
 // service of the file on the same connection. That shows which services are in one file.
 import type { CreateServiceRequest, ServiceSpec } from '@skep/contracts';
-import { isLocalVolume, STACK_LABEL, stackOfSpec } from '@skep/objects';
+import { STACK_LABEL, stackOfSpec } from '@skep/objects';
 
 /** By connection: the label filters of its last list of services, and the services with volumes written since. */
 const DEPLOYS = new WeakMap<object, { readonly labels: readonly string[]; readonly names: Set<string> }>();
@@ -18,7 +18,7 @@ export async function withinDeploy<T>(
 ): Promise<T> {
   const deploy = DEPLOYS.get(connection);
   const isOfStack = deploy?.labels.includes(`${STACK_LABEL}=${stackOfSpec(spec) ?? ''}`) === true;
-  if (!isOfStack || !spec.task.container.mounts.some(isLocalVolume)) return write({});
+  if (!isOfStack || spec.task.container.mounts.every(({ source }) => source === '')) return write({});
   const result = await write({ deployedWith: { items: [...deploy.names] } });
   deploy.names.add(spec.annotations.name);
   return result;

@@ -1,12 +1,14 @@
 // An update must not stop a task for one whose bind mount cannot work, whichever client asks.
 import { hasRole } from '@skep/access';
-import type { ControlMethods, ServiceSpec } from '@skep/contracts';
-import { isCheckablePath, isEligibleFor } from '@skep/objects';
+import type { ControlMethods, Mount, ServiceSpec } from '@skep/contracts';
+import { isCheckablePath, isEligibleFor, mapMounts, meetsConstraintsOf, stackOfSpec } from '@skep/objects';
 import { RpcError, type RpcHandlers } from '@skep/ports';
+import type { StoreView } from '@skep/store';
 import { inspectHostPaths } from '../../../engines/projects/host-paths.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import type { ReviewedContext } from '../base/store-access.ts';
 import type { VolumeDataDependencies } from '../base/volume-data-dependencies.ts';
+import { runsSameProgram } from './fellow-writers.ts';
 
 /** Refuses an update that gives a running service a bind source that no eligible node has. */
 export function withBindChecks(
@@ -27,6 +29,7 @@ export function withBindChecks(
         view.tasksOfService(request.serviceId).some(({ status }) => status.state === 'running');
       // The others may not add a bind mount, and must not learn what a node has.
       if (paths.length > 0 && context.review && hasRole(context.review.principal(), 'admin') && isRunning()) {
+        if (!request.restore) refuseLostProjectMount(request.spec, view.get('service', request.serviceId)?.spec);
         const findings = await inspectHostPaths(pool, paths, context.signal);
         const nodes = view.list('node').filter((node) => isEligibleFor(task, node));
         const lacks = (nodeId: string, path: string): boolean =>
@@ -55,4 +58,22 @@ export function refuseLostProjectMount(spec: ServiceSpec, stored: ServiceSpec | 
         'Deploy this stack with a current "swarmctl stack deploy".',
     );
   }
+}
+
+/** Another client's new service gets the pin of a path that its stack or its program already has. */
+export function withInheritedPins(view: StoreView, spec: ServiceSpec): ServiceSpec {
+  const isOpen = ({ type, readOnly, project }: Mount): boolean => type === 'bind' && !readOnly && !project;
+  if (spec.mode.kind !== 'replicated' || !spec.task.container.mounts.some(isOpen)) return spec;
+  const pinned = view
+    .list('service')
+    .filter((other) => stackOfSpec(other.spec) === stackOfSpec(spec) || runsSameProgram(other.spec, spec, 'any-tag'))
+    .flatMap((other) => other.spec.task.container.mounts)
+    .filter(({ project }) => {
+      const node = view.get('node', view.get('pin', project?.pin?.volume ?? '')?.nodeId ?? '');
+      return node !== undefined && meetsConstraintsOf(spec.task, node);
+    });
+  return mapMounts(spec, (mount) => {
+    const project = isOpen(mount) ? pinned.find(({ source }) => source === mount.source)?.project : undefined;
+    return project ? { ...mount, project } : mount;
+  });
 }

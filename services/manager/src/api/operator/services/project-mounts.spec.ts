@@ -4,7 +4,7 @@ import { updateOf } from '@skep/store';
 import { expect, it } from 'vitest';
 import { StackWorld } from '../../../../testing/stack-world.ts';
 
-const PROJECT = { stack: 'shop', path: './data', filesId: '', isFile: false, overwriteId: '' };
+const PROJECT = { stack: 'shop', path: './data', filesId: '', isFile: false, overwriteId: '', foundOn: [] };
 const SENT = { type: 'volume', source: '', readOnly: true, project: { ...PROJECT, filesId: 'a'.repeat(64) } };
 const pinned = (isExplicit) => ({
   project: { ...PROJECT, pin: { volume: 'shop_data-1', path: '/srv/data', isExplicit } },
@@ -57,4 +57,20 @@ it("gives an operator the stack's sent files, and not another's", async () => {
     return computeChangeDenial(world.store.view, { name: 'ci', role: 'operator', stacks: ['shop'] }, change);
   };
   expect([denialOf('shop'), denialOf('blog')]).toEqual([undefined, expect.stringContaining('stack "blog"')]);
+});
+
+it('holds a second server of a pinned path that another client creates', async () => {
+  const { world, update, specWith } = await aStack();
+  await update(pinned(true));
+  await world.control.createService({ spec: { ...specWith({}), annotations: { name: 'other', labels: {} } } });
+  await world.pass(15);
+  expect([world.status('shop_db').runningTasks, world.status('other').runningTasks]).toEqual([1, 0]);
+});
+
+it('places a task on the node that has its path', async () => {
+  const { world, update } = await aStack();
+  for (const { id } of world.store.view.list('node')) {
+    await update({ target: `/${id}`, project: { ...PROJECT, foundOn: [id] } });
+    expect(world.started.at(-1).nodeId).toBe(id);
+  }
 });

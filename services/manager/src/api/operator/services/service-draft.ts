@@ -39,7 +39,7 @@ import { authoriseRoutes, refuseBadSecrets, refuseTakenRoutes, withRequestedRout
 import { dependenciesOf } from './service-dependencies.ts';
 import { withPinnedImage, withRestoredImage } from './service-image.ts';
 import { refuseOversizedService, refuseOversizedTask } from './service-size.ts';
-import { refuseLostProjectMount } from './bind-sources.ts';
+import { refuseLostProjectMount, withInheritedPins } from './bind-sources.ts';
 
 interface Occasion {
   /** Empty for a new service. */
@@ -70,7 +70,10 @@ export function prepareSpec(
     : withRequestedRoutes(view, withRequestedPolicies(withKeptSwitches(given, stored), stored), stored);
   if (principal !== undefined) authoriseRoutes(view, principal, requested, stored);
   // Before the rest, for where a file is to be may follow from its name.
-  const named = withKnownFiles(view, withKeptProjectMounts(requested, stored));
+  const named = withKnownFiles(
+    view,
+    stored ? withKeptProjectMounts(requested, stored) : withInheritedPins(view, requested),
+  );
   if (!isRestored) refuseLostProjectMount(named, stored);
   refuseOversizedTask(named, stored);
   refuseProblems(newProblemsOf(named, stored));

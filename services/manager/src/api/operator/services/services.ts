@@ -67,7 +67,7 @@ import {
   type WritePlan,
 } from '../base/store-access.ts';
 import { withSharingDecisions } from './sharing-decisions.ts';
-import { refuseRecreatedRun, refuseUnresolvedRun } from './unknown-outcomes.ts';
+import { refuseRecreatedRun, refuseUnresolvedRun, rerunWarnings } from './unknown-outcomes.ts';
 
 type ServiceMethod =
   | 'createService'
@@ -257,13 +257,13 @@ export function planUpdate(
   const after = finished(withCredentials(view, withRolledBackImages(view, changed), given));
   refuseVolumeHazards(view, after, file);
   if (retry !== undefined && after.specVersion !== before.specVersion) refuseUnresolvedRun(view, after);
-  const downtime = downtimeWarning(view, after);
+  const cautions = [downtimeWarning(view, after) ?? [], restore ? [] : rerunWarnings(view, before, after)].flat();
   return {
     kind: 'change',
     change: joinChanges([updateOf('service', after, filesPresent(view, spec)), ...ended]),
     result: (commit) => ({
       service: withoutFormer(redactService(objectIn(commit, 'service', serviceId))),
-      ...warningsOf(view, spec, downtime),
+      ...warningsOf(view, spec, cautions),
     }),
   };
 }
@@ -272,12 +272,16 @@ function refuseEarlyRestore(view: StoreView, restore: ServiceRestore | undefined
   if (restore !== undefined) refuseBelowLevel(view, LEVEL_OF_REVISIONS, 'restore a service');
 }
 
-function warningsOf(view: StoreView, spec: ServiceSpec, downtime?: string): { readonly warnings?: ServiceWarnings } {
+function warningsOf(
+  view: StoreView,
+  spec: ServiceSpec,
+  cautions: readonly string[] = [],
+): { readonly warnings?: ServiceWarnings } {
   const unsaved = view.cluster()?.backups === undefined ? (spec.backups?.items ?? []) : [];
   const items = [
     ...unsaved.map(({ volume }) => `The volume "${volume}" cannot be backed up. ${NO_BACKUP_REPOSITORY}`),
     ...routeWarnings(view, spec),
-    ...(downtime === undefined ? [] : [downtime]),
+    ...cautions,
   ];
   return items.length === 0 ? {} : { warnings: { items } };
 }

@@ -1,7 +1,7 @@
 // A deploy may be a pipeline's retry, or have been queued, so it is no sign that somebody has checked a lost node.
 import type { Service, Task } from '@skep/contracts';
 import { hostnameIn, isExposed, stackOfSpec } from '@skep/objects';
-import { isOneShot, isUnresolved } from '@skep/orchestration';
+import { hasUnknownOutcome, isOneShot, isUnresolved } from '@skep/orchestration';
 import { RpcError } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 
@@ -25,6 +25,16 @@ export function refuseRecreatedRun(view: StoreView, created: Service): void {
   for (const other of services) if (stackOfSpec(other.spec) === stack) refuseUnresolvedRun(view, other);
 }
 
+/** For a change that runs the service again, although nobody may have checked its last run. */
+export function rerunWarnings(view: StoreView, before: Service | undefined, after: Service): readonly string[] {
+  if (before === undefined || before.specVersion === after.specVersion || !isGuarded(after)) return [];
+  const isUnknown = view
+    .tasksOfService(before.id)
+    .some((task) => task.specVersion === before.specVersion && hasUnknownOutcome(task));
+  const logs = `"swarmctl service logs ${after.spec.annotations.name}"`;
+  return isUnknown ? [`It runs again. The outcome of its last run is unknown, and may be a success: see ${logs}.`] : [];
+}
+
 function isGuarded(service: Service): boolean {
   return isOneShot(service) && service.spec.onNodeDown === undefined;
 }
@@ -36,7 +46,8 @@ function refuseAmong(view: StoreView, tasks: readonly Task[]): void {
   const rerun = view.get('service', task.serviceId) ? ` or "swarmctl job run ${task.serviceName}"` : '';
   throw new RpcError(
     'failed-precondition',
-    `The outcome of ${task.serviceName} is unknown, and it may still be running on node ${host}. Deploy again when ` +
-      `the node is back. Or switch its machine off, and first run "swarmctl node rm ${host}"${rerun}.`,
+    `The outcome of ${task.serviceName} is unknown, and it may still be running on node ${host}. A deploy runs it ` +
+      'again once the node is back, so check its work before that. ' +
+      `Or switch its machine off, and first run "swarmctl node rm ${host}"${rerun}.`,
   );
 }

@@ -1,6 +1,6 @@
 // What a change of services does to their volumes. Writes, plans, deploys and rollbacks all ask here.
 import type { Mount, Service, ServiceSpec } from '@skep/contracts';
-import { deepEqual, isLocalVolume, policyAmong, stackOfSpec } from '@skep/objects';
+import { deepEqual, isLocalVolume, pinSettingOf, policyAmong, stackOfSpec, volumeScopeOf } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import { whyForeignPolicy } from '../../../volumes/backups/volume-policies.ts';
@@ -62,6 +62,7 @@ export function computeVolumeChangeWarnings(
         : removed.filter((one) => stackOfSpec(one.spec) === stackOfSpec(after.spec));
       texts.push(
         ...switchWarnings(predecessors, after),
+        ...mergeWarnings(view, before, after),
         ...writerWarnings(view, { before, after }, resulting, file),
         ...sharingWarnings(view, { before, after }, resulting),
       );
@@ -109,6 +110,22 @@ function switchWarnings(predecessors: readonly Service[], { spec }: Service): re
     return (
       `At ${targetOf(mount)} it gets ${describe(mount)} instead of ${describe(old)}. ` +
       `No data is copied: what was written to "${old.source}" stays there.`
+    );
+  });
+}
+
+/** A pin keeps one of the copies that replicas have on their nodes. */
+function mergeWarnings(view: StoreView, before: Service | undefined, after: Service): readonly string[] {
+  const running = view.tasksOfService(after.id).filter(({ status }) => status.state === 'running');
+  return after.spec.task.container.mounts.flatMap((mount) => {
+    const former = before?.spec.task.container.mounts.find(({ source }) => source === mount.source);
+    const isNewPin = former && !former.readOnly && pinSettingOf(former) !== true && pinSettingOf(mount) === true;
+    const nodes =
+      isNewPin && volumeScopeOf(mount) === 'service' ? new Set(running.map(({ nodeId }) => nodeId)).size : 0;
+    if (nodes <= 1) return [];
+    return (
+      `Its replicas have written to "${mount.source}" on ${nodes} nodes, and will all get one of those copies. ` +
+      'The files of the others stay on their nodes, and are not merged.'
     );
   });
 }
