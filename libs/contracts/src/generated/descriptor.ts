@@ -4288,6 +4288,11 @@ export const descriptor = {
          "oneof": [
           "keepsAnonymousVolumes"
          ]
+        },
+        "_completedLate": {
+         "oneof": [
+          "completedLate"
+         ]
         }
        },
        "fields": {
@@ -4413,6 +4418,13 @@ export const descriptor = {
         "keepsAnonymousVolumes": {
          "type": "bool",
          "id": 1100,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "completedLate": {
+         "type": "bool",
+         "id": 1101,
          "options": {
           "proto3_optional": true
          }

@@ -322,6 +322,8 @@ export interface Task {
   readonly stranded?: boolean;
   /** It takes over the anonymous volumes of its slot's previous task on its node. Needs feature level 11. */
   readonly keepsAnonymousVolumes?: boolean;
+  /** It was failed because its outcome was unknown, and its node has since reported that it completed. */
+  readonly completedLate?: boolean;
 }
 
 export interface ServiceLabels {

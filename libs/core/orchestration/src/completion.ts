@@ -1,5 +1,5 @@
 import type { Service, Task } from '@skep/contracts';
-import { isJob, resolveReplicas, resolveRestartPolicy } from '@skep/objects';
+import { isJob, resolveReplicas, resolveReplicatedJob, resolveRestartPolicy } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { globalSlots } from './global.ts';
 import { latestRun, NO_RUNS } from './jobs/job-status.ts';
@@ -30,6 +30,19 @@ export function hasFailed(view: StoreView, service: Service): boolean {
     slots.every(hasEnded) &&
     slots.some(([newest]) => newest !== undefined && newest.status.state !== 'complete' && !context.isOutdated(newest))
   );
+}
+
+/** Whether the last run has failed only because a node reported its completion too late. */
+export function hasCompletedLate(view: StoreView, service: Service): boolean {
+  const { mode } = service.spec;
+  const iteration = latestRun(service.jobStatus ?? NO_RUNS)?.iteration;
+  const tasks = view
+    .tasksOfService(service.id)
+    .filter((one) => one.specVersion === service.specVersion && one.jobIteration === iteration);
+  const isDone = ({ status, completedLate }: Task): boolean => completedLate ?? status.state === 'complete';
+  const slots = [...Map.groupBy(tasks, ({ slot, nodeId }) => slot || nodeId).values()];
+  const wanted = resolveReplicatedJob(mode)?.totalCompletions ?? resolveReplicas(mode) ?? 1;
+  return tasks.some((one) => one.completedLate) && slots.length >= wanted && slots.every((slot) => slot.some(isDone));
 }
 
 /** Whether the newest task of every slot has the current spec and has exited with 0. Not for jobs. */

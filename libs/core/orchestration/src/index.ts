@@ -48,7 +48,7 @@ export {
 export { judgeChanges, judgeService, withAdvice } from './verdicts/judge-service.ts';
 export { computePolicyHandover } from './policy-handover.ts';
 export { retiringInTheWay, whyRemovedFirst } from './retirement.ts';
-export { completedReplicas, hasCompleted, hasFailed, isOneShot } from './completion.ts';
+export { completedReplicas, hasCompleted, hasCompletedLate, hasFailed, isOneShot } from './completion.ts';
 export { withRerun, withResumedRollback, withResumedWait, withRetry } from './retry.ts';
 export { withSkippedRun } from './skip-run.ts';
 export { updateFailureOf } from './update-reasons.ts';
@@ -57,4 +57,4 @@ export { findAbsentPeer, judgeMember, type Member, type MemberVerdict, membersOf
 export { durationText } from './duration-text.ts';
 export { isUp, ServiceContext } from './task-condition.ts';
 export { servedUntilOf } from './serving.ts';
-export { isUnresolved } from './unknown-outcome.ts';
+export { isUnresolved, withLateCompletion } from './unknown-outcome.ts';

@@ -11,7 +11,12 @@ import { ServiceContext } from './task-condition.ts';
  * Makes a one-shot service or a job count as completed at its current spec, without a task. The orchestrator stops the
  * tasks that it has. Any other service is returned as it is.
  */
-export function withSkippedRun(view: StoreView, service: Service, now: number): Service {
+export function withSkippedRun(
+  view: StoreView,
+  service: Service,
+  now: number,
+  message = 'restored by a rollback without running',
+): Service {
   if (!isOneShot(service)) return service;
   const isCurrent = view.get('service', service.id)?.specVersion === service.specVersion;
   if (isCurrent && hasCompleted(view, service)) return service;
@@ -27,7 +32,7 @@ export function withSkippedRun(view: StoreView, service: Service, now: number): 
     startedAtMs: now,
     endedAtMs: now,
     state: 'succeeded',
-    message: 'restored by a rollback without running',
+    message,
     completedTasks: 0,
     desiredTasks: 0,
     skipped: true,

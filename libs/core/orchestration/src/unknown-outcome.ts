@@ -96,6 +96,14 @@ export function isUnresolved(view: StoreView, task: Task): boolean {
   return view.tasksOfService(task.serviceId).every((other) => hasUnknownOutcome(other) || runOf(other) <= runOf(task));
 }
 
+/** The task after its node has reported its completion. Undefined if that is no news. A state never goes back. */
+export function withLateCompletion(task: Task): Task | undefined {
+  if (!hasUnknownOutcome(task) || task.completedLate === true) return undefined;
+  const error =
+    'it was given up, but had completed on its silent node. A deploy of the same version does not repeat it';
+  return { ...task, completedLate: true, status: { ...task.status, error } };
+}
+
 /** When the returned node of a task with an unknown outcome has stopped it. It cannot report that for a failed task. */
 export function stoppedAtMs(view: StoreView, task: Task): number {
   const status = hasUnknownOutcome(task) ? view.get('node', task.nodeId)?.status : undefined;

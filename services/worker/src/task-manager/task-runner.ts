@@ -141,7 +141,8 @@ export class TaskRunner {
       : this.assigned.desiredState;
     const isNewOrder = desiredState !== this.assigned.desiredState;
     this.assigned = { ...task, desiredState };
-    const isNewVerdict = this.adoptStatus(task.status);
+    // The managers have only given such a task up, and its container tells how it ended.
+    const isNewVerdict = !task.holdReason?.startsWith('outcome-unknown:') && this.adoptStatus(task.status);
     if (isNewOrder || isNewVerdict) this.takeOrder();
   }
 

@@ -1,6 +1,6 @@
 import type { Task, TaskStatus } from '@skep/contracts';
 import { agentMayWrite, canAdvance, deepEqual, isTerminal } from '@skep/objects';
-import { servedUntilOf } from '@skep/orchestration';
+import { servedUntilOf, withLateCompletion } from '@skep/orchestration';
 import type { Clock, Logger, Runnable } from '@skep/ports';
 import { type Change, type StoreView, updateOf } from '@skep/store';
 import { ALL_KEYS, DirtyKeys } from '../../state/reconcile/dirty-keys.ts';
@@ -100,6 +100,9 @@ export function computeStatusChanges(
   for (const [taskId, { nodeId, status: reported }] of batch) {
     const task = view.get('task', taskId);
     if (task === undefined || task.nodeId !== nodeId) continue;
+    const late = reported.state === 'complete' ? withLateCompletion(task) : undefined;
+    if (late !== undefined) changes.push(updateOf('task', late));
+    if (late ?? task.completedLate) continue;
     const { routePorts: _, ...rest } = reported;
     const routePorts = computeRoutePorts(view, task, reported, nowMs);
     const status = routePorts === undefined ? rest : { ...rest, routePorts };

@@ -141,7 +141,7 @@ function toLocalVolume(view: StoreView, engines: EngineVolumes, caller: Principa
       .filter((object) => isInScope(caller, stackOf(view, { kind: 'container', object })))
       .map((container) => container.name || container.id),
     ...(backedUpAtMs === undefined ? {} : { backedUpAtMs }),
-    remedy: isLost(state) ? `${newerCopyOffer(view, stored)}${remedyFor(name, state)}` : '',
+    remedy: isLost(state) ? `${newerCopyOffer(view, stored)}${remedyFor(name, state, stored)}` : '',
     ...(policy?.schedule && { backupSchedule: policy.schedule }),
     ...(policy?.verification?.schedule && { verifySchedule: policy.verification.schedule }),
     ...(verified && { verified }),
@@ -205,9 +205,9 @@ function isLost(state: LocalVolumeState): boolean {
   return state === 'node-down' || state === 'node-removed' || state === 'missing';
 }
 
-function remedyFor(name: string, state: LocalVolumeState): string {
-  if (state === 'node-down') return volumeRemedy(name, 'unreachable');
-  if (state === 'node-removed') return volumeRemedy(name, 'removed');
+function remedyFor(name: string, state: LocalVolumeState, pin: VolumePin | undefined): string {
+  if (state === 'node-down') return volumeRemedy(name, 'unreachable', pin?.definition);
+  if (state === 'node-removed') return volumeRemedy(name, 'removed', pin?.definition);
   return volumeRemedyWhenVanished(name);
 }
 

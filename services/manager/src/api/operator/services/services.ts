@@ -21,6 +21,7 @@ import {
 } from '@skep/objects';
 import {
   downtimeWarning,
+  hasCompletedLate,
   isRolledOut,
   isSameVersion,
   judgeChanges,
@@ -233,6 +234,7 @@ export function planUpdate(
   const retries =
     restore === undefined && (retry === 'always' || (retry === 'if-unchanged' && deepEqual(wanted, before.spec)));
   const spec = retries ? withRetry(view, before, wanted) : wanted;
+  const isDone = spec !== wanted && hasCompletedLate(view, before);
   const given = request.registryCredentials;
   const onlyScales = !isDeploy && restore === undefined && before.retiring === true && isSameVersion(spec, before.spec);
   const successor = before.retiring === true ? findSuccessor(view, spec)?.spec.annotations.name : undefined;
@@ -244,6 +246,7 @@ export function planUpdate(
     const decided = withSharingDecisions(view, updated, request.deployedWith);
     const service = onlyScales || successor !== undefined ? decided : withoutRetirement(decided);
     if (restore?.skipRun === true) return withSkippedRun(view, service, now);
+    if (isDone) return withSkippedRun(view, service, now, 'the previous run had completed');
     if (restore !== undefined) return withResumedRollback(service, now);
     const resumed = retries ? withResumedWait(service, now) : service;
     return request.clearFinishedUpdate ? withoutFinishedUpdate(resumed) : resumed;
@@ -257,7 +260,10 @@ export function planUpdate(
   const after = finished(withCredentials(view, withRolledBackImages(view, changed), given));
   refuseVolumeHazards(view, after, file);
   if (retry !== undefined && after.specVersion !== before.specVersion) refuseUnresolvedRun(view, after);
-  const cautions = [downtimeWarning(view, after) ?? [], restore ? [] : rerunWarnings(view, before, after)].flat();
+  const cautions = [
+    downtimeWarning(view, after) ?? [],
+    restore || isDone ? [] : rerunWarnings(view, before, after),
+  ].flat();
   return {
     kind: 'change',
     change: joinChanges([updateOf('service', after, filesPresent(view, spec)), ...ended]),

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { StackWorld } from '../../../../testing/stack-world.ts';
+import { computeStatusChanges } from '../../../orchestration/dispatcher/status-collector.ts';
 
 const file = (command, name = 'migrate') => ({
   [name]: { image: 'once', command, restart: 'no' },
@@ -52,4 +53,21 @@ it.each([1, 6])('refuses a stack that was removed after %i minutes, until the no
   expect(world.store.view.list('task')).toEqual([]);
   await world.release(file('v2'));
   expect(world.revisions[0].state).toBe('succeeded');
+});
+
+it.each([
+  ['complete', 'v2', 0],
+  ['complete', 'v3', 1],
+  ['shutdown', 'v2', 1],
+])('after a late report of %s, a deploy of %s runs the migration %i times', async (state, version, runs) => {
+  const world = await afterUnknownOutcome();
+  const started = () => world.started.filter(({ serviceName }) => serviceName === 'shop_migrate');
+  const { id, nodeId, status } = started().at(-1);
+  world.setNodeState(nodeId, 'ready');
+  const report = new Map([[id, { nodeId, status: { ...status, state } }]]);
+  for (const { actions } of computeStatusChanges(world.store.view, report, 0)) world.store.seed(...actions);
+  await world.pass(16);
+  const warnings = await world.release(file(version));
+  expect([world.revisions[0].state, started().length - 2]).toEqual(['succeeded', runs]);
+  expect(warnings).toEqual(state === 'complete' ? [] : [expect.stringContaining('It runs again')]);
 });

@@ -30,9 +30,9 @@ export function rerunWarnings(view: StoreView, before: Service | undefined, afte
   if (before === undefined || before.specVersion === after.specVersion || !isGuarded(after)) return [];
   const isUnknown = view
     .tasksOfService(before.id)
-    .some((task) => task.specVersion === before.specVersion && hasUnknownOutcome(task));
+    .some((task) => task.specVersion === before.specVersion && hasUnknownOutcome(task) && !task.completedLate);
   const logs = `"swarmctl service logs ${after.spec.annotations.name}"`;
-  return isUnknown ? [`It runs again. The outcome of its last run is unknown, and may be a success: see ${logs}.`] : [];
+  return isUnknown ? [`It runs again. The outcome of its last run is unknown, so check ${logs}.`] : [];
 }
 
 function isGuarded(service: Service): boolean {
@@ -46,8 +46,7 @@ function refuseAmong(view: StoreView, tasks: readonly Task[]): void {
   const rerun = view.get('service', task.serviceId) ? ` or "swarmctl job run ${task.serviceName}"` : '';
   throw new RpcError(
     'failed-precondition',
-    `The outcome of ${task.serviceName} is unknown, and it may still be running on node ${host}. A deploy runs it ` +
-      'again once the node is back, so check its work before that. ' +
-      `Or switch its machine off, and first run "swarmctl node rm ${host}"${rerun}.`,
+    `The outcome of ${task.serviceName} is unknown, and it may still be running on node ${host}. Deploy again when ` +
+      `the node is back. Or switch its machine off, and first run "swarmctl node rm ${host}"${rerun}.`,
   );
 }
