@@ -130,6 +130,11 @@ export class TaskRunner {
     return this.isOver && !this.isAtRest;
   }
 
+  /** The managers have failed the task without knowing its outcome, which its container can still tell. */
+  private get isGivenUp(): boolean {
+    return this.assigned.holdReason?.startsWith('outcome-unknown:') === true;
+  }
+
   private get isOver(): boolean {
     return mustStop(this.desired) || isTerminal(this.current.state);
   }
@@ -141,8 +146,7 @@ export class TaskRunner {
       : this.assigned.desiredState;
     const isNewOrder = desiredState !== this.assigned.desiredState;
     this.assigned = { ...task, desiredState };
-    // The managers have only given such a task up, and its container tells how it ended.
-    const isNewVerdict = !task.holdReason?.startsWith('outcome-unknown:') && this.adoptStatus(task.status);
+    const isNewVerdict = !this.isGivenUp && this.adoptStatus(task.status);
     if (isNewOrder || isNewVerdict) this.takeOrder();
   }
 
@@ -261,7 +265,9 @@ export class TaskRunner {
     }
     const facts = this.toFacts(container);
     this.isAtRest = this.isOver && phaseOf(facts) !== 'live';
-    const step = nextStep({ desired: this.desired, observed: this.current.state }, facts);
+    const hasOutcome =
+      this.isGivenUp && !isTerminal(this.current.state) && phaseOf(facts) === 'ended' && this.signalledAtMs < 0;
+    const step = hasOutcome ? 'wait' : nextStep({ desired: this.desired, observed: this.current.state }, facts);
     if (phaseOf(facts) !== 'live') this.detach(facts);
     if (step === 'none') {
       this.finished = this.leaving && container === undefined;

@@ -1,5 +1,5 @@
 import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { chosenEngine, mustRunCommand, useEngine } from '@skep/testing';
+import { chosenEngine, mustRunCommand, releasedProgram, useEngine } from '@skep/testing';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { clusterForFile, containerOf } from '../cluster-fixture.ts';
 
@@ -70,4 +70,24 @@ it('gives secrets, configs and resolv.conf to the users of a container whose eng
     'hunter2',
     'ok',
   ]);
+});
+
+it("gives them a project's files and folders too", async () => {
+  const { cluster } = fixture;
+  const laptop = (line) =>
+    mustRunCommand([...cluster.client.enterCommand, releasedProgram('swarmctl'), ...line.split(' ')], {
+      env: { SKEP_CONFIG: directory },
+    });
+  await cluster.mustSwarmctl(['user', 'create', 'me', '--role', 'admin', '--output', `${directory}/me.tar`]);
+  await laptop(`context import me ${directory}/me.tar`);
+  for (const name of ['key', 'state']) writeFileSync(`${directory}/${name}`, name, { mode: 0o600 });
+  const volumes = ['./key:/key:ro', './state:/state', './data:/data'];
+  const app = { image: 'skep/web:1', user: '7:8', environment: ['WEB_PORT=8080'], volumes };
+  writeFileSync(`${directory}/compose.yaml`, JSON.stringify({ services: { app } }));
+  await laptop(`--context me stack deploy --no-resolve-image -c ${directory}/compose.yaml shop`);
+  const [task] = await fixture.running('shop_app', 1);
+  const script = 'cat /key >>/state; cp /state /data/copy; cat /data/copy; stat -c " %u:%g" /data';
+  expect((await cluster.node('w1').host.engine.exec(containerOf(task), ['sh', '-c', script])).output).toBe(
+    'statekey 7:8\n',
+  );
 });

@@ -11,12 +11,13 @@ import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { warn } from '../../cli/warning.ts';
 import { type Connection, isRemote } from '../../client/connection.ts';
 import { compareVolumes, deliver, reviseDeliveries } from '../../project/deliveries.ts';
-import { HostPaths } from '../../project/host-paths.ts';
+import { planHostPaths } from '../../project/host-paths.ts';
 import { chooseModes, formerHostPaths } from '../../project/mount-modes.ts';
 import { type MountFacts, MountPlan } from '../../project/mount-plan.ts';
 import { ProjectDisk } from '../../project/project-disk.ts';
-import { describeFiles, planProjectFiles } from '../../project/project-files.ts';
+import { planProjectFiles } from '../../project/project-files.ts';
 import type { StackInput } from './stack-input.ts';
+import { describeFiles } from '../../project/project-use.ts';
 
 const STABLE_NAME_LENGTH = 48;
 
@@ -64,7 +65,7 @@ export async function planMounts(
   const disk = new ProjectDisk(folders);
   planProjectFiles(plan, disk, projectFiles, flags.overwrite ?? []);
   if (plan.problems.length === 0) await reviseDeliveries(connection, plan, disk);
-  new HostPaths(plan, hostPaths, findings).apply();
+  planHostPaths(plan, hostPaths, findings);
   const say = (text: string): void =>
     void (flags.quiet || printLine(flags.isPlan && flags.format !== 'json' ? terminal.out : terminal.err, text));
   const lines = plan.problems.length > 0 ? [] : plan.lines.filter(({ isNew }) => isNew || flags.isPlan);

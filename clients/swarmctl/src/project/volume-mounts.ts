@@ -1,0 +1,92 @@
+// A path of the project that containers write to, with all of its mounts.
+import { randomBytes } from 'node:crypto';
+import path from 'node:path';
+import { idOfSet } from '@skep/adapter-docker/transfer';
+import { pathWithin, pinSettingOf, PROJECT_PATH_LABEL, STACK_LABEL, toFileSet, VOLUME_PIN_LABEL } from '@skep/objects';
+import type { MountPlan } from './mount-plan.ts';
+import type { ProjectDisk } from './project-disk.ts';
+import { allHaveSubpaths, type ProjectUse, type VolumeRoot } from './volume-roots.ts';
+import { describeLeft, FILE_NAME, forcedIn, sizeOf, toMount } from './project-use.ts';
+
+export function planVolume(
+  plan: MountPlan,
+  disk: ProjectDisk,
+  { root, users, roots }: { root: VolumeRoot; users: readonly ProjectUse[]; roots: readonly VolumeRoot[] },
+  overwritten: Map<string, boolean>,
+): void {
+  const top = root.isFile ? path.dirname(root.source) : root.source;
+  const scan = disk.scan(
+    root.source,
+    true,
+    roots.flatMap(({ source }) => pathWithin(root.source, source) || []),
+  );
+  const set = toFileSet(scan.entries);
+  const forced = set.entries.length === 0 ? [] : forcedIn(plan, root, roots, overwritten);
+  for (const name of forced.filter((one) => one !== '' && !set.entries.some((entry) => entry.path === one))) {
+    plan.warnings.add(`--overwrite: ${root.path}/${name} is not among the sent files. It is removed if it once was.`);
+  }
+  // A checkout that lacks the files says nothing about them.
+  const { filesId = '', overwriteId = '' } =
+    plan.runningMounts().find(({ source }) => source === root.name)?.project ?? {};
+  const project = plan.projectOf(root.path, {
+    filesId: set.entries.length === 0 ? filesId : idOfSet(set),
+    overwriteId: forced.length === 0 ? overwriteId : randomBytes(6).toString('hex'),
+  });
+  const [first] = users as [ProjectUse];
+  if (set.entries.length === 0 && filesId !== '')
+    plan.warn(first, `${root.path} has nothing to send here, so its volume keeps the files that it has`);
+  if (!root.exists && disk.kindOf(root.source) === 'missing' && FILE_NAME.test(root.path)) {
+    plan.warn(first, `${root.path} does not exist, and becomes a folder. If it is meant to be a file, create it`);
+  }
+  const content =
+    set.entries.length === 0 ? (root.exists ? '' : ', and starts empty') : `, and follows the project (${sizeOf(set)})`;
+  const hasPin = plan.facts.volumes.some(({ name, nodeId }) => name === root.name && nodeId !== '');
+  const wasClaimed = plan.runningMounts().some((one) => one.source === root.name && pinSettingOf(one) === true);
+  const sharers = new Set(
+    users.filter((use) => use.pin !== false && !plan.isGlobal(use)).map(({ service }) => service),
+  );
+  // Services that share a folder share its data, unless they already have a copy on each node.
+  const isShared = !root.isFile && sharers.size > 1 && !root.exists;
+  const isClaimed = isShared || wasClaimed || users.some((use) => plan.claims(use));
+  const isPinned = isClaimed || hasPin;
+  for (const use of users) {
+    const subpath = pathWithin(top, use.source) ?? '';
+    // Without the label, a reader that is created before the writer would start on any node.
+    const pin = use.pin ?? (isClaimed && !plan.claims(use) && !plan.isGlobal(use) ? true : undefined);
+    const labels = {
+      [STACK_LABEL]: plan.facts.stack,
+      [PROJECT_PATH_LABEL]: root.path,
+      ...(pin !== undefined && { [VOLUME_PIN_LABEL]: String(pin) }),
+    };
+    const mount = toMount(use, root.name, project, { labels, subpath });
+    plan.replace(use, () => mount);
+    const follows = isPinned && (pin ?? !plan.isGlobal(use));
+    checkVolumeUse(plan, use, root, { follows, hasPolicy: users.some((one) => one.policy && !one.isNested) });
+    const kind = follows ? 'pinned' : 'per-node';
+    const place = `${use.source === root.source ? 'is' : 'is in'} the ${kind} volume ${root.name}`;
+    const hint =
+      follows && !use.readOnly && set.entries.length > 0
+        ? ' If it is only read, ":ro" frees the service from this pin.'
+        : '';
+    plan.describe(use, use === first ? `${place}${content}.${describeLeft(root.path, scan)}${hint}` : `${place}.`);
+    if (use === first && set.entries.length > 0)
+      plan.deliveries.push({ mount, set, forced, services: users.map(({ service }) => service) });
+  }
+}
+
+function checkVolumeUse(
+  plan: MountPlan,
+  use: ProjectUse,
+  root: VolumeRoot,
+  { follows, hasPolicy }: Record<'follows' | 'hasPolicy', boolean>,
+): void {
+  if (use.source === root.source) {
+    if (!use.isNested || !hasPolicy)
+      plan.backUp(use, follows ? root.name : undefined, 'Each node has its own copy. Set "x-pin: true"');
+    return;
+  }
+  plan.backUp(use, undefined, `It is part of the volume of ${root.path}. Put x-backup on a mount of that folder`);
+  if (use.isFile || allHaveSubpaths(plan) || plan.runningAt(use)?.source === root.name) return;
+  const problem = `${use.path} is part of the volume ${root.name}, and mounting a part needs Docker Engine 26 ` + 'everywhere';
+  plan.refuse(use, `${problem}. Upgrade the nodes, mount all of ${root.path}, or use a folder outside it`, 'refused');
+}
