@@ -5,6 +5,7 @@ import {
   ancestorsOf,
   type FileSet,
   isSentMount,
+  parentOf,
   pathWithin,
   type SentEntry,
   toFileSet,
@@ -14,6 +15,8 @@ import type { Delivery, MountPlan } from './mount-plan.ts';
 import { PLACEHOLDERS, type ProjectDisk } from './project-disk.ts';
 
 const NAMED_MAX = 5;
+/** What people write by hand. */
+const SOURCE_TYPE = /^\.(conf|cfg|cnf|ini|toml|ya?ml|json|xml|env|tmpl|sql|sh|py|rb|php|lua|[jt]sx?|html|css|md|txt)$/;
 
 /** What the cluster has of a folder. */
 export interface Deployed {
@@ -22,87 +25,113 @@ export interface Deployed {
   readonly volumes: readonly VolumeFiles[];
 }
 
-/** The set to deploy in the place of a folder's own. */
-export function reviseSet(
-  plan: MountPlan,
-  disk: ProjectDisk,
-  delivery: Delivery,
-  { previous, volumes }: Deployed,
-): FileSet {
-  const folder = delivery.mount.project.path;
-  const select = (entries: readonly SentEntry[], state: 'tracked' | 'ignored'): ReadonlySet<string> =>
-    disk.select(
-      plan.resolve(folder),
-      entries.map((one) => one.path),
-      state,
-    );
-  const isOpen = (entry: SentEntry): boolean =>
-    entry.kind !== 'folder' && !delivery.forced.some((one) => isIn(one, entry.path));
-  const named = (paths: Iterable<string>): string =>
-    nameSome(
-      [...paths].map((one) => `${folder}/${one}`),
-      NAMED_MAX,
-    );
-  const entries = new Map(delivery.set.entries.map((one) => [one.path, one]));
-  const own = delivery.set.entries.filter(isOpen);
-
-  const foreign = new Set(
-    volumes.flatMap((volume) => findDevelopmentData(own, volume, (some) => select(some, 'tracked'))),
-  );
-  if (foreign.size > 0) {
-    const given = new Set(volumes.flatMap((volume) => volume.given));
-    for (const one of foreign) entries.delete(one);
-    const needed = new Set(
-      [...entries.values()].flatMap((one) => (one.kind === 'folder' ? [] : ancestorsOf(one.path))),
-    );
-    for (const { kind, path: one } of delivery.set.entries)
-      if (kind === 'folder' && !needed.has(one) && !given.has(one)) entries.delete(one);
-    plan.warnings.add(
-      `Not sent, because containers have written such files there: ${named(foreign)}. Add development data ` +
-        `to .gitignore. To send it, add it to Git, or run "swarmctl stack deploy --overwrite ${folder}".`,
-    );
-  }
-
-  const isGone = (entry: SentEntry): boolean =>
-    !entries.has(entry.path) &&
-    ancestorsOf(entry.path).every((one) => (entries.get(one)?.kind ?? 'folder') === 'folder');
-  const gone = previous?.entries.filter(isOpen).filter(isGone) ?? [];
-  const kept = select(gone, 'ignored');
-  // A checkout with ignored files of its own, such as a new build, replaces those of a read-only folder.
-  const hasOwn = (): boolean =>
-    select(
-      own.filter((one) => !isPlaceholder(one.path)),
-      'ignored',
-    ).size > 0;
-  if (kept.size > 0 && !(isSentMount(delivery.mount) && hasOwn())) {
-    const restored = new Set([...kept].flatMap((one) => [one, ...ancestorsOf(one)]));
-    for (const entry of previous?.entries ?? []) if (restored.has(entry.path)) entries.set(entry.path, entry);
-    plan.warnings.add(
-      `Ignored by Git, and kept as last sent: ${named(kept)}. To remove such a file, name it with --overwrite.`,
-    );
-  }
-  const removed = gone.map((one) => one.path).filter((one) => !entries.has(one));
-  if (removed.length > 0)
-    plan.lines.push({ isNew: true, text: `${delivery.services[0]}: the project no longer has ${named(removed)}.` });
-  return toFileSet(entries.values());
+/** A folder's set while it is revised. */
+interface Revision extends Deployed {
+  readonly entries: Map<string, SentEntry>;
+  /** False for a path of --overwrite. */
+  readonly isOpen: (name: string) => boolean;
+  readonly select: (names: readonly string[], state: 'tracked' | 'ignored') => ReadonlySet<string>;
 }
 
-/** The new, untracked files of each folder in which a container has written files of the same type as one of them. */
+/** The set to deploy in the place of a folder's own. */
+export function reviseSet(plan: MountPlan, disk: ProjectDisk, delivery: Delivery, deployed: Deployed): FileSet {
+  const folder = delivery.mount.project.path;
+  const named = (names: readonly string[]): string =>
+    nameSome(
+      names.map((one) => `${folder}/${one}`),
+      NAMED_MAX,
+    );
+  const warn = (text: string, names: readonly string[], remedy: string): void => {
+    if (names.length > 0) plan.warnings.add(`${text}: ${named(names)}. ${remedy}.`);
+  };
+  const revision: Revision = {
+    ...deployed,
+    entries: new Map(delivery.set.entries.map((one) => [one.path, one])),
+    isOpen: (name) => !delivery.forced.some((one) => isIn(one, name)),
+    select: (names, state) => disk.select(plan.resolve(folder), names, state),
+  };
+  warn(
+    'Not sent, because it may be development data, and containers have written there',
+    dropDevelopmentData(revision),
+    `Add it to .gitignore. To send it, add it to Git, or run "swarmctl stack deploy --overwrite ${folder}"`,
+  );
+  const restored = restoreIgnored(revision, isSentMount(delivery.mount));
+  // After "stack rm", only the volume knows what was sent.
+  const kept = [
+    ...revision.select(
+      goneOf(
+        revision,
+        deployed.volumes.flatMap(({ given }) => given),
+      ),
+      'ignored',
+    ),
+  ].sort();
+  warn(
+    'Ignored by Git, and kept as last sent',
+    [...restored, ...kept],
+    'To remove such a file, name it with --overwrite',
+  );
+  const removed = goneOf(revision, namesOf(deployed.previous?.entries ?? []));
+  const ignored = revision.select(removed, 'ignored');
+  warn("Ignored by Git, and replaced by this checkout's files", [...ignored], 'A rollback brings them back');
+  const others = removed.filter((one) => !ignored.has(one));
+  if (others.length > 0)
+    plan.lines.push({ isNew: true, text: `${delivery.services[0]}: the project no longer has ${named(others)}.` });
+  return { ...toFileSet(revision.entries.values()), ...(kept.length > 0 && { kept }) };
+}
+
+/** Returns the files that it has taken out of the set. Their new folders go with them. */
+function dropDevelopmentData(revision: Revision): readonly string[] {
+  const { entries, volumes } = revision;
+  const dropped = [...new Set(volumes.flatMap((volume) => findDevelopmentData(revision, volume)))];
+  if (dropped.length === 0) return [];
+  for (const name of dropped) entries.delete(name);
+  const needed = new Set([...namesOf(entries.values()).flatMap(ancestorsOf), ...volumes.flatMap(({ given }) => given)]);
+  for (const [name, { kind }] of entries) if (kind === 'folder' && !needed.has(name)) entries.delete(name);
+  return dropped;
+}
+
+/** New, untracked files in a folder that a container has written to, unless they look like the project's source. */
 function findDevelopmentData(
-  files: readonly SentEntry[],
+  { entries, isOpen, select }: Revision,
   { given, written }: VolumeFiles,
-  selectTracked: (files: readonly SentEntry[]) => ReadonlySet<string>,
 ): readonly string[] {
   const known = new Set(given);
-  const added = written.length === 0 ? [] : files.filter((one) => !known.has(one.path));
-  const tracked = selectTracked(added);
-  const untracked = added.map((one) => one.path).filter((one) => !tracked.has(one) || isPlaceholder(one));
+  const added = written.length === 0 ? [] : namesOf(entries.values()).filter((one) => isOpen(one) && !known.has(one));
+  const tracked = select(added, 'tracked');
+  if (given.length === 0) return added.filter((one) => !tracked.has(one) || isPlaceholder(one));
+  const untracked = added.filter((one) => !tracked.has(one) && !isPlaceholder(one));
   const byFolder = Map.groupBy(untracked, (one) => ancestorsOf(one).findLast((folder) => known.has(folder)) ?? '');
-  const typeOf = (one: string): string => path.extname(one).replace(/\d+/g, '');
-  return [...byFolder].flatMap(([folder, paths]) => {
-    const types = new Set(written.filter((one) => isIn(folder, one)).map(typeOf));
-    return given.length === 0 || paths.some((one) => !isPlaceholder(one) && types.has(typeOf(one))) ? paths : [];
+  return [...byFolder].flatMap(([folder, names]) => {
+    const types = new Set(written.filter((one) => isIn(folder, one)).map((one) => path.extname(one)));
+    const isData = (type: string): boolean => types.has(type) || !SOURCE_TYPE.test(type);
+    return types.size === 0 ? [] : names.filter((one) => isData(path.extname(one)));
   });
+}
+
+/** Puts back the previous set's files that Git ignores, and returns them. */
+function restoreIgnored(revision: Revision, isReadOnly: boolean): readonly string[] {
+  const { entries, previous, select } = revision;
+  const gone = [...select(goneOf(revision, namesOf(previous?.entries ?? [])), 'ignored')];
+  const own = gone.length > 0 && isReadOnly ? namesOf(entries.values()).filter((one) => !isPlaceholder(one)) : [];
+  const ignored = select(own, 'ignored');
+  const mixed = new Set(own.filter((one) => !ignored.has(one)).map(parentOf));
+  // A new build replaces the former one, which has folders of its own.
+  const restored = gone.filter((one) => ignored.size === 0 || mixed.has(parentOf(one)));
+  const needed = new Set(restored.flatMap((one) => [one, ...ancestorsOf(one)]));
+  for (const entry of previous?.entries ?? []) if (needed.has(entry.path)) entries.set(entry.path, entry);
+  return restored;
+}
+
+/** Those that the set lacks, and has room for. */
+function goneOf({ entries, isOpen }: Revision, names: readonly string[]): readonly string[] {
+  const isFolder = (name: string): boolean => (entries.get(name)?.kind ?? 'folder') === 'folder';
+  return names.filter((one) => isOpen(one) && !entries.has(one) && ancestorsOf(one).every(isFolder));
+}
+
+/** Without the folders. */
+function namesOf(entries: Iterable<SentEntry>): readonly string[] {
+  return [...entries].flatMap((one) => (one.kind === 'folder' ? [] : one.path));
 }
 
 function isPlaceholder(name: string): boolean {

@@ -87,6 +87,7 @@ function checkVolumeUse(
   }
   plan.backUp(use, undefined, `It is part of the volume of ${root.path}. Put x-backup on a mount of that folder`);
   if (use.isFile || allHaveSubpaths(plan) || plan.runningAt(use)?.source === root.name) return;
-  const problem = `${use.path} is part of the volume ${root.name}, and mounting a part needs Docker Engine 26 ` + 'everywhere';
+  const problem =
+    `${use.path} is part of the volume ${root.name}, and mounting a part needs Docker Engine 26 ` + 'everywhere';
   plan.refuse(use, `${problem}. Upgrade the nodes, mount all of ${root.path}, or use a folder outside it`, 'refused');
 }

@@ -26,7 +26,7 @@ function aVolume() {
   fs.mkdirSync(path);
   fs.chmodSync(path, 0o755);
   const run = (input, cwd = path) => execFileSync('sh', ['-e'], { cwd, input, encoding: 'utf8', stdio: 'pipe' });
-  async function deploy(files, { forced = [], onScript = (_) => {}, subpaths = [] } = {}) {
+  async function deploy(files, { forced = [], kept = [], onScript = (_) => {}, subpaths = [] } = {}) {
     const tree = fs.mkdtempSync(`${top}/tree-`);
     write(tree, files ?? {});
     const folders = [...new Set(Object.keys(files ?? {}).flatMap(ancestorsOf))].map((one) => ({
@@ -37,7 +37,7 @@ function aVolume() {
       ...{ path: name, kind: 'file', size: text.length, mode: 0o644, ...(name.endsWith('.db') && { isData: true }) },
       digest: createHash('sha256').update(text).digest('hex'),
     }));
-    const set = files && { version: 1, entries: [...folders, ...entries] };
+    const set = files && { version: 1, kept, entries: [...folders, ...entries] };
     const fill = { set, tree, forced, subpaths, clusterId: 'c', owner: { uid, gid }, root: { uid, gid } };
     const unapplied = set && (await compareVolume(async (script) => run(script), fill));
     await fillVolume(async (script) => (onScript(script), run(script)), fill);
@@ -141,6 +141,13 @@ describe.runIf(process.platform === 'linux')('a fill', () => {
     expect([await volume.deploy({ a: '1' }), volume.read()]).toEqual([['a'], own]);
     await volume.deploy({ a: '2' }, { forced: ['a'] });
     expect([await volume.deploy({ a: '3' }), volume.read()]).toEqual([[], { a: '3', b: 'own' }]);
+  });
+
+  it('keeps the paths that a set names for that', async () => {
+    const volume = aVolume();
+    await volume.deploy({ 'd/a': '1', 'd/b': '1' });
+    await volume.deploy({ c: '2' }, { kept: ['d/a'] });
+    expect(volume.read()).toEqual({ 'd/a': '1', c: '2' });
   });
 
   it('keeps what a container writes while the files are staged', async () => {

@@ -48,7 +48,7 @@ interface Survey {
 /** What a fill would leave out. Changes nothing. */
 export async function compareVolume(shell: Shell, { set, forced, clusterId }: Comparison): Promise<Unapplied> {
   const { record, use } = await survey(shell, clusterId);
-  const input = { base: record?.entries, adopted: record?.adopted ?? [], wanted: set.entries, use, forced };
+  const input = inputOf({ record, use }, set, forced);
   const { conflicts, held, databases } = computeMerge(input, await lookAt(shell, input));
   return { conflicts, held, databases };
 }
@@ -91,7 +91,7 @@ async function applyEdits(shell: Shell, fill: Fill & Comparison, { record, use }
     await save({ entries: [], adopted: [], ...owner, isNew: true });
     await shell(scripts.openScript(owner));
   }
-  const input = { base: record?.entries, adopted: record?.adopted ?? [], wanted: set.entries, use, forced };
+  const input = inputOf({ record, use }, set, forced);
   const found = await lookAt(shell, input);
   const { applied, base, adopted } = computeMerge(input, found);
   if (applied.length > 0) {
@@ -107,6 +107,12 @@ async function applyEdits(shell: Shell, fill: Fill & Comparison, { record, use }
   }
   const next = base && { entries: base, adopted, ...owner };
   if (next && !deepEqual(record, next)) await save(next);
+}
+
+function inputOf({ record, use }: Survey, set: FileSet, forced: readonly string[]): MergeInput {
+  const kept = new Set(set.kept);
+  const wanted = [...(record?.entries.filter(({ path }) => kept.has(path)) ?? []), ...set.entries];
+  return { base: record?.entries, adopted: record?.adopted ?? [], wanted, use, forced };
 }
 
 async function survey(shell: Shell, clusterId: string): Promise<Survey> {

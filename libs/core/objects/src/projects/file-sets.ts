@@ -31,6 +31,8 @@ export interface FileSet {
   readonly version: 1;
   /** A folder comes before its entries. */
   readonly entries: readonly SentEntry[];
+  /** Other paths, which a volume keeps if it was given them before. */
+  readonly kept?: readonly string[];
 }
 
 export function isDigest(text: unknown): boolean {
