@@ -57,4 +57,4 @@ export { findAbsentPeer, judgeMember, type Member, type MemberVerdict, membersOf
 export { durationText } from './duration-text.ts';
 export { isUp, ServiceContext } from './task-condition.ts';
 export { servedUntilOf } from './serving.ts';
-export { isUnresolved, withLateCompletion } from './unknown-outcome.ts';
+export { awaitsSilentNode, isUnresolved, withLateCompletion } from './unknown-outcome.ts';

@@ -8,6 +8,8 @@ import { pinsOf } from './volumes/pinned-volumes.ts';
 
 /** How long after its return a node may take to find out that its containers are gone. */
 const REPORT_AFTER_REBOOT_MS_MAX = 60_000;
+/** A clean stop, SIGKILL, SIGTERM, and a container that its engine has lost. */
+const EXIT_CODES_OF_STOPS = [0, 137, 143, 255];
 
 /**
  * Whether a slot without a live task gets a new one.
@@ -93,6 +95,8 @@ export function withoutBackOff(context: ServiceContext, task: Task): Task | unde
 /** A node that returns from a reboot reports its tasks as failed. They were lost with it, and did not fail. */
 function endedWhileNodeWasDown(context: ServiceContext, task: Task): boolean {
   if (task.status.causedByNode !== true) return false;
+  // A worker that was away blames its node for any exit, but work that runs once may have failed by itself.
+  if (context.runsOnce && !EXIT_CODES_OF_STOPS.includes(task.status.container?.exitCode ?? 0)) return false;
   const returnedAtMs = context.nodeOf(task)?.usableSinceAtMs ?? 0;
   const afterMs = stateSinceMs(task, context.now) - returnedAtMs;
   return task.meta.createdAtMs < returnedAtMs && afterMs >= 0 && afterMs < REPORT_AFTER_REBOOT_MS_MAX;

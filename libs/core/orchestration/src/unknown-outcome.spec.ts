@@ -203,6 +203,23 @@ describe('a lost node', () => {
     expect(run.started.size).toBe(2);
   });
 
+  it.each([
+    [ONE, 1, 1],
+    [JOB, 1, 1],
+    [ONE, 255, 2],
+  ])('that reports %j with exit code %i leads to %i runs', (mode, exitCode, runs) => {
+    const { world, id, ...run } = begin({ mode, task: NO_RETRY });
+    run.stall();
+    run.setState('ready');
+    const [task] = world.tasks(id);
+    world.setNode(task.nodeId, (node) => ({ ...node, usableSinceAtMs: world.now }));
+    const end = { state: 'failed', appliedAtMs: world.now, causedByNode: true, container: { exitCode } };
+    world.apply([{ action: 'update', kind: 'task', object: { ...task, status: { ...task.status, ...end } } }]);
+    world.silent.clear();
+    run.pass();
+    expect(run.started.size).toBe(runs);
+  });
+
   it('gives up a task at once that was only prepared', () => {
     const { world } = begin(ONE_SHOT);
     const dependsOn = { services: [{ service: 'work', condition: 'completed' }] };

@@ -7,7 +7,7 @@
  * Whatever was queued behind the task fails with it. While the node stays down, no deploy or schedule starts the work
  * again. When it returns, it gets the time to stop its copy.
  */
-import type { Node, Task } from '@skep/contracts';
+import type { Node, Service, Task } from '@skep/contracts';
 import {
   hostnameIn,
   isTerminal,
@@ -36,6 +36,10 @@ export function silentTasks(context: ServiceContext): readonly Task[] {
   return view
     .tasksOfService(service.id)
     .filter((task) => context.awaitsOutcome(task) && (isOnDownNode(view, task) || !context.nodeOf(task)));
+}
+
+export function awaitsSilentNode(view: StoreView, service: Service, now: number): boolean {
+  return silentTasks(new ServiceContext(view, service, now, () => '')).length > 0;
 }
 
 export function describeSilence({ view }: ServiceContext, { nodeId }: Task): string {

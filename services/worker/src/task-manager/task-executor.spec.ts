@@ -343,6 +343,19 @@ describe('a worker that starts again', () => {
     expect(world.state('t1')).toBe('failed: task: non-zero exit (7)');
   });
 
+  it.each([
+    [true, 'complete'],
+    [false, 'shutdown'],
+  ])('reports the outcome of a task that the managers gave up; it had ended: %s', async (hasEnded, state) => {
+    const world = await World.create();
+    await world.assign(task('t1'));
+    if (hasEnded) world.engine.exit('web.1.t1', 0);
+    const status = { ...task('t1').status, state: 'failed' };
+    await world.assign({ ...task('t1'), desiredState: 'shutdown', holdReason: 'outcome-unknown: x', status });
+    await world.clock.advance(20_000);
+    expect(world.state('t1')).toBe(state);
+  });
+
   it('removes orphans of its own only after the managers have said what it must hold', async () => {
     const world = await World.create();
     await world.assign(task('t1'), task('t2', { slot: 2 }));

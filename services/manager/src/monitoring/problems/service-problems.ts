@@ -1,7 +1,7 @@
 // Which states of a service are problems, and after how long.
 import type { Problem, Service, ServiceState, ServiceWait, WaitCause } from '@skep/contracts';
 import { isJob, isTerminal, STACK_LABEL } from '@skep/objects';
-import { isOneShot, updateFailureOf } from '@skep/orchestration';
+import { hasCompletedLate, isOneShot, updateFailureOf } from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
 import { nodeDownId, toProblem } from './problem.ts';
 
@@ -33,6 +33,10 @@ export function serviceProblems(
     : findShortfall(view, service, state, nowMs);
   const findings = [update, own].filter((finding) => finding !== undefined);
   if (findings.length === 0) return [];
+  const late = isOneShot(service) &&
+    hasCompletedLate(view, service) && {
+      reason: 'It has completed, but its node reported that after the deadline. Deploy again: that does not repeat it.',
+    };
   const nodeId = findDownNode(view, state);
   const about = { subject: 'service', subjectId: service.id, stack: labels[STACK_LABEL] ?? '' } as const;
   // A failed update explains the tasks that it left missing, and is as severe as that.
@@ -41,7 +45,7 @@ export function serviceProblems(
   return findings.map((finding) => {
     const causeId = finding === update ? '' : nodeId === undefined ? otherId : nodeDownId(nodeId);
     const { severity } = isUpdateCause ? (own ?? finding) : finding;
-    return toProblem({ ...about, ...finding, severity, command: `swarmctl why ${name}`, causeId });
+    return toProblem({ ...about, ...finding, severity, command: `swarmctl why ${name}`, causeId, ...late });
   });
 }
 

@@ -10,6 +10,7 @@ import {
   type StoredObject,
   type StoreView,
 } from '@skep/store';
+import { awaitsSilentNode } from '@skep/orchestration';
 import { createDecisions } from '../../../orchestration/controllers.ts';
 import { type KeyedDecision, planOf } from '../../../state/reconcile/keyed-controller.ts';
 import { computePrepullReports } from '../images/prepull-reports.ts';
@@ -123,9 +124,11 @@ export class DryRun {
     return changed;
   }
 
-  /** The future runs of a scheduled job and the removal of a finished one are no consequence of a change. */
+  /** A job's future runs, its removal, and the deadline for a silent node are no consequence of a change. */
   private hasOwnTimer(key: string): boolean {
-    const spec = this.store.get('service', key)?.spec;
+    const service = this.store.get('service', key);
+    if (service && awaitsSilentNode(this.store, service, this.nowMs)) return true;
+    const spec = service?.spec;
     return spec?.schedule !== undefined || spec?.removeAfterMs !== undefined;
   }
 

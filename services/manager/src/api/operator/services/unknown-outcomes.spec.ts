@@ -71,3 +71,8 @@ it.each([
   expect([world.revisions[0].state, started().length - 2]).toEqual(['succeeded', runs]);
   expect(warnings).toEqual(state === 'complete' ? [] : [expect.stringContaining('It runs again')]);
 });
+
+it('leaves the deadline for a silent node out of a plan', async () => {
+  const world = await afterUnknownOutcome(1);
+  expect(JSON.stringify(await world.control.planChanges({ changes: [] }))).not.toContain('outcome unknown');
+});

@@ -1,6 +1,6 @@
 // Two servers on one data directory corrupt it. These rules judge only a service that starts to write to a volume.
 import type { Service } from '@skep/contracts';
-import { resolveReplicas, sharesVolumes, sharingBetween, stackOfSpec } from '@skep/objects';
+import { resolveReplicas, SHARE_VOLUMES_LABEL, sharesVolumes, sharingBetween, stackOfSpec } from '@skep/objects';
 import { hasCompleted } from '@skep/orchestration';
 import { RpcError } from '@skep/ports';
 import type { StoreView } from '@skep/store';
@@ -34,7 +34,8 @@ export function refuseSecondServer(view: StoreView, service: Service, file?: Sta
       throw new RpcError(
         'failed-precondition',
         `${problem} of stack "${otherStack}", which has the same image and command. ${risk}. Give the volume ` +
-          'another name, or remove that service first. If both are meant to write, mark the volume "external: true".',
+          'another name, or remove that service first. If both are meant to write, mark the volume "external: true". ' +
+          `For a host path, choose another, or give the service the label ${SHARE_VOLUMES_LABEL}=true.`,
       );
     }
   }
