@@ -95,10 +95,7 @@ function findShortfall(view: StoreView, service: Service, state: ServiceState, n
   const wantedCount = state.desiredCount - state.completedCount;
   const finding = { kind: 'replicas', key: 'tasks', severity: servingCount === 0 ? 'error' : 'warning' } as const;
   const isUnexcused = wait?.cause === 'volume-operation' && !hasStoppedUsers(view, wait);
-  const hasRun = (): boolean =>
-    view.tasksOfService(service.id).some(({ status }) => status.runningSinceMs !== undefined);
-  const isOutage = nowMs - outageSinceAtMs >= OUTAGE_MS && (wait?.cause !== 'dependency' || hasRun());
-  if (wait !== undefined && (isUnexcused || isOverdue(wait, nowMs) || isOutage)) {
+  if (wait !== undefined && (isUnexcused || isOverdue(wait, nowMs) || nowMs - outageSinceAtMs >= OUTAGE_MS)) {
     const explained = { ...finding, ...explain(wait) };
     if (wait.cause === 'closed-port')
       return { ...explained, kind: 'route', title: `${name} has not opened the port of its route` };
