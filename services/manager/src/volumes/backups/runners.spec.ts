@@ -406,6 +406,19 @@ describe('a restore', () => {
     expect(namedCopies(world)).toEqual(['data 1', 'an order']);
   });
 
+  it('that breaks the service stays if the former node has been removed', async () => {
+    const world = writesAndCrashes(await aBackedUpWorld(), 'data 1');
+    const { nodeId: id } = world.source;
+    world.onStep = () => {
+      if (world.operation.phase !== 'starting' || !world.store.view.get('node', id)) return;
+      world.store.seed({ action: 'remove', kind: 'node', id });
+    };
+    await world.restore(world.target).settle(120_000);
+    expect(world.operation).toMatchObject({ state: 'succeeded', unhealthy: expect.stringContaining('not healthy') });
+    expect(dataOf(world.target)).toEqual(['data 1', 'an order']);
+    await world.stop();
+  });
+
   it('that is taken back leaves no copy if nothing was written', async () => {
     const world = Object.assign(await aBackedUpWorld(), { worksWith: (data) => data !== 'data 1' });
     await world.restore().finish();

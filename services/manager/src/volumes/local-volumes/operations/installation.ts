@@ -90,7 +90,8 @@ async function judge(run: OperationRun): Promise<void> {
   if (run.operation.sourceNodeId === run.operation.targetNodeId) await resumeUsers(run);
   const { unhealthy, isRegression, notes } = await awaitServices(run, true);
   const host = hostnameIn(run.view, run.operation.targetNodeId);
-  if (isRegression && run.keepsCopyRecords) {
+  const hasFormerNode = run.view.get('node', run.operation.sourceNodeId) !== undefined;
+  if (isRegression && hasFormerNode && run.keepsCopyRecords) {
     const place = run.operation.kind === 'move' ? `on node ${host}` : 'with the restored data';
     const failure = `A service that was healthy did not work ${place}. ${unhealthy}`;
     return run.save({ phase: 'reverting', stopsUsers: true, parameters: INSTALLATION_STATE.write({ failure }) });

@@ -3,7 +3,7 @@ import { hostnameIn } from '@skep/objects';
 import { isInterruption, OperationFailure } from '../operation-errors.ts';
 import { nodesOf, removeHelpers } from './leftovers.ts';
 import { Cancellation, type OperationRun, type OperationRunner } from './operation-run.ts';
-import { holdsUsersSinceMs, mustFinish, NODE_AWAY_MS_MAX, rulesOf } from './phases.ts';
+import { holdsUsersSinceMs, isInPhase, mustFinish, NODE_AWAY_MS_MAX, rulesOf } from './phases.ts';
 import { resumeUsers } from './volume-users.ts';
 
 /** Users that have been stopped for this long do not wait for another node. They are stopped again when it is back. */
@@ -84,7 +84,12 @@ export async function watchOperation(run: OperationRun): Promise<Error | undefin
 
 function findAbsence({ view, operation }: OperationRun, nodeId: string, awayMs: number): string | undefined {
   const name = hostnameIn(view, nodeId);
-  if (view.get('node', nodeId) === undefined) return `Node ${name} has left the cluster. Choose another node.`;
+  if (view.get('node', nodeId) === undefined) {
+    const place = `node ${hostnameIn(view, operation.targetNodeId)}`;
+    const staysThere = isInPhase(operation, 'reverting') && nodeId !== operation.targetNodeId;
+    const outcome = `The former data cannot be put back, and the volume stays on ${place}. Check its service.`;
+    return `Node ${name} has left the cluster. ${staysThere ? outcome : 'Choose another node.'}`;
+  }
   if (awayMs < NODE_AWAY_MS_MAX || mustFinish(operation)) return undefined;
   const problem = `Node ${name} was unreachable for ${NODE_AWAY_MS_MAX / 1000} s`;
   return `${problem}. Try again when "swarmctl node ls" shows it as ready.`;
