@@ -15,14 +15,16 @@ import type { Delivery, MountPlan } from './mount-plan.ts';
 import { PLACEHOLDERS, type ProjectDisk } from './project-disk.ts';
 
 const NAMED_MAX = 5;
-/** What people write by hand. */
-const SOURCE_TYPE = /^\.(conf|cfg|cnf|ini|toml|ya?ml|json|xml|env|tmpl|sql|sh|py|rb|php|lua|[jt]sx?|html|css|md|txt)$/;
+/** What people write by hand. Programs also keep data in JSON, XML, SQL and text files. */
+const SOURCE_TYPE = /^\.(conf|cfg|cnf|ini|toml|ya?ml|env|tmpl|sh|py|rb|php|lua|[jt]sx?|html|css)$/;
 
 /** What the cluster has of a folder. */
 export interface Deployed {
   readonly previous: FileSet | undefined;
   /** One for each copy of its volume. */
   readonly volumes: readonly VolumeFiles[];
+  /** A further copy could not be listed. */
+  readonly hasSilentCopy: boolean;
 }
 
 /** A folder's set while it is revised. */
@@ -52,8 +54,16 @@ export function reviseSet(plan: MountPlan, disk: ProjectDisk, delivery: Delivery
   };
   warn(
     'Not sent, because it may be development data, and containers have written there',
-    dropDevelopmentData(revision),
+    drop(
+      revision,
+      deployed.volumes.flatMap((volume) => findDevelopmentData(revision, volume)),
+    ),
     `Add it to .gitignore. To send it, add it to Git, or run "swarmctl stack deploy --overwrite ${folder}"`,
+  );
+  warn(
+    "Not sent, because it may be development data, and the volume's node does not answer",
+    drop(revision, deployed.hasSilentCopy ? findNewUntracked(revision) : []),
+    'To send it, add it to Git, or deploy again when the node is back',
   );
   const restored = restoreIgnored(revision, isSentMount(delivery.mount));
   // After "stack rm", only the volume knows what was sent.
@@ -81,14 +91,24 @@ export function reviseSet(plan: MountPlan, disk: ProjectDisk, delivery: Delivery
 }
 
 /** Returns the files that it has taken out of the set. Their new folders go with them. */
-function dropDevelopmentData(revision: Revision): readonly string[] {
-  const { entries, volumes } = revision;
-  const dropped = [...new Set(volumes.flatMap((volume) => findDevelopmentData(revision, volume)))];
+function drop({ entries, volumes, previous }: Revision, names: readonly string[]): readonly string[] {
+  const dropped = [...new Set(names)];
   if (dropped.length === 0) return [];
   for (const name of dropped) entries.delete(name);
-  const needed = new Set([...namesOf(entries.values()).flatMap(ancestorsOf), ...volumes.flatMap(({ given }) => given)]);
+  const needed = new Set([
+    ...namesOf(entries.values()).flatMap(ancestorsOf),
+    ...volumes.flatMap(({ given }) => given),
+    ...(previous?.entries ?? []).map((one) => one.path),
+  ]);
   for (const [name, { kind }] of entries) if (kind === 'folder' && !needed.has(name)) entries.delete(name);
   return dropped;
+}
+
+function findNewUntracked({ entries, previous, select }: Revision): readonly string[] {
+  const known = new Set(namesOf(previous?.entries ?? []));
+  const added = namesOf(entries.values()).filter((one) => !known.has(one));
+  const tracked = select(added, 'tracked');
+  return added.filter((one) => !tracked.has(one));
 }
 
 /** New, untracked files in a folder that a container has written to, unless they look like the project's source. */

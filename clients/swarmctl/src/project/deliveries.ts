@@ -8,30 +8,56 @@ import type { Connection } from '../client/connection.ts';
 import { dialNode } from '../client/node-engine.ts';
 import type { Delivery, MountPlan } from './mount-plan.ts';
 import type { ProjectDisk } from './project-disk.ts';
-import { reviseSet } from './checkout-differences.ts';
+import { type Deployed, reviseSet } from './checkout-differences.ts';
 
 const SPREAD = { deadlineMs: 30 * 60_000 };
 const UPLOAD_ATTEMPTS_MAX = 3;
 
-/** Compares each changed folder with what the cluster has. A node that cannot be asked has no say. */
+/** Compares each changed folder with what the cluster has. */
 export async function reviseDeliveries(connection: Connection, plan: MountPlan, disk: ProjectDisk): Promise<void> {
-  const ask = (nodeId: string, message: Message): Promise<Message> =>
-    withChannel(connection, plan, nodeId, (channel) => channel.ask(message)).catch(() => ({}));
   for (const delivery of [...plan.deliveries]) {
     const { source, project } = delivery.mount;
     const previousId = previousIdOf(plan, delivery);
     if (previousId === project.filesId || disk.kindOf(plan.resolve(project.path)) !== 'folder') continue;
-    const [holder] = await holdersOf(connection, plan, previousId);
-    const previous = holder === undefined ? undefined : (await ask(holder, { listSet: previousId })).fileSet;
-    const answers = await Promise.all(copiesOf(plan, source).map(({ nodeId }) => ask(nodeId, { listVolume: source })));
-    const volumes = answers.flatMap(({ volumeFiles }) => volumeFiles ?? []);
+    const deployed = await readDeployed(connection, plan, source, previousId);
+    const isUnknown = isDigest(previousId) && !deployed.previous && (source === '' || deployed.hasSilentCopy);
+    if (isUnknown && !delivery.forced.includes('')) {
+      const remedy = source === '' ? `replace them with "--overwrite ${project.path}"` : `restore the volume ${source}`;
+      const message =
+        `cannot update ${project.path}: no node that answers has its last files, which may include some that Git ` +
+        `ignores. Try again when the nodes are back, or ${remedy}.`;
+      plan.problems.push({ kind: 'refused', message });
+      continue;
+    }
     try {
-      const set = reviseSet(plan, disk, delivery, { previous, volumes });
+      const set = reviseSet(plan, disk, delivery, deployed);
       plan.revise(delivery, set, source !== '' && set.entries.length === 0 ? previousId : idOfSet(set));
     } catch (error) {
       plan.problems.push({ kind: 'invalid', message: `cannot send ${project.path}: ${messageOf(error)}.` });
     }
   }
+}
+
+async function readDeployed(
+  connection: Connection,
+  plan: MountPlan,
+  volume: string,
+  filesId: string,
+): Promise<Deployed> {
+  const ask = (nodeId: string, message: Message): Promise<Message | undefined> =>
+    withChannel(connection, plan, nodeId, (channel) => channel.ask(message)).catch(() => undefined);
+  let previous: Deployed['previous'];
+  for (const holder of await holdersOf(connection, plan, filesId))
+    previous ??= (await ask(holder, { listSet: filesId }))?.fileSet;
+  const answers = await Promise.all(copiesOf(plan, volume).map(({ nodeId }) => ask(nodeId, { listVolume: volume })));
+  const volumes = answers.flatMap((answer) => answer?.volumeFiles ?? []);
+  return { previous, volumes, hasSilentCopy: answers.includes(undefined) || hasSilentCopy(plan, volume) };
+}
+
+/** The data of a removed node counts too, since a restore brings it back. */
+function hasSilentCopy({ facts }: MountPlan, volume: string): boolean {
+  const found = facts.volumes.find(({ name }) => name === volume);
+  return found?.state === 'node-removed' || found?.copies.some(({ stale, confirmed }) => !stale && !confirmed) === true;
 }
 
 function previousIdOf(plan: MountPlan, { mount, services }: Delivery): string {
@@ -62,12 +88,7 @@ export async function compareVolumes(
 ): Promise<readonly string[]> {
   const asked = plan.deliveries.flatMap(({ mount, set, forced }) => {
     const overwriteId = grants && forced.length > 0 ? mount.project.overwriteId : '';
-    if (
-      overwriteId !== '' &&
-      plan.facts.volumes.some(
-        ({ name, copies }) => name === mount.source && copies.some((one) => !one.stale && !one.confirmed),
-      )
-    ) {
+    if (overwriteId !== '' && hasSilentCopy(plan, mount.source)) {
       throw new CliError(
         'failed',
         `Cannot overwrite files of ${mount.source}: its node does not answer. Try again later.`,
