@@ -70,6 +70,7 @@ import { WakeSignal } from './wake-signal.ts';
 import type { WorkerMetrics } from './telemetry/worker-metrics.ts';
 import { LocalEngine } from './projects/local-engine.ts';
 import { ProjectMounts } from './projects/project-mounts.ts';
+import { TaskObserver } from './task-manager/task-observer.ts';
 
 /** Beside the programs, in a release as here. */
 const ACCELERATOR = fileURLToPath(new URL('../bpf', import.meta.url));
@@ -195,7 +196,7 @@ export class WorkerNode implements Runnable {
       local: new LocalEngine(dockerSocketPath, settings.hostname),
       tasks: () => agent.tasks.allTasks(),
       fetchFiles: (request, within) => fetcher.fetchFiles(request, within),
-      onStored: () => descriptionChanged.raise(),
+      onChanged: () => descriptionChanged.raise(),
     });
     const tunnels = new TunnelAgent({ credentials, engine, gate, transfers, projects, dockerSocketPath });
     const dockerSocket = this.createDockerSocket(credentials, address.advertised, network);
@@ -260,7 +261,7 @@ export class WorkerNode implements Runnable {
         ...(await describeMachine(within)),
         ...(health.faults.length === 0 ? {} : { faults: { items: health.faults } }),
         ...(paths.silent.length === 0 ? {} : { silentPaths: { items: paths.silent } }),
-        ...((await projects.hasFiles()) && { hasProjectFiles: true }),
+        ...(await projects.describe()),
         certificateExpiresAtMs: certificate().untilMs,
         rootDigest: renewal.rootDigest,
         ...(reservedRange === undefined ? {} : { reservedRange }),
@@ -308,7 +309,10 @@ export class WorkerNode implements Runnable {
     };
     logger.info('worker-started', { advertiseAddress, managers: managers.all });
     const parts = [health, dataPlane, ...runnables, collector, renewal, role, logs, tunnels, dockerSocket, apiSockets];
-    await new RunnableGroup('worker', [...parts, paths, volumeWatch, transfers, projects], logger).run(signal);
+    const observer = new TaskObserver({ tasks, listeners: (pid) => network.probes.listeners(pid), clock, logger });
+    await new RunnableGroup('worker', [...parts, paths, volumeWatch, transfers, projects, observer], logger).run(
+      signal,
+    );
   }
 
   private watchHealth(node: {

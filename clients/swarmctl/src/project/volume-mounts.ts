@@ -2,7 +2,18 @@
 import { randomBytes } from 'node:crypto';
 import path from 'node:path';
 import { idOfSet } from '@skep/adapter-docker/transfer';
-import { pathWithin, pinSettingOf, PROJECT_PATH_LABEL, STACK_LABEL, toFileSet, VOLUME_PIN_LABEL } from '@skep/objects';
+import {
+  type FileSet,
+  filesIn,
+  pathWithin,
+  pinSettingOf,
+  PROJECT_PATH_LABEL,
+  STACK_LABEL,
+  toFileSet,
+  VOLUME_PIN_LABEL,
+  WATCHED_BYTES_MAX,
+} from '@skep/objects';
+import type { ProjectMount } from '@skep/contracts';
 import type { MountPlan } from './mount-plan.ts';
 import type { ProjectDisk } from './project-disk.ts';
 import { allHaveSubpaths, type ProjectUse, type VolumeRoot } from './volume-roots.ts';
@@ -26,11 +37,13 @@ export function planVolume(
     plan.warnings.add(`--overwrite: ${root.path}/${name} is not among the sent files. It is removed if it once was.`);
   }
   // A checkout that lacks the files says nothing about them.
-  const { filesId = '', overwriteId = '' } =
-    plan.runningMounts().find(({ source }) => source === root.name)?.project ?? {};
+  const running = plan.runningMounts().find(({ source }) => source === root.name)?.project;
+  const { filesId = '', overwriteId = '' } = running ?? {};
+  const pinsOnWrite = root.isFile && mayPinOnWrite(users, set, running);
   const project = plan.projectOf(root.path, {
     filesId: set.entries.length === 0 ? filesId : idOfSet(set),
     overwriteId: forced.length === 0 ? overwriteId : randomBytes(6).toString('hex'),
+    ...(pinsOnWrite && { pinsOnWrite }),
   });
   const [first] = users as [ProjectUse];
   if (set.entries.length === 0 && filesId !== '')
@@ -47,7 +60,7 @@ export function planVolume(
   );
   // Services that share a folder share its data, unless they already have a copy on each node.
   const isShared = !root.isFile && sharers.size > 1 && !root.exists;
-  const isClaimed = isShared || wasClaimed || users.some((use) => plan.claims(use));
+  const isClaimed = isShared || wasClaimed || (!pinsOnWrite && users.some((use) => plan.claims(use)));
   const isPinned = isClaimed || hasPin;
   for (const use of users) {
     const subpath = pathWithin(top, use.source) ?? '';
@@ -68,10 +81,21 @@ export function planVolume(
       follows && !use.readOnly && set.entries.length > 0
         ? ' If it is only read, ":ro" frees the service from this pin.'
         : '';
-    plan.describe(use, use === first ? `${place}${content}.${describeLeft(root.path, scan)}${hint}` : `${place}.`);
+    if (pinsOnWrite && !isPinned && plan.claims(use)) {
+      plan.describe(use, `is sent (${sizeOf(set)}). If a container writes to it, it is pinned as ${root.name}.`);
+    } else
+      plan.describe(use, use === first ? `${place}${content}.${describeLeft(root.path, scan)}${hint}` : `${place}.`);
     if (use === first && set.entries.length > 0)
       plan.deliveries.push({ mount, set, forced, services: users.map(({ service }) => service) });
   }
+}
+
+/** An empty file or a database is there to be written, and services that share a file must stay together. */
+function mayPinOnWrite(users: readonly ProjectUse[], set: FileSet, running: ProjectMount | undefined): boolean {
+  if (users.some(({ service, pin, policy }) => service !== users[0]?.service || pin !== undefined || policy))
+    return false;
+  const [file] = filesIn(set);
+  return file ? file.size > 0 && file.size <= WATCHED_BYTES_MAX && !file.isData : running?.pinsOnWrite === true;
 }
 
 function checkVolumeUse(

@@ -4422,12 +4422,33 @@ export const descriptor = {
           "proto3_optional": true
          }
         },
+        "hostData": {
+         "type": "HostData",
+         "id": 1110
+        },
         "completedLate": {
          "type": "bool",
          "id": 1101,
          "options": {
           "proto3_optional": true
          }
+        }
+       }
+      },
+      "HostData": {
+       "fields": {
+        "nodeId": {
+         "type": "string",
+         "id": 1
+        },
+        "hostname": {
+         "type": "string",
+         "id": 2
+        },
+        "paths": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 3
         }
        }
       },
@@ -6889,6 +6910,33 @@ export const descriptor = {
          "options": {
           "proto3_optional": true
          }
+        },
+        "observations": {
+         "type": "TaskObservations",
+         "id": 1100
+        }
+       }
+      },
+      "TaskObservations": {
+       "oneofs": {
+        "_listens": {
+         "oneof": [
+          "listens"
+         ]
+        }
+       },
+       "fields": {
+        "listens": {
+         "type": "bool",
+         "id": 1,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "dataPaths": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 2
         }
        }
       },
@@ -7623,6 +7671,10 @@ export const descriptor = {
          "options": {
           "proto3_optional": true
          }
+        },
+        "writtenVolumes": {
+         "type": "LocalVolumes",
+         "id": 1110
         },
         "skepVersion": {
          "type": "string",
@@ -8739,6 +8791,13 @@ export const descriptor = {
        }
       },
       "ProjectMount": {
+       "oneofs": {
+        "_pinsOnWrite": {
+         "oneof": [
+          "pinsOnWrite"
+         ]
+        }
+       },
        "fields": {
         "stack": {
          "type": "string",
@@ -8768,6 +8827,13 @@ export const descriptor = {
          "rule": "repeated",
          "type": "string",
          "id": 7
+        },
+        "pinsOnWrite": {
+         "type": "bool",
+         "id": 8,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },

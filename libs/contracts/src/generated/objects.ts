@@ -322,8 +322,17 @@ export interface Task {
   readonly stranded?: boolean;
   /** It takes over the anonymous volumes of its slot's previous task on its node. Needs feature level 11. */
   readonly keepsAnonymousVolumes?: boolean;
+  /** The task prefers that node, and does not start on another where one of the paths is empty. Needs feature level 11. */
+  readonly hostData?: HostData;
   /** It was failed because its outcome was unknown, and its node has since reported that it completed. */
   readonly completedLate?: boolean;
+}
+
+/** The bind sources without a pin in which a slot's previous task had data. */
+export interface HostData {
+  readonly nodeId: string;
+  readonly hostname: string;
+  readonly paths: readonly string[];
 }
 
 export interface ServiceLabels {

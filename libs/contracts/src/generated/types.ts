@@ -128,6 +128,16 @@ export interface TaskStatus {
    * clock. A node that was away reports the end much later. Needs feature level 10.
    */
   readonly servedUntilMs?: number;
+  /** Unset until the task runs, and if neither field applies to it. */
+  readonly observations?: TaskObservations;
+}
+
+/** What a worker has seen a task do, where the spec cannot tell. What it has seen once stays. */
+export interface TaskObservations {
+  /** For a task that is not restarted after a success: whether it has listened on a TCP port, apart from loopback. */
+  readonly listens?: boolean;
+  /** For a stack's task: the writable bind sources without a pin that have had data on the node's own disk. */
+  readonly dataPaths: readonly string[];
 }
 
 /** Which ports of its service's routes a task has opened, as seen from outside its container. */
@@ -411,6 +421,8 @@ export interface NodeDescription {
   readonly mountsProjects?: boolean;
   /** Whether it stores any sent files. */
   readonly hasProjectFiles?: boolean;
+  /** The volumes of its tasks' mounts with `pins_on_write` whose file a container has changed. Unset if there are none. */
+  readonly writtenVolumes?: LocalVolumes;
   /** The version of its worker. Unset if the worker is too old to report it, like the next two fields. */
   readonly skepVersion?: string;
   /** The kernel's ID of the current boot. */
@@ -917,6 +929,8 @@ export interface ProjectMount {
   readonly pin?: HostPin;
   /** Bind mounts only: the IDs of the nodes that had the path, if others lacked it. Tasks prefer them. */
   readonly foundOn: readonly string[];
+  /** For a file's own volume: it is pinned only once a container has changed the file. */
+  readonly pinsOnWrite?: boolean;
 }
 
 /** A path of a node that is pinned. A volume that binds the path stands for it in lists and backups. */

@@ -143,12 +143,13 @@ function visibleNode(view: StoreView, principal: Principal, node: Node): Node {
     seesContainerId(view, principal, one.containerId),
   );
   if (node.description === undefined) return { ...node, containerAttachments };
-  const { volumes, bindingVolumes, configuredVolumes, publishFindings } = node.description;
+  const { volumes, bindingVolumes, configuredVolumes, writtenVolumes, publishFindings } = node.description;
   const description = {
     ...node.description,
     ...(volumes && { volumes: own(volumes) }),
     ...(bindingVolumes && { bindingVolumes: own(bindingVolumes) }),
     ...(configuredVolumes && { configuredVolumes: own(configuredVolumes) }),
+    ...(writtenVolumes && { writtenVolumes: own(writtenVolumes) }),
     ...(publishFindings && { publishFindings: { findings: publishFindings.findings.filter(isOwnService) } }),
   };
   return { ...node, description, containerAttachments };

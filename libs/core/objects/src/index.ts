@@ -218,6 +218,7 @@ export {
   hasDriverSettings,
   isAnonymousName,
   isExternalVolume,
+  isLocalFileSystem,
   isLocalVolume,
   isOnNodeDisk,
   localVolumesOf,
@@ -378,6 +379,8 @@ export {
   PROJECT_PATH_LABEL,
   type SentFilesKey,
   sentFilesOf,
+  unpinnedBindsOf,
+  WATCHED_BYTES_MAX,
   withDeferredPins,
   withKeptProjectMounts,
 } from './projects/project-mounts.ts';

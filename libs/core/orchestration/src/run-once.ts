@@ -13,9 +13,13 @@ export function mustRunOnce(view: StoreView, service: Service, now: number): boo
   const tasks = view.tasksOfService(service.id);
   const hasCompleted = (): boolean => tasks.some(({ status }) => status.state === 'complete');
   const hasLasted = (): boolean => tasks.some((task) => knownRunTimeMs(view, task, now) >= SERVER_AFTER_MS);
-  if (isSingleRun(service, services)) return !mayBeServer(service, services) || hasCompleted() || !hasLasted();
+  const listens = tasks.map(({ status }) => status.observations?.listens);
+  // Its dependents cannot connect to it, so they wait for its work.
+  const servesNobody = listens.includes(false) && !listens.includes(true);
+  const isDependency = mayBeServer(service, services);
+  if (isSingleRun(service, services)) return !isDependency || servesNobody || hasCompleted() || !hasLasted();
   const isCandidate = resolveReplicas(service.spec.mode) === 1 && !isServer(service, services);
-  return isCandidate && hasCompleted() && !hasLasted();
+  return isCandidate && (hasCompleted() || (isDependency && servesNobody)) && !hasLasted();
 }
 
 /** The time since its node fell silent does not count. */

@@ -166,6 +166,24 @@ describe('a lost node', () => {
     expect(run.started.size).toBe(2);
   });
 
+  it.each([
+    [NO_RETRY, 11, false, 1],
+    [NO_RETRY, 11, true, 2],
+    [RETRY, 0, false, 1],
+    [RETRY, 0, true, 2],
+  ])(
+    'in a short depends_on with %j, after %i minutes, goes by whether it listens: %s',
+    (task, minutes, listens, starts) => {
+      const { world, id, ...run } = begin({ mode: ONE, task }, { condition: 'started' });
+      const [first] = world.running(id);
+      const status = { ...first.status, observations: { listens, dataPaths: [] } };
+      world.apply([{ action: 'update', kind: 'task', object: { ...first, status } }]);
+      run.pass(minutes * 60_000);
+      run.stall();
+      expect(run.started.size).toBe(starts);
+    },
+  );
+
   it('holds up a service with retries that has completed before', () => {
     const { world, id, ...run } = begin({ mode: ONE, task: RETRY });
     run.returnCompleted();

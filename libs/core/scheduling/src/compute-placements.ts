@@ -158,7 +158,8 @@ class SchedulingRun {
 
   /** Places tasks on the nodes that are known to have their bind sources. Returns the others. */
   private placeAtPaths(tasks: readonly Task[], filters: Filters): readonly Task[] {
-    if (!tasks[0]?.spec.container.mounts.some(({ project }) => project?.foundOn.length)) return tasks;
+    const [first] = tasks;
+    if (!first?.hostData && !first?.spec.container.mounts.some(({ project }) => project?.foundOn.length)) return tasks;
     return tasks.filter((task) => this.isFull || !this.placePreferred(task, filters, (node) => hasPaths(task, node)));
   }
 
@@ -188,7 +189,7 @@ class SchedulingRun {
       const holder = anonymousHolderOf(this.view, task);
       const former = holder ?? (hasCopies ? this.view.get('task', task.replacesTaskId) : undefined);
       const previous = this.index.candidate(former?.nodeId ?? '');
-      if (previous === undefined || this.isFull) return true;
+      if (previous === undefined || task.hostData !== undefined || this.isFull) return true;
       if (holder === undefined && notedFailures(failures.get(previous.node.id) ?? 0) > 0) return true;
       if (!passesAll(allOf(filters), previous)) return true;
       this.place(task, previous);
@@ -419,6 +420,7 @@ function anonymousHolderOf(view: StoreView, task: Task): Task | undefined {
   return former?.status.container?.hasAnonymousVolumes === true && !former.relocation ? former : undefined;
 }
 
-function hasPaths({ spec }: Task, { id }: Node): boolean {
+function hasPaths({ spec, hostData }: Task, { id }: Node): boolean {
+  if (hostData !== undefined) return hostData.nodeId === id;
   return spec.container.mounts.every(({ project }) => !project?.foundOn.length || project.foundOn.includes(id));
 }

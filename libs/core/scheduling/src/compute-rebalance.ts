@@ -149,10 +149,11 @@ class RebalanceRun {
   /**
    * Whether a task may move off its node. A paused node keeps its tasks, and a drained node loses them anyway. A
    * cluster volume may be exclusive, so that the replacement could not start before the task ends. A pinned local
-   * volume keeps its task on its node.
+   * volume keeps its task on its node, and so does data in a bind mount.
    */
   private mayLeave(task: Task): boolean {
     if (task.volumes !== undefined || VolumeNeeds.for(task, this.view)?.isFree === false) return false;
+    if (task.status.observations?.dataPaths.length) return false;
     const node = this.view.get('node', task.nodeId);
     return node?.status.state === 'ready' && node.spec.availability === 'active' && node.evacuation === undefined;
   }

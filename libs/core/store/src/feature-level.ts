@@ -32,6 +32,7 @@ import type { Cluster } from '@skep/contracts';
  *    Work that must run once waits for its lost node. Removals of nodes are recorded.
  *    The leader requires a probe of the tunnels before clear text is refused.
  *    A second server of a data directory waits. A copy of a volume records which writes it lacks.
+ *    Mounts can have a project's files or a pinned host path. Tasks keep anonymous volumes and find their host data.
  */
 export const FEATURE_LEVEL_SUPPORTED = 11;
 

@@ -220,6 +220,7 @@ export function moveTo(status: TaskStatus, move: Move): TaskStatus {
     ...(status.prepull === undefined ? {} : { prepull: status.prepull }),
     ...(status.transfer !== undefined && isTransferred(status.transfer) ? { transfer: status.transfer } : {}),
     ...(status.routePorts === undefined ? {} : { routePorts: status.routePorts }),
+    ...(status.observations === undefined ? {} : { observations: status.observations }),
     ...(move.causedByNode === true ? { causedByNode: true } : {}),
   };
 }

@@ -9,7 +9,7 @@ import {
 } from '@skep/orchestration';
 import { deepEqual, isLocalVolume } from '@skep/objects';
 import type { Random, Runnable } from '@skep/ports';
-import { computePins } from '@skep/scheduling';
+import { computePins, servicesMounting } from '@skep/scheduling';
 import { type ChangeEvent, type EventOf, followKinds, type StoreView } from '@skep/store';
 import type { ReplicatedStore } from '../state/replicated-store.ts';
 import { auditReaper } from '../monitoring/history/audit-reaper.ts';
@@ -123,6 +123,10 @@ function volumePinner(): KeyedDecision {
     keysOf: (event, view) => {
       if (event.kind === 'cluster') return allKeys(view);
       if (event.kind === 'pin') return [...servicesOfPin(view, event)];
+      if (event.kind === 'node') {
+        const written = event.object.description?.writtenVolumes?.names ?? [];
+        return written.flatMap((name) => servicesMounting(view, name).map(({ service }) => service.id));
+      }
       if (event.kind === 'service') return hasLocalVolumes(event.object.spec.task) ? [event.object.id] : [];
       if (event.kind !== 'task' || !hasLocalVolumes(event.object.spec)) return [];
       return event.object.status.state === 'running' && stateChanged(event) ? [event.object.serviceId] : [];

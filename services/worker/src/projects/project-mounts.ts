@@ -1,10 +1,11 @@
 import { posix } from 'node:path';
 import type { Duplex } from 'node:stream';
 import { evictOldest, messageOf } from '@skep/base';
-import type { FetchFilesRequest, FilesEnd, Mount, ProjectMount, Task } from '@skep/contracts';
+import type { FetchFilesRequest, FilesEnd, Mount, NodeDescription, ProjectMount, Task } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api/error';
 import { Interruption } from '@skep/helper-containers';
 import {
+  deepEqual,
   describeUnapplied,
   filesIn,
   filesKeyOf,
@@ -35,6 +36,7 @@ import { inspectImage, resolveUser } from './image-files.ts';
 import { ProjectVolumes, type VolumeMount, volumeMountsOf } from './project-volumes.ts';
 import { SHELL_DIRECTORY, withShell } from './helper-shell.ts';
 import { claimScript } from './fill-scripts.ts';
+import { requireHostData } from './host-data.ts';
 
 const STEP_MS_MAX = 30 * 60_000;
 const RESYNC_PERIOD_MS = 1_000;
@@ -48,8 +50,8 @@ export interface ProjectMountsDependencies extends AnonymousVolumeDependencies {
   readonly directory: string;
   readonly clusterId: string;
   readonly fetchFiles: (request: FetchFilesRequest, signal: AbortSignal) => Promise<void>;
-  /** The result of `hasFiles` may have changed. */
-  readonly onStored: () => void;
+  /** The result of `describe` may have changed. */
+  readonly onChanged: () => void;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -63,6 +65,7 @@ export class ProjectMounts implements MountHooks, Runnable {
   /** By image ID and user. */
   private readonly users = new Map<string, FileOwner>();
   private readonly fetches = new Map<string, Promise<void>>();
+  private written: readonly string[] = [];
 
   constructor(parts: ProjectMountsDependencies) {
     this.parts = parts;
@@ -70,13 +73,16 @@ export class ProjectMounts implements MountHooks, Runnable {
     this.volumes = new ProjectVolumes({ ...parts, store: this.store, liveTasks: () => this.liveTasks() });
   }
 
-  async hasFiles(): Promise<boolean> {
-    return (await this.store.keys().catch(() => [])).length > 0;
+  async describe(): Promise<Partial<NodeDescription>> {
+    return {
+      ...((await this.store.keys().catch(() => [])).length > 0 && { hasProjectFiles: true }),
+      ...(this.written.length > 0 && { writtenVolumes: { names: this.written } }),
+    };
   }
 
   open(end: FilesEnd): Duplex {
     const { store, volumes } = this;
-    const { clock, logger, onStored } = this.parts;
+    const { clock, logger, onChanged: onStored } = this.parts;
     const mounted = (): readonly string[] => this.liveTasks().flatMap(({ spec }) => sentFilesOf(spec).map(filesKeyOf));
     const onKeep = (keep: readonly string[]): void =>
       void store
@@ -86,9 +92,11 @@ export class ProjectMounts implements MountHooks, Runnable {
   }
 
   beforeCreate(task: Task, creation: ContainerCreation, signal: AbortSignal): Promise<ContainerCreation> {
-    return asStep(signal, async (within) =>
-      withKeptVolumes(this.parts, task, await this.translate(task, creation, within), within),
-    );
+    return asStep(signal, async (within) => {
+      const { hostData, nodeId } = task;
+      if (hostData && hostData.nodeId !== nodeId) await requireHostData(this.parts.local, hostData, within);
+      return withKeptVolumes(this.parts, task, await this.translate(task, creation, within), within);
+    });
   }
 
   /** What the task's start will not apply. A rollback has no other way to say that. */
@@ -131,8 +139,32 @@ export class ProjectMounts implements MountHooks, Runnable {
     return asStep(signal, (within) => removeKeptVolumes(this.parts.local, container, within));
   }
 
-  /** A failed task or a migration can leave its files in a volume whose other users were never replaced. */
   async run(signal: AbortSignal): Promise<void> {
+    await Promise.all([this.resync(signal), this.watchWrites(signal)]);
+  }
+
+  /** Tasks that have ended count too, because a program may write its file as it stops. */
+  private async watchWrites(signal: AbortSignal): Promise<void> {
+    const { tasks, clock, onChanged } = this.parts;
+    while (!signal.aborted) {
+      const watched = tasks()
+        .flatMap(volumeMountsOf)
+        .filter(({ project }) => project.pinsOnWrite);
+      const written: string[] = [];
+      for (const name of new Set(watched.map(({ source }) => source).sort())) {
+        const check = asStep(signal, (within) => this.volumes.isWritten(name, within));
+        if (await check.catch(() => this.written.includes(name))) written.push(name);
+      }
+      if (!deepEqual(written, this.written)) {
+        this.written = written;
+        onChanged();
+      }
+      await clock.sleep(RESYNC_PERIOD_MS, signal);
+    }
+  }
+
+  /** A failed task or a migration can leave its files in a volume whose other users were never replaced. */
+  private async resync(signal: AbortSignal): Promise<void> {
     const { engine, clock, logger } = this.parts;
     while (!signal.aborted) {
       let pauseMs = RESYNC_PERIOD_MS;

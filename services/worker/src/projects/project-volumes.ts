@@ -8,6 +8,7 @@ import type { FileStore } from './file-store.ts';
 import { linkScript } from './fill-scripts.ts';
 import { SHELL_DIRECTORY, withShell } from './helper-shell.ts';
 import { compareVolume, type Comparison, fillVolume, listVolume, type Shell } from './volume-fill.ts';
+import { isFileWritten } from './written-files.ts';
 
 const TREE = '/files';
 
@@ -40,6 +41,7 @@ export class ProjectVolumes {
   /** By volume, the ID of the files that this process last gave it. */
   readonly filledWith = new Map<string, string>();
   private readonly parts: ProjectVolumesDependencies;
+  private readonly mountpoints = new Map<string, string>();
   private readonly turns = new Map<string, Promise<unknown>>();
 
   constructor(parts: ProjectVolumesDependencies) {
@@ -52,6 +54,20 @@ export class ProjectVolumes {
 
   list(key: VolumeKey, signal: AbortSignal): Promise<VolumeFiles | undefined> {
     return this.read(key, signal, (shell) => listVolume(shell, this.parts.clusterId));
+  }
+
+  /** For a file's own volume. One that this process cannot read counts as written. Rejects if the engine is away. */
+  isWritten(volume: string, signal: AbortSignal): Promise<boolean> {
+    const { local, clusterId } = this.parts;
+    return this.inTurn(volume, async () => {
+      const known = this.mountpoints.get(volume);
+      const answer = known === undefined ? undefined : await isFileWritten(known, clusterId).catch(() => undefined);
+      if (answer !== undefined) return answer;
+      const found = await local.find<VolumeJson>({ path: `/volumes/${encodeURIComponent(volume)}`, signal });
+      if (found === undefined) return false;
+      this.mountpoints.set(volume, found.Mountpoint);
+      return isFileWritten(found.Mountpoint, clusterId).catch(() => true);
+    });
   }
 
   /** Undefined unless this node has such a volume of the stack. */

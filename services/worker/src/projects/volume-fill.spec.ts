@@ -7,6 +7,7 @@ import { ancestorsOf } from '@skep/objects';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { linkScript } from './fill-scripts.ts';
 import { compareVolume, fillVolume } from './volume-fill.ts';
+import { isFileWritten } from './written-files.ts';
 
 const { uid, gid } = userInfo();
 
@@ -189,3 +190,22 @@ describe.runIf(process.platform === 'linux')('a fill', () => {
       expect(() => run(linkScript(path, 'other'), top)).toThrow('not a regular file');
   });
 });
+
+it.runIf(process.platform === 'linux')(
+  "counts a container's change of a file as a write, and no deploy's",
+  async () => {
+    const volume = aVolume();
+    const isWritten = () => isFileWritten(volume.path, 'c');
+    expect(await isWritten()).toBe(false);
+    for (const a of ['one', 'two']) {
+      await volume.deploy({ a });
+      expect(await isWritten()).toBe(false);
+    }
+    volume.write({ a: 'own' });
+    expect(await isWritten()).toBe(true);
+    await volume.deploy({ a: 'three' });
+    expect(await isWritten()).toBe(true);
+    volume.run('rm a; mkfifo a');
+    await expect(isWritten()).rejects.toThrow('not a small file');
+  },
+);

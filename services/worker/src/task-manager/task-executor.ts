@@ -1,5 +1,13 @@
 import { Permits } from '@skep/adapter-system';
-import type { NodeDirectives, NodeFiles, ServiceCredentials, Task, TaskState, TaskStatus } from '@skep/contracts';
+import type {
+  NodeDirectives,
+  NodeFiles,
+  ServiceCredentials,
+  Task,
+  TaskObservations,
+  TaskState,
+  TaskStatus,
+} from '@skep/contracts';
 import { deepEqual, isTerminal, registryOf, TASK_ID_LABEL, TASK_STATE_RANK } from '@skep/objects';
 import type { Clock, ContainerEngine, Logger, Runnable } from '@skep/ports';
 import type { CollectionOrder } from '../images/image-collector.ts';
@@ -250,6 +258,10 @@ export class TaskExecutor implements Runnable {
   /** With what has become of them here. */
   allTasks(): readonly Task[] {
     return [...this.runners.values()].map(({ task }) => task);
+  }
+
+  noteObservations(taskId: string, observations: TaskObservations): void {
+    this.runners.get(taskId)?.noteObservations(observations);
   }
 
   /** The containers of the tasks that run. */

@@ -1,5 +1,13 @@
 import { AssertionError, messageOf } from '@skep/base';
-import type { ImageTransfer, PrepullStatus, RoutePorts, Task, TaskState, TaskStatus } from '@skep/contracts';
+import type {
+  ImageTransfer,
+  PrepullStatus,
+  RoutePorts,
+  Task,
+  TaskObservations,
+  TaskState,
+  TaskStatus,
+} from '@skep/contracts';
 import { canRaiseDesired, compareTaskStates, isTerminal, resolveStopGracePeriodMs, TemplateError } from '@skep/objects';
 import { type ContainerInspection, EngineError, type Logger } from '@skep/ports';
 import {
@@ -178,6 +186,10 @@ export class TaskRunner {
 
   notePorts(routePorts: RoutePorts): void {
     if (this.current.state === 'running') this.setStatus({ ...this.current, routePorts });
+  }
+
+  noteObservations(observations: TaskObservations): void {
+    if (this.current.state === 'running') this.setStatus({ ...this.current, observations });
   }
 
   /** Something may have happened to the container. */

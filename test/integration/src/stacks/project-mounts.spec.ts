@@ -17,14 +17,18 @@ services:
     <<: *app
     user: "1000"
     volumes:
-      - { type: bind, source: ./data, target: /m/data, x-backup: { check: "test -s /m/data/rows -a -s /m/acme.json" } }
+      - { type: bind, source: ./data, target: /m/data,
+          x-backup: { check: "test -s /m/data/rows -a -s /m/acme.json -a -s /m/db.ini" } }
       - ./conf:/m/conf
       - ./acme.json:/m/acme.json
+      - ./db.ini:/m/db.ini
   reader: { <<: *app, volumes: ["./data/public:/m/public:ro"] }
-  web: { <<: *app, user: "1000", volumes: ["./site:/www:ro", "./key:/m/key:ro"] }`,
+  web: { <<: *app, user: "1000", volumes: ["./site:/www:ro", "./key:/m/key:ro", "./web.ini:/m/web.ini"] }`,
   '.gitignore': 'data\n',
   'acme.json': '',
   key: 'private',
+  'web.ini': 'only read',
+  'db.ini': 'only read',
   'conf/app.ini': 'one',
   'conf/old.ini': 'old',
   "site/it's here/index.html": 'one',
@@ -188,6 +192,39 @@ services: { db: { <<: *app, volumes: ["${root}/host:/host", /kept, /www, ${more}
       'no anonymous volume is left',
       async () => !/"Name":"[0-9a-f]{64}"/.test(JSON.stringify(await host.engine.json('GET', '/volumes'))),
     );
+  });
+
+  it('keep a service with the file that it writes as it stops', async () => {
+    const command = `[sh, -c, "trap 'echo saved >/state; exit' TERM; sleep 9999 & wait"]`;
+    const service = `{ <<: *app, command: ${command}, stop_grace_period: 9s, volumes: ["./web.ini:/state"] }`;
+    write({ 'saver.yaml': `x-app: &app ${APP}\nservices: { app: ${service} }` });
+    await deploy('-c saver.yaml saver', { user: 'boss' });
+    const { name } = await nodeOf('saver_app');
+    await must('node', 'update', '--availability', 'drain', name);
+    await until('it waits', async () =>
+      (await must('service', 'ps', '--no-trunc', 'saver_app')).includes(`is on node ${name}`),
+    );
+    await must('node', 'update', '--availability', 'active', name);
+    expect(await inSkep('saver_app', 'cat /state')).toBe('saved\n');
+    await must('stack', 'rm', 'saver');
+  });
+
+  it("never give another client's service an empty folder for its data", async () => {
+    write({ rows: 'row' }, ['bound']);
+    const flags = `--container-label com.docker.stack.namespace=old --mount type=bind,src=${root}/bound,dst=/data`;
+    await must(...`service create -d --name old_db --restart-condition on-failure ${flags} skep/web:1`.split(' '));
+    await until('its worker has looked', async () => (await taskOf('old_db')).status.observations?.listens === true);
+    const { name } = await nodeOf('old_db');
+    // The nodes share this folder, so the data has to be out of sight while another one looks.
+    write({ rows: null }, ['bound']);
+    await must('node', 'update', '--availability', 'drain', name);
+    await until('it waits', async () =>
+      (await must('service', 'ps', '--no-trunc', 'old_db')).includes(`has data on node ${name}`),
+    );
+    write({ rows: 'copy' }, ['bound']);
+    expect(await inSkep('old_db', 'cat /data/rows')).toBe('copy');
+    await must('node', 'update', '--availability', 'active', name);
+    await must('service', 'rm', 'old_db');
   });
 
   it('outlive the node that serves them', async () => {

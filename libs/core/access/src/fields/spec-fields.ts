@@ -61,7 +61,7 @@ const MOUNT_FIELDS: Rows<Mount> = {
   volume: { fields: VOLUME_FIELDS },
   project: {
     fields: {
-      ...open('stack', 'path', 'isFile', 'overwriteId', 'foundOn'),
+      ...open('stack', 'path', 'isFile', 'overwriteId', 'foundOn', 'pinsOnWrite'),
       // With the digest, one could test guesses at a password in a file.
       filesId: { redact: (id: string) => id && REDACTED },
       pin: { fields: open('volume', 'path', 'isExplicit') },

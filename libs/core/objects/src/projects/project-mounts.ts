@@ -10,6 +10,9 @@ export const PROJECT_PATH_LABEL = 'com.skep.path';
 /** On a container: the anonymous volumes that it has taken over, separated by spaces. */
 export const KEPT_VOLUMES_LABEL = 'com.skep.kept-volumes';
 
+/** The largest file that is pinned only when it is written. Its worker reads it every second. */
+export const WATCHED_BYTES_MAX = 1024 * 1024;
+
 const SUBPATH_API_MINOR = 45;
 const SYSTEM_TREES = /^\/(dev|proc|sys|run|boot|s?bin|lib(64)?|usr(?!\/local\/)|var\/(run|log|lib\/docker))(\/|$)/;
 const SYSTEM_FILES =
@@ -55,6 +58,15 @@ export function isSystemPath(path: string): boolean {
 /** False for what every node has, what a worker provides, and what only the task's node can expand. */
 export function isCheckablePath(path: string): boolean {
   return !SYSTEM_ROOTS.test(path) && !path.endsWith('/docker.sock') && !path.includes('{{');
+}
+
+/** A stack's writable bind mounts on which `swarmctl` has not decided: another client or release has stored them. */
+export function unpinnedBindsOf({ container }: TaskSpec): readonly Mount[] {
+  if (container.labels[STACK_LABEL] === undefined) return [];
+  return container.mounts.filter(
+    ({ type, source, readOnly, project }) =>
+      type === 'bind' && !readOnly && !project && isCheckablePath(source) && !isSystemPath(source),
+  );
 }
 
 /** The path of the node that a volume stands for. Undefined for any other volume. */

@@ -59,7 +59,11 @@ export function hasDriverSettings(volume: VolumeOptions | undefined): boolean {
 /** Whether a volume's data may be on its node alone. That includes a bound directory and a block device. */
 export function isOnNodeDisk(volume: VolumeOptions | undefined): boolean {
   if (volume === undefined) return true;
-  return hasLocalDriver(volume) && !UNPINNED_FILE_SYSTEMS.test(volume.driverOptions['type'] ?? '');
+  return hasLocalDriver(volume) && isLocalFileSystem(volume.driverOptions['type'] ?? '');
+}
+
+export function isLocalFileSystem(type: string): boolean {
+  return !UNPINNED_FILE_SYSTEMS.test(type);
 }
 
 function hasLocalDriver({ driver }: VolumeOptions): boolean {
@@ -94,6 +98,7 @@ export function pinningOf(spec: ServiceSpec, mount: Mount): Pinning {
   if (!isLocalVolume(mount) || scope === 'other' || setting === false) return 'ignores';
   if (isGlobal && (setting === undefined || scope === 'slot')) return 'ignores';
   if (setting === true) return 'claims';
+  if (mount.project?.pinsOnWrite === true) return 'follows';
   const hasOneWriter = scope === 'slot' || runsOneTask(spec);
   return hasOneWriter && !mount.readOnly && isOnNodeDisk(mount.volume) ? 'claims' : 'follows';
 }
@@ -180,7 +185,7 @@ export function readOnlyAdvice(labels: VolumeOptions['labels'] | undefined): str
   return path === undefined ? '' : ` If its services only read ${path}, add ":ro" to the mount and deploy.`;
 }
 
-/** The same for a volume that its node's engine no longer has. */
+/** What a user can do about a volume that its node's engine no longer has. */
 export function volumeRemedyWhenVanished(name: string): string {
   return (
     `Restore a backup ("swarmctl volume restore ${name}"), use another node's copy ` +

@@ -11,12 +11,13 @@ export function pinnedVolumeReason(view: StoreView, task: Task): string | undefi
   const { nodeId, spec, status } = task;
   if (spec.container.mounts.length === 0 || view.count('pin') === 0) return undefined;
   if (compareTaskStates(status.state, 'assigned') < 0 || isTerminal(status.state)) return undefined;
-  for (const { name } of localVolumesOf(task)) {
+  for (const { name, mount } of localVolumesOf(task)) {
     const pin = view.get('pin', name);
     if (pin?.operation?.stopsUsers === true && [pin.nodeId, pin.operation.targetNodeId].includes(nodeId)) {
       return `its volume "${name}" needs it stopped for a ${pin.operation.kind}`;
     }
-    if (pin?.formerNodeId === nodeId && VolumeNeeds.for(task, view)?.isStaleOn(name, nodeId) === true) {
+    const mayBeStale = pin !== undefined && (pin.formerNodeId === nodeId || mount.project?.pinsOnWrite === true);
+    if (mayBeStale && VolumeNeeds.for(task, view)?.isStaleOn(name, nodeId) === true) {
       return `its copy of volume "${name}" is stale`;
     }
   }

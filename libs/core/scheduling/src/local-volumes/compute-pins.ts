@@ -6,11 +6,12 @@ import {
   localVolumesOf,
   pinningOf,
   pinSettingOf,
+  runsOneTask,
   STACK_LABEL,
   volumeNameOf,
 } from '@skep/objects';
 import { type Change, featureLevelOf, LEVEL_OF_TASK_PINS, removalOf, type StoreView, writeOf } from '@skep/store';
-import { firstPinAt } from './pin-changes.ts';
+import { firstPinAt, pinAt } from './pin-changes.ts';
 import { lastUserOf } from './volume-site.ts';
 import { servicesMounting, tasksMounting } from './volume-users.ts';
 
@@ -35,8 +36,28 @@ export function computePins(view: StoreView, serviceId: string): readonly Change
   const settled = [...nodesByVolume].filter(([, nodeIds]) => nodeIds.size === 1);
   return [
     ...settled.flatMap(([name, [nodeId = '']]) => pinInUse(view, service, name, nodeId) ?? []),
+    ...pinWrittenFiles(view, service),
     ...optedOut(view, service),
   ];
+}
+
+/** Pins a file's volume to the node on which a container has changed it, even if the task has left since. */
+function pinWrittenFiles(view: StoreView, { id, spec }: Service): readonly Change[] {
+  if (!runsOneTask(spec)) return [];
+  const mounts = spec.task.container.mounts.filter(
+    (one) => one.project?.pinsOnWrite && pinningOf(spec, one) === 'follows',
+  );
+  return [...new Set(mounts.map(({ source }) => source))].flatMap((name) => {
+    const pin = view.get('pin', name);
+    if (pin?.hostname !== undefined || pin?.operation !== undefined) return [];
+    const [writer] = view
+      .tasksOfService(id)
+      .filter(({ desiredState }) => desiredState !== 'remove')
+      .filter(({ nodeId }) => view.get('node', nodeId)?.description?.writtenVolumes?.names.includes(name))
+      .sort((a, b) => b.meta.createdAtMs - a.meta.createdAtMs);
+    const facts = { created: true, stack: spec.annotations.labels[STACK_LABEL] };
+    return writer ? [writeOf('pin', pinAt(view, name, writer.nodeId, facts))] : [];
+  });
 }
 
 function pinInUse(view: StoreView, service: Service, name: string, nodeId: string): Change | undefined {

@@ -76,7 +76,7 @@ function awaitsDefinition(view: StoreView, { id, nodeId, definition }: VolumePin
 
 /** A mount that needs no pin is still restricted to existing copies if an empty volume would be useless to it. */
 function siteWithoutPin(view: StoreView, spec: ServiceSpec, { name, mount }: LocalVolumeUse): VolumeSite {
-  if (hasDriverSettings(mount.volume)) return FREE;
+  if (hasDriverSettings(mount.volume) || mount.project?.pinsOnWrite === true) return FREE;
   const holders = holdersOf(view, name);
   const configured = holders.filter((node) => isConfiguredOn(node, name));
   // The pin makes the leader read the options, which every node can then use.

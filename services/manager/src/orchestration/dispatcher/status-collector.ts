@@ -134,6 +134,7 @@ function changesStatus(task: Task, status: TaskStatus): boolean {
     changesOwnStatus(task.status, status) ||
     !deepEqual(task.status.prepull, status.prepull) ||
     !deepEqual(task.status.transfer, status.transfer) ||
+    !deepEqual(task.status.observations, status.observations) ||
     !deepEqual(task.status.routePorts, status.routePorts)
   );
 }

@@ -47,7 +47,7 @@ function warningOf(view: StoreView, service: Service, mount: Mount): string | un
     );
   }
   const startsFirst = [spec.update, spec.rollback].some((config) => config?.order === 'start-first');
-  if (!startsFirst || mount.readOnly || isJob(spec.mode)) return undefined;
+  if (!startsFirst || mount.readOnly || isJob(spec.mode) || (mount.project?.pinsOnWrite && !pin)) return undefined;
   return (
     `with the order start-first, the old and the new task both write to ${subject} for a moment, which can ` +
     'corrupt a database. Use stop-first unless the program allows two writers.'

@@ -1,0 +1,30 @@
+// Most files that a project mounts without ":ro" are only read. Their services can fail over until one is written.
+import { createHash } from 'node:crypto';
+import { constants } from 'node:fs';
+import * as fs from 'node:fs/promises';
+import { FILL_RECORD_NAME, WATCHED_BYTES_MAX } from '@skep/objects';
+import { parseRecord } from './fill-record.ts';
+
+/** Whether the folder of a file's own volume has anything but what it was given. Rejects if it cannot be read. */
+export async function isFileWritten(folder: string, clusterId: string): Promise<boolean> {
+  const names = (await fs.readdir(folder)).filter((name) => !name.startsWith(FILL_RECORD_NAME));
+  if (names.length === 0) return false;
+  const record = parseRecord((await readSmall(`${folder}/${FILL_RECORD_NAME}`)).toString(), clusterId);
+  if (record?.isNew === true) return false;
+  const given = record?.entries.find(({ path }) => path === names[0] && !record.adopted.includes(path));
+  if (given?.kind !== 'file' || names.length > 1) return true;
+  return (
+    createHash('sha256')
+      .update(await readSmall(`${folder}/${given.path}`))
+      .digest('hex') !== given.digest
+  );
+}
+
+/** A container may have put a link or a FIFO there. */
+async function readSmall(path: string): Promise<Buffer> {
+  const found = await fs.lstat(path);
+  if (!found.isFile() || found.size > WATCHED_BYTES_MAX) throw new Error(`${path} is not a small file`);
+  const file = await fs.open(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
+  const { buffer, bytesRead } = await file.read(Buffer.alloc(found.size)).finally(() => file.close());
+  return buffer.subarray(0, bytesRead);
+}
