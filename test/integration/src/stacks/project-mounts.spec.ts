@@ -217,7 +217,10 @@ services: { db: { <<: *app, volumes: ["${root}/host:/host", /kept, /www, ${more}
     const { name } = await nodeOf('old_db');
     // The nodes share this folder, so the data has to be out of sight while another one looks.
     write({ rows: null }, ['bound']);
-    await must('node', 'update', '--availability', 'drain', name);
+    for (const line of [`plan --lose ${name}`, `node update --availability drain ${name}`]) {
+      const { stdout, stderr } = await laptop(line, { user: 'boss' });
+      expect(stdout + stderr).toContain(`/bound stays on node ${name}`);
+    }
     await until('it waits', async () =>
       (await must('service', 'ps', '--no-trunc', 'old_db')).includes(`has data on node ${name}`),
     );

@@ -5,7 +5,7 @@ import { escapeLine } from '../../cli/escape.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { warn } from '../../cli/warning.ts';
 import type { Connection } from '../../client/connection.ts';
-import { READ } from '../../client/listing.ts';
+import { listTasks, READ } from '../../client/listing.ts';
 import { followOperation } from '../../wait/volume-operation.ts';
 
 /** For warnings only, so a manager that is too old or does not answer counts as having none. */
@@ -24,6 +24,20 @@ export function warnOfWaitingVolumes(terminal: Terminal, volumes: readonly Local
     const remedy = volumeRemedy(volume.name, volume.state === 'node-down' ? 'unreachable' : 'reachable', volume);
     warn(terminal, `The volume "${volume.name}" stays on node ${hostnameOf(node)}${consequenceOf(volume)}. ${remedy}`);
   }
+}
+
+/** Warnings for a drain, about the data in bind mounts without a pin. Ask before the tasks stop. */
+export async function findHostDataWarnings({ control }: Connection, reference: string): Promise<readonly string[]> {
+  const tasks = await listTasks(control, { nodes: [reference] });
+  const warnings = tasks
+    .filter(({ slot, desiredState }) => slot !== 0 && desiredState === 'running')
+    .flatMap(({ serviceName, status }) =>
+      (status.observations?.dataPaths ?? []).map(
+        (path) =>
+          `${path} stays on node ${reference}. With one replica, ${serviceName} starts only on a node with a copy.`,
+      ),
+    );
+  return [...new Set(warnings)];
 }
 
 /** Names the volumes whose node was removed between two listings. */

@@ -31,7 +31,7 @@ import {
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { warn } from '../../cli/warning.ts';
 import { addImageCollectionFlags, changeImageCollection } from '../cluster/cluster-update.ts';
-import { listPinnedVolumes, moveVolumesAway, warnOfWaitingVolumes } from './node-volumes.ts';
+import { findHostDataWarnings, listPinnedVolumes, moveVolumesAway, warnOfWaitingVolumes } from './node-volumes.ts';
 import { addNodeAdd } from './node-add.ts';
 import { addNodeRoles } from './node-roles.ts';
 
@@ -149,12 +149,13 @@ Examples:
     const movesVolumes = flags['moveVolumes'] === true;
     await withConnection(addressFor(command, terminal), async (connection) => {
       const { control } = connection;
+      const staying = availability === 'drain' ? await findHostDataWarnings(connection, reference) : [];
       const before = await (movesVolumes
         ? drainWithVolumes(connection, reference, change, terminal)
         : updateNode(connection, reference, change));
       const { id, spec } = before;
       if (availability === 'drain') warnOfWaitingVolumes(terminal, await listPinnedVolumes(connection), before);
-      warn(terminal, ...unmatchedLabels(spec.labels, change.remove, `node ${reference}`));
+      warn(terminal, ...staying, ...unmatchedLabels(spec.labels, change.remove, `node ${reference}`));
       // The role changes last: a manager that demotes itself answers no further call.
       if (role === 'manager') await control.promoteNode({ reference: id }, READ);
       if (role === 'worker') await withFreshRead(() => control.demoteNode({ reference: id }, READ));

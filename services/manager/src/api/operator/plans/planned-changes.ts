@@ -89,12 +89,22 @@ export function* plannedServices(
     const slots = yield* plannedTasks(before.tasksOfService(id), after.tasksOfService(id), reasons);
     const [was, is] = [before.get('service', id), after.get('service', id)];
     const service = plannedService(was, is, { slots, isWritten: changedIds.has(id) }, named);
-    const warning = is && downtimeWarning(before, is);
+    const warning = is && (hostDataWarning(before, after.tasksOfService(id)) ?? downtimeWarning(before, is));
     const notes = { ...(isRetried(before, was, is) && { retried: true }), ...(warning !== undefined && { warning }) };
     if (service !== undefined) planned.push({ ...service, ...notes });
     yield;
   }
   return inOrder(planned);
+}
+
+/** A dry run starts every task, but a real node first looks at the paths. */
+function hostDataWarning(before: StoreView, tasks: readonly Task[]): string | undefined {
+  const data = tasks.find(
+    ({ id, nodeId, hostData }) => hostData && hostData.nodeId !== nodeId && !before.get('task', id),
+  )?.hostData;
+  return (
+    data && `Its data in ${data.paths.join(', ')} stays on node ${data.hostname}. It starts only on a node with a copy.`
+  );
 }
 
 /** The services that differ between two stores that share their unchanged objects. */
