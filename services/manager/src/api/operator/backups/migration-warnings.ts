@@ -1,6 +1,6 @@
 // A migration counts as completed whatever becomes of its data, so no deploy runs it again after a restore.
 import type { DataGap, Service, VolumePin } from '@skep/contracts';
-import { isJob, minuteOf, resolveDependencies, stackOfSpec } from '@skep/objects';
+import { deepEqual, isJob, minuteOf, resolveDependencies, stackOfSpec } from '@skep/objects';
 import { isOneShot } from '@skep/orchestration';
 import { servicesMounting } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
@@ -14,18 +14,24 @@ export function migrationWarnings(
 ): readonly string[] {
   const users = new Set(pins.flatMap(({ id }) => servicesMounting(view, id)).map(({ service }) => service.id));
   const stacks = new Set<string | undefined>(pins.flatMap(({ stack }) => stack ?? []));
+  const isMissed = (atMs: number): boolean =>
+    atMs > dataAtMs || gaps.some(({ fromMs, untilMs }) => fromMs < atMs && atMs < untilMs);
   return view
     .list('service')
     .filter((service) => users.size > 0 && stacks.has(stackOfSpec(service.spec)) && isOneShot(service))
     .filter((service) => service.retiring !== true && mayReach(view, service, users))
-    .map((service) => ({ name: service.spec.annotations.name, atMs: completedAtMs(view, service) }))
-    .filter(({ atMs }) => atMs > dataAtMs || gaps.some(({ fromMs, untilMs }) => fromMs < atMs && atMs < untilMs))
+    .map((service) => ({ service, name: service.spec.annotations.name, atMs: completedAtMs(view, service) }))
+    .filter(({ atMs }) => isMissed(atMs))
     .sort((a, b) => a.atMs - b.atMs)
-    .map(
-      ({ name, atMs }) =>
-        `The data is older than the last run of ${name}, at ${minuteOf(atMs)}. If that is a migration of this data, ` +
-        `run "swarmctl job run ${name}" after the restore. A deploy does not run it again.`,
-    );
+    .map(({ service, name, atMs }) => {
+      const fact = `The data is older than the last run of ${name}, at ${minuteOf(atMs)}.`;
+      const earlierAtMs = runsOfPresentSpec(view, service).find((one) => !isMissed(one));
+      const condition =
+        earlierAtMs === undefined
+          ? 'If that is a migration of this data'
+          : `The same version also ran at ${minuteOf(earlierAtMs)}, before that data. Only if the data lacks its work`;
+      return `${fact} ${condition}, run "swarmctl job run ${name}" after the restore. A deploy does not run it again.`;
+    });
 }
 
 /** Whether it is one of the users or depends on one. Without any dependency, it may use whichever service. */
@@ -45,4 +51,12 @@ function completedAtMs(view: StoreView, { id, spec, jobStatus }: Service): numbe
   const statuses = view.tasksOfService(id).map(({ status }) => status);
   if (statuses.some(({ state }) => state === 'running')) return 0;
   return Math.max(0, ...statuses.filter(({ state }) => state === 'complete').map(({ timestampMs }) => timestampMs));
+}
+
+/** When tasks with the service's present container completed. */
+function runsOfPresentSpec(view: StoreView, { id, spec }: Service): readonly number[] {
+  return view
+    .tasksOfService(id)
+    .filter((task) => task.status.state === 'complete' && deepEqual(task.spec.container, spec.task.container))
+    .map(({ status }) => status.timestampMs);
 }
