@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { networkInterfaces } from 'node:os';
+import { hostname, networkInterfaces } from 'node:os';
 import type { Duplex } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import { resolveImage } from '@skep/adapter-docker';
@@ -193,7 +193,7 @@ export class WorkerNode implements Runnable {
     const transfers = new LayerTransfers({ socketPath: dockerSocketPath, directory, clock, logger });
     const projects: ProjectMounts = new ProjectMounts({
       ...{ engine, clusterId, clock, logger, directory: `${state.workerPath}/projects` },
-      local: new LocalEngine(dockerSocketPath, settings.hostname),
+      local: new LocalEngine(dockerSocketPath, settings.hostname || hostname()),
       tasks: () => agent.tasks.allTasks(),
       fetchFiles: (request, within) => fetcher.fetchFiles(request, within),
       onChanged: () => descriptionChanged.raise(),
@@ -309,7 +309,7 @@ export class WorkerNode implements Runnable {
     };
     logger.info('worker-started', { advertiseAddress, managers: managers.all });
     const parts = [health, dataPlane, ...runnables, collector, renewal, role, logs, tunnels, dockerSocket, apiSockets];
-    const observer = new TaskObserver({ tasks, listeners: (pid) => network.probes.listeners(pid), clock, logger });
+    const observer = new TaskObserver({ tasks, clock, logger });
     await new RunnableGroup('worker', [...parts, paths, volumeWatch, transfers, projects, observer], logger).run(
       signal,
     );

@@ -4,6 +4,8 @@ import { isServer, isSingleRun, isTerminal, mayBeServer, resolveReplicas } from 
 import type { StoreView } from '@skep/store';
 import { hasUnknownOutcome } from './hold.ts';
 
+/** How long work that runs once waits for its node. Long enough for a reboot. */
+export const OUTCOME_WAIT_MS = 5 * 60_000;
 /** A task that has run this long is taken for a server's. */
 const SERVER_AFTER_MS = 10 * 60_000;
 
@@ -19,7 +21,15 @@ export function mustRunOnce(view: StoreView, service: Service, now: number): boo
   const isDependency = mayBeServer(service, services);
   if (isSingleRun(service, services)) return !isDependency || servesNobody || hasCompleted() || !hasLasted();
   const isCandidate = resolveReplicas(service.spec.mode) === 1 && !isServer(service, services);
-  return isCandidate && (hasCompleted() || (isDependency && servesNobody)) && !hasLasted();
+  if (!isCandidate || hasLasted()) return false;
+  // It may also be a queue worker or a slow server, and it allows retries. So it is replaced when the wait is over.
+  return hasCompleted() || (isDependency && servesNobody && !tasks.some((task) => isOverdue(view, task, now)));
+}
+
+function isOverdue(view: StoreView, { nodeId, status }: Task, now: number): boolean {
+  if (nodeId === '' || isTerminal(status.state)) return false;
+  const node = view.get('node', nodeId);
+  return node === undefined || (node.status.state === 'down' && node.status.sinceAtMs + OUTCOME_WAIT_MS <= now);
 }
 
 /** The time since its node fell silent does not count. */

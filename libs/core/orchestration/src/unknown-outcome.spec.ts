@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { ServiceWorld } from '../testing/service-world.ts';
 import { hasCompleted, hasFailed } from './completion.ts';
 import { withRetry } from './retry.ts';
-import { OUTCOME_WAIT_MS } from './unknown-outcome.ts';
+import { OUTCOME_WAIT_MS } from './run-once.ts';
 import { judgeChanges } from './verdicts/judge-service.ts';
 
 const NO_RETRY = { restart: { condition: 'none' } };
@@ -181,6 +181,8 @@ describe('a lost node', () => {
       run.pass(minutes * 60_000);
       run.stall();
       expect(run.started.size).toBe(starts);
+      run.pass(OUTCOME_WAIT_MS);
+      expect(run.started.size).toBe(task === RETRY ? 2 : starts);
     },
   );
 

@@ -23,9 +23,8 @@ import { NODE_DOWN } from './lost-node.ts';
 import { ChangeDraft, type Failure, PlanBuilder, type ServicePlan, toFailed } from './plan.ts';
 import { isOnDownNode, isUnassigned, ServiceContext, wasReplaced } from './task-condition.ts';
 import { makeTask } from './new-task.ts';
+import { OUTCOME_WAIT_MS } from './run-once.ts';
 
-/** Long enough for a reboot. */
-export const OUTCOME_WAIT_MS = 5 * 60_000;
 /** For a returned node to get its assignments, and for its engine to kill a container. */
 const STOP_MARGIN_MS = 5_000;
 

@@ -1,3 +1,4 @@
+import { containerListeners } from '@skep/adapter-iproute';
 import type { Task, TaskObservations } from '@skep/contracts';
 import { deepEqual, resolveRestartPolicy, unpinnedBindsOf } from '@skep/objects';
 import type { Clock, Logger, Runnable } from '@skep/ports';
@@ -11,8 +12,6 @@ const LOOPBACK = /^(127\.|\[::1\]|\[::ffff:(127\.|7f))/;
 
 export interface TaskObserverDependencies {
   readonly tasks: Pick<TaskExecutor, 'runningTasks' | 'noteObservations'>;
-  /** The addresses of the listening TCP sockets in a process's network namespace. */
-  readonly listeners: (pid: number) => Promise<readonly string[]>;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -58,11 +57,11 @@ export class TaskObserver implements Runnable {
   }
 
   private async listens({ status }: Task, pid: number): Promise<boolean> {
-    const { listeners, clock } = this.parts;
+    const { clock } = this.parts;
     if (status.observations?.listens === true) return true;
     if (clock.monotonicMs() < (this.listAtMs.get(status) ?? 0)) return false;
     const pauseMs = Math.min(LIST_MAX_MS, (clock.wallTimeMs() - status.timestampMs) / 10);
     this.listAtMs.set(status, clock.monotonicMs() + pauseMs);
-    return (await listeners(pid)).some((address) => !LOOPBACK.test(address));
+    return (await containerListeners(pid)).some((address) => !LOOPBACK.test(address));
   }
 }

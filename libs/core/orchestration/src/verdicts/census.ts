@@ -188,7 +188,7 @@ function servedUntilMs(context: ServiceContext, tasks: readonly Task[]): number 
     const { runningSinceMs, routePorts, state } = task.status;
     if (runningSinceMs === undefined) return 0;
     if (routePorts?.open.length === 0) return routePorts.changedAtMs ?? 0;
-    if (isRunning(task))
+    if (isRunning(task) || (hasUnknownOutcome(task) && isOnDownNode(context.view, task)))
       return (isOnDownNode(context.view, task) ? context.nodeOf(task)?.status.sinceAtMs : routePorts?.changedAtMs) ?? 0;
     if (!isTerminal(state)) return task.meta.updatedAtMs;
     // The short runs of a crash loop do not end an outage.
