@@ -95,9 +95,12 @@ export async function compareVolumes(
       );
     }
     const message = { fileSet: set, compare: { volume: mount.source, forced, overwriteId } };
-    return copiesOf(plan, mount.source).map(({ nodeId, hostname }) =>
+    return copiesOf(plan, mount.source).map(({ nodeId, hostname }, _, copies) =>
       withChannel(connection, plan, nodeId, (channel) => channel.ask(message)).then(
-        ({ unapplied }) => (unapplied ? describeUnapplied(unapplied, folderOfVolume(mount)) : []),
+        ({ unapplied }) =>
+          (unapplied ? describeUnapplied(unapplied, folderOfVolume(mount)) : []).map((text) =>
+            copies.length > 1 ? `On node ${hostname}: ${text}` : text,
+          ),
         (cause: unknown) => {
           const problem =
             `Cannot compare ${mount.project.path} with its volume on node ${hostname}: ` + `${messageOf(cause)}`;

@@ -1,7 +1,7 @@
 import path from 'node:path';
 import type { HostMount } from '@skep/compose';
 import type { HostPathFinding, Node } from '@skep/contracts';
-import { hostnameOf, isCheckablePath, meetsConstraintsOf, pinningOf } from '@skep/objects';
+import { hostnameOf, isCheckablePath, meetsConstraintsOf, nodeOfHostPath, pinningOf } from '@skep/objects';
 import { nameSome } from '@skep/base';
 import type { MountPlan } from './mount-plan.ts';
 
@@ -37,15 +37,12 @@ export class HostFacts {
   /** Where the service runs with the path, or else where it last did. */
   nodesRunning({ service, source }: HostMount): readonly string[] {
     const tasks = this.plan.facts.tasks
-      .filter(
-        ({ serviceName, status, spec }) =>
-          serviceName === service &&
-          status.container &&
-          spec.container.mounts.some((one) => one.type === 'bind' && path.resolve(one.source) === source),
-      )
+      .filter((task) => task.serviceName === service && nodeOfHostPath(task, source))
       .sort((a, b) => b.meta.createdAtMs - a.meta.createdAtMs);
     const live = tasks.filter(({ desiredState }) => desiredState === 'running');
-    return [...new Set((live.length > 0 ? live : tasks.slice(0, 1)).map(({ nodeId }) => nodeId))];
+    return [
+      ...new Set((live.length > 0 ? live : tasks.slice(0, 1)).flatMap((task) => nodeOfHostPath(task, source) ?? [])),
+    ];
   }
 
   /** A drained node counts, because the data may be there. */

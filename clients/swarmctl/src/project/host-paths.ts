@@ -85,7 +85,8 @@ function report(
     : 'It is not pinned to one node. Set "x-pin: true"';
   plan.backUp(use, pin?.path === use.source && isFolder ? mount?.source : undefined, remedy);
   const what = use.path === use.source ? 'is a path of the node' : `is the node's ${use.source}`;
-  const place = home === undefined ? '' : ` to ${namesOf(plan.facts.nodes.filter(({ id }) => id === home))}`;
+  const homes = plan.facts.nodes.filter(({ id }) => id === home);
+  const place = home === undefined ? '' : ` to ${homes.length === 0 ? 'a removed node' : namesOf(homes)}`;
   const running = hosts.runningOf(use);
   const isDeferred =
     pin &&
@@ -109,7 +110,7 @@ function report(
   if (isDeferred && !use.readOnly) {
     plan.warn(
       use,
-      `${use.service} runs without a pin of ${use.source}, and gets it when a deploy restarts it. To ` +
+      `${use.service} gets its pin of ${use.source} when this deploy or a later one restarts it. To ` +
         'restart it for that alone, set "x-pin: true"',
     );
   }

@@ -1,7 +1,7 @@
 // Which paths of the nodes are pinned, and to which node.
 import type { HostMount } from '@skep/compose';
 import type { HostPin } from '@skep/contracts';
-import { hostnameOf, hostPathOf, isSystemPath, pathWithin } from '@skep/objects';
+import { hostDataOn, hostnameOf, hostPathOf, isSystemPath, pathWithin } from '@skep/objects';
 import { type HostFacts, namesOf } from './host-facts.ts';
 
 /** The mounts that share a path, or a folder inside it. */
@@ -88,7 +88,8 @@ function chooseNode(hosts: HostFacts, { pin, uses, nodeIds }: PinGroup): void {
   const holders = filled.length > 0 ? filled : usable.filter(({ id }) => hosts.kindAt(id, pin.path) === 'empty');
   const silent = nodes.filter(({ id }) => hosts.kindAt(id, pin.path) === undefined);
   const remedy = 'Choose the node with a placement constraint, or set "x-pin: false"';
-  if (holders.length === 0 && silent.length > 0 && home === undefined) {
+  const hadData = silent.some((node) => hostDataOn(node, first.service).includes(pin.path));
+  if (hadData || (holders.length === 0 && silent.length > 0 && home === undefined)) {
     return plan.refuse(first, `${pin.path} may be on ${namesOf(silent)}, which cannot be asked. ${remedy}`, 'refused');
   }
   const node = holders.find((one) => usable.includes(one)) ?? holders[0];

@@ -3776,6 +3776,36 @@ export const descriptor = {
         "evacuation": {
          "type": "NodeEvacuation",
          "id": 920
+        },
+        "hostData": {
+         "type": "HostDataRecords",
+         "id": 1110
+        }
+       }
+      },
+      "HostDataRecords": {
+       "fields": {
+        "items": {
+         "rule": "repeated",
+         "type": "HostDataRecord",
+         "id": 1
+        }
+       }
+      },
+      "HostDataRecord": {
+       "fields": {
+        "stack": {
+         "type": "string",
+         "id": 1
+        },
+        "serviceName": {
+         "type": "string",
+         "id": 2
+        },
+        "paths": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 3
         }
        }
       },

@@ -35,6 +35,20 @@ export interface Node {
   readonly stalls?: NodeStalls;
   /** Set while the node is prepared for a reboot. Needs feature level 10. */
   readonly evacuation?: NodeEvacuation;
+  /** Needs feature level 11. */
+  readonly hostData?: HostDataRecords;
+}
+
+/** The services whose bind mounts without a pin last had data on a node. A record outlasts its service. */
+export interface HostDataRecords {
+  /** Oldest first. At most 200. */
+  readonly items: readonly HostDataRecord[];
+}
+
+export interface HostDataRecord {
+  readonly stack: string;
+  readonly serviceName: string;
+  readonly paths: readonly string[];
 }
 
 /**

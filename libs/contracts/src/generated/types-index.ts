@@ -531,6 +531,8 @@ export type {
   FieldChange,
   FormerCredentials,
   HostData,
+  HostDataRecord,
+  HostDataRecords,
   ImageName,
   JobRun,
   JobRunCause,

@@ -142,7 +142,9 @@ function visibleNode(view: StoreView, principal: Principal, node: Node): Node {
   const containerAttachments = node.containerAttachments.filter((one) =>
     seesContainerId(view, principal, one.containerId),
   );
-  if (node.description === undefined) return { ...node, containerAttachments };
+  const items = node.hostData?.items.filter(({ stack }) => isInScope(principal, stack));
+  const visible = { ...node, containerAttachments, ...(items && { hostData: { items } }) };
+  if (node.description === undefined) return visible;
   const { volumes, bindingVolumes, configuredVolumes, writtenVolumes, publishFindings } = node.description;
   const description = {
     ...node.description,
@@ -152,5 +154,5 @@ function visibleNode(view: StoreView, principal: Principal, node: Node): Node {
     ...(writtenVolumes && { writtenVolumes: own(writtenVolumes) }),
     ...(publishFindings && { publishFindings: { findings: publishFindings.findings.filter(isOwnService) } }),
   };
-  return { ...node, description, containerAttachments };
+  return { ...visible, description };
 }

@@ -58,3 +58,4 @@ export { durationText } from './duration-text.ts';
 export { isUp, ServiceContext } from './task-condition.ts';
 export { servedUntilOf } from './serving.ts';
 export { awaitsSilentNode, isUnresolved, withLateCompletion } from './unknown-outcome.ts';
+export { computeHostDataRecords } from './volumes/host-data.ts';

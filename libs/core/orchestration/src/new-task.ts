@@ -1,8 +1,9 @@
-import type { RestartRecord, Task, TaskSpec } from '@skep/contracts';
-import { hostnameIn, isJob, mayAskForLabels, runsOneTask, stackOfSpec, unpinnedBindsOf } from '@skep/objects';
+import type { RestartRecord, Task } from '@skep/contracts';
+import { isJob, mayAskForLabels, stackOfSpec } from '@skep/objects';
 import { featureLevelOf, LEVEL_OF_PROJECT_MOUNTS } from '@skep/store';
 import type { Slot } from './slot.ts';
 import type { ServiceContext, TaskVersion } from './task-condition.ts';
+import { hostDataOf } from './volumes/host-data.ts';
 
 /** What distinguishes a new task from the other tasks of its service. */
 export interface NewTaskOptions {
@@ -43,7 +44,7 @@ export function makeTask(context: ServiceContext, options: NewTaskOptions): Task
     ...task,
     ...(asksForLabels ? { serviceLabels: { items: labels } } : {}),
     ...(keepsAnonymousVolumes(context, options) && { keepsAnonymousVolumes: true }),
-    ...hostDataOf(context, options, spec),
+    ...hostDataOf(context.view, { ...service.spec, task: spec }, options.slot.tasks),
     ...standInOf(context, options.slot),
     ...(options.startNotBeforeMs === undefined ? {} : { startNotBeforeMs: options.startNotBeforeMs }),
     ...(options.restarts === undefined ? {} : { restarts: options.restarts }),
@@ -67,27 +68,4 @@ function keepsAnonymousVolumes(
   return (
     configs.every((one) => one?.order !== 'start-first') && featureLevelOf(view.cluster()) >= LEVEL_OF_PROJECT_MOUNTS
   );
-}
-
-/** A task that never ran passes on what it was told, because the one that had the data is reaped in time. */
-function hostDataOf(
-  { view, service }: ServiceContext,
-  { slot }: NewTaskOptions,
-  spec: TaskSpec,
-): Pick<Task, 'hostData'> {
-  const binds = unpinnedBindsOf(spec);
-  if (binds.length === 0 || service.spec.mode.kind !== 'replicated' || !runsOneTask(service.spec)) return {};
-  const last = slot.tasks.find(
-    ({ desiredState, status, hostData }) => desiredState !== 'remove' && (status.observations ?? hostData),
-  );
-  if (last === undefined || featureLevelOf(view.cluster()) < LEVEL_OF_PROJECT_MOUNTS) return {};
-  const {
-    nodeId,
-    status: { observations },
-  } = last;
-  const known = observations
-    ? { nodeId, hostname: hostnameIn(view, nodeId), paths: observations.dataPaths }
-    : last.hostData;
-  const paths = known?.paths.filter((path) => binds.some(({ source }) => source === path)) ?? [];
-  return known && paths.length > 0 ? { hostData: { ...known, paths } } : {};
 }

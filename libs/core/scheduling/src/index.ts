@@ -19,6 +19,6 @@ export { holdersOf, lastUserOf, siteOf } from './local-volumes/volume-site.ts';
 export { firstPinAt, pinAt, placeOfPin } from './local-volumes/pin-changes.ts';
 export { servicesMounting, tasksMounting, volumesBoundTogether } from './local-volumes/volume-users.ts';
 export { type FoundCopy, resolveDoubt, withDoubt } from './local-volumes/pin-doubts.ts';
-export { findNewerCopy, newerCopyOffer } from './local-volumes/newer-copy.ts';
+export { divergedNodesOf, findNewerCopy, newerCopyOffer } from './local-volumes/newer-copy.ts';
 export { hasReturned } from './returned-task.ts';
 export { describeSecondServer } from './local-volumes/first-server.ts';

@@ -1,5 +1,6 @@
 import type { NodeDescription, TaskSpec } from '@skep/contracts';
 import {
+  computeHostDataRecords,
   computeOrphansInSteps,
   computeServiceInSteps,
   findLostOwners,
@@ -117,7 +118,7 @@ function servicesOfNode(nodeId: string, view: StoreView, globals: GlobalServices
 
 function volumePinner(): KeyedDecision {
   const allKeys = (view: StoreView): readonly string[] =>
-    view.list('service').flatMap(({ id, spec }) => (hasLocalVolumes(spec.task) ? [id] : []));
+    view.list('service').flatMap(({ id, spec }) => (mayHaveData(spec.task) ? [id] : []));
   return {
     name: 'volume-pinner',
     keysOf: (event, view) => {
@@ -127,17 +128,20 @@ function volumePinner(): KeyedDecision {
         const written = event.object.description?.writtenVolumes?.names ?? [];
         return written.flatMap((name) => servicesMounting(view, name).map(({ service }) => service.id));
       }
-      if (event.kind === 'service') return hasLocalVolumes(event.object.spec.task) ? [event.object.id] : [];
-      if (event.kind !== 'task' || !hasLocalVolumes(event.object.spec)) return [];
-      return event.object.status.state === 'running' && stateChanged(event) ? [event.object.serviceId] : [];
+      if (event.kind === 'service') return mayHaveData(event.object.spec.task) ? [event.object.id] : [];
+      if (event.kind !== 'task' || !mayHaveData(event.object.spec)) return [];
+      const { state, observations } = event.object.status;
+      return state === 'running' && (stateChanged(event) || observations) ? [event.object.serviceId] : [];
     },
     allKeys,
-    compute: (view, serviceId) => ({ changes: computePins(view, serviceId) }),
+    compute: (view, serviceId) => ({
+      changes: [...computePins(view, serviceId), ...computeHostDataRecords(view, serviceId)],
+    }),
   };
 }
 
-function hasLocalVolumes({ container }: TaskSpec): boolean {
-  return container.mounts.some(isLocalVolume);
+function mayHaveData({ container }: TaskSpec): boolean {
+  return container.mounts.some((mount) => isLocalVolume(mount) || (mount.type === 'bind' && !mount.readOnly));
 }
 
 /** By service and node: reading all tasks for each node that registers would keep a new leader busy. */

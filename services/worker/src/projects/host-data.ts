@@ -1,34 +1,41 @@
 // A bind mount without a pin does not tie its task to a node. The task must still never swap its data for nothing.
 import { randomUUID } from 'node:crypto';
 import * as fs from 'node:fs/promises';
-import { posix } from 'node:path';
 import type { HostData } from '@skep/contracts';
 import { type HelperEngine, Interruption, READ_CAPABILITIES, runHelper } from '@skep/helper-containers';
-import { isLocalFileSystem } from '@skep/objects';
+import { isLocalFileSystem, VOLUME_PIN_LABEL } from '@skep/objects';
 
-/** A new file system has this folder. */
-const NO_DATA = 'lost+found';
-const DATA_SCRIPT = `if [ -d /data ]; then find /data -mindepth 1 -maxdepth 1 ! -name ${NO_DATA} -print -quit
-elif [ -s /data ]; then echo file; fi`;
+/** Folders and empty files are no data: users and engines create them on every node. */
+const FIND_DATA = '[ ! -e /data ] || find /data -type f -size +0c -print -quit';
+/** A tree with more entries counts as data. */
+const ENTRIES_MAX = 200;
 const DEADLINE_MS = 20_000;
 
-/** Whether a process has a mount of this node's disk at `target` that is not empty. */
+/** Whether a process has a mount of this node's disk at `target`, with a file that is not empty. */
 export async function hasLocalData(pid: number, target: string): Promise<boolean> {
   // The type comes first, because reading a network file system can block for good.
-  const type = fileSystemAt(await fs.readFile(`/proc/${pid}/mountinfo`, 'utf8'), posix.resolve(target));
+  const types = parseMountTypes(await fs.readFile(`/proc/${pid}/mountinfo`, 'utf8'));
+  const type = types.get(target);
   if (type === undefined || !isLocalFileSystem(type)) return false;
-  const path = `/proc/${pid}/root${posix.resolve(target)}`;
-  const found = await fs.lstat(path);
-  if (!found.isDirectory()) return found.isFile() && found.size > 0;
-  for await (const { name } of await fs.opendir(path)) if (name !== NO_DATA) return true;
+  const paths = [target];
+  for (const path of paths) {
+    const found = await fs.lstat(`/proc/${pid}/root${path}`);
+    if (found.isFile() && found.size > 0) return true;
+    if (!found.isDirectory()) continue;
+    for await (const { name } of await fs.opendir(`/proc/${pid}/root${path}`)) {
+      if (!types.has(`${path}/${name}`) && paths.push(`${path}/${name}`) > ENTRIES_MAX) return true;
+    }
+  }
   return false;
 }
 
-/** See proc_pid_mountinfo(5). */
-function fileSystemAt(mountinfo: string, target: string): string | undefined {
-  const escaped = target.replace(/[ \t\n\\]/g, (one) => `\\${one.charCodeAt(0).toString(8).padStart(3, '0')}`);
-  const line = mountinfo.split('\n').findLast((one) => one.split(' ')[4] === escaped);
-  return line?.split(' - ')[1]?.split(' ')[0];
+/** The file system's type by mount point. See proc_pid_mountinfo(5). */
+function parseMountTypes(mountinfo: string): ReadonlyMap<string, string | undefined> {
+  const decode = (text = ''): string =>
+    text.replace(/\\([0-7]{3})/g, (_, code: string) => String.fromCharCode(Number.parseInt(code, 8)));
+  return new Map(
+    mountinfo.split('\n').map((line) => [decode(line.split(' ')[4]), line.split(' - ')[1]?.split(' ')[0]]),
+  );
 }
 
 /** Throws Interruption if one of the paths is empty on this node, so that the task keeps looking for a node. */
@@ -40,11 +47,11 @@ export async function requireHostData(
   for (const source of paths) {
     const binds = [{ source, target: '/data', optional: true }];
     const rights = { capabilities: READ_CAPABILITIES, hostUsers: true, isUrgent: true };
-    const spec = { ...rights, operationId: randomUUID(), role: 'paths', command: ['sh', '-c', DATA_SCRIPT], binds };
+    const spec = { ...rights, operationId: randomUUID(), role: 'paths', command: ['sh', '-c', FIND_DATA], binds };
     if ((await runHelper(engine, spec, { signal, deadlineMs: DEADLINE_MS })).stdout !== '') continue;
     throw new Interruption(
       `${source} has data on node ${hostname}, and none on node ${engine.name}. Bring ${hostname} back, or move a ` +
-        'complete copy into place. To start without the data, scale the service to 0 and back',
+        `complete copy into place. To start without the data, give the service the label ${VOLUME_PIN_LABEL}=false`,
     );
   }
 }

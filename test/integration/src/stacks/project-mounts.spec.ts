@@ -200,10 +200,8 @@ services: { db: { <<: *app, volumes: ["${root}/host:/host", /kept, /www, ${more}
     write({ 'saver.yaml': `x-app: &app ${APP}\nservices: { app: ${service} }` });
     await deploy('-c saver.yaml saver', { user: 'boss' });
     const { name } = await nodeOf('saver_app');
-    await must('node', 'update', '--availability', 'drain', name);
-    await until('it waits', async () =>
-      (await must('service', 'ps', '--no-trunc', 'saver_app')).includes(`is on node ${name}`),
-    );
+    await must('node', 'update', '--availability', 'drain', '--move-volumes', name);
+    expect((await nodeOf('saver_app')).name).not.toBe(name);
     await must('node', 'update', '--availability', 'active', name);
     expect(await inSkep('saver_app', 'cat /state')).toBe('saved\n');
     await must('stack', 'rm', 'saver');
@@ -216,9 +214,10 @@ services: { db: { <<: *app, volumes: ["${root}/host:/host", /kept, /www, ${more}
     await until('its worker has looked', async () => (await taskOf('old_db')).status.observations?.listens === true);
     const { name } = await nodeOf('old_db');
     // The nodes share this folder, so the data has to be out of sight while another one looks.
-    write({ rows: null }, ['bound']);
-    for (const line of [`plan --lose ${name}`, `node update --availability drain ${name}`]) {
-      const { stdout, stderr } = await laptop(line, { user: 'boss' });
+    write({ rows: null, 'folder/empty': '' }, ['bound']);
+    const drain = 'node update --availability drain';
+    for (const line of ['plan --lose', `${drain} --move-volumes`, drain]) {
+      const { stdout, stderr } = await laptop(`${line} ${name}`, { user: 'boss' });
       expect(stdout + stderr).toContain(`/bound stays on node ${name}`);
     }
     await until('it waits', async () =>

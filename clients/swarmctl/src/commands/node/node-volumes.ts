@@ -1,12 +1,17 @@
 import type { LocalVolume, Node } from '@skep/contracts';
-import { hostnameOf, hostPathOf, isOnNodeDisk, volumeRemedy } from '@skep/objects';
+import { hostDataOn, hostnameOf, hostPathOf, isOnNodeDisk, unpinnedBindsOf, volumeRemedy } from '@skep/objects';
 import { CliError, failedWith, isFailedCall } from '../../cli/cli-error.ts';
 import { escapeLine } from '../../cli/escape.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { warn } from '../../cli/warning.ts';
 import type { Connection } from '../../client/connection.ts';
-import { listTasks, READ } from '../../client/listing.ts';
+import { listServices, listTasks, READ } from '../../client/listing.ts';
 import { followOperation } from '../../wait/volume-operation.ts';
+import { poll } from '../../wait/poll.ts';
+
+/** A worker looks at its files every second. */
+const WRITE_REPORT_MS = 3_000;
+const STOP_WAIT_MS = 120_000;
 
 /** For warnings only, so a manager that is too old or does not answer counts as having none. */
 export async function listPinnedVolumes(connection: Connection): Promise<readonly LocalVolume[]> {
@@ -26,18 +31,31 @@ export function warnOfWaitingVolumes(terminal: Terminal, volumes: readonly Local
   }
 }
 
-/** Warnings for a drain, about the data in bind mounts without a pin. Ask before the tasks stop. */
-export async function findHostDataWarnings({ control }: Connection, reference: string): Promise<readonly string[]> {
-  const tasks = await listTasks(control, { nodes: [reference] });
-  const warnings = tasks
-    .filter(({ slot, desiredState }) => slot !== 0 && desiredState === 'running')
-    .flatMap(({ serviceName, status }) =>
-      (status.observations?.dataPaths ?? []).map(
-        (path) =>
-          `${path} stays on node ${reference}. With one replica, ${serviceName} starts only on a node with a copy.`,
-      ),
-    );
-  return [...new Set(warnings)];
+/** A sentence for each service that has data on the node in a bind mount without a pin. */
+export async function describeHostData({ control }: Connection, node: Node): Promise<readonly string[]> {
+  const records = node.hostData?.items ?? [];
+  const services = records.length === 0 ? [] : await listServices(control);
+  return services.flatMap(({ service: { spec } }) => {
+    const { name } = spec.annotations;
+    return unpinnedBindsOf(spec.task)
+      .filter(({ source }) => hostDataOn(node, name).includes(source))
+      .map(
+        ({ source }) => `${source} stays on node ${hostnameOf(node)}, and ${name} starts only on a node with a copy.`,
+      );
+  });
+}
+
+/** A program may write its file as it stops, which pins the file. Waits until the drained node has reported that. */
+export async function awaitLastWrites({ control }: Connection, node: Node, terminal: Terminal): Promise<void> {
+  const startedAtMs = performance.now();
+  let reportedAtMs = startedAtMs + WRITE_REPORT_MS;
+  await poll(terminal, STOP_WAIT_MS, async () => {
+    const tasks = await listTasks(control, { nodes: [node.id] });
+    const writers = tasks.filter(({ spec }) => spec.container.mounts.some(({ project }) => project?.pinsOnWrite));
+    const nowMs = performance.now();
+    if (writers.some(({ status }) => status.state === 'running')) reportedAtMs = nowMs + WRITE_REPORT_MS;
+    return writers.length === 0 || nowMs >= Math.min(reportedAtMs, startedAtMs + STOP_WAIT_MS) || undefined;
+  });
 }
 
 /** Names the volumes whose node was removed between two listings. */
@@ -60,7 +78,7 @@ export function warnOfStrandedVolumes(
  */
 export async function moveVolumesAway(connection: Connection, node: Node, terminal: Terminal): Promise<void> {
   const handled = new Set<string>();
-  const problems: string[] = [];
+  const problems = (await describeHostData(connection, node)).map(escapeLine);
   let isUnhealthy = false;
   for (const { name, nodeId } of await mustListPinnedVolumes(connection)) {
     if (nodeId !== node.id || handled.has(name)) continue;

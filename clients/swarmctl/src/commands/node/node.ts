@@ -31,7 +31,13 @@ import {
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { warn } from '../../cli/warning.ts';
 import { addImageCollectionFlags, changeImageCollection } from '../cluster/cluster-update.ts';
-import { findHostDataWarnings, listPinnedVolumes, moveVolumesAway, warnOfWaitingVolumes } from './node-volumes.ts';
+import {
+  awaitLastWrites,
+  describeHostData,
+  listPinnedVolumes,
+  moveVolumesAway,
+  warnOfWaitingVolumes,
+} from './node-volumes.ts';
 import { addNodeAdd } from './node-add.ts';
 import { addNodeRoles } from './node-roles.ts';
 
@@ -149,13 +155,15 @@ Examples:
     const movesVolumes = flags['moveVolumes'] === true;
     await withConnection(addressFor(command, terminal), async (connection) => {
       const { control } = connection;
-      const staying = availability === 'drain' ? await findHostDataWarnings(connection, reference) : [];
       const before = await (movesVolumes
         ? drainWithVolumes(connection, reference, change, terminal)
         : updateNode(connection, reference, change));
       const { id, spec } = before;
-      if (availability === 'drain') warnOfWaitingVolumes(terminal, await listPinnedVolumes(connection), before);
-      warn(terminal, ...staying, ...unmatchedLabels(spec.labels, change.remove, `node ${reference}`));
+      if (availability === 'drain') {
+        warnOfWaitingVolumes(terminal, await listPinnedVolumes(connection), before);
+        warn(terminal, ...(await describeHostData(connection, before)));
+      }
+      warn(terminal, ...unmatchedLabels(spec.labels, change.remove, `node ${reference}`));
       // The role changes last: a manager that demotes itself answers no further call.
       if (role === 'manager') await control.promoteNode({ reference: id }, READ);
       if (role === 'worker') await withFreshRead(() => control.demoteNode({ reference: id }, READ));
@@ -188,6 +196,7 @@ async function drainWithVolumes(
   await updateNode(connection, node.id, { ...change, availability: undefined, deadlineMs: undefined });
   await moveVolumesAway(connection, node, terminal);
   await updateNode(connection, node.id, change);
+  if (node.status.state !== 'down') await awaitLastWrites(connection, node, terminal);
   // A task may have been placed there with a new volume meanwhile.
   await moveVolumesAway(connection, { ...node, spec: { ...node.spec, availability: 'drain' } }, terminal);
   return node;

@@ -4,7 +4,7 @@ import { resolveReplicas, resolveReplicatedJob } from '../specs/defaults.ts';
 import { STACK_LABEL } from '../services/stack.ts';
 import { fullTaskName } from '../services/task-names.ts';
 import { isTemplate, maybeExpandTemplate, templateContextOf } from '../services/template.ts';
-import { hostPathOf, PROJECT_PATH_LABEL } from '../projects/project-mounts.ts';
+import { cleanPath, hostPathOf, PROJECT_PATH_LABEL } from '../projects/project-mounts.ts';
 
 /** A mount's volume label that chooses pinning explicitly: "true" or "false". As a label, Docker's tools can set it. */
 export const VOLUME_PIN_LABEL = 'com.skep.pin';
@@ -195,9 +195,8 @@ export function volumeRemedyWhenVanished(name: string): string {
 
 /** The warning for those of an image's volumes that no mount covers exactly. Empty if there are none. */
 export function anonymousVolumeWarning(mounts: readonly Mount[], volumeTargets: readonly string[]): string {
-  const clean = (target: string): string => `/${target}/`.replace(/\/(\.?\/)+/g, '/').replace(/(.)\/$/, '$1');
-  const mounted = new Set(mounts.map(({ target }) => clean(target)));
-  const targets = volumeTargets.map(clean).filter((target) => !mounted.has(target));
+  const mounted = new Set(mounts.map(({ target }) => cleanPath(target)));
+  const targets = volumeTargets.map(cleanPath).filter((target) => !mounted.has(target));
   if (targets.length === 0) return '';
   return (
     `the image declares a volume at ${targets.sort(compareText).join(', ')}, ` +

@@ -1,5 +1,5 @@
-import type { VolumeCopyRecord, VolumePin } from '@skep/contracts';
-import { copiesNewerThan, hostnameIn, lastBackupOf, minuteOf } from '@skep/objects';
+import type { Node, VolumeCopyRecord, VolumePin } from '@skep/contracts';
+import { copiesNewerThan, formerCopiesOf, hostnameIn, lastBackupOf, minuteOf } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { holdersOf } from './volume-site.ts';
 
@@ -22,5 +22,18 @@ export function newerCopyOffer(view: StoreView, pin: VolumePin | undefined, back
   return (
     `Node ${node} has the data as of ${minuteOf(copy.retiredAtMs ?? 0)}, which is newer than any backup. ` +
     `To use it, run "swarmctl volume adopt ${copy.name} ${node}". `
+  );
+}
+
+/** The other nodes on which a container changed a project's file before it was pinned, as during a partition. */
+export function divergedNodesOf(view: StoreView, pin: VolumePin): readonly Node[] {
+  const known = [
+    pin.nodeId,
+    pin.formerNodeId,
+    pin.operation?.targetNodeId,
+    ...formerCopiesOf(pin).map(({ nodeId }) => nodeId),
+  ];
+  return holdersOf(view, pin.id).filter(
+    ({ id, description }) => description?.writtenVolumes?.names.includes(pin.id) && !known.includes(id),
   );
 }

@@ -6,6 +6,7 @@ import {
   isTerminal,
   type LocalVolumeUse,
   meetsConstraintsOf,
+  nodeOfHostPath,
   pinningOf,
   pinSettingOf,
   runsOneTask,
@@ -98,7 +99,7 @@ function siteToPin(
   const holders = holdersOf(view, name);
   const isUsable = pin !== undefined && (!pin.unused || holders.length === 0);
   const user = lastUserOf(view, name, spec.annotations.name) ?? lastUserOf(view, name);
-  const known = user?.task.nodeId ?? (isUsable ? pin.nodeId : unpinnedUserOf(view, name)?.nodeId);
+  const known = user?.task.nodeId ?? (isUsable ? pin.nodeId : unpinnedNodeOf(view, name));
   if (known !== undefined) return { kind: 'only', nodeIds: [known], pins: true };
   if (holders.length === 0) return { kind: 'new', nodeIds: [] };
   const eligible = holders.filter((node) => meetsConstraintsOf(spec.task, node));
@@ -108,14 +109,15 @@ function siteToPin(
   return { kind: 'only', nodeIds: idsOf(eligible.length === 0 ? holders : eligible), pins: true };
 }
 
-/** The latest task that ran with a host path before its mount had the pin. */
-function unpinnedUserOf(view: StoreView, name: string): Task | undefined {
-  const hasRunWith = ({ spec, status }: Task, path: string): boolean =>
-    status.container !== undefined && spec.container.mounts.some(({ source }) => source === path);
+/** Where a task last ran with a host path before its mount had the pin. */
+function unpinnedNodeOf(view: StoreView, name: string): string | undefined {
   return servicesMounting(view, name)
     .filter(({ mount }) => mount.type === 'bind' && !mount.readOnly)
-    .flatMap(({ service, mount }) => view.tasksOfService(service.id).filter((task) => hasRunWith(task, mount.source)))
-    .sort((a, b) => b.meta.createdAtMs - a.meta.createdAtMs)[0];
+    .flatMap(({ service, mount }) =>
+      view.tasksOfService(service.id).map((task) => ({ task, nodeId: nodeOfHostPath(task, mount.source) })),
+    )
+    .sort((a, b) => b.task.meta.createdAtMs - a.task.meta.createdAtMs)
+    .find(({ nodeId }) => nodeId)?.nodeId;
 }
 
 function acceptsAnyCopy(holders: readonly Node[], name: string, { existingVolume }: Mount): boolean {

@@ -1,6 +1,6 @@
 import { compareText } from '@skep/base';
 import type { Node, VolumeOperationKind } from '@skep/contracts';
-import { hostnameIn, volumeRemedy, volumeRemedyWhenVanished } from '@skep/objects';
+import { hostnameIn, PROJECT_PATH_LABEL, volumeRemedy, volumeRemedyWhenVanished } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { newerCopyOffer } from './newer-copy.ts';
 import { placeOfPin } from './pin-changes.ts';
@@ -68,8 +68,12 @@ export function describeVolumeWait(
   const place = `volume "${first.name}" is on ${nodeNames(view, first.name, [nodeId])}`;
   const pin = view.get('pin', first.name);
   const offer = newerCopyOffer(view, pin);
-  const remedy = (state: Parameters<typeof volumeRemedy>[1]): string =>
-    volumeRemedy(first.name, state, pin?.definition);
+  const { project } = first.mount;
+  // A host path has no volume until a task has run with its pin.
+  const definition =
+    pin?.definition ??
+    (project?.pin && { labels: { [PROJECT_PATH_LABEL]: project.path }, driverOptions: { device: project.pin.path } });
+  const remedy = (state: Parameters<typeof volumeRemedy>[1]): string => volumeRemedy(first.name, state, definition);
   if (node === undefined) return `${place}, which has left the cluster. ${offer}${remedy('removed')}`;
   const { status, spec } = node;
   if (status.state !== 'ready') return `${place}, which is ${status.state}. ${offer}${remedy('unreachable')}`;

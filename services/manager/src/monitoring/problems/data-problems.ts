@@ -1,6 +1,7 @@
 import type { Problem, Route, VolumePin } from '@skep/contracts';
 import { hostnameIn, minuteOf, NO_BACKUP_REPOSITORY, routesOf, STACK_LABEL } from '@skep/objects';
 import type { StoreView } from '@skep/store';
+import { divergedNodesOf } from '@skep/scheduling';
 import {
   type BackupHealth,
   stateBackupHealth,
@@ -46,7 +47,13 @@ export function backupProblems(view: StoreView, nowMs: number): readonly Problem
     const findings = findingsOf(health, `verification of volume ${name}`);
     return findings.map((one) => toProblem({ ...about, ...next, ...one, ...earlier }));
   });
-  const pins = view.list('pin').flatMap((pin) => [...commandProblems(view, pin), ...pinProblems(view, pin, nowMs)]);
+  const pins = view
+    .list('pin')
+    .flatMap((pin) => [
+      ...commandProblems(view, pin),
+      ...divergenceProblems(view, pin),
+      ...pinProblems(view, pin, nowMs),
+    ]);
   return [...volumes, ...verifications, ...state, ...pins];
 }
 
@@ -59,6 +66,28 @@ function commandProblems(view: StoreView, { id, stack = '' }: VolumePin): readon
     `Theirs was removed, or no longer mounts the volume. Backups go on without them, by the method ${policy.method}, ` +
     'and are not verified. Deploy "x-backup" with a service that can run them.';
   return [toProblem({ ...about, severity: 'warning', title, reason, command: `swarmctl stack deploy ${stack}` })];
+}
+
+function divergenceProblems(view: StoreView, pin: VolumePin): readonly Problem[] {
+  const { id, stack = '' } = pin;
+  return divergedNodesOf(view, pin).map((node) => {
+    const other = hostnameIn(view, node.id);
+    return toProblem({
+      ...({
+        kind: 'volume-wait',
+        key: `diverged-${node.id}`,
+        severity: 'warning',
+        subject: 'volume',
+        subjectId: id,
+        stack,
+      } as const),
+      title: `The file in volume ${id} was also changed on node ${other}`,
+      reason:
+        `Use that copy ("swarmctl volume adopt ${id} ${other}"), ` +
+        `or remove it ("swarmctl volume rm --node ${other} ${id}").`,
+      command: `swarmctl volume inspect --pretty ${id}`,
+    });
+  });
 }
 
 /** A conflict between the volume's copies, a long pause, or a stop that has no deadline. Others are a service's. */

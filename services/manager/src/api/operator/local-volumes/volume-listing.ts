@@ -22,7 +22,7 @@ import {
   volumeRemedy,
   volumeRemedyWhenVanished,
 } from '@skep/objects';
-import { findNewerCopy, newerCopyOffer, placeOfPin, servicesMounting, siteOf } from '@skep/scheduling';
+import { divergedNodesOf, findNewerCopy, newerCopyOffer, placeOfPin, servicesMounting, siteOf } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 import { policyOf } from '../../../volumes/backups/volume-policies.ts';
 
@@ -187,7 +187,10 @@ function ageOf(
   state: LocalVolumeState,
 ): Pick<LocalVolumeCopy, 'currentUntilMs' | 'newer' | 'replacedByRestore'> {
   const record = formerCopiesOf(pin).find((one) => one.nodeId === nodeId && one.name === name);
-  if (record === undefined) return pin?.doubt === undefined ? {} : { newer: true };
+  if (record === undefined) {
+    const hasDiverged = pin && divergedNodesOf(view, pin).some(({ id }) => id === nodeId);
+    return pin?.doubt || hasDiverged ? { newer: true } : {};
+  }
   const { retiredAtMs = 0, replacedBy } = record;
   const replacedByRestore = record === replacedCopyOf(pin);
   const isLatest = replacedBy === ADOPTION || replacedByRestore;

@@ -2,7 +2,9 @@ import { computeChangeDenial } from '@skep/access';
 import { mapMounts } from '@skep/objects';
 import { updateOf } from '@skep/store';
 import { expect, it } from 'vitest';
+import { aNode } from '@skep/objects/testing';
 import { StackWorld } from '../../../../testing/stack-world.ts';
+import { backupProblems } from '../../../monitoring/problems/data-problems.ts';
 
 const PROJECT = { stack: 'shop', path: './data', filesId: '', isFile: false, overwriteId: '', foundOn: [] };
 const SENT = { type: 'volume', source: '', readOnly: true, project: { ...PROJECT, filesId: 'a'.repeat(64) } };
@@ -73,4 +75,39 @@ it('places a task on the node that has its path', async () => {
     await update({ target: `/${id}`, project: { ...PROJECT, foundOn: [id] } });
     expect(world.started.at(-1).nodeId).toBe(id);
   }
+});
+
+it.each([
+  [{}, ['/srv/data']],
+  [{ labels: { 'com.skep.pin': 'false' } }, undefined],
+])("remembers a bind mount's data when its service is removed and deployed with %j", async (deploy, paths) => {
+  const { world } = await aStack();
+  const taskOf = () => world.store.view.tasksOfService(world.service('shop_db').id)[0];
+  const first = taskOf();
+  const status = { ...first.status, observations: { dataPaths: ['/srv/data'] } };
+  world.store.seed({ action: 'update', kind: 'task', object: { ...first, status } });
+  await world.pass(15);
+  await world.control.removeService({ reference: first.serviceId });
+  await world.pass(15);
+  await world.release({ db: { image: 'db', volumes: ['/srv/data/:/data'], deploy } });
+  expect(taskOf().hostData).toEqual(paths && { nodeId: first.nodeId, hostname: expect.any(String), paths });
+});
+
+it('pins a file when it is written, and reports a second written copy', async () => {
+  const { world, update } = await aStack();
+  await update({ type: 'volume', source: 'shop_file', project: { ...PROJECT, pinsOnWrite: true } });
+  const { view } = world.store;
+  expect(view.list('pin')).toEqual([]);
+  const node = view.get('node', view.list('task').find(({ status }) => status.state === 'running').nodeId);
+  const volumes = { names: ['shop_file'] };
+  const description = { ...node.description, volumes, writtenVolumes: volumes };
+  world.store.seed({ action: 'update', kind: 'node', object: { ...node, description } });
+  await world.pass(15);
+  expect([view.get('pin', 'shop_file').nodeId, backupProblems(view, 0)]).toEqual([node.id, []]);
+  world.store.seed({
+    action: 'create',
+    kind: 'node',
+    object: aNode({ id: 'other', description: { ...description, hostname: 'far' } }),
+  });
+  expect(backupProblems(view, 0)).toMatchObject([{ title: expect.stringContaining('also changed on node far') }]);
 });
