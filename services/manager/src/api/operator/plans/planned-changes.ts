@@ -83,10 +83,12 @@ export function* plannedServices(
   const ids = new Set([...before.list('service'), ...after.list('service')].map((service) => service.id));
   // The ID of an object that a dry run created means nothing.
   const named = (spec: ServiceSpec): ServiceSpec => withNames(spec, after);
+  const isDown = (view: StoreView, { nodeId }: Task): boolean => view.get('node', nodeId)?.status.state === 'down';
+  const isLost = (task: Task): boolean => isDown(after, task) && !isDown(before, task);
   // Tasks whose service was gone before have nothing to do with the plan.
   const planned: PlannedService[] = [];
   for (const id of ids) {
-    const slots = yield* plannedTasks(before.tasksOfService(id), after.tasksOfService(id), reasons);
+    const slots = yield* plannedTasks(before.tasksOfService(id), after.tasksOfService(id), reasons, isLost);
     const [was, is] = [before.get('service', id), after.get('service', id)];
     const service = plannedService(was, is, { slots, isWritten: changedIds.has(id) }, named);
     const warning = is && (hostDataWarning(before, after.tasksOfService(id)) ?? downtimeWarning(before, is));
@@ -174,6 +176,7 @@ function* plannedTasks(
   before: readonly Task[],
   after: readonly Task[],
   reasons: ReadonlyMap<string, string>,
+  isLost: (task: Task) => boolean,
 ): Steps<readonly PlannedTask[]> {
   const stoppedFor = new Map(
     after.flatMap(({ id, stopReason }) => (stopReason === undefined ? [] : [[id, stopReason]])),
@@ -186,7 +189,7 @@ function* plannedTasks(
   yield* inSteps(new Set([...was.keys(), ...is.keys()]), (slot) => {
     const old = was.get(slot);
     const present = is.get(slot);
-    const deed = deedOf(old, present);
+    const deed = deedOf(old, present) ?? (present && !isWaiting(present) && isLost(present) ? 'wait' : undefined);
     if (deed === undefined) return;
     const stopReason = old === undefined ? undefined : (stoppedFor.get(old.id) ?? reasons.get(old.id));
     planned.push({
@@ -206,6 +209,7 @@ function nodeOf({ toNodeId, fromNodeId }: PlannedTask): string {
 }
 
 function waitReason(task: Task | undefined): string {
+  if (task && !isWaiting(task)) return 'it waits for its node, so that it does not run twice';
   return task?.status.error || task?.holdReason || 'it is waiting to be scheduled';
 }
 

@@ -332,3 +332,15 @@ describe('a plan to rebalance', () => {
     expect(await handlers.planChanges({ changes: [] }, call)).toMatchObject({ services: [] });
   });
 });
+
+it('lists a task that would wait for its lost node', async () => {
+  const { handlers, store } = settledCluster();
+  const web = store.view.byName('service', 'web');
+  store.seed({
+    action: 'update',
+    kind: 'service',
+    object: { ...web, spec: { ...web.spec, onNodeDown: { action: 'keep' } } },
+  });
+  const plan = await handlers.planChanges({ changes: [{ kind: 'node-loss', reference: 'w2' }] }, call);
+  expect(summarise(plan)).toEqual(['web: affect', '2 wait w2>']);
+});
