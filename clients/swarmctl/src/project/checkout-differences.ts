@@ -67,15 +67,11 @@ export function reviseSet(plan: MountPlan, disk: ProjectDisk, delivery: Delivery
   );
   const restored = restoreIgnored(revision, isSentMount(delivery.mount));
   // After "stack rm", only the volume knows what was sent.
-  const kept = [
-    ...revision.select(
-      goneOf(
-        revision,
-        deployed.volumes.flatMap(({ given }) => given),
-      ),
-      'ignored',
-    ),
-  ].sort();
+  const given = [
+    ...deployed.volumes.flatMap((one) => one.given),
+    ...((deployed.hasSilentCopy && deployed.previous?.kept) || []),
+  ];
+  const kept = [...revision.select(goneOf(revision, given), 'ignored')].sort();
   warn(
     'Ignored by Git, and kept as last sent',
     [...restored, ...kept],

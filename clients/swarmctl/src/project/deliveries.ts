@@ -20,7 +20,10 @@ export async function reviseDeliveries(connection: Connection, plan: MountPlan, 
     const previousId = previousIdOf(plan, delivery);
     if (previousId === project.filesId || disk.kindOf(plan.resolve(project.path)) !== 'folder') continue;
     const deployed = await readDeployed(connection, plan, source, previousId);
-    const isUnknown = isDigest(previousId) && !deployed.previous && (source === '' || deployed.hasSilentCopy);
+    // After "stack rm", only the volume knows whether it was given files.
+    const mayHaveFiles =
+      isDigest(previousId) || (source !== '' && !plan.runningMounts().some((one) => one.source === source));
+    const isUnknown = mayHaveFiles && !deployed.previous && (source === '' || deployed.hasSilentCopy);
     if (isUnknown && !delivery.forced.includes('')) {
       const remedy = source === '' ? `replace them with "--overwrite ${project.path}"` : `restore the volume ${source}`;
       const message =
@@ -102,8 +105,7 @@ export async function compareVolumes(
             copies.length > 1 ? `On node ${hostname}: ${text}` : text,
           ),
         (cause: unknown) => {
-          const problem =
-            `Cannot compare ${mount.project.path} with its volume on node ${hostname}: ` + `${messageOf(cause)}`;
+          const problem = `Cannot compare ${mount.project.path} with its copy on node ${hostname}: ${messageOf(cause)}`;
           if (overwriteId !== '') throw new CliError('failed', problem, { cause });
           return [problem];
         },
