@@ -1,6 +1,6 @@
 // Which paths of the nodes are pinned, and to which node.
 import type { HostMount } from '@skep/compose';
-import type { HostPin } from '@skep/contracts';
+import type { HostPin, Node } from '@skep/contracts';
 import { hostDataOn, hostnameOf, hostPathOf, isSystemPath, pathWithin } from '@skep/objects';
 import { type HostFacts, namesOf } from './host-facts.ts';
 
@@ -88,11 +88,11 @@ function chooseNode(hosts: HostFacts, { pin, uses, nodeIds }: PinGroup): void {
   const holders = filled.length > 0 ? filled : usable.filter(({ id }) => hosts.kindAt(id, pin.path) === 'empty');
   const silent = nodes.filter(({ id }) => hosts.kindAt(id, pin.path) === undefined);
   const remedy = 'Choose the node with a placement constraint, or set "x-pin: false"';
-  const hadData = silent.some((node) => hostDataOn(node, first.service).includes(pin.path));
-  if (hadData || (holders.length === 0 && silent.length > 0 && home === undefined)) {
+  const hadData = (node: Node): boolean => hostDataOn(node, first.service).includes(pin.path);
+  if (silent.some(hadData) || (holders.length === 0 && silent.length > 0 && home === undefined)) {
     return plan.refuse(first, `${pin.path} may be on ${namesOf(silent)}, which cannot be asked. ${remedy}`, 'refused');
   }
-  const node = holders.find((one) => usable.includes(one)) ?? holders[0];
+  const node = holders.find(hadData) ?? holders.find((one) => usable.includes(one)) ?? holders[0];
   if (node === undefined || (filled.length === 0 && holders.length === usable.length)) return;
   if (home !== undefined && node.id !== home) {
     return plan.refuse(

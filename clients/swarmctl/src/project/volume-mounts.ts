@@ -111,7 +111,6 @@ function checkVolumeUse(
   }
   plan.backUp(use, undefined, `It is part of the volume of ${root.path}. Put x-backup on a mount of that folder`);
   if (use.isFile || allHaveSubpaths(plan) || plan.runningAt(use)?.source === root.name) return;
-  const problem =
-    `${use.path} is part of the volume ${root.name}, and mounting a part needs Docker Engine 26 ` + 'everywhere';
-  plan.refuse(use, `${problem}. Upgrade the nodes, mount all of ${root.path}, or use a folder outside it`, 'refused');
+  const problem = `${use.path} is part of the volume ${root.name}, and mounting a part needs Docker Engine 26`;
+  plan.refuse(use, `${problem}. Upgrade all nodes, mount all of ${root.path}, or use a folder outside it`, 'refused');
 }

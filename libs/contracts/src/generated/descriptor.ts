@@ -6967,6 +6967,11 @@ export const descriptor = {
          "rule": "repeated",
          "type": "string",
          "id": 2
+        },
+        "emptyPaths": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 3
         }
        }
       },

@@ -128,7 +128,7 @@ export interface TaskStatus {
    * clock. A node that was away reports the end much later. Needs feature level 10.
    */
   readonly servedUntilMs?: number;
-  /** Unset until the task runs, and if neither field applies to it. */
+  /** Unset until the task runs, and if no field applies to it. */
   readonly observations?: TaskObservations;
 }
 
@@ -138,6 +138,8 @@ export interface TaskObservations {
   readonly listens?: boolean;
   /** For a stack's task: the writable bind sources without a pin that have had data on the node's own disk. */
   readonly dataPaths: readonly string[];
+  /** Likewise, those that have had none so far. */
+  readonly emptyPaths: readonly string[];
 }
 
 /** Which ports of its service's routes a task has opened, as seen from outside its container. */

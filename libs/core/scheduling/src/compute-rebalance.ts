@@ -2,6 +2,7 @@ import { compareText } from '@skep/base';
 import type { Cluster, Node, RebalanceMode, Service, Task } from '@skep/contracts';
 import {
   asPlacedNow,
+  hostDataOn,
   isSingleRun,
   isTerminal,
   resolveRebalance,
@@ -153,8 +154,8 @@ class RebalanceRun {
    */
   private mayLeave(task: Task): boolean {
     if (task.volumes !== undefined || VolumeNeeds.for(task, this.view)?.isFree === false) return false;
-    if (task.status.observations?.dataPaths.length) return false;
     const node = this.view.get('node', task.nodeId);
+    if (node && hostDataOn(node, task.serviceName).length > 0) return false;
     return node?.status.state === 'ready' && node.spec.availability === 'active' && node.evacuation === undefined;
   }
 

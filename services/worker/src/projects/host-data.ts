@@ -11,16 +11,17 @@ const FIND_DATA = '[ ! -e /data ] || find /data -type f -size +0c -print -quit';
 const ENTRIES_MAX = 200;
 const DEADLINE_MS = 20_000;
 
-/** Whether a process has a mount of this node's disk at `target`, with a file that is not empty. */
-export async function hasLocalData(pid: number, target: string): Promise<boolean> {
+/** Whether a process's mount has a file that is not empty. Undefined unless it is a file or folder on a local disk. */
+export async function hasLocalData(pid: number, target: string): Promise<boolean | undefined> {
   // The type comes first, because reading a network file system can block for good.
   const types = parseMountTypes(await fs.readFile(`/proc/${pid}/mountinfo`, 'utf8'));
   const type = types.get(target);
-  if (type === undefined || !isLocalFileSystem(type)) return false;
+  if (type === undefined || !isLocalFileSystem(type)) return undefined;
   const paths = [target];
   for (const path of paths) {
     const found = await fs.lstat(`/proc/${pid}/root${path}`);
     if (found.isFile() && found.size > 0) return true;
+    if (path === target && !found.isFile() && !found.isDirectory()) return undefined;
     if (!found.isDirectory()) continue;
     for await (const { name } of await fs.opendir(`/proc/${pid}/root${path}`)) {
       if (!types.has(`${path}/${name}`) && paths.push(`${path}/${name}`) > ENTRIES_MAX) return true;
@@ -50,8 +51,9 @@ export async function requireHostData(
     const spec = { ...rights, operationId: randomUUID(), role: 'paths', command: ['sh', '-c', FIND_DATA], binds };
     if ((await runHelper(engine, spec, { signal, deadlineMs: DEADLINE_MS })).stdout !== '') continue;
     throw new Interruption(
-      `${source} has data on node ${hostname}, and none on node ${engine.name}. Bring ${hostname} back, or move a ` +
-        `complete copy into place. To start without the data, give the service the label ${VOLUME_PIN_LABEL}=false`,
+      `${source} was last used on node ${hostname}, and has no data on node ${engine.name}. Make ${hostname} ` +
+        'available, or move a complete copy into place. To start empty, give the service the label ' +
+        `${VOLUME_PIN_LABEL}=false, and allow it a minute`,
     );
   }
 }

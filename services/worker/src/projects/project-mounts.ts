@@ -152,8 +152,7 @@ export class ProjectMounts implements MountHooks, Runnable {
         .filter(({ project }) => project.pinsOnWrite);
       const written: string[] = [];
       for (const name of new Set(watched.map(({ source }) => source).sort())) {
-        const check = asStep(signal, (within) => this.volumes.isWritten(name, within));
-        if (await check.catch(() => this.written.includes(name))) written.push(name);
+        if (await this.volumes.isWritten(name).catch(() => this.written.includes(name))) written.push(name);
       }
       if (!deepEqual(written, this.written)) {
         this.written = written;

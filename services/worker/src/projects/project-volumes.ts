@@ -11,6 +11,7 @@ import { compareVolume, type Comparison, fillVolume, listVolume, type Shell } fr
 import { isFileWritten } from './written-files.ts';
 
 const TREE = '/files';
+const INSPECT_MS_MAX = 3_000;
 
 export type VolumeMount = Mount & { readonly project: ProjectMount };
 
@@ -57,12 +58,13 @@ export class ProjectVolumes {
   }
 
   /** For a file's own volume. One that this process cannot read counts as written. Rejects if the engine is away. */
-  isWritten(volume: string, signal: AbortSignal): Promise<boolean> {
+  isWritten(volume: string): Promise<boolean> {
     const { local, clusterId } = this.parts;
     return this.inTurn(volume, async () => {
       const known = this.mountpoints.get(volume);
       const answer = known === undefined ? undefined : await isFileWritten(known, clusterId).catch(() => undefined);
       if (answer !== undefined) return answer;
+      const signal = AbortSignal.timeout(INSPECT_MS_MAX);
       const found = await local.find<VolumeJson>({ path: `/volumes/${encodeURIComponent(volume)}`, signal });
       if (found === undefined) return false;
       this.mountpoints.set(volume, found.Mountpoint);

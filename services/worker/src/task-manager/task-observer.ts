@@ -46,11 +46,14 @@ export class TaskObserver implements Runnable {
     const mayComplete = task.jobIteration === undefined && resolveRestartPolicy(task.spec).condition !== 'any';
     if (container === undefined || (binds.length === 0 && !mayComplete)) return;
     const dataPaths: string[] = [];
+    const emptyPaths: string[] = [];
     for (const { source, target } of binds) {
-      if (before?.dataPaths.includes(source) || (await hasLocalData(container.pid, target))) dataPaths.push(source);
+      const hasData = before?.dataPaths.includes(source) || (await hasLocalData(container.pid, target));
+      if (hasData !== undefined) (hasData ? dataPaths : emptyPaths).push(source);
     }
     const found: TaskObservations = {
       dataPaths,
+      emptyPaths,
       ...(mayComplete && { listens: await this.listens(task, container.pid) }),
     };
     if (!deepEqual(found, before)) this.parts.tasks.noteObservations(task.id, found);

@@ -221,12 +221,21 @@ services: { db: { <<: *app, volumes: ["${root}/host:/host", /kept, /www, ${more}
       expect(stdout + stderr).toContain(`/bound stays on node ${name}`);
     }
     await until('it waits', async () =>
-      (await must('service', 'ps', '--no-trunc', 'old_db')).includes(`has data on node ${name}`),
+      (await must('service', 'ps', '--no-trunc', 'old_db')).includes(`last used on node ${name}`),
     );
     write({ rows: 'copy' }, ['bound']);
     expect(await inSkep('old_db', 'cat /data/rows')).toBe('copy');
     await must('node', 'update', '--availability', 'active', name);
     await must('service', 'rm', 'old_db');
+  });
+
+  it("are observed along with a task's own sockets, and not its host's", async () => {
+    const flags = '-d --restart-condition none --network host skep/web:1';
+    await must(...`service create --name server --env PORT=8099 ${flags}`.split(' '));
+    await until('it listens', async () => (await taskOf('server')).status.observations?.listens === true);
+    const { nodeId } = await taskOf('server');
+    await must(...`service create --name quiet --constraint node.id==${nodeId} ${flags} sleep 999`.split(' '));
+    await until('it does not', async () => (await taskOf('quiet')).status.observations?.listens === false);
   });
 
   it('outlive the node that serves them', async () => {

@@ -79,8 +79,10 @@ export function warnOfStrandedVolumes(
 export async function moveVolumesAway(connection: Connection, node: Node, terminal: Terminal): Promise<void> {
   const handled = new Set<string>();
   const problems = (await describeHostData(connection, node)).map(escapeLine);
+  // No service is stopped for a drain that will not happen.
+  const isRefused = problems.length > 0 && node.spec.availability !== 'drain';
   let isUnhealthy = false;
-  for (const { name, nodeId } of await mustListPinnedVolumes(connection)) {
+  for (const { name, nodeId } of isRefused ? [] : await mustListPinnedVolumes(connection)) {
     if (nodeId !== node.id || handled.has(name)) continue;
     try {
       const { operation, warnings } = await connection.volumeOperations.moveVolume({ name, node: '' }, READ);

@@ -32,12 +32,18 @@ export function computeHostDataRecords(view: StoreView, serviceId: string): read
   const guarded = guardedPathsOf(view, { ...spec, task: task.spec });
   if (guarded.length > 0 && status.observations === undefined) return [];
   return view.list('node').flatMap((node) => {
-    const paths = guarded.filter((path) => node.id === nodeId && status.observations?.dataPaths.includes(path));
+    const paths = guarded.filter((path) => node.id === nodeId && pathsOf(task).includes(path));
     if (deepEqual(paths, hostDataOn(node, serviceName))) return [];
     const others = node.hostData?.items.filter((one) => one.serviceName !== serviceName) ?? [];
     const own = paths.length === 0 ? [] : [{ stack: stackOfSpec(spec) ?? '', serviceName, paths }];
     return updateOf('node', { ...node, hostData: { items: [...others, ...own].slice(-RECORDS_MAX) } });
   });
+}
+
+/** A program that has written nothing yet may do so as it stops, as Redis does. */
+function pathsOf({ status }: Task): readonly string[] {
+  const { dataPaths = [], emptyPaths = [] } = status.observations ?? {};
+  return dataPaths.length > 0 ? dataPaths : emptyPaths;
 }
 
 /** A bind mount has no labels, so the service's own label opts out. */
@@ -54,7 +60,7 @@ function guardedPathsOf(view: StoreView, spec: ServiceSpec): readonly string[] {
 function fromHistory(view: StoreView, history: readonly Task[]): HostData | undefined {
   const last = history.find(({ status, hostData }) => status.observations ?? hostData);
   if (last?.status.observations === undefined) return last?.hostData;
-  return { nodeId: last.nodeId, hostname: hostnameIn(view, last.nodeId), paths: last.status.observations.dataPaths };
+  return { nodeId: last.nodeId, hostname: hostnameIn(view, last.nodeId), paths: pathsOf(last) };
 }
 
 /** A service that starts anew under a constraint has been sent elsewhere on purpose. */

@@ -83,7 +83,7 @@ function divergenceProblems(view: StoreView, pin: VolumePin): readonly Problem[]
       } as const),
       title: `The file in volume ${id} was also changed on node ${other}`,
       reason:
-        `Use that copy ("swarmctl volume adopt ${id} ${other}"), ` +
+        `Scale its service to 0 and use that copy ("swarmctl volume adopt ${id} ${other}"), ` +
         `or remove it ("swarmctl volume rm --node ${other} ${id}").`,
       command: `swarmctl volume inspect --pretty ${id}`,
     });

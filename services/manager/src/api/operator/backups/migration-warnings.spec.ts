@@ -7,8 +7,7 @@ const ONCE = { restart: { condition: 'none' } };
 const after = (service) => ({ dependsOn: { services: [{ service }] } });
 const mounting = (source) => ({ container: { mounts: [{ type: 'volume', source, target: '/data' }] } });
 
-function aShop() {
-  const world = new VolumeWorld();
+function aShop(world = new VolumeWorld()) {
   const add = (name, spec, { stack = 'shop', timestampMs, ...others } = {}) => {
     const annotations = { name, labels: { 'com.docker.stack.namespace': stack } };
     world.put('service', aService({ id: anId(name), spec: { annotations, ...spec }, ...others }));
@@ -42,4 +41,14 @@ it.each([
 it('an undo to restored data names the migrations that this has missed', () => {
   const warnings = migrationWarnings(aShop(), [{ id: 'rows', stack: 'shop' }], 99, [{ fromMs: 15, untilMs: 25 }]);
   expect(warnings).toEqual([expect.stringContaining('job run migrate')]);
+});
+
+it('says when the same version has already run on the data', () => {
+  const world = new VolumeWorld();
+  const view = aShop(world);
+  const warning = () => migrationWarnings(view, [{ id: 'rows', stack: 'shop' }], 25)[0];
+  expect(warning()).not.toContain('The same version also ran');
+  const { id: serviceId, spec } = view.byName('service', 'seed');
+  world.put('task', aTask({ serviceId, spec: spec.task, status: { state: 'complete', timestampMs: 22 } }));
+  expect(warning()).toContain('The same version also ran');
 });

@@ -84,7 +84,7 @@ it.each([
   const { world } = await aStack();
   const taskOf = () => world.store.view.tasksOfService(world.service('shop_db').id)[0];
   const first = taskOf();
-  const status = { ...first.status, observations: { dataPaths: ['/srv/data'] } };
+  const status = { ...first.status, observations: { dataPaths: [], emptyPaths: ['/srv/data'] } };
   world.store.seed({ action: 'update', kind: 'task', object: { ...first, status } });
   await world.pass(15);
   await world.control.removeService({ reference: first.serviceId });
