@@ -55,7 +55,7 @@ export { updateFailureOf } from './update-reasons.ts';
 export { MIGRATION_STOPPED, runningMigrationOf } from './migrations.ts';
 export { findAbsentPeer, judgeMember, type Member, type MemberVerdict, membersOf } from './volumes/volume-members.ts';
 export { durationText } from './duration-text.ts';
-export { isUp, ServiceContext } from './task-condition.ts';
+export { isOnDownNode, isUp, ServiceContext } from './task-condition.ts';
 export { servedUntilOf } from './serving.ts';
 export { awaitsSilentNode, isUnresolved, withLateCompletion } from './unknown-outcome.ts';
 export { computeHostDataRecords } from './volumes/host-data.ts';

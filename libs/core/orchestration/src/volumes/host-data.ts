@@ -63,7 +63,7 @@ function fromHistory(view: StoreView, history: readonly Task[]): HostData | unde
   return { nodeId: last.nodeId, hostname: hostnameIn(view, last.nodeId), paths: pathsOf(last) };
 }
 
-/** A service that starts anew under a constraint has been sent elsewhere on purpose. */
+/** A record does not count if the service's constraints exclude its node: the user has chosen another one. */
 function fromRecords(view: StoreView, { annotations: { name }, task }: ServiceSpec): HostData | undefined {
   const node = view.list('node').find((one) => hostDataOn(one, name).length > 0 && meetsConstraintsOf(task, one));
   return node && { nodeId: node.id, hostname: hostnameIn(view, node.id), paths: hostDataOn(node, name) };

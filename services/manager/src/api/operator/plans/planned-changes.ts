@@ -24,7 +24,7 @@ import {
   TASK_STATE_RANK,
   withoutPolicies,
 } from '@skep/objects';
-import { downtimeWarning, hasFailed, hasHoldCode } from '@skep/orchestration';
+import { downtimeWarning, hasFailed, hasHoldCode, isOnDownNode } from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
 import { withNames } from '../../../state/named-spec.ts';
 import { backupStopWarnings } from '../services/backup-stops.ts';
@@ -83,8 +83,7 @@ export function* plannedServices(
   const ids = new Set([...before.list('service'), ...after.list('service')].map((service) => service.id));
   // The ID of an object that a dry run created means nothing.
   const named = (spec: ServiceSpec): ServiceSpec => withNames(spec, after);
-  const isDown = (view: StoreView, { nodeId }: Task): boolean => view.get('node', nodeId)?.status.state === 'down';
-  const isLost = (task: Task): boolean => isDown(after, task) && !isDown(before, task);
+  const isLost = (task: Task): boolean => isOnDownNode(after, task) && !isOnDownNode(before, task);
   // Tasks whose service was gone before have nothing to do with the plan.
   const planned: PlannedService[] = [];
   for (const id of ids) {
@@ -189,16 +188,16 @@ function* plannedTasks(
   yield* inSteps(new Set([...was.keys(), ...is.keys()]), (slot) => {
     const old = was.get(slot);
     const present = is.get(slot);
-    const deed = deedOf(old, present) ?? (present && !isWaiting(present) && isLost(present) ? 'wait' : undefined);
-    if (deed === undefined) return;
+    const action = actionOf(old, present, isLost);
+    if (action === undefined) return;
     const stopReason = old === undefined ? undefined : (stoppedFor.get(old.id) ?? reasons.get(old.id));
     planned.push({
-      deed,
+      deed: action,
       slot: (present ?? old)?.slot ?? 0,
       fromNodeId: old?.nodeId ?? '',
-      toNodeId: deed === 'wait' || deed === 'stop' ? '' : (present?.nodeId ?? ''),
+      toNodeId: action === 'wait' || action === 'stop' ? '' : (present?.nodeId ?? ''),
       taskId: old === undefined || old.id === present?.id ? '' : old.id,
-      reason: deed === 'wait' ? waitReason(present) : (stopReason ?? reasons.get(present?.id ?? '') ?? ''),
+      reason: action === 'wait' ? waitReason(present) : (stopReason ?? reasons.get(present?.id ?? '') ?? ''),
     });
   });
   return planned.sort((a, b) => a.slot - b.slot || compareText(nodeOf(a), nodeOf(b)));
@@ -214,13 +213,18 @@ function waitReason(task: Task | undefined): string {
 }
 
 /** Undefined when nothing becomes of the slot. */
-function deedOf(old: Task | undefined, present: Task | undefined): PlannedDeed | undefined {
+function actionOf(
+  old: Task | undefined,
+  present: Task | undefined,
+  isLost: (task: Task) => boolean,
+): PlannedDeed | undefined {
   if (present === undefined) return old === undefined ? undefined : 'stop';
   if (isWaiting(present)) return old !== undefined && isWaiting(old) ? undefined : 'wait';
   if (old === undefined || isWaiting(old)) return 'create';
   if (isHeld(old) && !isHeld(present)) return 'create';
   if (old.nodeId !== present.nodeId) return 'move';
-  return old.id === present.id ? undefined : 'update';
+  if (old.id !== present.id) return 'update';
+  return isLost(present) ? 'wait' : undefined;
 }
 
 function isWaiting(task: Task): boolean {
