@@ -176,7 +176,7 @@ describe('a lost node', () => {
     (task, minutes, listens, starts) => {
       const { world, id, ...run } = begin({ mode: ONE, task }, { condition: 'started' });
       const [first] = world.running(id);
-      const status = { ...first.status, observations: { listens, dataPaths: [], emptyPaths: [] } };
+      const status = { ...first.status, observations: { listens, dataPaths: [], digests: {} } };
       world.apply([{ action: 'update', kind: 'task', object: { ...first, status } }]);
       run.pass(minutes * 60_000);
       run.stall();
@@ -185,6 +185,19 @@ describe('a lost node', () => {
       expect(run.started.size).toBe(task === RETRY ? 2 : starts);
     },
   );
+
+  it.each([
+    [RETRY, ONE, ''],
+    [RETRY, JOB, ''],
+    [RETRY, ONE, 'started'],
+    [NO_RETRY, ONE, 'started'],
+  ])('holds up a long migration that only its command reveals: %j %j %s', (task, mode, condition) => {
+    const run = begin({ mode, task: { ...task, container: { args: ['rake', 'db:migrate'] } } }, { condition });
+    run.pass(11 * 60_000);
+    run.stall();
+    run.pass(OUTCOME_WAIT_MS);
+    expect([run.started.size, hasFailed(run.world.store, run.world.service(run.id))]).toEqual([1, true]);
+  });
 
   it('holds up a service with retries that has completed before', () => {
     const { world, id, ...run } = begin({ mode: ONE, task: RETRY });

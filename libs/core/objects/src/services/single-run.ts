@@ -2,8 +2,9 @@
 import type { DependencyCondition, Service, ServiceSpec } from '@skep/contracts';
 import { routesOf } from '../networks/routes.ts';
 import { isJob, resolveDependencies, resolveRestartPolicy } from '../specs/defaults.ts';
-import { OPERATION_LABEL } from '../volumes/local-volumes.ts';
+import { OPERATION_LABEL, runsOneTask } from '../volumes/local-volumes.ts';
 import { resolveJobSchedule } from './job-schedule.ts';
+import { looksLikeSetUpStep } from './set-up-step.ts';
 
 type AwaitedNames = Readonly<Record<DependencyCondition, ReadonlySet<string>>>;
 
@@ -15,7 +16,14 @@ export function isSingleRun(service: Service, services: readonly Service[]): boo
   const { mode, schedule, task } = service.spec;
   if (schedule !== undefined && resolveJobSchedule(schedule).concurrency !== 'allow') return true;
   if (isMigration(service, services)) return true;
-  return resolveRestartPolicy(task).condition === 'none' && (isJob(mode) || !isServer(service, services));
+  const { condition } = resolveRestartPolicy(task);
+  if (condition === 'any' || (!isJob(mode) && isServer(service, services))) return false;
+  return condition === 'none' || isSetUpStep(service.spec);
+}
+
+/** Work that is spread over several tasks is made to run beside itself. */
+function isSetUpStep(spec: ServiceSpec): boolean {
+  return !spec.mode.kind.startsWith('global') && runsOneTask(spec) && !spec.schedule && looksLikeSetUpStep(spec);
 }
 
 /** Whether one of `services` waits for the service to complete. */
@@ -27,7 +35,8 @@ export function isMigration({ spec }: Service, services: readonly Service[]): bo
 /** A short `depends_on` names servers and migrations alike, so only the service's tasks can tell which it is. */
 export function mayBeServer(service: Service, services: readonly Service[]): boolean {
   const { mode, annotations } = service.spec;
-  return !isJob(mode) && !isMigration(service, services) && awaitedNames(services).started.has(annotations.name);
+  if (isJob(mode) || isMigration(service, services) || isSetUpStep(service.spec)) return false;
+  return awaitedNames(services).started.has(annotations.name);
 }
 
 /** Compose files also give servers `restart: "no"`, and those must fail over. A restore's scratch copy is one too. */
