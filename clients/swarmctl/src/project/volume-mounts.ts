@@ -90,10 +90,9 @@ export function planVolume(
   }
 }
 
-/** An empty file or a database is there to be written, and services that share a file must stay together. */
+/** An empty file or a database is there to be written. */
 function mayPinOnWrite(users: readonly ProjectUse[], set: FileSet, running: ProjectMount | undefined): boolean {
-  if (users.some(({ service, pin, policy }) => service !== users[0]?.service || pin !== undefined || policy))
-    return false;
+  if (users.some(({ pin, policy }) => pin !== undefined || policy)) return false;
   const [file] = filesIn(set);
   return file ? file.size > 0 && file.size <= WATCHED_BYTES_MAX && !file.isData : running?.pinsOnWrite === true;
 }

@@ -124,7 +124,7 @@ class SchedulingRun {
     const context = filterContextOf(this.index, first, this.view);
     const filters = filtersFor(first, context);
     const needs = context.localVolumes?.needs;
-    if (needs !== undefined && (!needs.isFree || hasVolumePerSlot(first))) {
+    if (needs !== undefined && (!needs.isFree || needs.sharedFiles.length > 0 || hasVolumePerSlot(first))) {
       for (const task of tasks) {
         const { length } = this.changes;
         this.placeWithData(task);
@@ -334,9 +334,11 @@ class SchedulingRun {
   }
 
   private pinVolumes(task: Task, node: Node): Change | undefined {
-    const change = VolumeNeeds.for(task, this.view)?.changeFor(node.id);
-    const written = change?.actions.flatMap((action) => (action.action === 'remove' ? [] : [action.object.id]));
-    if (written !== undefined) for (const name of volumesBoundTogether(this.view, ...written)) this.pinned.add(name);
+    const needs = VolumeNeeds.for(task, this.view);
+    if (needs === undefined) return undefined;
+    const change = needs.changeFor(node.id);
+    const written = change.actions.flatMap((action) => (action.action === 'remove' ? [] : [action.object.id]));
+    for (const name of volumesBoundTogether(this.view, ...written, ...needs.sharedFiles)) this.pinned.add(name);
     return change;
   }
 

@@ -13,7 +13,7 @@ import {
 import { type Change, featureLevelOf, LEVEL_OF_TASK_PINS, removalOf, type StoreView, writeOf } from '@skep/store';
 import { firstPinAt, pinAt } from './pin-changes.ts';
 import { lastUserOf } from './volume-site.ts';
-import { servicesMounting, tasksMounting } from './volume-users.ts';
+import { servicesMounting, tasksMounting, tasksWithVolume } from './volume-users.ts';
 
 /**
  * Brings pins in line with a service's running tasks, without disturbing them. The scheduler pins the volumes of the
@@ -42,16 +42,16 @@ export function computePins(view: StoreView, serviceId: string): readonly Change
 }
 
 /** Pins a file's volume to the node on which a container has changed it, even if the task has left since. */
-function pinWrittenFiles(view: StoreView, { id, spec }: Service): readonly Change[] {
+function pinWrittenFiles(view: StoreView, { spec }: Service): readonly Change[] {
   if (!runsOneTask(spec)) return [];
   const mounts = spec.task.container.mounts.filter(
-    (one) => one.project?.pinsOnWrite && pinningOf(spec, one) === 'follows',
+    (one) => one.project?.pinsOnWrite && !one.readOnly && pinningOf(spec, one) === 'follows',
   );
   return [...new Set(mounts.map(({ source }) => source))].flatMap((name) => {
     const pin = view.get('pin', name);
     if (pin?.hostname !== undefined || pin?.operation !== undefined) return [];
-    const [writer] = view
-      .tasksOfService(id)
+    const [writer] = tasksWithVolume(view, name)
+      .map(({ task }) => task)
       .filter(({ desiredState }) => desiredState !== 'remove')
       .filter(({ nodeId }) => view.get('node', nodeId)?.description?.writtenVolumes?.names.includes(name))
       .sort((a, b) => b.meta.createdAtMs - a.meta.createdAtMs);

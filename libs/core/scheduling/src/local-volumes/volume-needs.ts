@@ -7,12 +7,19 @@ import {
   type LocalVolumeUse,
   meetsConstraintsOf,
   pinningOf,
+  runsOneTask,
   STACK_LABEL,
 } from '@skep/objects';
 import { type Change, featureLevelOf, LEVEL_OF_TASK_PINS, type StoreView, writeOf } from '@skep/store';
 import { firstPinAt, pinAt } from './pin-changes.ts';
 import { siteOf, type VolumeSite } from './volume-site.ts';
-import { servicesMounting, tasksMounting, volumesBoundTogether } from './volume-users.ts';
+import {
+  type ServiceMount,
+  servicesMounting,
+  tasksMounting,
+  tasksWithVolume,
+  volumesBoundTogether,
+} from './volume-users.ts';
 import { describeSecondServer, findFirstServer } from './first-server.ts';
 
 export interface VolumeNeed extends LocalVolumeUse {
@@ -45,6 +52,17 @@ export class VolumeNeeds {
   /** Whether the task can use a copy on any node. */
   get isFree(): boolean {
     return this.needs.every(({ site }) => site.kind === 'free' || site.kind === 'except');
+  }
+
+  /** The unwritten files that other services mount too. They start on one node, so that all of them see a write. */
+  get sharedFiles(): readonly string[] {
+    const { view, service } = this;
+    return this.needs
+      .filter(
+        ({ mount, site }) => mount.project?.pinsOnWrite && site.kind === 'free' && isSingleUser({ service, mount }),
+      )
+      .map(({ name }) => name)
+      .filter((name) => servicesMounting(view, name).some((use) => use.service.id !== service.id && isSingleUser(use)));
   }
 
   /** The only nodes that can have the task's data; undefined if its volumes name none. */
@@ -97,13 +115,17 @@ export class VolumeNeeds {
   }
 
   /**
-   * For a task with a new volume, a predicate for the nodes on which the other services that share the volume could run
+   * For a task with a new volume or a shared file, a predicate for the nodes on which its other services could run
    * too. Undefined if there is no preference.
    */
   preference(): ((node: Node) => boolean) | undefined {
-    const { view } = this;
+    const { view, sharedFiles } = this;
+    const sharer = sharedFiles
+      .flatMap((name) => tasksWithVolume(view, name))
+      .find((use) => use.service.id !== this.service.id && isSingleUser(use) && isStaying(view, use.task));
+    if (sharer !== undefined) return ({ id }) => id === sharer.task.nodeId;
     const fresh = this.needs.filter(({ site }) => site.kind === 'new');
-    const names = volumesBoundTogether(view, ...fresh.map(({ name }) => name));
+    const names = volumesBoundTogether(view, ...sharedFiles, ...fresh.map(({ name }) => name));
     const home = names.map((name) => view.get('pin', name)).find((pin) => pin?.unused === false && pin.nodeId !== '');
     if (home !== undefined) return ({ id }) => id === home.nodeId;
     const others = names
@@ -156,4 +178,14 @@ function allows(site: VolumeSite, nodeId: string): boolean {
 function isWindingDown({ desiredState, status }: Task): boolean {
   const hasNode = compareTaskStates(status.state, 'assigned') >= 0;
   return hasNode && !isTerminal(status.state) && compareTaskStates(desiredState, 'shutdown') >= 0;
+}
+
+function isSingleUser({ service: { spec }, mount }: ServiceMount): boolean {
+  return pinningOf(spec, mount) !== 'ignores' && runsOneTask(spec);
+}
+
+function isStaying(view: StoreView, task: Task): boolean {
+  const node = view.get('node', task.nodeId);
+  const isUsable = node?.status.state === 'ready' && node.spec.availability === 'active' && !node.evacuation;
+  return isUsable && !isTerminal(task.status.state) && !isWindingDown(task);
 }
