@@ -88,7 +88,7 @@ function chooseNode(hosts: HostFacts, { pin, uses, nodeIds }: PinGroup): void {
   const holders = filled.length > 0 ? filled : usable.filter(({ id }) => hosts.kindAt(id, pin.path) === 'empty');
   const silent = nodes.filter(({ id }) => hosts.kindAt(id, pin.path) === undefined);
   const remedy = 'Choose the node with a placement constraint, or set "x-pin: false"';
-  const hadData = (node: Node): boolean => hostDataOn(node, first.service).includes(pin.path);
+  const hadData = (node: Node): boolean => hostDataOn(node, first.service)?.paths.includes(pin.path) === true;
   if (silent.some(hadData) || (holders.length === 0 && silent.length > 0 && home === undefined)) {
     return plan.refuse(first, `${pin.path} may be on ${namesOf(silent)}, which cannot be asked. ${remedy}`, 'refused');
   }

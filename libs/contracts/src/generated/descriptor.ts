@@ -3806,6 +3806,11 @@ export const descriptor = {
          "rule": "repeated",
          "type": "string",
          "id": 3
+        },
+        "digests": {
+         "keyType": "string",
+         "type": "string",
+         "id": 4
         }
        }
       },
@@ -4479,6 +4484,15 @@ export const descriptor = {
          "rule": "repeated",
          "type": "string",
          "id": 3
+        },
+        "digests": {
+         "keyType": "string",
+         "type": "string",
+         "id": 4
+        },
+        "isMoved": {
+         "type": "bool",
+         "id": 5
         }
        }
       },
@@ -6968,12 +6982,18 @@ export const descriptor = {
          "type": "string",
          "id": 2
         },
-        "emptyPaths": {
-         "rule": "repeated",
+        "digests": {
+         "keyType": "string",
          "type": "string",
-         "id": 3
+         "id": 4
         }
-       }
+       },
+       "reserved": [
+        [
+         3,
+         3
+        ]
+       ]
       },
       "RoutePorts": {
        "oneofs": {

@@ -49,6 +49,8 @@ export interface HostDataRecord {
   readonly stack: string;
   readonly serviceName: string;
   readonly paths: readonly string[];
+  /** As in TaskObservations. Only admins see them. */
+  readonly digests: Readonly<Record<string, string>>;
 }
 
 /**
@@ -336,7 +338,7 @@ export interface Task {
   readonly stranded?: boolean;
   /** It takes over the anonymous volumes of its slot's previous task on its node. Needs feature level 11. */
   readonly keepsAnonymousVolumes?: boolean;
-  /** The task prefers that node, and does not start on another where one of the paths is empty. Needs feature level 11. */
+  /** The task prefers that node, and starts on another only if that has the same data. Needs feature level 11. */
   readonly hostData?: HostData;
   /** It was failed because its outcome was unknown, and its node has since reported that it completed. */
   readonly completedLate?: boolean;
@@ -347,6 +349,10 @@ export interface HostData {
   readonly nodeId: string;
   readonly hostname: string;
   readonly paths: readonly string[];
+  /** As in TaskObservations. A path without a digest has no copy that is known to be current. */
+  readonly digests: Readonly<Record<string, string>>;
+  /** The service's constraints exclude the node, so the user has moved it. Any copy that is not empty will do. */
+  readonly isMoved: boolean;
 }
 
 export interface ServiceLabels {

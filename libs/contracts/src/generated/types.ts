@@ -136,10 +136,10 @@ export interface TaskStatus {
 export interface TaskObservations {
   /** For a task that is not restarted after a success: whether it has listened on a TCP port, apart from loopback. */
   readonly listens?: boolean;
-  /** For a stack's task: the writable bind sources without a pin that have had data on the node's own disk. */
+  /** For a stack's task: the writable bind sources without a pin that are on the node's own disk. */
   readonly dataPaths: readonly string[];
-  /** Likewise, those that have had none so far. */
-  readonly emptyPaths: readonly string[];
+  /** By path, the digest of the files of those that the task seems only to read. Viewers do not see them. */
+  readonly digests: Readonly<Record<string, string>>;
 }
 
 /** Which ports of its service's routes a task has opened, as seen from outside its container. */

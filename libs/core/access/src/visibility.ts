@@ -7,6 +7,7 @@ import { redactTexts } from './redacted-values.ts';
 import {
   clusterRedactor,
   redactClusterSettings,
+  redactDigests,
   redactPin,
   redactService,
   redactTask,
@@ -133,7 +134,9 @@ function seesShared(view: StoreView, principal: Principal, { kind, object }: Sha
 
 /** A node lists the volumes, containers and published ports of every stack. */
 function visibleNode(view: StoreView, principal: Principal, node: Node): Node {
-  if (principal.stacks.length === 0) return node;
+  const items = node.hostData?.items.filter(({ stack }) => isInScope(principal, stack)).map(redactDigests);
+  const records = items && { hostData: { items } };
+  if (principal.stacks.length === 0) return { ...node, ...records };
   const own = ({ names }: LocalVolumes): LocalVolumes => ({
     names: names.filter((name) => volumeNameDenial(view, principal, name) === undefined),
   });
@@ -142,8 +145,7 @@ function visibleNode(view: StoreView, principal: Principal, node: Node): Node {
   const containerAttachments = node.containerAttachments.filter((one) =>
     seesContainerId(view, principal, one.containerId),
   );
-  const items = node.hostData?.items.filter(({ stack }) => isInScope(principal, stack));
-  const visible = { ...node, containerAttachments, ...(items && { hostData: { items } }) };
+  const visible = { ...node, ...records, containerAttachments };
   if (node.description === undefined) return visible;
   const { volumes, bindingVolumes, configuredVolumes, writtenVolumes, publishFindings } = node.description;
   const description = {

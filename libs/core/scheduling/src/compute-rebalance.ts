@@ -153,9 +153,10 @@ class RebalanceRun {
    * volume keeps its task on its node, and so does data in a bind mount.
    */
   private mayLeave(task: Task): boolean {
-    if (task.volumes !== undefined || VolumeNeeds.for(task, this.view)?.isFree === false) return false;
+    const needs = VolumeNeeds.for(task, this.view);
+    if (task.volumes !== undefined || needs?.isFree === false || needs?.sharedFiles.length) return false;
     const node = this.view.get('node', task.nodeId);
-    if (node && hostDataOn(node, task.serviceName).length > 0) return false;
+    if (node && hostDataOn(node, task.serviceName)) return false;
     return node?.status.state === 'ready' && node.spec.availability === 'active' && node.evacuation === undefined;
   }
 

@@ -130,8 +130,9 @@ function volumePinner(): KeyedDecision {
       }
       if (event.kind === 'service') return mayHaveData(event.object.spec.task) ? [event.object.id] : [];
       if (event.kind !== 'task' || !mayHaveData(event.object.spec)) return [];
-      const { state, observations } = event.object.status;
-      return state === 'running' && (stateChanged(event) || observations) ? [event.object.serviceId] : [];
+      const { state, container, observations } = event.object.status;
+      const isNews = stateChanged(event) || observations;
+      return (state === 'running' || container) && isNews ? [event.object.serviceId] : [];
     },
     allKeys,
     compute: (view, serviceId) => ({

@@ -1,33 +1,76 @@
-// A bind mount without a pin does not tie its task to a node. The task must still never swap its data for nothing.
-import { randomUUID } from 'node:crypto';
+// A bind mount without a pin does not tie its task to a node. The task must still never get an empty or stale copy.
+import { createHash, randomUUID } from 'node:crypto';
 import * as fs from 'node:fs/promises';
 import type { HostData } from '@skep/contracts';
 import { type HelperEngine, Interruption, READ_CAPABILITIES, runHelper } from '@skep/helper-containers';
-import { isLocalFileSystem, VOLUME_PIN_LABEL } from '@skep/objects';
+import { describeHostPath, isLocalFileSystem, isSharedFileSystem, VOLUME_PIN_LABEL } from '@skep/objects';
 
-/** Folders and empty files are no data: users and engines create them on every node. */
-const FIND_DATA = '[ ! -e /data ] || find /data -type f -size +0c -print -quit';
-/** A tree with more entries counts as data. */
+/** A larger tree is not compared. */
 const ENTRIES_MAX = 200;
+const BYTES_MAX = 16 * 1024 * 1024;
+/** Where programs keep state, which some write only as they stop. */
+const STATE_PATH = /^\/var\/lib\/|\/(data|db)(\/|$)|\.(db|sqlite3?|rdb|aof)$/;
 const DEADLINE_MS = 20_000;
 
-/** Whether a process's mount has a file that is not empty. Undefined unless it is a file or folder on a local disk. */
-export async function hasLocalData(pid: number, target: string): Promise<boolean | undefined> {
+/**
+ * Prints the copy's file system, its kind and what `digestOf` gives for it. Folders and empty files are no data: users
+ * and engines create them on every node.
+ */
+const INSPECT_COPY = `
+[ -e /data ] || exit 0
+stat -f -c %T /data
+if [ ! -d /data ] && [ ! -f /data ]; then echo special
+elif [ -n "$(find /data -type f -size +0c -print -quit)" ]; then echo filled; else echo empty; fi
+[ -z "$1" ] || find /data -xdev -type f -size +0c -size -${BYTES_MAX + 1}c -exec sha256sum {} + |
+  head -n ${ENTRIES_MAX + 1} | sort | sha256sum`;
+
+/** What a container has at a mount's target. */
+export interface MountedTree {
+  /** The target, as the worker reaches it. */
+  readonly root: string;
+  /** Sizes by the rest of the path. Empty if no copy can stand in for the tree. */
+  readonly files: ReadonlyMap<string, number>;
+  readonly changedAtMs: number;
+}
+
+/** Undefined unless the process's mount is a file or folder on a local disk. */
+export async function scanMount(pid: number, target: string): Promise<MountedTree | undefined> {
   // The type comes first, because reading a network file system can block for good.
   const types = parseMountTypes(await fs.readFile(`/proc/${pid}/mountinfo`, 'utf8'));
   const type = types.get(target);
   if (type === undefined || !isLocalFileSystem(type)) return undefined;
-  const paths = [target];
+  const root = `/proc/${pid}/root${target}`;
+  const unique: MountedTree = { root, files: new Map(), changedAtMs: 0 };
+  const files = new Map<string, number>();
+  let [changedAtMs, bytes] = [0, 0];
+  const paths = [''];
   for (const path of paths) {
-    const found = await fs.lstat(`/proc/${pid}/root${path}`);
-    if (found.isFile() && found.size > 0) return true;
-    if (path === target && !found.isFile() && !found.isDirectory()) return undefined;
+    const found = path === '' ? await fs.lstat(root) : await fs.lstat(root + path).catch(() => undefined);
+    if (found === undefined) return unique;
+    if (path === '' && !found.isFile() && !found.isDirectory()) return undefined;
+    changedAtMs = Math.max(changedAtMs, found.ctimeMs);
+    bytes += found.size;
+    if (bytes > BYTES_MAX || STATE_PATH.test(target + path)) return unique;
+    if (found.isFile() && found.size > 0) files.set(path, found.size);
     if (!found.isDirectory()) continue;
-    for await (const { name } of await fs.opendir(`/proc/${pid}/root${path}`)) {
-      if (!types.has(`${path}/${name}`) && paths.push(`${path}/${name}`) > ENTRIES_MAX) return true;
+    for await (const { name } of await fs.opendir(root + path)) {
+      if (!types.has(`${target}${path}/${name}`) && paths.push(`${path}/${name}`) > ENTRIES_MAX) return unique;
     }
   }
-  return false;
+  return { root, files, changedAtMs };
+}
+
+/** The digest of the files' names and contents. */
+export async function digestOf({ root, files }: MountedTree): Promise<string> {
+  const hash = (data: string | Buffer): string => createHash('sha256').update(data).digest('hex');
+  const lines: string[] = [];
+  for (const [path, size] of files) {
+    // The container may have swapped the file for a link or a FIFO since the scan.
+    const file = await fs.open(root + path, fs.constants.O_NOFOLLOW | fs.constants.O_NONBLOCK);
+    const { buffer } = await file.read(Buffer.alloc(size), 0, size, 0).finally(() => file.close());
+    lines.push(`${hash(buffer)}  /data${path}\n`);
+  }
+  return hash(lines.sort().join(''));
 }
 
 /** The file system's type by mount point. See proc_pid_mountinfo(5). */
@@ -39,21 +82,22 @@ function parseMountTypes(mountinfo: string): ReadonlyMap<string, string | undefi
   );
 }
 
-/** Throws Interruption if one of the paths is empty on this node, so that the task keeps looking for a node. */
-export async function requireHostData(
-  engine: HelperEngine,
-  { hostname, paths }: HostData,
-  signal: AbortSignal,
-): Promise<void> {
-  for (const source of paths) {
+/** Throws Interruption unless this node has the data of all paths, so that the task keeps looking for a node. */
+export async function requireHostData(engine: HelperEngine, data: HostData, signal: AbortSignal): Promise<void> {
+  for (const source of data.paths) {
+    const wanted = data.digests[source];
     const binds = [{ source, target: '/data', optional: true }];
     const rights = { capabilities: READ_CAPABILITIES, hostUsers: true, isUrgent: true };
-    const spec = { ...rights, operationId: randomUUID(), role: 'paths', command: ['sh', '-c', FIND_DATA], binds };
-    if ((await runHelper(engine, spec, { signal, deadlineMs: DEADLINE_MS })).stdout !== '') continue;
+    const command = ['sh', '-c', INSPECT_COPY, 'copy', wanted ? 'compare' : ''];
+    const spec = { ...rights, operationId: randomUUID(), role: 'paths', command, binds };
+    const { stdout } = await runHelper(engine, spec, { signal, deadlineMs: DEADLINE_MS });
+    const [system = '', kind, digest = ''] = stdout.split('\n');
+    if (isSharedFileSystem(system) || kind === 'special') continue;
+    if (data.isMoved ? kind === 'filled' : wanted && digest.startsWith(wanted)) continue;
+    const remedy = data.isMoved ? 'Copy the files' : `Make ${data.hostname} available`;
     throw new Interruption(
-      `${source} was last used on node ${hostname}, and has no data on node ${engine.name}. Make ${hostname} ` +
-        'available, or move a complete copy into place. To start empty, give the service the label ' +
-        `${VOLUME_PIN_LABEL}=false, and allow it a minute`,
+      `${describeHostPath(data, source)}. ${remedy}. To start with whatever another node has, give the service the ` +
+        `label ${VOLUME_PIN_LABEL}=false, and allow it a minute`,
     );
   }
 }

@@ -2,12 +2,14 @@ import { containerListeners } from '@skep/adapter-iproute';
 import type { Task, TaskObservations } from '@skep/contracts';
 import { deepEqual, resolveRestartPolicy, unpinnedBindsOf } from '@skep/objects';
 import type { Clock, Logger, Runnable } from '@skep/ports';
-import { hasLocalData } from '../projects/host-data.ts';
+import { digestOf, scanMount } from '../projects/host-data.ts';
 import type { TaskExecutor } from './task-executor.ts';
 
 const PERIOD_MS = 1_000;
 /** Listing sockets costs the kernel milliseconds, so the pause grows to a tenth of the task's age, up to this. */
 const LIST_MAX_MS = 30_000;
+/** How long files have no digest after a change. Each new digest is a write to the managers' store. */
+const QUIET_MS = 60_000;
 const LOOPBACK = /^(127\.|\[::1\]|\[::ffff:(127\.|7f))/;
 
 export interface TaskObserverDependencies {
@@ -22,6 +24,7 @@ export class TaskObserver implements Runnable {
   private readonly parts: TaskObserverDependencies;
   /** Keyed by a task's status, so that an entry goes when the status is replaced. */
   private readonly listAtMs = new WeakMap<Task['status'], number>();
+  private readonly scannedAtMs = new WeakMap<Task['status'], number>();
 
   constructor(parts: TaskObserverDependencies) {
     this.parts = parts;
@@ -42,21 +45,30 @@ export class TaskObserver implements Runnable {
 
   private async observe(task: Task): Promise<void> {
     const { observations: before, container } = task.status;
-    const binds = unpinnedBindsOf(task.spec);
     const mayComplete = task.jobIteration === undefined && resolveRestartPolicy(task.spec).condition !== 'any';
-    if (container === undefined || (binds.length === 0 && !mayComplete)) return;
-    const dataPaths: string[] = [];
-    const emptyPaths: string[] = [];
-    for (const { source, target } of binds) {
-      const hasData = before?.dataPaths.includes(source) || (await hasLocalData(container.pid, target));
-      if (hasData !== undefined) (hasData ? dataPaths : emptyPaths).push(source);
-    }
+    if (container === undefined || (unpinnedBindsOf(task.spec).length === 0 && !mayComplete)) return;
     const found: TaskObservations = {
-      dataPaths,
-      emptyPaths,
+      ...(await this.observePaths(task, container.pid)),
       ...(mayComplete && { listens: await this.listens(task, container.pid) }),
     };
     if (!deepEqual(found, before)) this.parts.tasks.noteObservations(task.id, found);
+  }
+
+  private async observePaths({ spec, status }: Task, pid: number): Promise<TaskObservations> {
+    const nowMs = this.parts.clock.wallTimeMs();
+    const dataPaths: string[] = [];
+    const digests: Record<string, string> = {};
+    for (const { source, target } of unpinnedBindsOf(spec)) {
+      const tree = await scanMount(pid, target);
+      if (tree === undefined) continue;
+      dataPaths.push(source);
+      const isBeingWritten = tree.changedAtMs > Math.max(status.timestampMs, nowMs - QUIET_MS);
+      if (tree.files.size === 0 || isBeingWritten) continue;
+      const isUnchanged = tree.changedAtMs < (this.scannedAtMs.get(status) ?? 0);
+      digests[source] = (isUnchanged && status.observations?.digests[source]) || (await digestOf(tree));
+    }
+    this.scannedAtMs.set(status, nowMs);
+    return { dataPaths, digests };
   }
 
   private async listens({ status }: Task, pid: number): Promise<boolean> {

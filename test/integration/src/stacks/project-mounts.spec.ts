@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname } from 'node:path';
 import { condaForgeProgram, eventually, mustRunCommand, needsPrograms, releasedProgram } from '@skep/testing';
@@ -207,26 +207,60 @@ services: { db: { <<: *app, volumes: ["${root}/host:/host", /kept, /www, ${more}
     await must('stack', 'rm', 'saver');
   });
 
-  it("never give another client's service an empty folder for its data", async () => {
-    write({ rows: 'row' }, ['bound']);
-    const flags = `--container-label com.docker.stack.namespace=old --mount type=bind,src=${root}/bound,dst=/data`;
-    await must(...`service create -d --name old_db --restart-condition on-failure ${flags} skep/web:1`.split(' '));
-    await until('its worker has looked', async () => (await taskOf('old_db')).status.observations?.listens === true);
+  it('keep the services that share a file together, and pin it only once it is written', async () => {
+    const service = '{ <<: *app, volumes: ["./web.ini:/ini"] }';
+    write({ 'pair.yaml': `x-app: &app ${APP}\nservices: { a: ${service}, b: ${service} }` });
+    await deploy('-c pair.yaml pair', { user: 'boss' });
+    const node = await nodeOf('pair_a');
+    expect((await nodeOf('pair_b')).name).toBe(node.name);
+    await must('node', 'update', '--availability', 'drain', node.name);
+    await until('both have left', async () => ![await nodeOf('pair_a'), await nodeOf('pair_b')].includes(node));
+    await must('node', 'update', '--availability', 'active', node.name);
+    await inSkep('pair_a', 'echo written >/ini');
+    expect(await inSkep('pair_b', 'cat /ini')).toBe('written\n');
+    const plan = `plan --lose ${(await nodeOf('pair_a')).name}`;
+    await until('it is pinned', async () => (await laptop(plan, { user: 'boss' })).stdout.includes('volume "pair_web'));
+    await must('stack', 'rm', 'pair');
+  });
+
+  const bound = (target) =>
+    '--container-label com.docker.stack.namespace=old --mount ' +
+    `type=bind,src=${root}/disk/bound,dst=${target} skep/web:1`;
+  const untilWaiting = (service, text) =>
+    until('it waits', async () => (await must('service', 'ps', '--no-trunc', service)).includes(text));
+
+  it("give another client's service an identical copy of its folder, and no stale one", async () => {
+    write({ 'a folder/rows': 'new', other: 'other' }, ['disk/bound']);
+    await must(...`service create -d --name old_db ${bound('/m')}`.split(' '));
+    const hasDigest = async () => `${root}/disk/bound` in ((await taskOf('old_db')).status.observations?.digests ?? {});
+    await until('its worker has looked', hasDigest);
     const { name } = await nodeOf('old_db');
-    // The nodes share this folder, so the data has to be out of sight while another one looks.
-    write({ rows: null, 'folder/empty': '' }, ['bound']);
+    // The nodes share this path, so it gets another folder while the container keeps the first.
+    renameSync(`${root}/disk`, `${root}/first`);
+    write({ 'a folder/rows': 'old', other: 'other' }, ['disk/bound']);
     const drain = 'node update --availability drain';
     for (const line of ['plan --lose', `${drain} --move-volumes`, drain]) {
       const { stdout, stderr } = await laptop(`${line} ${name}`, { user: 'boss' });
       expect(stdout + stderr).toContain(`/bound stays on node ${name}`);
     }
-    await until('it waits', async () =>
-      (await must('service', 'ps', '--no-trunc', 'old_db')).includes(`last used on node ${name}`),
-    );
-    write({ rows: 'copy' }, ['bound']);
-    expect(await inSkep('old_db', 'cat /data/rows')).toBe('copy');
+    await untilWaiting('old_db', 'only with an identical copy');
+    write({ 'a folder/rows': 'new' }, ['disk/bound']);
+    expect(await inSkep('old_db', 'cat /m/*/rows')).toBe('new');
     await must('node', 'update', '--availability', 'active', name);
+    await until('its worker has looked', hasDigest);
+    await inSkep('old_db', 'echo more >>/m/other');
+    await until('no copy will do', async () => !(await hasDigest()));
     await must('service', 'rm', 'old_db');
+  });
+
+  it("keep another client's short job on the node of its last run", async () => {
+    await must(...`service create --name old_job --mode replicated-job ${bound('/data')} true`.split(' '));
+    const [{ nodeId }] = await fixture.tasks('old_job');
+    await must('node', 'update', '--availability', 'pause', nodeId);
+    await must('job', 'run', '--detach', 'old_job');
+    await untilWaiting('old_job', 'only with a shared file system');
+    await must('node', 'update', '--availability', 'active', nodeId);
+    await must('service', 'rm', 'old_job');
   });
 
   it("are observed along with a task's own sockets, and not its host's", async () => {

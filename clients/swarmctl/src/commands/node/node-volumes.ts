@@ -1,5 +1,13 @@
 import type { LocalVolume, Node } from '@skep/contracts';
-import { hostDataOn, hostnameOf, hostPathOf, isOnNodeDisk, unpinnedBindsOf, volumeRemedy } from '@skep/objects';
+import {
+  describeHostPath,
+  hostDataOn,
+  hostnameOf,
+  hostPathOf,
+  isOnNodeDisk,
+  unpinnedBindsOf,
+  volumeRemedy,
+} from '@skep/objects';
 import { CliError, failedWith, isFailedCall } from '../../cli/cli-error.ts';
 import { escapeLine } from '../../cli/escape.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
@@ -37,11 +45,11 @@ export async function describeHostData({ control }: Connection, node: Node): Pro
   const services = records.length === 0 ? [] : await listServices(control);
   return services.flatMap(({ service: { spec } }) => {
     const { name } = spec.annotations;
+    const { paths = [], digests = {} } = hostDataOn(node, name) ?? {};
+    const data = { hostname: hostnameOf(node), digests, isMoved: false };
     return unpinnedBindsOf(spec.task)
-      .filter(({ source }) => hostDataOn(node, name).includes(source))
-      .map(
-        ({ source }) => `${source} stays on node ${hostnameOf(node)}, and ${name} starts only on a node with a copy.`,
-      );
+      .filter(({ source }) => paths.includes(source))
+      .map(({ source }) => `${name}: ${describeHostPath(data, source)}.`);
   });
 }
 

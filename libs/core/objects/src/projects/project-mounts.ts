@@ -1,5 +1,15 @@
 // The mounts that a Compose project's bind mounts become. See decision 43.
-import type { Mount, Node, ProjectMount, ServiceSpec, Task, TaskSpec, VolumeOptions } from '@skep/contracts';
+import type {
+  HostData,
+  HostDataRecord,
+  Mount,
+  Node,
+  ProjectMount,
+  ServiceSpec,
+  Task,
+  TaskSpec,
+  VolumeOptions,
+} from '@skep/contracts';
 import { STACK_LABEL } from '../services/stack.ts';
 import { deepEqual } from '../specs/spec-equality.ts';
 import { withStoredSpelling } from '../specs/stored-spelling.ts';
@@ -55,6 +65,11 @@ export function isSystemPath(path: string): boolean {
   return [SYSTEM_TREES, SYSTEM_FILES, SYSTEM_ROOTS].some((pattern) => pattern.test(path)) || path.endsWith('.sock');
 }
 
+/** Takes the name that stat(1) gives a file system. */
+export function isSharedFileSystem(name: string): boolean {
+  return /^(nfs|cifs|smb|ceph|fuse|lustre|gfs|gpfs|ocfs2|v9fs|afs|k-afs)/.test(name);
+}
+
 /** False for what every node has, what a worker provides, and what only the task's node can expand. */
 export function isCheckablePath(path: string): boolean {
   return !SYSTEM_ROOTS.test(path) && !path.endsWith('/docker.sock') && !path.includes('{{');
@@ -75,8 +90,17 @@ export function cleanPath(path: string): string {
 }
 
 /** The bind sources without a pin in which the service last had data on the node. */
-export function hostDataOn({ hostData }: Node, serviceName: string): readonly string[] {
-  return hostData?.items.find((one) => one.serviceName === serviceName)?.paths ?? [];
+export function hostDataOn({ hostData }: Node, serviceName: string): HostDataRecord | undefined {
+  return hostData?.items.find((one) => one.serviceName === serviceName);
+}
+
+/** Says where a bind source's data is, and what its service needs to start on another node. */
+export function describeHostPath(
+  { hostname, digests, isMoved }: Omit<HostData, 'nodeId' | 'paths'>,
+  path: string,
+): string {
+  const copy = isMoved ? 'a copy' : path in digests ? 'an identical copy' : 'a shared file system';
+  return `${path} stays on node ${hostname}, and the service starts on another node only with ${copy} at that path`;
 }
 
 /** The node whose copy of a bind source the task has used, or has waited for. */

@@ -1,5 +1,5 @@
 // Remembers where a service's bind mounts without a pin have data, so that no later task starts without it.
-import type { HostData, ServiceSpec, Task } from '@skep/contracts';
+import type { HostData, ServiceSpec, Task, TaskState } from '@skep/contracts';
 import {
   deepEqual,
   hostDataOn,
@@ -14,42 +14,52 @@ import { type Change, featureLevelOf, LEVEL_OF_PROJECT_MOUNTS, type StoreView, u
 import { isUp } from '../task-condition.ts';
 
 const RECORDS_MAX = 200;
+const RUN_STATES: readonly TaskState[] = ['starting', 'running', 'complete', 'failed'];
+
+type PathUse = Pick<HostData, 'paths' | 'digests'>;
+type LastUse = Omit<HostData, 'isMoved'>;
 
 /** What a new task must know. `history` has its slot's tasks, newest first. */
 export function hostDataOf(view: StoreView, spec: ServiceSpec, history: readonly Task[]): Pick<Task, 'hostData'> {
   const guarded = guardedPathsOf(view, spec);
-  const known = guarded.length === 0 ? undefined : (fromHistory(view, history) ?? fromRecords(view, spec));
-  const paths = known?.paths.filter((path) => guarded.includes(path)) ?? [];
-  return known && paths.length > 0 ? { hostData: { ...known, paths } } : {};
+  const last = guarded.length === 0 ? undefined : (fromHistory(view, history) ?? fromRecords(view, spec));
+  const paths = last?.paths.filter((path) => guarded.includes(path)) ?? [];
+  if (last === undefined || paths.length === 0) return {};
+  const node = view.get('node', last.nodeId);
+  return { hostData: { ...last, paths, isMoved: node !== undefined && !meetsConstraintsOf(spec.task, node) } };
 }
 
-/** Keeps the record with the node of the running task. After a scale to 0 or a removal, nothing else knows it. */
+/** Keeps the record with the node of the last task. It outlasts a job's run, a scale to 0 and a removal. */
 export function computeHostDataRecords(view: StoreView, serviceId: string): readonly Change[] {
   const spec = view.get('service', serviceId)?.spec;
-  const task = view.tasksOfService(serviceId).find((one) => isUp(view, one));
+  const tasks = view.tasksOfService(serviceId).filter(mayHaveRun);
+  const task = tasks.find((one) => isUp(view, one)) ?? tasks.sort((a, b) => b.meta.createdAtMs - a.meta.createdAtMs)[0];
   if (spec === undefined || task === undefined) return [];
-  const { serviceName, nodeId, status } = task;
-  const guarded = guardedPathsOf(view, { ...spec, task: task.spec });
-  if (guarded.length > 0 && status.observations === undefined) return [];
+  const { serviceName, nodeId } = task;
+  const record = { stack: stackOfSpec(spec) ?? '', serviceName, ...pathUseOf(task) };
+  const isKept = record.paths.length > 0 && guardedPathsOf(view, { ...spec, task: task.spec }).length > 0;
   return view.list('node').flatMap((node) => {
-    const paths = guarded.filter((path) => node.id === nodeId && pathsOf(task).includes(path));
-    if (deepEqual(paths, hostDataOn(node, serviceName))) return [];
+    const own = isKept && node.id === nodeId ? record : undefined;
+    if (deepEqual(own, hostDataOn(node, serviceName))) return [];
     const others = node.hostData?.items.filter((one) => one.serviceName !== serviceName) ?? [];
-    const own = paths.length === 0 ? [] : [{ stack: stackOfSpec(spec) ?? '', serviceName, paths }];
-    return updateOf('node', { ...node, hostData: { items: [...others, ...own].slice(-RECORDS_MAX) } });
+    return updateOf('node', { ...node, hostData: { items: others.concat(own ?? []).slice(-RECORDS_MAX) } });
   });
 }
 
-/** A program that has written nothing yet may do so as it stops, as Redis does. */
-function pathsOf({ status }: Task): readonly string[] {
-  const { dataPaths = [], emptyPaths = [] } = status.observations ?? {};
-  return dataPaths.length > 0 ? dataPaths : emptyPaths;
+function mayHaveRun({ status }: Task): boolean {
+  return status.runningSinceMs !== undefined || (status.container !== undefined && RUN_STATES.includes(status.state));
+}
+
+/** Until its worker has looked, all of a task's paths count. */
+function pathUseOf({ spec, status: { observations }, hostData }: Task): PathUse {
+  if (observations !== undefined) return { paths: observations.dataPaths, digests: observations.digests };
+  return { paths: unpinnedBindsOf(spec).map(({ source }) => source), digests: hostData?.digests ?? {} };
 }
 
 /** A bind mount has no labels, so the service's own label opts out. */
 function guardedPathsOf(view: StoreView, spec: ServiceSpec): readonly string[] {
   const isGuarded =
-    spec.mode.kind === 'replicated' &&
+    (spec.mode.kind === 'replicated' || spec.mode.kind === 'replicated-job') &&
     runsOneTask(spec) &&
     spec.annotations.labels[VOLUME_PIN_LABEL] !== 'false' &&
     featureLevelOf(view.cluster()) >= LEVEL_OF_PROJECT_MOUNTS;
@@ -57,14 +67,18 @@ function guardedPathsOf(view: StoreView, spec: ServiceSpec): readonly string[] {
 }
 
 /** A task that never ran passes on what it was told, because a removed node has no records. */
-function fromHistory(view: StoreView, history: readonly Task[]): HostData | undefined {
-  const last = history.find(({ status, hostData }) => status.observations ?? hostData);
-  if (last?.status.observations === undefined) return last?.hostData;
-  return { nodeId: last.nodeId, hostname: hostnameIn(view, last.nodeId), paths: pathsOf(last) };
+function fromHistory(view: StoreView, history: readonly Task[]): LastUse | undefined {
+  const last = history.find((task) => mayHaveRun(task) || task.hostData);
+  if (last === undefined || !mayHaveRun(last)) return last?.hostData;
+  return { nodeId: last.nodeId, hostname: hostnameIn(view, last.nodeId), ...pathUseOf(last) };
 }
 
 /** A record does not count if the service's constraints exclude its node: the user has chosen another one. */
-function fromRecords(view: StoreView, { annotations: { name }, task }: ServiceSpec): HostData | undefined {
-  const node = view.list('node').find((one) => hostDataOn(one, name).length > 0 && meetsConstraintsOf(task, one));
-  return node && { nodeId: node.id, hostname: hostnameIn(view, node.id), paths: hostDataOn(node, name) };
+function fromRecords(view: StoreView, { annotations: { name }, task }: ServiceSpec): LastUse | undefined {
+  for (const node of view.list('node')) {
+    const record = hostDataOn(node, name);
+    if (record === undefined || !meetsConstraintsOf(task, node)) continue;
+    return { nodeId: node.id, hostname: hostnameIn(view, node.id), paths: record.paths, digests: record.digests };
+  }
+  return undefined;
 }

@@ -1,14 +1,12 @@
 import { randomUUID } from 'node:crypto';
 import type { HostPathFinding, HostPathKind, ProjectMount } from '@skep/contracts';
 import { READ_CAPABILITIES, runHelper } from '@skep/helper-containers';
-import { ancestorsOf, hostVolumeOf, isCheckablePath } from '@skep/objects';
+import { ancestorsOf, hostVolumeOf, isCheckablePath, isSharedFileSystem } from '@skep/objects';
 import { DockerError } from '@skep/docker-api';
 import type { EnginePool } from '../pool/engine-pool.ts';
 import type { NodeEngine } from '../pool/node-engine.ts';
 
 const DEADLINE_MS = 8_000;
-/** As stat(1) names them. */
-const SHARED_FILE_SYSTEMS = /^(nfs|cifs|smb|ceph|fuse|lustre|gfs|gpfs|ocfs2|v9fs|afs|k-afs)/;
 
 /** Prints the kind and the file system of each path. */
 const SCRIPT = `
@@ -73,7 +71,7 @@ async function inspectPathsOn(
   const lines = stdout.split('\n');
   return paths.flatMap((path, index) => {
     const [kind, system = ''] = lines[index]?.split(' ') ?? [];
-    const isShared = SHARED_FILE_SYSTEMS.test(system);
+    const isShared = isSharedFileSystem(system);
     return kind ? [{ nodeId: engine.nodeId, path, kind: kind as HostPathKind, isShared }] : [];
   });
 }

@@ -18,6 +18,7 @@ import {
   changedFields,
   compareTaskStates,
   deepEqual,
+  describeHostPath,
   type FileKind,
   hostnameOf,
   isTerminal,
@@ -90,22 +91,12 @@ export function* plannedServices(
     const slots = yield* plannedTasks(before.tasksOfService(id), after.tasksOfService(id), reasons, isLost);
     const [was, is] = [before.get('service', id), after.get('service', id)];
     const service = plannedService(was, is, { slots, isWritten: changedIds.has(id) }, named);
-    const warning = is && (hostDataWarning(before, after.tasksOfService(id)) ?? downtimeWarning(before, is));
+    const warning = is && downtimeWarning(before, is);
     const notes = { ...(isRetried(before, was, is) && { retried: true }), ...(warning !== undefined && { warning }) };
     if (service !== undefined) planned.push({ ...service, ...notes });
     yield;
   }
   return inOrder(planned);
-}
-
-/** A dry run starts every task, but a real node first looks at the paths. */
-function hostDataWarning(before: StoreView, tasks: readonly Task[]): string | undefined {
-  const data = tasks.find(
-    ({ id, nodeId, hostData }) => hostData && hostData.nodeId !== nodeId && !before.get('task', id),
-  )?.hostData;
-  return (
-    data && `Its data in ${data.paths.join(', ')} stays on node ${data.hostname}. It starts only on a node with a copy.`
-  );
 }
 
 /** The services that differ between two stores that share their unchanged objects. */
@@ -197,7 +188,7 @@ function* plannedTasks(
       fromNodeId: old?.nodeId ?? '',
       toNodeId: action === 'wait' || action === 'stop' ? '' : (present?.nodeId ?? ''),
       taskId: old === undefined || old.id === present?.id ? '' : old.id,
-      reason: action === 'wait' ? waitReason(present) : (stopReason ?? reasons.get(present?.id ?? '') ?? ''),
+      reason: action === 'wait' ? waitReason(old, present) : (stopReason ?? reasons.get(present?.id ?? '') ?? ''),
     });
   });
   return planned.sort((a, b) => a.slot - b.slot || compareText(nodeOf(a), nodeOf(b)));
@@ -207,8 +198,16 @@ function nodeOf({ toNodeId, fromNodeId }: PlannedTask): string {
   return toNodeId === '' ? fromNodeId : toNodeId;
 }
 
-function waitReason(task: Task | undefined): string {
-  if (task && !isWaiting(task)) return 'it waits for its node, so that it does not run twice';
+/** A dry run starts every task, but a real node first looks at the paths. */
+function hostDataReason({ hostData, nodeId }: Task): string | undefined {
+  if (hostData === undefined || hostData.nodeId === nodeId) return undefined;
+  return hostData.paths.map((path) => describeHostPath(hostData, path)).join('; ');
+}
+
+function waitReason(old: Task | undefined, task: Task | undefined): string {
+  if (task && !isWaiting(task)) {
+    return (task.id !== old?.id && hostDataReason(task)) || 'it waits for its node, so that it does not run twice';
+  }
   return task?.status.error || task?.holdReason || 'it is waiting to be scheduled';
 }
 
@@ -220,6 +219,7 @@ function actionOf(
 ): PlannedDeed | undefined {
   if (present === undefined) return old === undefined ? undefined : 'stop';
   if (isWaiting(present)) return old !== undefined && isWaiting(old) ? undefined : 'wait';
+  if (old?.id !== present.id && hostDataReason(present) !== undefined) return 'wait';
   if (old === undefined || isWaiting(old)) return 'create';
   if (isHeld(old) && !isHeld(present)) return 'create';
   if (old.nodeId !== present.nodeId) return 'move';

@@ -1,4 +1,4 @@
-import { computeChangeDenial } from '@skep/access';
+import { computeChangeDenial, computeVisible } from '@skep/access';
 import { mapMounts } from '@skep/objects';
 import { updateOf } from '@skep/store';
 import { expect, it } from 'vitest';
@@ -84,13 +84,26 @@ it.each([
   const { world } = await aStack();
   const taskOf = () => world.store.view.tasksOfService(world.service('shop_db').id)[0];
   const first = taskOf();
-  const status = { ...first.status, observations: { dataPaths: [], emptyPaths: ['/srv/data'] } };
-  world.store.seed({ action: 'update', kind: 'task', object: { ...first, status } });
-  await world.pass(15);
   await world.control.removeService({ reference: first.serviceId });
   await world.pass(15);
   await world.release({ db: { image: 'db', volumes: ['/srv/data/:/data'], deploy } });
-  expect(taskOf().hostData).toEqual(paths && { nodeId: first.nodeId, hostname: expect.any(String), paths });
+  expect(taskOf().hostData).toEqual(
+    paths && { nodeId: first.nodeId, hostname: expect.any(String), paths, digests: {}, isMoved: false },
+  );
+});
+
+it("passes on the digests of a path's files, and hides them from viewers", async () => {
+  const { world, update } = await aStack();
+  const { view } = world.store;
+  const [first] = view.list('task');
+  const observations = { dataPaths: ['/srv/data'], digests: { '/srv/data': 'c0ffee' } };
+  world.store.seed({ action: 'update', kind: 'task', object: { ...first, status: { ...first.status, observations } } });
+  await update({ target: '/other' });
+  const countFor = (role) =>
+    ['task', 'node']
+      .flatMap((kind) => view.list(kind).map((object) => computeVisible(view, { role, stacks: [] }, { kind, object })))
+      .filter((one) => JSON.stringify(one).includes('c0ffee')).length;
+  expect([countFor('admin'), countFor('viewer')]).toEqual([3, 0]);
 });
 
 it('pins a file when it is written, and reports a second written copy', async () => {
