@@ -218,8 +218,8 @@ services: { db: { <<: *app, volumes: ["${root}/host:/host", /kept, /www, ${more}
     await must('node', 'update', '--availability', 'active', node.name);
     await inSkep('pair_a', 'echo written >/ini');
     expect(await inSkep('pair_b', 'cat /ini')).toBe('written\n');
-    const plan = `plan --lose ${(await nodeOf('pair_a')).name}`;
-    await until('it is pinned', async () => (await laptop(plan, { user: 'boss' })).stdout.includes('volume "pair_web'));
+    await until('it is pinned', async () => /^pair_web(?!.*unpinned)/m.test(await must('volume', 'ls')));
+    await must('volume', 'backup', await volumeOf('pair_web'));
     await must('stack', 'rm', 'pair');
   });
 

@@ -72,6 +72,25 @@ describe('a controller', () => {
     expect(store.subscriberCount).toBe(0);
   });
 
+  it.each(['create', 'update'])('loses no change when two keys %s one object', async (action) => {
+    const store = new MemoryReplicatedStore();
+    if (action === 'update') store.seed(create('shared'));
+    const shared = () => store.view.get('service', anId('shared'));
+    const labels = () => shared()?.spec.annotations.labels ?? {};
+    const compute = (_, key) => {
+      const { object } = create('shared');
+      const spec = { ...object.spec, annotations: { name: 'shared', labels: { ...labels(), [key]: 'yes' } } };
+      const actions = [{ action: shared() ? 'update' : 'create', kind: 'service', object: { ...object, spec } }];
+      return { changes: [{ preconditions: [], actions }] };
+    };
+    const decision = { name: 'rivals', keysOf: () => [], allKeys: () => ['a', 'b'], compute };
+    const clock = LoopClock.inMemory();
+    await whileRunning(new KeyedController({ failures: NO_FAILURES, store, decision, clock, logger }), () =>
+      eventually(() => 'b' in labels(), { timeoutMs: 20_000, what: 'the second key has written' }),
+    );
+    expect(labels()).toEqual({ a: 'yes', b: 'yes' });
+  });
+
   it('lets others work during a long decision, and decides again if they change its object', async () => {
     const store = new MemoryReplicatedStore();
     const labeller = new Labeller();

@@ -215,10 +215,13 @@ export class KeyedController implements Runnable {
     const endsAtMs = startedAtMs + SLICE_MS;
     const changes: Change[] = [];
     const keys: string[] = [];
+    const written = new Set<string>();
     for (let key: string | undefined = first; key !== undefined; ) {
       keys.push(key);
       const plan = yield* this.plan(key, nowMs);
-      for (const change of plan.changes) changes.push(change);
+      // One transaction cannot create an object twice, and its second update would undo the first.
+      if (this.decision.hasIndependentKeys !== true && !claimObjects(plan, written)) this.dirty.mark(key);
+      else for (const change of plan.changes) changes.push(change);
       const waitMs = plan.requeueAtMs === undefined ? undefined : Math.min(plan.requeueAtMs - nowMs, REQUEUE_MS_MAX);
       if (waitMs !== undefined) this.dueAtMs.set(key, startedAtMs + waitMs);
       key = this.clock.monotonicMs() < endsAtMs ? others.next().value : undefined;
@@ -271,4 +274,14 @@ export class KeyedController implements Runnable {
     }
     return earliest === undefined ? undefined : Math.max(0, earliest - this.clock.monotonicMs());
   }
+}
+
+/** Adds the IDs of the objects that the plan writes. Returns false, and adds none, if one of them is taken. */
+function claimObjects({ changes }: KeyedPlan, taken: Set<string>): boolean {
+  const ids = changes.flatMap(({ actions }) =>
+    actions.map((one) => (one.action === 'remove' ? one.id : one.object.id)),
+  );
+  if (ids.some((id) => taken.has(id))) return false;
+  for (const id of ids) taken.add(id);
+  return true;
 }
