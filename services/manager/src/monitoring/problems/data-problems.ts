@@ -1,4 +1,4 @@
-import type { Problem, Route, VolumePin } from '@skep/contracts';
+import type { Node, Problem, Route, VolumePin } from '@skep/contracts';
 import { hostnameIn, minuteOf, NO_BACKUP_REPOSITORY, routesOf, STACK_LABEL } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { divergedNodesOf } from '@skep/scheduling';
@@ -86,6 +86,28 @@ function divergenceProblems(view: StoreView, pin: VolumePin): readonly Problem[]
         `Scale its service to 0 and use that copy ("swarmctl volume adopt ${id} ${other}"), ` +
         `or remove it ("swarmctl volume rm --node ${other} ${id}").`,
       command: `swarmctl volume inspect --pretty ${id}`,
+    });
+  });
+}
+
+/** A task may start on an identical copy of a host path while its predecessor, cut off, writes to the original. */
+export function hostDataProblems(view: StoreView, node: Node): readonly Problem[] {
+  return (node.hostData?.items ?? []).flatMap(({ stack, serviceName }) => {
+    const subjectId = view.byName('service', serviceName)?.id ?? '';
+    const [task, former] = view
+      .tasksOfService(subjectId)
+      .filter(({ status }) => status.observations)
+      .sort((a, b) => b.meta.createdAtMs - a.meta.createdAtMs);
+    const data = task?.nodeId === node.id ? task.hostData : undefined;
+    if (data === undefined || data.isMoved || data.nodeId === node.id || data.nodeId !== former?.nodeId) return [];
+    const latest = former.status.observations?.digests ?? {};
+    const changed = data.paths.filter((path) => path in data.digests && data.digests[path] !== latest[path]);
+    if (changed.length === 0) return [];
+    return toProblem({
+      ...({ kind: 'volume-wait', key: 'diverged', severity: 'warning', subject: 'service', subjectId, stack } as const),
+      title: `${changed.join(', ')} changed on node ${data.hostname} while ${serviceName} moved away`,
+      reason: `Its copy on node ${hostnameIn(view, node.id)} may lack that change. Compare them, then restart it.`,
+      command: `swarmctl service update --force ${serviceName}`,
     });
   });
 }

@@ -1,10 +1,10 @@
 import { computeChangeDenial, computeVisible } from '@skep/access';
 import { mapMounts } from '@skep/objects';
 import { updateOf } from '@skep/store';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { aNode } from '@skep/objects/testing';
 import { StackWorld } from '../../../../testing/stack-world.ts';
-import { backupProblems } from '../../../monitoring/problems/data-problems.ts';
+import { backupProblems, hostDataProblems } from '../../../monitoring/problems/data-problems.ts';
 
 const PROJECT = { stack: 'shop', path: './data', filesId: '', isFile: false, overwriteId: '', foundOn: [] };
 const SENT = { type: 'volume', source: '', readOnly: true, project: { ...PROJECT, filesId: 'a'.repeat(64) } };
@@ -104,6 +104,23 @@ it("passes on the digests of a path's files, and hides them from viewers", async
       .flatMap((kind) => view.list(kind).map((object) => computeVisible(view, { role, stacks: [] }, { kind, object })))
       .filter((one) => JSON.stringify(one).includes('c0ffee')).length;
   expect([countFor('admin'), countFor('viewer')]).toEqual([3, 0]);
+});
+
+it.each([
+  [{ '/srv/data': 'same' }, 0],
+  [{}, 1],
+])('names a host path that changed behind a failover: %j', async (latest, count) => {
+  const { world } = await aStack();
+  const { view } = world.store;
+  const [task] = view.list('task');
+  const [paths, digests] = [['/srv/data'], { '/srv/data': 'same' }];
+  const seen = (one) => ({ ...task.status, observations: { dataPaths: paths, digests: one } });
+  const tasks = [
+    { ...task, status: seen(digests), hostData: { nodeId: 'far', hostname: 'far', paths, digests, isMoved: false } },
+    { ...task, nodeId: 'far', status: seen(latest) },
+  ];
+  vi.spyOn(view, 'tasksOfService').mockReturnValue(tasks);
+  expect(hostDataProblems(view, view.get('node', task.nodeId))).toHaveLength(count);
 });
 
 it('pins a file when it is written, and reports a second written copy', async () => {
