@@ -732,7 +732,7 @@ export interface PlanChangesResponse {
   /** Set if the request had `list_refusals`. */
   readonly refusals?: PlanRefusals;
   /**
-   * With `deployed_stack`: what the deploy as a whole does to volumes and their backups. Each names its service, whose
+   * With `deployed_stack`: what the whole deploy does to volumes, backups and failover. Each names its service, whose
    * `warning` has it too. The writes of a deploy that has its stack's lease do not repeat these.
    */
   readonly volumeWarnings?: ServiceWarnings;

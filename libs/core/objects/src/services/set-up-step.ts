@@ -2,29 +2,33 @@
 import type { ServiceSpec } from '@skep/contracts';
 import { stackOfSpec } from './stack.ts';
 
-/** Without "seed" and "bootstrap", which also name the first server of a database cluster. */
-const STEP_WORD = /^(db)?(migrat(e|or|ions?)|init|setup|seeder|upgrade|flyway|liquibase|alembic)(db)?$/;
-const SERVER_WORD = /^(workers?|consumer|queue|scheduler|cron|beat|daemon|agent|watcher|bot|server|api|web|ui|node)$/;
-/** Compared with a command's arguments, which are joined by spaces. */
-const MIGRATION_COMMANDS = [
-  /(^|[ /:.])(migrate([.:]\w+)?|migrations?:(run|up)|db:(prepare|setup))( |$)/,
-  /(^|[ /])((alembic|db) upgrade|flyway|liquibase|dbmate)( |$)/,
+/** For a name whose words are joined by "-". After another word, "seed" often means the first server of a cluster. */
+const STEP_NAMES = [
+  /(^|-)(db)?(migrat(e|or|ions?)|init|setup|upgrade|flyway|liquibase|alembic)(-?(db|database|job|runner|task))?$/,
+  /^(migrate|init|setup|create)-(?!.*(worker|consumer|service|daemon)$)/,
+  /^((db|data|database)-?)?seed(s|er)?(-?(db|data|database))?$|^createbuckets?$/,
 ];
-const SET_UP_COMMAND = /(^|[ /:])(echo|touch|seed(\.\w+)?|collectstatic|loaddata|createsuperuser)( |$)/;
+const MIGRATION_COMMANDS = [
+  // After a one-letter option, it is a value such as a queue's name. A script with arguments may be a wrapper.
+  /(^|(?<! -[a-zA-Z]) |[/:.])(migrate(:[\w:]+)?( |$)|migrate\.\w+( -|$))/,
+  /\b(migrations?[: ](run|up|bootstrap)|db[: ](prepare|setup|push|upgrade)|database update)( |$)/,
+  /(^|[ /])(alembic.* upgrade|flyway|liquibase|dbmate)( |$)/,
+];
+const SHORT_COMMAND =
+  /^(echo|touch|exit|true|fi|done|$)( |$)|[ /:](seed(\.\w+)?|collectstatic|loaddata|createsuperuser)( |$)/;
+/** Only the end of a script counts, and a bound keeps the patterns quick. */
+const SCRIPT_LENGTH_MAX = 1_000;
 
 /** Whether the service's name or command is that of a step that ends, such as `db-init` or `manage.py migrate`. */
 export function looksLikeSetUpStep(spec: ServiceSpec): boolean {
   const { name } = spec.annotations;
   const prefix = `${stackOfSpec(spec) ?? ''}_`;
-  const words = (name.startsWith(prefix) ? name.slice(prefix.length) : name).toLowerCase().split(/[^a-z]+/);
-  if (words.some((word) => SERVER_WORD.test(word))) return false;
-  if (words.some((word) => STEP_WORD.test(word))) return true;
+  const words = (name.startsWith(prefix) ? name.slice(prefix.length) : name).toLowerCase().match(/[a-z]+/g) ?? [];
+  if (STEP_NAMES.some((pattern) => pattern.test(words.join('-')))) return true;
   const { command, args } = spec.task.container;
-  const steps = [...command, ...args]
-    .join(' ')
-    .split(/[;&|\n]/)
-    .filter((step) => step.trim() !== '');
+  const script = [...command, ...args].join(' ').slice(-SCRIPT_LENGTH_MAX);
+  const steps = script.replace(/^\S*sh -\w*c | ?\d?>&\d/g, '').split(/;|&&?|\|\||\n/);
   // A script that goes on with anything else may start a server.
-  const last = steps.findLast((step) => !SET_UP_COMMAND.test(step)) ?? '';
+  const last = steps.map((step) => step.trim()).findLast((step) => !SHORT_COMMAND.test(step)) ?? '';
   return MIGRATION_COMMANDS.some((pattern) => pattern.test(last));
 }

@@ -30,7 +30,7 @@ import type { StoreView } from '@skep/store';
 import { withNames } from '../../../state/named-spec.ts';
 import { backupStopWarnings } from '../services/backup-stops.ts';
 import { storedPolicyWarnings } from '../services/policy-warnings.ts';
-import type { ServiceChange, VolumeWarning } from '../services/volume-changes.ts';
+import type { ServiceChange, ServiceWarning } from '../services/volume-changes.ts';
 import type { DryRun } from './dry-run.ts';
 
 /** Slots listed for one service; all are counted. */
@@ -108,7 +108,7 @@ export function serviceChangesOf(before: StoreView, after: StoreView): readonly 
 }
 
 /** Each warning stands once, with the first changed service that it concerns. */
-export function backupWarnings(before: StoreView, after: StoreView): readonly VolumeWarning[] {
+export function backupWarnings(before: StoreView, after: StoreView): readonly ServiceWarning[] {
   const warnings = serviceChangesOf(before, after).flatMap((change) => {
     const service = change.before ?? change.after;
     if (service === undefined) return [];
@@ -121,7 +121,7 @@ export function backupWarnings(before: StoreView, after: StoreView): readonly Vo
 
 export function withWarnings(
   services: readonly PlannedService[],
-  warnings: readonly VolumeWarning[],
+  warnings: readonly ServiceWarning[],
 ): readonly PlannedService[] {
   const byName = Map.groupBy(warnings, ({ name }) => name);
   return services.map((service) => {

@@ -47,6 +47,7 @@ import {
 } from '../base/store-access.ts';
 import { newVolume, planUpdate as planVolumeUpdate } from '../cluster-volumes/volumes.ts';
 import { refuseUnresolvedRun } from '../services/unknown-outcomes.ts';
+import { failoverWarnings } from './failover-warnings.ts';
 
 /** Changes in one plan. */
 const CHANGES_MAX = 1_000;
@@ -101,6 +102,7 @@ export function planHandlers(
       const warnings = [
         ...computeVolumeChangeWarnings(before, serviceChangesOf(before, dryRun.store), file),
         ...backupWarnings(before, dryRun.store),
+        ...(file ? failoverWarnings(before, dryRun.store) : []),
       ];
       const incomplete =
         !validateOnly && items.length === 0 && (await timeSliced(dryRun.run(STEPS_MAX), limit)) !== true;

@@ -15,7 +15,7 @@ export interface ServiceChange {
   readonly after: Service | undefined;
 }
 
-export interface VolumeWarning {
+export interface ServiceWarning {
   /** The name of the service, which the text does not repeat. */
   readonly name: string;
   readonly text: string;
@@ -43,7 +43,7 @@ export function computeVolumeChangeWarnings(
   view: StoreView,
   changes: readonly ServiceChange[],
   file?: StackFile,
-): readonly VolumeWarning[] {
+): readonly ServiceWarning[] {
   const relevant = changes.filter(({ before, after }) =>
     [before, after].some((one) => one?.spec.task.container.mounts.some(isLocalVolume)),
   );
@@ -90,7 +90,7 @@ export function keptPolicyWarnings(
     .map((volume) => `The backup policy of volume "${volume}" is not rolled back. To change it, deploy "x-backup".`);
 }
 
-export function toSentences(warnings: readonly VolumeWarning[]): readonly string[] {
+export function toSentences(warnings: readonly ServiceWarning[]): readonly string[] {
   return warnings.map(({ name, text }) => `service ${name}: ${text}`);
 }
 

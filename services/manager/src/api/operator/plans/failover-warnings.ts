@@ -1,0 +1,23 @@
+import { isMigration, isServer, isSingleRun, resolveReplicas, resolveRestartPolicy } from '@skep/objects';
+import { featureLevelOf, LEVEL_OF_SINGLE_RUNS, type StoreView } from '@skep/store';
+import type { ServiceWarning } from '../services/volume-changes.ts';
+
+const AS_STEP =
+  'By its name or command it runs once, so it is not replaced when its node goes down. ' +
+  'If it is a server or a worker, set "restart: always".';
+const AS_SERVER =
+  'It is taken for a server or a worker, so a second copy may start while its node is unreachable. ' +
+  'If it must run once, set "restart: no", or await it with "service_completed_successfully".';
+
+/** `on-failure` fits a migration and a queue worker alike, so the first deploy says what it takes the service for. */
+export function failoverWarnings(before: StoreView, after: StoreView): readonly ServiceWarning[] {
+  if (featureLevelOf(after.cluster()) < LEVEL_OF_SINGLE_RUNS) return [];
+  const services = after.list('service');
+  return services.flatMap((service) => {
+    const { annotations, mode, task, onNodeDown } = service.spec;
+    if (before.get('service', service.id) || resolveRestartPolicy(task).condition !== 'on-failure') return [];
+    if (resolveReplicas(mode) !== 1 || onNodeDown || task.fenceAfterMs !== undefined) return [];
+    if (isServer(service, services) || isMigration(service, services)) return [];
+    return { name: annotations.name, text: isSingleRun(service, services) ? AS_STEP : AS_SERVER };
+  });
+}
