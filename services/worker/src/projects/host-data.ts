@@ -21,7 +21,7 @@ const INSPECT_COPY = `
 stat -f -c %T /data
 if [ ! -d /data ] && [ ! -f /data ]; then echo special
 elif [ -n "$(find /data -type f -size +0c -print -quit)" ]; then echo filled; else echo empty; fi
-[ -z "$1" ] || find /data -xdev -type f -size +0c -size -${BYTES_MAX + 1}c -exec sha256sum {} + |
+[ -z "$1" ] || find /data -xdev -type f -size +0c '(' -size +${BYTES_MAX}c -print -o -exec sha256sum {} + ')' |
   head -n ${ENTRIES_MAX + 1} | sort | sha256sum`;
 
 /** What a container has at a mount's target. */
@@ -85,19 +85,32 @@ function parseMountTypes(mountinfo: string): ReadonlyMap<string, string | undefi
 /** Throws Interruption unless this node has the data of all paths, so that the task keeps looking for a node. */
 export async function requireHostData(engine: HelperEngine, data: HostData, signal: AbortSignal): Promise<void> {
   for (const source of data.paths) {
-    const wanted = data.digests[source];
-    const binds = [{ source, target: '/data', optional: true }];
-    const rights = { capabilities: READ_CAPABILITIES, hostUsers: true, isUrgent: true };
-    const command = ['sh', '-c', INSPECT_COPY, 'copy', wanted ? 'compare' : ''];
-    const spec = { ...rights, operationId: randomUUID(), role: 'paths', command, binds };
-    const { stdout } = await runHelper(engine, spec, { signal, deadlineMs: DEADLINE_MS });
-    const [system = '', kind, digest = ''] = stdout.split('\n');
-    if (isSharedFileSystem(system) || kind === 'special') continue;
-    if (data.isMoved ? kind === 'filled' : wanted && digest.startsWith(wanted)) continue;
+    const copy = await inspectCopy(engine, source, data.digests[source], signal);
+    if (copy.isShared || (data.isMoved ? copy.hasData : copy.isIdentical)) continue;
     const remedy = data.isMoved ? 'Copy the files' : `Make ${data.hostname} available`;
     throw new Interruption(
       `${describeHostPath(data, source)}. ${remedy}. To start with whatever another node has, give the service the ` +
         `label ${VOLUME_PIN_LABEL}=false, and allow it a minute`,
     );
   }
+}
+
+/** What this node has at a path, compared with the `wanted` digest. A socket or device counts as shared. */
+export async function inspectCopy(
+  engine: HelperEngine,
+  source: string,
+  wanted: string | undefined,
+  signal: AbortSignal,
+): Promise<Record<'isShared' | 'hasData' | 'isIdentical', boolean>> {
+  const binds = [{ source, target: '/data', optional: true }];
+  const rights = { capabilities: READ_CAPABILITIES, hostUsers: true, isUrgent: true };
+  const command = ['sh', '-c', INSPECT_COPY, 'copy', wanted ? 'compare' : ''];
+  const spec = { ...rights, operationId: randomUUID(), role: 'paths', command, binds };
+  const { stdout } = await runHelper(engine, spec, { signal, deadlineMs: DEADLINE_MS });
+  const [system = '', kind, digest] = stdout.split('\n');
+  return {
+    isShared: isSharedFileSystem(system) || kind === 'special',
+    hasData: kind === 'filled',
+    isIdentical: digest === `${wanted}  -`,
+  };
 }

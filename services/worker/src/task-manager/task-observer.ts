@@ -1,8 +1,9 @@
 import { containerListeners } from '@skep/adapter-iproute';
 import type { Task, TaskObservations } from '@skep/contracts';
-import { deepEqual, resolveRestartPolicy, unpinnedBindsOf } from '@skep/objects';
+import { deepEqual, isTerminal, resolveRestartPolicy, unpinnedBindsOf } from '@skep/objects';
 import type { Clock, Logger, Runnable } from '@skep/ports';
-import { digestOf, scanMount } from '../projects/host-data.ts';
+import type { HelperEngine } from '@skep/helper-containers';
+import { digestOf, inspectCopy, scanMount } from '../projects/host-data.ts';
 import type { TaskExecutor } from './task-executor.ts';
 
 const PERIOD_MS = 1_000;
@@ -13,7 +14,8 @@ const QUIET_MS = 60_000;
 const LOOPBACK = /^(127\.|\[::1\]|\[::ffff:(127\.|7f))/;
 
 export interface TaskObserverDependencies {
-  readonly tasks: Pick<TaskExecutor, 'runningTasks' | 'noteObservations'>;
+  readonly tasks: Pick<TaskExecutor, 'allTasks' | 'runningTasks' | 'noteObservations'>;
+  readonly local: HelperEngine;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -32,13 +34,14 @@ export class TaskObserver implements Runnable {
 
   async run(signal: AbortSignal): Promise<void> {
     const { tasks, clock, logger } = this.parts;
+    const failureOf = (task: Task) => (error: unknown) => logger.debug('task-not-observed', { taskId: task.id, error });
+    let endedIds = new Set<string>();
     while (!signal.aborted) {
-      for (const { task } of tasks.runningTasks()) {
-        // It fails for a container that has just ended.
-        await this.observe(task).catch((error: unknown) =>
-          logger.debug('task-not-observed', { taskId: task.id, error }),
-        );
-      }
+      // It fails for a container that has just ended.
+      for (const { task } of tasks.runningTasks()) await this.observe(task).catch(failureOf(task));
+      const ended = tasks.allTasks().filter(({ status }) => isTerminal(status.state));
+      for (const task of ended) if (!endedIds.has(task.id)) await this.observeEnd(task, signal).catch(failureOf(task));
+      endedIds = new Set(ended.map(({ id }) => id));
       await clock.sleep(PERIOD_MS, signal);
     }
   }
@@ -52,6 +55,20 @@ export class TaskObserver implements Runnable {
       ...(mayComplete && { listens: await this.listens(task, container.pid) }),
     };
     if (!deepEqual(found, before)) this.parts.tasks.noteObservations(task.id, found);
+  }
+
+  /** A program may write as it stops, or end before the first look. */
+  private async observeEnd({ id, spec, status, hostData }: Task, signal: AbortSignal): Promise<void> {
+    const { tasks, local, clock } = this.parts;
+    if (status.container === undefined || status.timestampMs < clock.wallTimeMs() - QUIET_MS) return;
+    const before = (status.observations ?? hostData)?.digests ?? {};
+    const digests: Record<string, string> = {};
+    for (const [source, digest] of Object.entries(before)) {
+      if ((await inspectCopy(local, source, digest, signal)).isIdentical) digests[source] = digest;
+    }
+    if (deepEqual(digests, before)) return;
+    const dataPaths = unpinnedBindsOf(spec).map(({ source }) => source);
+    tasks.noteObservations(id, { dataPaths, ...status.observations, digests });
   }
 
   private async observePaths({ spec, status }: Task, pid: number): Promise<TaskObservations> {

@@ -253,6 +253,19 @@ services: { db: { <<: *app, volumes: ["${root}/host:/host", /kept, /www, ${more}
     await must('service', 'rm', 'old_db');
   });
 
+  it("notice what another client's service writes as it stops", async () => {
+    const script = "trap 'echo saved >/m/saved; exit' TERM; sleep 9999 & wait";
+    await must(...`service create -d --name old_saver ${bound('/m')} sh -c`.split(' '), script);
+    const { id, nodeId } = await taskOf('old_saver');
+    const first = async () => (await fixture.tasks('old_saver')).find((task) => task.id === id);
+    const digestCount = async () => Object.keys((await first()).status.observations?.digests ?? {}).length;
+    await until('its worker has looked', async () => (await digestCount()) === 1);
+    await must('node', 'update', '--availability', 'drain', nodeId);
+    await until('the write is seen', async () => (await digestCount()) === 0);
+    await must('node', 'update', '--availability', 'active', nodeId);
+    await must('service', 'rm', 'old_saver');
+  });
+
   it("keep another client's short job on the node of its last run", async () => {
     await must(...`service create --name old_job --mode replicated-job ${bound('/data')} true`.split(' '));
     const [{ nodeId }] = await fixture.tasks('old_job');

@@ -66,10 +66,10 @@ function guardedPathsOf(view: StoreView, spec: ServiceSpec): readonly string[] {
   return isGuarded ? unpinnedBindsOf(spec.task).map(({ source }) => source) : [];
 }
 
-/** A task that never ran passes on what it was told, because a removed node has no records. */
+/** Tasks that never ran pass on what they were told, because history is pruned and a removed node has no records. */
 function fromHistory(view: StoreView, history: readonly Task[]): LastUse | undefined {
-  const last = history.find((task) => mayHaveRun(task) || task.hostData);
-  if (last === undefined || !mayHaveRun(last)) return last?.hostData;
+  const last = history.find(mayHaveRun);
+  if (last === undefined) return history.find(({ hostData }) => hostData)?.hostData;
   return { nodeId: last.nodeId, hostname: hostnameIn(view, last.nodeId), ...pathUseOf(last) };
 }
 

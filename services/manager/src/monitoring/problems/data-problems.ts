@@ -90,7 +90,7 @@ function divergenceProblems(view: StoreView, pin: VolumePin): readonly Problem[]
   });
 }
 
-/** A task may start on an identical copy of a host path while its predecessor, cut off, writes to the original. */
+/** A task may start on an identical copy of a host path while its predecessor still writes to the original. */
 export function hostDataProblems(view: StoreView, node: Node): readonly Problem[] {
   return (node.hostData?.items ?? []).flatMap(({ stack, serviceName }) => {
     const subjectId = view.byName('service', serviceName)?.id ?? '';
