@@ -5,6 +5,7 @@ import { idOfSet } from '@skep/adapter-docker/transfer';
 import {
   type FileSet,
   filesIn,
+  isSystemPath,
   pathWithin,
   pinSettingOf,
   PROJECT_PATH_LABEL,
@@ -13,7 +14,7 @@ import {
   VOLUME_PIN_LABEL,
   WATCHED_BYTES_MAX,
 } from '@skep/objects';
-import type { ProjectMount } from '@skep/contracts';
+import type { Mount, ProjectMount } from '@skep/contracts';
 import type { MountPlan } from './mount-plan.ts';
 import type { ProjectDisk } from './project-disk.ts';
 import { allHaveSubpaths, type ProjectUse, type VolumeRoot } from './volume-roots.ts';
@@ -39,7 +40,7 @@ export function planVolume(
   // A checkout that lacks the files says nothing about them.
   const running = plan.runningMounts().find(({ source }) => source === root.name)?.project;
   const { filesId = '', overwriteId = '' } = running ?? {};
-  const pinsOnWrite = root.isFile && mayPinOnWrite(users, set, running);
+  const pinsOnWrite = root.isFile && mayPinOnWrite(users, set, running) && canMoveTogether(plan, users, roots);
   const project = plan.projectOf(root.path, {
     filesId: set.entries.length === 0 ? filesId : idOfSet(set),
     overwriteId: forced.length === 0 ? overwriteId : randomBytes(6).toString('hex'),
@@ -95,6 +96,21 @@ function mayPinOnWrite(users: readonly ProjectUse[], set: FileSet, running: Proj
   if (users.some(({ pin, policy }) => pin !== undefined || policy)) return false;
   const [file] = filesIn(set);
   return file ? file.size > 0 && file.size <= WATCHED_BYTES_MAX && !file.isData : running?.pinsOnWrite === true;
+}
+
+/** A service that its own data or constraints hold on one node could not follow a write on another. */
+function canMoveTogether(plan: MountPlan, users: readonly ProjectUse[], roots: readonly VolumeRoot[]): boolean {
+  const mayBeData = ({ type, source, readOnly }: Mount): boolean => {
+    if (type !== 'bind') return source !== '';
+    return roots.some((root) => pathWithin(root.source, source) !== undefined) || (!readOnly && !isSystemPath(source));
+  };
+  const ties = users
+    .flatMap((use) => (plan.isGlobal(use) ? [] : (plan.facts.specs.get(use.service)?.task ?? [])))
+    .map(({ container, placement }) => {
+      const sources = container.mounts.filter(mayBeData).map(({ source }) => source);
+      return JSON.stringify([sources.sort(), placement?.constraints ?? []]);
+    });
+  return new Set(ties).size <= 1;
 }
 
 function checkVolumeUse(

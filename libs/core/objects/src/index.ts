@@ -225,6 +225,7 @@ export {
   type LocalVolumeUse,
   mountsVolume,
   OPERATION_LABEL,
+  claimsOnWrite,
   pinningOf,
   pinSettingOf,
   readOnlyAdvice,

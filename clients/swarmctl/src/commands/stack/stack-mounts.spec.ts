@@ -90,6 +90,15 @@ describe("a project's paths", () => {
     expect((await plan(services, files, { after, address: 'unix:///m' })).specs).toEqual(after.specs);
   });
 
+  it.each([
+    [['./a.conf:/b', './conf:/c:ro', '/cache'], true],
+    [['./a.conf:/b', './data:/d'], undefined],
+    [{ volumes: ['./a.conf:/b'], deploy: { placement: { constraints: ['node.hostname==n1'] } } }, undefined],
+  ])('leave a shared file unpinned only if its services can move together: %j', async (other, pinsOnWrite) => {
+    const { mounts } = await plan({ a: ['./a.conf:/a'], other }, files);
+    expect(mounts[0].project.pinsOnWrite).toBe(pinsOnWrite);
+  });
+
   it.each([true, false])('leave data behind; in a repository: %s', async (isRepository) => {
     const prepare = (cwd) => isRepository && execFileSync('git', ['init', '-q'], { cwd });
     const { said } = await plan(

@@ -103,6 +103,12 @@ export function pinningOf(spec: ServiceSpec, mount: Mount): Pinning {
   return hasOneWriter && !mount.readOnly && isOnNodeDisk(mount.volume) ? 'claims' : 'follows';
 }
 
+/** Whether the mount pins its file as soon as any container has changed it. */
+export function claimsOnWrite(spec: ServiceSpec, mount: Mount): boolean {
+  const hasOneWriter = runsOneTask(spec) && !mount.readOnly;
+  return mount.project?.pinsOnWrite === true && hasOneWriter && pinningOf(spec, mount) === 'follows';
+}
+
 /** Whether the service has at most one task at a time, apart from updates. Not meaningful for global modes. */
 export function runsOneTask({ mode, autoscale }: ServiceSpec): boolean {
   const job = resolveReplicatedJob(mode);

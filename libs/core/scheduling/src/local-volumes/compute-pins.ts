@@ -1,12 +1,12 @@
 import type { Service, VolumePin } from '@skep/contracts';
 import {
+  claimsOnWrite,
   hasDriverSettings,
   isLocalVolume,
   isTerminal,
   localVolumesOf,
   pinningOf,
   pinSettingOf,
-  runsOneTask,
   STACK_LABEL,
   volumeNameOf,
 } from '@skep/objects';
@@ -43,10 +43,7 @@ export function computePins(view: StoreView, serviceId: string): readonly Change
 
 /** Pins a file's volume to the node on which a container has changed it, even if the task has left since. */
 function pinWrittenFiles(view: StoreView, { spec }: Service): readonly Change[] {
-  if (!runsOneTask(spec)) return [];
-  const mounts = spec.task.container.mounts.filter(
-    (one) => one.project?.pinsOnWrite && !one.readOnly && pinningOf(spec, one) === 'follows',
-  );
+  const mounts = spec.task.container.mounts.filter((one) => claimsOnWrite(spec, one));
   return [...new Set(mounts.map(({ source }) => source))].flatMap((name) => {
     const pin = view.get('pin', name);
     if (pin?.hostname !== undefined || pin?.operation !== undefined) return [];
