@@ -3811,6 +3811,27 @@ export const descriptor = {
          "keyType": "string",
          "type": "string",
          "id": 4
+        },
+        "missedWrite": {
+         "type": "MissedWrite",
+         "id": 5
+        }
+       }
+      },
+      "MissedWrite": {
+       "fields": {
+        "hostname": {
+         "type": "string",
+         "id": 1
+        },
+        "paths": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 2
+        },
+        "forceUpdate": {
+         "type": "uint64",
+         "id": 3
         }
        }
       },

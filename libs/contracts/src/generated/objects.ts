@@ -51,6 +51,15 @@ export interface HostDataRecord {
   readonly paths: readonly string[];
   /** As in TaskObservations. Only admins see them. */
   readonly digests: Readonly<Record<string, string>>;
+  readonly missedWrite?: MissedWrite;
+}
+
+/** Paths that a task changed on its node while its successor started on another node's copy. */
+export interface MissedWrite {
+  readonly hostname: string;
+  readonly paths: readonly string[];
+  /** The service's count of forced updates. The next one dismisses this. */
+  readonly forceUpdate: number;
 }
 
 /**

@@ -540,6 +540,7 @@ export type {
   JobScheduleStatus,
   JobStatus,
   JoinTokens,
+  MissedWrite,
   Network,
   Node,
   NodeEvacuation,

@@ -2,12 +2,15 @@ import type { Task } from '@skep/contracts';
 
 /** Long enough for what a node waits for after its own start: its networks, secrets and registry credentials. */
 const PREPARE_PATIENCE_MS = 30_000;
+/** A task whose data is elsewhere must soon try that node again. */
+const AWAY_PATIENCE_MS = 5_000;
 
 /**
  * Whether a node that has failed to prepare a task for `failingMs` should reject it, so that another node gets it.
  * A task without a slot belongs to its node. One with a cluster volume waits for the storage system, on any node.
  */
-export function shouldGiveUp({ slot, spec }: Task, failingMs: number): boolean {
+export function shouldGiveUp({ slot, spec, nodeId, hostData }: Task, failingMs: number): boolean {
   const canMove = slot > 0 && !spec.container.mounts.some(({ type }) => type === 'cluster');
-  return canMove && failingMs >= PREPARE_PATIENCE_MS;
+  const isAway = hostData !== undefined && hostData.nodeId !== nodeId;
+  return canMove && failingMs >= (isAway ? AWAY_PATIENCE_MS : PREPARE_PATIENCE_MS);
 }

@@ -90,7 +90,7 @@ export async function requireHostData(engine: HelperEngine, data: HostData, sign
     const remedy = data.isMoved ? 'Copy the files' : `Make ${data.hostname} available`;
     throw new Interruption(
       `${describeHostPath(data, source)}. ${remedy}. To start with whatever another node has, give the service the ` +
-        `label ${VOLUME_PIN_LABEL}=false, and allow it a minute`,
+        `label ${VOLUME_PIN_LABEL}=false`,
     );
   }
 }

@@ -1,5 +1,5 @@
 // Remembers where a service's bind mounts without a pin have data, so that no later task starts without it.
-import type { HostData, ServiceSpec, Task, TaskState } from '@skep/contracts';
+import type { HostData, MissedWrite, ServiceSpec, Task, TaskState } from '@skep/contracts';
 import {
   deepEqual,
   hostDataOn,
@@ -32,11 +32,24 @@ export function hostDataOf(view: StoreView, spec: ServiceSpec, history: readonly
 /** Keeps the record with the node of the last task. It outlasts a job's run, a scale to 0 and a removal. */
 export function computeHostDataRecords(view: StoreView, serviceId: string): readonly Change[] {
   const spec = view.get('service', serviceId)?.spec;
-  const tasks = view.tasksOfService(serviceId).filter(mayHaveRun);
-  const task = tasks.find((one) => isUp(view, one)) ?? tasks.sort((a, b) => b.meta.createdAtMs - a.meta.createdAtMs)[0];
+  const tasks = view
+    .tasksOfService(serviceId)
+    .filter(mayHaveRun)
+    .sort((a, b) => b.meta.createdAtMs - a.meta.createdAtMs);
+  const task = tasks.find((one) => isUp(view, one)) ?? tasks[0];
   if (spec === undefined || task === undefined) return [];
   const { serviceName, nodeId } = task;
-  const record = { stack: stackOfSpec(spec) ?? '', serviceName, ...pathUseOf(task) };
+  const missedWrite = view
+    .list('node')
+    .map((node) => hostDataOn(node, serviceName)?.missedWrite)
+    .concat(tasks.map((one, index) => missedWriteOf(one, tasks[index + 1])))
+    .find((one) => one?.forceUpdate === spec.task.forceUpdate);
+  const record = {
+    stack: stackOfSpec(spec) ?? '',
+    serviceName,
+    ...pathUseOf(task),
+    ...(missedWrite && { missedWrite }),
+  };
   const isKept = record.paths.length > 0 && guardedPathsOf(view, { ...spec, task: task.spec }).length > 0;
   return view.list('node').flatMap((node) => {
     const own = isKept && node.id === nodeId ? record : undefined;
@@ -44,6 +57,15 @@ export function computeHostDataRecords(view: StoreView, serviceId: string): read
     const others = node.hostData?.items.filter((one) => one.serviceName !== serviceName) ?? [];
     return updateOf('node', { ...node, hostData: { items: others.concat(own ?? []).slice(-RECORDS_MAX) } });
   });
+}
+
+/** A task may start on an identical copy while its predecessor still writes to the original. */
+function missedWriteOf({ hostData, nodeId, spec }: Task, former: Task | undefined): MissedWrite | undefined {
+  if (!hostData || hostData.isMoved || hostData.nodeId === nodeId || hostData.nodeId !== former?.nodeId)
+    return undefined;
+  const { hostname, digests } = hostData;
+  const paths = hostData.paths.filter((path) => path in digests && digests[path] !== pathUseOf(former).digests[path]);
+  return paths.length === 0 ? undefined : { hostname, paths, forceUpdate: spec.forceUpdate };
 }
 
 function mayHaveRun({ status }: Task): boolean {

@@ -90,23 +90,14 @@ function divergenceProblems(view: StoreView, pin: VolumePin): readonly Problem[]
   });
 }
 
-/** A task may start on an identical copy of a host path while its predecessor still writes to the original. */
 export function hostDataProblems(view: StoreView, node: Node): readonly Problem[] {
-  return (node.hostData?.items ?? []).flatMap(({ stack, serviceName }) => {
-    const subjectId = view.byName('service', serviceName)?.id ?? '';
-    const [task, former] = view
-      .tasksOfService(subjectId)
-      .filter(({ status }) => status.observations)
-      .sort((a, b) => b.meta.createdAtMs - a.meta.createdAtMs);
-    const data = task?.nodeId === node.id ? task.hostData : undefined;
-    if (data === undefined || data.isMoved || data.nodeId === node.id || data.nodeId !== former?.nodeId) return [];
-    const latest = former.status.observations?.digests ?? {};
-    const changed = data.paths.filter((path) => path in data.digests && data.digests[path] !== latest[path]);
-    if (changed.length === 0) return [];
+  return (node.hostData?.items ?? []).flatMap(({ stack, serviceName, missedWrite }) => {
+    const subjectId = view.byName('service', serviceName)?.id;
+    if (missedWrite === undefined || subjectId === undefined) return [];
     return toProblem({
       ...({ kind: 'volume-wait', key: 'diverged', severity: 'warning', subject: 'service', subjectId, stack } as const),
-      title: `${changed.join(', ')} changed on node ${data.hostname} while ${serviceName} moved away`,
-      reason: `Its copy on node ${hostnameIn(view, node.id)} may lack that change. Compare them, then restart it.`,
+      title: `${missedWrite.paths.join(', ')} changed on node ${missedWrite.hostname} while ${serviceName} moved away`,
+      reason: `Its copy on node ${hostnameIn(view, node.id)} may lack that change. Compare them, then force an update.`,
       command: `swarmctl service update --force ${serviceName}`,
     });
   });

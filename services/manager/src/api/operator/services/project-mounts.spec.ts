@@ -1,7 +1,7 @@
 import { computeChangeDenial, computeVisible } from '@skep/access';
 import { mapMounts } from '@skep/objects';
 import { updateOf } from '@skep/store';
-import { expect, it, vi } from 'vitest';
+import { expect, it } from 'vitest';
 import { aNode } from '@skep/objects/testing';
 import { StackWorld } from '../../../../testing/stack-world.ts';
 import { backupProblems, hostDataProblems } from '../../../monitoring/problems/data-problems.ts';
@@ -109,18 +109,28 @@ it("passes on the digests of a path's files, and hides them from viewers", async
 it.each([
   [{ '/srv/data': 'same' }, 0],
   [{}, 1],
-])('names a host path that changed behind a failover: %j', async (latest, count) => {
-  const { world } = await aStack();
+])('names a host path that changed behind a failover, until a forced update: %j', async (latest, count) => {
+  const { world, update } = await aStack();
   const { view } = world.store;
-  const [task] = view.list('task');
+  await update({ target: '/second' });
+  const [former, task] = world.started.map(({ id }) => view.get('task', id));
   const [paths, digests] = [['/srv/data'], { '/srv/data': 'same' }];
-  const seen = (one) => ({ ...task.status, observations: { dataPaths: paths, digests: one } });
-  const tasks = [
-    { ...task, status: seen(digests), hostData: { nodeId: 'far', hostname: 'far', paths, digests, isMoved: false } },
-    { ...task, nodeId: 'far', status: seen(latest) },
-  ];
-  vi.spyOn(view, 'tasksOfService').mockReturnValue(tasks);
-  expect(hostDataProblems(view, view.get('node', task.nodeId))).toHaveLength(count);
+  const observations = { dataPaths: paths, digests: latest };
+  for (const object of [
+    { ...former, nodeId: 'far', status: { ...former.status, runningSinceMs: 1, observations } },
+    {
+      ...task,
+      status: { ...task.status, observations },
+      hostData: { nodeId: 'far', hostname: 'far', paths, digests, isMoved: false },
+    },
+  ])
+    world.store.seed({ action: 'update', kind: 'task', object });
+  const problems = () => view.list('node').flatMap((node) => hostDataProblems(view, node));
+  await update({ target: '/third' });
+  expect(problems()).toHaveLength(count);
+  world.force('shop_db', { task: { ...world.service('shop_db').spec.task, forceUpdate: 1 } });
+  await world.pass(15);
+  expect(problems()).toEqual([]);
 });
 
 it('pins a file when it is written, and reports a second written copy', async () => {
