@@ -370,6 +370,7 @@ export {
   hasSubpaths,
   describeHostPath,
   hostDataOn,
+  remoteHostDataOf,
   hostPathOf,
   hostPinLabelOf,
   hostVolumeOf,

@@ -1,4 +1,5 @@
 import type { Task } from '@skep/contracts';
+import { remoteHostDataOf } from '@skep/objects';
 
 /** Long enough for what a node waits for after its own start: its networks, secrets and registry credentials. */
 const PREPARE_PATIENCE_MS = 30_000;
@@ -9,8 +10,8 @@ const AWAY_PATIENCE_MS = 5_000;
  * Whether a node that has failed to prepare a task for `failingMs` should reject it, so that another node gets it.
  * A task without a slot belongs to its node. One with a cluster volume waits for the storage system, on any node.
  */
-export function shouldGiveUp({ slot, spec, nodeId, hostData }: Task, failingMs: number): boolean {
+export function shouldGiveUp(task: Task, failingMs: number): boolean {
+  const { slot, spec } = task;
   const canMove = slot > 0 && !spec.container.mounts.some(({ type }) => type === 'cluster');
-  const isAway = hostData !== undefined && hostData.nodeId !== nodeId;
-  return canMove && failingMs >= (isAway ? AWAY_PATIENCE_MS : PREPARE_PATIENCE_MS);
+  return canMove && failingMs >= (remoteHostDataOf(task) ? AWAY_PATIENCE_MS : PREPARE_PATIENCE_MS);
 }

@@ -15,6 +15,7 @@ import {
   hostVolumeOf,
   isSentMount,
   isTerminal,
+  remoteHostDataOf,
   sentFilesOf,
 } from '@skep/objects';
 import {
@@ -93,8 +94,8 @@ export class ProjectMounts implements MountHooks, Runnable {
 
   beforeCreate(task: Task, creation: ContainerCreation, signal: AbortSignal): Promise<ContainerCreation> {
     return asStep(signal, async (within) => {
-      const { hostData, nodeId } = task;
-      if (hostData && hostData.nodeId !== nodeId) await requireHostData(this.parts.local, hostData, within);
+      const hostData = remoteHostDataOf(task);
+      if (hostData) await requireHostData(this.parts.local, hostData, within);
       return withKeptVolumes(this.parts, task, await this.translate(task, creation, within), within);
     });
   }

@@ -94,6 +94,11 @@ export function hostDataOn({ hostData }: Node, serviceName: string): HostDataRec
   return hostData?.items.find((one) => one.serviceName === serviceName);
 }
 
+/** The task's host data, if that is on another node than the task. */
+export function remoteHostDataOf({ hostData, nodeId }: Task): HostData | undefined {
+  return hostData?.nodeId === nodeId ? undefined : hostData;
+}
+
 /** Says where a bind source's data is, and what its service needs to start on another node. */
 export function describeHostPath(
   { hostname, digests, isMoved }: Omit<HostData, 'nodeId' | 'paths'>,

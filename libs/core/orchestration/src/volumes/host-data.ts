@@ -5,6 +5,7 @@ import {
   hostDataOn,
   hostnameIn,
   meetsConstraintsOf,
+  remoteHostDataOf,
   runsOneTask,
   stackOfSpec,
   unpinnedBindsOf,
@@ -60,12 +61,12 @@ export function computeHostDataRecords(view: StoreView, serviceId: string): read
 }
 
 /** A task may start on an identical copy while its predecessor still writes to the original. */
-function missedWriteOf({ hostData, nodeId, spec }: Task, former: Task | undefined): MissedWrite | undefined {
-  if (!hostData || hostData.isMoved || hostData.nodeId === nodeId || hostData.nodeId !== former?.nodeId)
-    return undefined;
+function missedWriteOf(task: Task, former: Task | undefined): MissedWrite | undefined {
+  const hostData = remoteHostDataOf(task);
+  if (!hostData || hostData.isMoved || hostData.nodeId !== former?.nodeId) return undefined;
   const { hostname, digests } = hostData;
   const paths = hostData.paths.filter((path) => path in digests && digests[path] !== pathUseOf(former).digests[path]);
-  return paths.length === 0 ? undefined : { hostname, paths, forceUpdate: spec.forceUpdate };
+  return paths.length === 0 ? undefined : { hostname, paths, forceUpdate: task.spec.forceUpdate };
 }
 
 function mayHaveRun({ status }: Task): boolean {

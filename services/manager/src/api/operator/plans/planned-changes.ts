@@ -22,6 +22,7 @@ import {
   type FileKind,
   hostnameOf,
   isTerminal,
+  remoteHostDataOf,
   TASK_STATE_RANK,
   withoutPolicies,
 } from '@skep/objects';
@@ -199,9 +200,9 @@ function nodeOf({ toNodeId, fromNodeId }: PlannedTask): string {
 }
 
 /** A dry run starts every task, but a real node first looks at the paths. */
-function hostDataReason({ hostData, nodeId }: Task): string | undefined {
-  if (hostData === undefined || hostData.nodeId === nodeId) return undefined;
-  return hostData.paths.map((path) => describeHostPath(hostData, path)).join('; ');
+function hostDataReason(task: Task): string | undefined {
+  const hostData = remoteHostDataOf(task);
+  return hostData?.paths.map((path) => describeHostPath(hostData, path)).join('; ');
 }
 
 function waitReason(old: Task | undefined, task: Task | undefined): string {
@@ -219,7 +220,7 @@ function actionOf(
 ): PlannedDeed | undefined {
   if (present === undefined) return old === undefined ? undefined : 'stop';
   if (isWaiting(present)) return old !== undefined && isWaiting(old) ? undefined : 'wait';
-  if (old?.id !== present.id && hostDataReason(present) !== undefined) return 'wait';
+  if (old?.id !== present.id && remoteHostDataOf(present) !== undefined) return 'wait';
   if (old === undefined || isWaiting(old)) return 'create';
   if (isHeld(old) && !isHeld(present)) return 'create';
   if (old.nodeId !== present.nodeId) return 'move';
