@@ -191,10 +191,9 @@ export class WorkerNode implements Runnable {
     const { dockerSocketPath } = settings;
     const directory = `${state.workerPath}/layers`;
     const transfers = new LayerTransfers({ socketPath: dockerSocketPath, directory, clock, logger });
-    const local = new LocalEngine(dockerSocketPath, settings.hostname || hostname());
     const projects: ProjectMounts = new ProjectMounts({
       ...{ engine, clusterId, clock, logger, directory: `${state.workerPath}/projects` },
-      local,
+      local: new LocalEngine(dockerSocketPath, settings.hostname || hostname()),
       tasks: () => agent.tasks.allTasks(),
       fetchFiles: (request, within) => fetcher.fetchFiles(request, within),
       onChanged: () => descriptionChanged.raise(),
@@ -310,7 +309,7 @@ export class WorkerNode implements Runnable {
     };
     logger.info('worker-started', { advertiseAddress, managers: managers.all });
     const parts = [health, dataPlane, ...runnables, collector, renewal, role, logs, tunnels, dockerSocket, apiSockets];
-    const observer = new TaskObserver({ tasks, local, clock, logger });
+    const observer = new TaskObserver({ tasks, clock, logger });
     await new RunnableGroup('worker', [...parts, paths, volumeWatch, transfers, projects, observer], logger).run(
       signal,
     );

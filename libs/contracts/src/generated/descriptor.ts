@@ -3807,33 +3807,21 @@ export const descriptor = {
          "type": "string",
          "id": 3
         },
-        "digests": {
-         "keyType": "string",
-         "type": "string",
-         "id": 4
-        },
-        "missedWrite": {
-         "type": "MissedWrite",
-         "id": 5
+        "isLocal": {
+         "type": "bool",
+         "id": 6
         }
-       }
-      },
-      "MissedWrite": {
-       "fields": {
-        "hostname": {
-         "type": "string",
-         "id": 1
-        },
-        "paths": {
-         "rule": "repeated",
-         "type": "string",
-         "id": 2
-        },
-        "forceUpdate": {
-         "type": "uint64",
-         "id": 3
-        }
-       }
+       },
+       "reserved": [
+        [
+         4,
+         4
+        ],
+        [
+         5,
+         5
+        ]
+       ]
       },
       "NodeEvacuation": {
        "fields": {
@@ -4506,16 +4494,21 @@ export const descriptor = {
          "type": "string",
          "id": 3
         },
-        "digests": {
-         "keyType": "string",
-         "type": "string",
-         "id": 4
-        },
         "isMoved": {
          "type": "bool",
          "id": 5
+        },
+        "isLocal": {
+         "type": "bool",
+         "id": 6
         }
-       }
+       },
+       "reserved": [
+        [
+         4,
+         4
+        ]
+       ]
       },
       "ServiceLabels": {
        "fields": {
@@ -7002,17 +6995,16 @@ export const descriptor = {
          "rule": "repeated",
          "type": "string",
          "id": 2
-        },
-        "digests": {
-         "keyType": "string",
-         "type": "string",
-         "id": 4
         }
        },
        "reserved": [
         [
          3,
          3
+        ],
+        [
+         4,
+         4
         ]
        ]
       },

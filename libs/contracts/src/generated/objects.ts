@@ -49,17 +49,8 @@ export interface HostDataRecord {
   readonly stack: string;
   readonly serviceName: string;
   readonly paths: readonly string[];
-  /** As in TaskObservations. Only admins see them. */
-  readonly digests: Readonly<Record<string, string>>;
-  readonly missedWrite?: MissedWrite;
-}
-
-/** Paths that a task changed on its node while its successor started on another node's copy. */
-export interface MissedWrite {
-  readonly hostname: string;
-  readonly paths: readonly string[];
-  /** The service's count of forced updates. The next one dismisses this. */
-  readonly forceUpdate: number;
+  /** As in HostData. */
+  readonly isLocal: boolean;
 }
 
 /**
@@ -358,10 +349,10 @@ export interface HostData {
   readonly nodeId: string;
   readonly hostname: string;
   readonly paths: readonly string[];
-  /** As in TaskObservations. A path without a digest has no copy that is known to be current. */
-  readonly digests: Readonly<Record<string, string>>;
   /** The service's constraints exclude the node, so the user has moved it. Any copy that is not empty will do. */
   readonly isMoved: boolean;
+  /** A worker has seen the data on the node's own disk. Otherwise the task ended too soon, and it may be on a shared one. */
+  readonly isLocal: boolean;
 }
 
 export interface ServiceLabels {

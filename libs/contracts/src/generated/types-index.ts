@@ -540,7 +540,6 @@ export type {
   JobScheduleStatus,
   JobStatus,
   JoinTokens,
-  MissedWrite,
   Network,
   Node,
   NodeEvacuation,

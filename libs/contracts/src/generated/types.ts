@@ -138,8 +138,6 @@ export interface TaskObservations {
   readonly listens?: boolean;
   /** For a stack's task: the writable bind sources without a pin that are on the node's own disk. */
   readonly dataPaths: readonly string[];
-  /** By path, the digest of the files of those that the task seems only to read. Viewers do not see them. */
-  readonly digests: Readonly<Record<string, string>>;
 }
 
 /** Which ports of its service's routes a task has opened, as seen from outside its container. */

@@ -1,5 +1,5 @@
 // Objects as a viewer sees them: without hidden values, in their specs and in the messages that may quote them.
-import type { Cluster, HostData, Service, ServiceSpec, Task, TaskSpec, Volume, VolumePin } from '@skep/contracts';
+import type { Cluster, Service, ServiceSpec, Task, TaskSpec, Volume, VolumePin } from '@skep/contracts';
 import { differenceOf, formerVersions, mountsVolume } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { cached } from './cached.ts';
@@ -30,14 +30,7 @@ const CLUSTERS = new WeakMap<Cluster, Redactor>();
 
 export function redactTask(task: Task): Task {
   const { shown: spec, redact } = redactTaskSpec(task.spec);
-  const shown = redactTexts(task, redact);
-  const { hostData, status } = shown;
-  return {
-    ...shown,
-    spec,
-    ...(hostData && { hostData: redactDigests(hostData) }),
-    ...(status.observations && { status: { ...status, observations: redactDigests(status.observations) } }),
-  };
+  return { ...redactTexts(task, redact), spec };
 }
 
 function redactTaskSpec(spec: TaskSpec): Redacted<TaskSpec> {
@@ -142,9 +135,4 @@ export function clusterRedactor(cluster: Cluster | undefined): Redactor | undefi
   const options = cluster?.spec.defaultLogDriver?.options;
   if (cluster === undefined || (credentials ?? options) === undefined) return undefined;
   return cached(CLUSTERS, cluster, () => redactorOf([credentials, options]));
-}
-
-/** A file's digest would confirm a guess of the password in it. */
-export function redactDigests<T extends Pick<HostData, 'digests'>>(holder: T): T {
-  return { ...holder, digests: Object.fromEntries(Object.keys(holder.digests).map((path) => [path, REDACTED])) };
 }

@@ -7,7 +7,6 @@ import { redactTexts } from './redacted-values.ts';
 import {
   clusterRedactor,
   redactClusterSettings,
-  redactDigests,
   redactPin,
   redactService,
   redactTask,
@@ -134,9 +133,9 @@ function seesShared(view: StoreView, principal: Principal, { kind, object }: Sha
 
 /** A node lists the volumes, containers and published ports of every stack. */
 function visibleNode(view: StoreView, principal: Principal, node: Node): Node {
-  const items = node.hostData?.items.filter(({ stack }) => isInScope(principal, stack)).map(redactDigests);
+  if (principal.stacks.length === 0) return node;
+  const items = node.hostData?.items.filter(({ stack }) => isInScope(principal, stack));
   const records = items && { hostData: { items } };
-  if (principal.stacks.length === 0) return { ...node, ...records };
   const own = ({ names }: LocalVolumes): LocalVolumes => ({
     names: names.filter((name) => volumeNameDenial(view, principal, name) === undefined),
   });

@@ -368,9 +368,6 @@ export {
   filesKeyOf,
   folderOfVolume,
   hasSubpaths,
-  describeHostPath,
-  hostDataOn,
-  remoteHostDataOf,
   hostPathOf,
   hostPinLabelOf,
   hostVolumeOf,
@@ -380,12 +377,10 @@ export {
   isSystemPath,
   KEPT_VOLUMES_LABEL,
   mapMounts,
-  nodeOfHostPath,
   pathWithin,
   PROJECT_PATH_LABEL,
   type SentFilesKey,
   sentFilesOf,
-  unpinnedBindsOf,
   WATCHED_BYTES_MAX,
   withDeferredPins,
   withKeptProjectMounts,
@@ -416,3 +411,13 @@ export {
   type VolumeFiles,
 } from './projects/file-merge.ts';
 export { findUnmetConstraint, isEligibleFor, meetsConstraintsOf } from './services/node-constraints.ts';
+export {
+  describeHostPaths,
+  describeNeededCopy,
+  guardedPathsOf,
+  HOST_DATA_REMEDY,
+  hostDataOn,
+  nodeOfHostPath,
+  remoteHostDataOf,
+  unpinnedBindsOf,
+} from './projects/host-data.ts';

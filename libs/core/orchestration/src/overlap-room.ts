@@ -1,6 +1,6 @@
 import type { Node, Task } from '@skep/contracts';
 import { hasHostPorts, isTerminal, resolvePort } from '@skep/objects';
-import { VolumeChooser, VolumeNeeds, VolumeUses } from '@skep/scheduling';
+import { bindingHostDataOf, VolumeChooser, VolumeNeeds, VolumeUses } from '@skep/scheduling';
 import { hasRoomFor } from './node-room.ts';
 import type { Slot } from './slot.ts';
 import { isOrderedToStop, isRunning, type ServiceContext } from './task-condition.ts';
@@ -47,7 +47,9 @@ export class OverlapRoom {
   private lacksRoomAtVolumes(old: Task): boolean {
     const { service, view } = this.context;
     const { task: spec } = service.spec;
-    const nodes = VolumeNeeds.for({ ...old, spec }, view)?.nodeIds?.flatMap((id) => view.get('node', id) ?? []);
+    const hostData = bindingHostDataOf(view, { ...old, spec });
+    const nodeIds = hostData ? [hostData.nodeId] : VolumeNeeds.for({ ...old, spec }, view)?.nodeIds;
+    const nodes = nodeIds?.flatMap((id) => view.get('node', id) ?? []);
     return nodes?.some((node) => this.isOn(node) && hasRoomFor(view, node, spec)) === false;
   }
 

@@ -1,9 +1,10 @@
 import type { Task } from '@skep/contracts';
 import {
   attemptStartedAtMs,
+  guardedPathsOf,
   isLocalVolume,
-  type ResolvedUpdateConfig,
   resolveDependencies,
+  type ResolvedUpdateConfig,
   resolveRestartPolicy,
   resolveUpdateConfig,
 } from '@skep/objects';
@@ -64,7 +65,8 @@ export class Rollout {
   /** Why running tasks are not replaced yet: a replacement could not run on the node that has its volume. */
   get volumeHold(): string | undefined {
     const { view, service } = this.context;
-    if (!service.spec.task.container.mounts.some(isLocalVolume)) return undefined;
+    if (!service.spec.task.container.mounts.some(isLocalVolume) && guardedPathsOf(service.spec).length === 0)
+      return undefined;
     for (const task of this.due.flatMap(({ outdated }) => outdated).filter(isRunning)) {
       const obstacle = volumeObstacleOf(view, { ...task, spec: service.spec.task });
       if (obstacle !== undefined) return holdReason('volume', obstacle);

@@ -16,7 +16,7 @@ import {
   routesOf,
   sameApartFromPlacement,
 } from '@skep/objects';
-import { VolumeNeeds } from '@skep/scheduling';
+import { bindingHostDataOf, VolumeNeeds } from '@skep/scheduling';
 import {
   featureLevelOf,
   LEVEL_OF_SINGLE_RUNS,
@@ -433,7 +433,7 @@ export class ServiceContext {
     const needs = VolumeNeeds.for(task, this.view);
     const isAllowed = (node: Node): boolean =>
       node.id !== task.nodeId && needs?.refusing(node.id) === undefined && this.meetsAnyConstraints(task, node);
-    return this.view.list('node').some(isAllowed);
+    return bindingHostDataOf(this.view, task) === undefined && this.view.list('node').some(isAllowed);
   }
 
   /** Whether the node is draining with a deadline that has not passed yet. */

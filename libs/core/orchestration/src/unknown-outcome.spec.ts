@@ -176,7 +176,7 @@ describe('a lost node', () => {
     (task, minutes, listens, starts) => {
       const { world, id, ...run } = begin({ mode: ONE, task }, { condition: 'started' });
       const [first] = world.running(id);
-      const status = { ...first.status, observations: { listens, dataPaths: [], digests: {} } };
+      const status = { ...first.status, observations: { listens, dataPaths: [] } };
       world.apply([{ action: 'update', kind: 'task', object: { ...first, status } }]);
       run.pass(minutes * 60_000);
       run.stall();

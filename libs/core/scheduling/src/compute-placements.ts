@@ -23,6 +23,7 @@ import { VolumeChooser } from './volume-choice.ts';
 import { priorityOf } from './waiting-tasks.ts';
 import { preferencesOf } from './preferences.ts';
 import { notedFailures } from './ranking.ts';
+import { bindingHostDataOf, currentHostDataOf, describeHostDataWait } from './local-volumes/host-data.ts';
 
 export interface PlacementOptions {
   /**
@@ -261,17 +262,27 @@ class SchedulingRun {
    * instead of counting the nodes that lack it.
    */
   private refusalOn(task: Task, filters: Filters, candidates: readonly Candidate[]): PlacementExplanation {
+    const hostData = bindingHostDataOf(this.view, task);
     const needs = VolumeNeeds.for(task, this.view);
+    // A volume on the same node would keep the task there anyway, and has its own remedies.
+    if (hostData !== undefined && needs?.nodeIds?.includes(hostData.nodeId) !== true) {
+      const refusal = this.detailOn(hostData.nodeId, allOf(filters));
+      return this.dataWait(describeHostDataWait(hostData, refusal), [hostData.nodeId]);
+    }
     const others = allOf(filters).filter(({ code }) => code !== 'local-volume');
-    const text =
-      needs &&
-      describeVolumeWait(this.view, needs, ({ id }) => {
-        const candidate = this.index.candidate(id);
-        return candidate && others.find((filter) => !filter.accepts(candidate))?.detail([candidate]);
-      });
+    const text = needs && describeVolumeWait(this.view, needs, ({ id }) => this.detailOn(id, others));
     if (text === undefined) return explainRefusal(allOf(filters), candidates);
+    return this.dataWait(text, needs?.nodeIds?.slice(0, NODES_NAMED_MAX) ?? []);
+  }
+
+  /** Why the first of the filters that refuses the node does so. */
+  private detailOn(nodeId: string, filters: readonly Filter[]): string | undefined {
+    const candidate = this.index.candidate(nodeId);
+    return candidate && filters.find((filter) => !filter.accepts(candidate))?.detail([candidate]);
+  }
+
+  private dataWait(text: string, nodeIds: readonly string[]): PlacementExplanation {
     const nodeCount = this.index.candidates().length;
-    const nodeIds = needs?.nodeIds?.slice(0, NODES_NAMED_MAX) ?? [];
     return { summary: text, nodeCount, reasons: [{ code: 'local-volume', nodeCount, text, nodeIds }] };
   }
 
@@ -310,8 +321,11 @@ class SchedulingRun {
       message: 'assigned to a node',
       error: '',
     };
+    const { hostData: created, ...rest } = task;
+    const hostData = created && currentHostDataOf(this.view, task);
     const assigned: Task = {
-      ...task,
+      ...rest,
+      ...(hostData && { hostData }),
       nodeId: node.id,
       status,
       ...(items === undefined ? {} : { assignedResources: { items } }),

@@ -1,9 +1,10 @@
 import { compareText } from '@skep/base';
-import type { Node, Platform, Task } from '@skep/contracts';
+import type { HostData, Node, Platform, Task } from '@skep/contracts';
 import {
   asksForApiSocket,
   blockingFaultOf,
   canonicalArchitecture,
+  describeHostPaths,
   formatBytes,
   hostnameIn,
   meetsConstraint,
@@ -16,6 +17,7 @@ import { type Candidate, freeGeneric, hostPortKeys } from './node-usage.ts';
 import { VolumeChooser } from './volume-choice.ts';
 import type { VolumeUses } from './volume-uses.ts';
 import { findFormerRun } from './former-run.ts';
+import { bindingHostDataOf } from './local-volumes/host-data.ts';
 
 /** The machine-readable reason why a filter rejects a node. It becomes the `code` of a PlacementReason. */
 export type RefusalCode =
@@ -70,6 +72,8 @@ export interface FilterContext {
   readonly volumes: VolumeChooser | undefined;
   /** Undefined for a task without local volumes. */
   readonly localVolumes?: { readonly view: StoreView; readonly needs: VolumeNeeds } | undefined;
+  /** Undefined unless a bind mount without a pin binds the task to a node. */
+  readonly hostData?: HostData | undefined;
   /** The name of a node on which a removed service may still be doing this task's work. */
   readonly formerRunOn?: string | undefined;
 }
@@ -92,6 +96,7 @@ export function filterContextOf(index: FilterIndex, task: Task, view: StoreView)
     nodesInside: (networkId) => index.nodesInside(view.get('network', networkId)?.subnet ?? ''),
     volumes: VolumeChooser.for(task, view, index.volumeUses),
     localVolumes: needs && { view, needs },
+    hostData: bindingHostDataOf(view, task),
     formerRunOn: former && hostnameIn(view, former.nodeId),
   };
 }
@@ -377,9 +382,17 @@ const hasLocalData: FilterMaker = (_task, { localVolumes }) => {
   };
 };
 
+const hasHostData: FilterMaker = (_task, { hostData }) =>
+  hostData && {
+    code: 'local-volume',
+    accepts: ({ node }) => node.id === hostData.nodeId,
+    explain: (count) => `host path unavailable on ${nodes(count)}`,
+    detail: () => describeHostPaths(hostData),
+  };
+
 /** Global tasks and those whose data is on the node have nowhere else to go, so they may still start there. */
-const avoidsEvacuation: FilterMaker = ({ slot }, { localVolumes }) => {
-  if (slot === 0 || localVolumes?.needs.nodeIds?.length === 1) return undefined;
+const avoidsEvacuation: FilterMaker = ({ slot }, { localVolumes, hostData }) => {
+  if (slot === 0 || hostData || localVolumes?.needs.nodeIds?.length === 1) return undefined;
   return {
     code: 'evacuation',
     accepts: ({ node }) => node.evacuation === undefined,
@@ -407,6 +420,7 @@ const OF_NODE: readonly NodeFilterMaker[] = [
 ];
 const OF_ROOM: readonly FilterMaker[] = [
   hasLocalData,
+  hasHostData,
   followsFormerRun,
   avoidsEvacuation,
   hasCpu,

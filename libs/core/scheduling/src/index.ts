@@ -22,3 +22,4 @@ export { type FoundCopy, resolveDoubt, withDoubt } from './local-volumes/pin-dou
 export { divergedNodesOf, findNewerCopy, newerCopyOffer } from './local-volumes/newer-copy.ts';
 export { hasReturned } from './returned-task.ts';
 export { describeSecondServer } from './local-volumes/first-server.ts';
+export { bindingHostDataOf, hostDataFor, type HostDataUse } from './local-volumes/host-data.ts';

@@ -1,7 +1,7 @@
 import { computeAllocations, NetworkUsers, TASKS_PER_ALLOCATION_MAX } from '@skep/allocation';
 import { mustExist, type Steps } from '@skep/base';
 import type { Service } from '@skep/contracts';
-import { deepEqual, isLocalVolume } from '@skep/objects';
+import { deepEqual, guardedPathsOf, isLocalVolume } from '@skep/objects';
 import {
   computePlacements,
   computeRebalance,
@@ -110,7 +110,7 @@ function mayChangePinning(event: EventOf<'service'>): boolean {
   if (event.action === 'updated' && event.object.spec === event.previous.spec)
     return event.object.sharing !== event.previous.sharing;
   const versions = event.action === 'updated' ? [event.object, event.previous] : [event.object];
-  return versions.some(({ spec }) => spec.task.container.mounts.some(isLocalVolume));
+  return versions.some(({ spec }) => spec.task.container.mounts.some(isLocalVolume) || guardedPathsOf(spec).length > 0);
 }
 
 /** Its own name and labels move no task, and evaluating all running tasks is expensive. */

@@ -1,76 +1,53 @@
-// A bind mount without a pin does not tie its task to a node. The task must still never get an empty or stale copy.
-import { createHash, randomUUID } from 'node:crypto';
+// Looks at the sources of bind mounts without a pin, whose tasks must never get an empty or stale copy.
+import { randomUUID } from 'node:crypto';
 import * as fs from 'node:fs/promises';
-import type { HostData } from '@skep/contracts';
+import { posix } from 'node:path';
+import type { HostData, Mount } from '@skep/contracts';
 import { type HelperEngine, Interruption, READ_CAPABILITIES, runHelper } from '@skep/helper-containers';
-import { describeHostPath, isLocalFileSystem, isSharedFileSystem, VOLUME_PIN_LABEL } from '@skep/objects';
+import { describeNeededCopy, HOST_DATA_REMEDY, isLocalFileSystem, isSharedFileSystem } from '@skep/objects';
 
-/** A larger tree is not compared. */
-const ENTRIES_MAX = 200;
-const BYTES_MAX = 16 * 1024 * 1024;
-/** Where programs keep state, which some write only as they stop. */
-const STATE_PATH = /^\/var\/lib\/|\/(data|db)(\/|$)|\.(db|sqlite3?|rdb|aof)$/;
 const DEADLINE_MS = 20_000;
+const RESOLVE_STEPS_MAX = 256;
 
-/**
- * Prints the copy's file system, its kind and what `digestOf` gives for it. Folders and empty files are no data: users
- * and engines create them on every node.
- */
+/** Prints the copy's file system and kind. Folders and empty files are no data: engines create them on every node. */
 const INSPECT_COPY = `
 [ -e /data ] || exit 0
 stat -f -c %T /data
 if [ ! -d /data ] && [ ! -f /data ]; then echo special
-elif [ -n "$(find /data -type f -size +0c -print -quit)" ]; then echo filled; else echo empty; fi
-[ -z "$1" ] || find /data -xdev -type f -size +0c '(' -size +${BYTES_MAX}c -print -o -exec sha256sum {} + ')' |
-  head -n ${ENTRIES_MAX + 1} | sort | sha256sum`;
+elif [ -n "$(find /data -type f -size +0c -print -quit)" ]; then echo filled; else echo empty; fi`;
 
-/** What a container has at a mount's target. */
-export interface MountedTree {
-  /** The target, as the worker reaches it. */
-  readonly root: string;
-  /** Sizes by the rest of the path. Empty if no copy can stand in for the tree. */
-  readonly files: ReadonlyMap<string, number>;
-  readonly changedAtMs: number;
-}
-
-/** Undefined unless the process's mount is a file or folder on a local disk. */
-export async function scanMount(pid: number, target: string): Promise<MountedTree | undefined> {
-  // The type comes first, because reading a network file system can block for good.
+/** The sources of those of a process's mounts that are files or folders on a local disk. */
+export async function localPathsOf(
+  pid: number,
+  binds: readonly Pick<Mount, 'source' | 'target'>[],
+): Promise<readonly string[]> {
+  if (binds.length === 0) return [];
   const types = parseMountTypes(await fs.readFile(`/proc/${pid}/mountinfo`, 'utf8'));
-  const type = types.get(target);
-  if (type === undefined || !isLocalFileSystem(type)) return undefined;
-  const root = `/proc/${pid}/root${target}`;
-  const unique: MountedTree = { root, files: new Map(), changedAtMs: 0 };
-  const files = new Map<string, number>();
-  let [changedAtMs, bytes] = [0, 0];
-  const paths = [''];
-  for (const path of paths) {
-    const found = path === '' ? await fs.lstat(root) : await fs.lstat(root + path).catch(() => undefined);
-    if (found === undefined) return unique;
-    if (path === '' && !found.isFile() && !found.isDirectory()) return undefined;
-    changedAtMs = Math.max(changedAtMs, found.ctimeMs);
-    bytes += found.size;
-    if (bytes > BYTES_MAX || STATE_PATH.test(target + path)) return unique;
-    if (found.isFile() && found.size > 0) files.set(path, found.size);
-    if (!found.isDirectory()) continue;
-    for await (const { name } of await fs.opendir(root + path)) {
-      if (!types.has(`${target}${path}/${name}`) && paths.push(`${path}/${name}`) > ENTRIES_MAX) return unique;
-    }
+  const root = `/proc/${pid}/root`;
+  const paths: string[] = [];
+  for (const { source, target } of binds) {
+    const point = types.has(target) ? target : await resolveIn(root, target);
+    // The type comes first, because reading a network file system can block for good.
+    const type = types.get(point);
+    if (type === undefined) throw new Error(`Cannot find the mount ${target} of process ${pid}`);
+    if (!isLocalFileSystem(type)) continue;
+    const found = await fs.lstat(root + point);
+    if (found.isFile() || found.isDirectory()) paths.push(source);
   }
-  return { root, files, changedAtMs };
+  return paths;
 }
 
-/** The digest of the files' names and contents. */
-export async function digestOf({ root, files }: MountedTree): Promise<string> {
-  const hash = (data: string | Buffer): string => createHash('sha256').update(data).digest('hex');
-  const lines: string[] = [];
-  for (const [path, size] of files) {
-    // The container may have swapped the file for a link or a FIFO since the scan.
-    const file = await fs.open(root + path, fs.constants.O_NOFOLLOW | fs.constants.O_NONBLOCK);
-    const { buffer } = await file.read(Buffer.alloc(size), 0, size, 0).finally(() => file.close());
-    lines.push(`${hash(buffer)}  /data${path}\n`);
+/** Follows an image's symbolic links as its container would. The kernel would resolve absolute ones on the host. */
+async function resolveIn(root: string, path: string): Promise<string> {
+  const names = path.split('/');
+  let resolved = '/';
+  for (let step = 0; names.length > 0 && step < RESOLVE_STEPS_MAX; step += 1) {
+    const next = posix.join(resolved, names.shift() ?? '');
+    const link = await fs.readlink(root + next).catch(() => undefined);
+    if (link !== undefined) names.unshift(...posix.resolve(resolved, link).split('/'));
+    resolved = link === undefined ? next : '/';
   }
-  return hash(lines.sort().join(''));
+  return names.length === 0 ? resolved : path;
 }
 
 /** The file system's type by mount point. See proc_pid_mountinfo(5). */
@@ -84,33 +61,14 @@ function parseMountTypes(mountinfo: string): ReadonlyMap<string, string | undefi
 
 /** Throws Interruption unless this node has the data of all paths, so that the task keeps looking for a node. */
 export async function requireHostData(engine: HelperEngine, data: HostData, signal: AbortSignal): Promise<void> {
-  for (const source of data.paths) {
-    const copy = await inspectCopy(engine, source, data.digests[source], signal);
-    if (copy.isShared || (data.isMoved ? copy.hasData : copy.isIdentical)) continue;
-    const remedy = data.isMoved ? 'Copy the files' : `Make ${data.hostname} available`;
-    throw new Interruption(
-      `${describeHostPath(data, source)}. ${remedy}. To start with whatever another node has, give the service the ` +
-        `label ${VOLUME_PIN_LABEL}=false`,
-    );
-  }
-}
-
-/** What this node has at a path, compared with the `wanted` digest. A socket or device counts as shared. */
-export async function inspectCopy(
-  engine: HelperEngine,
-  source: string,
-  wanted: string | undefined,
-  signal: AbortSignal,
-): Promise<Record<'isShared' | 'hasData' | 'isIdentical', boolean>> {
-  const binds = [{ source, target: '/data', optional: true }];
   const rights = { capabilities: READ_CAPABILITIES, hostUsers: true, isUrgent: true };
-  const command = ['sh', '-c', INSPECT_COPY, 'copy', wanted ? 'compare' : ''];
-  const spec = { ...rights, operationId: randomUUID(), role: 'paths', command, binds };
-  const { stdout } = await runHelper(engine, spec, { signal, deadlineMs: DEADLINE_MS });
-  const [system = '', kind, digest] = stdout.split('\n');
-  return {
-    isShared: isSharedFileSystem(system) || kind === 'special',
-    hasData: kind === 'filled',
-    isIdentical: digest === `${wanted}  -`,
-  };
+  for (const source of data.paths) {
+    const binds = [{ source, target: '/data', optional: true }];
+    const spec = { ...rights, operationId: randomUUID(), role: 'paths', command: ['sh', '-c', INSPECT_COPY], binds };
+    const { stdout } = await runHelper(engine, spec, { signal, deadlineMs: DEADLINE_MS });
+    const [system = '', kind] = stdout.split('\n');
+    if (isSharedFileSystem(system) || kind === 'special' || (data.isMoved && kind === 'filled')) continue;
+    const remedy = data.isMoved ? 'Copy the files' : `Make ${data.hostname} available`;
+    throw new Interruption(`${describeNeededCopy({ ...data, paths: [source] })}. ${remedy}. ${HOST_DATA_REMEDY}`);
+  }
 }

@@ -189,7 +189,7 @@ export class TaskRunner {
   }
 
   noteObservations(observations: TaskObservations): void {
-    this.setStatus({ ...this.current, observations });
+    if (this.current.state === 'running') this.setStatus({ ...this.current, observations });
   }
 
   /** Something may have happened to the container. */

@@ -229,41 +229,29 @@ services: { db: { <<: *app, volumes: ["${root}/host:/host", /kept, /www, ${more}
   const untilWaiting = (service, text) =>
     until('it waits', async () => (await must('service', 'ps', '--no-trunc', service)).includes(text));
 
-  it("give another client's service an identical copy of its folder, and no stale one", async () => {
-    write({ 'a folder/rows': 'new', other: 'other' }, ['disk/bound']);
+  it("keep another client's service on its node, until a constraint moves it to a copy", async () => {
+    write({ rows: 'first' }, ['disk/bound']);
     await must(...`service create -d --name old_db ${bound('/m')}`.split(' '));
-    const hasDigest = async () => `${root}/disk/bound` in ((await taskOf('old_db')).status.observations?.digests ?? {});
-    await until('its worker has looked', hasDigest);
+    await until(
+      'its worker has looked',
+      async () => (await taskOf('old_db')).status.observations?.dataPaths.length === 1,
+    );
     const { name } = await nodeOf('old_db');
-    // The nodes share this path, so it gets another folder while the container keeps the first.
-    renameSync(`${root}/disk`, `${root}/first`);
-    write({ 'a folder/rows': 'old', other: 'other' }, ['disk/bound']);
     const drain = 'node update --availability drain';
     for (const line of ['plan --lose', `${drain} --move-volumes`, drain]) {
       const { stdout, stderr } = await laptop(`${line} ${name}`, { user: 'boss' });
       expect(stdout + stderr).toContain(`/bound stays on node ${name}`);
     }
-    await untilWaiting('old_db', 'only with an identical copy');
-    write({ 'a folder/rows': 'new' }, ['disk/bound']);
-    expect(await inSkep('old_db', 'cat /m/*/rows')).toBe('new');
+    // The nodes share this path, so even an identical copy does not let it move.
+    await untilWaiting('old_db', 'which cannot run the task');
+    renameSync(`${root}/disk`, `${root}/first`);
+    write({ rows: '' }, ['disk/bound']);
+    await must(...`service update -d --constraint-add node.hostname!=${name} old_db`.split(' '));
+    await untilWaiting('old_db', 'only with a copy');
+    write({ rows: 'copied' }, ['disk/bound']);
+    expect(await inSkep('old_db', 'cat /m/rows')).toBe('copied');
     await must('node', 'update', '--availability', 'active', name);
-    await until('its worker has looked', hasDigest);
-    await inSkep('old_db', 'echo more >>/m/other');
-    await until('no copy will do', async () => !(await hasDigest()));
     await must('service', 'rm', 'old_db');
-  });
-
-  it("notice what another client's service writes as it stops", async () => {
-    const script = "trap 'echo saved >/m/saved; exit' TERM; sleep 9999 & wait";
-    await must(...`service create -d --name old_saver ${bound('/m')} sh -c`.split(' '), script);
-    const { id, nodeId } = await taskOf('old_saver');
-    const first = async () => (await fixture.tasks('old_saver')).find((task) => task.id === id);
-    const digestCount = async () => Object.keys((await first()).status.observations?.digests ?? {}).length;
-    await until('its worker has looked', async () => (await digestCount()) === 1);
-    await must('node', 'update', '--availability', 'drain', nodeId);
-    await until('the write is seen', async () => (await digestCount()) === 0);
-    await must('node', 'update', '--availability', 'active', nodeId);
-    await must('service', 'rm', 'old_saver');
   });
 
   it("keep another client's short job on the node of its last run", async () => {

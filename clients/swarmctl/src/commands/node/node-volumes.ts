@@ -1,11 +1,12 @@
 import type { LocalVolume, Node } from '@skep/contracts';
 import {
-  describeHostPath,
+  describeHostPaths,
+  guardedPathsOf,
+  HOST_DATA_REMEDY,
   hostDataOn,
   hostnameOf,
   hostPathOf,
   isOnNodeDisk,
-  unpinnedBindsOf,
   volumeRemedy,
 } from '@skep/objects';
 import { CliError, failedWith, isFailedCall } from '../../cli/cli-error.ts';
@@ -45,11 +46,11 @@ export async function describeHostData({ control }: Connection, node: Node): Pro
   const services = records.length === 0 ? [] : await listServices(control);
   return services.flatMap(({ service: { spec } }) => {
     const { name } = spec.annotations;
-    const { paths = [], digests = {} } = hostDataOn(node, name) ?? {};
-    const data = { hostname: hostnameOf(node), digests, isMoved: false };
-    return unpinnedBindsOf(spec.task)
-      .filter(({ source }) => paths.includes(source))
-      .map(({ source }) => `${name}: ${describeHostPath(data, source)}.`);
+    const record = hostDataOn(node, name);
+    const paths = guardedPathsOf(spec).filter((path) => record?.paths.includes(path));
+    if (record === undefined || paths.length === 0) return [];
+    const wait = `so the service waits for that node${record.isLocal ? '' : ', unless it is on a shared file system'}`;
+    return `${name}: ${describeHostPaths({ hostname: hostnameOf(node), paths })}, ${wait}. ${HOST_DATA_REMEDY}.`;
   });
 }
 

@@ -1,15 +1,5 @@
 // The mounts that a Compose project's bind mounts become. See decision 43.
-import type {
-  HostData,
-  HostDataRecord,
-  Mount,
-  Node,
-  ProjectMount,
-  ServiceSpec,
-  Task,
-  TaskSpec,
-  VolumeOptions,
-} from '@skep/contracts';
+import type { Mount, ProjectMount, ServiceSpec, TaskSpec, VolumeOptions } from '@skep/contracts';
 import { STACK_LABEL } from '../services/stack.ts';
 import { deepEqual } from '../specs/spec-equality.ts';
 import { withStoredSpelling } from '../specs/stored-spelling.ts';
@@ -75,46 +65,9 @@ export function isCheckablePath(path: string): boolean {
   return !SYSTEM_ROOTS.test(path) && !path.endsWith('/docker.sock') && !path.includes('{{');
 }
 
-/** A stack's writable bind mounts on which `swarmctl` has not decided: another client or release has stored them. */
-export function unpinnedBindsOf({ container }: TaskSpec): readonly Pick<Mount, 'source' | 'target'>[] {
-  if (container.labels[STACK_LABEL] === undefined) return [];
-  return container.mounts
-    .filter(({ type, readOnly, project }) => type === 'bind' && !readOnly && !project)
-    .map(({ source, target }) => ({ source: cleanPath(source), target: cleanPath(target) }))
-    .filter(({ source }) => isCheckablePath(source) && !isSystemPath(source));
-}
-
 /** As an absolute path, without repeated slashes, "." or a slash at its end. */
 export function cleanPath(path: string): string {
   return `/${path}/`.replace(/\/(\.?\/)+/g, '/').replace(/(.)\/$/, '$1');
-}
-
-/** The bind sources without a pin in which the service last had data on the node. */
-export function hostDataOn({ hostData }: Node, serviceName: string): HostDataRecord | undefined {
-  return hostData?.items.find((one) => one.serviceName === serviceName);
-}
-
-/** The task's host data, if that is on another node than the task. */
-export function remoteHostDataOf({ hostData, nodeId }: Task): HostData | undefined {
-  return hostData?.nodeId === nodeId ? undefined : hostData;
-}
-
-/** Says where a bind source's data is, and what its service needs to start on another node. */
-export function describeHostPath(
-  { hostname, digests, isMoved }: Omit<HostData, 'nodeId' | 'paths'>,
-  path: string,
-): string {
-  const copy = isMoved ? 'a copy' : path in digests ? 'an identical copy' : 'a shared file system';
-  return `${path} stays on node ${hostname}, and the service starts on another node only with ${copy} at that path`;
-}
-
-/** The node whose copy of a bind source the task has used, or has waited for. */
-export function nodeOfHostPath({ spec, status, nodeId, hostData }: Task, source: string): string | undefined {
-  const path = cleanPath(source);
-  if (status.container === undefined) return hostData?.paths.includes(path) ? hostData.nodeId : undefined;
-  return spec.container.mounts.some((one) => one.type === 'bind' && cleanPath(one.source) === path)
-    ? nodeId
-    : undefined;
 }
 
 /** The path of the node that a volume stands for. Undefined for any other volume. */

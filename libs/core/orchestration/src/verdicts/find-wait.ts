@@ -72,7 +72,8 @@ function findVolumeWait(census: Census): ServiceWait | undefined {
   if (stuck === undefined && !isHeld) return undefined;
   const [pin] = stuck === undefined ? pins : pinsOf(view, stuck);
   const text = stuck?.status.error ?? hold ?? '';
-  return { ...waitOf(census, 'volume', text, stuck), ...(pin && { nodeId: pin.nodeId }) };
+  const nodeId = (stuck?.hostData ?? pin)?.nodeId;
+  return { ...waitOf(census, 'volume', text, stuck), ...(nodeId !== undefined && { nodeId }) };
 }
 
 function findPlacementWait(census: Census): ServiceWait | undefined {

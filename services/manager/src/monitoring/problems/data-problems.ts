@@ -1,4 +1,4 @@
-import type { Node, Problem, Route, VolumePin } from '@skep/contracts';
+import type { Problem, Route, VolumePin } from '@skep/contracts';
 import { hostnameIn, minuteOf, NO_BACKUP_REPOSITORY, routesOf, STACK_LABEL } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { divergedNodesOf } from '@skep/scheduling';
@@ -86,19 +86,6 @@ function divergenceProblems(view: StoreView, pin: VolumePin): readonly Problem[]
         `Scale its service to 0 and use that copy ("swarmctl volume adopt ${id} ${other}"), ` +
         `or remove it ("swarmctl volume rm --node ${other} ${id}").`,
       command: `swarmctl volume inspect --pretty ${id}`,
-    });
-  });
-}
-
-export function hostDataProblems(view: StoreView, node: Node): readonly Problem[] {
-  return (node.hostData?.items ?? []).flatMap(({ stack, serviceName, missedWrite }) => {
-    const subjectId = view.byName('service', serviceName)?.id;
-    if (missedWrite === undefined || subjectId === undefined) return [];
-    return toProblem({
-      ...({ kind: 'volume-wait', key: 'diverged', severity: 'warning', subject: 'service', subjectId, stack } as const),
-      title: `${missedWrite.paths.join(', ')} changed on node ${missedWrite.hostname} while ${serviceName} moved away`,
-      reason: `Its copy on node ${hostnameIn(view, node.id)} may lack that change. Compare them, then force an update.`,
-      command: `swarmctl service update --force ${serviceName}`,
     });
   });
 }

@@ -4,7 +4,7 @@ import { judgeService } from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
 import type { ReplicatedStore } from '../../state/replicated-store.ts';
 import { controllerProblems } from './controller-problems.ts';
-import { backupProblems, certificateProblems, hostDataProblems } from './data-problems.ts';
+import { backupProblems, certificateProblems } from './data-problems.ts';
 import { encryptionProblems } from './encryption-problems.ts';
 import { memberProblems } from './member-problems.ts';
 import { nodeProblems, type Quorum, quorumProblems } from './node-problems.ts';
@@ -34,7 +34,6 @@ export function computeProblems(view: StoreView, quorum: Quorum, nowMs: number):
     ...encryptionProblems(view, nowMs),
     ...ofServices,
     ...nodes.flatMap((node) => unresolvedRuns(view, node)),
-    ...nodes.flatMap((node) => hostDataProblems(view, node)),
     ...stackProblems(view, ofServices, nowMs),
     ...memberProblems(view),
     ...backupProblems(view, nowMs),

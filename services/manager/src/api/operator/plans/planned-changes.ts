@@ -18,7 +18,7 @@ import {
   changedFields,
   compareTaskStates,
   deepEqual,
-  describeHostPath,
+  describeNeededCopy,
   type FileKind,
   hostnameOf,
   isTerminal,
@@ -183,13 +183,16 @@ function* plannedTasks(
     const action = actionOf(old, present, isLost);
     if (action === undefined) return;
     const stopReason = old === undefined ? undefined : (stoppedFor.get(old.id) ?? reasons.get(old.id));
+    // A dry run starts every task, but a real node first looks at the paths.
+    const hostData = present && remoteHostDataOf(present);
+    const reason = hostData ? describeNeededCopy(hostData) : (stopReason ?? reasons.get(present?.id ?? '') ?? '');
     planned.push({
       deed: action,
       slot: (present ?? old)?.slot ?? 0,
       fromNodeId: old?.nodeId ?? '',
       toNodeId: action === 'wait' || action === 'stop' ? '' : (present?.nodeId ?? ''),
       taskId: old === undefined || old.id === present?.id ? '' : old.id,
-      reason: action === 'wait' ? waitReason(old, present) : (stopReason ?? reasons.get(present?.id ?? '') ?? ''),
+      reason: action === 'wait' ? waitReason(present) : reason,
     });
   });
   return planned.sort((a, b) => a.slot - b.slot || compareText(nodeOf(a), nodeOf(b)));
@@ -199,16 +202,8 @@ function nodeOf({ toNodeId, fromNodeId }: PlannedTask): string {
   return toNodeId === '' ? fromNodeId : toNodeId;
 }
 
-/** A dry run starts every task, but a real node first looks at the paths. */
-function hostDataReason(task: Task): string | undefined {
-  const hostData = remoteHostDataOf(task);
-  return hostData?.paths.map((path) => describeHostPath(hostData, path)).join('; ');
-}
-
-function waitReason(old: Task | undefined, task: Task | undefined): string {
-  if (task && !isWaiting(task)) {
-    return (task.id !== old?.id && hostDataReason(task)) || 'it waits for its node, so that it does not run twice';
-  }
+function waitReason(task: Task | undefined): string {
+  if (task && !isWaiting(task)) return 'it waits for its node, so that it does not run twice';
   return task?.status.error || task?.holdReason || 'it is waiting to be scheduled';
 }
 
@@ -220,7 +215,6 @@ function actionOf(
 ): PlannedDeed | undefined {
   if (present === undefined) return old === undefined ? undefined : 'stop';
   if (isWaiting(present)) return old !== undefined && isWaiting(old) ? undefined : 'wait';
-  if (old?.id !== present.id && remoteHostDataOf(present) !== undefined) return 'wait';
   if (old === undefined || isWaiting(old)) return 'create';
   if (isHeld(old) && !isHeld(present)) return 'create';
   if (old.nodeId !== present.nodeId) return 'move';

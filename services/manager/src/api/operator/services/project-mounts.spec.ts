@@ -1,10 +1,10 @@
-import { computeChangeDenial, computeVisible } from '@skep/access';
+import { computeChangeDenial } from '@skep/access';
 import { mapMounts } from '@skep/objects';
 import { updateOf } from '@skep/store';
 import { expect, it } from 'vitest';
 import { aNode } from '@skep/objects/testing';
 import { StackWorld } from '../../../../testing/stack-world.ts';
-import { backupProblems, hostDataProblems } from '../../../monitoring/problems/data-problems.ts';
+import { backupProblems } from '../../../monitoring/problems/data-problems.ts';
 
 const PROJECT = { stack: 'shop', path: './data', filesId: '', isFile: false, overwriteId: '', foundOn: [] };
 const SENT = { type: 'volume', source: '', readOnly: true, project: { ...PROJECT, filesId: 'a'.repeat(64) } };
@@ -88,49 +88,8 @@ it.each([
   await world.pass(15);
   await world.release({ db: { image: 'db', volumes: ['/srv/data/:/data'], deploy } });
   expect(taskOf().hostData).toEqual(
-    paths && { nodeId: first.nodeId, hostname: expect.any(String), paths, digests: {}, isMoved: false },
+    paths && { nodeId: first.nodeId, hostname: expect.any(String), paths, isLocal: false, isMoved: false },
   );
-});
-
-it("passes on the digests of a path's files, and hides them from viewers", async () => {
-  const { world, update } = await aStack();
-  const { view } = world.store;
-  const [first] = view.list('task');
-  const observations = { dataPaths: ['/srv/data'], digests: { '/srv/data': 'c0ffee' } };
-  world.store.seed({ action: 'update', kind: 'task', object: { ...first, status: { ...first.status, observations } } });
-  await update({ target: '/other' });
-  const countFor = (role) =>
-    ['task', 'node']
-      .flatMap((kind) => view.list(kind).map((object) => computeVisible(view, { role, stacks: [] }, { kind, object })))
-      .filter((one) => JSON.stringify(one).includes('c0ffee')).length;
-  expect([countFor('admin'), countFor('viewer')]).toEqual([3, 0]);
-});
-
-it.each([
-  [{ '/srv/data': 'same' }, 0],
-  [{}, 1],
-])('names a host path that changed behind a failover, until a forced update: %j', async (latest, count) => {
-  const { world, update } = await aStack();
-  const { view } = world.store;
-  await update({ target: '/second' });
-  const [former, task] = world.started.map(({ id }) => view.get('task', id));
-  const [paths, digests] = [['/srv/data'], { '/srv/data': 'same' }];
-  const observations = { dataPaths: paths, digests: latest };
-  for (const object of [
-    { ...former, nodeId: 'far', status: { ...former.status, runningSinceMs: 1, observations } },
-    {
-      ...task,
-      status: { ...task.status, observations },
-      hostData: { nodeId: 'far', hostname: 'far', paths, digests, isMoved: false },
-    },
-  ])
-    world.store.seed({ action: 'update', kind: 'task', object });
-  const problems = () => view.list('node').flatMap((node) => hostDataProblems(view, node));
-  await update({ target: '/third' });
-  expect(problems()).toHaveLength(count);
-  world.force('shop_db', { task: { ...world.service('shop_db').spec.task, forceUpdate: 1 } });
-  await world.pass(15);
-  expect(problems()).toEqual([]);
 });
 
 it('pins a file when it is written, and reports a second written copy', async () => {

@@ -3,7 +3,7 @@ import { hostnameOf, isJob, isOnNodeDisk } from '@skep/objects';
 import { placeContainer, type PlacementIndex, placeOfPin, volumesBoundTogether } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 import { fellowMembersOf } from './members.ts';
-import { followersOf, sourceRefusal, standaloneRefusal, targetRefusal } from './move-refusals.ts';
+import { followersOf, hostDataRefusal, sourceRefusal, standaloneRefusal, targetRefusal } from './move-refusals.ts';
 
 export type MoveDecision =
   | { readonly kind: 'move'; readonly pins: readonly VolumePin[]; readonly targetNodeId: string }
@@ -30,7 +30,7 @@ export function computeMove(
   const refusal =
     [pin, ...pins].map((one) => sourceRefusal(view, one)).find((problem) => problem !== undefined) ??
     standaloneRefusal(view, volumes) ??
-    (wanted && targetRefusal(view, volumes, wanted));
+    (wanted ? targetRefusal(view, volumes, wanted) : hostDataRefusal(view, volumes));
   if (refusal !== undefined) return refuse(refusal);
   const others = view.list('node').filter(({ id }) => id !== pin.nodeId);
   const suitable = wanted ? [wanted] : others.filter((node) => targetRefusal(view, volumes, node) === undefined);

@@ -1,7 +1,10 @@
 import type { Node, PortConfig, Service, Task, VolumePin } from '@skep/contracts';
 import {
+  describeHostPaths,
   findUnmetConstraint,
   hasDriverSettings,
+  HOST_DATA_REMEDY,
+  hostDataOn,
   hostnameOf,
   isTerminal,
   localVolumesOf,
@@ -11,7 +14,7 @@ import {
   volumeRemedy,
   volumeScopeOf,
 } from '@skep/objects';
-import { hasAnyPlatform, placeOfPin, servicesMounting, volumesBoundTogether } from '@skep/scheduling';
+import { hasAnyPlatform, hostDataFor, placeOfPin, servicesMounting, volumesBoundTogether } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 import { busyRefusal } from '../operations/operation-records.ts';
 
@@ -65,7 +68,26 @@ export function targetRefusal(view: StoreView, volumes: readonly string[], node:
     const remedy = `Run "swarmctl node update --availability active ${name}", or choose another node.`;
     return `Node ${name} takes no tasks, because its availability is ${node.spec.availability}. ${remedy}`;
   }
-  return suitabilityRefusal(view, volumes, node) ?? companionRefusal(view, volumes, node);
+  return (
+    suitabilityRefusal(view, volumes, node) ??
+    companionRefusal(view, volumes, node) ??
+    hostDataRefusal(view, volumes, node)
+  );
+}
+
+/** A bind mount cannot follow the volumes. One on a lost node must not block the restore for other services. */
+export function hostDataRefusal(view: StoreView, volumes: readonly string[], target?: Node): string | undefined {
+  const holders = view.list('node').filter((node) => node.hostData && node.id !== target?.id && !isAway(node));
+  for (const { spec } of followersOf(view, volumes)) {
+    const { name } = spec.annotations;
+    for (const node of holders) {
+      const record = hostDataOn(node, name);
+      const data = record && hostDataFor(view, spec, { ...record, nodeId: node.id, hostname: hostnameOf(node) });
+      if (data?.isLocal !== true || data.isMoved) continue;
+      return `The service ${name} cannot follow its volume: ${describeHostPaths(data)}. ${HOST_DATA_REMEDY}.`;
+    }
+  }
+  return undefined;
 }
 
 /** The reasons of `targetRefusal` that remain when the node is ready and active. */

@@ -1,0 +1,92 @@
+import { PlacementIndex } from '@skep/scheduling';
+import { expect, it } from 'vitest';
+import { StackWorld } from '../../testing/stack-world.ts';
+import { computeMove } from '../volumes/local-volumes/moves/compute-move.ts';
+
+/** The service db runs with a plain bind mount, and its worker has found `dataPaths` on the node's disk. */
+async function aStack({ dataPaths = ['/srv/data'], volumes = [], deploy = {} } = {}) {
+  const world = new StackWorld();
+  const { view } = world.store;
+  const release = (more = {}, image = 'db') =>
+    world.release({ db: { image, volumes: ['/srv/data:/data', ...volumes], deploy: { ...deploy, ...more } } });
+  await release();
+  const [first] = view.list('task');
+  const { nodeId } = first;
+  const status = { ...first.status, observations: { dataPaths } };
+  world.store.seed({ action: 'update', kind: 'task', object: { ...first, status } });
+  await world.pass(1);
+  async function changeNode(fields, spec = {}) {
+    const node = view.get('node', nodeId);
+    world.store.seed({
+      action: 'update',
+      kind: 'node',
+      object: { ...node, ...fields, spec: { ...node.spec, ...spec } },
+    });
+    await world.pass(15);
+  }
+  const setAvailability = (availability) => changeNode({}, { availability });
+  const starts = () =>
+    [...Map.groupBy(world.started, ({ id }) => id).values()].map(([task]) =>
+      task.nodeId === nodeId ? 'here' : 'away',
+    );
+  return { world, view, nodeId, release, changeNode, setAvailability, starts };
+}
+
+it.each([
+  [['/srv/data'], 'wait', ['here']],
+  [[], 'move', ['here', 'away']],
+])('does what its plan says when a node with the local paths %j is lost', async (dataPaths, action, expected) => {
+  const { world, nodeId, starts } = await aStack({ dataPaths });
+  const plan = await world.control.planChanges({ changes: [{ kind: 'node-loss', reference: nodeId }] });
+  world.setNodeState(nodeId, 'down');
+  await world.pass(60);
+  expect([plan.services[0].tasks[0].deed, starts()]).toEqual([action, expected]);
+});
+
+it('waits for a drained node with one task, names the path, and returns', async () => {
+  const { view, setAvailability, starts } = await aStack();
+  await setAvailability('drain');
+  expect(view.waitingTasks().map(({ status }) => status.error)).toEqual([
+    expect.stringMatching(/\/srv\/data stays on node .*drain.*com.skep.pin=false/),
+  ]);
+  await setAvailability('active');
+  expect(starts()).toEqual(['here', 'here']);
+});
+
+it.each([
+  ['a label', () => ({ labels: { 'com.skep.pin': 'false' } }), undefined],
+  ['a constraint', (nodeId) => ({ placement: { constraints: [`node.id != ${nodeId}`] } }), true],
+])('frees a waiting task by %s', async (_, deployOf, isMoved) => {
+  const { world, nodeId, release, setAvailability, starts } = await aStack();
+  await setAvailability('drain');
+  await release(deployOf(nodeId));
+  expect([starts(), world.started.at(-1).hostData?.isMoved]).toEqual([['here', 'away'], isMoved]);
+});
+
+it('stops nothing for an update while the node is paused', async () => {
+  const { world, release, setAvailability, starts } = await aStack();
+  await setAvailability('pause');
+  await release({}, 'db:2');
+  expect(world.stopped).toEqual([]);
+  await setAvailability('active');
+  expect(starts()).toEqual(['here', 'here']);
+});
+
+it('finishes a start-first update although only one task fits on the node', async () => {
+  const deploy = { update_config: { order: 'start-first' }, placement: { max_replicas_per_node: 1 } };
+  const { release, starts } = await aStack({ deploy });
+  await release({}, 'db:2');
+  expect(starts()).toEqual(['here', 'here']);
+});
+
+it('is not replaced before a reboot', async () => {
+  const { world, view, changeNode } = await aStack({ deploy: { update_config: { order: 'start-first' } } });
+  await changeNode({ evacuation: { bootId: '', startedAtMs: world.fixture.clock.nowMs, durationMs: 600_000 } });
+  expect(view.list('task')).toHaveLength(1);
+});
+
+it('refuses to move a volume that its service could not follow', async () => {
+  const { view } = await aStack({ volumes: ['data:/volume'] });
+  const { problem } = computeMove(view, view.get('pin', 'shop_data'), undefined, PlacementIndex.fromView(view));
+  expect(problem).toContain('shop_db cannot follow its volume: the data in /srv/data');
+});
