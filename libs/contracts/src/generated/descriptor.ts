@@ -4494,10 +4494,6 @@ export const descriptor = {
          "type": "string",
          "id": 3
         },
-        "isMoved": {
-         "type": "bool",
-         "id": 5
-        },
         "isLocal": {
          "type": "bool",
          "id": 6
@@ -4507,6 +4503,10 @@ export const descriptor = {
         [
          4,
          4
+        ],
+        [
+         5,
+         5
         ]
        ]
       },

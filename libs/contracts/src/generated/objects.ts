@@ -349,8 +349,6 @@ export interface HostData {
   readonly nodeId: string;
   readonly hostname: string;
   readonly paths: readonly string[];
-  /** The service's constraints exclude the node, so the user has moved it. Any copy that is not empty will do. */
-  readonly isMoved: boolean;
   /** A worker has seen the data on the node's own disk. Otherwise the task ended too soon, and it may be on a shared one. */
   readonly isLocal: boolean;
 }

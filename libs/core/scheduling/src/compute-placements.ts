@@ -264,13 +264,13 @@ class SchedulingRun {
   private refusalOn(task: Task, filters: Filters, candidates: readonly Candidate[]): PlacementExplanation {
     const hostData = bindingHostDataOf(this.view, task);
     const needs = VolumeNeeds.for(task, this.view);
-    // A volume on the same node would keep the task there anyway, and has its own remedies.
-    if (hostData !== undefined && needs?.nodeIds?.includes(hostData.nodeId) !== true) {
-      const refusal = this.detailOn(hostData.nodeId, allOf(filters));
-      return this.dataWait(describeHostDataWait(hostData, refusal), [hostData.nodeId]);
-    }
     const others = allOf(filters).filter(({ code }) => code !== 'local-volume');
     const text = needs && describeVolumeWait(this.view, needs, ({ id }) => this.detailOn(id, others));
+    // A volume's remedies do not help while a host path keeps the task on a node that refuses it.
+    if (hostData && (text === undefined || this.detailOn(hostData.nodeId, others) !== undefined)) {
+      const refusal = this.detailOn(hostData.nodeId, allOf(filters));
+      return this.dataWait(describeHostDataWait(this.view, hostData, refusal), [hostData.nodeId]);
+    }
     if (text === undefined) return explainRefusal(allOf(filters), candidates);
     return this.dataWait(text, needs?.nodeIds?.slice(0, NODES_NAMED_MAX) ?? []);
   }

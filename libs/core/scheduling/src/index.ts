@@ -14,7 +14,7 @@ export { VolumeUses } from './volume-uses.ts';
 export { nodeAffinity, type PlacementPreferences, preferencesOf } from './preferences.ts';
 export { computePins } from './local-volumes/compute-pins.ts';
 export { VolumeNeeds } from './local-volumes/volume-needs.ts';
-export { volumeObstacleOf } from './local-volumes/volume-obstacle.ts';
+export { nodeRefusalOf, volumeObstacleOf } from './local-volumes/volume-obstacle.ts';
 export { holdersOf, lastUserOf, siteOf } from './local-volumes/volume-site.ts';
 export { firstPinAt, pinAt, placeOfPin } from './local-volumes/pin-changes.ts';
 export { servicesMounting, tasksMounting, volumesBoundTogether } from './local-volumes/volume-users.ts';
@@ -22,4 +22,4 @@ export { type FoundCopy, resolveDoubt, withDoubt } from './local-volumes/pin-dou
 export { divergedNodesOf, findNewerCopy, newerCopyOffer } from './local-volumes/newer-copy.ts';
 export { hasReturned } from './returned-task.ts';
 export { describeSecondServer } from './local-volumes/first-server.ts';
-export { bindingHostDataOf, hostDataFor, type HostDataUse } from './local-volumes/host-data.ts';
+export { bindingHostDataOf, hostDataFor } from './local-volumes/host-data.ts';

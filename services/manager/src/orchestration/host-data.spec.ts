@@ -1,7 +1,10 @@
+import { judgeMember, membersOf } from '@skep/orchestration';
 import { PlacementIndex } from '@skep/scheduling';
 import { expect, it } from 'vitest';
 import { StackWorld } from '../../testing/stack-world.ts';
 import { computeMove } from '../volumes/local-volumes/moves/compute-move.ts';
+
+const OPT_OUT = { 'com.skep.pin': 'false' };
 
 /** The service db runs with a plain bind mount, and its worker has found `dataPaths` on the node's disk. */
 async function aStack({ dataPaths = ['/srv/data'], volumes = [], deploy = {} } = {}) {
@@ -53,14 +56,31 @@ it('waits for a drained node with one task, names the path, and returns', async 
   expect(starts()).toEqual(['here', 'here']);
 });
 
-it.each([
-  ['a label', () => ({ labels: { 'com.skep.pin': 'false' } }), undefined],
-  ['a constraint', (nodeId) => ({ placement: { constraints: [`node.id != ${nodeId}`] } }), true],
-])('frees a waiting task by %s', async (_, deployOf, isMoved) => {
-  const { world, nodeId, release, setAvailability, starts } = await aStack();
+it('frees a waiting task when its service opts out', async () => {
+  const { world, release, setAvailability, starts } = await aStack();
   await setAvailability('drain');
-  await release(deployOf(nodeId));
-  expect([starts(), world.started.at(-1).hostData?.isMoved]).toEqual([['here', 'away'], isMoved]);
+  await release({ labels: OPT_OUT });
+  expect([starts(), world.started.at(-1).hostData]).toEqual([['here', 'away'], undefined]);
+});
+
+it('keeps running when a constraint excludes its node, until its service opts out', async () => {
+  const { world, nodeId, release, starts } = await aStack();
+  const placement = { constraints: [`node.id != ${nodeId}`] };
+  await release({ placement });
+  expect(world.stopped).toEqual([]);
+  await release({ placement, labels: OPT_OUT });
+  expect(starts()).toEqual(['here', 'away']);
+});
+
+it('does not hold up the restore of its volume on another node', async () => {
+  const { world, view, nodeId } = await aStack({ volumes: ['data:/volume'] });
+  world.setNodeState(nodeId, 'down');
+  const other = view.list('node').find(({ id }) => id !== nodeId);
+  world.store.seed({ action: 'update', kind: 'pin', object: { ...view.get('pin', 'shop_data'), nodeId: other.id } });
+  await world.pass(15);
+  const { nowMs } = world.fixture.clock;
+  const verdict = judgeMember(view, membersOf(view, ['shop_data'])[0], { sinceMs: nowMs, nowMs, isMonitored: false });
+  expect(verdict).toMatchObject({ kind: 'excused', reason: expect.stringContaining('/srv/data stays on node') });
 });
 
 it('stops nothing for an update while the node is paused', async () => {

@@ -9,12 +9,11 @@ import { describeNeededCopy, HOST_DATA_REMEDY, isLocalFileSystem, isSharedFileSy
 const DEADLINE_MS = 20_000;
 const RESOLVE_STEPS_MAX = 256;
 
-/** Prints the copy's file system and kind. Folders and empty files are no data: engines create them on every node. */
+/** Prints the path's file system, and whether it is a socket or device. */
 const INSPECT_COPY = `
 [ -e /data ] || exit 0
 stat -f -c %T /data
-if [ ! -d /data ] && [ ! -f /data ]; then echo special
-elif [ -n "$(find /data -type f -size +0c -print -quit)" ]; then echo filled; else echo empty; fi`;
+[ -d /data ] || [ -f /data ] || echo special`;
 
 /** The sources of those of a process's mounts that are files or folders on a local disk. */
 export async function localPathsOf(
@@ -67,8 +66,7 @@ export async function requireHostData(engine: HelperEngine, data: HostData, sign
     const spec = { ...rights, operationId: randomUUID(), role: 'paths', command: ['sh', '-c', INSPECT_COPY], binds };
     const { stdout } = await runHelper(engine, spec, { signal, deadlineMs: DEADLINE_MS });
     const [system = '', kind] = stdout.split('\n');
-    if (isSharedFileSystem(system) || kind === 'special' || (data.isMoved && kind === 'filled')) continue;
-    const remedy = data.isMoved ? 'Copy the files' : `Make ${data.hostname} available`;
-    throw new Interruption(`${describeNeededCopy({ ...data, paths: [source] })}. ${remedy}. ${HOST_DATA_REMEDY}`);
+    if (isSharedFileSystem(system) || kind === 'special') continue;
+    throw new Interruption(`${describeNeededCopy({ ...data, paths: [source] })}. ${HOST_DATA_REMEDY}`);
   }
 }

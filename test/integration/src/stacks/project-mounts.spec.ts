@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname } from 'node:path';
 import { condaForgeProgram, eventually, mustRunCommand, needsPrograms, releasedProgram } from '@skep/testing';
@@ -229,7 +229,7 @@ services: { db: { <<: *app, volumes: ["${root}/host:/host", /kept, /www, ${more}
   const untilWaiting = (service, text) =>
     until('it waits', async () => (await must('service', 'ps', '--no-trunc', service)).includes(text));
 
-  it("keep another client's service on its node, until a constraint moves it to a copy", async () => {
+  it("keep another client's service on its node, until a label frees it", async () => {
     write({ rows: 'first' }, ['disk/bound']);
     await must(...`service create -d --name old_db ${bound('/m')}`.split(' '));
     await until(
@@ -243,13 +243,9 @@ services: { db: { <<: *app, volumes: ["${root}/host:/host", /kept, /www, ${more}
       expect(stdout + stderr).toContain(`/bound stays on node ${name}`);
     }
     // The nodes share this path, so even an identical copy does not let it move.
-    await untilWaiting('old_db', 'which cannot run the task');
-    renameSync(`${root}/disk`, `${root}/first`);
-    write({ rows: '' }, ['disk/bound']);
-    await must(...`service update -d --constraint-add node.hostname!=${name} old_db`.split(' '));
-    await untilWaiting('old_db', 'only with a copy');
-    write({ rows: 'copied' }, ['disk/bound']);
-    expect(await inSkep('old_db', 'cat /m/rows')).toBe('copied');
+    await untilWaiting('old_db', 'which is drained');
+    await must(...'service update -d --label-add com.skep.pin=false old_db'.split(' '));
+    expect(await inSkep('old_db', 'cat /m/rows')).toBe('first');
     await must('node', 'update', '--availability', 'active', name);
     await must('service', 'rm', 'old_db');
   });

@@ -4,7 +4,8 @@ import { type Connection, withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { READ } from '../../client/listing.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
-import { listPinnedVolumes, warnOfStrandedVolumes } from './node-volumes.ts';
+import { describeHostData, listPinnedVolumes, warnOfStrandedVolumes } from './node-volumes.ts';
+import { warn } from '../../cli/warning.ts';
 
 /** `swarmctl node promote|demote|rm`. */
 export function addNodeRoles(node: Command, terminal: Terminal): void {
@@ -24,7 +25,10 @@ export function addNodeRoles(node: Command, terminal: Terminal): void {
     description: 'Remove nodes that are down, reschedule their tasks and revoke their certificates',
     act: async (connection, reference, { force }) => {
       const before = await listPinnedVolumes(connection);
+      const { node: removed } = await connection.control.getNode({ reference }, READ);
+      const stranded = await describeHostData(connection, removed);
       await withFreshRead(() => connection.control.removeNode({ reference, force: force === true }, READ));
+      warn(terminal, ...stranded);
       if (before.length > 0) warnOfStrandedVolumes(terminal, before, await listPinnedVolumes(connection));
     },
   });

@@ -49,7 +49,7 @@ export async function describeHostData({ control }: Connection, node: Node): Pro
     const record = hostDataOn(node, name);
     const paths = guardedPathsOf(spec).filter((path) => record?.paths.includes(path));
     if (record === undefined || paths.length === 0) return [];
-    const wait = `so the service waits for that node${record.isLocal ? '' : ', unless it is on a shared file system'}`;
+    const wait = `so the service waits${record.isLocal ? '' : ', unless it is on a shared file system'}`;
     return `${name}: ${describeHostPaths({ hostname: hostnameOf(node), paths })}, ${wait}. ${HOST_DATA_REMEDY}.`;
   });
 }

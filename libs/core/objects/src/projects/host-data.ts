@@ -5,8 +5,8 @@ import { runsOneTask, VOLUME_PIN_LABEL } from '../volumes/local-volumes.ts';
 import { cleanPath, isCheckablePath, isSystemPath } from './project-mounts.ts';
 
 export const HOST_DATA_REMEDY =
-  `To use whatever another node has at such a path, give the service the label ${VOLUME_PIN_LABEL}=false, ` +
-  'or mount it with ":ro"';
+  `The service label ${VOLUME_PIN_LABEL}=false, or ":ro" on the mount, lets it use any node's copy. ` +
+  'For a move, first copy the files and add a constraint for the new node';
 
 /** A stack's writable bind mounts on which `swarmctl` has not decided: another client or release has stored them. */
 export function unpinnedBindsOf({ container }: TaskSpec): readonly Pick<Mount, 'source' | 'target'>[] {
@@ -42,8 +42,7 @@ export function describeHostPaths({ hostname, paths }: Pick<HostData, 'hostname'
 
 /** What another node checks before it starts the task. */
 export function describeNeededCopy(data: HostData): string {
-  const copy = data.isMoved ? 'a copy' : 'a shared file system';
-  return `${describeHostPaths(data)}, and the task starts on another node only with ${copy} there`;
+  return `${describeHostPaths(data)}, and the task starts on another node only with a shared file system there`;
 }
 
 /** The node whose copy of a bind source the task has used, or has waited for. */

@@ -1,16 +1,8 @@
 // Remembers where a service's bind mounts without a pin have data, so that no later task starts without it.
-import type { ServiceSpec, Task, TaskState } from '@skep/contracts';
-import {
-  deepEqual,
-  guardedPathsOf,
-  hostDataOn,
-  hostnameIn,
-  meetsConstraintsOf,
-  stackOfSpec,
-  unpinnedBindsOf,
-} from '@skep/objects';
+import type { HostData, ServiceSpec, Task, TaskState } from '@skep/contracts';
+import { deepEqual, guardedPathsOf, hostDataOn, hostnameIn, stackOfSpec, unpinnedBindsOf } from '@skep/objects';
 import { type Change, type StoreView, updateOf } from '@skep/store';
-import { hostDataFor, type HostDataUse } from '@skep/scheduling';
+import { hostDataFor } from '@skep/scheduling';
 import { isUp } from '../task-condition.ts';
 
 const RECORDS_MAX = 200;
@@ -48,7 +40,7 @@ function mayHaveRun({ status }: Task): boolean {
 }
 
 /** Until its worker has looked, all of a task's paths count. */
-function useOf(view: StoreView, { spec, nodeId, status: { observations }, hostData }: Task): HostDataUse {
+function useOf(view: StoreView, { spec, nodeId, status: { observations }, hostData }: Task): HostData {
   return {
     nodeId,
     hostname: hostnameIn(view, nodeId),
@@ -58,16 +50,17 @@ function useOf(view: StoreView, { spec, nodeId, status: { observations }, hostDa
 }
 
 /** Tasks that never ran pass on what they were told, because history is pruned and a removed node has no records. */
-function fromHistory(view: StoreView, history: readonly Task[]): HostDataUse | undefined {
+function fromHistory(view: StoreView, history: readonly Task[]): HostData | undefined {
   const last = history.find(mayHaveRun);
-  return last ? useOf(view, last) : history.find(({ hostData }) => hostData)?.hostData;
+  const told = history.find(({ hostData }) => hostData)?.hostData;
+  if (last === undefined) return told;
+  return { ...useOf(view, last), ...(told?.nodeId === last.nodeId && { hostname: told.hostname }) };
 }
 
-/** A record does not count if the service's constraints exclude its node: the user has chosen another one. */
-function fromRecords(view: StoreView, { annotations: { name }, task }: ServiceSpec): HostDataUse | undefined {
+function fromRecords(view: StoreView, { annotations: { name } }: ServiceSpec): HostData | undefined {
   for (const node of view.list('node')) {
     const record = hostDataOn(node, name);
-    if (record === undefined || !meetsConstraintsOf(task, node)) continue;
+    if (record === undefined) continue;
     return { nodeId: node.id, hostname: hostnameIn(view, node.id), paths: record.paths, isLocal: record.isLocal };
   }
   return undefined;

@@ -1,7 +1,7 @@
 // The replicas that a move, backup or restore stops, and whether they are healthy again.
 import type { Service, Task } from '@skep/contracts';
 import { isJob, isTerminal, localVolumesOf, pinningOf, resolveUpdateConfig } from '@skep/objects';
-import { servicesMounting, VolumeNeeds } from '@skep/scheduling';
+import { bindingHostDataOf, servicesMounting, VolumeNeeds } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 import { closedPortsOf, servingSinceMs } from '../serving.ts';
 import { compareNewestFirst, isUp } from '../task-condition.ts';
@@ -83,7 +83,8 @@ export function judgeMember(
   const { wait, verdict, failure, message } = judgeService(view, service, nowMs);
   if (verdict === 'succeeded' && newest.status.state === 'complete') return { kind: 'healthy' };
   const taken = VolumeNeeds.for(newest, view)?.describeFirstServer();
-  const about = { service: service.spec.annotations.name, reason: taken ?? wait?.text ?? message };
+  const hostWait = newest.status.state === 'pending' && newest.hostData && newest.status.error;
+  const about = { service: service.spec.annotations.name, reason: taken ?? (hostWait || wait?.text) ?? message };
   if (!wasServing && (taken !== undefined || wait?.cause === 'dependency' || lacksVolume(view, newest)))
     return { ...about, kind: 'excused' };
   const exits = tasks.filter((task) => isExit(task) && changedAtMs(task) >= sinceMs);
@@ -114,8 +115,9 @@ function isExit({ status }: Task): boolean {
   return status.state === 'failed' || status.state === 'rejected' || status.state === 'complete';
 }
 
-/** Its volumes are on several nodes, or one has vanished. */
+/** Its volumes and host paths are on several nodes, or a volume has vanished. */
 function lacksVolume(view: StoreView, task: Task): boolean {
   const pins = pinsOf(view, task).filter(({ nodeId, hostname }) => nodeId !== '' && hostname !== undefined);
-  return new Set(pins.map(({ nodeId }) => nodeId)).size > 1 || pins.some(({ missing }) => missing === true);
+  const holders = [pins, bindingHostDataOf(view, task) ?? []].flat();
+  return new Set(holders.map(({ nodeId }) => nodeId)).size > 1 || pins.some(({ missing }) => missing === true);
 }

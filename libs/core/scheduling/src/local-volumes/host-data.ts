@@ -1,20 +1,16 @@
 // Which node a task is bound to by its bind mounts without a pin.
-import type { HostData, ServiceSpec, Task } from '@skep/contracts';
-import { describeHostPaths, guardedPathsOf, HOST_DATA_REMEDY, hostnameIn, meetsConstraintsOf } from '@skep/objects';
+import type { HostData, Node, ServiceSpec, Task } from '@skep/contracts';
+import { describeHostPaths, guardedPathsOf, HOST_DATA_REMEDY, hostnameIn } from '@skep/objects';
 import { featureLevelOf, LEVEL_OF_PROJECT_MOUNTS, type StoreView } from '@skep/store';
 
-export type HostDataUse = Omit<HostData, 'isMoved'>;
-
 /** What an earlier use means for a task of `spec`. Undefined if the spec guards none of its paths. */
-export function hostDataFor(view: StoreView, spec: ServiceSpec, use: HostDataUse): HostData | undefined {
+export function hostDataFor(view: StoreView, spec: ServiceSpec, use: HostData): HostData | undefined {
   const guarded = featureLevelOf(view.cluster()) >= LEVEL_OF_PROJECT_MOUNTS ? guardedPathsOf(spec) : [];
   const paths = use.paths.filter((path) => guarded.includes(path));
-  if (paths.length === 0) return undefined;
-  const node = view.get('node', use.nodeId);
-  return { ...use, paths, isMoved: node !== undefined && !meetsConstraintsOf(spec.task, node) };
+  return paths.length === 0 ? undefined : { ...use, paths };
 }
 
-/** The labels of the service and the node may have changed since the task was created, and it may have run. */
+/** Since the task was created, its service may have opted out, or its worker may have looked at the paths. */
 export function currentHostDataOf(view: StoreView, task: Task): HostData | undefined {
   const { nodeId } = task;
   const paths = task.status.observations?.dataPaths;
@@ -26,11 +22,17 @@ export function currentHostDataOf(view: StoreView, task: Task): HostData | undef
 /** The task's host data, if it can run on no other node than the one that has it. */
 export function bindingHostDataOf(view: StoreView, task: Task): HostData | undefined {
   const data = currentHostDataOf(view, task);
-  return data?.isLocal === true && !data.isMoved ? data : undefined;
+  return data?.isLocal === true ? data : undefined;
 }
 
-/** `refusal` says why that node does not take the task. It is undefined for a removed node. */
-export function describeHostDataWait(data: HostData, refusal: string | undefined): string {
-  const fate = refusal === undefined ? 'was removed' : `cannot run the task (${refusal})`;
-  return `${describeHostPaths(data)}, which ${fate}. ${HOST_DATA_REMEDY}`;
+/** `refusal` is the scheduler's reason why the data's node does not take the task. */
+export function describeHostDataWait(view: StoreView, data: HostData, refusal = ''): string {
+  return `${describeHostPaths(data)}, which ${fateOf(view.get('node', data.nodeId), refusal)}. ${HOST_DATA_REMEDY}`;
+}
+
+function fateOf(node: Node | undefined, refusal: string): string {
+  if (node === undefined) return 'was removed';
+  if (node.status.state !== 'ready') return `is ${node.status.state}. The task starts when it is back`;
+  if (node.spec.availability === 'active') return `cannot run the task (${refusal})`;
+  return `is ${node.spec.availability === 'drain' ? 'drained' : 'paused'}. The task starts when it is active`;
 }

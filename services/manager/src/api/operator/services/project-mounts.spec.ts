@@ -88,7 +88,7 @@ it.each([
   await world.pass(15);
   await world.release({ db: { image: 'db', volumes: ['/srv/data/:/data'], deploy } });
   expect(taskOf().hostData).toEqual(
-    paths && { nodeId: first.nodeId, hostname: expect.any(String), paths, isLocal: false, isMoved: false },
+    paths && { nodeId: first.nodeId, hostname: expect.any(String), paths, isLocal: false },
   );
 });
 

@@ -83,7 +83,7 @@ export function hostDataRefusal(view: StoreView, volumes: readonly string[], tar
     for (const node of holders) {
       const record = hostDataOn(node, name);
       const data = record && hostDataFor(view, spec, { ...record, nodeId: node.id, hostname: hostnameOf(node) });
-      if (data?.isLocal !== true || data.isMoved) continue;
+      if (data?.isLocal !== true) continue;
       return `The service ${name} cannot follow its volume: ${describeHostPaths(data)}. ${HOST_DATA_REMEDY}.`;
     }
   }
