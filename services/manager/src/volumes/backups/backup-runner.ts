@@ -18,7 +18,7 @@ import type { OperationRun, OperationRunner } from '../local-volumes/operations/
 import { BACKUP_STATE, type BackupRequest } from '../local-volumes/operations/operation-state.ts';
 import { holdsUsersSinceMs, isInPhase } from '../local-volumes/operations/phases.ts';
 import { awaitServices } from '../local-volumes/operations/service-verdict.ts';
-import { PeerAbsent, takeStopTurn } from '../local-volumes/operations/stop-turn.ts';
+import { UnsafeStop, takeStopTurn } from '../local-volumes/operations/stop-turn.ts';
 import { awaitStopped, checkStoppable, resumeUsers } from '../local-volumes/operations/volume-users.ts';
 import { dumpOutput, findDumpTask } from './dump-output.ts';
 import { unpauseUsers, whilePaused } from './paused-containers.ts';
@@ -230,7 +230,7 @@ async function maybeStop(run: OperationRun): Promise<boolean> {
   if (obstacle === undefined) {
     await secureImages(run, sourceNodeId, volumes);
     await takeStopTurn(run, 'stop').catch((error: unknown) => {
-      if (!(error instanceof PeerAbsent)) throw error;
+      if (!(error instanceof UnsafeStop)) throw error;
       obstacle = error.message;
     });
   }

@@ -271,6 +271,17 @@ describe('a backup', () => {
     expect([[...counts].sort(), world.backups().length]).toEqual([[1, 2], 3]);
   });
 
+  it('pauses a task that its paused node would not start again', async () => {
+    const world = aWorld();
+    const before = world.running;
+    const node = world.store.view.get('node', world.store.view.get('pin', 'data').nodeId);
+    const object = { ...node, spec: { ...node.spec, availability: 'pause' } };
+    world.store.seed({ action: 'update', kind: 'node', object });
+    await world.backUp().finish();
+    expect(world.operation.notes[0]).toMatch(/paused instead of stopped.*could not start again/);
+    expect([world.running, world.backups()[0].method]).toEqual([before, 'pause']);
+  });
+
   it('pauses a task that has written to an anonymous volume', async () => {
     const world = aWorld();
     const before = world.running;

@@ -4,7 +4,7 @@ import { Permits } from '@skep/adapter-system';
 import type { Service, VolumeOperation } from '@skep/contracts';
 import { isJob, STACK_LABEL } from '@skep/objects';
 import { findAbsentPeer, type Member, membersOf, runningMigrationOf } from '@skep/orchestration';
-import { servicesMounting } from '@skep/scheduling';
+import { nodeRefusalOf, servicesMounting } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 import { OperationFailure } from '../operation-errors.ts';
 import type { OperationRun } from './operation-run.ts';
@@ -17,14 +17,16 @@ const JOB_WAIT_MS_MAX = 10 * 60_000;
 const MIGRATION_WAIT_MS_MAX = 60 * 60_000;
 /** For a replica that is down for a reason other than an operation. */
 const PEER_WAIT_MS_MAX = 2 * 60_000;
+/** Nodes take no tasks for a moment after a change of leader. */
+const NODE_WAIT_MS_MAX = 5_000;
 const TURN_WAIT_MS_MAX = 6 * 3_600_000;
 const POLL_MS = 250;
 
 /** By store. Two operations must not both find that it is their turn. */
 const DECISIONS = new WeakMap<object, Permits>();
 
-/** Another replica of the service is down, so stopping this one could cost the service its quorum. */
-export class PeerAbsent extends OperationFailure {}
+/** A stop could cost a service its quorum, or the stopped task could not start again. A pause does neither. */
+export class UnsafeStop extends OperationFailure {}
 
 interface Obstacle {
   /** Ends the sentence "waiting for …". */
@@ -97,7 +99,20 @@ function findObstacles(run: OperationRun, members: readonly Member[], how: 'stop
     return isRelated ? [obstacleOf(`the ${other.kind} of volume ${id}`, TURN_WAIT_MS_MAX)] : [];
   });
   const peer = how === 'stop' ? findAbsentPeer(view, members) : undefined;
-  return [...migrations, ...jobs, ...others, ...(peer === undefined ? [] : [peerObstacle(peer)])];
+  const restarts = how === 'stop' && operation.kind === 'backup' ? restartObstacles(run) : [];
+  return [...migrations, ...jobs, ...others, ...(peer === undefined ? [] : [peerObstacle(peer)]), ...restarts];
+}
+
+/** A node that is paused or has a fault keeps its tasks, but takes no new ones. An update may also exclude it. */
+function restartObstacles({ view, operation }: OperationRun): readonly Obstacle[] {
+  return liveTasks(view, operation.volumes, operation.sourceNodeId).flatMap((task) => {
+    const spec = view.get('service', task.serviceId)?.spec.task;
+    const reason =
+      spec && task.status.state === 'running' && nodeRefusalOf({ ...task, spec }, view.get('node', task.nodeId));
+    if (!reason) return [];
+    const failure = new UnsafeStop(`The service ${task.serviceName} could not start again on its node (${reason}).`);
+    return { awaited: 'the node to take tasks', waitMsMax: NODE_WAIT_MS_MAX, failure };
+  });
 }
 
 /** The members of a cluster are replicas of one service, or services of one stack. */
@@ -123,7 +138,7 @@ function obstacleOf(awaited: string, waitMsMax: number): Obstacle {
 }
 
 function peerObstacle(peer: string): Obstacle {
-  const failure = new PeerAbsent(
+  const failure = new UnsafeStop(
     `The replica ${peer} is down, and stopping another could cost its service the majority. ` +
       `Run "swarmctl why ${peer.replace(/\.\d+$/, '')}".`,
   );
