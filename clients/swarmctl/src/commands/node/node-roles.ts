@@ -4,7 +4,7 @@ import { type Connection, withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { READ } from '../../client/listing.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
-import { describeHostData, listPinnedVolumes, warnOfStrandedVolumes } from './node-volumes.ts';
+import { describeHostData, forWarning, listPinnedVolumes, warnOfStrandedVolumes } from './node-volumes.ts';
 import { warn } from '../../cli/warning.ts';
 
 /** `swarmctl node promote|demote|rm`. */
@@ -25,8 +25,9 @@ export function addNodeRoles(node: Command, terminal: Terminal): void {
     description: 'Remove nodes that are down, reschedule their tasks and revoke their certificates',
     act: async (connection, reference, { force }) => {
       const before = await listPinnedVolumes(connection);
-      const { node: removed } = await connection.control.getNode({ reference }, READ);
-      const stranded = await describeHostData(connection, removed);
+      const stranded = await forWarning(
+        connection.control.getNode({ reference }, READ).then((found) => describeHostData(connection, found.node)),
+      );
       await withFreshRead(() => connection.control.removeNode({ reference, force: force === true }, READ));
       warn(terminal, ...stranded);
       if (before.length > 0) warnOfStrandedVolumes(terminal, before, await listPinnedVolumes(connection));

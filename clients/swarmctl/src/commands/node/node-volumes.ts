@@ -22,10 +22,14 @@ import { poll } from '../../wait/poll.ts';
 const WRITE_REPORT_MS = 3_000;
 const STOP_WAIT_MS = 120_000;
 
+export function listPinnedVolumes(connection: Connection): Promise<readonly LocalVolume[]> {
+  return forWarning(mustListPinnedVolumes(connection));
+}
+
 /** For warnings only, so a manager that is too old or does not answer counts as having none. */
-export async function listPinnedVolumes(connection: Connection): Promise<readonly LocalVolume[]> {
+export async function forWarning<T>(listing: Promise<readonly T[]>): Promise<readonly T[]> {
   try {
-    return await mustListPinnedVolumes(connection);
+    return await listing;
   } catch (error) {
     if (isFailedCall(error)) return [];
     throw error;
