@@ -35,7 +35,7 @@ export function restoreTargets(
     (isUsable(pin?.nodeId) && node.id !== pin?.nodeId ? standaloneRefusal(view, [name]) : undefined);
   const home = [name, ...volumesBoundTogether(view, name)].map((one) => view.get('pin', one)?.nodeId).find(isUsable);
   // A volume leaves a node that is up only on request.
-  const fixed = wanted ?? usable.find(({ id, spec }) => id === home && spec.availability === 'active');
+  const fixed = wanted ?? usable.find(({ id, spec }) => id === home && spec.availability !== 'drain');
   const load = ({ id }: Node): number => view.tasksOnNode(id).filter(({ status }) => !isTerminal(status.state)).length;
   const fellows = fellowMembersOf(view, [name]);
   const crowd = ({ id }: Node): number => fellows.filter(({ nodeId }) => nodeId === id).length;
