@@ -51,7 +51,7 @@ export { retiringInTheWay, whyRemovedFirst } from './retirement.ts';
 export { completedReplicas, hasCompleted, hasCompletedLate, hasFailed, isOneShot } from './completion.ts';
 export { withRerun, withResumedRollback, withResumedWait, withRetry } from './retry.ts';
 export { withSkippedRun } from './skip-run.ts';
-export { updateFailureOf } from './update-reasons.ts';
+export { updateFailureOf, updateHoldOf } from './update-reasons.ts';
 export { MIGRATION_STOPPED, runningMigrationOf } from './migrations.ts';
 export { findAbsentPeer, judgeMember, type Member, type MemberVerdict, membersOf } from './volumes/volume-members.ts';
 export { durationText } from './duration-text.ts';

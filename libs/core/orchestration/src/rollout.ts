@@ -62,12 +62,14 @@ export class Rollout {
     return Math.min(this.due.length, Math.max(0, this.config.canary - changed));
   }
 
-  /** Why running tasks are not replaced yet: a replacement could not run on the node that has its volume. */
+  /** Why tasks are not replaced yet: a replacement could not run on the node that has its data. */
   get volumeHold(): string | undefined {
     const { view, service } = this.context;
     if (!service.spec.task.container.mounts.some(isLocalVolume) && guardedPathsOf(service.spec).length === 0)
       return undefined;
-    for (const task of this.due.flatMap(({ outdated }) => outdated).filter(isRunning)) {
+    for (const task of this.due.flatMap(({ outdated }) => outdated)) {
+      // A task that is restarting counts too, unless it cannot run either.
+      if (!isRunning(task) && volumeObstacleOf(view, task) !== undefined) continue;
       const obstacle = volumeObstacleOf(view, { ...task, spec: service.spec.task });
       if (obstacle !== undefined) return holdReason('volume', obstacle);
     }

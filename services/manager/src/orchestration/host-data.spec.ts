@@ -1,8 +1,9 @@
 import { judgeMember, membersOf } from '@skep/orchestration';
 import { PlacementIndex } from '@skep/scheduling';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { StackWorld } from '../../testing/stack-world.ts';
 import { computeMove } from '../volumes/local-volumes/moves/compute-move.ts';
+import { restoreTargets } from '../api/operator/backups/restore-target.ts';
 
 const OPT_OUT = { 'com.skep.pin': 'false' };
 
@@ -70,6 +71,36 @@ it('keeps running when a constraint excludes its node, until its service opts ou
   expect(world.stopped).toEqual([]);
   await release({ placement, labels: OPT_OUT });
   expect(starts()).toEqual(['here', 'away']);
+});
+
+it.each([
+  ['host path', {}],
+  ['volume', { dataPaths: [], volumes: ['data:/volume'] }],
+])('warns of an update that its %s holds, and restarts the old version after a crash', async (_, options) => {
+  const { world, view, nodeId } = await aStack(options);
+  const deploy = { placement: { constraints: [`node.id != ${nodeId}`] } };
+  const db = { image: 'db', volumes: ['/srv/data:/data', ...(options.volumes ?? [])], deploy };
+  expect(await world.preview({ db })).toEqual([expect.stringMatching(/cannot start.*constraint/)]);
+  await world.release({ db }, { seconds: 1 });
+  expect(world.service('shop_db').updateStatus.state).toBe('updating');
+  const [task] = view.list('task');
+  world.store.seed({
+    action: 'update',
+    kind: 'task',
+    object: { ...task, status: { ...task.status, state: 'failed' } },
+  });
+  // The worker takes a while to start the replacement.
+  const stall = vi.spyOn(world, 'nextState').mockReturnValue(undefined);
+  await world.pass(3);
+  stall.mockRestore();
+  await world.pass(30);
+  expect(world.status('shop_db').runningTasks).toBe(1);
+});
+
+it('does not take a volume off a paused node for a restore', async () => {
+  const { view, setAvailability } = await aStack({ dataPaths: [], volumes: ['data:/volume'] });
+  await setAvailability('pause');
+  expect(() => restoreTargets(view, 'shop_data', undefined, view.list('node'))).toThrow('--availability active');
 });
 
 it('does not hold up the restore of its volume on another node', async () => {

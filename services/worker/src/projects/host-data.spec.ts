@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { expect, it, onTestFinished } from 'vitest';
 import { localPathsOf } from './host-data.ts';
 
-it.runIf(process.platform === 'linux')('finds a mount behind symbolic links, and gives up on a loop', async () => {
+it('finds a mount behind symbolic links, and gives up on a loop', { tags: 'linux' }, async () => {
   const folder = mkdtempSync(`${tmpdir()}/links-`);
   onTestFinished(() => rmSync(folder, { recursive: true }));
   for (const [name, to] of Object.entries({ absolute: '/', relative: 'absolute', loop: 'loop' }))

@@ -6,7 +6,7 @@ import { cleanPath, isCheckablePath, isSystemPath } from './project-mounts.ts';
 
 export const HOST_DATA_REMEDY =
   `The service label ${VOLUME_PIN_LABEL}=false, or ":ro" on the mount, lets it use any node's copy. ` +
-  'For a move, first copy the files and add a constraint for the new node';
+  'For a move, first stop it, copy the files and add a constraint for the new node';
 
 /** A stack's writable bind mounts on which `swarmctl` has not decided: another client or release has stored them. */
 export function unpinnedBindsOf({ container }: TaskSpec): readonly Pick<Mount, 'source' | 'target'>[] {
@@ -42,7 +42,10 @@ export function describeHostPaths({ hostname, paths }: Pick<HostData, 'hostname'
 
 /** What another node checks before it starts the task. */
 export function describeNeededCopy(data: HostData): string {
-  return `${describeHostPaths(data)}, and the task starts on another node only with a shared file system there`;
+  return (
+    `${describeHostPaths(data)}, so that node must be ready and active. ` +
+    'Another starts the task only with a shared file system there'
+  );
 }
 
 /** The node whose copy of a bind source the task has used, or has waited for. */

@@ -26,7 +26,7 @@ import {
   TASK_STATE_RANK,
   withoutPolicies,
 } from '@skep/objects';
-import { downtimeWarning, hasFailed, hasHoldCode, isOnDownNode } from '@skep/orchestration';
+import { downtimeWarning, hasFailed, hasHoldCode, isOnDownNode, updateHoldOf } from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
 import { withNames } from '../../../state/named-spec.ts';
 import { backupStopWarnings } from '../services/backup-stops.ts';
@@ -92,12 +92,18 @@ export function* plannedServices(
     const slots = yield* plannedTasks(before.tasksOfService(id), after.tasksOfService(id), reasons, isLost);
     const [was, is] = [before.get('service', id), after.get('service', id)];
     const service = plannedService(was, is, { slots, isWritten: changedIds.has(id) }, named);
-    const warning = is && downtimeWarning(before, is);
+    const warning = is && (holdWarning(is) ?? downtimeWarning(before, is));
     const notes = { ...(isRetried(before, was, is) && { retried: true }), ...(warning !== undefined && { warning }) };
     if (service !== undefined) planned.push({ ...service, ...notes });
     yield;
   }
   return inOrder(planned);
+}
+
+/** Such an update replaces no task, so the plan would look harmless. */
+function holdWarning({ updateStatus }: Service): string | undefined {
+  const hold = updateStatus && updateHoldOf(updateStatus);
+  return hasHoldCode('volume', hold) ? `The update cannot start (${hold}).` : undefined;
 }
 
 /** The services that differ between two stores that share their unchanged objects. */
