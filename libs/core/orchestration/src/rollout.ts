@@ -1,6 +1,7 @@
 import type { Task } from '@skep/contracts';
 import {
   attemptStartedAtMs,
+  deepEqual,
   guardedPathsOf,
   isLocalVolume,
   resolveDependencies,
@@ -68,12 +69,21 @@ export class Rollout {
     if (!service.spec.task.container.mounts.some(isLocalVolume) && guardedPathsOf(service.spec).length === 0)
       return undefined;
     for (const task of this.due.flatMap(({ outdated }) => outdated)) {
-      // A task that is restarting counts too, unless it cannot run either.
-      if (!isRunning(task) && volumeObstacleOf(view, task) !== undefined) continue;
+      if (!isRunning(task) && !this.mayStartAgain(task)) continue;
       const obstacle = volumeObstacleOf(view, { ...task, spec: service.spec.task });
       if (obstacle !== undefined) return holdReason('volume', obstacle);
     }
     return undefined;
+  }
+
+  /**
+   * Whether an old task can start, or has lost its node during an update whose placement may exclude that node. An
+   * update that began after the loss may be the user's remedy, and must go on.
+   */
+  private mayStartAgain(task: Task): boolean {
+    const { view, service } = this.context;
+    if (volumeObstacleOf(view, task) === undefined) return true;
+    return task.meta.createdAtMs > this.startedAtMs && !deepEqual(task.spec.placement, service.spec.task.placement);
   }
 
   /** The hold that is to blame if the update misses its progress deadline. */

@@ -97,6 +97,14 @@ it.each([
   expect(world.status('shop_db').runningTasks).toBe(1);
 });
 
+it('returns to the old version if its node was away while an update excluded that node', async () => {
+  const { world, nodeId, release, setAvailability } = await aStack();
+  await release({ placement: { constraints: [`node.id != ${nodeId}`] } });
+  await setAvailability('drain');
+  await setAvailability('active');
+  expect(world.status('shop_db').runningTasks).toBe(1);
+});
+
 it('does not take a volume off a paused node for a restore', async () => {
   const { view, setAvailability } = await aStack({ dataPaths: [], volumes: ['data:/volume'] });
   await setAvailability('pause');
