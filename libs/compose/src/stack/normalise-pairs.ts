@@ -1,7 +1,8 @@
 import type { DocumentPath } from '../document-path.ts';
 import type { Pairs } from '../service-document.ts';
-import { type Hosts, isList, type Texts } from './stack-document.ts';
+import { isList, type Texts } from './stack-document.ts';
 import type { Report } from './stack-report.ts';
+import type { Hosts } from './build-document.ts';
 
 /** Names with their values. A name without a value has null. */
 export function toEntries(pairs: Pairs | undefined, at: DocumentPath, report: Report): [string, string | null][] {

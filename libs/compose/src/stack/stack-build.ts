@@ -2,7 +2,7 @@ import { present } from '../values/parsed.ts';
 import { parseBytes } from '../values/size.ts';
 import { toEntries, toHostLines, toTexts } from './normalise-pairs.ts';
 import type { StackInputs } from './stack-inputs.ts';
-import type { BuildDocument, NormalBuild } from './stack-document.ts';
+import type { BuildDocument, NormalBuild } from './build-document.ts';
 import type { Report } from './stack-report.ts';
 
 /** How to build the image of a service that has a `build` key. */

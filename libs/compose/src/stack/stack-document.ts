@@ -8,26 +8,9 @@ import type {
   ServiceDocument,
   VolumeDocument,
 } from '../service-document.ts';
+import type { BuildDocument, Hosts, NormalBuild } from './build-document.ts';
 
 export type Texts = Readonly<Record<string, string>>;
-export type Hosts = readonly string[] | Readonly<Record<string, string | readonly string[]>>;
-
-export interface BuildDocument {
-  readonly context?: string;
-  readonly dockerfile?: string;
-  readonly dockerfile_inline?: string;
-  readonly args?: Pairs;
-  readonly target?: string;
-  readonly labels?: Pairs;
-  readonly network?: string;
-  readonly no_cache?: boolean;
-  readonly pull?: boolean;
-  readonly tags?: readonly string[];
-  readonly extra_hosts?: Hosts;
-  readonly shm_size?: string | number;
-  readonly cache_from?: readonly string[];
-  readonly platforms?: readonly string[];
-}
 
 interface EnvFileDocument {
   readonly path: string;
@@ -69,11 +52,6 @@ export type ComposeService = Replace<
     readonly mem_reservation?: string | number;
     readonly pids_limit?: number;
   }
->;
-
-export type NormalBuild = Replace<
-  BuildDocument,
-  { readonly context: string; readonly args?: Texts; readonly labels?: Texts; readonly extra_hosts?: readonly string[] }
 >;
 
 /** A service in long forms, with absolute paths, and with its files of variables and labels read. */

@@ -8,7 +8,6 @@ import {
   ignored,
   integer,
   type Keys,
-  list,
   mapping,
   propertiesOf,
   refused,
@@ -19,52 +18,14 @@ import {
 import { cores, oneOrMore, pairs, serviceSchema, size } from '../service-schema.ts';
 import { fileSchema } from '../file-document.ts';
 import { networkSchema } from '../network-document.ts';
+import { buildSchema, hosts, WINDOWS } from './build-document.ts';
 
-const WINDOWS = 'It is only for Windows containers, which Skep does not run';
 const CPU_TUNING = ignored('Tasks have no CPU scheduler settings. Use cpus to set a limit');
 const NAMESPACE = ignored("Tasks use the engine's default namespaces and cgroups");
 const ADDRESS = ignored('The cluster assigns the addresses of tasks. Connect by service name');
 const INTERFACE = ignored("The cluster configures a task's interfaces and routes");
 const HOOK = refused('Tasks have no lifecycle hooks. Run the command in the entrypoint or as a job');
 const MODELS = refused('Skep has no model runner. Run the model as a service');
-const BUILDKIT = ignored('Stack builds do not pass it to BuildKit');
-
-const hosts: Schema = {
-  ...pairs('a mapping, or a list of HOST:IP'),
-  additionalProperties: oneOrMore('an IP address or a list of them'),
-};
-
-const build: Schema = {
-  ...mapping({
-    context: ["Directory to build (default: the Compose file's)", text('a path')],
-    dockerfile: ['Dockerfile, relative to the context', text('a path')],
-    dockerfile_inline: ['Content of the Dockerfile', text()],
-    args: ['Build arguments', pairs()],
-    target: ['Stage to build', text('a stage name')],
-    labels: ['Image labels', pairs()],
-    network: ['Network for RUN instructions', text('a network name')],
-    no_cache: ['Do not use the build cache', flag],
-    pull: ['Always pull base images', flag],
-    tags: ['Additional names for the image', list('a list of image references')],
-    extra_hosts: ['Additional /etc/hosts entries during the build', hosts],
-    shm_size: ['Size of /dev/shm during the build', size],
-    cache_from: ['Images to use as cache sources', list('a list of image references')],
-    platforms: ['Platforms to build for', list('a list of platforms such as linux/amd64')],
-    additional_contexts: BUILDKIT,
-    cache_to: BUILDKIT,
-    entitlements: BUILDKIT,
-    no_cache_filter: BUILDKIT,
-    privileged: BUILDKIT,
-    provenance: BUILDKIT,
-    sbom: BUILDKIT,
-    secrets: BUILDKIT,
-    ssh: BUILDKIT,
-    isolation: ignored(WINDOWS),
-    ulimits: ignored("Builds use the engine's default limits"),
-  }),
-  type: ['object', 'string'],
-  expected: 'a path, or a mapping with context',
-};
 
 const envFile: Schema = {
   ...mapping(
@@ -81,7 +42,7 @@ const envFile: Schema = {
 };
 
 const serviceKeys: Keys = {
-  build: ['How "stack deploy --build" builds the image', build],
+  build: ['How "stack deploy --build" builds the image', buildSchema],
   env_file: ['Files of environment variables', { ...oneOrMore('a path or a list of files'), items: envFile }],
   label_file: ['Files of container labels', oneOrMore('a path or a list of paths')],
   extra_hosts: ['Additional /etc/hosts entries', hosts],
