@@ -5,6 +5,11 @@ import { oneOrMore, pairs, size } from '../service-schema.ts';
 
 export type Hosts = readonly string[] | Readonly<Record<string, string | readonly string[]>>;
 
+interface SecretDocument {
+  readonly source: string;
+  readonly target?: string;
+}
+
 export interface BuildDocument {
   readonly context?: string;
   readonly dockerfile?: string;
@@ -20,6 +25,9 @@ export interface BuildDocument {
   readonly shm_size?: string | number;
   readonly cache_from?: readonly string[];
   readonly platforms?: readonly string[];
+  readonly secrets?: readonly (string | SecretDocument)[];
+  readonly ssh?: Pairs | string;
+  readonly additional_contexts?: Pairs;
 }
 
 export interface NormalBuild extends BuildDocument {
@@ -27,6 +35,10 @@ export interface NormalBuild extends BuildDocument {
   readonly args?: Readonly<Record<string, string>>;
   readonly labels?: Readonly<Record<string, string>>;
   readonly extra_hosts?: readonly string[];
+  readonly secrets?: readonly SecretDocument[];
+  /** Each is ID or ID=PATH. */
+  readonly ssh?: readonly string[];
+  readonly additional_contexts?: Readonly<Record<string, string>>;
 }
 
 export const WINDOWS = 'It is only for Windows containers, which Skep does not run';
@@ -35,6 +47,23 @@ const BUILDKIT = ignored('Stack builds do not pass it to BuildKit');
 export const hosts: Schema = {
   ...pairs('a mapping, or a list of HOST:IP'),
   additionalProperties: oneOrMore('an IP address or a list of them'),
+};
+
+const MOUNT_OPTION = ignored('Set it in the Dockerfile, as an option of RUN --mount=type=secret');
+
+const secret: Schema = {
+  ...mapping(
+    {
+      source: ['The secret that the build can mount', text('a secret name')],
+      target: ['Its ID in the Dockerfile (default: the source)', text('an ID')],
+      uid: MOUNT_OPTION,
+      gid: MOUNT_OPTION,
+      mode: MOUNT_OPTION,
+    },
+    ['source'],
+  ),
+  type: ['object', 'string'],
+  expected: 'a secret name, or a mapping with source',
 };
 
 export const buildSchema: Schema = {
@@ -53,15 +82,18 @@ export const buildSchema: Schema = {
     shm_size: ['Size of /dev/shm during the build', size],
     cache_from: ['Images to use as cache sources', list('a list of image references')],
     platforms: ['Platforms to build for', list('a list of platforms such as linux/amd64')],
-    additional_contexts: BUILDKIT,
+    secrets: ['Secrets for RUN --mount=type=secret', list('a list of secrets', secret)],
+    ssh: [
+      'SSH agents or keys for RUN --mount=type=ssh',
+      { ...pairs('a list of "default" or ID=PATH'), type: ['object', 'array', 'string'] },
+    ],
+    additional_contexts: ['Named folders, URLs, docker-image://IMAGE or service:NAME', pairs()],
     cache_to: BUILDKIT,
     entitlements: BUILDKIT,
     no_cache_filter: BUILDKIT,
     privileged: BUILDKIT,
     provenance: BUILDKIT,
     sbom: BUILDKIT,
-    secrets: BUILDKIT,
-    ssh: BUILDKIT,
     isolation: ignored(WINDOWS),
     ulimits: ignored("Builds use the engine's default limits"),
   }),

@@ -14,7 +14,8 @@ import { normaliseService } from './normalise-service.ts';
 import { type InspectPath, SentFiles } from './sent-files.ts';
 import { StackInputs } from './stack-inputs.ts';
 import { linkAliases, type ServiceEntry } from './service-networks.ts';
-import { type StackBuild, toStackBuild } from './stack-build.ts';
+import { withoutBuildSecrets } from './build-secrets.ts';
+import { type StackBuild, toStackBuilds } from './stack-build.ts';
 import { type ComposeModel, escapeModel, toModelService } from './stack-config.ts';
 import type { ComposeResource, ComposeService, NormalResource } from './stack-document.ts';
 import { STACK_DEFAULT_NETWORK, type StackNames, withoutDots } from './stack-names.ts';
@@ -120,14 +121,13 @@ class StackReading {
       configs: resourcesOf(configs),
     };
     const context = { names, links: linkAliases(entries), inputs };
-    const builds: StackBuild[] = [];
     const plain = new Map([...entries].map(([key, entry]) => [key, toStackService(key, entry, context)]));
     // A service with an invalid shape has no spec, so its volumes would look unused.
     const specs = entries.size < names.services.size ? plain : withBackupPolicies(plain, volumes.values());
+    const builds = toStackBuilds(entries, specs, context);
+    const storedSecrets = withoutBuildSecrets(secrets, builds, specs.values());
     const services = [...specs].map(([key, spec]): DesiredService => {
-      const { service, report = this.report('services', key) } = entries.get(key) ?? {};
-      if (service?.build)
-        builds.push(toStackBuild(service.build, spec.annotations.name, spec.task.container.image, report));
+      const { report = this.report('services', key) } = entries.get(key) ?? {};
       return { spec, modePlace: formatPlace(report.place(['deploy', 'mode'])) };
     });
     const joined = new Set(services.flatMap(({ spec }) => spec.task.networks.map(({ target }) => target)));
@@ -149,7 +149,7 @@ class StackReading {
       services,
       networks: this.toNetworks(networks, joined),
       volumes: [],
-      files: [...this.toFiles('Secret', secrets), ...this.toFiles('Config', configs)],
+      files: [...this.toFiles('Secret', storedSecrets), ...this.toFiles('Config', configs)],
       config: escapeModel({ name: stack, ...Object.fromEntries(sections) }),
       builds,
       hostMounts: [...entries].flatMap(([key, entry]) => hostMountsOf(nameOf(key), entry, inputs)),
