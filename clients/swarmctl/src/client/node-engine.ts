@@ -55,10 +55,10 @@ export class RemoteEngine extends EngineClient {
     return (await this.send(request)).message.resume();
   }
 
-  /** The raw connection, or undefined if the engine lacks the protocol. Throws CliError if access is denied. */
+  /** The raw connection, or undefined if the engine lacks the protocol. Throws CliError if the manager refuses. */
   async tryUpgrade(request: EngineRequest, protocol: string): Promise<Duplex | undefined> {
     const { message, upgraded } = await this.send(upgrading(request, protocol));
-    if (message.statusCode === 403) throw await this.refusalOf(message);
+    if (message.statusCode === 403 || message.statusCode === 503) throw await this.refusalOf(message);
     if (upgraded === undefined) message.resume();
     return upgraded;
   }

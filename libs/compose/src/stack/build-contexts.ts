@@ -28,7 +28,7 @@ export function toAdditionalContexts(entry: ServiceEntry, entries: Entries, name
       return { name, kind: 'unusable', reason };
     };
     if (source === '' || source.startsWith('oci-layout://')) {
-      return unusable('Expected a folder, a Git or HTTP URL, docker-image://IMAGE or service:NAME.');
+      return unusable('Expected a folder, a Git URL, docker-image://IMAGE or service:NAME.');
     }
     if (source.startsWith(IMAGE)) return { name, kind: 'image', source: source.slice(IMAGE.length) };
     if (!source.startsWith(SERVICE)) return { name, kind: isLocalContext(source) ? 'folder' : 'url', source };

@@ -17,14 +17,18 @@ export interface BuildContext {
 }
 
 /** What a build may read of a local context. */
-export interface ContextListing {
+export interface Folder {
   readonly context: string;
+  /** The paths that its ignore file does not exclude. */
+  readonly entries: readonly string[];
+}
+
+/** A build's main context. */
+export interface ContextListing extends Folder {
   /** The Dockerfile's content. */
   readonly text: string;
   /** The content of the ignore file. */
   readonly rules: string;
-  /** The paths that the rules do not exclude. */
-  readonly entries: readonly string[];
 }
 
 type LocalBuild = Pick<StackBuild, 'context' | 'dockerfile' | 'dockerfileInline'>;
@@ -38,6 +42,12 @@ export async function listContext({ context, dockerfile, dockerfileInline }: Loc
     (await readOptional(path.join(context, '.dockerignore'))) ??
     '';
   return { context, text, rules, entries: await listEntries(context, rules) };
+}
+
+/** An additional context. Throws if it cannot be read. */
+export async function listFolder(context: string): Promise<Folder> {
+  const rules = (await readOptional(path.join(context, '.dockerignore'))) ?? '';
+  return { context, entries: await listEntries(context, rules) };
 }
 
 /** A tar archive of a local context, for the classic builder. Throws if a file cannot be read. */

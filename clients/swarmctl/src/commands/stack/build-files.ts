@@ -3,7 +3,7 @@ import { createReadStream } from 'node:fs';
 import { lstat, readlink } from 'node:fs/promises';
 import type { IncomingHttpHeaders } from 'node:http2';
 import path from 'node:path';
-import type { ContextListing } from './build-context.ts';
+import type { ContextListing, Folder } from './build-context.ts';
 import { decodeMessage, encodeMessage } from './buildkit-messages.ts';
 
 /** The name under which BuildKit gets the Dockerfile, whatever its path on this machine is. */
@@ -20,14 +20,20 @@ export interface SessionCall {
   readonly send: (message: Uint8Array) => Promise<void>;
 }
 
+export interface ServedFiles {
+  /** Undefined for a remote context. */
+  readonly listing: ContextListing | undefined;
+  readonly findFolder: (servedName: string) => Promise<Folder>;
+}
+
 interface ServedEntry {
   readonly stat: () => Promise<object>;
   readonly content: () => AsyncIterable<Buffer> | Iterable<Buffer>;
 }
 
-/** Sends the Dockerfile or the context. Rejects if a file cannot be read. */
-export async function serveFiles(call: SessionCall, listing: ContextListing): Promise<void> {
-  const entries = entriesFor(call.headers, listing);
+/** Sends the Dockerfile or a context. Rejects if a file cannot be read. */
+export async function serveFiles(call: SessionCall, files: ServedFiles): Promise<void> {
+  const entries = await entriesFor(call.headers, files);
   const send = (packet: object): Promise<void> => call.send(encodeMessage('Packet', packet));
   const list = async (): Promise<void> => {
     for (const { stat } of entries) await send({ type: PACKET.stat, stat: await stat() });
@@ -52,13 +58,17 @@ export async function serveFiles(call: SessionCall, listing: ContextListing): Pr
   });
 }
 
-function entriesFor(headers: IncomingHttpHeaders, { context, entries, text }: ContextListing): readonly ServedEntry[] {
-  if (headers['dir-name'] === 'dockerfile') {
-    const data = Buffer.from(text);
+async function entriesFor(
+  headers: IncomingHttpHeaders,
+  { listing, findFolder }: ServedFiles,
+): Promise<readonly ServedEntry[]> {
+  if (headers['dir-name'] === 'dockerfile' && listing !== undefined) {
+    const data = Buffer.from(listing.text);
     // BuildKit keeps its copy of a file whose size and time are unchanged.
     const stat = { path: SERVED_DOCKERFILE, mode: 0o644, size: data.length, modifiedNs: `${Date.now()}000000` };
     return [{ stat: () => Promise.resolve(stat), content: () => (data.length === 0 ? [] : [data]) }];
   }
+  const { context, entries } = await findFolder(String(headers['dir-name']));
   // BuildKit first asks for the ignore file alone. Its rules are applied here already.
   const wanted =
     headers['followpaths'] === '.dockerignore' ? entries.filter((one) => one === '.dockerignore') : entries;

@@ -51,7 +51,18 @@ async function buildOn({ hasBuildKit = true, environment = {}, ...more }) {
     rmSync(context, { recursive: true });
   });
   const api = new RemoteEngine(async () => connect(server.address().port, '127.0.0.1'));
-  const build = { context, args: {}, labels: {}, cacheFrom: [], extraHosts: [], platforms: [], ...more };
+  const build = {
+    context,
+    args: {},
+    labels: {},
+    cacheFrom: [],
+    extraHosts: [],
+    platforms: [],
+    secrets: [],
+    ssh: [],
+    additionalContexts: [],
+    ...more,
+  };
   const print = (line) => seen.printed.push(line);
   const options = { names: ['app'], environment: { DOCKER_CONFIG: context, ...environment }, print };
   return { imageId: await buildImage(api, build, options), ...seen };

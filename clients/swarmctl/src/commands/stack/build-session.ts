@@ -1,4 +1,4 @@
-// The session through which BuildKit calls its client, for files and registry credentials.
+// The session through which BuildKit calls its client, for files, secrets, SSH agents and registry credentials.
 import { createHash, randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { type IncomingHttpHeaders, performServerHandshake, type ServerHttp2Stream } from 'node:http2';
@@ -7,11 +7,11 @@ import { framed, messagesOf } from '@skep/adapter-docker/grpc-frames';
 import type { Environment } from '@skep/compose/values';
 import type { RemoteEngine } from '../../client/node-engine.ts';
 import { readRegistryLogin } from '../../registry/docker-config.ts';
-import type { ContextListing } from './build-context.ts';
-import { serveFiles, type SessionCall } from './build-files.ts';
+import { type ServedFiles, serveFiles, type SessionCall } from './build-files.ts';
+import { forwardAgent } from './build-ssh.ts';
 import { decodeMessage, encodeMessage } from './buildkit-messages.ts';
 
-const GRPC_STATUS = { ok: 0, unknown: 2, unimplemented: 12 };
+const GRPC_STATUS = { ok: 0, unknown: 2, notFound: 5, unimplemented: 12 };
 const SERVING = 1;
 
 type Method = (call: SessionCall) => Promise<void>;
@@ -21,18 +21,21 @@ export interface BuildSession {
   close(): void;
 }
 
-/** Undefined if the engine has no BuildKit. `listing` is undefined for a remote context. */
-export async function openBuildSession(
-  api: RemoteEngine,
-  listing: ContextListing | undefined,
-  environment: Environment,
-): Promise<BuildSession | undefined> {
-  // Without the methods for tokens, BuildKit fetches those itself, with the credentials.
-  const methods = new Map<string, Method>([
-    ['/grpc.health.v1.Health/Check', ({ send }) => send(encodeMessage('Health', { status: SERVING }))],
-    ['/moby.filesync.v1.Auth/Credentials', (call) => serveCredentials(call, environment)],
-  ]);
-  if (listing !== undefined) methods.set('/moby.filesync.v1.FileSync/DiffCopy', (call) => serveFiles(call, listing));
+/** What BuildKit can ask for. */
+export interface SessionOffer extends ServedFiles {
+  readonly environment: Environment;
+  readonly secrets: ReadonlyMap<string, Buffer>;
+  /** The paths of SSH agents' sockets, by ID. */
+  readonly agents: ReadonlyMap<string, string>;
+}
+
+/** BuildKit goes on without an optional mount only after this answer. */
+class NotOffered extends Error {}
+
+/** Undefined if the engine has no BuildKit. */
+export async function openBuildSession(api: RemoteEngine, offer: SessionOffer): Promise<BuildSession | undefined> {
+  const { listing } = offer;
+  const methods = methodsOf(offer);
   const id = randomUUID();
   const headers = {
     'x-docker-expose-session-uuid': id,
@@ -56,6 +59,35 @@ export async function openBuildSession(
   return { id, close };
 }
 
+function methodsOf(offer: SessionOffer): ReadonlyMap<string, Method> {
+  const missing = (id: string, key: string): never => {
+    throw new NotOffered(`the build has no "${id}". List it under build.${key}.`);
+  };
+  const agentOf = (id: string): string => offer.agents.get(id || 'default') ?? missing(id || 'default', 'ssh');
+  const getSecret = (id: string): Uint8Array =>
+    encodeMessage('Bytes', { data: offer.secrets.get(id) ?? missing(id, 'secrets') });
+  const checkAgent = (id: string): Uint8Array => {
+    agentOf(id);
+    return encodeMessage('Empty', {});
+  };
+  // Without the methods for tokens, BuildKit fetches those itself, with the credentials.
+  return new Map<string, Method>([
+    ['/grpc.health.v1.Health/Check', ({ send }) => send(encodeMessage('Health', { status: SERVING }))],
+    ['/moby.filesync.v1.Auth/Credentials', (call) => serveCredentials(call, offer.environment)],
+    ['/moby.filesync.v1.FileSync/DiffCopy', (call) => serveFiles(call, offer)],
+    ['/moby.buildkit.secrets.v1.Secrets/GetSecret', (call) => serveById(call, getSecret)],
+    ['/moby.sshforward.v1.SSH/CheckAgent', (call) => serveById(call, checkAgent)],
+    [
+      '/moby.sshforward.v1.SSH/ForwardAgent',
+      async (call) => forwardAgent(call, agentOf(String(call.headers['buildkit.ssh.id'] ?? ''))),
+    ],
+  ]);
+}
+
+async function serveById({ messages, send }: SessionCall, answer: (id: string) => Uint8Array): Promise<void> {
+  for await (const request of messages) await send(answer(decodeMessage<{ readonly id: string }>('Named', request).id));
+}
+
 async function serve(stream: ServerHttp2Stream, headers: IncomingHttpHeaders, method?: Method): Promise<void> {
   const closed = new AbortController();
   stream.on('error', () => undefined).once('close', () => closed.abort());
@@ -72,7 +104,7 @@ async function serve(stream: ServerHttp2Stream, headers: IncomingHttpHeaders, me
   // The stream stays open for the answer.
   await method({ headers, messages: messagesOf(stream.iterator({ destroyOnReturn: false })), send }).then(
     () => end(GRPC_STATUS.ok, ''),
-    (error: Error) => end(GRPC_STATUS.unknown, error.message),
+    (error: Error) => end(error instanceof NotOffered ? GRPC_STATUS.notFound : GRPC_STATUS.unknown, error.message),
   );
 }
 

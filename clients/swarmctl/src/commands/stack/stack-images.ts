@@ -3,6 +3,7 @@ import type { Problem } from '@skep/deploy';
 import { buildTagOf } from '@skep/objects';
 import { CliError, failedWith } from '../../cli/cli-error.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
+import { printedWarnings, warn } from '../../cli/warning.ts';
 import type { Connection } from '../../client/connection.ts';
 import { READ } from '../../client/listing.ts';
 import { RemoteEngine } from '../../client/node-engine.ts';
@@ -26,16 +27,30 @@ export async function buildImages(
   if (builds.length === 0) return { images, problems };
   const api = RemoteEngine.ofCluster(connection);
   const { buildImage } = await import('./build-image.ts');
+  const built = new Map<string, string>();
+  const needed = new Set(builds.flatMap(servicesNeededBy));
   for (const build of builds) {
+    const warnOnce = (text: string): void => {
+      const warning = `service ${build.service}: ${text}`;
+      if (!printedWarnings(terminal).includes(warning)) warn(terminal, warning);
+    };
     const print = (line: string): void => void (isQuiet || printLine(terminal.err, `${build.service} | ${line}`));
     images.set(build.service, build.image);
     try {
       const names = isPlan ? [] : [build.image, ...build.tags];
-      const imageId = await buildImage(api, build, { names, environment: terminal.environment, print });
+      const resolved = withServiceImages(build, built);
+      if (build.pull && !resolved.pull) warnOnce("build.pull is ignored, because no registry has a service's build.");
+      const imageId = await buildImage(api, resolved, {
+        names,
+        environment: terminal.environment,
+        print,
+        warn: warnOnce,
+      });
       const { repo, tag } = pinnedName(build.image, imageId);
       const path = `/images/${imageId}/tag?${new URLSearchParams({ repo, tag }).toString()}`;
-      if (!isPlan) await api.json({ method: 'POST', path });
-      images.set(build.service, `${repo}:${tag}`);
+      // A build can refer to another only by name. No deploy looks for this tag alone.
+      if (!isPlan || needed.has(build.service)) await api.json({ method: 'POST', path });
+      built.set(build.service, `${repo}:${tag}`);
     } catch (error) {
       if (error instanceof CliError && error.code === 'unreachable') throw error;
       problems.push({
@@ -44,10 +59,25 @@ export async function buildImages(
       });
     }
   }
-  return { images, problems };
+  return { images: new Map([...images, ...built]), problems };
 }
 
-/** The images of earlier builds, so that a deploy without --build restarts nothing. */
+function servicesNeededBy({ additionalContexts }: StackBuild): readonly string[] {
+  return additionalContexts.flatMap((context) => (context.kind === 'service' ? context.source : []));
+}
+
+/** Replaces each `service:NAME` with that service's image. Throws if its build has failed. */
+function withServiceImages(build: StackBuild, built: ReadonlyMap<string, string>): StackBuild {
+  const additionalContexts = build.additionalContexts.map((context) => {
+    if (context.kind !== 'service') return context;
+    const source = built.get(context.source);
+    if (source === undefined) throw new Error(`it needs the image of ${context.source}. Correct that build first.`);
+    return { ...context, kind: 'image', source } as const;
+  });
+  return { ...build, additionalContexts, pull: build.pull && servicesNeededBy(build).length === 0 };
+}
+
+/** The images of earlier builds, so that a deploy without --build restarts nothing. Missing ones are problems. */
 export async function findBuiltImages(connection: Connection, { stack, builds }: StackInput): Promise<BuiltImages> {
   const images = new Map<string, string>();
   const unbuilt: StackBuild[] = [];

@@ -6,6 +6,7 @@ import type { Connection } from '../../client/connection.ts';
 import type { ImageFlags } from '../../registry/image-flags.ts';
 import { readFiles } from '../apply/apply-files.ts';
 import { imageResolver, rethrowProblems } from '../apply/deploy-shell.ts';
+import { findStoredBuildSecrets } from './build-stored-secrets.ts';
 import { buildImages, findBuiltImages } from './stack-images.ts';
 import type { StackInput } from './stack-input.ts';
 import type { MountedStack, MountFlags } from './stack-mounts.ts';
@@ -33,10 +34,14 @@ export async function toStackRequest(
   const missingVolumes = await findMissingVolumes(connection.volumePins, defined.services, (one) =>
     warn(terminal, one),
   );
+  warn(terminal, ...(await findStoredBuildSecrets(connection.control, input)));
   const built =
     flags.build === true
       ? await buildImages(connection, input, terminal, { isQuiet: flags.quiet === true, isPlan: flags.isPlan === true })
       : await findBuiltImages(connection, input);
+  // A plan can show a service whose image has yet to be built.
+  const needsImages = flags.isPlan !== true || flags.build === true;
+  if (!needsImages) warn(terminal, ...built.problems.map(({ message }) => message));
   const resolveInRegistry = imageResolver(connection, flags, terminal);
   return {
     stack,
@@ -44,7 +49,7 @@ export async function toStackRequest(
     prepare: mounted.prepare,
     desired: { ...defined, files },
     prune: flags.prune === true,
-    problems: [...problems, ...missingVolumes, ...built.problems],
+    problems: [...problems, ...missingVolumes, ...(needsImages ? built.problems : [])],
     resolveImage: async (service, current) => {
       const { spec } = service;
       const image = built.images.get(spec.annotations.name);

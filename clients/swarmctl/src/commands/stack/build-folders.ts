@@ -1,0 +1,29 @@
+import type { StackBuild } from '@skep/compose';
+import { type ContextListing, type Folder, listFolder } from './build-context.ts';
+import { refusalOf, servedNameOf } from './build-named-contexts.ts';
+import { withoutSecretFiles } from './build-secrets.ts';
+
+/** Finds a context by the name that BuildKit asks for. An additional one need not exist until then. */
+export function folderLookup(
+  build: StackBuild,
+  main: ContextListing | undefined,
+  warn: (text: string) => void,
+): (servedName: string) => Promise<Folder> {
+  const list = async (servedName: string): Promise<Folder> => {
+    if (servedName === 'context' && main !== undefined) return main;
+    for (const context of build.additionalContexts) {
+      if (context.kind === 'unusable' && servedNameOf(context.name) === servedName) throw refusalOf(context);
+      if (context.kind !== 'folder' || servedNameOf(context.source) !== servedName) continue;
+      return listFolder(context.source).catch((cause: Error) => {
+        const problem = `the additional context "${context.name}" cannot be read: ${cause.message}`;
+        throw new Error(`${problem}. Correct its path.`, { cause });
+      });
+    }
+    throw new Error(`the build has no context "${servedName}"`);
+  };
+  return async (servedName) => {
+    const { folder, warnings } = withoutSecretFiles(await list(servedName), build, main?.text ?? '');
+    for (const warning of warnings) warn(warning);
+    return folder;
+  };
+}

@@ -1,0 +1,100 @@
+import { execFileSync } from 'node:child_process';
+import { copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { afterAll, expect, it } from 'vitest';
+import { clusterForFile } from '../cluster-fixture.ts';
+
+const fixture = clusterForFile('builds', { managers: 1, workers: 1 });
+const directory = mkdtempSync(path.join(tmpdir(), 'skep-builds-'));
+afterAll(() => rmSync(directory, { recursive: true }));
+
+const SSH_ADD = '/usr/bin/ssh-add';
+const QUICK = 'stop_grace_period: 0s, deploy: { update_config: { monitor: 1s } }';
+const must = (...args: string[]) => fixture.cluster.mustSwarmctl(args);
+
+/** Writes a project. Returns a function that runs a stack command on it. */
+function project(name: string, files: Record<string, string>) {
+  for (const [file, text] of Object.entries(files)) {
+    mkdirSync(path.dirname(path.join(directory, name, file)), { recursive: true });
+    writeFileSync(path.join(directory, name, file), text);
+  }
+  return async (command: string, expectedCode = 0): Promise<string> => {
+    const args = ['stack', ...command.split(' '), '-c', path.join(directory, name, 'compose.yaml'), name];
+    const { code, stdout, stderr } = await fixture.cluster.swarmctl(args);
+    expect(code, stderr).toBe(expectedCode);
+    return stdout + stderr;
+  };
+}
+
+it('mounts secrets and an SSH agent, and keeps them out of the output, the image and the cluster', async () => {
+  const stack = project('private', {
+    'compose.yaml': `
+services: { web: { build: { secrets: [token, { source: other, target: npm }], ssh: [git=./key] }, ${QUICK} } }
+secrets: { token: { file: ./token }, other: { environment: OTHER } }`,
+    token: 'invented-token\n',
+    '.env': 'OTHER=invented-too',
+    '.dockerignore': '.env',
+    Dockerfile: `FROM skep/web:1
+COPY . /app
+RUN --mount=type=secret,id=token --mount=type=secret,id=npm cat /run/secrets/token /run/secrets/npm
+RUN --mount=type=secret,id=optional --mount=type=ssh,id=optional true
+RUN --mount=type=ssh,id=git,required=true /app/ld-* --library-path /app /app/ssh-add -T /app/key.pub`,
+  });
+  execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', path.join(directory, 'private/key')]);
+  // The image has no OpenSSH, so the build asks for a signature with the host's.
+  for (const file of [SSH_ADD, ...(String(execFileSync('ldd', [SSH_ADD])).match(/\/\S+/g) ?? [])]) {
+    copyFileSync(file, path.join(directory, 'private', path.basename(file)));
+  }
+  expect(await stack('plan', 1)).toMatch(/\+ .*private_web[^]*Deploy with --build/);
+  expect(await stack('deploy', 1)).toContain('Deploy with --build');
+  const output = await stack('deploy --build');
+  expect(output.match(/\| \*{4}$/gm)).toHaveLength(2);
+  expect(output).not.toContain('invented');
+  expect(await must('exec', 'private_web.1', 'ls', '/app')).not.toMatch(/^(token|key)$/m);
+  expect(await must('secret', 'ls')).not.toContain('private_');
+
+  const token = path.join(directory, 'private/token');
+  await must('secret', 'create', '--label', 'com.docker.stack.namespace=private', 'private_token', token);
+  for (const file of ['token', '.env', 'key']) rmSync(path.join(directory, 'private', file));
+  expect(await stack('deploy')).toMatch(/private_web: unchanged[^]*swarmctl secret rm private_token/);
+  expect(await stack('deploy --build', 1)).toContain('the secret "token" cannot be read');
+});
+
+it("builds on an image and on another service's build", async () => {
+  const stack = project('layers', {
+    'compose.yaml': `
+services:
+  web:
+    { build: { additional_contexts: { parent: "service:base", tools: "docker-image://skep/web:1", unused: ./absent },
+        args: { WORD: hello }, extra_hosts: ["db:10.1.2.3"] }, ${QUICK} }
+  base: { build: { dockerfile_inline: "FROM skep/web:1\\nRUN echo base >/made" }, scale: 0 }`,
+    Dockerfile: `FROM parent
+ARG WORD
+RUN --mount=from=tools,target=/tools test -d /tools/bin && grep 10.1.2.3 /etc/hosts && echo $WORD >>/made`,
+  });
+  await stack('plan --build', 1);
+  expect(await stack('deploy', 1)).toContain('layers-base has not been built');
+  await stack('deploy --build');
+  expect(await must('exec', 'layers_web.1', 'cat', '/made')).toContain('base\nhello');
+  await stack('plan --build');
+  await stack('plan');
+});
+
+it('copies from another folder, or says that the engine is too old', async () => {
+  const stack = project('folder', {
+    'compose.yaml': `services: { web: { build: { context: app, additional_contexts: [lib=./lib] }, ${QUICK} } }`,
+    'app/Dockerfile': 'FROM skep/web:1\nCOPY --from=lib . /shared',
+    'lib/.dockerignore': 'dropped',
+    'lib/dropped': '',
+    'lib/kept': '',
+  });
+  if (/"20\.10\./.test(await must('node', 'inspect', 'w1'))) {
+    expect(await stack('deploy --build', 1)).toContain('"lib" needs BuildKit on Docker Engine 23');
+    return;
+  }
+  await stack('deploy --build');
+  expect((await must('exec', 'folder_web.1', 'ls', '/shared')).trim()).toBe('kept');
+  rmSync(path.join(directory, 'folder/lib'), { recursive: true });
+  expect(await stack('deploy --build', 1)).toContain('the additional context "lib" cannot be read');
+});
