@@ -61,6 +61,11 @@ export interface SubscribeLogsRequest {
   readonly details?: boolean;
   /** Send no warning for a task that has not started yet. Default: false. */
   readonly skipUnstarted?: boolean;
+  /**
+   * Leave out the services' ended tasks, except the last of a slot that runs nothing or has just crashed.
+   * Default: false.
+   */
+  readonly skipReplaced?: boolean;
 }
 
 export interface LogLine {

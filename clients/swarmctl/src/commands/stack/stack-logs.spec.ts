@@ -25,7 +25,7 @@ describe('stack logs', () => {
     const services = [add('web', 'shop'), add('db', 'shop')];
     add('other', 'blog');
     expect((await logs(['-n', '5'])).code).toBe(0);
-    expect(manager.logRequests).toEqual([{ services, tasks: [], follow: false, tail: 5 }]);
+    expect(manager.logRequests).toEqual([{ services, tasks: [], follow: false, tail: 5, skipReplaced: true }]);
   });
 
   it('follows a service that appears later from its first line', async () => {

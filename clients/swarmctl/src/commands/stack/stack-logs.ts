@@ -14,6 +14,8 @@ import { resolveStackName, STACK_ARGUMENT } from './stack-input.ts';
 const LIST_PERIOD_MS = 2_000;
 
 const EXAMPLES = `
+Without --since, --tail leaves out ended tasks, except the last of a replica that is not running or has just crashed.
+
 Examples:
   swarmctl stack logs                      all logs of this directory's stack, in time order
   swarmctl stack logs -f --tail 20 shop    the last 20 lines of each task, then new lines`;
@@ -27,7 +29,8 @@ export function addStackLogs(parent: Command, terminal: Terminal): void {
   addLogFlags(command).addHelpText('after', EXAMPLES);
   addHostFlag(command);
   command.action(async (given: string | undefined, flags: LogFlags) => {
-    const range = readLogRange(flags, terminal);
+    const asked = readLogRange(flags, terminal);
+    const range = asked.tail !== undefined && asked.sinceAtMs === undefined ? { ...asked, skipReplaced: true } : asked;
     const stack = await resolveStackName(given, terminal);
     await withConnection(addressFor(command, terminal), async (connection) => {
       const services = (await servicesOfStack(connection, stack)).map(({ service }) => service);
@@ -47,7 +50,7 @@ async function followStack(
   { stack, ids, range }: { readonly stack: string; readonly ids: readonly string[]; readonly range: LogRange },
   stream: LogStreamer,
 ): Promise<void> {
-  const { tail: _, ...fromStart } = range;
+  const { tail: _, skipReplaced: __, ...fromStart } = range;
   const open = new Set<Promise<void>>();
   const over = new AbortController();
   const failures: unknown[] = [];

@@ -5,6 +5,7 @@ import type { StoreView } from '@skep/store';
 import { resolveService, resolveTask } from '../../state/references.ts';
 import { parseLine } from '../history/entry-codecs.ts';
 import type { HistoryReader } from '../history/history-reader.ts';
+import { currentTasks } from './current-tasks.ts';
 import { hasLog } from './log-selection.ts';
 import type { LiveResponse } from './log-subscription.ts';
 import type { SentLines } from './subscribed-tasks.ts';
@@ -42,11 +43,18 @@ export class ArchivedLogs {
     this.out = out;
   }
 
-  async run(live: LiveLogs): Promise<void> {
+  async run(live: LiveLogs, nowMs: number): Promise<void> {
     const { request, view } = this;
     const services = await this.resolve('service', request.services);
     const tasks = await this.resolve('task', request.tasks);
     const sent = new Map<string, SentLines>();
+    for (const serviceId of request.skipReplaced ? services : []) {
+      for (const taskId of await this.findReplaced(serviceId, nowMs)) {
+        if (tasks.includes(taskId)) continue;
+        this.unsent.delete(taskId);
+        sent.set(taskId, { lastAtMs: 0, lastCount: 0, isFinished: true });
+      }
+    }
     for (const task of await this.oldestFirst([...this.unsent.values()].filter((one) => !this.hasContainer(one)))) {
       const [lastAtMs, count] = (await this.send(task)) ?? [0, -1];
       const state = view.get('task', task.taskId)?.status.state;
@@ -75,6 +83,16 @@ export class ArchivedLogs {
       for (const task of tasks) this.unsent.set(task.taskId, task);
     }
     return ids;
+  }
+
+  /** The IDs of a service's tasks that are not current. If no current one has a log, the last archived one stays. */
+  private async findReplaced(serviceId: string, nowMs: number): Promise<readonly string[]> {
+    const stored = this.view.tasksOfService(serviceId);
+    const archived = [...this.unsent.values()].filter((task) => task.serviceId === serviceId);
+    const current = currentTasks(stored, nowMs);
+    const last = current.some(hasLog) ? undefined : (await this.oldestFirst(archived)).at(-1);
+    const kept = new Set([...current.map(({ id }) => id), last?.taskId]);
+    return [...stored.map(({ id }) => id), ...archived.map(({ taskId }) => taskId)].filter((id) => !kept.has(id));
   }
 
   private findInStore(kind: 'service' | 'task', reference: string): string | undefined {

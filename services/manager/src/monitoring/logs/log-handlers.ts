@@ -21,7 +21,10 @@ export function logSubscriber(
     const ordered = isOneTask ? undefined : new OrderedLogs(out, { clock, total, follow: request.follow });
     const logs = new ArchivedLogs(store.view, new HistoryReader(history, context.signal), request, ordered ?? out);
     try {
-      await logs.run((live, liveOut, archived) => leading.subscribe(live, context, liveOut, archived));
+      await logs.run(
+        (live, liveOut, archived) => leading.subscribe(live, context, liveOut, archived),
+        clock.wallTimeMs(),
+      );
     } finally {
       await ordered?.finish();
     }
