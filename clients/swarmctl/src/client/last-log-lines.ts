@@ -11,9 +11,13 @@ const LINE_LENGTH_MAX = 300;
 const DEADLINE_MS = 2_000;
 
 /** The end of a task's log. Empty if there is none, if the caller may not read it, or if it does not come in time. */
-export async function readLastLogLines({ logs }: Connection, task: Task | undefined): Promise<readonly string[]> {
-  if (task === undefined || !task.status.container?.containerId) return [];
-  const request = { services: [], tasks: [task.id], follow: false, tail: LINES_MAX };
+export async function readLastLogLines(connection: Connection, task: Task | undefined): Promise<readonly string[]> {
+  return task?.status.container?.containerId ? readLogEnd(connection, task.id) : [];
+}
+
+/** The same by a task's ID, which also finds the archived log of a removed task. */
+export async function readLogEnd({ logs }: Connection, taskId: string): Promise<readonly string[]> {
+  const request = { services: [], tasks: [taskId], follow: false, tail: LINES_MAX };
   const signal = AbortSignal.timeout(DEADLINE_MS);
   let last: readonly string[] = [];
   try {
@@ -28,8 +32,9 @@ export async function readLastLogLines({ logs }: Connection, task: Task | undefi
 }
 
 /** A heading and the lines, escaped and marked so that they cannot pass for swarmctl's own. */
-export function describeLogLines(task: Task | undefined, lines: readonly string[]): readonly string[] {
+export function describeLogLines(task: Task | Task['id'] | undefined, lines: readonly string[]): readonly string[] {
   if (task === undefined || lines.length === 0) return [];
-  const heading = `Last log lines of ${taskName(task, { noResolve: false })}:`;
+  const name = typeof task === 'string' ? `task ${task}` : taskName(task, { noResolve: false });
+  const heading = `Last log lines of ${name}:`;
   return [heading, ...lines.map((line) => `  | ${line.replaceAll('\t', '  ')}`)].map(escapeLine);
 }

@@ -4,7 +4,7 @@ import { describeFailure } from '@skep/orchestration';
 import { CliError, isFailedCall } from '../cli/cli-error.ts';
 import { escapeLine } from '../cli/escape.ts';
 import type { Connection } from '../client/connection.ts';
-import { describeLogLines, readLastLogLines } from '../client/last-log-lines.ts';
+import { describeLogLines, readLastLogLines, readLogEnd } from '../client/last-log-lines.ts';
 import { READ } from '../client/listing.ts';
 
 /** Failures beyond these are reported without their logs. */
@@ -58,11 +58,16 @@ function adviceOn({ service: { spec }, state: { failure } }: Judged): readonly s
   return isJob(spec.mode) ? [`${see} and "swarmctl service logs ${name}".`] : [OUTLOOKS[failure], `${see}.`];
 }
 
-/** The end of a task's log, with a heading. Nothing if the task is gone. */
+/** The end of a task's log, and the command for all of it. A rollback may already have removed the task. */
 export async function describeSuspect(connection: Connection, taskId: string | undefined): Promise<readonly string[]> {
   if (taskId === undefined) return [];
   const found = await connection.control.getTask({ reference: taskId }, READ).catch((error: unknown) => {
     if (!isFailedCall(error)) throw error;
   });
-  return describeLogLines(found?.task, await readLastLogLines(connection, found?.task));
+  const lines = await (found ? readLastLogLines(connection, found.task) : readLogEnd(connection, taskId));
+  if (lines.length === 0) return [];
+  return [
+    ...describeLogLines(found?.task ?? taskId, lines),
+    `For the whole log, run "swarmctl service logs ${taskId}".`,
+  ];
 }

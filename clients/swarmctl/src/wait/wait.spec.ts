@@ -56,6 +56,7 @@ describe('a failed deploy', () => {
       expect.stringMatching(/^Service migrate .* condition is none; .*exit 1\. The task is not restarted\./),
       expect.stringMatching(/^Last log lines of migrate\.1:$/),
       ...texts.slice(2).map((_, at) => `  | line ${at + 2}\\u001b[2J`),
+      expect.stringMatching(/^For the whole log, run "swarmctl service logs \S+"\.$/),
       'Service web has not converged: it waits for service migrate.',
       'Service front has not converged: it waits for service web.',
     ]);
