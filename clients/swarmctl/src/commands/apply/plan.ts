@@ -8,7 +8,7 @@ import { type Connection, withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { listNodes, listServices, nodeNamer } from '../../client/listing.ts';
 import { checkFormat, printJson } from '../../output/formatting/format.ts';
-import { describePlan, verdictOf } from '../../output/services/plan-description.ts';
+import { describePlan, type PlanStyle, verdictOf } from '../../output/services/plan-description.ts';
 import { type ImageFlags, resolveSpecImage } from '../../registry/image-flags.ts';
 import { parseScaling } from '../../spec/scaling.ts';
 import { repeatable } from '../../spec/service-flags.ts';
@@ -25,6 +25,7 @@ interface PlanFlags extends ImageFlags {
   readonly remove?: readonly string[];
   readonly rebalance?: boolean;
   readonly checkIndex?: string;
+  readonly showValues?: boolean;
   readonly format?: string;
 }
 
@@ -43,6 +44,7 @@ export function addPlan(program: Command, terminal: Terminal): void {
     .option('--rebalance', 'Simulate "cluster rebalance"')
     .option('--no-resolve-image', 'Do not query the registry to resolve image digests')
     .option('--check-index <index>', 'Plan only if the cluster is unchanged since the plan with this index')
+    .option('--show-values', 'Show the values of environment variables, which JSON always has')
     .option('--format <format>', 'Output format: table or json');
   addHostFlag(command);
   command.addHelpText('after', HELP);
@@ -60,7 +62,7 @@ export function addPlan(program: Command, terminal: Terminal): void {
           { deadlineMs: PLAN_DEADLINE_MS },
         );
         if (flags.format === 'json') printJson(terminal.out, plan);
-        else await printPlan(connection, plan, terminal);
+        else await printPlan(connection, plan, terminal, { showsValues: flags.showValues === true });
         rejectIncompletePlan(plan);
         return verdictOf(plan);
       });
@@ -149,10 +151,10 @@ export async function printPlan(
   { control }: Connection,
   plan: PlanChangesResponse,
   terminal: Terminal,
-  { showsRestarts = false } = {},
+  style: PlanStyle = {},
 ): Promise<void> {
   const { nodes } = await listNodes(control);
-  terminal.out.write(describePlan(plan, nodeNamer(nodes), showsRestarts));
+  terminal.out.write(describePlan(plan, nodeNamer(nodes), style));
 }
 
 /** Throws if the plan timed out before finding any change, because its result is then unknown. */

@@ -29,6 +29,8 @@ Examples:
 
 const BUILDS_NOT_PLANNED = 'This plan did not look at builds. Add --build to include changes of source.';
 
+type PlanFlags = ComposeFlags & RequestFlags & { readonly format?: string; readonly showValues?: boolean };
+
 /** `swarmctl stack plan` */
 export function addStackPlan(parent: Command, terminal: Terminal): void {
   const command = parent
@@ -38,28 +40,30 @@ export function addStackPlan(parent: Command, terminal: Terminal): void {
   addMountFlags(addComposeFlags(command))
     .option('--build', 'Include changes of source, by building images without naming them')
     .option('--prune', 'Include the removal of services that are no longer in the file')
+    .option('--show-values', 'Show the values of environment variables, which JSON always has')
     .option('--format <format>', 'Output format: table or json');
   addImageFlags(command);
   addHostFlag(command);
   command.addHelpText('after', HELP);
-  command.action(
-    async (stack: string | undefined, flags: ComposeFlags & RequestFlags & { readonly format?: string }) => {
-      const verdict = await inPlan(async () => {
-        checkFormat(flags);
-        const input = await readStack(stack, flags, terminal, 'plan');
-        return withConnection(addressFor(command, terminal), async (connection) => {
-          const request = await toStackRequest(connection, input, { ...flags, isPlan: true }, terminal);
-          const plan = await planStack(connection.control, request, connection.stacks).catch(rethrowProblems('plan'));
-          if (flags.format === 'json') printJson(terminal.out, plan);
-          else await printPlan(connection, plan, terminal, { showsRestarts: true });
-          if (input.builds.length > 0 && flags.build !== true) {
-            printLine(flags.format === 'json' ? terminal.err : terminal.out, BUILDS_NOT_PLANNED);
-          }
-          rejectIncompletePlan(plan);
-          return verdictOf(plan);
-        });
+  command.action(async (stack: string | undefined, flags: PlanFlags) => {
+    const verdict = await inPlan(async () => {
+      checkFormat(flags);
+      const input = await readStack(stack, flags, terminal, 'plan');
+      return withConnection(addressFor(command, terminal), async (connection) => {
+        const request = await toStackRequest(connection, input, { ...flags, isPlan: true }, terminal);
+        const plan = await planStack(connection.control, request, connection.stacks, input.onWarning).catch(
+          rethrowProblems('plan'),
+        );
+        if (flags.format === 'json') printJson(terminal.out, plan);
+        else
+          await printPlan(connection, plan, terminal, { showsRestarts: true, showsValues: flags.showValues === true });
+        if (input.builds.length > 0 && flags.build !== true) {
+          printLine(flags.format === 'json' ? terminal.err : terminal.out, BUILDS_NOT_PLANNED);
+        }
+        rejectIncompletePlan(plan);
+        return verdictOf(plan);
       });
-      if (verdict === 'changes') throw new CliError('failed', '');
-    },
-  );
+    });
+    if (verdict === 'changes') throw new CliError('failed', '');
+  });
 }

@@ -21,6 +21,12 @@ const ACTIONS: Readonly<Record<PlannedDeed, readonly [mark: string, word: string
   affect: [' ', 'affected'],
 };
 
+export interface PlanStyle {
+  readonly showsRestarts?: boolean;
+  /** Of environment variables. They are often passwords, and plans end up in the logs of CI jobs. */
+  readonly showsValues?: boolean;
+}
+
 /** The outcome of a plan. `unknown` means that it timed out before finding any change. */
 export function verdictOf(plan: PlanChangesResponse): 'nothing' | 'changes' | 'unknown' {
   const { services, networks, volumes, nodes, secrets, configs } = plan;
@@ -35,7 +41,7 @@ export function verdictOf(plan: PlanChangesResponse): 'nothing' | 'changes' | 'u
 export function describePlan(
   plan: PlanChangesResponse,
   nameOf: (nodeId: string) => string,
-  showsRestarts = false,
+  style: PlanStyle = {},
 ): string {
   if (verdictOf(plan) === 'unknown') return '';
   const trees = [
@@ -44,9 +50,11 @@ export function describePlan(
     ...plan.secrets.map((secret) => describeObject('secret', secret)),
     ...plan.configs.map((config) => describeObject('config', config)),
     ...plan.nodes.map((node) => describeObject('node', node)),
-    ...plan.services.map((service) => describeService(service, nameOf, showsRestarts)),
+    ...plan.services.map((service) => describeService(service, nameOf, style)),
   ];
-  return [...trees, `${summary(plan)}\n`].join('\n');
+  const hasHidden = !style.showsValues && plan.services.flatMap(keysOf).some(isVariable);
+  const hint = hasHidden ? 'To see the values of variables, add --show-values.\n' : '';
+  return [...trees, `${hint}${summary(plan)}\n`].join('\n');
 }
 
 function describeObject(kind: string, { name, deed, fields }: PlannedObject): string {
@@ -62,10 +70,15 @@ function objectKeyOf(path: string): string {
   return path.replace(/^annotations\./, '').replace(/^versionOf$/, 'new content of');
 }
 
-function describeField({ path, before, after }: PlannedField): string {
+function describeField({ path, before, after }: PlannedField, hidesValues = false): string {
   if (before === '' && after === '') return `    ~ ${escapeLine(path)}\n`;
   const mark = before === '' ? '+' : after === '' ? '-' : '~';
+  if (hidesValues) return `    ${mark} ${escapeLine(path)}: (hidden)\n`;
   return `    ${mark} ${escapeLine(`${path}: ${mark === '~' ? `${before} → ${after}` : before + after}`)}\n`;
+}
+
+function isVariable({ path }: PlannedField): boolean {
+  return path.startsWith('environment.');
 }
 
 function describeRestarts({ deed, restartCount, tasks, fields }: PlannedService): string {
@@ -78,21 +91,21 @@ function describeRestarts({ deed, restartCount, tasks, fields }: PlannedService)
   return runs ? ', runs its new spec' : ', restarts nothing';
 }
 
-function describeService(service: PlannedService, nameOf: (nodeId: string) => string, showsRestarts: boolean): string {
+function describeService(service: PlannedService, nameOf: (nodeId: string) => string, style: PlanStyle): string {
   const [mark, word] = ACTIONS[service.deed];
   const rows = service.tasks.map((task) => {
     const [taskMark, taskWord] = ACTIONS[task.deed];
     return [`  ${taskMark} ${taskName(service.name, task, nameOf)}`, whereabouts(task, nameOf), taskWord, task.reason];
   });
   const left = service.taskCount - service.tasks.length;
-  const restarts = showsRestarts ? describeRestarts(service) : '';
+  const restarts = style.showsRestarts ? describeRestarts(service) : '';
   const effect = service.retried === true ? ', runs again because it failed' : restarts;
   const more = left === 0 ? '' : `    and ${left} more\n`;
   return [
     `${mark} service ${service.name}: ${word}${effect}\n`,
     ...keysOf(service)
       .filter(({ path }) => path !== FORCED_UPDATE || service.retried !== true)
-      .map(describeField),
+      .map((field) => describeField(field, !style.showsValues && isVariable(field))),
     renderColumns(rows),
     more,
     service.warning === undefined ? '' : `    warning: ${escapeLine(service.warning)}\n`,
