@@ -23,5 +23,14 @@ export function findingLines(findings: readonly Finding[]): readonly string[] {
     ({ place: a }, { place: b }) =>
       files.indexOf(a.file) - files.indexOf(b.file) || a.line - b.line || a.column - b.column,
   );
-  return [...new Set(sorted.map(({ place, text }) => `${formatPlace(place)}: ${text}`))];
+  return [...new Set(sorted.map(lineOf))];
+}
+
+/** The lines of the warnings that hold until the files change, each with its text, which has no place. */
+export function standingTexts(warnings: readonly Finding[]): ReadonlyMap<string, string> {
+  return new Map(warnings.filter((one) => !one.isFromEnvironment).map((one) => [lineOf(one), one.text]));
+}
+
+function lineOf({ place, text }: Finding): string {
+  return `${formatPlace(place)}: ${text}`;
 }

@@ -1,4 +1,11 @@
-import type { DeployStep, StackRevision, StacksMethods, WrittenServices } from '@skep/contracts';
+import type {
+  BeginDeployResponse,
+  DeployStep,
+  RevisionOrigin,
+  StackRevision,
+  StacksMethods,
+  WrittenServices,
+} from '@skep/contracts';
 import type { RpcClient } from '@skep/ports';
 import { READ } from './control/control.ts';
 import { failedWith } from './control/failed-call.ts';
@@ -19,6 +26,9 @@ export interface RevisionOptions {
   readonly token: string;
   /** The resolved Compose file. The content of secrets is removed from it here. */
   readonly file: object;
+  readonly origin?: RevisionOrigin | undefined;
+  /** The digests of the deploy's standing warnings. Called once everything is written. */
+  readonly warningDigests?: () => readonly string[];
   readonly rollbackOnFailure: boolean;
   /** How long the leader lets the deploy make no progress. 0: for ever. */
   readonly timeoutMs: number;
@@ -33,29 +43,30 @@ export interface RevisionOptions {
 /** Keeps other deploys of a stack waiting, and reports this one's steps to the leader. */
 export class DeployLease {
   readonly fallbackNumber: number | undefined;
+  /** Whether the leader has recorded the origin. */
+  readonly hasOrigin: boolean;
   private readonly stack: string;
   private readonly options: RevisionOptions;
   private readonly ended = new AbortController();
   private loss: Error | undefined;
 
-  private constructor(stack: string, options: RevisionOptions, fallbackNumber: number | undefined) {
+  private constructor(stack: string, options: RevisionOptions, begun: BeginDeployResponse) {
     this.stack = stack;
     this.options = options;
-    this.fallbackNumber = fallbackNumber;
+    this.fallbackNumber = begun.fallbackNumber;
+    this.hasOrigin = begun.hasOrigin === true;
     void this.keepRenewed();
   }
 
   /** Waits for the stack's turn. Undefined while a manager is too old to keep a history. */
   static async take(stack: string, options: RevisionOptions): Promise<DeployLease | undefined> {
-    const { stacks, token, rollbackOnFailure, timeoutMs } = options;
+    const { stacks, token, rollbackOnFailure, timeoutMs, origin } = options;
     try {
       for (;;) {
-        const request = { stack, token, rollbackOnFailure, timeoutMs };
-        const { busyWith, fallbackNumber, migration } = await repeating(['unknown'], () =>
-          stacks.beginDeploy(request, READ),
-        );
-        if (busyWith === undefined) return new DeployLease(stack, options, fallbackNumber);
-        options.onBusy(busyWith, migration);
+        const request = { stack, token, rollbackOnFailure, timeoutMs, ...(origin && { origin }) };
+        const begun = await repeating(['unknown'], () => stacks.beginDeploy(request, READ));
+        if (begun.busyWith === undefined) return new DeployLease(stack, options, begun);
+        options.onBusy(begun.busyWith, begun.migration);
         await options.sleep(BUSY_PAUSE_MS, new AbortController().signal);
       }
     } catch (error) {
@@ -86,12 +97,10 @@ export class DeployLease {
   }
 
   private async advance(step: DeployStep, error = '', written?: WrittenServices): Promise<StackRevision | undefined> {
-    const { stacks, token, onRevision } = this.options;
+    const { stacks, token, onRevision, warningDigests } = this.options;
     const file = step === 'applied' || step === 'failed' ? recordedFile(this.options.file) : '';
-    const { newest } = await stacks.advanceDeploy(
-      { stack: this.stack, token, step, file, error, ...(written && { written }) },
-      READ,
-    );
+    const applied = written && { written, warnings: { items: warningDigests?.() ?? [] } };
+    const { newest } = await stacks.advanceDeploy({ stack: this.stack, token, step, file, error, ...applied }, READ);
     if (newest !== undefined && step !== 'renew' && step !== 'unchanged') onRevision?.(newest, this.fallbackNumber);
     return newest;
   }

@@ -17,6 +17,8 @@ export type { StackRequest };
 
 export interface DeployOptions {
   readonly onStep: OnStep;
+  /** Gets, in place of `onStep`, the warnings that describe the stack and not what this deploy does. */
+  readonly onStandingWarning?: (message: string) => void;
   /**
    * Waits for the verdict on `release`, and throws unless it has succeeded. There is none if nothing was changed or a
    * manager is too old: it then waits for each service.
@@ -28,16 +30,21 @@ export interface DeployOptions {
   readonly revision?: RevisionOptions;
 }
 
-/** What `deployStack` would do. Changes nothing. Throws DeployError with all problems. */
+/**
+ * What `deployStack` would do. Changes nothing. Throws DeployError with all problems. `warn` gets the standing warnings
+ * that are not in the plan.
+ */
 export async function planStack(
   control: Control,
   request: StackRequest,
   stacks?: Stacks,
+  warn?: (message: string) => void,
 ): Promise<PlanChangesResponse> {
   const checked = await checkStack(control, request, false);
   const { desired, superseded, inventory, dryRun } = checked;
   const unused = await findUnused(control, await withoutRetained(superseded, stacks, request.stack), inventory);
-  const { refusals: _, volumeWarnings: __, ...plan } = dryRun;
+  const { refusals: _, volumeWarnings, standingWarnings, ...plan } = dryRun;
+  for (const message of standingWarnings?.items ?? []) if (!volumeWarnings?.items.includes(message)) warn?.(message);
   const filesOf = (kind: FileKind): readonly PlannedObject[] => [
     ...plan[`${kind}s`].map((planned) => {
       const file = desired.files.find((one) => one.kind === kind && nameOf(one) === planned.name);
@@ -59,14 +66,17 @@ export async function planStack(
 
 /** Checks everything, then applies it. Throws DeployError with all problems before its first write. */
 export async function deployStack(control: Control, request: StackRequest, options: DeployOptions): Promise<void> {
-  const { revision } = options;
+  const { revision, onStandingWarning } = options;
   const lease = revision && (await DeployLease.take(request.stack, revision));
   let hasChanged = false;
+  let standing: readonly string[] = [];
   let endOf = (error: unknown): 'failed' | 'superseded' | 'detached' =>
     failedWith(error, 'not-found') ? 'superseded' : 'failed';
   const onStep: OnStep = (step) => {
     hasChanged ||= 'action' in step && step.action !== 'unchanged';
-    options.onStep(step);
+    if (onStandingWarning && step.kind === 'warning' && standing.includes(step.message))
+      onStandingWarning(step.message);
+    else options.onStep(step);
     lease?.mustHold();
   };
   try {
@@ -75,6 +85,7 @@ export async function deployStack(control: Control, request: StackRequest, optio
       throw error;
     };
     const checked = await checkStack(control, request, true).catch(giveUp);
+    standing = checked.dryRun.standingWarnings?.items ?? [];
     await request.prepare?.().catch(giveUp);
     lease?.mustHold();
     if (revision?.rollbackOnFailure === true && lease?.fallbackNumber === undefined) {
@@ -96,9 +107,8 @@ export async function deployStack(control: Control, request: StackRequest, optio
     if (lease !== undefined) await cleanUp();
     endOf = () => 'detached';
     if (!hasChanged) await lease?.end('unchanged');
-    if (!hasChanged && revision?.rollbackOnFailure === true && lease?.fallbackNumber !== undefined) {
-      options.onStep({ kind: 'warning', message: 'This deploy changes nothing, so it will not start a rollback.' });
-    }
+    for (const message of describeUnusedOptions(revision, lease, hasChanged))
+      options.onStep({ kind: 'warning', message });
     const release = hasChanged
       ? await lease?.markApplied({
           items: applied.map(({ service }) => toReleasedService(service)),
@@ -116,6 +126,19 @@ export async function deployStack(control: Control, request: StackRequest, optio
     await lease?.end(endOf(error), firstLineOf(error));
     throw error;
   }
+}
+
+function* describeUnusedOptions(
+  revision: RevisionOptions | undefined,
+  lease: DeployLease | undefined,
+  hasChanged: boolean,
+): Iterable<string> {
+  if (!hasChanged && revision?.rollbackOnFailure === true && lease?.fallbackNumber !== undefined) {
+    yield 'This deploy changes nothing, so it will not start a rollback.';
+  }
+  if (revision?.origin?.message === undefined) return;
+  if (!hasChanged) yield 'The message is not recorded, because a deploy that changes nothing is no revision.';
+  else if (!lease?.hasOrigin) yield 'The message is not recorded, because a manager is too old. Upgrade every manager.';
 }
 
 /** What follows the first line can be the output of a task. */

@@ -33,9 +33,14 @@ export class StackWorld extends ReleaseWorld {
       ...{ stacks: this.client('Stacks'), token: randomUUID(), file: {}, timeoutMs: 20_000, onBusy() {} },
       rollbackOnFailure: options.rollbackOnFailure ?? false,
       sleep: (_, signal) => new Promise((resolve) => signal.addEventListener('abort', resolve)),
+      ...options.revision,
     };
     const onStep = ({ kind, message }) => kind === 'warning' && warnings.push(message);
-    await deployStack(this.client('Control'), this.request(services, options), { revision, onStep });
+    await deployStack(this.client('Control'), this.request(services, options), {
+      revision,
+      onStep,
+      onStandingWarning: options.onStandingWarning,
+    });
     await this.pass(options.seconds ?? 15);
     return warnings.filter((text) => !text.includes('cannot be backed up'));
   }

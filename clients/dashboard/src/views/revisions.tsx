@@ -1,4 +1,5 @@
 import type { GetRevisionChangesResponse, ListRevisionsResponse, RevisionState, StackRevision } from '@skep/contracts';
+import { authorOf, describeOrigin } from '@skep/objects';
 import type { VNode } from 'preact';
 import { Action } from '../components/action.tsx';
 import { formatTime } from '../components/format.ts';
@@ -79,11 +80,13 @@ function Revision({ revision, isNewest }: { readonly revision: StackRevision; re
                 Revision {number} {state === 'failed' ? 'failed' : 'did not finish'}. This returns the stack to it.
               </Notice>
             )}
+            <Origin revision={revision} />
             <RollbackPreview stack={stack} number={number} />
             <p>Data in volumes is not rolled back, and migrations are neither undone nor run again.</p>
           </Action>
         )}
       </div>
+      <Origin revision={revision} />
       {error !== '' && <Notice tone="bad">{error}</Notice>}
       {state !== 'applying' && (
         <Loaded from={changes}>
@@ -106,6 +109,12 @@ export function RevisionFacts({ revision }: { readonly revision: StackRevision }
       </span>
     </>
   );
+}
+
+/** Its commit and its message. */
+export function Origin({ revision }: { readonly revision: StackRevision }): VNode | null {
+  const text = describeOrigin(revision.origin);
+  return text === '' ? null : <p title={revision.origin?.commit?.id}>{text}</p>;
 }
 
 function RollbackPreview({ stack, number }: { readonly stack: string; readonly number: number }): VNode {
@@ -133,7 +142,9 @@ function Changes({ services, known, unknown }: GetRevisionChangesResponse & { re
   );
 }
 
-function describeCause({ cause, user, restoredNumber }: StackRevision): string {
+function describeCause(revision: StackRevision): string {
+  const { cause, restoredNumber } = revision;
+  const user = authorOf(revision);
   if (cause === 'found')
     return restoredNumber ? `revision ${restoredNumber} converged later` : 'changed outside a deploy';
   if (cause === 'deploy') return `deployed by ${user}`;

@@ -10,7 +10,7 @@ import { ProxyNotice, RouteLinks, useRouting } from '../components/route-links.t
 import { countsOf } from '../session/cluster.ts';
 import { useCall, useLoad } from '../session/hooks.ts';
 import { listClusterVolumes, useTick } from '../session/polling.ts';
-import { RevisionFacts, useRevisions } from './revisions.tsx';
+import { Origin, RevisionFacts, useRevisions } from './revisions.tsx';
 import { ClusterVolumes, LocalVolumes } from './volume/volumes.tsx';
 
 /** Each listing asks the engine of every node, and this page tends to stay open. */
@@ -58,6 +58,7 @@ function CurrentRevision({ revisions }: { readonly revisions: readonly StackRevi
         <Link href={`/stacks/${encodeURIComponent(newest.stack)}/revisions`}>Revision {newest.number}</Link>
         <RevisionFacts revision={newest} />
       </div>
+      <Origin revision={newest} />
       {newest.state === 'failed' && good && <p class="muted">Revision {good.number} was the last to succeed.</p>}
     </>
   );

@@ -101,7 +101,7 @@ function report(
     plan.warn(use, `${use.source} is not pinned, because no node could be asked about it. Deploy again as an admin`);
   }
   if (!pin && !use.readOnly && use.pin === undefined && hosts.nodesOf(use).length > 1 && mayPin(hosts, use)) {
-    plan.warn(
+    plan.warnOnce(
       use,
       `several replicas write to ${use.source}, and each node has its own. To run them all with one, set ` +
         '"x-pin: true"',

@@ -76,7 +76,7 @@ export function chooseModes(
     if (source !== undefined && (hasRun || !isNowhere) && (!isOnNode || isWritten)) {
       hostPaths.push({ ...use, source });
       if (!isOnNode || source !== use.source)
-        plan.warn(
+        plan.warnOnce(
           use,
           `${use.path} stays the node's ${source}, which the stack already uses, so nothing is sent. To send ` +
             'it, give it another name in the project',

@@ -35,6 +35,8 @@ export class MountPlan {
   readonly facts: MountFacts;
   readonly problems: Problem[] = [];
   readonly warnings = new Set<string>();
+  /** The keys of those warnings that a later deploy need not repeat. */
+  readonly standing = new Map<string, string>();
   readonly lines: { readonly text: string; readonly isNew: boolean }[] = [];
   readonly deliveries: Delivery[] = [];
   /** Host paths that are to be pinned before their services are written, by volume. */
@@ -141,6 +143,12 @@ export class MountPlan {
 
   warn({ place }: HostMount, text: string): void {
     this.warnings.add(`${place}: ${text}.`);
+  }
+
+  /** For how the mount is set up, as opposed to what this deploy does with it. */
+  warnOnce(use: HostMount, text: string): void {
+    this.warn(use, text);
+    this.standing.set(`${use.place}: ${text}.`, `${use.service}: ${text}`);
   }
 
   refuse({ place }: HostMount, text: string, kind: Problem['kind'] = 'invalid'): void {

@@ -21,7 +21,7 @@ export function planSent(
   overwritten: Map<string, boolean>,
 ): void {
   plan.backUp(use, undefined, 'It is read-only, and sent with each deploy. Remove x-backup');
-  if (use.pin === true) plan.warn(use, `x-pin is ignored, because ${use.path} is sent to any node that needs it`);
+  if (use.pin === true) plan.warnOnce(use, `x-pin is ignored, because ${use.path} is sent to any node that needs it`);
   const running = plan.runningAt(use);
   const points = mountPointsOf(plan, use, all);
   const holdsVolumes = all.some(({ root, source }) => root && pathWithin(use.source, source));

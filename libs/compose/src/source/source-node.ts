@@ -9,6 +9,8 @@ export interface Place {
 export interface Finding {
   readonly place: Place;
   readonly text: string;
+  /** It depends on the environment of this reading, and not only on the files. */
+  readonly isFromEnvironment?: true;
 }
 
 /** A scalar keeps its text. The schema decides whether `1.10` is a number, a version or a name. */

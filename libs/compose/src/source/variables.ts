@@ -63,7 +63,11 @@ export class Interpolator {
       refuse(place, `required variable ${name} is ${state}. Set it in the environment or in an env file.`);
     }
     if (!this.warnings.has(name)) {
-      this.warnings.set(name, { place, text: `variable ${name} is not set, so an empty string is used.` });
+      this.warnings.set(name, {
+        place,
+        text: `variable ${name} is not set, so an empty string is used.`,
+        isFromEnvironment: true,
+      });
     }
     return '';
   }

@@ -79,6 +79,31 @@ export interface StackRevision {
   readonly unpromoted?: Release;
   /** How services were scaled since the previous revision, unless this one overrode it. Needs feature level 10. */
   readonly scalings?: Scalings;
+  /** Needs feature level 11. */
+  readonly origin?: RevisionOrigin;
+  /** The standing warnings of its deploy. Absent in every response. Needs feature level 11. */
+  readonly warnings?: WarningDigests;
+}
+
+/** Where a revision came from, as its client says. The leader makes one short line of each text. */
+export interface RevisionOrigin {
+  /** A rollback has that of the revision that it restores. */
+  readonly commit?: GitCommit;
+  readonly message?: string;
+  /** The account that reached the manager's socket. Ignored from other callers, who have names of their own. */
+  readonly login?: string;
+}
+
+export interface GitCommit {
+  readonly id: string;
+  readonly subject: string;
+  /** The working tree had uncommitted changes or untracked files. */
+  readonly dirty: boolean;
+}
+
+/** By these a client recognizes the warnings that it has shown. Each has 16 hexadecimal digits. */
+export interface WarningDigests {
+  readonly items: readonly string[];
 }
 
 export interface Scalings {
@@ -137,6 +162,7 @@ export interface BeginDeployRequest {
   readonly token: string;
   readonly rollbackOnFailure: boolean;
   readonly timeoutMs: number;
+  readonly origin?: RevisionOrigin;
 }
 
 export interface BeginDeployResponse {
@@ -146,6 +172,8 @@ export interface BeginDeployResponse {
   readonly fallbackNumber?: number;
   /** With `busy_with`: the service whose running migration is waited for, even if nobody has the lease. */
   readonly migration?: string;
+  /** Set if the revision has the request's `origin`. */
+  readonly hasOrigin?: boolean;
 }
 
 export type DeployStep =
@@ -173,6 +201,8 @@ export interface AdvanceDeployRequest {
   readonly error: string;
   /** With APPLIED: the file's services as the client's writes returned them. The client then only watches. */
   readonly written?: WrittenServices;
+  /** With APPLIED. The first 500 are kept. */
+  readonly warnings?: WarningDigests;
 }
 
 export interface AdvanceDeployResponse {
@@ -186,6 +216,8 @@ export interface RollBackStackRequest {
   readonly toNumber?: number;
   /** The rollback fails after this long without progress. 0: never. Default: 2 minutes. */
   readonly timeoutMs?: number;
+  /** Its commit is ignored. */
+  readonly origin?: RevisionOrigin;
 }
 
 export interface RollBackStackResponse {
@@ -200,11 +232,14 @@ export interface RollBackStackResponse {
 export interface ListRevisionsRequest {
   readonly stack: string;
   readonly stale?: boolean;
+  readonly withWarnings?: boolean;
 }
 
 export interface ListRevisionsResponse {
   /** Newest first. */
   readonly revisions: readonly StackRevision[];
+  /** With `with_warnings`: those of all these revisions. Absent for viewers. */
+  readonly warnings?: WarningDigests;
 }
 
 export interface GetRevisionChangesRequest {

@@ -136,9 +136,10 @@ describe("the dashboard's views, through its route", () => {
 
   it('does not call it a rollback to deploy a failed revision again', async () => {
     const broken = write('broken.yml', STACK.replace('configs: [motd]', "configs: [motd]\n    command: ['false']"));
-    const flags = ['--no-resolve-image', '--rollback-on-failure', '-c', broken];
+    const flags = ['--no-resolve-image', '--rollback-on-failure', '-m', '<b>urgent</b>', '-c', broken];
     await expect(root('stack', 'deploy', ...flags, 'shop')).rejects.toThrow();
     await see('succeeded', revision(5));
+    await see('<b>urgent</b>', revision(4));
     expect(await revision(4).getByRole('button').allInnerTexts()).toEqual(['Deploy revision 4 again']);
     await look('revisions-failed');
     await button('Deploy revision 4 again').click();

@@ -13,9 +13,18 @@ import { addProgressFlags } from '../../spec/service-flags.ts';
 import { waitForRelease } from '../../wait/release.ts';
 import { isInterruption, type ProgressFlags, readProgressFlags, type WaitOptions } from '../../wait/wait.ts';
 import { printStep, rethrowProblems, waitForApplied } from '../apply/deploy-shell.ts';
-import { addComposeFlags, addMountFlags, type ComposeFlags, readStack, STACK_ARGUMENT } from './stack-input.ts';
+import { RepeatedWarnings } from './repeated-warnings.ts';
+import {
+  addComposeFlags,
+  addMountFlags,
+  type ComposeFlags,
+  readStack,
+  STACK_ARGUMENT,
+  type StackInput,
+} from './stack-input.ts';
+import { readOrigin } from './stack-origin.ts';
 import { type RequestFlags, toStackRequest } from './stack-request.ts';
-import { busyNotice, DATA_NOTE } from './stack-rollback.ts';
+import { busyNotice, DATA_NOTE, describeTarget } from './stack-rollback.ts';
 import { printUrls } from './stack-urls.ts';
 
 const EXAMPLES = `
@@ -25,6 +34,7 @@ Redeploying changes only what differs. A service without deploy.replicas keeps i
 A secret or config whose content has changed gets a new version, and its services are updated.
 From another machine, mounted files of the project are sent, and its writable folders become pinned volumes.
 A deploy that changes something is a revision in "stack history". It waits for another deploy of the stack to end.
+Warnings that an earlier revision had are only counted. "stack plan" lists them.
 A deploy that succeeds ends with the stack's URLs and published ports, unless you give --quiet or --detach.
 
 Examples:
@@ -32,7 +42,16 @@ Examples:
   swarmctl stack deploy -c compose.yml -c production.yml --build shop
   TAG=1.8 swarmctl stack deploy -c compose.yml --prune --with-registry-auth shop`;
 
-type DeployFlags = ComposeFlags & RequestFlags & ProgressFlags & { readonly rollbackOnFailure?: boolean };
+type DeployFlags = ComposeFlags &
+  RequestFlags &
+  ProgressFlags & { readonly rollbackOnFailure?: boolean; readonly message?: string };
+
+interface Deploy {
+  readonly input: StackInput;
+  readonly flags: DeployFlags;
+  readonly waiting: WaitOptions;
+  readonly warnings: RepeatedWarnings;
+}
 
 /** What the leader said last about the deploy. Empty if it has left no revision. */
 interface Outcome {
@@ -49,6 +68,7 @@ export function addStackDeploy(parent: Command, terminal: Terminal): void {
     .argument('[stack]', STACK_ARGUMENT);
   addMountFlags(addComposeFlags(command))
     .option('--build', 'Build the images of services that have "build" in the cluster')
+    .option('-m, --message <text>', 'Note to record with the revision, beside the Git commit')
     .option('--prune', 'Remove services that are no longer in the file, once the deploy has succeeded')
     .option('--rollback-on-failure', 'Roll the stack back if the deploy fails, also if this command has ended');
   addProgressFlags(command);
@@ -57,41 +77,72 @@ export function addStackDeploy(parent: Command, terminal: Terminal): void {
   command.addHelpText('after', EXAMPLES);
   command.action(async (stack: string | undefined, flags: DeployFlags) => {
     const waiting = readProgressFlags(flags);
-    const input = await readStack(stack, flags, terminal, 'deploy');
-    await withConnection(addressFor(command, terminal), async (connection) => {
-      const request = await toStackRequest(connection, input, flags, terminal);
-      const outcome: Outcome = {};
-      const wait: DeployOptions['wait'] = (applied, release) =>
-        waitForApplied(connection, applied, waiting, terminal, release);
-      await deployStack(connection.control, request, {
-        onStep: printStep(terminal),
-        ...(waiting.detach ? {} : { wait, isInterruption }),
-        revision: {
-          stacks: connection.stacks,
-          token: randomUUID(),
-          file: request.file,
-          rollbackOnFailure: flags.rollbackOnFailure === true,
-          timeoutMs: waiting.stallMs,
-          sleep: (durationMs, signal) => sleep(durationMs, undefined, { signal }).catch(() => undefined),
-          onBusy: busyNotice(terminal),
-          onRevision: (newest, fallbackNumber) => Object.assign(outcome, { newest, fallbackNumber }),
-        },
-      })
-        .catch(rethrowProblems('deploy'))
-        .catch(async (error: unknown) => {
-          if (!(error instanceof CliError || isFailedCall(error))) throw error;
-          const wayBack = await goBack(connection, outcome, waiting, terminal);
-          if (wayBack !== undefined) error.message += `\n${wayBack}`;
-          throw error;
-        });
-      if (outcome.newest !== undefined && !waiting.quiet) {
-        const release = `${input.stack} as revision ${outcome.newest.number}.`;
-        const result = `For the result, see "swarmctl stack history ${input.stack}".`;
-        printLine(terminal.err, waiting.detach ? `Deploying ${release} ${result}` : `Deployed ${release}`);
-      }
-      await printUrls(connection, input.stack, waiting, terminal);
-    });
+    const warnings = new RepeatedWarnings(terminal);
+    try {
+      const input = await readStack(stack, flags, terminal, 'deploy', warnings.warn);
+      await withConnection(addressFor(command, terminal), (connection) =>
+        deploy(connection, { input, flags, waiting, warnings }, terminal),
+      );
+    } finally {
+      // Any that are still held may explain why the deploy did not get as far as counting them.
+      warnings.printAllBut([]);
+    }
   });
+}
+
+async function deploy(
+  connection: Connection,
+  { input, flags, waiting, warnings }: Deploy,
+  terminal: Terminal,
+): Promise<void> {
+  warnings.printAllBut(await readKnownWarnings(connection, input.stack));
+  const sources = { address: connection.address, folder: input.folders.project, message: flags.message };
+  const origin = await readOrigin(sources, terminal);
+  const request = await toStackRequest(connection, input, flags, terminal);
+  const outcome: Outcome = {};
+  const wait: DeployOptions['wait'] = (applied, release) =>
+    waitForApplied(connection, applied, waiting, terminal, release);
+  await deployStack(connection.control, request, {
+    onStep: (step) => {
+      printStep(terminal)(step);
+      if (step.kind === 'summary') warnings.printCount();
+    },
+    onStandingWarning: (message) => warnings.warn(message, message),
+    ...(waiting.detach ? {} : { wait, isInterruption }),
+    revision: {
+      stacks: connection.stacks,
+      token: randomUUID(),
+      file: request.file,
+      origin,
+      warningDigests: () => [...warnings.digests],
+      rollbackOnFailure: flags.rollbackOnFailure === true,
+      timeoutMs: waiting.stallMs,
+      sleep: (durationMs, signal) => sleep(durationMs, undefined, { signal }).catch(() => undefined),
+      onBusy: busyNotice(terminal),
+      onRevision: (newest, fallbackNumber) => Object.assign(outcome, { newest, fallbackNumber }),
+    },
+  })
+    .catch(rethrowProblems('deploy'))
+    .catch(async (error: unknown) => {
+      if (!(error instanceof CliError || isFailedCall(error))) throw error;
+      const wayBack = await goBack(connection, outcome, waiting, terminal);
+      if (wayBack !== undefined) error.message += `\n${wayBack}`;
+      throw error;
+    });
+  if (outcome.newest !== undefined && !waiting.quiet) {
+    const release = `${input.stack} as revision ${outcome.newest.number}.`;
+    const result = `For the result, see "swarmctl stack history ${input.stack}".`;
+    printLine(terminal.err, waiting.detach ? `Deploying ${release} ${result}` : `Deployed ${release}`);
+  }
+  await printUrls(connection, input.stack, waiting, terminal);
+}
+
+/** Empty if the manager has no history or refuses to show it. The deploy's own calls report what matters of that. */
+async function readKnownWarnings({ stacks }: Connection, stack: string): Promise<readonly string[]> {
+  const listed = await stacks.listRevisions({ stack, withWarnings: true }, READ).catch((error: unknown) => {
+    if (!isFailedCall(error) || error.isUnanswered) throw error;
+  });
+  return listed?.warnings?.items ?? [];
 }
 
 /** Follows the rollback of a failed deploy. Returns what became of it, or else the command that would go back. */
@@ -107,7 +158,7 @@ async function goBack(
   const { revisions } = await connection.stacks.listRevisions({ stack }, READ).catch(() => ({ revisions: [newest] }));
   const [own, next] = [number, number + 1].map((wanted) => revisions.find((one) => one.number === wanted));
   if (next?.cause === 'rollback' && next.user === '') {
-    const target = `revision ${next.restoredNumber ?? ''}`;
+    const target = describeTarget(next);
     if (!waiting.quiet) printLine(terminal.err, `The deploy failed. Rolling back to ${target}.`);
     return waitForRelease(connection, next, { ...waiting, detach: false }, terminal).then(
       () => `Stack ${stack} was rolled back to ${target}. ${DATA_NOTE}`,

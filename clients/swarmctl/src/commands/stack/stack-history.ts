@@ -1,5 +1,6 @@
 import { summariseChanges } from '@skep/compose/changes';
 import type { StackRevision } from '@skep/contracts';
+import { authorOf, describeCommit } from '@skep/objects';
 import type { Command } from 'commander';
 import { CliError, failedWith } from '../../cli/cli-error.ts';
 import type { Terminal } from '../../cli/terminal.ts';
@@ -17,10 +18,16 @@ import {
 import { printComposeFile } from './stack-config.ts';
 import { resolveStackName, STACK_ARGUMENT } from './stack-input.ts';
 
-const HEADER = ['REVISION', 'CREATED', 'USER', 'STATUS', 'CHANGE'];
+/** Without --format, each is shown only if a revision has something for it. */
+const ORIGIN_COLUMNS = Object.entries({
+  COMMIT: ({ origin }: StackRevision) => describeCommit(origin),
+  MESSAGE: ({ origin }: StackRevision) => origin?.message ?? '',
+});
+const ORIGIN_LENGTH_MAX = 40;
 const CHANGE_LENGTH_MAX = 100;
 
 const HELP = `
+COMMIT is the project's Git commit, with "-dirty" if the working tree had changes.
 CHANGE names the services and the keys that differ from the revision before. It is "not known" if that one is no longer
 kept. The newest 10 revisions are kept, and the newest one that succeeded. The history ends when the stack is removed.
 
@@ -62,18 +69,22 @@ export function addStackHistory(parent: Command, terminal: Terminal): void {
       }
       const isTable = flags.quiet !== true && flags.format !== 'json';
       const changes = isTable ? await Promise.all(revisions.map((revision) => readChanges(stacks, revision))) : [];
+      const columns = ORIGIN_COLUMNS.filter(([, textOf]) => flags.format !== undefined || revisions.some(textOf));
+      const header = ['REVISION', 'CREATED', 'USER', 'STATUS', ...columns.map(([name]) => name), 'CHANGE'];
+      const cut = (text: string, lengthMax: number): string => (flags.trunc ? truncate(text, lengthMax) : text);
       const rows = revisions.map((revision, index) => {
         const change = describeChange(revision, changes[index]);
         return [
           String(revision.number),
           describeAge(revision.meta.createdAtMs, terminal.now()),
-          revision.user || (revision.cause === 'rollback' ? '(automatic)' : '(unknown)'),
+          authorOf(revision) || (revision.cause === 'rollback' ? '(automatic)' : '(unknown)'),
           revision.rolledBack ? `${revision.state}, rolled back` : revision.state,
-          flags.trunc ? truncate(change, CHANGE_LENGTH_MAX) : change,
+          ...columns.map(([, textOf]) => cut(textOf(revision), ORIGIN_LENGTH_MAX)),
+          cut(change, CHANGE_LENGTH_MAX),
         ];
       });
       const ids = revisions.map((revision) => String(revision.number));
-      printListing(terminal.out, flags, { header: HEADER, rows, objects: revisions, ids });
+      printListing(terminal.out, flags, { header, rows, objects: revisions, ids });
     });
   });
 }

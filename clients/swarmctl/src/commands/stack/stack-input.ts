@@ -7,6 +7,7 @@ import { inspectPath, readBytes } from '../../client/source-files.ts';
 import { repeatable } from '../../spec/service-flags.ts';
 import { type DefinedState, toDesiredState } from '../apply/apply.ts';
 import type { Verb } from '../apply/deploy-shell.ts';
+import type { Warn } from './repeated-warnings.ts';
 import { nameOfProject, openProject, type ProjectFlags } from './stack-project.ts';
 
 /** The help of an optional `[stack]` argument. */
@@ -24,6 +25,8 @@ export interface StackInput
   extends Pick<Extract<ReadStack, { kind: 'services' }>, 'builds' | 'config' | 'hostMounts' | 'folders'> {
   readonly stack: string;
   readonly defined: DefinedState;
+  /** For further warnings about the files. */
+  readonly onWarning: Warn;
   /** The stack with these bind mounts as configs, if their sources are relative. */
   readonly withConfigs: (mounts: readonly HostMount[]) => Promise<StackInput>;
 }
@@ -56,8 +59,10 @@ export async function readStack(
   flags: ComposeFlags,
   terminal: Terminal,
   verb: Verb,
+  onWarning: Warn = (message) => warn(terminal, message),
 ): Promise<StackInput> {
   const project = await openProject(flags, terminal, verb);
+  for (const line of project.warnings) onWarning(line, line);
   const { files, environment, envFiles } = project;
   if (files.length === 0) throw new CliError('usage', `${NO_FILE} Specify one with -c.`);
   const stack = given ?? (await nameOfProject(project, verb));
@@ -74,12 +79,12 @@ export async function readStack(
   const withConfigs = async (sentMounts: readonly HostMount[]): Promise<StackInput> => {
     const options = { stack, environment, envFiles, profiles: flags.profile ?? [], readBytes };
     const read = readStackFile(files, { ...options, sendFiles: inspectPath, sentMounts });
-    const { notes, warnings } = read.kind === 'services' ? read : { notes: [], warnings: [] };
+    const { notes, warnings, standing } = read.kind === 'services' ? read : { notes: [], warnings: [] };
     for (const note of [...project.notes, ...notes].filter(isNews)) printLine(terminal.err, note);
-    warn(terminal, ...warnings.filter(isNews));
+    for (const line of warnings.filter(isNews)) onWarning(line, standing?.get(line));
     const defined = await toDesiredState(read, verb);
     const { builds, config, hostMounts, folders } = read as Extract<ReadStack, { kind: 'services' }>;
-    return { stack, builds, config, hostMounts, folders, defined, withConfigs };
+    return { stack, builds, config, hostMounts, folders, defined, onWarning, withConfigs };
   };
   return withConfigs([]);
 }
@@ -90,6 +95,7 @@ export async function resolveStackName(given: string | undefined, terminal: Term
   const named = terminal.environment['COMPOSE_PROJECT_NAME'];
   if (named) return named;
   const project = await openProject({}, terminal, 'read');
+  warn(terminal, ...project.warnings);
   if (project.files.length === 0) throw new CliError('usage', `${NO_FILE} Specify the name of the stack.`);
   return nameOfProject(project, 'read');
 }

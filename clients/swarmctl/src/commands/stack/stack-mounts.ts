@@ -70,7 +70,8 @@ export async function planMounts(
     void (flags.quiet || printLine(flags.isPlan && flags.format !== 'json' ? terminal.out : terminal.err, text));
   const lines = plan.problems.length > 0 ? [] : plan.lines.filter(({ isNew }) => isNew || flags.isPlan);
   for (const text of lines.map((line) => line.text).sort()) say(`mount of ${text}`);
-  warn(terminal, ...plan.warnings, ...(flags.isPlan ? await compareVolumes(connection, plan, false) : []));
+  for (const line of plan.warnings) input.onWarning(line, plan.standing.get(line));
+  if (flags.isPlan) warn(terminal, ...(await compareVolumes(connection, plan, false)));
   const services = defined.services.map((one) => ({
     ...one,
     spec: plan.specOf({ service: one.spec.annotations.name }),

@@ -2,7 +2,6 @@ import { existsSync } from 'node:fs';
 import type { SourceBytes } from '@skep/compose';
 import { CliError } from '../../cli/cli-error.ts';
 import type { Terminal } from '../../cli/terminal.ts';
-import { warn } from '../../cli/warning.ts';
 import { readBytes, readSource } from '../../client/source-files.ts';
 import { nothingChanged, type Verb } from '../apply/deploy-shell.ts';
 
@@ -18,6 +17,7 @@ interface Project {
   readonly environment: Terminal['environment'];
   readonly envFiles: readonly string[];
   readonly notes: readonly string[];
+  readonly warnings: readonly string[];
 }
 
 /** Reads the files of -c, or else those that Compose would find from the working directory. */
@@ -30,10 +30,9 @@ export async function openProject(flags: ProjectFlags, terminal: Terminal, verb:
       ? findComposeFiles('.', { environment, envFiles, readBytes, exists: existsSync })
       : { paths: flags.composeFile, environment, warnings: [], notes: [] };
   if ('lines' in found) throw unreadable(found.lines, verb);
-  warn(terminal, ...found.warnings);
   const files = [];
   for (const file of new Set(found.paths)) files.push(await readSource(file, terminal, verb));
-  return { files, environment: found.environment, envFiles, notes: found.notes };
+  return { files, environment: found.environment, envFiles, notes: found.notes, warnings: found.warnings };
 }
 
 /** The name that Compose would give the project. */
@@ -53,9 +52,9 @@ export async function findProjectName(terminal: Terminal): Promise<string | unde
   const named = terminal.environment['COMPOSE_PROJECT_NAME'];
   if (named) return named;
   const refuseInput = (): Promise<never> => Promise.reject(new CliError('usage', 'The input is not for the project.'));
-  const silent = { ...terminal, err: { ...terminal.err, write: () => undefined }, readInputBytes: refuseInput };
+  const withoutInput = { ...terminal, readInputBytes: refuseInput };
   try {
-    const project = await openProject({}, silent, 'read');
+    const project = await openProject({}, withoutInput, 'read');
     return project.files.length === 0 ? undefined : await nameOfProject(project, 'read');
   } catch (error) {
     if (error instanceof CliError) return undefined;

@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { present } from '@skep/compose/values';
 import type { StackRevision } from '@skep/contracts';
+import { authorOf, describeCommit } from '@skep/objects';
 import type { Command } from 'commander';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { warn } from '../../cli/warning.ts';
@@ -13,6 +14,7 @@ import { waitForRelease } from '../../wait/release.ts';
 import { type ProgressFlags, readProgressFlags } from '../../wait/wait.ts';
 import { parseRevisionNumber } from './stack-history.ts';
 import { resolveStackName, STACK_ARGUMENT } from './stack-input.ts';
+import { readOrigin } from './stack-origin.ts';
 import { printUrls } from './stack-urls.ts';
 
 const POLL_PERIOD_MS = 200;
@@ -43,16 +45,17 @@ export function addStackRollback(parent: Command, terminal: Terminal): void {
     const toNumber = present('toNumber', parseRevisionNumber('to', flags.to));
     const stack = await resolveStackName(given, terminal);
     await withConnection(addressFor(command, terminal), async (connection) => {
+      const origin = present('origin', await readOrigin({ address: connection.address }, terminal));
       const onBusy = busyNotice(terminal);
       for (;;) {
         const { revision, busyWith, warnings } = await connection.stacks.rollBackStack(
-          { stack, timeoutMs: waiting.stallMs, ...toNumber },
+          { stack, timeoutMs: waiting.stallMs, ...toNumber, ...origin },
           READ,
         );
         if (busyWith !== undefined) onBusy(busyWith);
         if (revision !== undefined) {
           const { number, restoredNumber = '' } = revision;
-          printLine(terminal.out, `Rolling back ${stack} to revision ${restoredNumber}, as revision ${number}.`);
+          printLine(terminal.out, `Rolling back ${stack} to ${describeTarget(revision)}, as revision ${number}.`);
           printLine(terminal.out, DATA_NOTE);
           warn(terminal, ...(warnings?.items ?? []));
           await waitForRelease(connection, revision, waiting, terminal).catch((error: unknown) => {
@@ -71,10 +74,17 @@ export function addStackRollback(parent: Command, terminal: Terminal): void {
   });
 }
 
+/** The revision that a rollback restores, with its commit. */
+export function describeTarget({ restoredNumber, origin }: StackRevision): string {
+  return `revision ${restoredNumber ?? ''}${origin?.commit ? ` (${describeCommit(origin)})` : ''}`;
+}
+
 /** Says once for each other deploy, and each of its migrations, that the command waits for it. */
 export function busyNotice(terminal: Terminal): (other: StackRevision, migration?: string) => void {
   let announced = '';
-  return ({ id, cause, user, stack }, migration) => {
+  return (other, migration) => {
+    const { id, cause, stack } = other;
+    const user = authorOf(other);
     if ((migration ?? id) === announced) return;
     announced = migration ?? id;
     const notice =

@@ -12,7 +12,7 @@ import { pathProblems } from './path-problems.ts';
 import { receiverProblems } from './receiver-problems.ts';
 import { routeProblems } from './route-problems.ts';
 import { serviceProblems } from './service-problems.ts';
-import { stackProblems } from './stack-problems.ts';
+import { stackProblems, withFailedReleases } from './stack-problems.ts';
 import { stallProblem } from './stall-problem.ts';
 import { unresolvedRuns } from './unresolved-runs.ts';
 
@@ -32,7 +32,7 @@ export function computeProblems(view: StoreView, quorum: Quorum, nowMs: number):
     ...nodes.flatMap((node) => stallProblem(view, node, nowMs) ?? []),
     ...pathProblems(view),
     ...encryptionProblems(view, nowMs),
-    ...ofServices,
+    ...withFailedReleases(view, ofServices),
     ...nodes.flatMap((node) => unresolvedRuns(view, node)),
     ...stackProblems(view, ofServices, nowMs),
     ...memberProblems(view),

@@ -1,5 +1,5 @@
 import type { Problem, Service, StackRevision, Task } from '@skep/contracts';
-import { sameTaskSpec, STACK_LABEL } from '@skep/objects';
+import { authorOf, describeOrigin, sameTaskSpec, STACK_LABEL } from '@skep/objects';
 import { judgeService } from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
 import { stayingServices } from '../../orchestration/revisions/revision-content.ts';
@@ -12,7 +12,7 @@ export function stackProblems(view: StoreView, known: readonly Problem[], nowMs:
     view.list('service').filter((service) => service.retiring === true),
     ({ spec }) => spec.annotations.labels[STACK_LABEL],
   );
-  return newestRevisions(view).flatMap(({ stack, number, cause, state, user, meta, watch, unpromoted }) => {
+  return newestRevisions(view).flatMap(({ stack, number, cause, state, user, meta, watch, unpromoted, origin }) => {
     const report = (title: string, reason: string): Problem => {
       const about = { subject: 'stack', subjectId: stack, stack, command: `swarmctl stack history ${stack}` } as const;
       return toProblem({ ...about, kind: 'update', severity: 'warning', title, reason });
@@ -20,7 +20,10 @@ export function stackProblems(view: StoreView, known: readonly Problem[], nowMs:
     const isUnsettled = (): boolean =>
       stayingServices(view, stack).some((one) => waitsSince(view, one, meta.updatedAtMs, nowMs));
     if (state === 'failed' && !known.some((problem) => problem.stack === stack) && isUnsettled()) {
-      return report(`The ${cause} of ${stack} failed`, `Revision ${number} has not converged.`);
+      return report(
+        `The ${cause} of ${stack} failed`,
+        `Revision ${number} has not converged.${originOf(view, stack, number)}`,
+      );
     }
     if (
       cause === 'rollback' &&
@@ -29,7 +32,9 @@ export function stackProblems(view: StoreView, known: readonly Problem[], nowMs:
       nowMs - meta.createdAtMs <= ROLLBACK_SHOWN_MS
     ) {
       const sequel = state === 'failed' ? 'so did its rollback' : watch ? 'is being rolled back' : 'was rolled back';
-      return report(`The deploy of ${stack} failed, and ${sequel}`, `Revision ${number - 1} failed.`);
+      const back = origin?.commit ? ` The rollback is to ${describeOrigin(origin)}.` : '';
+      const reason = `Revision ${number - 1} failed.${originOf(view, stack, number - 1)}${back}`;
+      return report(`The deploy of ${stack} failed, and ${sequel}`, reason);
     }
     const names = retiring.get(stack)?.map(({ spec }) => spec.annotations.name);
     if (names === undefined || (watch ?? unpromoted) !== undefined) return [];
@@ -39,6 +44,24 @@ export function stackProblems(view: StoreView, known: readonly Problem[], nowMs:
       `They stay until a release succeeds: ${names.join(', ')}. ${remedy}`,
     );
   });
+}
+
+/** A failed release has no problem of its own while its services have one, so theirs say where it came from. */
+export function withFailedReleases(view: StoreView, ofServices: readonly Problem[]): readonly Problem[] {
+  const failed = newestRevisions(view).filter(({ state, origin }) => state === 'failed' && origin !== undefined);
+  return ofServices.map((problem) => {
+    const { stack, reason } = problem;
+    const number = failed.find((revision) => revision.stack === stack)?.number;
+    if (number === undefined) return problem;
+    return { ...problem, reason: `${reason} (Revision ${number} failed.${originOf(view, stack, number)})` };
+  });
+}
+
+/** A sentence to append, or nothing. */
+function originOf(view: StoreView, stack: string, number: number): string {
+  const revision = view.get('revision', `${stack}/${number}`);
+  if (revision?.origin === undefined) return '';
+  return ` It came from ${[authorOf(revision), describeOrigin(revision.origin)].filter(Boolean).join(', ')}.`;
 }
 
 /** Whether a service still waits as its release left it. One that has run since waits for another reason. */

@@ -1,6 +1,14 @@
 // The life of a revision: applying, converging, and then succeeded, failed or superseded.
-import type { DeployWatch, Release, ReleasedService, Service, StackRevision, WrittenServices } from '@skep/contracts';
-import { EMPTY_META, stackOfSpec } from '@skep/objects';
+import type {
+  DeployWatch,
+  Release,
+  ReleasedService,
+  RevisionOrigin,
+  Service,
+  StackRevision,
+  WrittenServices,
+} from '@skep/contracts';
+import { EMPTY_META, normaliseOrigin, stackOfSpec } from '@skep/objects';
 import {
   hasCompleted,
   historyOf,
@@ -14,6 +22,7 @@ import {
 import {
   type Change,
   featureLevelOf,
+  LEVEL_OF_REVISION_ORIGINS,
   LEVEL_OF_VERDICTS,
   type StoreAction,
   type StoreView,
@@ -43,6 +52,9 @@ const MIGRATION_PROTECTED_MS = 10 * 60_000;
 /** More would not fit in a revision beside its content. */
 const RELEASED_SERVICES_MAX = 2_000;
 const ERROR_LENGTH_MAX = 2_000;
+/** Further warnings are shown by every deploy. */
+const WARNINGS_MAX = 500;
+const WARNING_DIGEST = /^[\da-f]{16}$/;
 
 /** A time far ahead comes from a wrong clock, and must not block the stack. */
 export function isLeased({ watch }: StackRevision, nowMs: number): boolean {
@@ -105,20 +117,24 @@ export class RevisionHistory {
   }
 
   /** Starts a deploy's revision. What the stack runs now is recorded first, unless the history has it. */
-  beginDeploy(user: string, watch: Omit<DeployWatch, 'leasedUntilMs'>): void {
+  beginDeploy(user: string, watch: Omit<DeployWatch, 'leasedUntilMs'>, origin?: RevisionOrigin): void {
     this.recordPresent();
-    this.add({ cause: 'deploy', user, watch: { ...watch, leasedUntilMs: this.nowMs + LEASE_MS } });
+    this.add(
+      { cause: 'deploy', user, watch: { ...watch, leasedUntilMs: this.nowMs + LEASE_MS } },
+      normaliseOrigin({ ...origin }),
+    );
   }
 
   /** Starts the revision that restores `target`. The leader's RevisionController applies it. */
-  beginRollback(user: string, target: StackRevision, timeoutMs = ROLLBACK_TIMEOUT_MS): void {
+  beginRollback(user: string, target: StackRevision, timeoutMs = ROLLBACK_TIMEOUT_MS, given?: RevisionOrigin): void {
     this.revisions = this.revisions.map((revision) =>
       revision.number > target.number ? { ...withoutWatch(revision), rolledBack: true } : revision,
     );
     const left = servicesOfStack(this.view, this.stack).filter((service) => !this.retired.includes(service));
     const found = this.releaseOf(left.map(toReleasedService), false);
     const watch = { token: '', leasedUntilMs: 0, rollbackOnFailure: false, timeoutMs, ...found };
-    this.add({ cause: 'rollback', user, restoredNumber: target.number, watch });
+    const origin = normaliseOrigin({ ...given, commit: target.origin?.commit });
+    this.add({ cause: 'rollback', user, restoredNumber: target.number, watch }, origin);
   }
 
   /** Judges the newest revision by what runs now, and adds one if its services were changed in another way. */
@@ -148,7 +164,8 @@ export class RevisionHistory {
     const recording = recordStack(view, this.stack, '');
     if (recording.content === '') return;
     const late = isRecorded && newest !== undefined && newest.cause !== 'found' && { restoredNumber: newest.number };
-    this.add({ cause: 'found', user: '', ...recording, ...late, state: 'superseded' });
+    const origin = isRecorded ? normaliseOrigin({ commit: newest?.origin?.commit }) : undefined;
+    this.add({ cause: 'found', user: '', ...recording, ...late, state: 'superseded' }, origin);
     this.closeOlder();
     if (isRunning) this.succeed();
   }
@@ -170,6 +187,11 @@ export class RevisionHistory {
       ...(watch && { watch: { ...watch, ...this.releaseOf(services, written === undefined, prunes) } }),
     }));
     this.closeOlder();
+  }
+
+  recordWarnings(digests: readonly string[]): void {
+    const items = digests.filter((digest) => WARNING_DIGEST.test(digest)).slice(0, WARNINGS_MAX);
+    if (items.length > 0 && this.recordsOrigins) this.change(() => ({ warnings: { items } }));
   }
 
   /** The verdict on the newest revision, which has been applied. */
@@ -295,6 +317,10 @@ export class RevisionHistory {
     return actions.length === 0 ? undefined : { preconditions, actions };
   }
 
+  private get recordsOrigins(): boolean {
+    return featureLevelOf(this.view.cluster()) >= LEVEL_OF_REVISION_ORIGINS;
+  }
+
   private releaseOf(
     services: readonly ReleasedService[],
     awaitsClient: boolean,
@@ -304,7 +330,10 @@ export class RevisionHistory {
     return { release: { services, appliedAtMs: this.nowMs, awaitsClient, prunes } };
   }
 
-  private add(fields: Pick<StackRevision, 'cause' | 'user'> & Partial<StackRevision>): void {
+  private add(
+    fields: Pick<StackRevision, 'cause' | 'user'> & Partial<StackRevision>,
+    origin: RevisionOrigin | undefined,
+  ): void {
     const { stack, newest, view } = this;
     const number = (newest?.number ?? 0) + 1;
     const items =
@@ -315,6 +344,7 @@ export class RevisionHistory {
       ...{ id: `${stack}/${number}`, meta: EMPTY_META, stack, number, state: 'applying', error: '' },
       ...{ rolledBack: false, completedServices: [], ...NOTHING_RECORDED },
       ...(items.length > 0 && { scalings: { items } }),
+      ...(origin && this.recordsOrigins && { origin }),
       ...fields,
     };
     this.revisions = [revision, ...this.revisions];

@@ -6,6 +6,7 @@ import { describe, expect, it } from 'vitest';
 import { aCall, controlFixture, failureOf, operatorApiOf } from '../../../testing/control-fixture.ts';
 import { checkStacks, ReleaseWorld } from '../../../testing/release-world.ts';
 import { silentLogger } from '../../../testing/silent-logger.ts';
+import { stackProblems, withFailedReleases } from '../../monitoring/problems/stack-problems.ts';
 import { RevisionController } from './revision-controller.ts';
 import { LEASE_MS, REVISIONS_MAX } from './revision-history.ts';
 
@@ -538,4 +539,37 @@ it('holds an update whose failed migration rolls itself back, until the migratio
   await deploy('once:1', 'web:1');
   expect(await deploy('bad:1', 'web:2')).toEqual(['failed', 'web:1']);
   expect(await deploy('once:2', 'web:2')).toEqual(['succeeded', 'web:2']);
+});
+
+describe('the origin of a revision', () => {
+  const commit = (digit) => ({ id: digit.repeat(40), subject: `Change ${digit}`, dirty: false });
+
+  it('is stored as short plain lines, without a login that a user claims', async () => {
+    const { deploy, revisions } = cluster();
+    const origin = { commit: { ...commit('a'), subject: 'x'.repeat(999) }, message: 'a\n\u001b\u202eb', login: 'root' };
+    await deploy([web('web:1')], { origin, user: 'ci' });
+    expect((await revisions())[0].origin).toEqual({
+      commit: { ...commit('a'), subject: `${'x'.repeat(99)}…` },
+      message: 'a b',
+    });
+  });
+
+  it('of a rollback has its own login and the commit that it returns to', async () => {
+    const { deploy, rollBack, revisions } = cluster();
+    await deploy([web('web:1')], { origin: { commit: commit('a'), message: 'first', login: 'root' } });
+    await deploy([web('web:2')], { origin: { commit: commit('b') } });
+    await rollBack({ origin: { commit: commit('c'), login: 'deploy' } });
+    expect((await revisions())[0].origin).toEqual({ commit: commit('a'), login: 'deploy' });
+  });
+
+  it.each([true, false])('is in the problems of a failed release (rollback: %s)', async (rollbackOnFailure) => {
+    const { deploy, fails, store, clock } = cluster();
+    await deploy([web('web:1')], { origin: { commit: commit('a') } });
+    const origin = { commit: commit('b'), message: 'urgent', login: 'deploy' };
+    await expect(deploy([web('web:2')], { origin, rollbackOnFailure, wait: fails })).rejects.toThrow();
+    const known = [{ stack: 'shop', reason: 'exit 1' }];
+    const [{ reason }] = [...stackProblems(store.view, known, clock.nowMs), ...withFailedReleases(store.view, known)];
+    expect(reason).toContain('Revision 2 failed. It came from local (deploy), commit bbbbbbb Change b, "urgent".');
+    expect(reason.includes('The rollback is to commit aaaaaaa Change a.')).toBe(rollbackOnFailure);
+  });
 });

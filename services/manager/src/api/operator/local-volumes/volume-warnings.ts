@@ -1,4 +1,4 @@
-import type { Mount, Service } from '@skep/contracts';
+import type { Mount, Service, ServiceSpec } from '@skep/contracts';
 import {
   claimsOnWrite,
   isExternalVolume,
@@ -6,6 +6,7 @@ import {
   isOnNodeDisk,
   pinningOf,
   runsOneTask,
+  stackOfSpec,
   volumeNameOf,
   volumeScopeOf,
 } from '@skep/objects';
@@ -15,27 +16,45 @@ import { holdsReplicas } from '../services/sharing-decisions.ts';
 
 /** What may surprise a user about a service's local volumes. The sentences do not name the service. */
 export function computeVolumeWarnings(view: StoreView, service: Service): readonly string[] {
+  return warningsOf(view, service, service.spec.task.container.mounts);
+}
+
+/** Those that say where replicas and their data are, and not what an update does. */
+export function replicaWarnings(view: StoreView, service: Service): readonly string[] {
+  const { spec } = service;
+  return warningsOf(
+    view,
+    service,
+    spec.task.container.mounts.filter((mount) => isForAllReplicas(spec, mount)),
+  );
+}
+
+function warningsOf(view: StoreView, service: Service, mounts: readonly Mount[]): readonly string[] {
   if (featureLevelOf(view.cluster()) < LEVEL_OF_TASK_PINS) return [];
-  return [...new Set(service.spec.task.container.mounts.flatMap((mount) => warningOf(view, service, mount) ?? []))];
+  return [...new Set(mounts.flatMap((mount) => warningOf(view, service, mount) ?? []))];
+}
+
+function isForAllReplicas(spec: ServiceSpec, mount: Mount): boolean {
+  return pinningOf(spec, mount) === 'follows' && volumeScopeOf(mount) !== 'slot' && !runsOneTask(spec);
 }
 
 function warningOf(view: StoreView, service: Service, mount: Mount): string | undefined {
   const { spec } = service;
-  const pinning = pinningOf(spec, mount);
-  if (pinning === 'ignores') return undefined;
+  if (pinningOf(spec, mount) === 'ignores') return undefined;
   const name = volumeNameOf(service, mount, 1) ?? mount.source;
   const pin = view.get('pin', name);
   if (!isOnNodeDisk(mount.volume) || !isOnNodeDisk(pin?.definition)) return undefined;
   const isPerSlot = volumeScopeOf(mount) === 'slot';
   const subject = `volume "${isPerSlot ? mount.source : name}"`;
-  if (pinning === 'follows' && !isPerSlot && !runsOneTask(spec)) {
+  if (isForAllReplicas(spec, mount)) {
     const site = siteOf(view, spec, { name, mount });
     const isFree = site.kind === 'free' || site.kind === 'except';
     // Its replicas keep to the nodes that have the volume, which somebody created there on purpose.
     if (site.kind === 'only' && (!site.pins || (pin === undefined && !isClaimed(view, name)))) return undefined;
     if (!isFree) {
       if (holdsReplicas(service)) return undefined;
-      const place = pin?.nodeId ? `node ${placeOfPin(view, pin)}` : 'one node';
+      // A stack's later deploys recognize the sentence of its first, when the volume had no node yet.
+      const place = pin?.nodeId && stackOfSpec(spec) === undefined ? `node ${placeOfPin(view, pin)}` : 'one node';
       return (
         `${subject} is pinned to ${place}, so all replicas run there and share it. For a separate copy on each ` +
         'node, set "x-pin: false" on the volume, or volume-pin=false in --mount.'

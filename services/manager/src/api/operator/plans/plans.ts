@@ -48,6 +48,7 @@ import {
 import { newVolume, planUpdate as planVolumeUpdate } from '../cluster-volumes/volumes.ts';
 import { refuseUnresolvedRun } from '../services/unknown-outcomes.ts';
 import { failoverWarnings } from './failover-warnings.ts';
+import { standingWarnings } from './standing-warnings.ts';
 
 /** Changes in one plan. */
 const CHANGES_MAX = 1_000;
@@ -104,6 +105,9 @@ export function planHandlers(
         ...backupWarnings(before, dryRun.store),
         ...(file ? failoverWarnings(before, dryRun.store) : []),
       ];
+      // A refused service may be one that the caller cannot see.
+      const standing =
+        file && items.length === 0 && (await timeSliced(standingWarnings(dryRun.store, file, warnings), limit));
       const incomplete =
         !validateOnly && items.length === 0 && (await timeSliced(dryRun.run(STEPS_MAX), limit)) !== true;
       const after = dryRun.store;
@@ -122,6 +126,7 @@ export function planHandlers(
         ...objects,
         ...refusals,
         ...(file && { volumeWarnings: { items: toSentences(warnings) } }),
+        ...(standing && { standingWarnings: { items: toSentences(standing) } }),
       };
     },
   };

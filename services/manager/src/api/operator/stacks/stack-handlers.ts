@@ -3,6 +3,7 @@ import type {
   AdvanceDeployRequest,
   BeginDeployResponse,
   ControlMethods,
+  RevisionOrigin,
   ServiceSpec,
   StackRevision,
   StacksMethods,
@@ -60,7 +61,7 @@ export function stackHandlers(
   };
 
   return {
-    beginDeploy: async ({ stack, ...watch }, context) => {
+    beginDeploy: async ({ stack, origin, ...watch }, context) => {
       if (watch.token === '' || watch.token.length > TOKEN_LENGTH_MAX || watch.timeoutMs < 0) {
         const wanted = `a token of 1 to ${TOKEN_LENGTH_MAX} characters, and a timeout that is not negative`;
         throw new RpcError('invalid-argument', `A deploy needs ${wanted}.`);
@@ -77,7 +78,7 @@ export function stackHandlers(
         ) {
           return { history, busyWith: newest };
         }
-        history.beginDeploy(callerNameOf(view, context.caller), watch);
+        history.beginDeploy(callerNameOf(view, context.caller), watch, acceptedOrigin(context, origin));
         return { history };
       };
       let checked: number | undefined;
@@ -100,7 +101,10 @@ export function stackHandlers(
         if (watch.rollbackOnFailure && fallbackNumber !== checked && previous !== undefined) {
           return { kind: 'unchanged', result: { busyWith: present(previous) } };
         }
-        return planOf(history, fallbackNumber === undefined ? {} : { fallbackNumber });
+        return planOf(history, {
+          ...(fallbackNumber !== undefined && { fallbackNumber }),
+          ...(history.newest?.origin && { hasOrigin: true }),
+        });
       });
     },
 
@@ -112,7 +116,7 @@ export function stackHandlers(
         return planOf(history, history.newest === undefined ? {} : { newest: present(history.newest) });
       }),
 
-    rollBackStack: async ({ stack, toNumber, timeoutMs }, context) => {
+    rollBackStack: async ({ stack, toNumber, timeoutMs, origin }, context) => {
       if ((timeoutMs ?? 0) < 0) throw new RpcError('invalid-argument', 'timeout_ms: must not be negative.');
       const before = await access.read(context);
       const checked = historyIn(before, stack);
@@ -129,7 +133,7 @@ export function stackHandlers(
           throw new RpcError('aborted', `Stack "${stack}" was deployed meanwhile. Check its history, and try again.`);
         }
         history.recordPresent();
-        history.beginRollback(callerNameOf(view, context.caller), target, timeoutMs);
+        history.beginRollback(callerNameOf(view, context.caller), target, timeoutMs, acceptedOrigin(context, origin));
         return planOf(
           history,
           history.newest === undefined ? {} : { revision: present(history.newest), warnings: { items } },
@@ -137,9 +141,11 @@ export function stackHandlers(
       });
     },
 
-    listRevisions: async (request, context) => ({
-      revisions: revisionsOf(await access.read(context, request), request.stack).map(present),
-    }),
+    listRevisions: async (request, context) => {
+      const revisions = revisionsOf(await access.read(context, request), request.stack);
+      const items = request.withWarnings && [...new Set(revisions.flatMap(({ warnings }) => warnings?.items ?? []))];
+      return { revisions: revisions.map(present), ...(items && { warnings: { items } }) };
+    },
 
     getRevisionChanges: async ({ stack, number, asRollback }, context) => {
       const view = await access.read(context);
@@ -159,6 +165,11 @@ export function stackHandlers(
       throw new RpcError('failed-precondition', `${problem}: it was not deployed from one, or that was too large.`);
     },
   };
+}
+
+/** Only root on a manager is trusted to say who has logged in. */
+function acceptedOrigin({ caller }: CallContext, origin: RevisionOrigin = {}): RevisionOrigin {
+  return caller.kind === 'local' ? origin : { ...origin, login: '' };
 }
 
 function volumeWarnings(
@@ -197,7 +208,7 @@ function refuseForeignServices(view: StoreView, { stack, written }: AdvanceDeplo
 
 function advance(
   history: RevisionHistory,
-  { stack, token, step, file, error, written }: AdvanceDeployRequest,
+  { stack, token, step, file, error, written, warnings }: AdvanceDeployRequest,
   nowMs: number,
 ): void {
   const { newest } = history;
@@ -208,7 +219,10 @@ function advance(
   const isApplying = newest.state === 'applying';
   if (step === 'superseded') return history.supersede(error);
   if (step === 'unchanged' && isApplying) return history.dropNewest();
-  if (step === 'applied' && isApplying) history.markApplied(file, written);
+  if (step === 'applied' && isApplying) {
+    history.markApplied(file, written);
+    history.recordWarnings(warnings?.items ?? []);
+  }
   const isReport = step === 'failed' || (step === 'succeeded' && !isApplying);
   history.renew(step === 'detached' || isReport ? 0 : nowMs + LEASE_MS);
   if (!isReport) return;
@@ -248,6 +262,6 @@ function planOf<T>(history: RevisionHistory, result: T): WritePlan<T> {
 }
 
 /** The content has registry credentials and the values of environment variables. */
-function present({ watch, ...revision }: StackRevision): StackRevision {
+function present({ watch, warnings: _, ...revision }: StackRevision): StackRevision {
   return { ...revision, content: '', ...(watch && { watch: { ...watch, token: '' } }) };
 }
