@@ -246,6 +246,7 @@ export class FakeManager {
         this.tasks = this.tasks.filter(({ serviceId }) => serviceId !== id);
         return { serviceId: id };
       },
+      runOneOff: unused,
       runJob: (request, context) => this.operations.runJob?.(request, context) ?? unused(),
       getNode: async ({ reference }) => {
         const node = this.nodes.find(({ id, description }) => id === reference || description?.hostname === reference);

@@ -120,7 +120,7 @@ export class DeployWorld {
       if (state === undefined) continue;
       isBusy = true;
       if (this.random.chance(0.3)) continue;
-      if (state === 'running') this.started.push(task);
+      if (state === 'running' && task.status.state !== 'running') this.started.push(task);
       if (state === 'shutdown') this.stopped.push(task);
       const error = state === 'failed' ? 'exit 1' : '';
       const times = { timestampMs: nowMs, appliedAtMs: nowMs, ...(state === 'running' && { runningSinceMs: nowMs }) };

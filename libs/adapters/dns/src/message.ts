@@ -179,3 +179,10 @@ function decode(bytes: Uint8Array): DecodedPacket | undefined {
     return undefined;
   }
 }
+
+/** Whether the header of a reply counts any answers. Undefined if the server has failed or refused. */
+export function hasRecords(reply: Uint8Array): boolean | undefined {
+  if (isNoSuchName(reply)) return false;
+  const isSuccess = ((reply[3] ?? 1) & 0x0f) === 0;
+  return isSuccess ? reply.subarray(6, 8).some((byte) => byte > 0) : undefined;
+}

@@ -18,6 +18,7 @@ export function toDescription(info: InfoJson, apiVersion: string, { Volumes }: V
       version: info.ServerVersion ?? '',
       apiVersion,
       labels: toLabels(info.Labels ?? []),
+      runtimes: { names: Object.keys(info.Runtimes ?? {}).sort() },
       ...(info.Plugins ? { plugins: toPlugins(info.Plugins) } : {}),
     },
     // Nobody asks for an anonymous volume by its name.

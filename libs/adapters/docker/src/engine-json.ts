@@ -37,6 +37,7 @@ export interface InfoJson {
   /** From API 1.49 on: "iptables" or "nftables", either perhaps with "+firewalld". */
   readonly FirewallBackend?: { readonly Driver?: string } | null;
   readonly Labels?: readonly string[] | null;
+  readonly Runtimes?: Readonly<Record<string, unknown>> | null;
   readonly Plugins?: {
     readonly Volume?: readonly string[] | null;
     readonly Network?: readonly string[] | null;

@@ -36,6 +36,13 @@ export interface ControlMethods {
    * completed or failed runs again through a forced update.
    */
   readonly runJob: Rpc<'one-one', RunJobRequest, RunJobResponse>;
+  /**
+   * Creates a job that runs one command with the image, environment, files, networks and volumes of a service's running
+   * version. Its container starts once the caller has attached through Engines.DialNode, and is never restarted. The
+   * caller removes the job, or else the leader does, 10 minutes after its end. Needs feature level 11.
+   * Callers: operators.
+   */
+  readonly runOneOff: Rpc<'one-one', RunOneOffRequest, RunOneOffResponse>;
   /** Returns one node. */
   readonly getNode: Rpc<'one-one', GetNodeRequest, GetNodeResponse>;
   /** Lists nodes. */
@@ -398,6 +405,27 @@ export interface RemoveServiceResponse {
   readonly retiring?: boolean;
 }
 
+export interface RunOneOffRequest {
+  /** The service to copy. */
+  readonly reference: string;
+  /** Default: the service's. One empty word clears the image's. */
+  readonly entrypoint: readonly string[];
+  /** Default: the service's command, unless `entrypoint` is set. */
+  readonly args: readonly string[];
+  /** NAME=value, in addition to the service's. */
+  readonly env: readonly string[];
+  /** Default: the service's. */
+  readonly user: string;
+  /** The working directory. Default: the service's. */
+  readonly dir: string;
+  readonly tty: boolean;
+}
+
+export interface RunOneOffResponse {
+  /** The job. */
+  readonly service: Service;
+}
+
 export interface RunJobRequest {
   readonly reference: string;
 }
@@ -736,6 +764,11 @@ export interface PlanChangesResponse {
    * `warning` has it too. The writes of a deploy that has its stack's lease do not repeat these.
    */
   readonly volumeWarnings?: ServiceWarnings;
+  /**
+   * With `deployed_stack`: the warnings that describe how the file's services are set up, and not what this deploy
+   * does. Each names its service. `volume_warnings` and the deploy's writes may have the same sentences.
+   */
+  readonly standingWarnings?: ServiceWarnings;
 }
 
 export interface PlanRefusals {

@@ -340,6 +340,10 @@ export const descriptor = {
          "requestType": "RunJobRequest",
          "responseType": "RunJobResponse"
         },
+        "RunOneOff": {
+         "requestType": "RunOneOffRequest",
+         "responseType": "RunOneOffResponse"
+        },
         "GetNode": {
          "requestType": "GetNodeRequest",
          "responseType": "GetNodeResponse"
@@ -1070,6 +1074,50 @@ export const descriptor = {
          "options": {
           "proto3_optional": true
          }
+        }
+       }
+      },
+      "RunOneOffRequest": {
+       "fields": {
+        "reference": {
+         "type": "string",
+         "id": 1
+        },
+        "entrypoint": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 2
+        },
+        "args": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 3
+        },
+        "env": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 4
+        },
+        "user": {
+         "type": "string",
+         "id": 5
+        },
+        "dir": {
+         "type": "string",
+         "id": 6
+        },
+        "tty": {
+         "type": "bool",
+         "id": 7
+        }
+       }
+      },
+      "RunOneOffResponse": {
+       "fields": {
+        "service": {
+         "type": "Service",
+         "id": 1,
+         "options": {}
         }
        }
       },
@@ -1902,6 +1950,10 @@ export const descriptor = {
         "volumeWarnings": {
          "type": "ServiceWarnings",
          "id": 800
+        },
+        "standingWarnings": {
+         "type": "ServiceWarnings",
+         "id": 801
         }
        }
       },
@@ -4178,6 +4230,11 @@ export const descriptor = {
          "oneof": [
           "retiring"
          ]
+        },
+        "_privateContainerName": {
+         "oneof": [
+          "privateContainerName"
+         ]
         }
        },
        "fields": {
@@ -4249,6 +4306,13 @@ export const descriptor = {
         "sharing": {
          "type": "SharingDecisions",
          "id": 721
+        },
+        "privateContainerName": {
+         "type": "bool",
+         "id": 722,
+         "options": {
+          "proto3_optional": true
+         }
         }
        },
        "reserved": [
@@ -7343,6 +7407,19 @@ export const descriptor = {
         "plugins": {
          "type": "EnginePlugins",
          "id": 6
+        },
+        "runtimes": {
+         "type": "EngineRuntimes",
+         "id": 7
+        }
+       }
+      },
+      "EngineRuntimes": {
+       "fields": {
+        "names": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 1
         }
        }
       },
@@ -9376,6 +9453,26 @@ export const descriptor = {
          "options": {
           "proto3_optional": true
          }
+        },
+        "isolation": {
+         "type": "Isolation",
+         "id": 521
+        }
+       }
+      },
+      "Isolation": {
+       "fields": {
+        "hostPid": {
+         "type": "bool",
+         "id": 1
+        },
+        "hostIpc": {
+         "type": "bool",
+         "id": 2
+        },
+        "runtime": {
+         "type": "string",
+         "id": 3
         }
        }
       },
@@ -9591,6 +9688,11 @@ export const descriptor = {
          "oneof": [
           "condition"
          ]
+        },
+        "_restart": {
+         "oneof": [
+          "restart"
+         ]
         }
        },
        "fields": {
@@ -9601,6 +9703,13 @@ export const descriptor = {
         "condition": {
          "type": "DependencyCondition",
          "id": 2,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "restart": {
+         "type": "bool",
+         "id": 3,
          "options": {
           "proto3_optional": true
          }
@@ -9826,6 +9935,11 @@ export const descriptor = {
          "oneof": [
           "removeAfterMs"
          ]
+        },
+        "_oneOffOf": {
+         "oneof": [
+          "oneOffOf"
+         ]
         }
        },
        "fields": {
@@ -9897,6 +10011,13 @@ export const descriptor = {
         "routes": {
          "type": "Routes",
          "id": 15
+        },
+        "oneOffOf": {
+         "type": "string",
+         "id": 16,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -13683,6 +13804,18 @@ export const descriptor = {
        }
       },
       "ServiceNaming": {
+       "oneofs": {
+        "_containerName": {
+         "oneof": [
+          "containerName"
+         ]
+        },
+        "_privateContainerName": {
+         "oneof": [
+          "privateContainerName"
+         ]
+        }
+       },
        "fields": {
         "stack": {
          "type": "string",
@@ -13692,6 +13825,20 @@ export const descriptor = {
          "rule": "repeated",
          "type": "ServicePort",
          "id": 2
+        },
+        "containerName": {
+         "type": "string",
+         "id": 3,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "privateContainerName": {
+         "type": "bool",
+         "id": 4,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -15410,6 +15557,11 @@ export const descriptor = {
          "oneof": [
           "skipUnstarted"
          ]
+        },
+        "_skipReplaced": {
+         "oneof": [
+          "skipReplaced"
+         ]
         }
        },
        "fields": {
@@ -15451,6 +15603,13 @@ export const descriptor = {
         "skipUnstarted": {
          "type": "bool",
          "id": 7,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "skipReplaced": {
+         "type": "bool",
+         "id": 8,
          "options": {
           "proto3_optional": true
          }
@@ -17420,6 +17579,73 @@ export const descriptor = {
         "scalings": {
          "type": "Scalings",
          "id": 18
+        },
+        "origin": {
+         "type": "RevisionOrigin",
+         "id": 19
+        },
+        "warnings": {
+         "type": "WarningDigests",
+         "id": 20
+        }
+       }
+      },
+      "RevisionOrigin": {
+       "oneofs": {
+        "_message": {
+         "oneof": [
+          "message"
+         ]
+        },
+        "_login": {
+         "oneof": [
+          "login"
+         ]
+        }
+       },
+       "fields": {
+        "commit": {
+         "type": "GitCommit",
+         "id": 1
+        },
+        "message": {
+         "type": "string",
+         "id": 2,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "login": {
+         "type": "string",
+         "id": 3,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "GitCommit": {
+       "fields": {
+        "id": {
+         "type": "string",
+         "id": 1
+        },
+        "subject": {
+         "type": "string",
+         "id": 2
+        },
+        "dirty": {
+         "type": "bool",
+         "id": 3
+        }
+       }
+      },
+      "WarningDigests": {
+       "fields": {
+        "items": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 1
         }
        }
       },
@@ -17569,6 +17795,10 @@ export const descriptor = {
         "timeoutMs": {
          "type": "int64",
          "id": 4
+        },
+        "origin": {
+         "type": "RevisionOrigin",
+         "id": 5
         }
        }
       },
@@ -17582,6 +17812,11 @@ export const descriptor = {
         "_migration": {
          "oneof": [
           "migration"
+         ]
+        },
+        "_hasOrigin": {
+         "oneof": [
+          "hasOrigin"
          ]
         }
        },
@@ -17600,6 +17835,13 @@ export const descriptor = {
         "migration": {
          "type": "string",
          "id": 3,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "hasOrigin": {
+         "type": "bool",
+         "id": 4,
          "options": {
           "proto3_optional": true
          }
@@ -17643,6 +17885,10 @@ export const descriptor = {
         "written": {
          "type": "WrittenServices",
          "id": 6
+        },
+        "warnings": {
+         "type": "WarningDigests",
+         "id": 7
         }
        }
       },
@@ -17685,6 +17931,10 @@ export const descriptor = {
          "options": {
           "proto3_optional": true
          }
+        },
+        "origin": {
+         "type": "RevisionOrigin",
+         "id": 4
         }
        }
       },
@@ -17710,6 +17960,11 @@ export const descriptor = {
          "oneof": [
           "stale"
          ]
+        },
+        "_withWarnings": {
+         "oneof": [
+          "withWarnings"
+         ]
         }
        },
        "fields": {
@@ -17723,6 +17978,13 @@ export const descriptor = {
          "options": {
           "proto3_optional": true
          }
+        },
+        "withWarnings": {
+         "type": "bool",
+         "id": 3,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -17732,6 +17994,10 @@ export const descriptor = {
          "rule": "repeated",
          "type": "StackRevision",
          "id": 1
+        },
+        "warnings": {
+         "type": "WarningDigests",
+         "id": 2
         }
        }
       },

@@ -535,6 +535,10 @@ export interface ServiceNaming {
   /** The service's stack, if any. Within the stack, the name without "STACK_" also resolves. */
   readonly stack: string;
   readonly ports: readonly ServicePort[];
+  /** In lower case. It resolves only if nothing else has that name, in the cluster or outside it. */
+  readonly containerName?: string;
+  /** As in Service. */
+  readonly privateContainerName?: boolean;
 }
 
 export interface PublishedPort {

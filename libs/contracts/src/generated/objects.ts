@@ -257,6 +257,11 @@ export interface Service {
    * Needs feature level 11.
    */
   readonly sharing?: SharingDecisions;
+  /**
+   * Another service on its networks had its container name first, so the name leads to this one only within its stack.
+   * Needs feature level 11.
+   */
+  readonly privateContainerName?: boolean;
 }
 
 export interface SharingDecisions {

@@ -63,6 +63,18 @@ export interface ContainerSpec {
    * name's present ID here. A deploy sends an empty ID, which does the same unless that image was rolled back.
    */
   readonly imageId?: string;
+  /** Needs feature level 11. An update without the field keeps it, and one with an empty message removes it. */
+  readonly isolation?: Isolation;
+}
+
+/** How a container is kept apart from its node. Each setting amounts to root on the node. */
+export interface Isolation {
+  /** Share the node's PID namespace. */
+  readonly hostPid: boolean;
+  /** Share the node's IPC namespace. */
+  readonly hostIpc: boolean;
+  /** An OCI runtime that the node's engine has. Default: the engine's default. */
+  readonly runtime: string;
 }
 
 /** The template for a service's tasks. Changing it makes existing tasks outdated. */
@@ -159,6 +171,11 @@ export interface Dependency {
   readonly service: string;
   /** Default: started. */
   readonly condition?: DependencyCondition;
+  /**
+   * Replace this service's running tasks after an update or a rollback has replaced the other's. Work that runs once is
+   * not repeated. Needs feature level 11.
+   */
+  readonly restart?: boolean;
 }
 
 /**
@@ -278,6 +295,8 @@ export interface ServiceSpec {
    * field keeps them, and one with an empty list removes them. The label com.skep.routes, if present, sets them.
    */
   readonly routes?: Routes;
+  /** For a job that Control.RunOneOff has created: the name of the service that it copies. No request can set it. */
+  readonly oneOffOf?: string;
 }
 
 export interface NodeSpec {

@@ -292,6 +292,14 @@ export interface EngineDescription {
   readonly problem?: string;
   /** Unset if not reported. */
   readonly plugins?: EnginePlugins;
+  /** Unset if the worker is too old for ContainerSpec.isolation. */
+  readonly runtimes?: EngineRuntimes;
+}
+
+/** The OCI runtimes that an engine is configured with. */
+export interface EngineRuntimes {
+  /** Sorted. */
+  readonly names: readonly string[];
 }
 
 /** Thresholds for removing unused images that the worker pulled. */

@@ -2,6 +2,7 @@ import { compareText } from '@skep/base';
 import type { Route, Service, ServiceSpec, Volume } from '@skep/contracts';
 import {
   asksForApiSocket,
+  containerNameOf,
   deepEqual,
   filesKeyOf,
   formerVersions,
@@ -10,6 +11,7 @@ import {
   isBackupSecret,
   isDashboardSecret,
   isLocalVolume,
+  isOneOff,
   listedImageName,
   resolvePort,
   routesOf,
@@ -117,11 +119,12 @@ function actionDenial(question: Question, action: StoreAction): string | undefin
 function serviceDenial(question: Question, service: Service, before: Service | undefined): string | undefined {
   // Scaling or restarting what an admin has deployed runs nothing new.
   if (before !== undefined && runsTheSame(question.view, service.spec, before.spec)) return undefined;
-  // What the service already has was granted by whoever added it.
-  const granted = new Set(before === undefined ? [] : grantsOf(question, before).map(({ key }) => key));
+  // What the service already has was granted by whoever added it. A one-off run gets what an exec would.
+  const holder = before ?? question.view.byName('service', service.spec.oneOffOf ?? '');
+  const granted = new Set(holder === undefined ? [] : grantsOf(question, holder).map(({ key }) => key));
   const added = grantsOf(question, service).filter(({ key }) => !granted.has(key));
   return (
-    privilegeDenial(question, service, 'Remove it, or ask an admin.') ??
+    privilegeDenial(question, service, isOneOff(service) ? 'Ask an admin.' : 'Remove it, or ask an admin.') ??
     firstOf(added, ({ denial }) => denial()) ??
     (before && backupCommandDenial(question, service, before))
   );
@@ -250,7 +253,9 @@ function stackGrantsOf({ view, principal, volumes }: Question, service: Service)
     const named = grant(key, () => volumeNamesDenial(view, principal, names, volumes));
     return owner === undefined ? [named] : [named, label];
   });
+  const containerName = containerNameOf(service.spec) ?? '';
   return [
+    grant(`container name ${containerName}`, () => nameDenial(view, principal, containerName)),
     ...networks.flatMap(({ target, aliases }) => [
       reference('network', target),
       ...aliases.map((alias) => grant(`alias ${target} ${alias}`, () => nameDenial(view, principal, alias))),

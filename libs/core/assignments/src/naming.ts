@@ -1,5 +1,6 @@
 import type { EndpointNames, Node, Service, ServiceNaming, Task } from '@skep/contracts';
 import {
+  containerNameOf,
   fullTaskName,
   maybeExpandTemplate,
   resolvePort,
@@ -17,6 +18,10 @@ export function namingOf(service: Service): ServiceNaming | undefined {
   const ports = service.endpoint.ports
     .map(resolvePort)
     .map(({ name, protocol, targetPort }) => ({ name, protocol, targetPort }));
+  const containerName = containerNameOf(service.spec);
+  if (containerName !== undefined) {
+    return { stack, ports, containerName, privateContainerName: service.privateContainerName === true };
+  }
   return stack === '' && ports.length === 0 ? undefined : { stack, ports };
 }
 

@@ -1,8 +1,9 @@
 import { compareText } from '@skep/base';
 import type { Network, NetworkContainer, NetworkPeer, Node, NodeNetwork, PublishedPort, Task } from '@skep/contracts';
-import { DEFAULT_VXLAN_PORT, deepEqual, reachesStarting, STACK_LABEL, takesPorts } from '@skep/objects';
+import { deepEqual, DEFAULT_VXLAN_PORT, reachesStarting, takesPorts } from '@skep/objects';
 import type { ChangeEvent, StoreView } from '@skep/store';
 import { isAttachedTo, peerOf } from './reported-addresses.ts';
+import { namingOf } from './naming.ts';
 
 const SHORT_ID_LENGTH = 12;
 
@@ -67,7 +68,7 @@ export function affectsNetworkModel(event: ChangeEvent): boolean {
   const { object: after, previous: before } = event;
   return !(
     after.spec.annotations.name === before.spec.annotations.name &&
-    after.spec.annotations.labels[STACK_LABEL] === before.spec.annotations.labels[STACK_LABEL] &&
+    deepEqual(namingOf(after), namingOf(before)) &&
     reachesStarting(after.spec) === reachesStarting(before.spec) &&
     takesPorts(after.spec) === takesPorts(before.spec) &&
     (after.specVersion === before.specVersion || after.spec.endpoint?.canaryPercent === undefined) &&

@@ -410,6 +410,13 @@ export {
   type Unapplied,
   type VolumeFiles,
 } from './projects/file-merge.ts';
+export {
+  authorOf,
+  describeCommit,
+  describeOrigin,
+  normaliseOrigin,
+  REVISION_MESSAGE_LENGTH_MAX,
+} from './services/revision-origin.ts';
 export { findUnmetConstraint, isEligibleFor, meetsConstraintsOf } from './services/node-constraints.ts';
 export {
   describeHostPaths,
@@ -421,3 +428,14 @@ export {
   remoteHostDataOf,
   unpinnedBindsOf,
 } from './projects/host-data.ts';
+export { DEFAULT_ISOLATION, supportsIsolation, withIsolation, withRequestedIsolation } from './services/isolation.ts';
+export { CONTAINER_NAME_LABEL, containerNameOf } from './networks/container-name.ts';
+export {
+  isOneOff,
+  isOneOffContainer,
+  ONE_OFF_LABEL,
+  oneOffNameOf,
+  type PreStartStep,
+  STEP_OF_LABEL,
+  toSideTask,
+} from './services/side-task.ts';

@@ -2,6 +2,7 @@ import type { DependencyCondition, Service, Task, UpdateState } from '@skep/cont
 import {
   formerVersions,
   isJob,
+  oneOffNameOf,
   type ResolvedDependency,
   resolveDependencies,
   sameApartFromPlacement,
@@ -38,7 +39,11 @@ export function findUnmetDependency(
     const text = unmetReason(view, dependency) ?? undoneReason(view, service, dependency);
     if (text !== undefined) return { service: dependency.service, text };
   }
-  return undefined;
+  const name = oneOffNameOf(service.spec);
+  const run = view.byName('service', name);
+  const isRunning =
+    run?.spec.oneOffOf === service.spec.annotations.name && run.jobStatus?.runs[0]?.endedAtMs === undefined;
+  return isRunning ? { service: name, text: `waiting for the one-off run ${name}, which runs its program` } : undefined;
 }
 
 function unmetReason(view: StoreView, { service: name, condition }: ResolvedDependency): string | undefined {

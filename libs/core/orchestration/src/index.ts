@@ -58,4 +58,5 @@ export { durationText } from './duration-text.ts';
 export { isOnDownNode, isUp, ServiceContext } from './task-condition.ts';
 export { servedUntilOf } from './serving.ts';
 export { awaitsSilentNode, isUnresolved, withLateCompletion } from './unknown-outcome.ts';
-export { computeHostDataRecords } from './volumes/host-data.ts';
+export { computeHostDataRecords, hostDataOf } from './volumes/host-data.ts';
+export { withDueRestart } from './dependency-restarts.ts';

@@ -5,6 +5,7 @@ import {
   formerVersions,
   type HeldPolicy,
   isLocalVolume,
+  isOneOff,
   policyAmong,
   STACK_LABEL,
   withCommandsOf,
@@ -32,7 +33,7 @@ export function computePolicyHandover(view: StoreView, before: Service, after: S
   const fellows = view
     .list('service')
     .filter(({ id, spec }) => id !== before.id && spec.annotations.labels[STACK_LABEL] === stack)
-    .filter((other) => volumesOf(other).some((volume) => changed.has(volume)));
+    .filter((other) => !isOneOff(other) && volumesOf(other).some((volume) => changed.has(volume)));
   const specs = fellows.map(({ spec }) => spec);
   // Commands are written for one service, and another may have other programs and privileges.
   const adapt = ({ holder, policy }: HeldPolicy, heir: ServiceSpec): VolumeBackupPolicy => {

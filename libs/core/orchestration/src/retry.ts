@@ -18,7 +18,7 @@ export function withRerun(service: Service, now: number): Service {
   return withSpec(service, forced(service.spec), { now });
 }
 
-function forced(spec: ServiceSpec): ServiceSpec {
+export function forced(spec: ServiceSpec): ServiceSpec {
   return { ...spec, task: { ...spec.task, forceUpdate: spec.task.forceUpdate + 1 } };
 }
 

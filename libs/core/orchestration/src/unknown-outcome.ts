@@ -10,6 +10,7 @@
 import type { Node, Service, Task } from '@skep/contracts';
 import {
   hostnameIn,
+  isOneOffContainer,
   isTerminal,
   resolveJobSchedule,
   resolveRestartPolicy,
@@ -165,9 +166,12 @@ function awaitsUpdate(context: ServiceContext, lost: Task): boolean {
 }
 
 function failureOf(view: StoreView, lost: Task, fate: string): Failure {
+  const repeat = isOneOffContainer(lost.spec.container)
+    ? ''
+    : `. To repeat it, run "swarmctl job run ${lost.serviceName}"`;
   const error =
     `outcome unknown: node ${hostnameIn(view, lost.nodeId)} ${fate}, and task ${lost.id} may have gone on. ` +
-    `Make sure that it has stopped, and check its work. To repeat it, run "swarmctl job run ${lost.serviceName}"`;
+    `Make sure that it has stopped, and check its work${repeat}`;
   return { error, hold: holdReason('outcome-unknown', 'it is not retried automatically') };
 }
 

@@ -9,6 +9,7 @@ import {
   hostnameIn,
   meetsConstraint,
   parseConstraint,
+  supportsIsolation,
 } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { VolumeNeeds } from './local-volumes/volume-needs.ts';
@@ -25,6 +26,7 @@ export type RefusalCode =
   | 'constraint'
   | 'platform'
   | 'plugin'
+  | 'runtime'
   | 'volume'
   | 'files'
   | 'api-socket'
@@ -204,6 +206,18 @@ function has(names: readonly string[], wanted: string): boolean {
   // Engines report plugin names with a tag, which users usually omit.
   return names.some((name) => name === wanted || name === `${wanted}:latest`);
 }
+
+const hasRuntime: NodeFilterMaker = ({ spec }) => {
+  const { isolation } = spec.container;
+  if (isolation === undefined) return undefined;
+  const problem = isolation.runtime === '' ? 'worker too old for pid and ipc' : `missing runtime ${isolation.runtime}`;
+  return {
+    code: 'runtime',
+    accepts: ({ node }) => supportsIsolation(node, isolation),
+    explain: (count) => `${problem} on ${nodes(count)}`,
+    detail: () => problem,
+  };
+};
 
 const hasVolumes: NodeFilterMaker = (task) => {
   const wanted = task.spec.container.mounts.flatMap(({ source, existingVolume }) => {
@@ -413,6 +427,7 @@ const OF_NODE: readonly NodeFilterMaker[] = [
   meetsConstraints,
   hasPlatform,
   hasPlugins,
+  hasRuntime,
   hasVolumes,
   takesFiles,
   servesApiSocket,
@@ -461,9 +476,11 @@ export function nodeDemandsKey({ spec }: Task): string {
   const log = spec.logDriver?.name ?? '';
   const hasFiles = spec.container.files !== undefined;
   const hasApiSocket = asksForApiSocket(spec.container);
-  return constraints.length + platforms.length + mounts.length === 0 && log === '' && !hasFiles && !hasApiSocket
+  const { isolation } = spec.container;
+  const isPlain = log === '' && !hasFiles && !hasApiSocket && isolation === undefined;
+  return isPlain && constraints.length + platforms.length + mounts.length === 0
     ? ''
-    : JSON.stringify([constraints, platforms, mounts, log, hasFiles, hasApiSocket]);
+    : JSON.stringify([constraints, platforms, mounts, log, hasFiles, hasApiSocket, isolation?.runtime]);
 }
 
 function nodes(count: number): string {

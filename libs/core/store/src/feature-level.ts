@@ -33,6 +33,8 @@ import type { Cluster } from '@skep/contracts';
  *    The leader requires a probe of the tunnels before clear text is refused.
  *    A second server of a data directory waits. A copy of a volume records which writes it lacks.
  *    Mounts can have a project's files or a pinned host path. Tasks keep anonymous volumes and find their host data.
+ *    There are one-off runs of services, container names, host namespaces, runtimes and restarts after dependencies.
+ *    Revisions record their origin and their warnings.
  */
 export const FEATURE_LEVEL_SUPPORTED = 11;
 
@@ -175,6 +177,15 @@ export const LEVEL_OF_ENCRYPTION_PROBES = 11;
 
 /** From this level on a mount can have a project's files or a pinned host path, and anonymous volumes are kept. */
 export const LEVEL_OF_PROJECT_MOUNTS = 11;
+
+/** From this level on a revision records its origin and its warnings. */
+export const LEVEL_OF_REVISION_ORIGINS = 11;
+
+/** From this level on a service can have a container name, isolation settings, and restarts after its dependencies. */
+export const LEVEL_OF_COMPOSE_KEYS = 11;
+
+/** From this level on a job can be a one-off run of a service, which an older leader would count into its stack. */
+export const LEVEL_OF_ONE_OFFS = 11;
 
 /** The level assumed for a member that reports none. Managers at level 1 did not report their level. */
 export const FEATURE_LEVEL_UNSAID = 1;

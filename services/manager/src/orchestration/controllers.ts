@@ -22,6 +22,7 @@ import { KeyedController, type KeyedDecision, type KeyedPlan } from '../state/re
 import { computeManagerRoles } from '../cluster/manager-roles.ts';
 import type { LoopDependencies } from '../state/reconcile/keyed-jobs.ts';
 import { SchedulerDecision } from './scheduler.ts';
+import { dependencyRestarter } from './dependency-restarts.ts';
 
 export interface ControllerDependencies extends LoopDependencies {
   readonly random: Random;
@@ -50,7 +51,7 @@ export function createControllers(dependencies: ControllerDependencies): readonl
  * each store: some remember what they have seen of it.
  */
 export function createDecisions(newId: () => string): readonly KeyedDecision[] {
-  return [volumePinner(), orchestrator(newId), orphanReaper(), new SchedulerDecision()];
+  return [volumePinner(), dependencyRestarter(), orchestrator(newId), orphanReaper(), new SchedulerDecision()];
 }
 
 function wholeView(

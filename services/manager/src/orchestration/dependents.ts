@@ -1,5 +1,5 @@
 import type { Service } from '@skep/contracts';
-import { resolveDependencies } from '@skep/objects';
+import { oneOffNameOf, resolveDependencies } from '@skep/objects';
 import type { ChangeEvent, StoreView } from '@skep/store';
 
 /**
@@ -44,6 +44,7 @@ export class Dependents {
 function awaitedKeys({ spec, sharing }: Service): readonly string[] {
   return [
     ...resolveDependencies(spec).map(({ service }) => keyOf(service)),
+    keyOf(oneOffNameOf(spec)),
     ...(sharing?.items ?? []).flatMap(({ serviceId, allowed }) => (allowed ? [] : serviceId)),
   ];
 }

@@ -1,6 +1,6 @@
 import { messageOf } from '@skep/base';
 import type { LogTask, PublishedLine } from '@skep/contracts';
-import { TASK_ID_LABEL } from '@skep/objects';
+import { isOneOffContainer, TASK_ID_LABEL } from '@skep/objects';
 import { type Clock, type ContainerEngine, type ContainerInspection, EngineError } from '@skep/ports';
 import { ResumePoint } from './resume-point.ts';
 
@@ -42,6 +42,8 @@ export async function readTaskLog(
       if (container === undefined) {
         return { warning: `the container of task ${task.taskId} no longer exists`, isContainerMissing: true };
       }
+      // Its output goes to its client alone.
+      if (isOneOffContainer(container)) return undefined;
       for await (const piece of dependencies.engine.logs(container.id, { ...wanted, ...point.begin() }, signal)) {
         if (!point.take(piece.timestampMs)) continue;
         await put({ taskId: task.taskId, ...piece });

@@ -22,3 +22,11 @@ it('starts an interactive task when its client has attached, or has had its time
   await clock.advance(1);
   expect(started).toEqual(['early', 'late', 'never']);
 });
+
+it('never starts a one-off run without its client', async () => {
+  const clock = new VirtualClock();
+  const task = aTask({ spec: { container: { awaitAttach: true, labels: { 'com.docker.compose.oneoff': 'True' } } } });
+  const start = new AttachGate(clock).beforeStart(task, 'never', NEVER).catch(({ message }) => message);
+  await clock.advance(ATTACH_WAIT_MS);
+  expect(await start).toContain('no client attached');
+});

@@ -19,6 +19,8 @@ const unless =
   (value: unknown): string | false =>
     !values.includes(value) && phrase;
 
+const findOtherRuntime = unless(['', 'runc', 'io.containerd.runc.v2'], 'a runtime other than runc');
+
 /** The rule of a volume's driver in Docker's JSON. */
 export const volumeDriver = (...keys: [string, string]): AnyRule => ({
   root: asDriver(keys, (name, options) => volumeOptionsReachNode(name, options) && 'volume driver options'),
@@ -102,6 +104,13 @@ const CONTAINER_FIELDS: Rows<ContainerSpec> = {
   shmSizeBytes: { docker: 'HostConfig.ShmSize' },
   files: { fields: { secrets: FILE, configs: FILE } },
   privileged: { root: whenSet('privileged mode'), docker: 'HostConfig.Privileged' },
+  isolation: {
+    fields: {
+      hostPid: { root: whenSet("the host's PID namespace") },
+      hostIpc: { root: whenSet("the host's IPC namespace") },
+      runtime: { root: findOtherRuntime },
+    },
+  },
   capabilityAdd: { root: whenSet('added capabilities'), docker: 'HostConfig.CapAdd HostConfig.Capabilities' },
   capabilityDrop: { docker: 'HostConfig.CapDrop' },
   devices: {
@@ -183,7 +192,7 @@ export const TASK_FIELDS: Rows<TaskSpec> = {
 };
 
 export const SERVICE_FIELDS: Rows<ServiceSpec> = {
-  ...open('rebalance', 'removeAfterMs'),
+  ...open('rebalance', 'removeAfterMs', 'oneOffOf'),
   annotations: { fields: open('name', 'labels') },
   task: { fields: TASK_FIELDS },
   mode: { fields: open('kind') },
@@ -208,7 +217,7 @@ export const SERVICE_FIELDS: Rows<ServiceSpec> = {
       history: { fields: open('succeeded', 'failed') },
     },
   },
-  dependsOn: { fields: { services: { fields: open('service', 'condition') } } },
+  dependsOn: { fields: { services: { fields: open('service', 'condition', 'restart') } } },
   disruption: { fields: open('maxUnavailable') },
   onNodeDown: { fields: open('action', 'delayMs') },
   autoscale: {
@@ -275,7 +284,7 @@ export const CONTAINER_ONLY_FIELDS: DockerRules = {
   'HostConfig.CgroupnsMode': { admin: unless(['', 'private'], NAMESPACE) },
   'HostConfig.Isolation': { admin: unless(['', 'default'], 'an isolation technology') },
   'HostConfig.Runtime': {
-    root: unless(['', 'runc', 'io.containerd.runc.v2'], 'a runtime other than runc'),
+    root: findOtherRuntime,
     admin: whenSet('a runtime'),
   },
   'HostConfig.MaskedPaths': systemPaths('/proc/kcore'),

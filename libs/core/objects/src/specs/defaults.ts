@@ -207,10 +207,15 @@ export function resolvePort(port: PortConfig): ResolvedPort {
 export interface ResolvedDependency {
   readonly service: string;
   readonly condition: DependencyCondition;
+  readonly restart?: true;
 }
 
-function resolveDependency(dependency: Dependency): ResolvedDependency {
-  return { service: dependency.service, condition: dependency.condition ?? DEFAULT_DEPENDENCY_CONDITION };
+function resolveDependency({
+  service,
+  condition = DEFAULT_DEPENDENCY_CONDITION,
+  restart,
+}: Dependency): ResolvedDependency {
+  return { service, condition, ...(restart && { restart }) };
 }
 
 /** What a service needs of other services, with nothing left open. */

@@ -20,6 +20,8 @@ export function checkPrivileges(list: ProblemList, path: string, container: Cont
   if (container.shmSizeBytes !== undefined) {
     list.integer(`${path}.shmSizeBytes`, container.shmSizeBytes, { low: 1, high: Number.MAX_SAFE_INTEGER });
   }
+  const runtime = container.isolation?.runtime ?? '';
+  list.check(/^[\w.-]*$/.test(runtime), `${path}.isolation.runtime`, runtime, 'the name of a runtime, such as nvidia');
   checkDevices(list, `${path}.devices`, container.devices);
   const { security } = container;
   checkConfinement(list, `${path}.security.seccomp`, security?.seccomp, isSeccompProfile, 'a seccomp profile as JSON');

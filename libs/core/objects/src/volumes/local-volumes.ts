@@ -97,6 +97,8 @@ export function pinningOf(spec: ServiceSpec, mount: Mount): Pinning {
   const isGlobal = spec.mode.kind === 'global' || spec.mode.kind === 'global-job';
   if (!isLocalVolume(mount) || scope === 'other' || setting === false) return 'ignores';
   if (isGlobal && (setting === undefined || scope === 'slot')) return 'ignores';
+  // A command that runs for a moment must not decide where its service's replicas live.
+  if (spec.oneOffOf !== undefined) return 'follows';
   if (setting === true) return 'claims';
   if (mount.project?.pinsOnWrite === true) return 'follows';
   const hasOneWriter = scope === 'slot' || runsOneTask(spec);

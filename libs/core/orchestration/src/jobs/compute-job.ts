@@ -1,8 +1,8 @@
 import { inSteps, type Steps } from '@skep/base';
 import type { JobRun, JobStatus, Task } from '@skep/contracts';
-import { deepEqual, isTerminal } from '@skep/objects';
+import { deepEqual, isOneOff, isTerminal } from '@skep/objects';
 import { ChangeDraft, PlanBuilder, type ServicePlan } from '../plan.ts';
-import { isOrderedToStop, type ServiceContext } from '../task-condition.ts';
+import { isOrderedToStop, isUnassigned, type ServiceContext } from '../task-condition.ts';
 import { stepSchedule } from './due-run.ts';
 import {
   activeRuns,
@@ -66,8 +66,12 @@ export function* computeJob(context: ServiceContext): Steps<ServicePlan> {
 }
 
 /** When the finished job is to be removed automatically. Undefined while it runs, or if it is to be kept. */
-function removalTime({ service }: ServiceContext, status: JobStatus): number | undefined {
+function removalTime({ view, service }: ServiceContext, status: JobStatus): number | undefined {
   const { removeAfterMs, schedule } = service.spec;
+  // A one-off run that finds no node would otherwise stay for ever if its client has gone.
+  if (isOneOff(service) && view.tasksOfService(service.id).every(isUnassigned)) {
+    return service.meta.createdAtMs + (removeAfterMs ?? 0);
+  }
   if (removeAfterMs === undefined || schedule !== undefined || activeRuns(status).length > 0) return undefined;
   const endedAtMs = latestRun(status)?.endedAtMs;
   return endedAtMs === undefined ? undefined : endedAtMs + removeAfterMs;

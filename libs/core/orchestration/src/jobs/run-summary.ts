@@ -1,6 +1,6 @@
 import { mapInSteps, pauseAfter, type Steps } from '@skep/base';
 import type { JobRun, Task } from '@skep/contracts';
-import { resolveReplicatedJob } from '@skep/objects';
+import { isOneOff, resolveReplicatedJob } from '@skep/objects';
 import { hasReturned } from '@skep/scheduling';
 import { purposeOf } from '../global.ts';
 import type { Slot } from '../slot.ts';
@@ -121,6 +121,10 @@ function classifySlot(context: ServiceContext, slot: Slot): RunSlot {
   }
   if (slot.purpose === 'stop') return { slot, state: { kind: 'idle' }, live: undefined };
   if (newest === undefined && slot.purpose === 'keep') return { slot, state: { kind: 'idle' }, live: undefined };
+  // Whatever has ended a one-off command, only its user may repeat it.
+  if (newest !== undefined && isOneOff(context.service)) {
+    return { slot, state: { kind: 'failed', task: newest }, live: undefined };
+  }
   const verdict = computeRestart(context, known, newest?.specVersion ?? context.service.specVersion);
   if (verdict.kind === 'rest' && newest !== undefined && endedByItself(newest)) {
     // A stand-in may have failed only because the task that it replaces still works, and holds a lock.

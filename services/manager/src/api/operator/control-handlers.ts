@@ -21,6 +21,7 @@ import { StoreAccess } from './base/store-access.ts';
 import { taskHandlers } from './services/tasks.ts';
 import { volumeHandlers } from './cluster-volumes/volumes.ts';
 import { watchHandlers } from './cluster/watch.ts';
+import { oneOffHandlers } from './services/one-off-runs.ts';
 
 /**
  * The use cases of the Control service; proto/skep/v1/control.proto documents each method. They neither authorise nor
@@ -32,6 +33,7 @@ export function createControlHandlers(dependencies: ControlDependencies): RpcHan
     ...serviceHandlers(access, dependencies),
     ...serviceUpdateHandlers(access, dependencies),
     ...jobHandlers(access, dependencies),
+    ...oneOffHandlers(access, dependencies),
     ...nodeHandlers(access, dependencies),
     ...nodeRoleHandlers(access, dependencies),
     ...taskHandlers(access, dependencies),

@@ -113,6 +113,7 @@ export const OPERATOR_METHODS: MethodTable = {
     steerUpdate: { ...CHANGE, object: 'service' },
     removeService: { ...CHANGE, object: 'service' },
     judgeServices: { ...VIEW, ...LEADER_READ, object: 'service', filter: filters.stateList },
+    runOneOff: { ...CHANGE, object: 'service' },
     runJob: { ...CHANGE, object: 'service' },
     getNode: { ...VIEW, object: 'node', filter: filters.one('node') },
     listNodes: { ...VIEW, object: 'node', filter: filters.list('node') },

@@ -1,6 +1,6 @@
 // Which states of a service are problems, and after how long.
 import type { Problem, Service, ServiceState, ServiceWait, WaitCause } from '@skep/contracts';
-import { isJob, isTerminal, STACK_LABEL } from '@skep/objects';
+import { isJob, isOneOff, isTerminal, STACK_LABEL } from '@skep/objects';
 import { hasCompletedLate, isOneShot, updateFailureOf } from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
 import { nodeDownId, toProblem } from './problem.ts';
@@ -26,6 +26,8 @@ export function serviceProblems(
   state: ServiceState,
   nowMs: number,
 ): readonly Problem[] {
+  // Its user sees how it ends, and a command that exits with 1 must alert nobody.
+  if (isOneOff(service)) return [];
   const { name, labels } = service.spec.annotations;
   const update = findUpdateProblem(service, state, nowMs);
   const own = isJob(service.spec.mode)

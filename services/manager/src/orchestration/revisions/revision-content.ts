@@ -2,7 +2,7 @@
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { compareText } from '@skep/base';
 import type { RegistryCredentials, Service, ServiceSpec, StackRevision } from '@skep/contracts';
-import { serviceFilesOf, STACK_LABEL } from '@skep/objects';
+import { isOneOff, serviceFilesOf, stackOfSpec } from '@skep/objects';
 import { isSameVersion } from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
 
@@ -27,7 +27,7 @@ export type Recording = Pick<StackRevision, 'content' | 'images' | 'fileIds'>;
 export const NOTHING_RECORDED: Recording = { content: '', images: [], fileIds: [] };
 
 export function servicesOfStack(view: StoreView, stack: string): readonly Service[] {
-  return view.list('service').filter(({ spec }) => spec.annotations.labels[STACK_LABEL] === stack);
+  return view.list('service').filter((service) => stackOfSpec(service.spec) === stack && !isOneOff(service));
 }
 
 /** The services that make up the stack's present version. */

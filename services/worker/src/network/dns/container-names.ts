@@ -1,5 +1,12 @@
 import { readFile } from 'node:fs/promises';
-import { type DnsAnswer, type DnsQuestion, DnsServer, parseResolvConf, type ResolvConf } from '@skep/adapter-dns';
+import {
+  type DnsAnswer,
+  type DnsQuestion,
+  DnsServer,
+  OutsideNames,
+  parseResolvConf,
+  type ResolvConf,
+} from '@skep/adapter-dns';
 import { compareText } from '@skep/base';
 import type { NetworkState, NodeNetwork } from '@skep/contracts';
 import { containsAddress, mustParseSubnet, parseIpv4, type ReservedRanges, STARTUP_DOMAIN } from '@skep/objects';
@@ -8,7 +15,7 @@ import type { HostListener } from '../mesh/mesh-port.ts';
 import { engineNetworkOf } from '../model/data-plane-names.ts';
 import { gatewayAddressOf, type LocalContainer, type LocalContainers, networksOf } from '../model/local-containers.ts';
 import { hasInternalOnly, type TaskNaming } from '../model/task-networking.ts';
-import { answerName } from './zone.ts';
+import { answerContainerName, answerName } from './zone.ts';
 
 /** A short TTL, because the addresses behind a name can change at any time. */
 const TTL_SECONDS = 1;
@@ -32,6 +39,7 @@ export class ContainerNames {
   private readonly server: DnsServer;
   private readonly containers: LocalContainers;
   private readonly clock: Clock;
+  private readonly outside = new OutsideNames();
   private readonly namings = new Map<string, TaskNaming>();
   private readonly ranges: ReservedRanges;
   private state: NetworkState | undefined;
@@ -111,10 +119,14 @@ export class ContainerNames {
     const isStartup = question.name.endsWith(`.${STARTUP_DOMAIN}`);
     const name = isStartup ? question.name.slice(0, -STARTUP_DOMAIN.length - 1) : question.name;
     const answer = answerName((Object.hasOwn(links, name) ? links[name] : undefined) ?? name, asker, networks);
-    if (answer.kind === 'known' || answer.kind === 'no-such-name') return answer;
+    if (answer.kind === 'known') return answer;
+    const lastResort = answerContainerName(name, asker, networks);
+    if (answer.kind === 'no-such-name') return lastResort ?? answer;
     if (answer.kind === 'elsewhere' && isStartup) return { kind: 'no-such-name' };
     const servers = nameservers.length > 0 ? nameservers : await this.serversOfHost();
     const names = search.map((domain) => `${name}.${domain}`);
+    const outsideNames = answer.kind === 'elsewhere' ? [name, ...names] : names;
+    if (lastResort && !(await this.outside.hasAny(outsideNames, servers, this.clock.monotonicMs()))) return lastResort;
     if (answer.kind === 'elsewhere') return { kind: 'forward', servers, relatives: names };
     return names.length === 0 || servers.length === 0 ? { kind: 'no-such-name' } : { kind: 'search', names, servers };
   }

@@ -1,7 +1,7 @@
 import type { NetworkService, NodeNetwork } from '@skep/contracts';
 import { aNodeNetwork } from '@skep/objects/testing';
 import { describe, expect, it } from 'vitest';
-import { answerName } from './zone.ts';
+import { answerContainerName, answerName } from './zone.ts';
 
 function aService(name: string, over: Partial<NetworkService> = {}): NetworkService {
   return { serviceId: name, name, aliases: [], mode: 'vip', virtualIp: '', backends: [], ...over };
@@ -280,4 +280,16 @@ describe('names of stacks that share a network', () => {
   it('does not ask outside for the tasks of an unknown service', () => {
     expect(answerName('all-tasks.nobody', asker, networks)).toEqual({ kind: 'no-such-name' });
   });
+});
+
+it.each([
+  ['staging', '10.0.1.2'],
+  ['shop', '10.0.1.3'],
+  ['proxy', '10.0.1.3'],
+])('gives the stack %s its own container name, or else the first', (stack, address) => {
+  const named = (own, virtualIp, privateContainerName) =>
+    aService(`${own}_db`, { virtualIp, naming: { stack: own, ports: [], containerName: 'pg', privateContainerName } });
+  const shared = [aNetwork('front', 1, [named('staging', '10.0.1.2', true), named('shop', '10.0.1.3', false)])];
+  expect(answerContainerName('pg', { ...asker, stack }, shared).addresses).toEqual([address]);
+  expect(answerContainerName('pg', { ...asker, stack, networkIds: [] }, shared)).toBeUndefined();
 });

@@ -83,7 +83,7 @@ const NO_SUCH_NAME: ZoneAnswer = { kind: 'no-such-name' };
  * Each name may be followed by a network's name to select that network. The asker's own stack is searched first.
  */
 export function answerName(name: string, asker: Asker, networks: readonly NodeNetwork[]): ZoneAnswer {
-  const own = asker.networkIds.flatMap((id) => networks.filter((network) => network.networkId === id));
+  const own = networksOfAsker(asker, networks);
   if (name.endsWith(REVERSE_SUFFIX) || name.endsWith(REVERSE_IPV6_SUFFIX)) return answerReverse(name, asker, own);
   const found = findName(name, asker.stack, own);
   if (found !== undefined) return asker.hasIpv6 ? found : withoutIpv6Addresses(found);
@@ -92,7 +92,28 @@ export function answerName(name: string, asker: Asker, networks: readonly NodeNe
   return isOursAlone(name) ? NO_SUCH_NAME : { kind: 'elsewhere' };
 }
 
-function withoutIpv6Addresses(answer: ZoneAnswer): ZoneAnswer {
+/** The service with this `container_name`, preferably in the asker's stack. It is a name's last resort. */
+export function answerContainerName(
+  name: string,
+  asker: Asker,
+  networks: readonly NodeNetwork[],
+): Extract<ZoneAnswer, { kind: 'known' }> | undefined {
+  const named = networksOfAsker(asker, networks).flatMap((network) => {
+    const bare = withoutNetworkName(name, network);
+    return network.services.filter(({ naming }) => naming?.containerName === name || naming?.containerName === bare);
+  });
+  const shared = named.filter(({ naming }) => naming?.privateContainerName !== true);
+  const service = [...shared, ...named].find(({ naming }) => naming?.stack === asker.stack) ?? shared[0];
+  if (service === undefined) return undefined;
+  const found = { kind: 'known', addresses: addressesOf(service) } as const;
+  return asker.hasIpv6 ? found : withoutIpv6Addresses(found);
+}
+
+function networksOfAsker({ networkIds }: Asker, networks: readonly NodeNetwork[]): readonly NodeNetwork[] {
+  return networkIds.flatMap((id) => networks.filter((network) => network.networkId === id));
+}
+
+function withoutIpv6Addresses<Answer extends ZoneAnswer>(answer: Answer): Answer {
   if (answer.kind !== 'known') return answer;
   const { addresses, locations } = answer;
   const ipv4Of = (all: readonly string[]): string[] => all.filter((address) => parseIpv4(address) !== undefined);

@@ -1,6 +1,6 @@
 // A migration counts as completed whatever becomes of its data, so no deploy runs it again after a restore.
 import type { DataGap, Service, VolumePin } from '@skep/contracts';
-import { deepEqual, isJob, minuteOf, resolveDependencies, stackOfSpec } from '@skep/objects';
+import { deepEqual, isJob, isOneOff, minuteOf, resolveDependencies, stackOfSpec } from '@skep/objects';
 import { isOneShot } from '@skep/orchestration';
 import { servicesMounting } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
@@ -19,7 +19,7 @@ export function migrationWarnings(
   return view
     .list('service')
     .filter((service) => users.size > 0 && stacks.has(stackOfSpec(service.spec)) && isOneShot(service))
-    .filter((service) => service.retiring !== true && mayReach(view, service, users))
+    .filter((service) => service.retiring !== true && !isOneOff(service) && mayReach(view, service, users))
     .map((service) => ({ service, name: service.spec.annotations.name, atMs: completedAtMs(view, service) }))
     .filter(({ atMs }) => isMissed(atMs))
     .sort((a, b) => a.atMs - b.atMs)

@@ -5,6 +5,7 @@ import { backupStopWarnings } from '../services/backup-stops.ts';
 import { repositoryWarnings } from '../services/services.ts';
 import { foreignPolicyWarnings, type ServiceWarning } from '../services/volume-changes.ts';
 import type { StackFile } from '../services/volume-writers.ts';
+import { containerNameWarnings } from '../services/container-names.ts';
 
 /**
  * The warnings that hold for a file's services whether or not a deploy changes them, so that it need not repeat them.
@@ -23,6 +24,7 @@ export function* standingWarnings(
       [...planned, ...warnings].every((other) => other.text !== text || other.name === name);
     const texts = [
       ...repositoryWarnings(view, service.spec),
+      ...containerNameWarnings(view, service.spec),
       ...replicaWarnings(view, service),
       ...foreignPolicyWarnings(view, service),
       ...backupStopWarnings(view, service).filter(isOwn),

@@ -7,6 +7,7 @@ import { redactService } from '../../../state/presentation.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { resolveService } from '../../../state/references.ts';
 import { objectIn, type StoreAccess, type WritePlan } from '../base/store-access.ts';
+import { refuseOneOff } from './service-draft.ts';
 
 /** Runs of jobs and one-shot services that operators ask for; all others are the orchestrator's. */
 export function jobHandlers(
@@ -24,6 +25,7 @@ function planRun(
   nowMs: number,
 ): WritePlan<{ service: Service; iteration: number }> {
   const service = resolveService(view, reference);
+  refuseOneOff(service.spec);
   const after = isJob(service.spec.mode) ? withNewRun(service, nowMs) : withOneShotRun(view, service, nowMs);
   return {
     kind: 'change',

@@ -14,8 +14,8 @@ export function dependenciesOf(view: StoreView, spec: ServiceSpec): Dependencies
   const resolved = resolveDependencies(spec);
   if (resolved.length === 0) return undefined;
   const ownName = spec.annotations.name;
-  const services = resolved.map(({ service, condition }, index) => {
-    return { service: nameOf(view, service, `dependsOn.services[${index}].service`), condition };
+  const services = resolved.map(({ service, ...rest }, index) => {
+    return { service: nameOf(view, service, `dependsOn.services[${index}].service`), ...rest };
   });
   services.forEach(({ service }, index) => {
     const circle = pathBetween(view, service, ownName);

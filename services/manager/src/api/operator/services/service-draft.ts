@@ -15,6 +15,7 @@ import {
   validateServiceSpec,
   withDeferredPins,
   withKeptProjectMounts,
+  withRequestedIsolation,
   withRequestedPolicies,
   withStoredSpelling,
 } from '@skep/objects';
@@ -22,6 +23,7 @@ import { RpcError } from '@skep/ports';
 import {
   featureLevelOf,
   LEVEL_OF_API_SOCKETS,
+  LEVEL_OF_COMPOSE_KEYS,
   LEVEL_OF_PROJECT_MOUNTS,
   LEVEL_OF_SHARED_ENGINES,
   LEVEL_OF_STARTING_PEERS,
@@ -65,9 +67,8 @@ export function prepareSpec(
 ): ServiceSpec {
   const before = view.get('service', serviceId);
   const stored = before?.spec;
-  const requested = isRestored
-    ? given
-    : withRequestedRoutes(view, withRequestedPolicies(withKeptSwitches(given, stored), stored), stored);
+  refuseOneOff(given, stored);
+  const requested = isRestored ? given : withKeptFields(view, given, stored);
   if (principal !== undefined) authoriseRoutes(view, principal, requested, stored);
   // Before the rest, for where a file is to be may follow from its name.
   const named = withKnownFiles(
@@ -85,6 +86,9 @@ export function prepareSpec(
   if (asksForApiSocket(spec.task.container)) refuseBelowLevel(view, LEVEL_OF_API_SOCKETS, 'give tasks an API socket');
   if (spec.task.container.mounts.some(({ project }) => project)) {
     refuseBelowLevel(view, LEVEL_OF_PROJECT_MOUNTS, "mount a project's files");
+  }
+  if (spec.task.container.isolation !== undefined || spec.dependsOn?.services.some(({ restart }) => restart)) {
+    refuseBelowLevel(view, LEVEL_OF_COMPOSE_KEYS, 'use pid, ipc, runtime or depends_on.restart');
   }
   if (takesPorts(spec)) refuseBelowLevel(view, LEVEL_OF_SHARED_ENGINES, 'take ports from other programs');
   if (reachesStarting(spec)) refuseBelowLevel(view, LEVEL_OF_STARTING_PEERS, 'let a name reach starting tasks');
@@ -110,6 +114,21 @@ export function prepareSpec(
   refuseOversizedService(view, pinned, serviceId);
   // This default alone is no reason to update a service that an earlier release has stored.
   return given.rollback?.order !== undefined || deepEqual(pinned, stored) ? pinned : withUpdateOrder(view, pinned);
+}
+
+/** Adds what the service has, and an older client cannot send. */
+function withKeptFields(view: StoreView, given: ServiceSpec, stored: ServiceSpec | undefined): ServiceSpec {
+  const kept = withKeptSwitches(withRequestedIsolation(given, stored), stored);
+  return withRequestedRoutes(view, withRequestedPolicies(kept, stored), stored);
+}
+
+/** Only Control.RunOneOff writes such a job. */
+export function refuseOneOff(...specs: readonly (ServiceSpec | undefined)[]): void {
+  if (specs.every((spec) => spec?.oneOffOf === undefined)) return;
+  throw new RpcError(
+    'failed-precondition',
+    'A one-off run cannot be changed, copied or repeated. Start another with "swarmctl stack run".',
+  );
 }
 
 /** A site that stays up during its updates is to stay up during their rollbacks. */

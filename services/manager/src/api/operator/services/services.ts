@@ -27,6 +27,7 @@ import {
   judgeChanges,
   judgeService,
   withAdvice,
+  withDueRestart,
   withRestoredSpec,
   withResumedRollback,
   withResumedWait,
@@ -69,6 +70,7 @@ import {
 } from '../base/store-access.ts';
 import { withSharingDecisions } from './sharing-decisions.ts';
 import { refuseRecreatedRun, refuseUnresolvedRun, rerunWarnings } from './unknown-outcomes.ts';
+import { containerNameWarnings, withContainerNameClaim } from './container-names.ts';
 
 type ServiceMethod =
   | 'createService'
@@ -178,7 +180,7 @@ export function planCreate(
   };
   refuseVolumeHazards(view, fresh, file);
   if (restore === undefined) refuseRecreatedRun(view, fresh);
-  const decided = withSharingDecisions(view, fresh, request.deployedWith);
+  const decided = withSharingDecisions(view, withContainerNameClaim(view, fresh), request.deployedWith);
   const created = restore === undefined ? decided : withImagesRolledBackInStack(view, decided);
   const service = restore?.skipRun === true ? withSkippedRun(view, created, now) : created;
   return {
@@ -233,8 +235,9 @@ export function planUpdate(
   const wanted = applyChanges(before.spec, changesOf(before.spec, prepared));
   const retries =
     restore === undefined && (retry === 'always' || (retry === 'if-unchanged' && deepEqual(wanted, before.spec)));
-  const spec = retries ? withRetry(view, before, wanted) : wanted;
-  const isDone = spec !== wanted && hasCompletedLate(view, before);
+  const retried = retries ? withRetry(view, before, wanted) : wanted;
+  const spec = isDeploy ? withDueRestart(view, before, retried, now) : retried;
+  const isDone = retried !== wanted && hasCompletedLate(view, before);
   const given = request.registryCredentials;
   const onlyScales = !isDeploy && restore === undefined && before.retiring === true && isSameVersion(spec, before.spec);
   const successor = before.retiring === true ? findSuccessor(view, spec)?.spec.annotations.name : undefined;
@@ -243,7 +246,7 @@ export function planUpdate(
     throw new RpcError('failed-precondition', `One of its routes already leads to service "${successor}". ${remedy}.`);
   }
   const finished = (updated: Service): Service => {
-    const decided = withSharingDecisions(view, updated, request.deployedWith);
+    const decided = withSharingDecisions(view, withContainerNameClaim(view, updated), request.deployedWith);
     const service = onlyScales || successor !== undefined ? decided : withoutRetirement(decided);
     if (restore?.skipRun === true) return withSkippedRun(view, service, now);
     if (isDone) return withSkippedRun(view, service, now, 'the previous run had completed');
@@ -283,13 +286,19 @@ function warningsOf(
   spec: ServiceSpec,
   cautions: readonly string[] = [],
 ): { readonly warnings?: ServiceWarnings } {
-  const unsaved = view.cluster()?.backups === undefined ? (spec.backups?.items ?? []) : [];
   const items = [
-    ...unsaved.map(({ volume }) => `The volume "${volume}" cannot be backed up. ${NO_BACKUP_REPOSITORY}`),
+    ...repositoryWarnings(view, spec),
     ...routeWarnings(view, spec),
+    ...containerNameWarnings(view, spec),
     ...cautions,
   ];
   return items.length === 0 ? {} : { warnings: { items } };
+}
+
+/** Names the volumes that have a backup policy while the cluster has no repository. */
+export function repositoryWarnings(view: StoreView, spec: ServiceSpec): readonly string[] {
+  const unsaved = view.cluster()?.backups === undefined ? (spec.backups?.items ?? []) : [];
+  return unsaved.map(({ volume }) => `The volume "${volume}" cannot be backed up. ${NO_BACKUP_REPOSITORY}`);
 }
 
 function withoutFinishedUpdate(service: Service): Service {

@@ -2,7 +2,7 @@
 
 import { Permits } from '@skep/adapter-system';
 import type { Service, VolumeOperation } from '@skep/contracts';
-import { isJob, STACK_LABEL } from '@skep/objects';
+import { isJob, isOneOff, STACK_LABEL } from '@skep/objects';
 import { findAbsentPeer, type Member, membersOf, runningMigrationOf } from '@skep/orchestration';
 import { nodeRefusalOf, servicesMounting } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
@@ -91,7 +91,7 @@ function findObstacles(run: OperationRun, members: readonly Member[], how: 'stop
     .filter(({ status }) => status.state === 'running')
     .flatMap(({ serviceId }) => view.get('service', serviceId) ?? [])
     .filter(({ spec }) => isJob(spec.mode))
-    .map(({ spec }) => ({ awaited: `the job ${spec.annotations.name}`, waitMsMax: JOB_WAIT_MS_MAX }));
+    .map((job) => jobObstacle(job, how === 'stop' && operation.kind !== 'restore'));
   if (operation.kind === 'restore') return [...migrations, ...jobs];
   const others = view.list('pin').flatMap(({ id, operation: other }) => {
     if (other === undefined || other.id === operation.id || !isInterrupting(run, other)) return [];
@@ -135,6 +135,14 @@ function isInterrupting(run: OperationRun, other: VolumeOperation): boolean {
 function obstacleOf(awaited: string, waitMsMax: number): Obstacle {
   const problem = `It waited ${waitMsMax / 60_000} minutes for ${awaited}, and stopped nothing`;
   return { awaited, waitMsMax, failure: new OperationFailure(`${problem}. Try again when that has ended.`) };
+}
+
+/** A job's task starts again after a stop, but a one-off command does not. Only a restore ends it. */
+function jobObstacle(job: Service, sparesOneOffs: boolean): Obstacle {
+  const { name } = job.spec.annotations;
+  if (!isOneOff(job)) return { awaited: `the job ${name}`, waitMsMax: JOB_WAIT_MS_MAX };
+  const failure = new UnsafeStop(`The one-off run ${name} uses the volume. End it with "swarmctl service rm ${name}".`);
+  return { awaited: `the one-off run ${name}`, waitMsMax: JOB_WAIT_MS_MAX, ...(sparesOneOffs && { failure }) };
 }
 
 function peerObstacle(peer: string): Obstacle {

@@ -1,0 +1,22 @@
+import type { Isolation, Node, ServiceSpec } from '@skep/contracts';
+import { deepEqual } from '../specs/spec-equality.ts';
+
+export const DEFAULT_ISOLATION: Isolation = { hostPid: false, hostIpc: false, runtime: '' };
+
+export function withIsolation(spec: ServiceSpec, isolation: Isolation | undefined): ServiceSpec {
+  const { isolation: _, ...container } = spec.task.container;
+  return { ...spec, task: { ...spec.task, container: { ...container, ...(isolation && { isolation }) } } };
+}
+
+/** An older client drops the field from a spec that it has read, so only an explicit default removes it. */
+export function withRequestedIsolation(spec: ServiceSpec, stored: ServiceSpec | undefined): ServiceSpec {
+  const isolation = spec.task.container.isolation ?? stored?.task.container.isolation;
+  if (isolation === undefined) return spec;
+  return withIsolation(spec, deepEqual(isolation, DEFAULT_ISOLATION) ? undefined : isolation);
+}
+
+/** An engine also takes the name of any containerd shim on its PATH, such as io.containerd.kata.v2, and lists none. */
+export function supportsIsolation({ description }: Node, { runtime }: Isolation): boolean {
+  const names = description?.engine.runtimes?.names;
+  return names !== undefined && (runtime === '' || runtime.includes('.') || names.includes(runtime));
+}

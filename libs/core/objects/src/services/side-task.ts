@@ -1,0 +1,73 @@
+// One-off runs and pre_start steps run a command in a service's surroundings, without being one of its replicas.
+import type { ContainerSpec, ServiceSpec, TaskSpec } from '@skep/contracts';
+import { emptyPlacement } from '../specs/empty-specs.ts';
+import { NAME_LENGTH_MAX } from '../validation/text-check.ts';
+import { API_SOCKET_LABEL } from './api-socket.ts';
+import { STACK_LABEL } from './stack.ts';
+
+/** Compose's label for the container of a one-off run, whose value is then "True". */
+export const ONE_OFF_LABEL = 'com.docker.compose.oneoff';
+
+/** On the service of a pre_start step: the name of the service that waits for it. */
+export const STEP_OF_LABEL = 'com.skep.step-of';
+
+/** What a pre_start step sets itself. An empty text leaves a setting to the service. */
+export interface PreStartStep extends Pick<ContainerSpec, 'image' | 'args' | 'env' | 'user' | 'dir' | 'privileged'> {
+  /** The name of the step's own service. */
+  readonly name: string;
+}
+
+const NO_HEALTH_CHECK = {
+  test: ['NONE'],
+  intervalMs: 0,
+  timeoutMs: 0,
+  startPeriodMs: 0,
+  startIntervalMs: 0,
+  retries: 0,
+};
+
+/**
+ * The task without the names and labels that would bring it requests, and without its health check and restarts. It
+ * reserves nothing, because it must fit beside the service on the node of their data. `env` overrides its variables.
+ */
+export function toSideTask(task: TaskSpec, env: readonly string[]): TaskSpec {
+  const { container, placement = emptyPlacement() } = task;
+  const { reservations: _, ...resources } = task.resources ?? {};
+  const labels = Object.entries(container.labels).filter(([name]) => [STACK_LABEL, API_SOCKET_LABEL].includes(name));
+  const variables = new Map([...container.env, ...env].map((line) => [line.split('=', 1)[0], line]));
+  return {
+    ...task,
+    container: {
+      ...container,
+      env: [...variables.values()],
+      labels: Object.fromEntries(labels),
+      hostname: '',
+      health: NO_HEALTH_CHECK,
+      tty: false,
+      openStdin: false,
+    },
+    resources,
+    restart: { condition: 'none', maxAttempts: 0, windowMs: 0 },
+    placement: { ...emptyPlacement(), constraints: placement.constraints, platforms: placement.platforms },
+    networks: task.networks.map(({ target }) => ({ target, aliases: [] })),
+    forceUpdate: 0,
+  };
+}
+
+/** Such a job has its stack's label, but belongs to no file and no revision. */
+export function isOneOff({ spec }: { readonly spec: ServiceSpec }): boolean {
+  return spec.oneOffOf !== undefined;
+}
+
+export function isOneOffContainer({ labels }: { readonly labels: Readonly<Record<string, string>> }): boolean {
+  return labels[ONE_OFF_LABEL] === 'True';
+}
+
+/**
+ * The name of a one-off run's job. A run of the service's own program has no `id`. Names are unique, so there is only
+ * one such run, and the service can look it up.
+ */
+export function oneOffNameOf({ annotations }: ServiceSpec, id?: string): string {
+  const suffix = id === undefined ? '-run' : `-run-${id}`;
+  return annotations.name.slice(0, NAME_LENGTH_MAX - suffix.length) + suffix;
+}

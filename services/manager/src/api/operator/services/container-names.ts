@@ -1,0 +1,49 @@
+// A container name never takes over a name that resolves. The workers' DNS tries it last, and between two equal
+// container names the first one stays.
+import type { Service, ServiceSpec } from '@skep/contracts';
+import { containerNameOf, isPredefinedNetwork, stackOfSpec } from '@skep/objects';
+import { featureLevelOf, LEVEL_OF_COMPOSE_KEYS, type StoreView } from '@skep/store';
+
+/** Marks the service if another one has its container name, and clears the mark once none has. */
+export function withContainerNameClaim(view: StoreView, { privateContainerName: _, ...service }: Service): Service {
+  const isSecond = featureLevelOf(view.cluster()) >= LEVEL_OF_COMPOSE_KEYS && findHolder(view, service.spec);
+  return isSecond ? { ...service, privateContainerName: true } : service;
+}
+
+export function containerNameWarnings(view: StoreView, spec: ServiceSpec): readonly string[] {
+  const name = containerNameOf(spec);
+  if (name === undefined) return [];
+  const owner = neighboursOf(view, spec).find((other) => namesOf(other.spec).includes(name));
+  const rival = (owner ?? findHolder(view, spec))?.spec.annotations.name;
+  if (rival === undefined) return [];
+  const where = owner === undefined ? 'For other stacks' : 'On their shared network';
+  return [`${where}, its container_name "${name}" still leads to service "${rival}". Choose another name.`];
+}
+
+function findHolder(view: StoreView, spec: ServiceSpec): Service | undefined {
+  const name = containerNameOf(spec);
+  if (name === undefined) return undefined;
+  // Within a stack, the name passes from a renamed service to its successor.
+  const isRival = (other: Service): boolean =>
+    stackOfSpec(spec) === undefined || stackOfSpec(other.spec) !== stackOfSpec(spec);
+  return neighboursOf(view, spec).find(
+    (other) => containerNameOf(other.spec) === name && !other.privateContainerName && isRival(other),
+  );
+}
+
+function neighboursOf(view: StoreView, { annotations, task }: ServiceSpec): readonly Service[] {
+  const own = new Set(task.networks.map(({ target }) => target).filter((target) => !isPredefinedNetwork(target)));
+  return view
+    .list('service')
+    .filter(({ spec }) => spec.annotations.name !== annotations.name)
+    .filter(({ spec }) => spec.task.networks.some(({ target }) => own.has(target)));
+}
+
+function namesOf(spec: ServiceSpec): readonly string[] {
+  const { name } = spec.annotations;
+  const { networks, container } = spec.task;
+  const shortName = name.replace(`${stackOfSpec(spec)}_`, '');
+  return [name, shortName, container.hostname, ...networks.flatMap(({ aliases }) => aliases)].map((one) =>
+    one.toLowerCase(),
+  );
+}

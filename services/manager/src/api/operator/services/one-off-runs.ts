@@ -1,0 +1,144 @@
+import type { ControlMethods, RunOneOffRequest, RunOneOffResponse, Service, Task } from '@skep/contracts';
+import {
+  EMPTY_META,
+  isJob,
+  isOneOff,
+  isSingleRun,
+  isTerminal,
+  normaliseServiceSpec,
+  oneOffNameOf,
+  resolveReplicas,
+  SHARE_VOLUMES_LABEL,
+  sharesVolumes,
+  sharingBetween,
+  unpinnedBindsOf,
+  validateServiceSpec,
+} from '@skep/objects';
+import { hasCompleted, hasFailed } from '@skep/orchestration';
+import { RpcError, type RpcHandlers } from '@skep/ports';
+import { LEVEL_OF_ONE_OFFS, type StoreView } from '@skep/store';
+import { redactService } from '../../../state/presentation.ts';
+import { resolveService } from '../../../state/references.ts';
+import type { ControlDependencies } from '../base/control-dependencies.ts';
+import { refuseBelowLevel, refuseProblems } from '../base/errors.ts';
+import { objectIn, type StoreAccess, type WritePlan } from '../base/store-access.ts';
+import type { VolumeDataDependencies } from '../base/volume-data-dependencies.ts';
+import { filesPresent } from '../files/container-files.ts';
+import { findFellowWriters, writesOf } from './fellow-writers.ts';
+import { findModelTask, toOneOffSpec } from './one-off-spec.ts';
+import { startsOwnProgram } from './own-program.ts';
+import { checkFormerSpec, refuseOneOff } from './service-draft.ts';
+import { refuseOversizedTask } from './service-size.ts';
+import { refuseUnresolvedRun } from './unknown-outcomes.ts';
+
+const NAME_ID_LENGTH = 6;
+const INSPECTION_MS_MAX = 3_000;
+
+type Dependencies = ControlDependencies & Partial<VolumeDataDependencies>;
+
+/** `swarmctl stack run` */
+export function oneOffHandlers(
+  access: StoreAccess,
+  { random, pool }: Dependencies,
+): RpcHandlers<Pick<ControlMethods, 'runOneOff'>> {
+  return {
+    runOneOff: async (request, context) => {
+      const id = random.objectId();
+      const before = await access.read(context);
+      const imageArgs = await readCommand(pool, findModelTask(before, resolveService(before, request.reference)));
+      return access.write(context, (view) => planOneOff(view, request, id, imageArgs));
+    },
+  };
+}
+
+/** Only the engine knows a command that comes from the image. Empty if it does not answer. */
+async function readCommand(pool: Dependencies['pool'], task: Task | undefined): Promise<readonly string[]> {
+  if (task === undefined || task.spec.container.args.length > 0) return [];
+  const path = `/containers/${task.status.container?.containerId}/json`;
+  try {
+    const found = await pool
+      ?.engine(task.nodeId)
+      .json<{ readonly Config: { readonly Cmd: readonly string[] | null } }>({
+        method: 'GET',
+        path,
+        signal: AbortSignal.timeout(INSPECTION_MS_MAX),
+      });
+    return found?.Config.Cmd ?? [];
+  } catch {
+    return [];
+  }
+}
+
+function planOneOff(
+  view: StoreView,
+  request: RunOneOffRequest,
+  id: string,
+  imageArgs: readonly string[],
+): WritePlan<RunOneOffResponse> {
+  refuseBelowLevel(view, LEVEL_OF_ONE_OFFS, 'run a one-off command of a service');
+  const service = resolveService(view, request.reference);
+  refuseOneOff(service.spec);
+  const draft = toOneOffSpec(view, service, request);
+  refuseOversizedTask(draft, undefined);
+  refuseProblems(validateServiceSpec(draft));
+  const own = (findModelTask(view, service)?.spec ?? service.spec.task).container;
+  const isExclusive = mustRunAlone(view, service) && startsOwnProgram(draft.task.container, own, imageArgs);
+  if (isExclusive) refuseSecondCopy(view, service);
+  const name = oneOffNameOf(service.spec, isExclusive ? undefined : id.slice(-NAME_ID_LENGTH));
+  const spec = normaliseServiceSpec({ ...draft, annotations: { ...draft.annotations, name } });
+  checkFormerSpec(view, spec, '');
+  const { registryCredentials, formerCredentials, meta } = service;
+  const object: Service = {
+    ...{ id, meta: EMPTY_META, spec, specVersion: 1, endpoint: { ports: [], virtualIps: [] } },
+    ...(registryCredentials && { registryCredentials }),
+    ...(formerCredentials && { formerCredentials }),
+  };
+  const isUnchanged = { kind: 'service', id: service.id, versionIndex: meta.versionIndex } as const;
+  return {
+    kind: 'change',
+    change: {
+      preconditions: [isUnchanged, ...filesPresent(view, spec)],
+      actions: [{ action: 'create', kind: 'service', object }],
+    },
+    result: (commit) => ({ service: redactService(objectIn(commit, 'service', id)) }),
+  };
+}
+
+function mustRunAlone(view: StoreView, service: Service): boolean {
+  const { spec } = service;
+  const hasData = writesOf(service).length > 0 || unpinnedBindsOf(spec.task).length > 0;
+  return isSingleRun(service, view.list('service')) || (hasData && !isJob(spec.mode) && !sharesVolumes(spec));
+}
+
+/** Throws RpcError if the service's program is running or about to: in the service, its successor or another run. */
+function refuseSecondCopy(view: StoreView, service: Service): void {
+  refuseUnresolvedRun(view, service);
+  const { name } = service.spec.annotations;
+  const rivals = findFellowWriters(view, { before: service, after: service }, view.list('service'))
+    .map(({ other }) => other)
+    .filter((other) => sharingBetween(service, other)?.allowed === false);
+  const first =
+    view.byName('service', oneOffNameOf(service.spec)) ?? [service, ...rivals].find((one) => isActive(view, one));
+  if (first === undefined) return;
+  throw new RpcError(
+    'failed-precondition',
+    `This would start the program of ${name} a second time. ${remedyFor(view, first)}`,
+  );
+}
+
+function isActive(view: StoreView, service: Service): boolean {
+  if (view.tasksOfService(service.id).some(({ status }) => !isTerminal(status.state))) return true;
+  if (isJob(service.spec.mode)) return service.jobStatus?.runs.some(({ state }) => state === 'running') === true;
+  return resolveReplicas(service.spec.mode) !== 0 && !hasCompleted(view, service) && !hasFailed(view, service);
+}
+
+function remedyFor(view: StoreView, first: Service): string {
+  const { name } = first.spec.annotations;
+  if (isOneOff(first)) return `Wait for the one-off run ${name}, or end it with "swarmctl service rm ${name}".`;
+  if (isSingleRun(first, view.list('service'))) return `Give another command, or wait until ${name} has ended.`;
+  return (
+    'Two servers on one volume can corrupt its data. Give another command, or first run ' +
+    `"swarmctl service scale ${name}=0". If the program allows two writers, give the service the label ` +
+    `${SHARE_VOLUMES_LABEL}=true.`
+  );
+}

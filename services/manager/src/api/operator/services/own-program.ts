@@ -1,0 +1,40 @@
+// Whether a one-off command starts the program of its service. It guards against mistakes: a shell can start anything.
+import type { ContainerSpec } from '@skep/contracts';
+
+type Words = readonly string[];
+type Program = Pick<ContainerSpec, 'command' | 'args'>;
+
+/** These serve their data directory, whatever arguments and wrappers they get. */
+const SERVER = /^(postgres|postmaster|mysqld(_safe)?|mariadbd(-safe)?|mongod|(redis|valkey|rabbitmq)-server|etcd)$/;
+const WRAPPER = /^(exec |\S*entrypoint\S* |(gosu|su-exec) \S+ |(\S*\/)?(ba)?sh -\w*c )+/;
+/** As an image's whole command, these are the default of a base image. */
+const INTERPRETER = /^((ba)?sh|python3?|node|irb)$/;
+
+/** `imageArgs` is the command that the service has from its image. */
+export function startsOwnProgram(run: Program, own: Program, imageArgs: Words): boolean {
+  const given = [...run.command, ...run.args].filter((word) => word !== '');
+  if (given.some((word) => word === '--help' || word === '--version')) return false;
+  const hasOwnEntrypoint = run.command.join(' ') === own.command.join(' ');
+  // Entrypoints pass leading options on to their server.
+  if (hasOwnEntrypoint && (run.args[0] ?? '-').startsWith('-') && !/sh$/.test(own.command[0] ?? '')) return true;
+  const usesImage = own.command.length + own.args.length === 0;
+  const ownLine = lineOf(usesImage ? imageArgs : [...own.command, ...own.args]);
+  if (lineOf(given) === ownLine) return !(usesImage && INTERPRETER.test(ownLine));
+  const steps = given
+    .join(' ')
+    .split(/[;&|\n]/)
+    .map((step) => lineOf([step]));
+  // A word after the service's command may be a subcommand, but an option is not.
+  const isOwn = (step: string): boolean => step === ownLine || step.startsWith(`${ownLine} -`);
+  const isTelling = ownLine !== '' && !INTERPRETER.test(ownLine);
+  return steps.some((step) => SERVER.test(step.split(' ', 1)[0] ?? '') || (isTelling && isOwn(step)));
+}
+
+/** Without wrappers, and without the program's directory. */
+function lineOf(words: Words): string {
+  return words
+    .join(' ')
+    .trim()
+    .replace(WRAPPER, '')
+    .replace(/^\S*\//, '');
+}
