@@ -1,7 +1,7 @@
 import type { DocumentTrace } from './document-path.ts';
 import { toDurationMs } from './document-to-container.ts';
 import { present } from './values/parsed.ts';
-import type { ServiceDocument } from './service-document.ts';
+import type { ScheduleDocument, ServiceDocument } from './service-document.ts';
 import type { JobSchedule, ServiceMode } from '@skep/contracts';
 import { DEFAULT_JOB_HISTORY } from '@skep/objects';
 
@@ -29,8 +29,9 @@ export function toMode({ deploy = {} }: ServiceDocument, trace: DocumentTrace): 
 }
 
 /** The schedule that a document gives its job, if it does. */
-export function toSchedule({ schedule }: ServiceDocument, trace: DocumentTrace): JobSchedule | undefined {
-  if (schedule === undefined) return undefined;
+export function toSchedule({ schedule: given }: ServiceDocument, trace: DocumentTrace): JobSchedule | undefined {
+  if (given === undefined) return undefined;
+  const schedule: ScheduleDocument = typeof given === 'string' ? { cron: given } : given;
   const missedRunWindowMs = toDurationMs(schedule.missed_run_window, ['schedule', 'missed_run_window'], trace);
   return {
     cron: schedule.cron,

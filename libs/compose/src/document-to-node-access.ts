@@ -10,13 +10,15 @@ import type { ContainerSpec, DeviceConfig, DeviceRequest, LogDriver, SecurityCon
 export function toNodeAccess(
   document: ServiceDocument,
   trace: DocumentTrace,
-): Pick<ContainerSpec, 'shmSizeBytes' | 'privileged' | 'devices' | 'security'> {
-  const { shm_size } = document;
+): Pick<ContainerSpec, 'shmSizeBytes' | 'privileged' | 'devices' | 'security' | 'isolation'> {
+  const { shm_size, pid, ipc, runtime = '' } = document;
+  const isolation = { hostPid: pid === 'host', hostIpc: ipc === 'host', runtime };
   const shmSizeBytes =
     shm_size === undefined ? undefined : trace.accept(['shm_size'], shm_size, parseBytes(String(shm_size)), 1);
   return {
     ...present('shmSizeBytes', shmSizeBytes),
     ...present('privileged', document.privileged),
+    ...(Object.values(isolation).some(Boolean) && { isolation }),
     ...present('devices', toDevices(document, trace)),
     ...present('security', toSecurity(document, trace)),
   };

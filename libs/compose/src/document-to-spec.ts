@@ -199,13 +199,13 @@ function toChangeConfig(
 function toDependencies({ depends_on: given }: ServiceDocument, trace: DocumentTrace): Dependencies | undefined {
   if (given === undefined) return undefined;
   const dependencies = isList(given)
-    ? given.map((service, index) => ({ service, condition: undefined, path: ['depends_on', index] }))
-    : Object.entries(given).map(([service, { condition }]) => {
-        return { service, condition: conditionOf(condition ?? ''), path: ['depends_on', service] };
+    ? given.map((service, index) => ({ service, condition: undefined, restart: false, path: ['depends_on', index] }))
+    : Object.entries(given).map(([service, { condition, restart }]) => {
+        return { service, condition: conditionOf(condition ?? ''), restart, path: ['depends_on', service] };
       });
-  const services = dependencies.map(({ service, condition, path }, index) => {
+  const services = dependencies.map(({ service, condition, restart, path }, index) => {
     trace.setOrigin(`dependsOn.services[${index}]`, path);
-    return { service, ...present('condition', condition) };
+    return { service, ...present('condition', condition), ...(restart && { restart }) };
   });
   return services.length === 0 ? undefined : { services };
 }

@@ -13,6 +13,7 @@ import { isSlipOf } from './nearest-word.ts';
 import { ROUTES_KEY } from './route-document.ts';
 import type { Finding, Place, SourceNode } from './source/source-node.ts';
 import { itemsOf, nodeAt } from './source/tree.ts';
+import { EXTENSION_KEYS } from './stack/extension-keys.ts';
 
 const ON_SERVICE = 'directly under a service';
 const ON_VOLUME = 'under a volume in the top-level "volumes"';
@@ -61,16 +62,26 @@ const SETTINGS: readonly Setting[] = [
   {
     words: ['apisocket'],
     spellings: [
-      ['api_socket', ON_SERVICE],
+      ['x-api-socket', ON_SERVICE],
       [API_SOCKET_LABEL, CONTAINER_LABELS],
     ],
   },
   { words: ['sharevolumes', 'sharevolume'], spellings: [[SHARE_VOLUMES_LABEL, SERVICE_LABELS]] },
   { words: ['takeports'], spellings: [[TAKE_PORTS_LABEL, SERVICE_LABELS]] },
+  { words: ['schedule', 'cron', 'cronjob'], spellings: [['x-schedule', ON_SERVICE]] },
+  // The others have names such as x-options, which files use for anything.
+  ...EXTENSION_KEYS.filter(({ steps }) => steps[0] === 'deploy').map(
+    ({ key, extension, steps }): Setting => ({
+      words: [key.replaceAll('_', '')],
+      spellings: [[extension, `in a service's "${steps.join('.')}"`]],
+    }),
+  ),
 ];
 
 /** Advice for an unknown `x-` key that resembles one of Skep's. `allowed` has the keys of its mapping. */
 export function adviceForExtension(key: string, allowed: readonly string[]): string | undefined {
+  const slip = allowed.find((one) => one.startsWith('x-') && one.length >= SLIP_LENGTH_MIN + 2 && isSlipOf(key, one));
+  if (slip !== undefined) return `Did you mean "${slip}"?`;
   const meant = spellingsNear(key.replace(/^x-(skep)?/, ''))[0];
   return meant && advice(key, meant, allowed.includes(meant[0]));
 }

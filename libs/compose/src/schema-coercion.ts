@@ -47,7 +47,12 @@ class Coercion {
     const required = (schema['required'] ?? []) as readonly string[];
     const hasExtensions = this.dialect === 'compose' && others === false && schema['hasExtensions'] !== false;
     const entries: [string, unknown][] = [];
-    for (const [key, { value }] of node.entries) {
+    for (const [written, { value }] of node.entries) {
+      // Whoever puts "x-" before api_socket means x-api-socket.
+      const hyphenated = written.replaceAll('_', '-');
+      const isVariant =
+        written.startsWith('x-') && Object.hasOwn(properties, hyphenated) && !node.entries.has(hyphenated);
+      const key = isVariant ? hyphenated : written;
       const known = Object.hasOwn(properties, key) ? properties[key] : undefined;
       if (known === undefined && hasExtensions && key.startsWith('x-')) {
         this.noteExtension(key, value, schema, path);

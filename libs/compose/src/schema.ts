@@ -35,6 +35,9 @@ export const fileMode = (expected: string): Schema => ({ type: ['string', 'integ
 /** A Compose key that has no effect. Any value gives a warning with the reason. */
 export const ignored = (reason: string): Keys[string] => [reason, { support: 'ignored' }];
 
+/** A Compose key that changes nothing for a deployed application, in Compose either. It gives no warning. */
+export const accepted = (reason: string): Keys[string] => [reason, { support: 'accepted' }];
+
 /** A Compose key that would be unsafe to ignore. Any value gives an error with the reason. */
 export const refused = (reason: string): Keys[string] => [reason, { support: 'refused' }];
 

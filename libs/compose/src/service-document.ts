@@ -59,6 +59,9 @@ export interface ServiceDocument {
   readonly oom_score_adj?: number;
   readonly shm_size?: string | number;
   readonly privileged?: boolean;
+  readonly pid?: string;
+  readonly ipc?: string;
+  readonly runtime?: string;
   readonly devices?: readonly (
     | string
     | { readonly source: string; readonly target?: string; readonly permissions?: string }
@@ -72,9 +75,11 @@ export interface ServiceDocument {
   };
   readonly memswap_limit?: string | number;
   readonly mem_swappiness?: number;
-  readonly depends_on?: readonly string[] | Readonly<Record<string, { readonly condition?: string }>>;
+  readonly depends_on?:
+    | readonly string[]
+    | Readonly<Record<string, { readonly condition?: string; readonly restart?: boolean }>>;
   readonly deploy?: DeployDocument;
-  readonly schedule?: ScheduleDocument;
+  readonly schedule?: string | ScheduleDocument;
 }
 
 export interface FileReferenceDocument {
@@ -157,7 +162,7 @@ export interface ChangeConfigDocument {
   readonly canary?: number;
 }
 
-interface ScheduleDocument {
+export interface ScheduleDocument {
   readonly cron: string;
   readonly time_zone?: string;
   readonly concurrency?: JobConcurrency;

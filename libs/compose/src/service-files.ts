@@ -20,12 +20,16 @@ import type { Finding, SourceNode } from './source/source-node.ts';
 import { isNull, mapAt, mapChildren, nodeAt, placeOf, textAt } from './source/tree.ts';
 import { toVolumeSpec } from './volume-document.ts';
 import type { Annotations, NetworkSpec, ServiceSpec, VolumeSpec } from '@skep/contracts';
+import type { PreStartStep } from '@skep/objects';
 
 /** A service that a document defines. */
 export interface DesiredService {
   readonly spec: ServiceSpec;
   /** Where a message about its mode points to: file:line:column. */
   readonly modePlace: string;
+  /** From a Compose file's `platform`. */
+  readonly architecture?: string;
+  readonly preStart?: readonly PreStartStep[];
 }
 
 /** The objects that a set of files defines, or all their problems, one per line in file order. */

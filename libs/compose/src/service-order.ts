@@ -1,5 +1,5 @@
 import type { DesiredService } from './service-files.ts';
-import { resolveDependencies } from '@skep/objects';
+import { resolveDependencies, runsOneTask } from '@skep/objects';
 
 /**
  * Sorts services after their dependencies, otherwise keeping their order. For a dependency cycle, returns the names
@@ -21,11 +21,22 @@ export function orderByDependencies(
     ordered.add(service);
     return undefined;
   };
-  for (const service of services) {
+  for (const service of withPinsFirst(services)) {
     const circle = visit(service, []);
     if (circle !== undefined) return { circle };
   }
   return { ordered: [...ordered] };
+}
+
+/** Replicas that start before another service has pinned their volume would each get a copy of their own. */
+function withPinsFirst(services: readonly DesiredService[]): readonly DesiredService[] {
+  const replicated = services.filter(({ spec }) => !runsOneTask(spec));
+  const shared = new Set(
+    replicated.flatMap(({ spec }) => spec.task.container.mounts.flatMap(({ source }) => source || [])),
+  );
+  const pins = ({ spec }: DesiredService): boolean =>
+    runsOneTask(spec) && spec.task.container.mounts.some(({ source, readOnly }) => !readOnly && shared.has(source));
+  return services.toSorted((a, b) => Number(pins(b)) - Number(pins(a)));
 }
 
 function nameOf({ spec }: DesiredService): string {

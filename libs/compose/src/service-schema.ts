@@ -364,6 +364,9 @@ export const serviceSchema: Schema = mapping(
     oom_score_adj: ['OOM killer preference, from -1000 to 1000', integer()],
     shm_size: ['Size of /dev/shm (default 64m)', size],
     privileged: ['Give the container all devices and capabilities, if the cluster allows it', flag],
+    pid: ["Share the node's PID namespace", choice('host')],
+    ipc: ["Share the node's IPC namespace", choice('host')],
+    runtime: ["OCI runtime (default: the engine's)", text('a runtime such as nvidia')],
     devices: ['Node devices to add to the container', list('a list of devices', device)],
     device_cgroup_rules: [
       'Rules for the devices that the container may use',
@@ -382,11 +385,15 @@ export const serviceSchema: Schema = mapping(
         items: text('a service name'),
         additionalProperties: mapping({
           condition: ['State that the dependency must reach (default started)', choice(...CONDITION_WORDS)],
+          restart: ['Restart this service after an update or a rollback of the dependency', flag],
         }),
       },
     ],
     deploy: ['Replicas, placement, resources and update policy', deploy],
-    schedule: ['Schedule of a job', schedule],
+    schedule: [
+      'Schedule of a job',
+      { ...schedule, type: ['object', 'string'], expected: 'a cron expression, or a mapping with cron' },
+    ],
   },
   ['name', 'image'],
 );

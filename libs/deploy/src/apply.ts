@@ -91,11 +91,12 @@ async function applyService(
   const update = async (): Promise<WarnedService> => {
     const before = read ?? (await control.getService({ reference: listed.id }, READ)).service;
     read = undefined;
+    const wanted = asUpdateOf(spec, before.spec);
     const whole = {
-      ...asUpdateOf(spec, before.spec),
+      ...wanted,
       annotations: { ...spec.annotations, name: nameOf(before) },
       // A file cannot set the counter of forced updates.
-      task: { ...spec.task, forceUpdate: before.spec.task.forceUpdate },
+      task: { ...wanted.task, forceUpdate: before.spec.task.forceUpdate },
     };
     const { versionIndex } = before.meta;
     const updated = await control.updateService(

@@ -1,12 +1,13 @@
 import type { ServiceSpec } from '@skep/contracts';
-import { asRoutesUpdate, routesOf } from '@skep/objects';
+import { asRoutesUpdate, DEFAULT_ISOLATION, routesOf, withIsolation } from '@skep/objects';
 
 /** A file's spec, as the update that makes the stored service match the file. */
 export function asUpdateOf(spec: ServiceSpec, before: ServiceSpec | undefined): ServiceSpec {
+  const endsIsolation = before?.task.container.isolation && !spec.task.container.isolation;
   return {
-    // The managers keep backup policies and routes unless an update has them.
+    // The managers keep backup policies, routes and isolation settings unless an update has them.
     ...(before?.backups && { backups: { items: [] } }),
-    ...withKeptReplicas(spec, before),
+    ...withKeptReplicas(endsIsolation ? withIsolation(spec, DEFAULT_ISOLATION) : spec, before),
     ...(before?.routes && { routes: asRoutesUpdate(routesOf(spec), before.routes) }),
   };
 }

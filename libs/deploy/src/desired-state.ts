@@ -1,10 +1,13 @@
 import type { NetworkSpec, RegistryCredentials, SecretSpec, ServiceSpec, VolumeSpec } from '@skep/contracts';
-import type { FileKind } from '@skep/objects';
+import type { FileKind, PreStartStep } from '@skep/objects';
 
 export interface DesiredService {
   readonly spec: ServiceSpec;
   /** Where a message about its mode points: file:line:column. */
   readonly modePlace: string;
+  /** From a Compose file's `platform`. */
+  readonly architecture?: string;
+  readonly preStart?: readonly PreStartStep[];
   readonly registryCredentials?: RegistryCredentials;
 }
 

@@ -1,5 +1,5 @@
 import type { HypotheticalChange, PlanChangesResponse, Service } from '@skep/contracts';
-import { emptyNetworkSpec } from '@skep/objects';
+import { emptyNetworkSpec, isOneOff, STEP_OF_LABEL } from '@skep/objects';
 import {
   findForeignObjects,
   findMissingObjects,
@@ -16,6 +16,8 @@ import { type Inventory, readInventory } from './inventory.ts';
 import { asUpdateOf } from './as-update.ts';
 import { keyOf, nameOf, stackOf } from './members.ts';
 import { DeployError, type Problem, refused } from './problems.ts';
+import { fitToCluster } from './cluster-support.ts';
+import { withPreStartSteps } from './pre-start.ts';
 
 export interface StackRequest {
   readonly stack: string;
@@ -33,6 +35,8 @@ export interface CheckedStack extends VersionedState {
   readonly inventory: Inventory;
   readonly pruned: readonly Service[];
   readonly dryRun: PlanChangesResponse;
+  /** For keys that cannot take effect in this cluster. */
+  readonly warnings: readonly string[];
 }
 
 /** Resolves images and versions, and has a manager try every change. Throws DeployError with all problems. */
@@ -45,28 +49,34 @@ export async function checkStack(
   const inventory = await readInventory(control);
   const desired = withDottedNetworks(stack, request.desired, inventory);
   const missing = findMissingObjects(desired, inventory);
+  const fitted = await fitToCluster(control, desired.services, inventory);
   const problems = [
     ...(request.problems ?? []),
+    ...fitted.problems,
     ...findModeChanges(desired.services, inventory.services),
     ...findForeignObjects(stack, desired, inventory),
     ...missing.map(({ problem }) => problem),
     ...findTemplateProblems(desired.files),
   ];
-  const services: DesiredService[] = [];
-  for (const service of desired.services) {
+  const resolve = async (service: DesiredService): Promise<DesiredService> => {
     const resolved = await request
       .resolveImage?.(service, inventory.services.get(keyOf(service))?.spec)
       .catch((error: unknown) => {
         if (isFailedCall(error) && error.isUnanswered) throw error;
         problems.push(refused(`service ${nameOf(service)}: ${(error as Error).message}`));
       });
-    services.push(resolved ?? service);
-  }
+    return resolved ?? service;
+  };
+  const services: DesiredService[] = [];
+  for (const service of fitted.services) services.push(...(await withPreStartSteps(await resolve(service), resolve)));
   const versioned = await chooseVersions(control, stack, { ...desired, services }, inventory);
   const kept = new Set(services.map(keyOf));
-  const pruned = [...inventory.services.values()].filter(
-    (service) => request.prune === true && stackOf(service) === stack && !kept.has(keyOf(service)),
-  );
+  const pruned = [...inventory.services.values()]
+    .filter((service) => stackOf(service) === stack && !kept.has(keyOf(service)) && !isOneOff(service))
+    // A step is part of its service, so one that the file has dropped needs no --prune.
+    .filter(
+      ({ spec }) => request.prune === true || kept.has(spec.annotations.labels[STEP_OF_LABEL]?.toLowerCase() ?? ''),
+    );
   const changes: readonly HypotheticalChange[] = [
     ...pruned.map(({ id }) => ({ kind: 'service-removal', reference: id }) as const),
     ...missing.flatMap(standInFor),
@@ -82,7 +92,7 @@ export async function checkStack(
     });
   problems.push(...refusalsOf(dryRun, changes));
   if (problems.length > 0) throw new DeployError(problems);
-  return { ...versioned, inventory, pruned, dryRun };
+  return { ...versioned, inventory, pruned, dryRun, warnings: fitted.warnings };
 }
 
 /** In the order in which they are applied. The content of secrets and configs is not sent. */

@@ -45,6 +45,7 @@ export async function planStack(
   const unused = await findUnused(control, await withoutRetained(superseded, stacks, request.stack), inventory);
   const { refusals: _, volumeWarnings, standingWarnings, ...plan } = dryRun;
   for (const message of standingWarnings?.items ?? []) if (!volumeWarnings?.items.includes(message)) warn?.(message);
+  for (const message of checked.warnings) warn?.(message);
   const filesOf = (kind: FileKind): readonly PlannedObject[] => [
     ...plan[`${kind}s`].map((planned) => {
       const file = desired.files.find((one) => one.kind === kind && nameOf(one) === planned.name);
@@ -85,7 +86,8 @@ export async function deployStack(control: Control, request: StackRequest, optio
       throw error;
     };
     const checked = await checkStack(control, request, true).catch(giveUp);
-    standing = checked.dryRun.standingWarnings?.items ?? [];
+    standing = [...checked.warnings, ...(checked.dryRun.standingWarnings?.items ?? [])];
+    for (const message of checked.warnings) onStep({ kind: 'warning', message });
     await request.prepare?.().catch(giveUp);
     lease?.mustHold();
     if (revision?.rollbackOnFailure === true && lease?.fallbackNumber === undefined) {

@@ -5,7 +5,7 @@ import { code, page, prose, table } from './markdown.ts';
 export interface Schema {
   readonly description?: string;
   readonly expected?: string;
-  readonly support?: 'ignored' | 'refused';
+  readonly support?: 'accepted' | 'ignored' | 'refused';
   readonly enum?: readonly string[];
   readonly required?: readonly string[];
   readonly properties?: Readonly<Record<string, Schema>>;
@@ -22,8 +22,9 @@ A [Compose file](../guides/stacks.md) uses the same keys for its services, witho
 [Compose files](#compose-files) lists the differences.`;
 
 const COMPOSE = `A Compose file accepts the keys above for its services, networks, secrets and configs, and the keys
-below. Together they cover the Compose specification. An ignored key gives a warning, and a refused or unknown key gives
-an error, each with file and line. Keys that start with \`x-\` are extensions, except where they are names.`;
+below. Together they cover the Compose specification. An accepted key makes no difference. An ignored key gives a
+warning, and a refused or unknown key gives an error, each with file and line. Keys that start with \`x-\` are
+extensions, except where they are names. Write Skep's own keys in that form, so that Compose accepts the file too.`;
 
 /** Every key of every kind of document, from the schemas that validate them. */
 export function yamlPage(): string {

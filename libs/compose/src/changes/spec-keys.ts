@@ -14,7 +14,13 @@ import type {
   Ulimit,
   VolumeBackupPolicy,
 } from '@skep/contracts';
-import { API_SOCKET_LABEL, mapRouteSecrets, REACH_STARTING_LABEL, stackOfSpec } from '@skep/objects';
+import {
+  API_SOCKET_LABEL,
+  CONTAINER_NAME_LABEL,
+  mapRouteSecrets,
+  REACH_STARTING_LABEL,
+  stackOfSpec,
+} from '@skep/objects';
 import { STATIC_ORIGINS } from '../document-path.ts';
 import { formatAffinity } from '../values/affinity.ts';
 import { formatDevice, formatDeviceRequest } from '../values/device.ts';
@@ -80,6 +86,7 @@ const MEANINGFUL_ZEROS = /^(init|mem_?swap|deploy\.replicas|stop_grace_period)|\
 const LABEL_KEYS: ReadonlyMap<string, string> = new Map([
   [`labels.${API_SOCKET_LABEL}`, 'api_socket'],
   [`deploy.labels.${REACH_STARTING_LABEL}`, 'x-reach-starting'],
+  [`deploy.labels.${CONTAINER_NAME_LABEL}`, 'container_name'],
 ]);
 
 const one =
@@ -99,6 +106,7 @@ const named = (pairs: Readonly<Record<string, string>>, { key }: Pick<Place, 'ke
   });
 
 const files = each((file: FileReference, { short }) => writeFile(file, short));
+const namespace = one((isShared: boolean) => (isShared ? 'host' : ''));
 const silent = (): readonly Entry[] => [];
 
 /** The fields that are not written by their type alone. */
@@ -118,6 +126,8 @@ const WRITERS: Readonly<Record<string, Writer>> = {
     limits.map(({ name, soft, hard }) => ({ key: `${key}.${name}`, text: `soft ${soft}, hard ${hard}` })),
   'task.container.devices.mappings': each<DeviceMapping>(formatDevice),
   'task.container.devices.requests': each<DeviceRequest>(formatDeviceRequest),
+  'task.container.isolation.hostPid': namespace,
+  'task.container.isolation.hostIpc': namespace,
   'task.container.security': one(formatSecurity),
   'task.resources.reservations.generic': ({ items }: { readonly items: readonly GenericResource[] }, { key }) =>
     items.map(({ kind, count }) => ({ key, text: `${kind}=${count}` })),
@@ -127,8 +137,8 @@ const WRITERS: Readonly<Record<string, Writer>> = {
     aliases.length === 0 ? short(target) : `${short(target)} (aliases: ${aliases.join(', ')})`,
   ),
   'endpoint.ports': each(writePort),
-  'dependsOn.services': each(({ service, condition }: Dependency, { short }) =>
-    condition === undefined ? short(service) : `${short(service)} (${condition})`,
+  'dependsOn.services': each(({ service, condition, restart }: Dependency, { short }) =>
+    condition === undefined ? short(service) : `${short(service)} (${condition}${restart ? ', restart' : ''})`,
   ),
   onNodeDown: one((_: unknown, { spec }) => formatNodeDown(spec)),
   'routes.items': each((route: Route, { short }) =>

@@ -59,8 +59,9 @@ function withOption(mount: MountDocument, option: string, ignore: (reason: strin
     ignore('Nodes do not relabel files. Set the SELinux label on each node');
     return isBind ? { ...mount, bind: { ...mount.bind, selinux: option } } : mount;
   }
-  if (['cached', 'delegated', 'consistent'].includes(option)) ignore('It is only for Docker Desktop');
-  else if (option === 'nocopy' || propagation !== undefined) ignore(`It does not apply to a ${mount.type} mount`);
+  // These only tune the file sharing of Docker Desktop.
+  if (['cached', 'delegated', 'consistent'].includes(option)) return mount;
+  if (option === 'nocopy' || propagation !== undefined) ignore(`It does not apply to a ${mount.type} mount`);
   else return undefined;
   return mount;
 }

@@ -12,16 +12,32 @@ const CONDITIONS: Readonly<Record<string, RestartPolicy['condition']>> = {
   'unless-stopped': 'any',
 };
 
-/** A service's `deploy`, with the single-host keys (`scale`, `restart`, `mem_limit` and so on) as its defaults. */
-export function toDeploy(service: NormalService, report: Report): Deploy {
+/**
+ * A service's `deploy`, with the single-host keys (`scale`, `restart`, `mem_limit` and so on) as its defaults.
+ * `isAwaited` says that another service waits for it to complete.
+ */
+export function toDeploy(given: NormalService, isAwaited: boolean, report: Report): Deploy {
+  const impliesJob = given.schedule !== undefined && given.deploy?.mode === undefined;
+  const service: NormalService = impliesJob ? { ...given, deploy: { ...given.deploy, mode: 'replicated-job' } } : given;
   const { replicas: _, ...deploy } = service.deploy ?? {};
+  const policy = toRestartPolicy(service, report);
+  const isMigration = isAwaited && deploy.mode?.endsWith('-job') !== true;
+  const restart = impliesJob || (isMigration && service.restart === undefined) ? withoutRestarts(policy) : policy;
+  if (isMigration && (restart?.condition ?? 'any') === 'any') {
+    report.warn([], 'is restarted after every exit, but another service waits for it to complete. Set restart: "no".');
+  }
   return {
     ...deploy,
     ...present('replicas', toReplicas(service, report)),
     ...present('resources', toResources(service, report)),
-    ...present('restart_policy', toRestartPolicy(service, report)),
+    ...present('restart_policy', restart),
     ...present('placement', deploy.placement && toPlacement(deploy.placement, report)),
   };
+}
+
+/** As in Compose, work that ends is retried only if the file asks for that. */
+function withoutRestarts(policy: RestartPolicy | undefined): RestartPolicy {
+  return { condition: policy === undefined ? 'none' : 'on-failure', ...policy };
 }
 
 /** The value under `deploy` if there is one, or else that of the single-host key. */
@@ -36,8 +52,14 @@ function prefer<T>(
   return own ?? older;
 }
 
-function toReplicas({ deploy = {}, scale }: NormalService, report: Report): number | undefined {
+function toReplicas({ deploy = {}, scale, schedule }: NormalService, report: Report): number | undefined {
   const replicas = prefer([['replicas'], deploy.replicas], ['scale', scale], report);
+  if (replicas === 0 && schedule !== undefined) {
+    report.warn(
+      ['deploy', 'replicas'],
+      'is 0, so the schedule runs nothing. To keep Compose from starting a job, use profiles.',
+    );
+  }
   if (replicas === undefined || deploy.mode?.startsWith('global') !== true) return replicas;
   report.ignore(['deploy', 'replicas'], `A ${deploy.mode} service runs one task per node`);
   return undefined;

@@ -44,6 +44,22 @@ export function linkAliases(services: ReadonlyMap<string, ServiceEntry>): LinkAl
   return aliases;
 }
 
+/** By service, each `container_name` that adds a name. One that another service of the file has gets a warning. */
+export function containerNames(services: ReadonlyMap<string, ServiceEntry>): ReadonlyMap<string, string> {
+  const owners = new Map([...services.keys()].map((key) => [key.toLowerCase(), key]));
+  const names = new Map<string, string>();
+  for (const [key, { service, report }] of services) {
+    const name = service.container_name?.trim();
+    if (!name) continue;
+    const owner = owners.get(name.toLowerCase());
+    if (owner === undefined) {
+      owners.set(name.toLowerCase(), key);
+      names.set(key, name);
+    } else if (owner !== key) report.ignore(['container_name'], `"${name}" already names the service "${owner}"`);
+  }
+  return names;
+}
+
 /** The networks of a service under their names in the cluster, and the ports that it can publish on them. */
 export function toNetworking(
   key: string,

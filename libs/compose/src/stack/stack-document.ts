@@ -21,6 +21,12 @@ interface EnvFileDocument {
 interface DependencyDocument {
   readonly condition?: string;
   readonly required?: boolean;
+  readonly restart?: boolean;
+}
+
+export interface StepDocument
+  extends Partial<Pick<ServiceDocument, 'image' | 'command' | 'user' | 'working_dir' | 'environment' | 'privileged'>> {
+  readonly per_replica?: boolean;
 }
 
 export interface MountDocument extends VolumeDocument {
@@ -46,6 +52,9 @@ export type ComposeService = Replace<
     readonly links?: string | readonly string[];
     readonly network_mode?: string;
     readonly restart?: string;
+    readonly platform?: string;
+    readonly container_name?: string;
+    readonly pre_start?: readonly StepDocument[];
     readonly scale?: number;
     readonly cpus?: string | number;
     readonly mem_limit?: string | number;

@@ -1,6 +1,7 @@
 import { STACK_LABEL } from '@skep/objects';
 import { describe, expect, it } from 'vitest';
 import { type ReadStack, readStackFile } from './stack-file.ts';
+import { orderByDependencies } from '../service-order.ts';
 
 const FILES: Readonly<Record<string, string>> = {
   '/srv/web.env': 'LEVEL=info\n# a remark\nMODE=file\n',
@@ -97,7 +98,7 @@ describe('a Compose file as a stack', () => {
     expect(files).toMatchObject([
       { kind: 'secret', annotations: { name: 'shop_password', labels }, content: { path: '/srv/password.txt' } },
     ]);
-    expect(warnings).toEqual([expect.stringMatching(/compose\.yml:9:5: services\.web\.container_name is ignored\. /)]);
+    expect(warnings).toEqual([]);
   });
 
   it('names each key that has no effect', () => {
@@ -114,7 +115,6 @@ volumes:
 `);
     expect(warnings.map((warning) => warning.split(' ')[1])).toEqual([
       'name',
-      'services.web.depends_on.db.restart',
       'networks.spare',
       'networks.edge.attachable',
     ]);
@@ -274,7 +274,7 @@ describe('single-host habits', () => {
       { source: '/srv/site' },
       { type: 'tmpfs', tmpfsSizeBytes: 2 ** 26, tmpfsMode: 0o1777 },
     ]);
-    expect(warned).toEqual(['volumes[0]', 'volumes[1]']);
+    expect(warned).toEqual(['volumes[0]']);
   });
 
   it('give an overlay for a bridge network, without fixed addresses', () => {
@@ -283,7 +283,7 @@ describe('single-host habits', () => {
       'networks: { back: { driver: bridge, labels: [tier=back], ipam: { config: [{ subnet: 10.9.0.0/24 }] } } }',
     );
     expect(networks).toMatchObject([{ annotations: { labels: { tier: 'back' } }, subnet: '10.9.0.0/24' }]);
-    expect(warned).toEqual(['networks.back.ipv4_address', 'networks.back.driver']);
+    expect(warned).toEqual(['networks.back.ipv4_address']);
   });
 
   it('turn links into aliases, and rename what has dots', () => {
@@ -370,5 +370,74 @@ describe('the normalised model', () => {
     expect(second.services.map(({ spec }) => spec)).toEqual(first.services.map(({ spec }) => spec));
     const { networks, files, builds, config } = first;
     expect(second).toMatchObject({ networks, files, builds, config });
+  });
+});
+
+describe('a file that Compose runs too', () => {
+  const file = (keys, other = '') => `services:\n  a: { image: app, ${keys} }\n  b: { image: app, ${other} }`;
+  const specOf = (...keys) => mustRead(file(...keys)).services[0].spec;
+  const AWAITS = 'depends_on: { a: { condition: service_completed_successfully } }';
+
+  it.each([
+    ['', 'none'],
+    ['restart: on-failure', 'on-failure'],
+    ['deploy: { restart_policy: { max_attempts: 2 } }', 'on-failure'],
+    ['deploy: { mode: replicated-job }', undefined],
+  ])('gives an awaited service with "%s" the restart condition %s', (keys, condition) => {
+    expect(specOf(keys, AWAITS).task.restart?.condition).toBe(condition);
+  });
+
+  it('makes a job of x-schedule alone', () => {
+    expect(specOf('x-schedule: "0 3 * * *"')).toMatchObject({
+      mode: { kind: 'replicated-job' },
+      schedule: { cron: '0 3 * * *' },
+      task: { restart: { condition: 'none' } },
+    });
+  });
+
+  it.each([
+    'x-api-socket: true',
+    'x-api_socket: true',
+    'deploy: { x-on-node-down: never, placement: { x-priority: 5 }, update_config: { x-canary: 1 } }',
+    'ports: [{ target: 80, published: 80, x-proxy-protocol: v2 }]',
+    'volumes: [{ type: tmpfs, target: /t, tmpfs: { x-options: [exec] } }]',
+  ])('reads %s as the plain key', (keys) => {
+    expect(specOf(keys)).toEqual(specOf(keys.replace(/x-([\w-]+)/g, (_, key) => key.replaceAll('-', '_'))));
+  });
+
+  it.each([
+    ['x-schedule: nightly', /^compose.yml:2:\d+: x-schedule.*"nightly"/],
+    [
+      'pre_start: [{ command: a, per_replica: true }]',
+      /^compose.yml:2:\d+: per_replica: true is not supported. Remove/,
+    ],
+    ['pre_start: [{ user: root }]', /pre_start\[0]: it would start the service itself/],
+  ])('refuses %s', (keys, line) => {
+    expect(linesOf(file(keys))).toEqual([expect.stringMatching(line)]);
+  });
+
+  it.each([
+    ['restart: always', 'waits for it to complete'],
+    ['container_name: b', 'already names the service "b"'],
+    ['pid: "service:b"', 'pid is ignored'],
+    ['x-shedule: "0 3 * * *"', 'Did you mean "x-schedule"?'],
+    ['x-autoscale: { max: 2 }', `It belongs in a service's "deploy"`],
+    ['x-schedule: "0 3 * * *", scale: 0', 'the schedule runs nothing'],
+    ['volumes: [/cache], pre_start: [{ command: a }]', 'what it writes to /cache'],
+  ])('warns of %s', (keys, text) => {
+    expect(mustRead(file(keys, AWAITS)).warnings).toEqual([expect.stringContaining(text)]);
+  });
+
+  it('puts the service that pins a volume before the replicas that share it', () => {
+    const { services } = mustRead(`${file('scale: 2, volumes: [up:/up]', 'volumes: [up:/up]')}\nvolumes: { up: {} }`);
+    expect(orderByDependencies(services).ordered.map(({ spec }) => spec.annotations.name)).toEqual([
+      'shop_b',
+      'shop_a',
+    ]);
+  });
+
+  it('has no warning for what behaves the same', () => {
+    const keys = 'expose: [80], attach: false, develop: { watch: [] }, ipc: shareable, container_name: a';
+    expect(mustRead(`${file(keys)}\nnetworks: { default: { driver: bridge } }`).warnings).toEqual([]);
   });
 });

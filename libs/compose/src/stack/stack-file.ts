@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { NetworkSpec } from '@skep/contracts';
 import type { DesiredFile } from '../file-document.ts';
-import { findingLines, formatPlace } from '../file-problems.ts';
+import { findingLines, formatPlace, standingTexts } from '../file-problems.ts';
 import { toProjectName } from '../load/find-project.ts';
 import { type LoadOptions, loadProject } from '../load/load-project.ts';
 import { findLabelMisses } from '../near-misses.ts';
@@ -13,7 +13,7 @@ import { isNull, mappingNode } from '../source/tree.ts';
 import { normaliseService } from './normalise-service.ts';
 import { type InspectPath, SentFiles } from './sent-files.ts';
 import { StackInputs } from './stack-inputs.ts';
-import { linkAliases, type ServiceEntry } from './service-networks.ts';
+import type { ServiceEntry } from './service-networks.ts';
 import { withoutBuildSecrets } from './build-secrets.ts';
 import { type StackBuild, toStackBuilds } from './stack-build.ts';
 import { type ComposeModel, escapeModel, toModelService } from './stack-config.ts';
@@ -22,9 +22,11 @@ import { STACK_DEFAULT_NETWORK, type StackNames, withoutDots } from './stack-nam
 import { type Findings, Report } from './stack-report.ts';
 import { normaliseResource, toStackFile, toStackNetwork } from './stack-resources.ts';
 import { SECTION_SCHEMAS, type Section, stackSchema } from './stack-schema.ts';
-import { toStackService } from './stack-service.ts';
+import { toArchitecture, toStackContext, toStackService } from './stack-service.ts';
 import { withBackupPolicies } from './volume-backups.ts';
 import { type HostMount, hostMountsOf } from './host-mounts.ts';
+import { toPreStartSteps } from './pre-start.ts';
+import { present } from '../values/parsed.ts';
 
 /** Inputs besides the Compose files. */
 export interface StackOptions extends LoadOptions {
@@ -50,6 +52,8 @@ type StackObjects = Omit<Extract<ReadServices, { kind: 'services' }>, 'warnings'
 export type ReadStack =
   | (StackObjects & {
       readonly warnings: readonly string[];
+      /** Those of `warnings` that hold until the files change, each with its text without the place. */
+      readonly standing: ReadonlyMap<string, string>;
       /** Information that needs no action, such as which `.env` file was read. */
       readonly notes: readonly string[];
     })
@@ -80,7 +84,8 @@ export function readStackFile(files: readonly SourceBytes[], options: StackOptio
   const objects = reading.read(options.sentMounts);
   const { problems, warnings } = reading.findings;
   if (problems.length > 0) return { kind: 'problems', lines: findingLines(problems) };
-  return { ...objects, warnings: findingLines([...project.warnings, ...warnings]), notes: project.notes };
+  const all = [...project.warnings, ...warnings];
+  return { ...objects, warnings: findingLines(all), standing: standingTexts(all), notes: project.notes };
 }
 
 class StackReading {
@@ -120,15 +125,20 @@ class StackReading {
       secrets: resourcesOf(secrets),
       configs: resourcesOf(configs),
     };
-    const context = { names, links: linkAliases(entries), inputs };
+    const context = toStackContext(entries, names, inputs);
     const plain = new Map([...entries].map(([key, entry]) => [key, toStackService(key, entry, context)]));
     // A service with an invalid shape has no spec, so its volumes would look unused.
     const specs = entries.size < names.services.size ? plain : withBackupPolicies(plain, volumes.values());
     const builds = toStackBuilds(entries, specs, context);
     const storedSecrets = withoutBuildSecrets(secrets, builds, specs.values());
     const services = [...specs].map(([key, spec]): DesiredService => {
-      const { report = this.report('services', key) } = entries.get(key) ?? {};
-      return { spec, modePlace: formatPlace(report.place(['deploy', 'mode'])) };
+      const entry = entries.get(key) as ServiceEntry;
+      return {
+        spec,
+        modePlace: formatPlace(entry.report.place(['deploy', 'mode'])),
+        ...present('architecture', toArchitecture(entry)),
+        ...present('preStart', toPreStartSteps(entry, spec, context)),
+      };
     });
     const joined = new Set(services.flatMap(({ spec }) => spec.task.networks.map(({ target }) => target)));
     const mounted = new Set(services.flatMap(({ spec }) => spec.task.container.mounts.map(({ source }) => source)));

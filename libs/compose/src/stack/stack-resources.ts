@@ -42,7 +42,9 @@ export function normaliseResource(
 
 export function toStackNetwork(network: NormalResource, stack: string, report: Report): NetworkSpec {
   const { driver, ipam, labels, driver_opts: options = {}, ...rest } = network;
-  if (driver && driver !== 'overlay') report.ignore(['driver'], 'The network is an overlay that spans the cluster');
+  if (driver && driver !== 'overlay' && driver !== 'bridge') {
+    report.ignore(['driver'], 'The network is an overlay that spans the cluster');
+  }
   if (network.enable_ipv4 === false) report.ignore(['enable_ipv4'], 'Networks always have IPv4');
   if (ipam?.driver && ipam.driver !== 'default') report.ignore(['ipam', 'driver'], 'The cluster assigns addresses');
   const config = report.flatMap(['ipam', 'config'], ipam?.config ?? [], (entry, path) => {

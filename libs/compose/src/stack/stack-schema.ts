@@ -2,12 +2,14 @@
 // warnings and the reference page all come from these tables.
 import { BACKUP_METHODS } from '@skep/objects';
 import {
+  accepted,
   choice,
   extend,
   flag,
   ignored,
   integer,
   type Keys,
+  list,
   mapping,
   propertiesOf,
   refused,
@@ -19,12 +21,13 @@ import { cores, oneOrMore, pairs, serviceSchema, size } from '../service-schema.
 import { fileSchema } from '../file-document.ts';
 import { networkSchema } from '../network-document.ts';
 import { buildSchema, hosts, WINDOWS } from './build-document.ts';
+import { withExtensionSchemas } from './extension-keys.ts';
 
 const CPU_TUNING = ignored('Tasks have no CPU scheduler settings. Use cpus to set a limit');
 const NAMESPACE = ignored("Tasks use the engine's default namespaces and cgroups");
 const ADDRESS = ignored('The cluster assigns the addresses of tasks. Connect by service name');
 const INTERFACE = ignored("The cluster configures a task's interfaces and routes");
-const HOOK = refused('Tasks have no lifecycle hooks. Run the command in the entrypoint or as a job');
+const HOOK = refused('Tasks have no hooks inside their container. Run the command in the entrypoint or in pre_start');
 const MODELS = refused('Skep has no model runner. Run the model as a service');
 
 const envFile: Schema = {
@@ -40,6 +43,16 @@ const envFile: Schema = {
   expected: 'a path, or a mapping with path',
   hasExtensions: false,
 };
+
+const step = mapping({
+  command: ["Override the image's default command", oneOrMore('a command line or a list of arguments')],
+  image: ["Image to run (default: the service's)", text('an image reference')],
+  user: ["User or user:group (default: the service's, unless the step has an image)", text('a user name or ID')],
+  working_dir: ["Working directory (default: the service's)", text('an absolute path')],
+  environment: ["Environment variables in addition to the service's", pairs()],
+  privileged: ['Give the step all devices and capabilities, if the cluster allows it', flag],
+  per_replica: ['A step runs once for the whole service, so true is refused', flag],
+});
 
 const serviceKeys: Keys = {
   build: ['How "stack deploy --build" builds the image', buildSchema],
@@ -59,12 +72,16 @@ const serviceKeys: Keys = {
   mem_limit: ['Default for deploy.resources.limits.memory', size],
   mem_reservation: ['Default for deploy.resources.reservations.memory', size],
   pids_limit: ['Default for deploy.resources.limits.pids', integer()],
+  container_name: ["Another name on the service's networks, unless it already resolves", text('a name')],
+  platform: ['Run only on nodes of this architecture, and build for it', text('a platform such as linux/amd64')],
+  pid: ["Share the node's PID namespace; others than host give a warning", text('host')],
+  ipc: ["Share the node's IPC namespace; another container's gives a warning", text('host, private or shareable')],
+  pre_start: ['Steps that must succeed, in order, before a new version starts', list('a list of steps', step)],
   annotations: ignored('Tasks have no OCI annotations. Use labels'),
-  attach: ignored('A deploy does not show logs. Use "swarmctl service logs"'),
+  attach: accepted('A deploy does not show logs. Use "swarmctl service logs"'),
   blkio_config: ignored('Tasks have no block I/O limits'),
   cgroup: NAMESPACE,
   cgroup_parent: NAMESPACE,
-  container_name: ignored('Containers are named after their tasks. Connect by service name or network alias'),
   cpu_count: CPU_TUNING,
   cpu_percent: CPU_TUNING,
   cpu_period: CPU_TUNING,
@@ -74,25 +91,20 @@ const serviceKeys: Keys = {
   cpu_shares: CPU_TUNING,
   cpuset: CPU_TUNING,
   credential_spec: ignored(WINDOWS),
-  develop: ignored('It is only for "docker compose watch"'),
+  develop: accepted('It is only for "docker compose watch"'),
   domainname: ignored('Tasks have no NIS domain name. Use hostname or dns_search'),
-  expose: ignored('Services on the same network can reach all ports of each other'),
+  expose: accepted('Services on the same network can reach all ports of each other'),
   external_links: ignored('Join an external network to reach services outside the stack'),
-  ipc: NAMESPACE,
   isolation: ignored(WINDOWS),
   mac_address: ADDRESS,
   oom_kill_disable: ignored('The OOM killer cannot be disabled for a task. Use oom_score_adj'),
-  pid: NAMESPACE,
-  platform: ignored('Each node runs the image for its own platform. Use a constraint on node.platform.arch'),
   pull_policy: ignored('A deploy resolves the image, and nodes pull it when they need it'),
   pull_refresh_after: ignored('A deploy resolves the image, and nodes pull it when they need it'),
-  runtime: ignored("Tasks use the engine's default runtime"),
   storage_opt: ignored("Tasks use the engine's default storage options"),
   userns_mode: NAMESPACE,
   uts: NAMESPACE,
   models: MODELS,
   post_start: HOOK,
-  pre_start: HOOK,
   pre_stop: HOOK,
   provider: refused('Skep runs only containers. Create the resource separately'),
   use_api_socket: refused("Tasks do not get your credentials. Mount the engine's socket and a secret instead"),
@@ -139,11 +151,10 @@ const backup: Schema = {
   hasExtensions: false,
 };
 
-const stackServiceSchema: Schema = extend(withoutHeader(serviceSchema), {
+const stackServiceSchema: Schema = extend(withExtensionSchemas(withoutHeader(serviceSchema)), {
   '': serviceKeys,
   'depends_on.*': {
     required: ['With false, the dependency may be absent from the stack (default true)', flag],
-    restart: ignored('Updating a service does not restart the services that depend on it'),
   },
   'deploy.restart_policy': {
     condition: [
@@ -163,11 +174,11 @@ const stackServiceSchema: Schema = extend(withoutHeader(serviceSchema), {
     interface_name: INTERFACE,
     priority: INTERFACE,
   },
-  'ports.[]': { app_protocol: ignored('Ports are balanced by connection, whatever the application protocol') },
+  'ports.[]': { app_protocol: accepted('Ports are balanced by connection, whatever the application protocol') },
   'volumes.[]': {
     'x-pin': ['For a bind mount: keep all its users on one node (default: if it has one writer)', flag],
     'x-backup': ['For a bind mount: how and when it is backed up', backup],
-    consistency: ignored('It is only for Docker Desktop'),
+    consistency: accepted('It is only for Docker Desktop'),
     image: refused('Tasks cannot mount images. Copy the files into the image or a volume'),
   },
   'volumes.[].bind': { selinux: ignored('Nodes do not relabel files. Set the SELinux label on each node') },
@@ -188,7 +199,10 @@ function resourceKeys(kind: string, hasExtensions: boolean): Keys {
 const stackNetworkSchema: Schema = extend(withoutHeader(networkSchema), {
   '': {
     ...resourceKeys('network', true),
-    driver: ['Any driver gives an overlay network; others than overlay give a warning', text('a network driver')],
+    driver: [
+      'Any driver gives an overlay network; others than overlay and bridge give a warning',
+      text('a network driver'),
+    ],
     driver_opts: ['encrypted, mtu and node-addresses; other options give a warning', scalars('a mapping of options')],
     enable_ipv4: ['Networks always have IPv4, so false gives a warning', flag],
   },

@@ -1,5 +1,5 @@
 import type { ServiceSpec } from '@skep/contracts';
-import { VOLUME_PIN_LABEL, withRouteSecrets } from '@skep/objects';
+import { canonicalArchitecture, CONTAINER_NAME_LABEL, VOLUME_PIN_LABEL, withRouteSecrets } from '@skep/objects';
 import type { DocumentPath } from '../document-path.ts';
 import { toServiceSpec } from '../document-to-spec.ts';
 import type { FileReferenceDocument, ServiceDocument } from '../service-document.ts';
@@ -8,24 +8,57 @@ import { present } from '../values/parsed.ts';
 import { toTexts } from './normalise-pairs.ts';
 import type { StackInputs } from './stack-inputs.ts';
 import { toDeploy } from './service-deploy.ts';
-import { type LinkAliases, notDefined, type ServiceEntry, toNetworking } from './service-networks.ts';
+import {
+  containerNames,
+  type LinkAliases,
+  linkAliases,
+  notDefined,
+  type ServiceEntry,
+  toNetworking,
+} from './service-networks.ts';
 import { type MountDocument, type NormalService, type Texts, toList } from './stack-document.ts';
 import { type StackNames, withStackLabel } from './stack-names.ts';
 import type { Report } from './stack-report.ts';
+import { withPlainKeys } from './extension-keys.ts';
+import { conditionOf } from '../values/dependency.ts';
 
 /** What a service needs to know about the rest of its stack. */
-export interface StackContext {
+interface StackContext {
   readonly names: StackNames;
   readonly links: LinkAliases;
+  /** The keys of the services that another waits for to complete. */
+  readonly awaited: ReadonlySet<string>;
+  /** By key, the container names that count. */
+  readonly containerNames: ReadonlyMap<string, string>;
   readonly inputs: StackInputs;
 }
 
+export function toStackContext(
+  entries: ReadonlyMap<string, ServiceEntry>,
+  names: StackNames,
+  inputs: StackInputs,
+): StackContext {
+  const awaited = [...entries.values()]
+    .flatMap(({ service }) => Object.entries(service.depends_on ?? {}))
+    .flatMap(([key, { condition = '' }]) => (conditionOf(condition) === 'completed' ? key : []));
+  return {
+    names,
+    inputs,
+    links: linkAliases(entries),
+    awaited: new Set(awaited),
+    containerNames: containerNames(entries),
+  };
+}
+
 /** Converts a service to an `apply` document with the names that the cluster uses, and that to a spec. */
-export function toStackService(key: string, entry: ServiceEntry, { names, links, inputs }: StackContext): ServiceSpec {
-  const { service, report } = entry;
+export function toStackService(key: string, entry: ServiceEntry, context: StackContext): ServiceSpec {
+  const { names, links, inputs } = context;
+  const { report } = entry;
+  const service = withPlainKeys(entry.service, report);
+  warnOfNamespaces(service, report);
   const { network_mode: _, environment = {}, volumes, secrets, configs, healthcheck, security_opt, ...rest } = service;
   const { stack } = names;
-  const deploy = toDeploy(service, report);
+  const deploy = toDeploy(service, context.awaited.has(key), report);
   const { placement } = deploy;
   // An affinity can also name a service of another stack, by its full name.
   const affinities = placement?.affinities?.map((affinity) => ({
@@ -40,11 +73,14 @@ export function toStackService(key: string, entry: ServiceEntry, { names, links,
     labels: withStackLabel(toTexts(service.labels, ['labels'], report), stack),
     deploy: {
       ...deploy,
-      labels: withStackLabel(toTexts(deploy.labels, ['deploy', 'labels'], report), stack),
+      labels: {
+        ...present(CONTAINER_NAME_LABEL, context.containerNames.get(key)),
+        ...withStackLabel(toTexts(deploy.labels, ['deploy', 'labels'], report), stack),
+      },
       ...present('placement', affinities && { ...placement, affinities }),
     },
     depends_on: toDependencies(service, names, report),
-    ...toNetworking(key, entry, names, links),
+    ...toNetworking(key, { service, report }, names, links),
     ...present(
       'volumes',
       volumes?.map((mount, index) => toMount(mount, ['volumes', index], names, report)),
@@ -61,6 +97,20 @@ export function toStackService(key: string, entry: ServiceEntry, { names, links,
     if (name === undefined) report.problem([ROUTES_KEY], notDefined('secrets', source));
     return { source: name ?? source, name: '' };
   });
+}
+
+function warnOfNamespaces({ pid = '', ipc = '' }: NormalService, report: Report): void {
+  const reason = "A task has a namespace of its own, or with host its node's";
+  if (!['', 'host'].includes(pid)) report.ignore(['pid'], reason);
+  if (!['', 'host', 'private', 'shareable'].includes(ipc)) report.ignore(['ipc'], reason);
+}
+
+/** The architecture that `platform` asks for. Nodes do not report a variant such as v8. */
+export function toArchitecture({ service: { platform }, report }: ServiceEntry): string | undefined {
+  if (!platform || platform === 'linux') return undefined;
+  const architecture = /^(?:linux\/)?(\w+)(?:\/v?\d+)?$/i.exec(platform.trim())?.[1];
+  if (architecture === undefined) report.ignore(['platform'], 'Expected linux/ARCHITECTURE, because nodes run Linux');
+  return architecture && canonicalArchitecture(architecture);
 }
 
 function toImage({ image, build }: NormalService, builtImage: string, report: Report): string {

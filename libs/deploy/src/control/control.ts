@@ -7,7 +7,7 @@ type Kind = 'Service' | 'Network' | 'Volume' | 'Secret' | 'Config';
 /** The Control methods that this library calls. All are unary. */
 export type Control = Pick<
   RpcClient<ControlMethods>,
-  `${Verb}${Kind}` | `list${Kind | 'Task' | 'Node'}s` | 'getTask' | 'planChanges'
+  `${Verb}${Kind}` | `list${Kind | 'Task' | 'Node'}s` | 'getTask' | 'planChanges' | 'getCluster'
 >;
 
 /** Deadline for requests that need at most one Raft round. A manager without a leader fails sooner. */

@@ -1,11 +1,11 @@
 import type { StackBuild } from '@skep/compose';
-import type { Problem } from '@skep/deploy';
+import { hasArchitecture, type Problem } from '@skep/deploy';
 import { buildTagOf } from '@skep/objects';
 import { CliError, failedWith } from '../../cli/cli-error.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { printedWarnings, warn } from '../../cli/warning.ts';
 import type { Connection } from '../../client/connection.ts';
-import { READ } from '../../client/listing.ts';
+import { listNodes, READ } from '../../client/listing.ts';
 import { RemoteEngine } from '../../client/node-engine.ts';
 import type { StackInput } from './stack-input.ts';
 
@@ -18,12 +18,13 @@ export interface BuiltImages {
 /** Builds every image, even after one has failed. For a plan the images get no names, so no later deploy finds them. */
 export async function buildImages(
   connection: Connection,
-  { builds }: StackInput,
+  input: StackInput,
   terminal: Terminal,
   { isQuiet, isPlan }: { readonly isQuiet: boolean; readonly isPlan: boolean },
 ): Promise<BuiltImages> {
   const images = new Map<string, string>();
   const problems: Problem[] = [];
+  const builds = await withUsablePlatforms(connection, input);
   if (builds.length === 0) return { images, problems };
   const api = RemoteEngine.ofCluster(connection);
   const { buildImage } = await import('./build-image.ts');
@@ -60,6 +61,20 @@ export async function buildImages(
     }
   }
   return { images: new Map([...images, ...built]), problems };
+}
+
+/** A deploy ignores a service's platform if no node has it. The service's build must do the same. */
+async function withUsablePlatforms(
+  { control }: Connection,
+  { builds, defined }: StackInput,
+): Promise<readonly StackBuild[]> {
+  const wanted = new Map(defined.services.map(({ spec, architecture }) => [spec.annotations.name, architecture]));
+  if (!builds.some(({ service }) => wanted.get(service))) return builds;
+  const { nodes } = await listNodes(control);
+  return builds.map((build) => {
+    const architecture = wanted.get(build.service);
+    return architecture === undefined || hasArchitecture(nodes, architecture) ? build : { ...build, platforms: [] };
+  });
 }
 
 function servicesNeededBy({ additionalContexts }: StackBuild): readonly string[] {

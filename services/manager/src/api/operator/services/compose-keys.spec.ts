@@ -1,0 +1,164 @@
+import { withIsolation } from '@skep/objects';
+import { describe, expect, it } from 'vitest';
+import { StackWorld } from '../../../../testing/stack-world.ts';
+
+function aWorld(level) {
+  const world = new StackWorld(1, level);
+  for (const node of world.store.view.list('node').filter(({ description }) => description)) {
+    const names = node.description.hostname === 'wb' ? ['kata', 'runc'] : ['runc'];
+    const description = { ...node.description, engine: { ...node.description.engine, runtimes: { names } } };
+    world.store.seed({ action: 'update', kind: 'node', object: { ...node, description } });
+  }
+  return world;
+}
+
+/** The services that have started a task since the last call. */
+const starts = (world) => world.started.splice(0).map(({ serviceName }) => serviceName.replace('shop_', ''));
+const taskSpec = (world, name = 'web') => world.service(`shop_${name}`).spec.task;
+const SETTLED = { seconds: 40 };
+
+async function update(world, name, change) {
+  const { id, meta, spec } = world.service(name);
+  await world.control.updateService({ serviceId: id, versionIndex: meta.versionIndex, spec: change(spec) });
+  await world.pass(30);
+}
+
+describe('pre_start', () => {
+  const file = (version, steps = ['a', 'b']) => ({
+    db: { image: 'pg:16' },
+    web: {
+      ...{ image: 'app:1', environment: { VERSION: version }, depends_on: ['db'], deploy: { replicas: 2 } },
+      pre_start: steps.map((command) => ({ image: 'once:1', command })),
+    },
+  });
+
+  it('runs once for each version, in order, and not for a rollback', async () => {
+    const world = aWorld();
+    await world.release(file('1'), SETTLED);
+    expect(starts(world)).toEqual(['db', 'web-pre-start-1', 'web-pre-start-2', 'web', 'web']);
+    await world.release(file('1'), SETTLED);
+    expect(starts(world)).toEqual([]);
+    await world.release(file('2'), SETTLED);
+    expect(starts(world)).toEqual(['web-pre-start-1', 'web-pre-start-2', 'web', 'web']);
+    await world.rollBack();
+    expect(starts(world)).toEqual(['web', 'web']);
+  });
+
+  it('keeps the old version when a step fails, and forgets a dropped step without --prune', async () => {
+    const world = aWorld();
+    await world.release(file('1'), SETTLED);
+    starts(world);
+    world.outcome = 'failed';
+    await world.release(file('2'), SETTLED);
+    expect([starts(world), world.stopped, world.revisions[0].state]).toEqual([['web-pre-start-1'], [], 'failed']);
+    await world.release(file('2', []), SETTLED);
+    expect([starts(world), world.store.view.count('service')]).toEqual([['web', 'web'], 2]);
+  });
+
+  it("has the service's surroundings, but nothing that brings requests", async () => {
+    const world = aWorld();
+    const web = {
+      ...{ image: 'app:1', entrypoint: 'serve', user: 'app', working_dir: '/app', environment: { A: '1', B: '1' } },
+      ...{ labels: { 'traefik.enable': 'true' }, hostname: 'www', networks: { default: { aliases: ['www'] } } },
+      ...{ cap_drop: ['ALL'], volumes: ['data:/data'], ports: ['80:80'] },
+      pre_start: [{ command: 'migrate --all', environment: ['B=2'] }, { image: 'tools:1' }],
+    };
+    await world.release({ web });
+    const { task, endpoint } = world.service('shop_web-pre-start-1').spec;
+    expect(task.container).toMatchObject({
+      ...{ image: 'app:1', command: [], args: ['migrate', '--all'], env: ['A=1', 'B=2'], user: 'app', dir: '/app' },
+      ...{ hostname: '', capabilityDrop: [], mounts: [{ source: 'shop_data' }], health: { test: ['NONE'] } },
+    });
+    expect([task.container.labels['traefik.enable'], task.networks[0].aliases, endpoint.ports]).toEqual([
+      undefined,
+      [],
+      [],
+    ]);
+    expect(taskSpec(world, 'web-pre-start-2').container).toMatchObject({ image: 'tools:1', user: '', args: [] });
+  });
+});
+
+describe('depends_on.restart', () => {
+  const after = { db: { condition: 'service_healthy', restart: true } };
+  const file = (db, web = 'app:1') => ({
+    db: { image: db },
+    migrate: { image: 'once:1', depends_on: after },
+    web: { image: web, depends_on: { ...after, migrate: { condition: 'service_completed_successfully' } } },
+    other: { image: 'app:1', depends_on: ['db'] },
+  });
+
+  it.each([
+    ['a deploy', (world) => world.release(file('pg:17'), SETTLED)],
+    ['a deploy that changes both', (world) => world.release(file('pg:17', 'app:2'), SETTLED)],
+    ['a rollback', (world) => world.rollBack().then(() => world.pass(30))],
+    ['a restart', (world) => update(world, 'shop_db', (spec) => ({ ...spec, task: { ...spec.task, forceUpdate: 1 } }))],
+  ])('restarts a server once after %s, and repeats no migration', async (_, change) => {
+    const world = aWorld();
+    for (const image of ['pg:15', 'pg:16']) await world.release(file(image), SETTLED);
+    starts(world);
+    await change(world);
+    expect(starts(world)).toEqual(['db', 'web']);
+    expect(world.revisions[0].state).toBe('succeeded');
+    await world.release(file(taskSpec(world, 'db').container.image, taskSpec(world).container.image), SETTLED);
+    expect(starts(world)).toEqual([]);
+  });
+});
+
+describe('pid, ipc, runtime and platform', () => {
+  const web = { image: 'app:1', pid: 'host', ipc: 'host', runtime: 'kata', deploy: { replicas: 2 } };
+
+  it('survive an older client, and end with their keys', async () => {
+    const world = aWorld();
+    await world.release({ web });
+    expect(world.started.map(({ nodeId }) => world.store.view.get('node', nodeId).description.hostname)).toEqual([
+      'wb',
+      'wb',
+    ]);
+    await update(world, 'shop_web', (spec) => withIsolation(spec, undefined));
+    expect(taskSpec(world).container.isolation).toEqual({ hostPid: true, hostIpc: true, runtime: 'kata' });
+    await world.release({ web: { image: 'app:1' } });
+    expect(taskSpec(world).container.isolation).toBeUndefined();
+  });
+
+  it('refuse a runtime that no node has', async () => {
+    await expect(aWorld().release({ web: { ...web, runtime: 'nvidia' } })).rejects.toThrow('has the runtime "nvidia"');
+  });
+
+  it.each([
+    ['managers', () => aWorld(10)],
+    ['workers', () => new StackWorld()],
+  ])('only warn while there are older %s', async (_, make) => {
+    const world = make();
+    const warnings = await world.release({
+      db: { image: 'pg:16' },
+      web: { ...web, depends_on: { db: { restart: true } } },
+    });
+    expect(warnings).toEqual([expect.stringContaining('support pid, ipc, runtime, depends_on.restart')]);
+    expect(starts(world)).toEqual(['db', 'web', 'web']);
+  });
+
+  it('stop nothing for a platform, whether or not the nodes have it', async () => {
+    const world = aWorld();
+    await world.release({ web: { image: 'app:1' } });
+    expect(await world.release({ web: { image: 'app:1', platform: 'linux/x86_64' } })).toEqual([]);
+    expect(taskSpec(world).placement.constraints).toEqual(['node.platform.arch == amd64']);
+    expect(String(await world.release({ web: { image: 'app:1', platform: 'linux/arm64/v8' } }))).toContain(
+      'no node is arm64',
+    );
+    expect([starts(world), world.stopped]).toEqual([['web'], []]);
+  });
+});
+
+it('leaves a container name to the service that had it first', async () => {
+  const world = aWorld();
+  await world.release({ db: { image: 'pg:16' } });
+  const { spec } = world.service('shop_db');
+  await world.control.createService({
+    spec: { ...spec, annotations: { name: 'first', labels: { 'com.skep.container-name': 'PG' } } },
+  });
+  const warnings = await world.release({ db: { image: 'pg:16', container_name: 'pg' } });
+  expect(warnings).toEqual([expect.stringContaining('still leads to service "first"')]);
+  await update(world, 'first', (same) => same);
+  expect(['first', 'shop_db'].map((name) => world.service(name).privateContainerName)).toEqual([undefined, true]);
+  expect(world.stopped).toEqual([]);
+});
