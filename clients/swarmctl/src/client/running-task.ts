@@ -5,6 +5,7 @@ import { listTasks, READ } from './listing.ts';
 
 /** A task's container, and where it is. */
 export interface TaskContainer {
+  readonly taskId: string;
   readonly nodeId: string;
   readonly containerId: string;
 }
@@ -31,9 +32,9 @@ export async function findTaskContainer({ control }: Connection, reference: stri
   throw new CliError('failed', `Task ${task.id} has no container: it is ${task.status.state}.`);
 }
 
-export function containerOf({ nodeId, status }: Task): TaskContainer | undefined {
+export function containerOf({ id: taskId, nodeId, status }: Task): TaskContainer | undefined {
   const containerId = status.container?.containerId ?? '';
-  return containerId === '' ? undefined : { nodeId, containerId };
+  return containerId === '' ? undefined : { taskId, nodeId, containerId };
 }
 
 /** A container that is still waiting for its health check counts too, after the healthy ones. A down node's is last. */

@@ -8,7 +8,7 @@ import { createService, readEnvFiles } from '../client/creation.ts';
 import { addHostFlag, addressFor } from '../client/host-flag.ts';
 import { checkTerminal, type InteractiveFlags } from '../client/interactive.ts';
 import { READ } from '../client/listing.ts';
-import { runAttached } from '../wait/attached-run.ts';
+import { EXIT_INTERRUPTED, runAttached } from '../wait/attached-run.ts';
 import { OneOffRun } from '../wait/one-off-run.ts';
 import { addImageFlags, type ImageFlags, readImageCredentials, resolveSpecImage } from '../registry/image-flags.ts';
 import { FlagReader } from '../spec/flag-reader.ts';
@@ -28,8 +28,6 @@ interface RunFlags extends ImageFlags, InteractiveFlags {
   readonly removeAfter?: string;
 }
 
-/** As a shell reports a command that Ctrl-C has ended. */
-const EXIT_INTERRUPTED = 130;
 /** Long enough to look at what a detached container printed, and how it ended. */
 const REMOVE_AFTER_MS = 60 * 60 * 1000;
 

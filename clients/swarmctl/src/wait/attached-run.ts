@@ -1,13 +1,17 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { isTerminal } from '@skep/objects';
-import { CliError } from '../cli/cli-error.ts';
+import { CliError, failedWith } from '../cli/cli-error.ts';
 import { printLine, type Terminal } from '../cli/terminal.ts';
 import type { Connection } from '../client/connection.ts';
 import { followSize, type InteractiveFlags, relayStreams } from '../client/interactive.ts';
 import { listTasks } from '../client/listing.ts';
 import { dialNode, RemoteEngine } from '../client/node-engine.ts';
 import { containerOf, type TaskContainer } from '../client/running-task.ts';
+import { findTaskEnd } from '../client/stopped-task.ts';
+import { warn } from '../cli/warning.ts';
 
+/** As a shell reports a command that Ctrl-C has ended. */
+export const EXIT_INTERRUPTED = 130;
 const POLL_MS = 100;
 
 /**
@@ -26,26 +30,32 @@ export async function runAttached(
   const engine = RemoteEngine.ofCluster(connection, container.nodeId);
   const path = `/containers/${container.containerId}`;
   const streams = terminal.raw();
-  const socket = await dialNode(connection, container);
+  const socket = await dialNode(connection, { nodeId: container.nodeId, containerId: container.containerId });
   const relaying = relayStreams(socket, flags, streams);
   const stop = (): void => void socket.destroy();
   // It is awaited below, unless the container fails to start.
   relaying.catch(() => undefined);
   interrupted.addEventListener('abort', stop);
+  let exitCode: number | undefined;
   let stopResizing: (() => void) | undefined;
   try {
     if ((await job.until('started')) === undefined) return undefined;
     if (flags.tty === true) stopResizing = followSize(engine, path, streams);
     await relaying;
-    return (await engine.json<{ readonly StatusCode: number }>({ method: 'POST', path: `${path}/wait` })).StatusCode;
+    exitCode = (await engine.json<{ readonly StatusCode: number }>({ method: 'POST', path: `${path}/wait` }))
+      .StatusCode;
   } catch (error) {
     if (interrupted.aborted) return undefined;
-    throw error;
+    if ((await findTaskEnd(connection, container.taskId)) !== 'stopped') throw error;
   } finally {
     stopResizing?.();
     stop();
     await relaying.catch(() => undefined);
   }
+  if (exitCode !== undefined && (await findTaskEnd(connection, container.taskId)) !== 'stopped') return exitCode;
+  warn(terminal, 'The command did not finish, because its task was stopped, as by a removal, a drain or a restore.');
+  // A program may exit with 0 when it is told to stop.
+  return exitCode || 1;
 }
 
 class JobTask {
@@ -65,7 +75,15 @@ class JobTask {
   async until(stage: 'created' | 'started'): Promise<TaskContainer | undefined> {
     let reported = '';
     for (; !this.interrupted.aborted; await delay(POLL_MS)) {
-      const [task] = await listTasks(this.connection.control, { services: [this.serviceId] });
+      const [task] = await listTasks(this.connection.control, { services: [this.serviceId] }).catch(
+        (error: unknown) => {
+          if (!failedWith(error, 'not-found')) throw error;
+          throw new CliError(
+            'failed',
+            `The run was removed before its container started${reported && `: ${reported}`}.`,
+          );
+        },
+      );
       if (task === undefined) continue;
       const { state, error, container: status } = task.status;
       const hasRun = (status?.pid ?? 0) > 0 || status?.exitCode !== undefined;

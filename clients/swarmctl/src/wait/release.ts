@@ -1,5 +1,6 @@
 import type { StackRevision } from '@skep/contracts';
 import { stackOf } from '@skep/deploy';
+import { isOneOff } from '@skep/objects';
 import { escapeLine } from '../cli/escape.ts';
 import type { Terminal } from '../cli/terminal.ts';
 import type { Connection } from '../client/connection.ts';
@@ -39,7 +40,7 @@ export async function waitForRelease(
       if (waiting.detach || revision.state === 'failed' || revision.state === 'superseded') return revision;
       if (!waiting.quiet) {
         shown ??= (await listServices(connection.control))
-          .filter(({ service }) => stackOf(service) === stack && !service.retiring)
+          .filter(({ service }) => stackOf(service) === stack && !service.retiring && !isOneOff(service))
           .map(({ service }) => ({ service, unchanged: true }));
         watch ??= new ServiceWatch(connection, shown, { quiet: false, summarises: true }, terminal);
         await watch.look(shown, 0, createdAtMs);

@@ -13,6 +13,7 @@ const COMMANDS: CommandTable = [
   ['services', async () => (await import('./stack-listings.ts')).addStackServices],
   ['ps', async () => (await import('./stack-listings.ts')).addStackPs],
   ['logs', async () => (await import('./stack-logs.ts')).addStackLogs],
+  ['run', async () => (await import('./stack-run.ts')).addStackRun],
   ['rm', async () => (await import('./stack-rm.ts')).addStackRm],
 ];
 

@@ -1,19 +1,25 @@
 import type { Command } from 'commander';
 import { CliError, ContainerExited } from '../../cli/cli-error.ts';
 import type { Terminal } from '../../cli/terminal.ts';
-import { withConnection } from '../../client/connection.ts';
+import { type Connection, withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
-import { checkTerminal, followSize, type InteractiveFlags, relayStreams } from '../../client/interactive.ts';
+import { checkTerminal, followSize, type InteractiveFlags, relayStreams, withValue } from '../../client/interactive.ts';
 import { RemoteEngine } from '../../client/node-engine.ts';
 import { findTaskContainer, TASK_REFERENCE_HELP } from '../../client/running-task.ts';
 import { resolveService } from '../../client/service-reference.ts';
 import { repeatable } from '../../spec/service-flags.ts';
+import { findTaskEnd } from '../../client/stopped-task.ts';
+import { warn } from '../../cli/warning.ts';
 
 interface ExecFlags extends InteractiveFlags {
   readonly env?: readonly string[];
   readonly user?: string;
   readonly workdir?: string;
 }
+
+/** SIGHUP, SIGKILL and SIGTERM. */
+const EXIT_CODES_OF_STOPS = [129, 137, 143];
+const REPORT_WAIT_MS = 1_000;
 
 const EXAMPLES = `
 The command exits with the exit code of the command in the container.
@@ -55,23 +61,31 @@ export function addExec(program: Command, terminal: Terminal): void {
     };
     await withConnection(addressFor(command, terminal), async (connection) => {
       const task = await resolveService(connection.control, reference, terminal, 'task');
-      const { nodeId, containerId } = await findTaskContainer(connection, task);
+      const { taskId, nodeId, containerId } = await findTaskContainer(connection, task);
       const engine = RemoteEngine.ofCluster(connection, nodeId);
       const create = { method: 'POST', path: `/containers/${containerId}/exec`, json: spec };
       const path = `/exec/${(await engine.json<{ readonly Id: string }>(create)).Id}`;
       const socket = await engine.upgrade({ method: 'POST', path: `${path}/start`, json: { Tty } });
       const stopResizing = Tty ? followSize(engine, path, streams) : undefined;
-      await relayStreams(socket, flags, streams).finally(stopResizing);
-      const { ExitCode } = await engine.json<{ ExitCode: number | null }>({ method: 'GET', path: `${path}/json` });
+      const { ExitCode } = await relayStreams(socket, flags, streams)
+        .finally(stopResizing)
+        .then(() => engine.json<{ ExitCode: number | null }>({ method: 'GET', path: `${path}/json` }))
+        .catch(async (error: unknown) => {
+          await explainEnd(connection, taskId, terminal);
+          throw error;
+        });
+      if (ExitCode === null || EXIT_CODES_OF_STOPS.includes(ExitCode)) await explainEnd(connection, taskId, terminal);
       if (ExitCode === null) throw new CliError('failed', 'The connection closed while the command was still running.');
       if (ExitCode !== 0) throw new ContainerExited(ExitCode);
     });
   });
 }
 
-function withValue(entry: string, { environment }: Terminal): string {
-  if (entry.includes('=')) return entry;
-  const value = environment[entry];
-  if (value !== undefined) return `${entry}=${value}`;
-  throw new CliError('usage', `The variable "${entry}" of --env is not set. Set it, or use --env ${entry}=VALUE.`);
+/** Warns if the command has ended with its container. The kernel then kills it, and it prints nothing itself. */
+async function explainEnd(connection: Connection, taskId: string, terminal: Terminal): Promise<void> {
+  const end = await findTaskEnd(connection, taskId, REPORT_WAIT_MS);
+  if (end === undefined) return;
+  const cause = end === 'stopped' ? 'was stopped, as by a deploy, a drain or a backup' : 'has exited';
+  const remedy = '"swarmctl stack run" gives a command a container of its own';
+  warn(terminal, `The command did not finish, because its task ${taskId} ${cause}. ${remedy}.`);
 }

@@ -130,6 +130,9 @@ function describeNodeAccess({ container, logDriver }: TaskSpec): readonly (reado
   return [
     ['Shared memory', shmSizeBytes === undefined ? undefined : formatBytes(shmSizeBytes)],
     ['Privileged', container.privileged === true ? 'yes' : undefined],
+    ['PID namespace', container.isolation?.hostPid ? 'host' : undefined],
+    ['IPC namespace', container.isolation?.hostIpc ? 'host' : undefined],
+    ['Runtime', container.isolation?.runtime],
     ['Capabilities', capabilities.join(' ')],
     [
       'Devices',

@@ -1,0 +1,127 @@
+import { parseShellWords } from '@skep/compose/values';
+import type { Service } from '@skep/contracts';
+import { isTerminal } from '@skep/objects';
+import type { Command } from 'commander';
+import { CliError, ContainerExited, failedWith } from '../../cli/cli-error.ts';
+import type { Terminal } from '../../cli/terminal.ts';
+import { warn } from '../../cli/warning.ts';
+import { type Connection, withConnection } from '../../client/connection.ts';
+import { addHostFlag, addressFor } from '../../client/host-flag.ts';
+import { checkTerminal, type InteractiveFlags, withValue } from '../../client/interactive.ts';
+import { listServices, listTasks, READ } from '../../client/listing.ts';
+import { didYouMean } from '../../client/service-reference.ts';
+import { FlagReader } from '../../spec/flag-reader.ts';
+import { repeatable } from '../../spec/service-flags.ts';
+import { EXIT_INTERRUPTED, runAttached } from '../../wait/attached-run.ts';
+import { findProjectName } from './stack-project.ts';
+
+interface RunFlags extends InteractiveFlags {
+  readonly env?: readonly string[];
+  readonly user?: string;
+  readonly workdir?: string;
+}
+
+const HELP = `
+The container gets the image, environment, secrets, networks and volumes of the service's running version, on the node
+of its data. It gets no requests, a deploy does not stop it, and it is removed when it exits. The command exits with the
+container's exit code. It always passes its input on, so in a script that must keep its own, add </dev/null.
+
+Examples:
+  swarmctl stack run web python manage.py createsuperuser
+  swarmctl stack run --entrypoint sh web
+  swarmctl stack run shop_db psql -h db -U shop < fix.sql`;
+
+/** `swarmctl stack run` */
+export function addStackRun(parent: Command, terminal: Terminal): void {
+  const command = parent
+    .command('run')
+    .description('Run a one-off command in a new container of a service')
+    .argument('<service>', "A service of the current directory's Compose project, or STACK_SERVICE")
+    .argument('[command...]', "Command and its arguments (default: the service's)")
+    .option('--entrypoint <command>', 'Override the entrypoint')
+    .addOption(repeatable('-e, --env <name[=value]>', 'Set an environment variable, or pass on one of this shell'))
+    .option('-u, --user <user[:group]>', 'Run as this user')
+    .option('-w, --workdir <path>', 'Run in this directory')
+    .option('-t, --tty', 'Allocate a pseudo-TTY (default: if the input and the output are terminals)')
+    .option('-T, --no-tty', 'Do not allocate a pseudo-TTY')
+    .option('-i, --interactive', 'Pass standard input to the command (default)')
+    .option('--rm', 'Remove the container after it exits (default)')
+    .option('--no-deps', 'Start no other services (default)')
+    .passThroughOptions();
+  addHostFlag(command).addHelpText('after', HELP);
+  command.action(async (given: string, words: readonly string[], flags: RunFlags) => {
+    const streams = terminal.raw();
+    const tty = flags.tty ?? (streams.input.isTTY === true && streams.out.rows !== undefined);
+    const attachment = { interactive: true, tty };
+    checkTerminal(attachment, streams);
+    const entrypoint = new FlagReader({ ...flags }, 'create').parse('entrypoint', parseShellWords);
+    const settings = {
+      entrypoint: entrypoint?.length === 0 ? [''] : (entrypoint ?? []),
+      args: words[0] === '--' ? words.slice(1) : words,
+      env: (flags.env ?? []).map((entry) => withValue(entry, terminal)),
+      user: flags.user ?? '',
+      dir: flags.workdir ?? '',
+      tty,
+    };
+    await withConnection(addressFor(command, terminal), async (connection) => {
+      const reference = await findService(connection, given, terminal);
+      const exitCode = await terminal.interruptible(async (interrupted) => {
+        const { service } = await connection.control
+          .runOneOff({ reference, ...settings }, READ)
+          .catch(explainOldManager);
+        return follow(connection, service, { flags: attachment, terminal }, interrupted);
+      });
+      if (exitCode !== 0) throw new ContainerExited(exitCode ?? EXIT_INTERRUPTED);
+    });
+  });
+}
+
+/** The project's service comes first, and the start of an ID does not count: "db" could be one. */
+async function findService({ control }: Connection, given: string, terminal: Terminal): Promise<string> {
+  const names = (await listServices(control)).map(({ service }) => service.spec.annotations.name);
+  const project = await findProjectName(terminal);
+  const wanted = project === undefined ? [given] : [`${project}_${given.replaceAll('.', '-')}`, given];
+  const found = wanted.find((one) => names.some((name) => name.toLowerCase() === one.toLowerCase()));
+  if (found !== undefined) return found;
+  const similar = names.filter((name) => name.endsWith(`_${given}`));
+  const remedy = similar.length > 0 ? didYouMean(similar) : 'Deploy it first, or see "swarmctl service ls".';
+  throw new CliError('failed', `There is no service "${wanted[0]}". ${remedy}`);
+}
+
+function explainOldManager(error: unknown): never {
+  if (!failedWith(error, 'unimplemented')) throw error;
+  throw new CliError('failed', 'The managers are too old for "stack run". Run "swarmctl cluster upgrade".');
+}
+
+/** Removes the job afterwards, unless only the connection has ended. The leader removes one that stays. */
+async function follow(
+  connection: Connection,
+  { id, spec }: Service,
+  options: { readonly flags: InteractiveFlags; readonly terminal: Terminal },
+  interrupted: AbortSignal,
+): Promise<number | undefined> {
+  const { control } = connection;
+  const { name } = spec.annotations;
+  const advice = `See "swarmctl service ps ${name}", and end it with "swarmctl service rm ${name}".`;
+  const remove = (): Promise<unknown> =>
+    control.removeService({ reference: id }, READ).catch((error: unknown) => {
+      if (!failedWith(error, 'not-found')) warn(options.terminal, `The run could not be removed. ${advice}`);
+    });
+  try {
+    const exitCode = await runAttached(connection, id, options, interrupted);
+    await remove();
+    return exitCode;
+  } catch (error) {
+    const mayHaveRun = await listTasks(control, { services: [id] }).then(
+      (tasks) =>
+        tasks.some(
+          ({ status }) =>
+            !isTerminal(status.state) || status.runningSinceMs !== undefined || status.state === 'complete',
+        ),
+      (failure: unknown) => !failedWith(failure, 'not-found'),
+    );
+    if (mayHaveRun) (error as Error).message += `\nThe command may have gone on, so do not simply repeat it. ${advice}`;
+    else await remove();
+    throw error;
+  }
+}

@@ -1,0 +1,135 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { condaForgeProgram, eventually, needsPrograms, releasedProgram } from '@skep/testing';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { clusterForFile, SETTLE_TIMEOUT_MS } from '../cluster-fixture.ts';
+
+const COMPOSE = await condaForgeProgram('docker-compose', 'docker-compose', { ignoresPath: true });
+
+const FILE = `
+name: shop
+x-app: &app
+  build: { args: [RELEASE] }
+  environment: { KEY: value }
+  volumes: ["uploads:/uploads"]
+  secrets: [token]
+  stop_grace_period: 0s
+x-quick: &quick { update_config: { monitor: 1s } }
+services:
+  db: { image: "skep/web:1", container_name: shop-postgres, expose: [80], volumes: ["data:/data"], deploy: *quick }
+  migrate: { <<: *app, command: "sh -c 'echo migrated >>/uploads/log'", depends_on: [db], deploy: *quick }
+  web:
+    <<: *app
+    depends_on: { migrate: { condition: service_completed_successfully } }
+    pre_start:
+      - command: sh -c 'echo $$KEY $$STEP $$(cat /release /run/secrets/token) >>/uploads/log'
+        environment: { STEP: first }
+    deploy: *quick
+  worker: { <<: *app, command: sleep 9999, deploy: *quick }
+  nightly: { <<: *app, command: touch /uploads/report, x-schedule: "0 3 29 2 *" }
+volumes: { data: {}, uploads: {} }
+secrets: { token: { file: ./token } }`;
+const DOCKERFILE = 'FROM skep/web:1\nARG RELEASE=one\nRUN echo $RELEASE >/release';
+const AGENT =
+  'services: { agent: { image: "skep/web:1", pid: host, ipc: host, runtime: runc, stop_grace_period: 0s } }';
+const PROBE = 'cat - /uploads/log; nslookup shop-postgres. >/dev/null && echo $KEY; exit 7';
+
+describe('one Compose file', needsPrograms({ compose: COMPOSE }), () => {
+  const fixture = clusterForFile('it-one-file', { managers: 1, workers: 2 });
+  const root = mkdtempSync(`${tmpdir()}/skep-one-file-`);
+  afterAll(() => rmSync(root, { recursive: true }));
+  const must = (...args) => fixture.cluster.mustSwarmctl(args);
+  const until = (what, check) => eventually(check, { timeoutMs: SETTLE_TIMEOUT_MS, what });
+  const shell = (line, user = 'shop') =>
+    fixture.cluster.client.exec(['sh', '-c', `cd ${root}; exec </dev/null; ${line}`], {
+      env: { SKEP_CONFIG: `${root}/config`, SKEP_CONTEXT: user, S: releasedProgram('swarmctl'), PROBE },
+      timeoutMs: 3 * SETTLE_TIMEOUT_MS,
+    });
+  const untilFile = (name) => until(name, async () => (await shell(`$S exec web test -e /uploads/${name}`)).code === 0);
+  const runs = async () => (await must('service', 'ls')).match(/shop_\w+-run\S*/g) ?? [];
+
+  async function deploy(release) {
+    const { code, stderr } = await shell(`RELEASE=${release} $S stack deploy --build --prune --no-resolve-image`);
+    expect(code, stderr).toBe(0);
+    return stderr;
+  }
+
+  beforeAll(async () => {
+    for (const [name, text] of Object.entries({
+      'compose.yaml': FILE,
+      'agent.yaml': AGENT,
+      token: 'secret',
+      Dockerfile: DOCKERFILE,
+    })) {
+      writeFileSync(`${root}/${name}`, text);
+    }
+    for (const [name, ...role] of [
+      ['shop', 'operator', '--stack', 'shop'],
+      ['blog', 'operator', '--stack', 'blog'],
+      ['boss', 'admin'],
+      ['guest', 'viewer'],
+    ]) {
+      await must('user', 'create', name, '--role', ...role, '--output', `${root}/${name}.tar`);
+      await shell(`$S context import ${name} ${name}.tar`, '');
+    }
+  });
+
+  it('gives the same application under Compose and Skep', async () => {
+    const expected = { code: 7, stdout: 'input\nmigrated\nvalue first one secret\nvalue\n' };
+    expect(await deploy('one')).not.toMatch(/warning/i);
+    expect(await shell('echo input | $S stack run --rm web sh -c "$PROBE"')).toMatchObject({ ...expected, stderr: '' });
+    expect([await runs(), (await shell('$S exec web ls /uploads')).stdout]).toEqual([[], 'log\n']);
+    expect(await must('job', 'ls')).toContain('0 3 29 2 *');
+
+    const compose = `DOCKER_HOST=unix://${fixture.cluster.node('w1').host.dockerSocket} ${COMPOSE} -p laptop`;
+    const up = await shell(`${compose} up -d --build`);
+    expect(up.code, up.stderr).toBe(0);
+    expect(await shell(`echo input | ${compose} run --rm --no-deps web sh -c "$PROBE"`)).toMatchObject(expected);
+  });
+
+  it('lets a run outlive a deploy, which ends an exec with a message', async () => {
+    const script = 'touch /uploads/run; until [ -e /uploads/go ]; do sleep 0.1; done; cat /release';
+    const run = shell(`$S stack run web sh -c '${script}'`);
+    const exec = shell("$S exec web sh -c 'touch /uploads/exec; sleep 999'");
+    await Promise.all(['run', 'exec'].map(untilFile));
+    await deploy('two');
+    expect(await exec).toMatchObject({ code: 137, stderr: expect.stringContaining('was stopped') });
+    expect(await shell('$S stack logs --tail 1')).toMatchObject({ code: 0, stderr: '' });
+    expect((await shell("$S stack run web sh -c 'touch /uploads/go; cat /release'")).stdout).toBe('two\n');
+    expect(await run).toMatchObject({ code: 0, stdout: 'one\n' });
+  });
+
+  it('fails a run that is stopped, and ends a terminal whose client is killed', async () => {
+    const run = shell("$S stack run web sh -c 'touch /uploads/long; sleep 999'");
+    await untilFile('long');
+    await must('service', 'rm', ...(await runs()));
+    expect(await run).toMatchObject({ stderr: expect.stringContaining('did not finish') });
+
+    writeFileSync(`${root}/tty.sh`, `echo $$ >pid; exec $S stack run web sh -c 'tty && touch /uploads/tty; sleep 999'`);
+    const terminal = shell("script -qec 'sh tty.sh' /dev/null");
+    await untilFile('tty');
+    await shell('kill -9 $(cat pid)');
+    await terminal;
+    await until('the end of the run', async () => /failed/i.test(await must('service', 'ps', ...(await runs()))));
+    expect((await shell('$S status', 'boss')).stdout).not.toContain('-run-');
+  });
+
+  it('refuses a second server, also with the command of its image', async () => {
+    for (const command of ['', 'web']) {
+      expect(await shell(`$S stack run db ${command}`)).toMatchObject({
+        code: 1,
+        stderr: expect.stringContaining('a second time'),
+      });
+    }
+  });
+
+  it("obeys roles, and leaves the host's namespaces to admins", async () => {
+    expect((await shell('$S stack run web true', 'guest')).stderr).toContain('operator');
+    expect((await shell('$S stack run shop_web true', 'blog')).stderr).toContain('no service');
+    const line = '$S stack deploy --no-resolve-image -c agent.yaml shop';
+    expect((await shell(line)).stderr).toContain("PID namespace and the host's IPC namespace, which amounts to root");
+    expect((await shell(line, 'boss')).code).toBe(0);
+    expect((await shell('$S stack run agent true')).stderr).toContain('amounts to root');
+    expect((await shell('$S stack run agent ps', 'boss')).stdout).toContain('dockerd');
+  });
+});
