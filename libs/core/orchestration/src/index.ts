@@ -49,7 +49,7 @@ export { judgeChanges, judgeService, withAdvice } from './verdicts/judge-service
 export { computePolicyHandover } from './policy-handover.ts';
 export { retiringInTheWay, whyRemovedFirst } from './retirement.ts';
 export { completedReplicas, hasCompleted, hasCompletedLate, hasFailed, isOneShot } from './completion.ts';
-export { withRerun, withResumedRollback, withResumedWait, withRetry } from './retry.ts';
+export { isPausedByWait, withRerun, withResumedRollback, withResumedWait, withRetry } from './retry.ts';
 export { withSkippedRun } from './skip-run.ts';
 export { updateFailureOf, updateHoldOf } from './update-reasons.ts';
 export { MIGRATION_STOPPED, runningMigrationOf } from './migrations.ts';
@@ -60,3 +60,4 @@ export { servedUntilOf } from './serving.ts';
 export { awaitsSilentNode, isUnresolved, withLateCompletion } from './unknown-outcome.ts';
 export { computeHostDataRecords, hostDataOf } from './volumes/host-data.ts';
 export { withDueRestart } from './dependency-restarts.ts';
+export { computeDependencyHold } from './dependency.ts';

@@ -24,9 +24,11 @@ export function forced(spec: ServiceSpec): ServiceSpec {
 
 /** Resumes an update that missed its progress deadline only because it waited for a dependency. */
 export function withResumedWait(service: Service, now: number): Service {
-  const status = service.updateStatus;
-  if (status?.state !== 'paused' || !hasHoldCode('dependency', updateHoldOf(status))) return service;
-  return resumed(service, now);
+  return isPausedByWait(service) ? resumed(service, now) : service;
+}
+
+export function isPausedByWait({ updateStatus: status }: Service): boolean {
+  return status?.state === 'paused' && hasHoldCode('dependency', updateHoldOf(status));
 }
 
 /** Tries a rollback again that has failed. */

@@ -1,6 +1,6 @@
 import type { Service } from '@skep/contracts';
 import { stackOfSpec } from '@skep/objects';
-import { withDueRestart, withSpec } from '@skep/orchestration';
+import { computeDependencyHold, withDueRestart, withSpec } from '@skep/orchestration';
 import { type StoreView, updateOf } from '@skep/store';
 import type { KeyedDecision } from '../state/reconcile/keyed-controller.ts';
 import { revisionsOf } from './revisions/revision-history.ts';
@@ -23,6 +23,8 @@ export function dependencyRestarter(): KeyedDecision {
     compute: (view, id, now) => {
       const service = view.get('service', id);
       if (service === undefined || hasOpenRelease(view, service)) return { changes: [] };
+      // An update that waited for a broken dependency would miss its deadline and pause.
+      if (computeDependencyHold(view, service) !== undefined) return { changes: [] };
       const spec = withDueRestart(view, service, service.spec, now);
       return { changes: spec === service.spec ? [] : [updateOf('service', withSpec(service, spec, { now }))] };
     },

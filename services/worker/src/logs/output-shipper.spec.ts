@@ -5,7 +5,7 @@ import { afterEach, describe, expect, it, vi } from 'vitest';
 import { OutputShipper } from './output-shipper.ts';
 
 const RUNNING = { id: 'c1', status: 'running' };
-const EXITED = { id: 'c1', status: 'exited' };
+const EXITED = { id: 'c1', status: 'exited', labels: {} };
 const leaders = [];
 afterEach(() => Promise.all(leaders.splice(0).map(({ stop }) => stop())));
 

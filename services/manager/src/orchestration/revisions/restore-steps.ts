@@ -3,6 +3,7 @@ import { deepEqual, isJob, resolveDependencies } from '@skep/objects';
 import {
   downtimeWarning,
   hasCompleted,
+  isPausedByWait,
   MIGRATION_STOPPED,
   runningMigrationOf,
   withRestoredSpec,
@@ -61,7 +62,7 @@ export function computeRestoreSteps(
     const wanted = current && hotfixed.includes(current) ? current.spec : withScalings(one.spec, later);
     const spec = current ? withScaleOf(wanted, current.spec, replacedSpecs.get(name)?.spec) : wanted;
     const skipRun = spec.schedule === undefined && (isJob(spec.mode) || oneShots.has(name));
-    const isPaused = current?.updateStatus?.state === 'rollback-paused';
+    const isPaused = current && (current.updateStatus?.state === 'rollback-paused' || isPausedByWait(current));
     const isDone =
       current &&
       !current.retiring &&

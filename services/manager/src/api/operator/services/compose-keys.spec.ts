@@ -102,6 +102,31 @@ describe('depends_on.restart', () => {
     await world.release(file(taskSpec(world, 'db').container.image, taskSpec(world).container.image), SETTLED);
     expect(starts(world)).toEqual([]);
   });
+
+  it.each([
+    ['deploy', (world) => world.release(file('bad:1'), SETTLED), undefined],
+    [
+      'update',
+      (world) =>
+        update(world, 'shop_db', (spec) => ({
+          ...spec,
+          task: { ...spec.task, container: { ...spec.task.container, image: 'bad:1' } },
+        })),
+      'shop_db',
+    ],
+  ])('leaves nothing paused when a failed %s is rolled back late', async (_, fail, service) => {
+    const world = aWorld();
+    await world.release(file('pg:16'), SETTLED);
+    await fail(world);
+    await world.run(11 * 60_000);
+    expect(world.stopped.map(({ serviceName }) => serviceName)).not.toContain('shop_web');
+    await world.rollBack(service);
+    await world.pass(30);
+    expect([world.revisions[0].state, world.service('shop_web').updateStatus.state]).toEqual([
+      'succeeded',
+      'completed',
+    ]);
+  });
 });
 
 describe('pid, ipc, runtime and platform', () => {

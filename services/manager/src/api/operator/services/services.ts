@@ -250,7 +250,7 @@ export function planUpdate(
     const service = onlyScales || successor !== undefined ? decided : withoutRetirement(decided);
     if (restore?.skipRun === true) return withSkippedRun(view, service, now);
     if (isDone) return withSkippedRun(view, service, now, 'the previous run had completed');
-    if (restore !== undefined) return withResumedRollback(service, now);
+    if (restore !== undefined) return withResumedRollback(withResumedWait(service, now), now);
     const resumed = retries ? withResumedWait(service, now) : service;
     return request.clearFinishedUpdate ? withoutFinishedUpdate(resumed) : resumed;
   };
