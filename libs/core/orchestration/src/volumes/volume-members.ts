@@ -9,6 +9,8 @@ import { changedAtMs } from '../verdicts/census.ts';
 import { describeExit } from '../verdicts/find-wait.ts';
 import { judgeService } from '../verdicts/judge-service.ts';
 import { pinsOf } from './pinned-volumes.ts';
+import { hasCompleted, hasFailed } from '../completion.ts';
+import { isAwaitedToComplete } from '../migrations.ts';
 
 /** A replica that has ended this often, over this time, is broken. One or two exits may be a slow dependency. */
 const EXITS_MAX = 3;
@@ -36,7 +38,9 @@ export function membersOf(view: StoreView, volumes: readonly string[]): readonly
   const uses = volumes.flatMap((name) => servicesMounting(view, name));
   const following = uses.filter(({ service: { spec }, mount }) => pinningOf(spec, mount) !== 'ignores');
   return [...new Set(following.map(({ service }) => service))].flatMap((service) => {
-    if (isJob(service.spec.mode)) return [];
+    // A migration that has failed, or that a rollback has skipped, does not start again after the operation either.
+    const hasEnded = hasCompleted(view, service) || (isAwaitedToComplete(view, service) && hasFailed(view, service));
+    if (isJob(service.spec.mode) || hasEnded) return [];
     return [...slotsOf(view, service)].flatMap(([slot, tasks]) => {
       const [newest] = tasks;
       const isMounted = newest !== undefined && localVolumesOf(newest).some(({ name }) => volumes.includes(name));

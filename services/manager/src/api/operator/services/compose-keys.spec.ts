@@ -1,6 +1,7 @@
 import { withIsolation } from '@skep/objects';
 import { describe, expect, it } from 'vitest';
-import { StackWorld } from '../../../../testing/stack-world.ts';
+import { membersOf } from '@skep/orchestration';
+import { server, StackWorld } from '../../../../testing/stack-world.ts';
 
 function aWorld(level) {
   const world = new StackWorld(1, level);
@@ -53,6 +54,16 @@ describe('pre_start', () => {
     expect([starts(world), world.stopped, world.revisions[0].state]).toEqual([['web-pre-start-1'], [], 'failed']);
     await world.release(file('2', []), SETTLED);
     expect([starts(world), world.store.view.count('service')]).toEqual([['web', 'web'], 2]);
+  });
+
+  it('holds up no backup after its failure or its rollback', async () => {
+    const world = aWorld();
+    const awaited = () => membersOf(world.store.view, ['shop_data']).map(({ serviceId }) => serviceId);
+    for (const image of ['once:1', 'bad:1'])
+      await world.release({ web: server('app:1', 'data:/d', { pre_start: [{ image }] }) });
+    expect(awaited()).toEqual([world.service('shop_web').id]);
+    await world.rollBack();
+    expect(awaited()).toEqual([world.service('shop_web').id]);
   });
 
   it("has the service's surroundings, but nothing that brings requests", async () => {
