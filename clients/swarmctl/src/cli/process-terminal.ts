@@ -5,11 +5,19 @@ import { escapingSink, type Terminal, type TextSink } from './terminal.ts';
 /** Lines are cut to this when nobody says how wide the terminal is. */
 const DEFAULT_COLUMNS = 120;
 
+/** As a shell reports a command that SIGPIPE has ended. */
+const EXIT_BROKEN_PIPE = 141;
+
 /** The terminal of this process. */
 export function processTerminal(): Terminal {
+  let brokenPipeCode = 0;
+  const onBrokenPipe = (): never => process.exit(brokenPipeCode);
   return {
-    out: sinkOf(process.stdout),
-    err: sinkOf(process.stderr),
+    out: sinkOf(process.stdout, onBrokenPipe),
+    err: sinkOf(process.stderr, onBrokenPipe),
+    failOnBrokenPipe() {
+      brokenPipeCode = EXIT_BROKEN_PIPE;
+    },
     environment: process.env,
     now: () => Date.now(),
     async readInputBytes(bytesMax = Infinity) {
@@ -28,13 +36,18 @@ export function processTerminal(): Terminal {
   };
 }
 
-function sinkOf(stream: NodeJS.WriteStream): TextSink {
-  // A reader that has gone away (`swarmctl task ls | head`) is no failure of ours.
+function sinkOf(stream: NodeJS.WriteStream, onBrokenPipe: () => void): TextSink {
+  // A reader that has gone away (`swarmctl task ls | head`) is usually no failure of ours.
   stream.on('error', (error: NodeJS.ErrnoException) => {
-    if (error.code === 'EPIPE') endAfterCleanup(() => process.exit(0));
+    if (error.code === 'EPIPE') endAfterCleanup(onBrokenPipe);
     // The terminal was closed.
     else if (error.code === 'EIO') endAfterCleanup(() => process.exit(1));
-    else throw error;
+    else {
+      endAfterCleanup(() => {
+        if (stream !== process.stderr) process.stderr.write(`Cannot write the output: ${error.message}.\n`);
+        process.exit(1);
+      });
+    }
   });
   return escapingSink({
     writeRaw: (chunk) => void stream.write(chunk),

@@ -26,6 +26,8 @@ export interface RawStreams {
 export interface Terminal {
   readonly out: TextSink;
   readonly err: TextSink;
+  /** For a command whose work stops when the reader of its output goes away. Others then exit with 0. */
+  failOnBrokenPipe?(): void;
   readonly environment: Readonly<Record<string, string | undefined>>;
   /** Milliseconds since the epoch. */
   now(): number;

@@ -53,7 +53,10 @@ export async function runAttached(
     await relaying.catch(() => undefined);
   }
   if (exitCode !== undefined && (await findTaskEnd(connection, container.taskId)) !== 'stopped') return exitCode;
-  warn(terminal, 'The command did not finish, because its task was stopped, as by a removal, a drain or a restore.');
+  warn(
+    terminal,
+    'The command did not finish, because its task was stopped, as by Ctrl-C, a removal, a drain or a restore.',
+  );
   // A program may exit with 0 when it is told to stop.
   return exitCode || 1;
 }

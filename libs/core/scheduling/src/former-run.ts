@@ -1,5 +1,12 @@
 import type { Task } from '@skep/contracts';
-import { compareTaskStates, isSingleRun, isTerminal, resolveRestartPolicy, stackOfSpec } from '@skep/objects';
+import {
+  compareTaskStates,
+  isSingleRun,
+  isTerminal,
+  oneOffNameOf,
+  resolveRestartPolicy,
+  stackOfSpec,
+} from '@skep/objects';
 import { featureLevelOf, LEVEL_OF_SINGLE_RUNS, type StoreView } from '@skep/store';
 
 /**
@@ -14,8 +21,10 @@ export function findFormerRun(view: StoreView, task: Task, serviceIds: Iterable<
   const isDeploying = (): boolean =>
     view.list('revision').some(({ stack, state }) => state === 'applying' && stack === stackOfSpec(service.spec));
   if (!isSingleRun(service, view.list('service')) && !isDeploying()) return undefined;
+  // A one-off run of the service's own program is a copy of it too.
+  const names = [task.serviceName, oneOffNameOf(service.spec)];
   const mayRun = ({ serviceName, status }: Task): boolean =>
-    serviceName === task.serviceName && compareTaskStates(status.state, 'assigned') >= 0 && !isTerminal(status.state);
+    names.includes(serviceName) && compareTaskStates(status.state, 'assigned') >= 0 && !isTerminal(status.state);
   for (const id of serviceIds) {
     const found = view.get('service', id) === undefined ? view.tasksOfService(id).find(mayRun) : undefined;
     if (found !== undefined) return found;

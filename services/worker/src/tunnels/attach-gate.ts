@@ -1,7 +1,7 @@
 import { evictOldest } from '@skep/base';
-import type { Task } from '@skep/contracts';
+import type { Task, TaskSpec } from '@skep/contracts';
 import { type Clock, EngineError } from '@skep/ports';
-import { isOneOffContainer, resolveStopGracePeriodMs } from '@skep/objects';
+import { isOneOffContainer } from '@skep/objects';
 
 /** A client that has gone must not keep the container from ever starting. */
 export const ATTACH_WAIT_MS = 30_000;
@@ -11,8 +11,8 @@ const REMEMBERED_MAX = 1_000;
 export class AttachGate {
   private readonly clock: Clock;
   private readonly attached = new Map<string, AbortController>();
-  /** By container, the stop grace periods of one-off runs with a terminal. */
-  private readonly terminals = new Map<string, number>();
+  /** The specs of one-off runs, by container. */
+  private readonly oneOffs = new Map<string, TaskSpec>();
 
   constructor(clock: Clock) {
     this.clock = clock;
@@ -22,22 +22,20 @@ export class AttachGate {
     this.gateOf(containerId).abort();
   }
 
-  /** Set if the container must stop when its client leaves. An engine never closes the input of a terminal. */
-  hangUpGraceMs(containerId: string): number | undefined {
-    return this.terminals.get(containerId);
+  oneOffSpecOf(containerId: string): TaskSpec | undefined {
+    return this.oneOffs.get(containerId);
   }
 
   async beforeStart(task: Task, containerId: string, signal: AbortSignal): Promise<void> {
     if (task.spec.container.awaitAttach !== true) return;
-    if (task.spec.container.tty && isOneOffContainer(task.spec.container)) {
-      this.terminals.set(containerId, resolveStopGracePeriodMs(task.spec));
-      evictOldest(this.terminals, REMEMBERED_MAX);
-    }
+    const isOneOff = isOneOffContainer(task.spec.container);
+    if (isOneOff) this.oneOffs.set(containerId, task.spec);
+    evictOldest(this.oneOffs, REMEMBERED_MAX);
     const either = AbortSignal.any([signal, this.gateOf(containerId).signal]);
     if (!either.aborted) await this.clock.sleep(ATTACH_WAIT_MS, either);
     signal.throwIfAborted();
     // Nobody would see the output of a one-off command, or ever close its input.
-    if (!either.aborted && isOneOffContainer(task.spec.container)) {
+    if (!either.aborted && isOneOff) {
       throw new EngineError('failed', 'no client attached, so the command was not started', 'terminal');
     }
   }

@@ -30,8 +30,10 @@ export class TunnelAgent implements Runnable {
 
   async run(signal: AbortSignal): Promise<void> {
     if (!signal.aborted) await once(signal, 'abort');
-    for (const socket of this.sockets) socket.destroy();
+    const closing = [...this.sockets].filter(({ closed }) => !closed).map((socket) => once(socket.destroy(), 'close'));
     for (const { channel } of this.links.values()) channel.close();
+    // A one-off run whose input is cut off must be killed before this process exits.
+    await Promise.allSettled(closing);
   }
 
   /** Resolves once the tunnel is attached. `signal` bounds the set-up only. */

@@ -5,16 +5,16 @@ import type { Duplex } from 'node:stream';
 import { exchange, upgrading } from '@skep/adapter-docker/client';
 import type { TunnelTarget } from '@skep/contracts';
 import type { ContainerEngine } from '@skep/ports';
+import { isOneOffContainer } from '@skep/objects';
 import type { LayerTransfers } from '../images/layer-transfers.ts';
 import type { AttachGate } from './attach-gate.ts';
 import type { ProjectMounts } from '../projects/project-mounts.ts';
-
-const STOP_MARGIN_MS = 30_000;
+import { guardOneOff } from './one-off-attachment.ts';
 
 export interface TargetDependencies {
   readonly dockerSocketPath: string;
-  readonly engine: Pick<ContainerEngine, 'inspectContainer' | 'stopContainer'>;
-  readonly gate: Pick<AttachGate, 'noteAttached' | 'hangUpGraceMs'>;
+  readonly engine: Pick<ContainerEngine, 'inspectContainer' | 'stopContainer' | 'killContainer'>;
+  readonly gate: Pick<AttachGate, 'noteAttached' | 'oneOffSpecOf'>;
   readonly transfers: Pick<LayerTransfers, 'open'>;
   readonly projects: Pick<ProjectMounts, 'open'>;
 }
@@ -33,18 +33,11 @@ export async function connectTarget(
   if (port === undefined) {
     const socket = await attach(dependencies.dockerSocketPath, container.id, signal);
     dependencies.gate.noteAttached(container.id);
-    return socket.once('close', () => hangUp(dependencies, container.id));
+    return isOneOffContainer(container) ? guardOneOff(socket, container.id, dependencies) : socket;
   }
   if (container.status !== 'running') throw new Error(`container ${container.name} is not running`);
   const hosts = ['127.0.0.1', '::1', ...Object.values(container.addresses).filter((address) => address !== '')];
   return connectInNamespace(container.pid, hosts, port, signal);
-}
-
-function hangUp({ gate, engine }: TargetDependencies, containerId: string): void {
-  const graceMs = gate.hangUpGraceMs(containerId);
-  if (graceMs === undefined) return;
-  // Usually the container has exited already, and may be gone.
-  engine.stopContainer(containerId, graceMs, AbortSignal.timeout(graceMs + STOP_MARGIN_MS)).catch(() => undefined);
 }
 
 async function connectEngine(path: string, signal: AbortSignal): Promise<Socket> {

@@ -114,6 +114,30 @@ describe('one Compose file', needsPrograms({ compose: COMPOSE }), () => {
     expect((await shell('$S status', 'boss')).stdout).not.toContain('-run-');
   });
 
+  it.each([
+    ['INT', 130],
+    ['KILL', 137],
+  ])('never takes half an input for the whole after SIG%s', async (signal, code) => {
+    const script = `read x; touch /uploads/${signal}; cat >/dev/null && touch /uploads/committed`;
+    writeFileSync(`${root}/import.sh`, `echo $$ >pid; exec $S stack run worker sh -c '${script}'`);
+    const run = shell('while echo row; do sleep 0.1; done | sh import.sh');
+    await untilFile(signal);
+    await shell(`kill -${signal} $(cat pid)`);
+    expect((await run).code).toBe(code);
+    await until('the end of the run', async () => !/worker-run.* running/i.test(await must('task', 'ls')));
+    expect((await shell('$S exec web ls /uploads')).stdout).not.toContain('committed');
+  });
+
+  it('passes on large streams, and fails when its output cannot be written', async () => {
+    expect((await shell('head -c 20000000 /dev/zero | $S stack run web cat | wc -c')).stdout).toBe('20000000\n');
+    expect(await shell('yes | $S stack run web head -1')).toMatchObject({ code: 0, stdout: 'y\n' });
+    expect((await shell('{ $S stack run web yes; echo code $? >&2; } | head -1')).stderr).toContain('code 141');
+    expect(await shell('$S stack run web yes >/dev/full')).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('Cannot write'),
+    });
+  });
+
   it('refuses a second server, also with the command of its image', async () => {
     for (const command of ['', 'web']) {
       expect(await shell(`$S stack run db ${command}`)).toMatchObject({

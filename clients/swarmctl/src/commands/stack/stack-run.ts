@@ -1,6 +1,6 @@
 import { parseShellWords } from '@skep/compose/values';
 import type { Service } from '@skep/contracts';
-import { isTerminal } from '@skep/objects';
+import { isTerminal, resolveStopGracePeriodMs } from '@skep/objects';
 import type { Command } from 'commander';
 import { CliError, ContainerExited, failedWith } from '../../cli/cli-error.ts';
 import type { Terminal } from '../../cli/terminal.ts';
@@ -20,6 +20,8 @@ interface RunFlags extends InteractiveFlags {
   readonly user?: string;
   readonly workdir?: string;
 }
+
+const STOP_MARGIN_MS = 5_000;
 
 const HELP = `
 The container gets the image, environment, secrets, networks and volumes of the service's running version, on the node
@@ -54,6 +56,7 @@ export function addStackRun(parent: Command, terminal: Terminal): void {
     const tty = flags.tty ?? (streams.input.isTTY === true && streams.out.rows !== undefined);
     const attachment = { interactive: true, tty };
     checkTerminal(attachment, streams);
+    terminal.failOnBrokenPipe?.();
     const entrypoint = new FlagReader({ ...flags }, 'create').parse('entrypoint', parseShellWords);
     const settings = {
       entrypoint: entrypoint?.length === 0 ? [''] : (entrypoint ?? []),
@@ -84,8 +87,9 @@ async function findService({ control }: Connection, given: string, terminal: Ter
   const found = wanted.find((one) => names.some((name) => name.toLowerCase() === one.toLowerCase()));
   if (found !== undefined) return found;
   const similar = names.filter((name) => name.endsWith(`_${given}`));
-  const remedy = similar.length > 0 ? didYouMean(similar) : 'Deploy it first, or see "swarmctl service ls".';
-  throw new CliError('failed', `There is no service "${wanted[0]}". ${remedy}`);
+  const remedy =
+    similar.length > 0 ? didYouMean(similar) : 'Only a deployed one can run a command: see "swarmctl service ls".';
+  throw new CliError('failed', `There is no service "${given}". ${remedy}`);
 }
 
 function explainOldManager(error: unknown): never {
@@ -107,11 +111,21 @@ async function follow(
     control.removeService({ reference: id }, READ).catch((error: unknown) => {
       if (!failedWith(error, 'not-found')) warn(options.terminal, `The run could not be removed. ${advice}`);
     });
+  const detached = new AbortController();
+  // It stays attached while the container stops, so that the input does not end and the last output arrives.
+  const stop = (): void => {
+    options.terminal.raw().input.unpipe().destroy();
+    void remove();
+    setTimeout(() => detached.abort(), resolveStopGracePeriodMs(spec.task) + STOP_MARGIN_MS).unref();
+  };
+  interrupted.addEventListener('abort', stop);
   try {
-    const exitCode = await runAttached(connection, id, options, interrupted);
+    interrupted.throwIfAborted();
+    const exitCode = await runAttached(connection, id, options, detached.signal);
     await remove();
-    return exitCode;
+    return interrupted.aborted ? undefined : exitCode;
   } catch (error) {
+    if (interrupted.aborted) return void (await remove());
     const mayHaveRun = await listTasks(control, { services: [id] }).then(
       (tasks) =>
         tasks.some(
@@ -120,7 +134,8 @@ async function follow(
         ),
       (failure: unknown) => !failedWith(failure, 'not-found'),
     );
-    if (mayHaveRun) (error as Error).message += `\nThe command may have gone on, so do not simply repeat it. ${advice}`;
+    if (mayHaveRun)
+      (error as Error).message += `\nThe command may have gone on, or got only part of its input. ${advice}`;
     else await remove();
     throw error;
   }

@@ -45,6 +45,7 @@ export function toOneOffSpec(view: StoreView, service: Service, request: RunOneO
   } = toSideTask(model?.spec ?? service.spec.task, request.env);
   const nodeId = findDataNode(view, service, model);
   const hasEntrypoint = request.entrypoint.length > 0;
+  const hasCommand = hasEntrypoint || request.args.length > 0;
   return {
     // The label keeps the nodes from recording host paths for a name that will not return.
     annotations: { name, labels: { ...(stack && { [STACK_LABEL]: stack }), [VOLUME_PIN_LABEL]: 'false' } },
@@ -53,9 +54,11 @@ export function toOneOffSpec(view: StoreView, service: Service, request: RunOneO
       container: {
         ...container,
         command: hasEntrypoint ? request.entrypoint : container.command,
-        args: hasEntrypoint || request.args.length > 0 ? request.args : container.args,
+        args: hasCommand ? request.args : container.args,
         user: request.user || container.user,
         dir: request.dir || container.dir,
+        // Ctrl-C stops the task, and the command should get what it would in a terminal.
+        stopSignal: hasCommand ? 'SIGINT' : container.stopSignal,
         labels: { ...container.labels, [ONE_OFF_LABEL]: 'True' },
         mounts: container.mounts.map((mount) => withSameVolume(view, mount, service, model)),
         ...{ tty: request.tty, openStdin: true, awaitAttach: true },
