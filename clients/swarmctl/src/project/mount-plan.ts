@@ -16,6 +16,8 @@ export interface MountFacts {
   readonly specs: ReadonlyMap<string, ServiceSpec>;
   /** By service name, as the cluster has them. */
   readonly running: ReadonlyMap<string, ServiceSpec>;
+  /** The names of the services that have pre_start steps, which get their mounts. */
+  readonly withSteps: readonly string[];
   readonly tasks: readonly Task[];
   readonly nodes: readonly Node[];
   readonly volumes: readonly LocalVolume[];
@@ -98,7 +100,8 @@ export class MountPlan {
 
   /** Whether the mount creates a pin, by the rule for named volumes. */
   claims(use: HostMount): boolean {
-    return use.pin ?? (!use.readOnly && !this.isGlobal(use) && runsOneTask(this.specOf(use)));
+    const hasOneWriter = runsOneTask(this.specOf(use)) || this.facts.withSteps.includes(use.service);
+    return use.pin ?? (!use.readOnly && !this.isGlobal(use) && hasOneWriter);
   }
 
   replace(use: HostMount, change: (mount: Mount) => Mount | readonly Mount[]): void {

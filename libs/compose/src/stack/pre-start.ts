@@ -18,7 +18,7 @@ export function toPreStartSteps(
     const targets = unshared.map(({ target }) => target).join(', ');
     parent.warn(
       ['pre_start'],
-      `runs once, so not every task sees what it writes to ${targets}. Use one pinned volume.`,
+      `runs once, and tasks do not share what it writes to ${targets}. Mount a named, pinned volume there.`,
     );
   }
   return service.pre_start.map(({ per_replica: perReplica, image = '', ...step }, index) => {

@@ -53,7 +53,8 @@ export async function planMounts(
   const input = asConfigs.length === 0 ? given : await given.withConfigs(asConfigs);
   const { stack, folders, hostMounts, defined } = input;
   const specs = new Map(defined.services.map(({ spec }) => [spec.annotations.name, spec]));
-  const plan = new MountPlan({ ...cluster, stack, folders, specs });
+  const withSteps = defined.services.flatMap(({ spec, preStart }) => (preStart ? spec.annotations.name : []));
+  const plan = new MountPlan({ ...cluster, stack, folders, specs, withSteps });
   if (!isSupported) {
     for (const use of hostMounts) explainOldCluster(plan, use);
     warn(terminal, ...plan.warnings);
