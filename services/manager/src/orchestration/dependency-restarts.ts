@@ -5,6 +5,8 @@ import { type StoreView, updateOf } from '@skep/store';
 import type { KeyedDecision } from '../state/reconcile/keyed-controller.ts';
 import { revisionsOf } from './revisions/revision-history.ts';
 
+const RECHECK_MS = 5_000;
+
 /** Carries out `depends_on.restart` after updates and rollbacks. A deploy's own writes include those restarts. */
 export function dependencyRestarter(): KeyedDecision {
   let ids = new Set<string>();
@@ -23,10 +25,11 @@ export function dependencyRestarter(): KeyedDecision {
     compute: (view, id, now) => {
       const service = view.get('service', id);
       if (service === undefined || hasOpenRelease(view, service)) return { changes: [] };
-      // An update that waited for a broken dependency would miss its deadline and pause.
-      if (computeDependencyHold(view, service) !== undefined) return { changes: [] };
       const spec = withDueRestart(view, service, service.spec, now);
-      return { changes: spec === service.spec ? [] : [updateOf('service', withSpec(service, spec, { now }))] };
+      if (spec === service.spec) return { changes: [] };
+      // An update that waited for a broken dependency would miss its deadline and pause.
+      if (computeDependencyHold(view, service) !== undefined) return { changes: [], requeueAtMs: now + RECHECK_MS };
+      return { changes: [updateOf('service', withSpec(service, spec, { now }))] };
     },
   };
 }
