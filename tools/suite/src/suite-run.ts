@@ -45,8 +45,8 @@ const CHECKS: Readonly<Record<Suite, Readonly<Record<string, Check>>>> = {
 /** These only compute, so they take the CPU time that the other steps leave while they wait. */
 const IN_BACKGROUND = ['types', 'lint', 'long-unit', 'simulation'];
 
-/** For the unit tests that compare our keys and certificates with those of other programs. */
-const UNIT_TEST_PACKAGES = ['openssl', 'wireguard-tools'];
+/** For the unit tests that use the keys and certificates of other programs. */
+const UNIT_TEST_PACKAGES = ['openssh-client', 'openssl', 'wireguard-tools'];
 
 export interface SuiteRequest {
   readonly suite: Suite;

@@ -1,9 +1,6 @@
 // Docker Compose refuses keys that it does not know, unless they start with "x-". So each of Skep's own keys has such a
 // form too: `x-on-node-down` for `on_node_down`.
-import type { DocumentPath } from '../document-path.ts';
 import { extend, propertiesOf, type Schema } from '../schema.ts';
-import { isList, type NormalService } from './stack-document.ts';
-import type { Report } from './stack-report.ts';
 
 /** The keys of a service that the Compose specification lacks, by the path of their mapping as `extend` takes it. */
 const OWN_KEYS: Readonly<Record<string, readonly string[]>> = {
@@ -32,26 +29,5 @@ export function withExtensionSchemas(service: Schema): Schema {
   return EXTENSION_KEYS.reduce((extended, { key, extension, steps }) => {
     const own = [...steps, key].reduce(below, service);
     return extend(extended, { [steps.join('.')]: { [extension]: [String(own['description']), own] } });
-  }, service);
-}
-
-/** The service with each extension under its plain key. */
-export function withPlainKeys(service: NormalService, report: Report): NormalService {
-  return EXTENSION_KEYS.reduce((changed, { key, extension, steps }) => {
-    const rename = (value: unknown, path: DocumentPath): unknown => {
-      if (typeof value !== 'object' || value === null) return value;
-      if (isList(value)) return value.map((item, index) => rename(item, [...path, index]));
-      const step = steps[path.length];
-      const { [step ?? extension]: child, ...rest } = value as Readonly<Record<string, unknown>>;
-      if (child === undefined) return value;
-      if (step !== undefined) return { ...rest, [step]: rename(child, [...path, step]) };
-      if (key in rest) {
-        report.ignore([...path, extension], `${key} overrides it`);
-        return rest;
-      }
-      report.move([...path, extension], [...path, key]);
-      return { ...rest, [key]: child };
-    };
-    return rename(changed, []) as NormalService;
   }, service);
 }

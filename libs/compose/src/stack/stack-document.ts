@@ -24,7 +24,7 @@ interface DependencyDocument {
   readonly restart?: boolean;
 }
 
-export interface StepDocument
+interface StepDocument
   extends Partial<Pick<ServiceDocument, 'image' | 'command' | 'user' | 'working_dir' | 'environment' | 'privileged'>> {
   readonly per_replica?: boolean;
 }

@@ -19,7 +19,7 @@ import {
 import { type MountDocument, type NormalService, type Texts, toList } from './stack-document.ts';
 import { type StackNames, withStackLabel } from './stack-names.ts';
 import type { Report } from './stack-report.ts';
-import { withPlainKeys } from './extension-keys.ts';
+import { withPlainKeys } from './plain-keys.ts';
 import { conditionOf } from '../values/dependency.ts';
 
 /** What a service needs to know about the rest of its stack. */

@@ -63,8 +63,8 @@ export interface ContainerStatus {
 export interface PlacementReason {
   /**
    * A stable code: not-ready, constraint, platform, plugin, volume, files, api-socket, cpu, memory, pids, generic,
-   * host-port, max-replicas, network, cluster-volume, local-volume, evacuation, former-run or project. node-gone
-   * means that the task's node is not in the cluster.
+   * host-port, max-replicas, network, cluster-volume, local-volume, evacuation, former-run, project or runtime.
+   * node-gone means that the task's node is not in the cluster.
    */
   readonly code: string;
   /** The number of nodes rejected. Each node counts only for its first reason. */

@@ -21,7 +21,7 @@ function setUp(passphrase) {
   return { key, open, ended, warnings };
 }
 
-it('holds a key in an agent until the build ends, and uses a socket as it is', async () => {
+it('holds a key in an agent until the build ends, and uses a socket as it is', { tags: 'ssh' }, async () => {
   const { key, open, ended } = setUp('');
   const socket = (await open([key])).get('git');
   const agents = await open([{ id: 'default' }, { id: 'named', path: socket }], { SSH_AUTH_SOCK: socket });
@@ -31,7 +31,7 @@ it('holds a key in an agent until the build ends, and uses a socket as it is', a
   await expect.poll(() => existsSync(socket), { timeout: 3_000 }).toBe(false);
 });
 
-it('warns of a locked key and of a missing agent', async () => {
+it('warns of a locked key and of a missing agent', { tags: 'ssh' }, async () => {
   const { key, open, warnings } = setUp('invented');
   expect((await open([key, { id: 'default' }])).size).toBe(0);
   expect(warnings).toEqual([expect.stringContaining('passphrase'), expect.stringContaining('SSH_AUTH_SOCK')]);

@@ -26,7 +26,7 @@ describe('a one-off run', () => {
     await world.release({ web: server('app:2'), worker: server('app:2') }, { prune: true });
     await world.rollBack();
     expect(statesOf(world, job)).toEqual(['running']);
-    expect(world.revisions.map(({ state, images }) => `${state} ${images}`)).toEqual([
+    expect(world.revisions.map(({ state, images }) => `${state} ${images.join()}`)).toEqual([
       'succeeded app:1',
       'succeeded app:2',
       'succeeded app:1',
