@@ -1,9 +1,11 @@
 import { once } from 'node:events';
-import type { Duplex, Writable } from 'node:stream';
+import type { Duplex, Readable, Writable } from 'node:stream';
 import { readFrames, STDOUT_STREAM } from '@skep/docker-api/stream-frames';
 import { CliError } from '../cli/cli-error.ts';
 import type { RawStreams, Terminal } from '../cli/terminal.ts';
 import { type RemoteEngine, rethrowAsLost } from './node-engine.ts';
+
+const SIGNAL_WAIT_MS = 100;
 
 export interface InteractiveFlags {
   readonly interactive?: boolean;
@@ -16,12 +18,20 @@ export function checkTerminal({ interactive, tty }: InteractiveFlags, { input }:
   throw new CliError('usage', 'The input is not a terminal. Remove -t, or run the command in a terminal.');
 }
 
-/** Connects this process's streams to a container's until its output ends. */
-export async function relayStreams(socket: Duplex, flags: InteractiveFlags, streams: RawStreams): Promise<void> {
+/**
+ * Connects this process's streams to a container's until its output ends. Once `interrupted` aborts, the container gets
+ * no more input, and no end of input either.
+ */
+export async function relayStreams(
+  socket: Duplex,
+  flags: InteractiveFlags,
+  streams: RawStreams,
+  interrupted?: AbortSignal,
+): Promise<void> {
   const { input, out, err } = streams;
   const isRaw = flags.interactive === true && flags.tty === true;
   if (isRaw) input.setRawMode?.(true);
-  if (flags.interactive === true) input.pipe(socket);
+  if (flags.interactive === true) relayInput(input, socket, interrupted);
   try {
     const chunks = socket as AsyncIterable<Buffer>;
     if (flags.tty === true) for await (const chunk of chunks) await write(out, chunk);
@@ -34,6 +44,17 @@ export async function relayStreams(socket: Duplex, flags: InteractiveFlags, stre
     // An open input would keep the process alive.
     if (flags.interactive === true) input.destroy();
   }
+}
+
+function relayInput(input: Readable, socket: Duplex, interrupted: AbortSignal | undefined): void {
+  if (interrupted === undefined) return void input.pipe(socket);
+  if (interrupted.aborted) return;
+  input.pipe(socket, { end: false });
+  interrupted.addEventListener('abort', () => input.unpipe(socket));
+  // Ctrl-C also ends the program that writes the input, and that end can arrive before this process's own signal. The
+  // immediate runs after the event loop has looked for signals, even if the timer was late.
+  const end = (): void => void (interrupted.aborted || socket.end());
+  input.once('end', () => setTimeout(() => setImmediate(end), SIGNAL_WAIT_MS));
 }
 
 /** Keeps the size of a remote terminal equal to this one's, until the returned function is called. */

@@ -14,6 +14,16 @@ import { warn } from '../cli/warning.ts';
 export const EXIT_INTERRUPTED = 130;
 const POLL_MS = 100;
 
+export interface Attachment {
+  readonly flags: InteractiveFlags;
+  readonly terminal: Terminal;
+  /** Aborts when the container is being stopped. Its input is then withheld, and its output goes on. */
+  readonly stopping?: AbortSignal;
+}
+
+/** The container has not run, and will not. */
+export class NotStarted extends CliError {}
+
 /**
  * Attaches to the container of a one-off job before it starts, and stays until it exits. Resolves with its exit code;
  * undefined when the user interrupted.
@@ -21,7 +31,7 @@ const POLL_MS = 100;
 export async function runAttached(
   connection: Connection,
   serviceId: string,
-  { flags, terminal }: { readonly flags: InteractiveFlags; readonly terminal: Terminal },
+  { flags, terminal, stopping }: Attachment,
   interrupted: AbortSignal,
 ): Promise<number | undefined> {
   const job = new JobTask(connection, serviceId, terminal, interrupted);
@@ -31,7 +41,7 @@ export async function runAttached(
   const path = `/containers/${container.containerId}`;
   const streams = terminal.raw();
   const socket = await dialNode(connection, { nodeId: container.nodeId, containerId: container.containerId });
-  const relaying = relayStreams(socket, flags, streams);
+  const relaying = relayStreams(socket, flags, streams, stopping);
   const stop = (): void => void socket.destroy();
   // It is awaited below, unless the container fails to start.
   relaying.catch(() => undefined);
@@ -53,10 +63,7 @@ export async function runAttached(
     await relaying.catch(() => undefined);
   }
   if (exitCode !== undefined && (await findTaskEnd(connection, container.taskId)) !== 'stopped') return exitCode;
-  warn(
-    terminal,
-    'The command did not finish, because its task was stopped, as by Ctrl-C, a removal, a drain or a restore.',
-  );
+  warn(terminal, 'The command was stopped, as by Ctrl-C, a removal, a drain or a restore. Check how far it got.');
   // A program may exit with 0 when it is told to stop.
   return exitCode || 1;
 }
@@ -81,7 +88,7 @@ class JobTask {
       const [task] = await listTasks(this.connection.control, { services: [this.serviceId] }).catch(
         (error: unknown) => {
           if (!failedWith(error, 'not-found')) throw error;
-          throw new CliError(
+          throw new NotStarted(
             'failed',
             `The run was removed before its container started${reported && `: ${reported}`}.`,
           );
@@ -92,7 +99,7 @@ class JobTask {
       const hasRun = (status?.pid ?? 0) > 0 || status?.exitCode !== undefined;
       const container = containerOf(task);
       if (container !== undefined && (stage === 'created' ? !isTerminal(state) : hasRun)) return container;
-      if (isTerminal(state)) throw new CliError('failed', `The container did not start: ${error || state}.`);
+      if (isTerminal(state)) throw new NotStarted('failed', `The container did not start: ${error || state}.`);
       if (state === 'pending' && error !== '' && error !== reported) printLine(this.terminal.err, `waiting: ${error}`);
       reported = error;
     }

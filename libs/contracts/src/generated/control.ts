@@ -419,6 +419,8 @@ export interface RunOneOffRequest {
   /** The working directory. Default: the service's. */
   readonly dir: string;
   readonly tty: boolean;
+  /** Default: the service's. */
+  readonly stopSignal: string;
 }
 
 export interface RunOneOffResponse {

@@ -1109,6 +1109,10 @@ export const descriptor = {
         "tty": {
          "type": "bool",
          "id": 7
+        },
+        "stopSignal": {
+         "type": "string",
+         "id": 8
         }
        }
       },

@@ -1,6 +1,7 @@
+import { fstatSync } from 'node:fs';
 import { parseShellWords } from '@skep/compose/values';
 import type { Service } from '@skep/contracts';
-import { isTerminal, resolveStopGracePeriodMs } from '@skep/objects';
+import { resolveStopGracePeriodMs } from '@skep/objects';
 import type { Command } from 'commander';
 import { CliError, ContainerExited, failedWith } from '../../cli/cli-error.ts';
 import type { Terminal } from '../../cli/terminal.ts';
@@ -8,11 +9,11 @@ import { warn } from '../../cli/warning.ts';
 import { type Connection, withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { checkTerminal, type InteractiveFlags, withValue } from '../../client/interactive.ts';
-import { listServices, listTasks, READ } from '../../client/listing.ts';
+import { listServices, READ } from '../../client/listing.ts';
 import { didYouMean } from '../../client/service-reference.ts';
 import { FlagReader } from '../../spec/flag-reader.ts';
 import { repeatable } from '../../spec/service-flags.ts';
-import { EXIT_INTERRUPTED, runAttached } from '../../wait/attached-run.ts';
+import { type Attachment, EXIT_INTERRUPTED, NotStarted, runAttached } from '../../wait/attached-run.ts';
 import { findProjectName } from './stack-project.ts';
 
 interface RunFlags extends InteractiveFlags {
@@ -65,6 +66,7 @@ export function addStackRun(parent: Command, terminal: Terminal): void {
       user: flags.user ?? '',
       dir: flags.workdir ?? '',
       tty,
+      stopSignal: words.length > 0 || entrypoint ? stopSignalOfCommand() : '',
     };
     await withConnection(addressFor(command, terminal), async (connection) => {
       const reference = await findService(connection, given, terminal);
@@ -92,6 +94,14 @@ async function findService({ control }: Connection, given: string, terminal: Ter
   throw new CliError('failed', `There is no service "${given}". ${remedy}`);
 }
 
+/**
+ * Ctrl-C stops the task, and a command expects SIGINT for that. One that reads a file or a pipe gets SIGTERM instead,
+ * because at SIGINT psql commits what it has read so far.
+ */
+function stopSignalOfCommand(): string {
+  return fstatSync(0).isCharacterDevice() ? 'SIGINT' : 'SIGTERM';
+}
+
 function explainOldManager(error: unknown): never {
   if (!failedWith(error, 'unimplemented')) throw error;
   throw new CliError('failed', 'The managers are too old for "stack run". Run "swarmctl cluster upgrade".');
@@ -101,7 +111,7 @@ function explainOldManager(error: unknown): never {
 async function follow(
   connection: Connection,
   { id, spec }: Service,
-  options: { readonly flags: InteractiveFlags; readonly terminal: Terminal },
+  options: Attachment,
   interrupted: AbortSignal,
 ): Promise<number | undefined> {
   const { control } = connection;
@@ -114,29 +124,19 @@ async function follow(
   const detached = new AbortController();
   // It stays attached while the container stops, so that the input does not end and the last output arrives.
   const stop = (): void => {
-    options.terminal.raw().input.unpipe().destroy();
     void remove();
     setTimeout(() => detached.abort(), resolveStopGracePeriodMs(spec.task) + STOP_MARGIN_MS).unref();
   };
   interrupted.addEventListener('abort', stop);
   try {
     interrupted.throwIfAborted();
-    const exitCode = await runAttached(connection, id, options, detached.signal);
+    const exitCode = await runAttached(connection, id, { ...options, stopping: interrupted }, detached.signal);
     await remove();
     return interrupted.aborted ? undefined : exitCode;
   } catch (error) {
     if (interrupted.aborted) return void (await remove());
-    const mayHaveRun = await listTasks(control, { services: [id] }).then(
-      (tasks) =>
-        tasks.some(
-          ({ status }) =>
-            !isTerminal(status.state) || status.runningSinceMs !== undefined || status.state === 'complete',
-        ),
-      (failure: unknown) => !failedWith(failure, 'not-found'),
-    );
-    if (mayHaveRun)
-      (error as Error).message += `\nThe command may have gone on, or got only part of its input. ${advice}`;
-    else await remove();
+    if (error instanceof NotStarted) await remove();
+    else (error as Error).message += `\nThe command may have gone on, or got only part of its input. ${advice}`;
     throw error;
   }
 }

@@ -3,10 +3,12 @@ import type { Mount, RunOneOffRequest, Service, ServiceSpec, Task } from '@skep/
 import {
   definitionOf,
   emptyPlacement,
+  isEligibleFor,
   isJob,
   localVolumesOf,
   ONE_OFF_LABEL,
   pinningOf,
+  pinSettingOf,
   STACK_LABEL,
   stackOfSpec,
   toSideTask,
@@ -14,7 +16,7 @@ import {
   volumeNameOf,
 } from '@skep/objects';
 import { hostDataOf } from '@skep/orchestration';
-import { nodeRefusalOf } from '@skep/scheduling';
+import { holdersOf, nodeRefusalOf } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 
 /** For a job whose client has gone. Until then its user can look up how it has ended. */
@@ -57,8 +59,7 @@ export function toOneOffSpec(view: StoreView, service: Service, request: RunOneO
         args: hasCommand ? request.args : container.args,
         user: request.user || container.user,
         dir: request.dir || container.dir,
-        // Ctrl-C stops the task, and the command should get what it would in a terminal.
-        stopSignal: hasCommand ? 'SIGINT' : container.stopSignal,
+        stopSignal: request.stopSignal || container.stopSignal,
         labels: { ...container.labels, [ONE_OFF_LABEL]: 'True' },
         mounts: container.mounts.map((mount) => withSameVolume(view, mount, service, model)),
         ...{ tty: request.tty, openStdin: true, awaitAttach: true },
@@ -78,7 +79,12 @@ export function toOneOffSpec(view: StoreView, service: Service, request: RunOneO
 function findDataNode(view: StoreView, { id, spec }: Service, model: Task | undefined): string | undefined {
   if (model !== undefined) return model.spec.container.mounts.some(({ source }) => source) ? model.nodeId : undefined;
   const history = view.tasksOfService(id).toSorted((a, b) => b.meta.createdAtMs - a.meta.createdAtMs);
-  return hostDataOf(view, spec, history).hostData?.nodeId;
+  const [holder] = spec.task.container.mounts
+    .filter((mount) => pinSettingOf(mount) === false)
+    .flatMap(({ source }) => holdersOf(view, source))
+    .filter((node) => isEligibleFor(spec.task, node));
+  const hasPin = spec.task.container.mounts.some((mount) => pinningOf(spec, mount) !== 'ignores');
+  return hostDataOf(view, spec, history).hostData?.nodeId ?? (hasPin ? undefined : holder?.id);
 }
 
 /** A template would name another volume for the job, and a global service ignores pins that a job would follow. */
