@@ -1,10 +1,8 @@
 // Keys whose effect depends on the cluster. A file that has them still deploys where they cannot take effect.
-import type { Node, ServiceSpec } from '@skep/contracts';
+import type { ServiceSpec } from '@skep/contracts';
 import {
-  canonicalArchitecture,
   containerNameOf,
   DEFAULT_ISOLATION,
-  emptyPlacement,
   meetsConstraintsOf,
   supportsIsolation,
   withIsolation,
@@ -16,6 +14,7 @@ import type { DesiredService } from './desired-state.ts';
 import type { Inventory } from './inventory.ts';
 import { keyOf, nameOf } from './members.ts';
 import { type Problem, refused } from './problems.ts';
+import { findIgnoredPlatforms, withArchitecture } from './platforms.ts';
 
 interface FittedServices {
   readonly services: readonly DesiredService[];
@@ -33,7 +32,11 @@ export async function fitToCluster(
   if (given.every(({ spec, architecture }) => architecture === undefined && newKeysOf(spec).length === 0)) {
     return { services: given, warnings, problems };
   }
-  const [{ cluster }, { nodes }] = await Promise.all([control.getCluster({}, READ), listNodes(control)]);
+  const [{ cluster }, { nodes }, ignored] = await Promise.all([
+    control.getCluster({}, READ),
+    listNodes(control),
+    findIgnoredPlatforms(control, given),
+  ]);
   const workers = nodes.filter(({ status, description }) => status.state !== 'down' && description?.engine.version);
   const isUpgraded =
     featureLevelOf(cluster) >= LEVEL_OF_COMPOSE_KEYS &&
@@ -42,12 +45,9 @@ export async function fitToCluster(
     const subject = `service ${nameOf(service)}`;
     const { architecture } = service;
     let { spec } = service;
-    if (architecture !== undefined && hasArchitecture(nodes, architecture)) spec = withArchitecture(spec, architecture);
-    else if (architecture !== undefined) {
-      warnings.push(
-        `${subject}: Its platform is ignored, because no node is ${architecture}. It runs on the nodes' own.`,
-      );
-    }
+    const why = ignored.get(nameOf(service));
+    if (architecture !== undefined && why === undefined) spec = withArchitecture(spec, architecture);
+    if (why) warnings.push(`${subject}: Its platform is ignored, because ${why}.`);
     const keys = newKeysOf(spec);
     if (!isUpgraded && keys.length > 0) {
       warnings.push(
@@ -67,19 +67,6 @@ export async function fitToCluster(
     return { ...service, spec };
   });
   return { services, warnings, problems };
-}
-
-export function hasArchitecture(nodes: readonly Node[], architecture: string): boolean {
-  return nodes.some(
-    ({ description }) => canonicalArchitecture(description?.platform.architecture ?? '') === architecture,
-  );
-}
-
-/** A constraint replaces no task that already meets it. */
-function withArchitecture(spec: ServiceSpec, architecture: string): ServiceSpec {
-  const { placement = emptyPlacement() } = spec.task;
-  const constraints = [...placement.constraints, `node.platform.arch == ${architecture}`];
-  return { ...spec, task: { ...spec.task, placement: { ...placement, constraints } } };
 }
 
 /** The keys of the service that need feature level 11. */

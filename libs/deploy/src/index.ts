@@ -8,4 +8,4 @@ export { removeStack } from './stack-removal.ts';
 export type { Step } from './steps.ts';
 export type { Stacks } from './deploy-lease.ts';
 export { findMissingVolumes } from './external-volumes.ts';
-export { hasArchitecture } from './cluster-support.ts';
+export { findIgnoredPlatforms } from './platforms.ts';

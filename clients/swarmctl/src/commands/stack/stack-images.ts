@@ -1,11 +1,11 @@
 import type { StackBuild } from '@skep/compose';
-import { hasArchitecture, type Problem } from '@skep/deploy';
+import { findIgnoredPlatforms, type Problem } from '@skep/deploy';
 import { buildTagOf } from '@skep/objects';
 import { CliError, failedWith } from '../../cli/cli-error.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { printedWarnings, warn } from '../../cli/warning.ts';
 import type { Connection } from '../../client/connection.ts';
-import { listNodes, READ } from '../../client/listing.ts';
+import { READ } from '../../client/listing.ts';
 import { RemoteEngine } from '../../client/node-engine.ts';
 import type { StackInput } from './stack-input.ts';
 
@@ -18,16 +18,16 @@ export interface BuiltImages {
 /** Builds every image, even after one has failed. For a plan the images get no names, so no later deploy finds them. */
 export async function buildImages(
   connection: Connection,
-  input: StackInput,
+  { builds, defined }: StackInput,
   terminal: Terminal,
   { isQuiet, isPlan }: { readonly isQuiet: boolean; readonly isPlan: boolean },
 ): Promise<BuiltImages> {
   const images = new Map<string, string>();
   const problems: Problem[] = [];
-  const builds = await withUsablePlatforms(connection, input);
   if (builds.length === 0) return { images, problems };
   const api = RemoteEngine.ofCluster(connection);
   const { buildImage } = await import('./build-image.ts');
+  const ignoredPlatforms = await findIgnoredPlatforms(connection.control, defined.services);
   const built = new Map<string, string>();
   const needed = new Set(builds.flatMap(servicesNeededBy));
   for (const build of builds) {
@@ -39,7 +39,10 @@ export async function buildImages(
     images.set(build.service, build.image);
     try {
       const names = isPlan ? [] : [build.image, ...build.tags];
-      const resolved = withServiceImages(build, built);
+      const resolved = withServiceImages(
+        ignoredPlatforms.has(build.service) ? { ...build, platforms: [] } : build,
+        built,
+      );
       if (build.pull && !resolved.pull) warnOnce("build.pull is ignored, because no registry has a service's build.");
       const imageId = await buildImage(api, resolved, {
         names,
@@ -61,20 +64,6 @@ export async function buildImages(
     }
   }
   return { images: new Map([...images, ...built]), problems };
-}
-
-/** A deploy ignores a service's platform if no node has it. The service's build must do the same. */
-async function withUsablePlatforms(
-  { control }: Connection,
-  { builds, defined }: StackInput,
-): Promise<readonly StackBuild[]> {
-  const wanted = new Map(defined.services.map(({ spec, architecture }) => [spec.annotations.name, architecture]));
-  if (!builds.some(({ service }) => wanted.get(service))) return builds;
-  const { nodes } = await listNodes(control);
-  return builds.map((build) => {
-    const architecture = wanted.get(build.service);
-    return architecture === undefined || hasArchitecture(nodes, architecture) ? build : { ...build, platforms: [] };
-  });
 }
 
 function servicesNeededBy({ additionalContexts }: StackBuild): readonly string[] {
