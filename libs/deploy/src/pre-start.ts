@@ -1,14 +1,6 @@
 // Each pre_start step is a migration: a service that runs once, and that the next step or the service waits for.
 import type { Mount, ServiceSpec } from '@skep/contracts';
-import {
-  emptyPlacement,
-  type PreStartStep,
-  resolveReplicas,
-  STACK_LABEL,
-  stackOfSpec,
-  STEP_OF_LABEL,
-  toSideTask,
-} from '@skep/objects';
+import { emptyPlacement, type PreStartStep, STACK_LABEL, stackOfSpec, STEP_OF_LABEL, toSideTask } from '@skep/objects';
 import type { DesiredService } from './desired-state.ts';
 
 /** The service's steps, and then the service. Its own image must be resolved, and `resolve` does that for others. */
@@ -17,7 +9,7 @@ export async function withPreStartSteps(
   resolve: (step: DesiredService) => Promise<DesiredService>,
 ): Promise<readonly DesiredService[]> {
   const { spec, preStart = [] } = service;
-  if (preStart.length === 0 || resolveReplicas(spec.mode) === 0) return [service];
+  if (preStart.length === 0) return [service];
   const own = spec.dependsOn?.services ?? [];
   const steps: DesiredService[] = [];
   let awaited = own.map(({ restart: _, ...dependency }) => dependency);

@@ -1,6 +1,6 @@
 // Reads `pre_start`. A deploy makes a migration of each step, once it knows the service's image and mounts.
 import type { Mount, ServiceSpec } from '@skep/contracts';
-import { pinningOf, type PreStartStep, runsOneTask, volumeScopeOf } from '@skep/objects';
+import { pinningOf, type PreStartStep, resolveReplicas, runsOneTask, volumeScopeOf } from '@skep/objects';
 import { toServiceSpec } from '../document-to-spec.ts';
 import { toEntries } from './normalise-pairs.ts';
 import type { ServiceEntry } from './service-networks.ts';
@@ -13,6 +13,7 @@ export function toPreStartSteps(
   { names, inputs }: { readonly names: StackNames; readonly inputs: StackInputs },
 ): readonly PreStartStep[] | undefined {
   if (!service.pre_start?.length) return undefined;
+  if (resolveReplicas(spec.mode) === 0) parent.warn(['pre_start'], 'runs although the service has no replicas.');
   const unshared = spec.task.container.mounts.filter((mount) => !mount.readOnly && !isShared(spec, mount));
   if (unshared.length > 0) {
     const targets = unshared.map(({ target }) => target).join(', ');

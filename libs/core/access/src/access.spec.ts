@@ -244,7 +244,7 @@ describe('a service and a container with the same setting', () => {
     ['root', { devices: { ...devices, requests: [{ count: 1 }] } }, {}, { DeviceRequests: [{ Count: 1 }] }],
     ['root', { security: { ...security, labelOptions: ['disable'] } }, {}, { SecurityOpt: ['label=disable'] }],
     ['root', {}, { networks: [{ target: 'host', aliases: [] }] }, { NetworkMode: 'host' }],
-    ['root', { mounts: [{ type: 'bind', source: '/' }] }, {}, { Binds: ['/:/host'] }],
+    ['root', { mounts: [{ type: 'bind', source: '/', target: '/host' }] }, {}, { Binds: ['/:/host'] }],
     ['root', ...driver({ o: 'bind' })],
     ['admin', ...logging('syslog', { 'syslog-address': 'unix:///run/x' })],
     ['admin', ...logging('fluentd', {})],

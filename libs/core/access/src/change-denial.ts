@@ -2,7 +2,7 @@ import { compareText } from '@skep/base';
 import type { Route, Service, ServiceSpec, Volume } from '@skep/contracts';
 import {
   asksForApiSocket,
-  containerNameOf,
+  CONTAINER_NAME_LABEL,
   deepEqual,
   filesKeyOf,
   formerVersions,
@@ -13,6 +13,7 @@ import {
   isLocalVolume,
   isOneOff,
   listedImageName,
+  mayAskForLabels,
   resolvePort,
   routesOf,
   secretsOfRoute,
@@ -154,7 +155,27 @@ function runsTheSame(view: StoreView, given: ServiceSpec, previous: ServiceSpec)
   const { image, imageId } = given.task.container;
   const followsName = imageId === view.get('image', listedImageName(image) ?? '')?.imageId;
   const spec = followsName ? withImageId(given, task.container.imageId) : given;
-  return deepEqual({ ...spec, mode, task: { ...spec.task, forceUpdate: task.forceUpdate } }, previous);
+  const restarted = { ...spec, mode, task: { ...spec.task, forceUpdate: task.forceUpdate } };
+  return deepEqual(withoutHarmlessKeys(restarted, previous), withoutHarmlessKeys(previous, previous));
+}
+
+/**
+ * Leaves out `container_name`, `depends_on.restart` and a new `platform`. They run nothing new, and an unchanged file
+ * adds them to a service that an older release has stored.
+ */
+function withoutHarmlessKeys(spec: ServiceSpec, previous: ServiceSpec): object {
+  const { annotations, task, dependsOn } = spec;
+  const constraints = task.placement?.constraints.filter(
+    (one) => !one.startsWith('node.platform.arch == ') || previous.task.placement?.constraints.includes(one),
+  );
+  // A template could put the label's value into a mount or a variable.
+  const omitted = mayAskForLabels(task.container) ? {} : { [CONTAINER_NAME_LABEL]: undefined };
+  return {
+    ...spec,
+    annotations: { ...annotations, labels: { ...annotations.labels, ...omitted } },
+    task: { ...task, placement: { ...task.placement, constraints } },
+    dependsOn: dependsOn?.services.map(({ restart: _, ...dependency }) => dependency),
+  };
 }
 
 /** Why running code in the service would give the caller more than its role does. */
@@ -253,9 +274,7 @@ function stackGrantsOf({ view, principal, volumes }: Question, service: Service)
     const named = grant(key, () => volumeNamesDenial(view, principal, names, volumes));
     return owner === undefined ? [named] : [named, label];
   });
-  const containerName = containerNameOf(service.spec) ?? '';
   return [
-    grant(`container name ${containerName}`, () => nameDenial(view, principal, containerName)),
     ...networks.flatMap(({ target, aliases }) => [
       reference('network', target),
       ...aliases.map((alias) => grant(`alias ${target} ${alias}`, () => nameDenial(view, principal, alias))),

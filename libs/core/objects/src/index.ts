@@ -431,8 +431,11 @@ export {
 export { DEFAULT_ISOLATION, supportsIsolation, withIsolation, withRequestedIsolation } from './services/isolation.ts';
 export { CONTAINER_NAME_LABEL, containerNameOf } from './networks/container-name.ts';
 export {
+  isEndedRun,
+  isExclusiveRun,
   isOneOff,
   isOneOffContainer,
+  isPreStartStep,
   ONE_OFF_LABEL,
   oneOffNameOf,
   type PreStartStep,

@@ -1,6 +1,7 @@
 import type { DependencyCondition, Service, Task, UpdateState } from '@skep/contracts';
 import {
   formerVersions,
+  isEndedRun,
   isJob,
   oneOffNameOf,
   type ResolvedDependency,
@@ -41,8 +42,7 @@ export function findUnmetDependency(
   }
   const name = oneOffNameOf(service.spec);
   const run = view.byName('service', name);
-  const isRunning =
-    run?.spec.oneOffOf === service.spec.annotations.name && run.jobStatus?.runs[0]?.endedAtMs === undefined;
+  const isRunning = run?.spec.oneOffOf === service.spec.annotations.name && !isEndedRun(run);
   return isRunning ? { service: name, text: `waiting for the one-off run ${name}, which runs its program` } : undefined;
 }
 

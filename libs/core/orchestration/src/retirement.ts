@@ -1,6 +1,6 @@
 // A service that leaves its stack retires: it serves until the release has succeeded. These are the exceptions.
 import type { Service, ServiceSpec, Task } from '@skep/contracts';
-import { resolvePort, STEP_OF_LABEL } from '@skep/objects';
+import { resolvePort } from '@skep/objects';
 import { explainTask, PlacementIndex } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 
@@ -13,7 +13,6 @@ interface Successor {
 /** Why a service cannot run beside its successors, as in "because …". Undefined if it can. */
 export function whyRemovedFirst(leaving: Service, successors: readonly Successor[]): string | undefined {
   if (leaving.spec.schedule !== undefined) return 'its schedule must not run twice';
-  if (STEP_OF_LABEL in leaving.spec.annotations.labels) return 'a pre_start step serves nobody';
   const held = new Set(claimsOf(leaving.spec, [...(leaving.spec.endpoint?.ports ?? []), ...leaving.endpoint.ports]));
   for (const { spec, current } of successors) {
     // What the two share already does no harm for a little longer.

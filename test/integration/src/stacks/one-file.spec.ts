@@ -103,7 +103,7 @@ describe('one Compose file', needsPrograms({ compose: COMPOSE }), () => {
     const run = shell("$S stack run web sh -c 'touch /uploads/long; sleep 999'");
     await untilFile('long');
     await must('service', 'rm', ...(await runs()));
-    expect(await run).toMatchObject({ stderr: expect.stringContaining('did not finish') });
+    expect(await run).toMatchObject({ stderr: expect.stringContaining('The command was stopped') });
 
     writeFileSync(`${root}/tty.sh`, `echo $$ >pid; exec $S stack run web sh -c 'tty && touch /uploads/tty; sleep 999'`);
     const terminal = shell("script -qec 'sh tty.sh' /dev/null");
@@ -153,6 +153,8 @@ describe('one Compose file', needsPrograms({ compose: COMPOSE }), () => {
     const line = '$S stack deploy --no-resolve-image -c agent.yaml shop';
     expect((await shell(line)).stderr).toContain("PID namespace and the host's IPC namespace, which amounts to root");
     expect((await shell(line, 'boss')).code).toBe(0);
+    writeFileSync(`${root}/agent.yaml`, AGENT.replace('pid:', 'container_name: monitor, pid:'));
+    expect(await shell(line)).toMatchObject({ code: 0 });
     expect((await shell('$S stack run agent true')).stderr).toContain('amounts to root');
     expect((await shell('$S stack run agent ps', 'boss')).stdout).toContain('dockerd');
   });

@@ -1,5 +1,5 @@
 // One-off runs and pre_start steps run a command in a service's surroundings, without being one of its replicas.
-import type { ContainerSpec, ServiceSpec, TaskSpec } from '@skep/contracts';
+import type { ContainerSpec, Service, ServiceSpec, TaskSpec } from '@skep/contracts';
 import { emptyPlacement } from '../specs/empty-specs.ts';
 import { NAME_LENGTH_MAX } from '../validation/text-check.ts';
 import { API_SOCKET_LABEL } from './api-socket.ts';
@@ -57,6 +57,20 @@ export function toSideTask(task: TaskSpec, env: readonly string[]): TaskSpec {
 /** Such a job has its stack's label, but belongs to no file and no revision. */
 export function isOneOff({ spec }: { readonly spec: ServiceSpec }): boolean {
   return spec.oneOffOf !== undefined;
+}
+
+/** Whether it is a one-off run that only waits for its removal. */
+export function isEndedRun(service: Service): boolean {
+  return isOneOff(service) && service.jobStatus?.runs[0]?.endedAtMs !== undefined;
+}
+
+/** Whether it is a one-off run of its service's own program, and so counts as a server of its data. */
+export function isExclusiveRun(service: { readonly spec: ServiceSpec }): boolean {
+  return isOneOff(service) && service.spec.annotations.name.endsWith('-run');
+}
+
+export function isPreStartStep({ spec }: { readonly spec: ServiceSpec }): boolean {
+  return STEP_OF_LABEL in spec.annotations.labels;
 }
 
 export function isOneOffContainer({ labels }: { readonly labels: Readonly<Record<string, string>> }): boolean {

@@ -2,6 +2,7 @@ import { compareText } from '@skep/base';
 import type { Mount, Service, Task } from '@skep/contracts';
 import {
   compareTaskStates,
+  isEndedRun,
   isLocalVolume,
   isTerminal,
   localVolumesOf,
@@ -95,9 +96,11 @@ function taskIndexOf(view: StoreView, { id }: Service): TaskIndex {
 function indexOf(services: readonly Service[]): MountIndex {
   const known = INDEXES.get(services);
   if (known !== undefined) return known;
-  const mounts = services.flatMap((service) =>
-    service.spec.task.container.mounts.filter(isLocalVolume).map((mount) => ({ service, mount })),
-  );
+  const mounts = services
+    .filter((service) => !isEndedRun(service))
+    .flatMap((service) =>
+      service.spec.task.container.mounts.filter(isLocalVolume).map((mount) => ({ service, mount })),
+    );
   const fixed = mounts.filter(({ mount }) => volumeScopeOf(mount) === 'service');
   const index = {
     byName: Map.groupBy(fixed, ({ service, mount }) => volumeNameOf(service, mount, 1) ?? ''),

@@ -2,7 +2,7 @@ import { computeIpv6PoolFill, computeNetworkFills, computePoolFill, computeRoute
 import { Counter, Gauge, Histogram, LATENCY_BUCKETS_SECONDS, type Registry } from '@skep/adapter-prometheus';
 import { inSteps, raise, type Steps } from '@skep/base';
 import { type AutoscaleOutcome, enums, type Service, type VolumeDeed } from '@skep/contracts';
-import { isJob } from '@skep/objects';
+import { isJob, isOneOff } from '@skep/objects';
 import { completedReplicas } from '@skep/orchestration';
 import type { ArchiveStream, Clock } from '@skep/ports';
 import type { ChangeEvent, StoreView } from '@skep/store';
@@ -299,7 +299,7 @@ export class ManagerMetrics
       collect() {
         this.reset();
         for (const { spec, jobStatus } of store.view.list('service')) {
-          if (!isJob(spec.mode)) continue;
+          if (!isJob(spec.mode) || isOneOff({ spec })) continue;
           this.set({ service: spec.annotations.name }, jobStatus?.runs.at(-1)?.state === 'failed' ? 1 : 0);
         }
       },

@@ -8,7 +8,7 @@ import type {
   StackRevision,
   WrittenServices,
 } from '@skep/contracts';
-import { EMPTY_META, normaliseOrigin, stackOfSpec } from '@skep/objects';
+import { EMPTY_META, isPreStartStep, normaliseOrigin, stackOfSpec } from '@skep/objects';
 import {
   hasCompleted,
   historyOf,
@@ -247,7 +247,10 @@ export class RevisionHistory {
     const release = newest?.watch?.release ?? newest?.unpromoted;
     const canaries = services.filter(isCanary).map(toReleasedService);
     const unpromoted = release && canaries.length > 0 ? { ...release, services: canaries } : undefined;
-    if (newest?.cause !== 'found' && release?.prunes !== false && !unpromoted) this.retired = this.retiring;
+    if (newest?.cause !== 'found' && !unpromoted) {
+      // A pre_start step that its service has dropped needs no --prune.
+      this.retired = this.retiring.filter((one) => release?.prunes !== false || isPreStartStep(one));
+    }
     const completedServices = services.filter((service) => hasCompleted(this.view, service)).map(nameOf);
     this.end({ state: 'succeeded', completedServices, ...(unpromoted && { unpromoted }) });
   }

@@ -675,6 +675,7 @@ describe("a verification's copy", () => {
     const world = await verifyWith([mount('volume', 'wal', true), mount('volume', 'cache'), ...binds], {
       devices,
       privileged: true,
+      isolation: { hostPid: true, hostIpc: true, runtime: '' },
     });
     const { container, networks } = world.copy.task;
     expect(validateServiceSpec(world.copy)).toEqual([]);
@@ -687,7 +688,7 @@ describe("a verification's copy", () => {
       ['', false],
     ]);
     expect(networks).toMatchObject([{ target: 'none' }]);
-    expect(JSON.stringify(container)).not.toMatch(/privileged|ttyUSB|188/);
+    expect(JSON.stringify(container)).not.toMatch(/hostPid|privileged|ttyUSB|188/);
     expect(world.operation.notes[0]).toContain('an empty folder at /at/a,bdirectory');
     expectServing(world, 2);
   });

@@ -2,6 +2,7 @@
 
 import type { Mount, Service, ServiceSpec, Task, VolumeOperation } from '@skep/contracts';
 import {
+  DEFAULT_ISOLATION,
   EMPTY_META,
   emptyPlacement,
   isTerminal,
@@ -30,10 +31,12 @@ const KILLED = 137;
 /** The copy has no network and none of the node's devices but GPUs, so the original keeps running undisturbed. */
 function scratchSpecOf(service: Service, operation: VolumeOperation, mounts: readonly Mount[]): ServiceSpec {
   const { resources, logDriver } = service.spec.task;
-  const { privileged, devices, ...container } = service.spec.task.container;
+  const { privileged, devices, isolation, ...container } = service.spec.task.container;
   const access = {
     ...(privileged === true && { capabilityAdd: ['ALL'], capabilityDrop: [] }),
     ...(devices && { devices: { ...devices, mappings: [], cgroupRules: [] } }),
+    // In the host's namespaces, the copy would reach the live server's processes and shared memory.
+    ...(isolation?.runtime && { isolation: { ...DEFAULT_ISOLATION, runtime: isolation.runtime } }),
   };
   const { reservations: _, ...limits } = resources ?? {};
   return normaliseServiceSpec({

@@ -1,6 +1,6 @@
 import { mustExist } from '@skep/base';
 import type { Service, Task, VolumeOperation, VolumeSnapshot } from '@skep/contracts';
-import { isJob, minuteOf, pinningOf, shortSnapshotId } from '@skep/objects';
+import { isJob, isPreStartStep, minuteOf, pinningOf, shortSnapshotId } from '@skep/objects';
 import { isOneShot } from '@skep/orchestration';
 import { servicesMounting } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
@@ -127,7 +127,9 @@ export function verifiedServiceOf(view: StoreView, volume: string): Service | un
     .toSorted((a, b) => Number(a.mount.readOnly) - Number(b.mount.readOnly))
     .map(({ service }) => service);
   const holder = policyOf(view, volume)?.service;
-  const services = [...(holder === undefined ? [] : [holder]), ...users].filter(({ spec }) => !isJob(spec.mode));
+  const services = [...(holder === undefined ? [] : [holder]), ...users].filter(
+    (one) => !isJob(one.spec.mode) && !isPreStartStep(one),
+  );
   // A server with "restart: on-failure" counts as one that can end, but a migration is the likelier case.
   return services.find((service) => !isOneShot(service)) ?? services[0];
 }

@@ -3,6 +3,8 @@ import type { Mount, Service, StoredBackupPolicy, VolumeBackupPolicy } from '@sk
 import {
   isExternalVolume,
   isJob,
+  isOneOff,
+  isPreStartStep,
   pinningOf,
   STACK_LABEL,
   stackOfSpec,
@@ -43,6 +45,7 @@ function inheritedPolicyOf(view: StoreView, volume: string): ServicePolicy | und
     2 * Number(isJob(service.spec.mode)) + Number(mount.readOnly);
   const [heir] = servicesMounting(view, volume)
     .filter(({ service }) => (stackOfSpec(service.spec) ?? '') === stored.stack)
+    .filter(({ service }) => !isPreStartStep(service) && !isOneOff(service))
     .filter((use) => pinningOf(use.service.spec, use.mount) !== 'ignores' && !otherOwnerOf(view, volume, use))
     .sort((a, b) => rankOf(a) - rankOf(b));
   const method = stored.policy.method === 'dump' ? 'pause' : stored.policy.method;

@@ -2,6 +2,8 @@ import { withIsolation } from '@skep/objects';
 import { describe, expect, it } from 'vitest';
 import { membersOf } from '@skep/orchestration';
 import { server, StackWorld } from '../../../../testing/stack-world.ts';
+import { holdsReplicas } from './sharing-decisions.ts';
+import { verifiedServiceOf } from '../../../volumes/backups/verification-runner.ts';
 
 function aWorld(level) {
   const world = new StackWorld(1, level);
@@ -54,6 +56,24 @@ describe('pre_start', () => {
     expect([starts(world), world.stopped, world.revisions[0].state]).toEqual([['web-pre-start-1'], [], 'failed']);
     await world.release(file('2', []), SETTLED);
     expect([starts(world), world.store.view.count('service')]).toEqual([['web', 'web'], 2]);
+  });
+
+  it("shows no sharing, and is not the volume's server", async () => {
+    const world = aWorld();
+    for (const scale of [1, 2]) {
+      const db = server('once:1', 'data:/d', { scale, restart: 'on-failure', pre_start: [{ command: 'chown' }] });
+      await world.release({ db });
+    }
+    expect(holdsReplicas(world.service('shop_db'))).toBe(true);
+    expect(verifiedServiceOf(world.store.view, 'shop_data').spec.annotations.name).toBe('shop_db');
+  });
+
+  it('is not repeated after a release without replicas, or a failed one without the step', async () => {
+    const world = aWorld();
+    const web = { image: 'app:1', scale: 1, pre_start: [{ image: 'once:1' }] };
+    for (const one of [web, { ...web, scale: 0 }, web, { image: 'bad:1' }, web])
+      await world.release({ web: one }, SETTLED);
+    expect(starts(world).filter((name) => name !== 'web')).toEqual(['web-pre-start-1']);
   });
 
   it('holds up no backup after its failure or its rollback', async () => {
@@ -173,13 +193,29 @@ describe('pid, ipc, runtime and platform', () => {
     expect(starts(world)).toEqual(['db', 'web', 'web']);
   });
 
+  it('neither repeat a job nor strand data for a platform', async () => {
+    const world = aWorld();
+    const file = (more) => ({
+      db: server('pg:16', 'data:/d', more),
+      job: { image: 'once:1', deploy: { mode: 'replicated-job' }, ...more },
+    });
+    await world.release(file({}));
+    const node = world.store.view.get('node', world.store.view.get('pin', 'shop_data').nodeId);
+    const description = { ...node.description, platform: { os: 'linux', architecture: 'arm64' } };
+    world.store.seed({ action: 'update', kind: 'node', object: { ...node, description } });
+    expect(String(await world.release(file({ platform: 'linux/amd64' })))).toMatch(
+      /its data is on node.*run the job again/,
+    );
+    expect([world.started.length, world.revisions[0].state]).toEqual([2, 'succeeded']);
+  });
+
   it('stop nothing for a platform, whether or not the nodes have it', async () => {
     const world = aWorld();
     await world.release({ web: { image: 'app:1' } });
     expect(await world.release({ web: { image: 'app:1', platform: 'linux/x86_64' } })).toEqual([]);
     expect(taskSpec(world).placement.constraints).toEqual(['node.platform.arch == amd64']);
     expect(String(await world.release({ web: { image: 'app:1', platform: 'linux/arm64/v8' } }))).toContain(
-      'no node is arm64',
+      'no node that it may use is arm64',
     );
     expect([starts(world), world.stopped]).toEqual([['web'], []]);
   });

@@ -4,9 +4,11 @@ import type { Service, ServiceSpec } from '@skep/contracts';
 import { containerNameOf, isPredefinedNetwork, stackOfSpec } from '@skep/objects';
 import { featureLevelOf, LEVEL_OF_COMPOSE_KEYS, type StoreView } from '@skep/store';
 
-/** Marks the service if another one has its container name, and clears the mark once none has. */
+/** Marks the service while its container name is another service's, or has the prefix of another stack. */
 export function withContainerNameClaim(view: StoreView, { privateContainerName: _, ...service }: Service): Service {
-  const isSecond = featureLevelOf(view.cluster()) >= LEVEL_OF_COMPOSE_KEYS && findHolder(view, service.spec);
+  const isSecond =
+    featureLevelOf(view.cluster()) >= LEVEL_OF_COMPOSE_KEYS &&
+    (findHolder(view, service.spec) || hasForeignPrefix(view, service.spec));
   return isSecond ? { ...service, privateContainerName: true } : service;
 }
 
@@ -15,9 +17,20 @@ export function containerNameWarnings(view: StoreView, spec: ServiceSpec): reado
   if (name === undefined) return [];
   const owner = neighboursOf(view, spec).find((other) => namesOf(other.spec).includes(name));
   const rival = (owner ?? findHolder(view, spec))?.spec.annotations.name;
-  if (rival === undefined) return [];
+  if (rival === undefined) {
+    return hasForeignPrefix(view, spec)
+      ? [`Its container_name "${name}" has another stack's prefix, so only its own stack can use it.`]
+      : [];
+  }
   const where = owner === undefined ? 'For other stacks' : 'On their shared network';
   return [`${where}, its container_name "${name}" still leads to service "${rival}". Choose another name.`];
+}
+
+function hasForeignPrefix(view: StoreView, own: ServiceSpec): boolean {
+  const name = containerNameOf(own);
+  const isForeign = (stack: string | undefined): boolean =>
+    stack !== undefined && stack !== stackOfSpec(own) && name?.startsWith(`${stack.toLowerCase()}_`) === true;
+  return name !== undefined && view.list('service').some(({ spec }) => isForeign(stackOfSpec(spec)));
 }
 
 function findHolder(view: StoreView, spec: ServiceSpec): Service | undefined {

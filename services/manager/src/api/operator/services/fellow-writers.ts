@@ -4,7 +4,6 @@ import {
   deepEqual,
   directoryOf,
   isExternalVolume,
-  isOneOff,
   isOnNodeDisk,
   listedImageName,
   pinningOf,
@@ -40,7 +39,7 @@ export function findFellowWriters(
     const isNew = !had.some((one) => one.volume === volume && directoryOf(own).startsWith(directoryOf(one.mount)));
     const pin = view.get('pin', volume);
     return services.flatMap((other) =>
-      (other.id === after.id || isOneOff(other) ? [] : writesOf(other)).flatMap(({ volume: name, mount }) => {
+      (other.id === after.id ? [] : writesOf(other)).flatMap(({ volume: name, mount }) => {
         if (name !== volume || !writesOverlap(own, mount)) return [];
         const pinnings = [pinningOf(after.spec, own), pinningOf(other.spec, mount)];
         const isPinned = pinnings.includes('claims') || (pin !== undefined && pinnings.includes('follows'));

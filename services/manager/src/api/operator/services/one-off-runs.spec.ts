@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { server, StackWorld } from '../../../../testing/stack-world.ts';
 import { startsOwnProgram } from './own-program.ts';
+import { suitabilityRefusal } from '../../../volumes/local-volumes/moves/move-refusals.ts';
 
 async function run(world, name, ...args) {
   const request = { reference: `shop_${name}`, entrypoint: [], args, env: [], user: '', dir: '', tty: false };
@@ -66,6 +67,16 @@ describe('a one-off run', () => {
     expect([world.peak, statesOf(world, world.service('shop_db'))]).toEqual([1, ['running']]);
   });
 
+  it('keeps a renamed server waiting too', async () => {
+    const world = new StackWorld();
+    await world.release(scaled(0));
+    const job = await run(world, 'db');
+    await world.release({ pg: server() }, { prune: true });
+    await world.remove(job.id);
+    await world.pass(5);
+    expect([world.peak, statesOf(world, world.service('shop_pg'))]).toEqual([1, ['running']]);
+  });
+
   it('does not overlap a scheduled run of the same command', async () => {
     const world = new StackWorld();
     await world.release({ nightly: { image: 'app:1', 'x-schedule': '0 3 1 1 *' } });
@@ -90,6 +101,21 @@ describe('a one-off run', () => {
     await expect(world.control.createService({ spec })).rejects.toThrow('cannot be changed');
     await world.run(11 * 60_000);
     expect(world.store.view.get('service', job.id)).toBeUndefined();
+  });
+
+  it('does not tie a restore to its lost node', async () => {
+    const world = new StackWorld();
+    await world.release(scaled(1));
+    const [{ nodeId }] = tasksOf(world, await run(world, 'db', 'report'));
+    world.setNodeState(nodeId, 'down');
+    const { view } = world.store;
+    expect(
+      suitabilityRefusal(
+        view,
+        ['shop_data'],
+        view.list('node').find(({ id }) => id !== nodeId),
+      ),
+    ).toBeUndefined();
   });
 
   it('gives up on a node that takes no tasks', async () => {

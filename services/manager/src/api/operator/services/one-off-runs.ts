@@ -117,8 +117,15 @@ function refuseSecondCopy(view: StoreView, service: Service): void {
   const rivals = findFellowWriters(view, { before: service, after: service }, view.list('service'))
     .map(({ other }) => other)
     .filter((other) => sharingBetween(service, other)?.allowed === false);
-  const first =
-    view.byName('service', oneOffNameOf(service.spec)) ?? [service, ...rivals].find((one) => isActive(view, one));
+  const runName = oneOffNameOf(service.spec);
+  const namesake = view.byName('service', runName);
+  if (namesake !== undefined && !isOneOff(namesake)) {
+    throw new RpcError(
+      'already-exists',
+      `This run needs the name "${runName}", which a service has. Rename that service.`,
+    );
+  }
+  const first = namesake ?? [service, ...rivals].find((one) => isActive(view, one));
   if (first === undefined) return;
   throw new RpcError(
     'failed-precondition',

@@ -2,7 +2,9 @@
 import type { Service, ServiceNames, ServiceSpec } from '@skep/contracts';
 import {
   deepEqual,
+  isExclusiveRun,
   isOnNodeDisk,
+  isPreStartStep,
   pinSettingOf,
   resolveReplicas,
   routesOf,
@@ -47,7 +49,7 @@ export function withSharingDecisions(view: StoreView, after: Service, deployedWi
     if (allowed === undefined || known?.allowed === true) return;
     decisions.set(other.id, { serviceId: other.id, allowed, sequence: (known?.sequence ?? 0) + 1 });
   };
-  const servers = view.list('service').filter(({ spec }) => spec.mode.kind === 'replicated');
+  const servers = view.list('service').filter((one) => one.spec.mode.kind === 'replicated' || isExclusiveRun(one));
   const fellows = findFellowWriters(view, write, servers);
   decide(after, mayReplicasShare(view, write, fellows));
   for (const fellow of fellows) decide(fellow.other, mayShare(write, fellow));
@@ -94,6 +96,8 @@ function mayReplicasShare(
   // A backup tool beside a database shows nothing, but another part of the same application does.
   const showsSharing = ({ other, hasSameTarget }: FellowWriter): boolean =>
     hasSameTarget &&
+    !isPreStartStep(other) &&
+    !isExclusiveRun(other) &&
     sharingBetween(after, other)?.allowed !== false &&
     (hasSameImage(after.spec, other.spec, 'any-tag') || expectsWriters(other.spec) || !isSole(other));
   const isShared = (name: string): boolean => fellows.some((one) => one.volume === name && showsSharing(one));

@@ -1,6 +1,13 @@
 // Two servers on one data directory corrupt it. These rules judge only a service that starts to write to a volume.
 import type { Service } from '@skep/contracts';
-import { resolveReplicas, SHARE_VOLUMES_LABEL, sharesVolumes, sharingBetween, stackOfSpec } from '@skep/objects';
+import {
+  isOneOff,
+  resolveReplicas,
+  SHARE_VOLUMES_LABEL,
+  sharesVolumes,
+  sharingBetween,
+  stackOfSpec,
+} from '@skep/objects';
 import { hasCompleted } from '@skep/orchestration';
 import { RpcError } from '@skep/ports';
 import type { StoreView } from '@skep/store';
@@ -69,7 +76,8 @@ export function writerWarnings(
 /** The services that write where `after` does and `before` did not, unless the user has said that they may. */
 function findNewFellows(view: StoreView, change: ServiceWrite, services: readonly Service[]): readonly FellowWriter[] {
   return findFellowWriters(view, change, services).filter(
-    ({ other, isNew, isExternal }) => isNew && !isExternal && ![change.after.spec, other.spec].some(sharesVolumes),
+    ({ other, isNew, isExternal }) =>
+      isNew && !isExternal && !isOneOff(other) && ![change.after.spec, other.spec].some(sharesVolumes),
   );
 }
 

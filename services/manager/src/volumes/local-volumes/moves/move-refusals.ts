@@ -6,6 +6,7 @@ import {
   HOST_DATA_REMEDY,
   hostDataOn,
   hostnameOf,
+  isOneOff,
   isTerminal,
   localVolumesOf,
   pinningOf,
@@ -172,10 +173,12 @@ function hostPortsIn(ports: readonly PortConfig[]): readonly string[] {
     .map(({ publishedPort, protocol }) => `${publishedPort}/${protocol}`);
 }
 
-/** The services whose tasks go where the volumes go. */
+/** The services whose tasks go where the volumes go. A one-off run never starts again. */
 export function followersOf(view: StoreView, volumes: readonly string[]): readonly Service[] {
   const uses = volumes.flatMap((name) => servicesMounting(view, name));
-  const following = uses.filter(({ service, mount }) => pinningOf(service.spec, mount) !== 'ignores');
+  const following = uses.filter(
+    ({ service, mount }) => pinningOf(service.spec, mount) !== 'ignores' && !isOneOff(service),
+  );
   return [...new Set(following.map(({ service }) => service))];
 }
 
