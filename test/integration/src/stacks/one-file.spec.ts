@@ -16,7 +16,8 @@ x-app: &app
   stop_grace_period: 0s
 x-quick: &quick { update_config: { monitor: 1s } }
 services:
-  db: { image: "skep/web:1", container_name: shop-postgres, expose: [80], volumes: ["data:/data"], deploy: *quick }
+  db: { image: "skep/web:1", container_name: shop-postgres, expose: [80], volumes: ["data:/data"],
+        deploy: { <<: *quick, placement: { constraints: [node.role == worker] } } }
   migrate: { <<: *app, command: "sh -c 'echo migrated >>/uploads/log'", depends_on: [db], deploy: *quick }
   web:
     <<: *app
@@ -157,5 +158,27 @@ describe('one Compose file', needsPrograms({ compose: COMPOSE }), () => {
     expect(await shell(line)).toMatchObject({ code: 0 });
     expect((await shell('$S stack run agent true')).stderr).toContain('amounts to root');
     expect((await shell('$S stack run agent ps', 'boss')).stdout).toContain('dockerd');
+  });
+
+  it("restores a lost node's volume without waiting for the run that was on it", async () => {
+    await shell('mkdir repository; $S secret create password token', 'boss');
+    await must(
+      'cluster',
+      'update',
+      '--backup-repository',
+      `${root}/repository`,
+      '--backup-password-secret',
+      'password',
+    );
+    await shell('$S stack run db touch /data/saved');
+    await must('volume', 'backup', 'shop_data');
+    const run = shell("$S stack run db sh -c 'touch /data/lost; sleep 999'");
+    await until('the run', async () => (await shell('$S exec db test -e /data/lost')).code === 0);
+    const [task] = await fixture.running('shop_db', 1);
+    await (await fixture.workerOf(task)).host.crash();
+    await until('the loss', async () => /down/i.test(await must('node', 'ls')));
+    await must('volume', 'restore', 'shop_data');
+    expect((await shell('$S exec db ls /data')).stdout).toBe('saved\n');
+    expect(await run).toMatchObject({ code: 1, stderr: expect.stringContaining('may have gone on') });
   });
 });

@@ -11,6 +11,7 @@ import type { OperationRun } from './operation-run.ts';
 import { STOP_STATE } from './operation-state.ts';
 import { holdsUsersSinceMs } from './phases.ts';
 import { liveTasks } from './volume-users.ts';
+import { isAway } from '../moves/move-refusals.ts';
 
 /** A running job is then stopped like any other task. A migration is not: the operation fails instead. */
 const JOB_WAIT_MS_MAX = 10 * 60_000;
@@ -87,8 +88,10 @@ function findObstacles(run: OperationRun, members: readonly Member[], how: 'stop
     .list('service')
     .filter((service) => groups.has(groupOf(service)) && runningMigrationOf(view, service) !== undefined)
     .map(({ spec }) => obstacleOf(`the migration ${spec.annotations.name}`, MIGRATION_WAIT_MS_MAX));
+  // A job on a lost node cannot report its end, and its copy of the volume is left behind anyway.
+  const source = view.get('node', operation.sourceNodeId);
   const jobs = liveTasks(view, operation.volumes, operation.sourceNodeId)
-    .filter(({ status }) => status.state === 'running')
+    .filter(({ status }) => status.state === 'running' && source !== undefined && !isAway(source))
     .flatMap(({ serviceId }) => view.get('service', serviceId) ?? [])
     .filter(({ spec }) => isJob(spec.mode))
     .map((job) => jobObstacle(job, how === 'stop' && operation.kind !== 'restore'));
