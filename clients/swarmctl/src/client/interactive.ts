@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import type { Duplex, Readable, Writable } from 'node:stream';
 import { readFrames, STDOUT_STREAM } from '@skep/docker-api/stream-frames';
 import { CliError } from '../cli/cli-error.ts';
-import type { RawStreams, Terminal } from '../cli/terminal.ts';
+import type { RawStreams } from '../cli/terminal.ts';
 import { type RemoteEngine, rethrowAsLost } from './node-engine.ts';
 
 const SIGNAL_WAIT_MS = 100;
@@ -71,12 +71,4 @@ export function followSize(engine: RemoteEngine, path: string, { out }: RawStrea
 
 async function write(to: Writable, data: Buffer): Promise<void> {
   if (!to.write(data)) await once(to, 'drain');
-}
-
-/** An entry of --env as NAME=value. */
-export function withValue(entry: string, { environment }: Terminal): string {
-  if (entry.includes('=')) return entry;
-  const value = environment[entry];
-  if (value !== undefined) return `${entry}=${value}`;
-  throw new CliError('usage', `The variable "${entry}" of --env is not set. Set it, or use --env ${entry}=VALUE.`);
 }

@@ -8,19 +8,13 @@ import type { Terminal } from '../../cli/terminal.ts';
 import { warn } from '../../cli/warning.ts';
 import { type Connection, withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
-import { checkTerminal, type InteractiveFlags, withValue } from '../../client/interactive.ts';
+import { checkTerminal } from '../../client/interactive.ts';
 import { listServices, READ } from '../../client/listing.ts';
 import { didYouMean } from '../../client/service-reference.ts';
 import { FlagReader } from '../../spec/flag-reader.ts';
-import { repeatable } from '../../spec/service-flags.ts';
 import { type Attachment, EXIT_INTERRUPTED, NotStarted, runAttached } from '../../wait/attached-run.ts';
 import { findProjectName } from './stack-project.ts';
-
-interface RunFlags extends InteractiveFlags {
-  readonly env?: readonly string[];
-  readonly user?: string;
-  readonly workdir?: string;
-}
+import { addProcessFlags, type ProcessFlags, withValue } from '../process-flags.ts';
 
 const STOP_MARGIN_MS = 5_000;
 
@@ -41,10 +35,8 @@ export function addStackRun(parent: Command, terminal: Terminal): void {
     .description('Run a one-off command in a new container of a service')
     .argument('<service>', "A service of the current directory's Compose project, or STACK_SERVICE")
     .argument('[command...]', "Command and its arguments (default: the service's)")
-    .option('--entrypoint <command>', 'Override the entrypoint')
-    .addOption(repeatable('-e, --env <name[=value]>', 'Set an environment variable, or pass on one of this shell'))
-    .option('-u, --user <user[:group]>', 'Run as this user')
-    .option('-w, --workdir <path>', 'Run in this directory')
+    .option('--entrypoint <command>', 'Override the entrypoint');
+  addProcessFlags(command)
     .option('-t, --tty', 'Allocate a pseudo-TTY (default: if the input and the output are terminals)')
     .option('-T, --no-tty', 'Do not allocate a pseudo-TTY')
     .option('-i, --interactive', 'Pass standard input to the command (default)')
@@ -52,7 +44,7 @@ export function addStackRun(parent: Command, terminal: Terminal): void {
     .option('--no-deps', 'Start no other services (default)')
     .passThroughOptions();
   addHostFlag(command).addHelpText('after', HELP);
-  command.action(async (given: string, words: readonly string[], flags: RunFlags) => {
+  command.action(async (given: string, words: readonly string[], flags: ProcessFlags) => {
     const streams = terminal.raw();
     const tty = flags.tty ?? (streams.input.isTTY === true && streams.out.rows !== undefined);
     const attachment = { interactive: true, tty };

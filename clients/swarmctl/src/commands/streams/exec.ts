@@ -3,19 +3,13 @@ import { CliError, ContainerExited } from '../../cli/cli-error.ts';
 import type { Terminal } from '../../cli/terminal.ts';
 import { type Connection, withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
-import { checkTerminal, followSize, type InteractiveFlags, relayStreams, withValue } from '../../client/interactive.ts';
+import { checkTerminal, followSize, relayStreams } from '../../client/interactive.ts';
 import { RemoteEngine } from '../../client/node-engine.ts';
 import { findTaskContainer, TASK_REFERENCE_HELP } from '../../client/running-task.ts';
 import { resolveService } from '../../client/service-reference.ts';
-import { repeatable } from '../../spec/service-flags.ts';
 import { findTaskEnd } from '../../client/stopped-task.ts';
 import { warn } from '../../cli/warning.ts';
-
-interface ExecFlags extends InteractiveFlags {
-  readonly env?: readonly string[];
-  readonly user?: string;
-  readonly workdir?: string;
-}
+import { addProcessFlags, type ProcessFlags, withValue } from '../process-flags.ts';
 
 /** SIGHUP, SIGKILL and SIGTERM. */
 const EXIT_CODES_OF_STOPS = [129, 137, 143];
@@ -37,13 +31,10 @@ export function addExec(program: Command, terminal: Terminal): void {
     .argument('<task>', TASK_REFERENCE_HELP)
     .argument('<command...>', 'Command and its arguments')
     .option('-i, --interactive', 'Pass standard input to the command')
-    .option('-t, --tty', 'Allocate a pseudo-TTY')
-    .addOption(repeatable('-e, --env <name[=value]>', 'Set an environment variable, or pass on one of this shell'))
-    .option('-u, --user <user[:group]>', 'Run as this user')
-    .option('-w, --workdir <path>', 'Run in this directory')
-    .passThroughOptions();
+    .option('-t, --tty', 'Allocate a pseudo-TTY');
+  addProcessFlags(command).passThroughOptions();
   addHostFlag(command).addHelpText('after', EXAMPLES);
-  command.action(async (reference: string, words: readonly string[], flags: ExecFlags) => {
+  command.action(async (reference: string, words: readonly string[], flags: ProcessFlags) => {
     const streams = terminal.raw();
     checkTerminal(flags, streams);
     const Tty = flags.tty === true;
