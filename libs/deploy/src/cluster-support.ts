@@ -32,11 +32,8 @@ export async function fitToCluster(
   if (given.every(({ spec, architecture }) => architecture === undefined && newKeysOf(spec).length === 0)) {
     return { services: given, warnings, problems };
   }
-  const [{ cluster }, { nodes }, ignored] = await Promise.all([
-    control.getCluster({}, READ),
-    listNodes(control),
-    findIgnoredPlatforms(control, given),
-  ]);
+  const [{ cluster }, { nodes }] = await Promise.all([control.getCluster({}, READ), listNodes(control)]);
+  const ignored = await findIgnoredPlatforms(control, given, { nodes, services: inventory.services });
   const workers = nodes.filter(({ status, description }) => status.state !== 'down' && description?.engine.version);
   const isUpgraded =
     featureLevelOf(cluster) >= LEVEL_OF_COMPOSE_KEYS &&

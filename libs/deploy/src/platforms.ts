@@ -10,10 +10,14 @@ import { keyOf, nameOf, servicesByKey } from './members.ts';
 export async function findIgnoredPlatforms(
   control: Control,
   services: readonly DesiredService[],
+  listed?: { readonly nodes: readonly Node[]; readonly services: ReadonlyMap<string, Service> },
 ): Promise<ReadonlyMap<string, string>> {
   const asking = services.filter(({ architecture }) => architecture !== undefined);
   if (asking.length === 0) return new Map();
-  const [{ nodes }, current] = await Promise.all([listNodes(control), servicesByKey(control)]);
+  const [{ nodes }, current] = await Promise.all([
+    listed ?? listNodes(control),
+    listed?.services ?? servicesByKey(control),
+  ]);
   const ids = asking.flatMap((service) => current.get(keyOf(service))?.id ?? []);
   const tasks = ids.length === 0 ? [] : await listTasks(control, { services: ids });
   return new Map(
