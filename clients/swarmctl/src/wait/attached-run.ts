@@ -1,5 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { isTerminal } from '@skep/objects';
+import { hasUnknownOutcome } from '@skep/orchestration';
 import { CliError, failedWith } from '../cli/cli-error.ts';
 import { printLine, type Terminal } from '../cli/terminal.ts';
 import type { Connection } from '../client/connection.ts';
@@ -68,7 +69,7 @@ export async function runAttached(
   return exitCode || 1;
 }
 
-class JobTask {
+export class JobTask {
   private readonly connection: Connection;
   private readonly serviceId: string;
   private readonly terminal: Terminal;
@@ -88,6 +89,8 @@ class JobTask {
       const [task] = await listTasks(this.connection.control, { services: [this.serviceId] }).catch(
         (error: unknown) => {
           if (!failedWith(error, 'not-found')) throw error;
+          if (stage === 'started')
+            throw new CliError('failed', 'The run was removed while its container was starting.');
           throw new NotStarted(
             'failed',
             `The run was removed before its container started${reported && `: ${reported}`}.`,
@@ -99,6 +102,10 @@ class JobTask {
       const hasRun = (status?.pid ?? 0) > 0 || status?.exitCode !== undefined;
       const container = containerOf(task);
       if (container !== undefined && (stage === 'created' ? !isTerminal(state) : hasRun)) return container;
+      // Once this client has attached, the container may run although its node never reports that.
+      const isLost = state === 'shutdown' || state === 'orphaned' || hasUnknownOutcome(task);
+      if (stage === 'started' && isLost)
+        throw new CliError('failed', `The container may have started: ${error || state}.`);
       if (isTerminal(state)) throw new NotStarted('failed', `The container did not start: ${error || state}.`);
       if (state === 'pending' && error !== '' && error !== reported) printLine(this.terminal.err, `waiting: ${error}`);
       reported = error;
