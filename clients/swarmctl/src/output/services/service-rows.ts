@@ -29,9 +29,11 @@ export function describeUpdate({ service, status }: ListedService): string {
 }
 
 /** Running out of desired tasks, as in "2/3". For a job, completed out of desired tasks of its latest run. */
-function describeReplicas({ runningTasks, desiredTasks, completedTasks }: ServiceStatus): string {
+function describeReplicas({ runningTasks, desiredTasks, completedTasks, completed }: ServiceStatus): string {
   if (completedTasks === undefined) return `${runningTasks}/${desiredTasks}`;
-  return `${completedTasks}/${desiredTasks} (completed)`;
+  // A job that has not run yet has no desired tasks.
+  const isCompleted = completed === true || (desiredTasks > 0 && completedTasks >= desiredTasks);
+  return `${completedTasks}/${desiredTasks} (${isCompleted ? 'completed' : 'incomplete'})`;
 }
 
 function nodeLimit(service: Service): string {
