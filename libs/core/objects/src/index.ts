@@ -219,6 +219,7 @@ export {
   isAnonymousName,
   isExternalVolume,
   isLocalFileSystem,
+  isBeingRestoredElsewhere,
   isLocalVolume,
   isOnNodeDisk,
   localVolumesOf,

@@ -1,5 +1,5 @@
 import { compareText } from '@skep/base';
-import type { Mount, Node, Service, ServiceSpec, Task, TaskSpec, VolumeOptions } from '@skep/contracts';
+import type { Mount, Node, Service, ServiceSpec, Task, TaskSpec, VolumeOptions, VolumePin } from '@skep/contracts';
 import { resolveReplicas, resolveReplicatedJob } from '../specs/defaults.ts';
 import { STACK_LABEL } from '../services/stack.ts';
 import { fullTaskName } from '../services/task-names.ts';
@@ -216,4 +216,9 @@ export function anonymousVolumeWarning(mounts: readonly Mount[], volumeTargets: 
 /** Engines before 23.0 do not label anonymous volumes, so the generated name has to tell. */
 export function isAnonymousName(volumeName: string): boolean {
   return /^[0-9a-f]{64}$/.test(volumeName);
+}
+
+/** Whether a restore is taking the volume off its node. The pin names that node until the data is installed. */
+export function isBeingRestoredElsewhere({ nodeId, operation }: VolumePin): boolean {
+  return operation?.kind === 'restore' && operation.verifies !== true && operation.targetNodeId !== nodeId;
 }

@@ -1,6 +1,12 @@
 import { compareText } from '@skep/base';
 import type { Node, VolumeOperationKind } from '@skep/contracts';
-import { hostnameIn, PROJECT_PATH_LABEL, volumeRemedy, volumeRemedyWhenVanished } from '@skep/objects';
+import {
+  hostnameIn,
+  isBeingRestoredElsewhere,
+  PROJECT_PATH_LABEL,
+  volumeRemedy,
+  volumeRemedyWhenVanished,
+} from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { newerCopyOffer } from './newer-copy.ts';
 import { placeOfPin } from './pin-changes.ts';
@@ -55,7 +61,8 @@ export function describeVolumeWait(
   if (taken !== undefined) return taken;
   const placed = needs.needs.filter(({ site }) => site.kind === 'only');
   const isLost = (id: string): boolean => (view.get('node', id)?.status.state ?? 'down') === 'down';
-  const lost = placed.find(({ site }) => site.kind === 'only' && site.nodeIds.every(isLost));
+  const allLost = placed.filter(({ site }) => site.kind === 'only' && site.nodeIds.every(isLost));
+  const lost = allLost.find((need) => !awaitsRestore(view, need)) ?? allLost[0];
   const first = lost ?? placed[0];
   if (first === undefined) return undefined;
   const [nodeId] = lost?.site.kind === 'only' ? lost.site.nodeIds : (needs.nodeIds ?? []);
@@ -66,6 +73,7 @@ export function describeVolumeWait(
   }
   const node = view.get('node', nodeId);
   const place = `volume "${first.name}" is on ${nodeNames(view, first.name, [nodeId])}`;
+  if (awaitsRestore(view, first)) return `${place}, and is being restored on another node`;
   const pin = view.get('pin', first.name);
   const offer = newerCopyOffer(view, pin);
   const { project } = first.mount;
@@ -90,6 +98,11 @@ export function describeVolumeWait(
   }
   const written = needs.stillWrittenOn(nodeId);
   return written && `${describeNeed(view, written)}, where the previous task has yet to stop`;
+}
+
+function awaitsRestore(view: StoreView, { name }: VolumeNeed): boolean {
+  const pin = view.get('pin', name);
+  return pin !== undefined && isBeingRestoredElsewhere(pin);
 }
 
 /** What to do about a volume that no node can provide until a user acts or an operation ends. */

@@ -1,6 +1,6 @@
 import { isProxyNode, proxyProblemOf } from '@skep/assignments';
 import type { Node, Problem, Service } from '@skep/contracts';
-import { hostnameIn, hostnameOf, routesOf } from '@skep/objects';
+import { hostnameIn, hostnameOf, isBeingRestoredElsewhere, routesOf } from '@skep/objects';
 import { quorumSize } from '@skep/raft';
 import { isUnconfirmed, type StoreView } from '@skep/store';
 import type { ManagerMember } from '../../state/replicated-store.ts';
@@ -95,7 +95,9 @@ function remedyForDown(view: StoreView, node: Node, members: Quorum['members']):
   if (members.some(({ nodeId, reachable }) => reachable && nodeId === node.id)) {
     return 'Its manager answers, so check that its worker is running.';
   }
-  if (!view.list('pin').some(({ nodeId }) => nodeId === node.id)) return undefined;
+  const pins = view.list('pin').filter(({ nodeId }) => nodeId === node.id);
+  if (pins.length === 0) return undefined;
+  if (pins.every(isBeingRestoredElsewhere)) return 'Its volumes are being restored.';
   return `If the machine is lost for good, run "swarmctl volume restore --lost-node ${hostnameOf(node)}".`;
 }
 
