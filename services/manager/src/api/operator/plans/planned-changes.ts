@@ -23,6 +23,7 @@ import {
   hostnameOf,
   isTerminal,
   remoteHostDataOf,
+  STACK_LABEL,
   TASK_STATE_RANK,
   withoutPolicies,
 } from '@skep/objects';
@@ -77,10 +78,24 @@ function inOrder<T extends { readonly name: string }>(planned: readonly T[]): re
   return planned.toSorted((a, b) => compareText(a.name, b.name));
 }
 
-/** Services of which anything differs between the store and what a dry run made of it. */
+/** What becomes of the cluster if a stack is not deployed. */
+export interface Baseline {
+  readonly stack: string;
+  readonly store: StoreView;
+}
+
+export function isOutsideStack(service: Service | undefined, stack: string): boolean {
+  return service !== undefined && service.spec.annotations.labels[STACK_LABEL] !== stack;
+}
+
+/**
+ * Services of which anything differs between the store and what a dry run made of it. Outside the baseline's stack,
+ * what also happens in the baseline is left out.
+ */
 export function* plannedServices(
   before: StoreView,
   { store: after, reasons, changedIds }: DryRun,
+  baseline?: Baseline,
 ): Steps<readonly PlannedService[]> {
   const ids = new Set([...before.list('service'), ...after.list('service')].map((service) => service.id));
   // The ID of an object that a dry run created means nothing.
@@ -89,8 +104,14 @@ export function* plannedServices(
   // Tasks whose service was gone before have nothing to do with the plan.
   const planned: PlannedService[] = [];
   for (const id of ids) {
-    const slots = yield* plannedTasks(before.tasksOfService(id), after.tasksOfService(id), reasons, isLost);
+    let slots = yield* plannedTasks(before.tasksOfService(id), after.tasksOfService(id), reasons, isLost);
     const [was, is] = [before.get('service', id), after.get('service', id)];
+    if (baseline !== undefined && isOutsideStack(was, baseline.stack) && !changedIds.has(id)) {
+      const anyway = yield* plannedTasks(before.tasksOfService(id), baseline.store.tasksOfService(id), reasons, isLost);
+      const outcomes = new Set(anyway.map(outcomeOf));
+      slots = slots.filter((slot) => !outcomes.has(outcomeOf(slot)));
+      if (slots.length === 0 && deepEqual(is?.spec, baseline.store.get('service', id)?.spec)) continue;
+    }
     const service = plannedService(was, is, { slots, isWritten: changedIds.has(id) }, named);
     const warning = is && (holdWarning(is) ?? downtimeWarning(before, is));
     const notes = { ...(isRetried(before, was, is) && { retried: true }), ...(warning !== undefined && { warning }) };
@@ -98,6 +119,11 @@ export function* plannedServices(
     yield;
   }
   return inOrder(planned);
+}
+
+/** Ignores the node of a replica's new task, which any other new task can change. */
+function outcomeOf(task: PlannedTask): string {
+  return `${task.slot || nodeOf(task)} ${task.deed === 'move' ? 'update' : task.deed}`;
 }
 
 /** Such an update replaces no task, so the plan would look harmless. */

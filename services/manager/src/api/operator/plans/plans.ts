@@ -15,9 +15,11 @@ import type {
 import { deployedWithOf, type FileKind, validateFileAnnotations } from '@skep/objects';
 import { RpcError, type RpcHandlers } from '@skep/ports';
 import { explainTask, PlacementIndex } from '@skep/scheduling';
-import type { Change } from '@skep/store';
+import type { Change, StoreView } from '@skep/store';
 import {
   backupWarnings,
+  type Baseline,
+  isOutsideStack,
   plannedFiles,
   plannedNetworks,
   plannedNodes,
@@ -92,11 +94,12 @@ export function planHandlers(
       const before = await timeSliced(copies[0], limit);
       const store = await timeSliced(copies[1], limit);
       if (before === undefined || store === undefined) throw tooBusy();
-      const dryRun = new DryRun(store, clock.wallTimeMs());
+      const nowMs = clock.wallTimeMs();
+      const dryRun = new DryRun(store, nowMs);
       const file = stackFileOf(request);
       const specs = changes.flatMap((change) => (change.kind === 'service' ? change.spec : []));
       const { review } = context;
-      const circumstances = { selfNodeId, nowMs: clock.wallTimeMs(), listRefusals, review, file, specs };
+      const circumstances = { selfNodeId, nowMs, listRefusals, review, file, specs };
       const items = await timeSliced(performAll(dryRun, changes, circumstances), limit);
       if (items === undefined) throw tooBusy();
       const refusals = listRefusals ? { refusals: { items } } : {};
@@ -111,10 +114,12 @@ export function planHandlers(
       const incomplete =
         !validateOnly && items.length === 0 && (await timeSliced(dryRun.run(STEPS_MAX), limit)) !== true;
       const after = dryRun.store;
-      const services = await timeSliced(plannedServices(before, dryRun), {
-        clock,
-        signal: context.signal,
-      });
+      const unlimited = { clock, signal: context.signal };
+      let services = await timeSliced(plannedServices(before, dryRun), unlimited);
+      if (file && services?.some(({ serviceId }) => isOutsideStack(before.get('service', serviceId), file.stack))) {
+        const baseline = await timeSliced(baselineOf(before, file.stack, nowMs), limit);
+        if (baseline !== undefined) services = await timeSliced(plannedServices(before, dryRun, baseline), unlimited);
+      }
       if (services === undefined) throw tooBusy();
       const waiting = services.flatMap(({ tasks }) => tasks.filter(({ deed }) => deed === 'wait'));
       const networks = plannedNetworks(before, after);
@@ -130,6 +135,12 @@ export function planHandlers(
       };
     },
   };
+}
+
+function* baselineOf(before: StoreView, stack: string, nowMs: number): Steps<Baseline> {
+  const store = yield* copyOf(before);
+  yield* new DryRun(store, nowMs).run(STEPS_MAX);
+  return { stack, store };
 }
 
 function stackFileOf({ deployedStack: stack, changes }: PlanChangesRequest): StackFile | undefined {
