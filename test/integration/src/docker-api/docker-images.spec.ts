@@ -393,7 +393,10 @@ describe('images in the pool', needsPrograms({ docker: DOCKER, buildx: BUILDX })
     await must(['rmi', 'removed']);
     const unreachable = /only:1 \(\w+\) was built or loaded in the cluster, and no node that answers has it \(node w3/;
     expect((await run(['image', 'inspect', only])).stderr).toMatch(unreachable);
-    expect((await run(['build', contextOf({ Dockerfile: `FROM ${only}` })])).stderr).toMatch(unreachable);
+    const refused = await run(['build', contextOf({ Dockerfile: `FROM ${only}` })]);
+    expect(refused.stderr).toMatch(unreachable);
+    // BuildKit's prefix for an error packet. A reason that comes only as a gRPC status can lose to "context canceled".
+    expect(refused.stderr).toContain('error from sender');
     expect((await run(['build', contextOf({ Dockerfile: `FROM ${only}` })], { env: CLASSIC })).stderr).toMatch(
       unreachable,
     );

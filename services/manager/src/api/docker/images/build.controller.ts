@@ -22,6 +22,7 @@ import {
   DIFF_COPY,
   GATEWAY_SOLVE,
   readDockerfiles,
+  transferFailure,
 } from './buildkit.ts';
 import { scanContext } from './context-scan.ts';
 import { type CallHooks, callOnce, relayGrpc } from './grpc-relay.ts';
@@ -130,6 +131,7 @@ export class BuildController {
     await relayGrpc(ends.engine, ends.client, (headers) => {
       if (headers[':path'] !== DIFF_COPY || headers['dir-name'] !== 'dockerfile') return {};
       return {
+        refusalOf: transferFailure,
         before: async (client) => {
           // With "docker buildx bake", several builds may share a session.
           const known = [...this.builds.values()].filter(({ sessionId }) => sessionId === id);

@@ -1,5 +1,6 @@
 import { type ClientHttp2Session, constants, type OutgoingHttpHeaders } from 'node:http2';
 import { framed, messagesOf } from '@skep/adapter-docker/grpc-frames';
+import { messageOf } from '@skep/base';
 import { DockerError } from '@skep/docker-api';
 import protobuf from 'protobufjs';
 import { DOCKERFILE_BYTES_MAX } from './base-images.ts';
@@ -24,7 +25,7 @@ const MESSAGES = protobuf.parse(`
   message Packet { uint32 type = 1; Stat stat = 2; uint32 id = 3; bytes data = 4; }
 `).root;
 
-const PACKET = { stat: 0, request: 1, data: 2, finish: 3 };
+const PACKET = { stat: 0, request: 1, data: 2, finish: 3, error: 4 };
 /** The bits of Go's os.FileMode that mark anything but a regular file. */
 const MODE_TYPE_MASK = 0x8f280000;
 /** The client sends the Dockerfile and its ignore file. More means that it has sent a whole directory. */
@@ -110,7 +111,7 @@ export async function readDockerfiles(
   headers: OutgoingHttpHeaders,
 ): Promise<readonly string[]> {
   const call = client.request(headers, { endStream: false, signal: AbortSignal.timeout(READ_DEADLINE_MS) });
-  const send = (packet: object): void => void call.write(framed(MESSAGES.lookupType('Packet').encode(packet).finish()));
+  const send = (packet: object): void => void call.write(framedPacket(packet));
   const unread = new Map<number, Buffer>();
   const texts: string[] = [];
   let count = 0;
@@ -140,6 +141,18 @@ export async function readDockerfiles(
     call.close(constants.NGHTTP2_CANCEL);
   }
   return texts;
+}
+
+/**
+ * Fails a file transfer with a reason. A gRPC status alone also cancels the transfer's context in the engine, and
+ * BuildKit reports whichever of the two errors it sees first.
+ */
+export function transferFailure(error: unknown): Buffer {
+  return framedPacket({ type: PACKET.error, data: Buffer.from(messageOf(error)) });
+}
+
+function framedPacket(packet: object): Buffer {
+  return framed(MESSAGES.lookupType('Packet').encode(packet).finish());
 }
 
 interface Packet {

@@ -28,6 +28,8 @@ const RESPONSE_HEAD = { ':status': 200, 'content-type': 'application/grpc' };
 export interface CallHooks {
   /** Runs before the callee hears of the call. `server` can make calls of its own. */
   readonly before?: (server: ClientHttp2Session) => Promise<void>;
+  /** The framed response that precedes the status when `before` fails. */
+  readonly refusalOf?: (error: unknown) => Buffer;
   /** For a call with one request. Runs before the callee gets it. */
   readonly onRequest?: (message: Buffer) => Promise<void> | void;
   /** Runs after the callee has succeeded, before the caller hears of it. The result replaces the framed responses. */
@@ -64,9 +66,17 @@ async function relayCall(
   headers: OutgoingHttpHeaders,
   hooksFor: (headers: OutgoingHttpHeaders) => CallHooks,
 ): Promise<void> {
-  const { before, onRequest, onResponse, onClose } = hooksFor(headers);
+  const { before, refusalOf, onRequest, onResponse, onClose } = hooksFor(headers);
   if (onClose !== undefined) stream.once('close', onClose);
-  if (before !== undefined) await before(server);
+  try {
+    if (before !== undefined) await before(server);
+  } catch (error) {
+    if (refusalOf !== undefined && !stream.closed) {
+      stream.respond(RESPONSE_HEAD, { waitForTrailers: true });
+      stream.write(refusalOf(error));
+    }
+    throw error;
+  }
   const request = onRequest === undefined ? undefined : await readAll(stream);
   if (request !== undefined) await onRequest?.(onlyMessageOf(request));
   if (stream.closed) return;
