@@ -1,5 +1,5 @@
 import { evictOldest } from '@skep/base';
-import type { Task, TaskSpec } from '@skep/contracts';
+import type { Task } from '@skep/contracts';
 import { type Clock, EngineError } from '@skep/ports';
 import { isOneOffContainer } from '@skep/objects';
 
@@ -11,8 +11,6 @@ const REMEMBERED_MAX = 1_000;
 export class AttachGate {
   private readonly clock: Clock;
   private readonly attached = new Map<string, AbortController>();
-  /** The specs of one-off runs, by container. */
-  private readonly oneOffs = new Map<string, TaskSpec>();
 
   constructor(clock: Clock) {
     this.clock = clock;
@@ -22,20 +20,13 @@ export class AttachGate {
     this.gateOf(containerId).abort();
   }
 
-  oneOffSpecOf(containerId: string): TaskSpec | undefined {
-    return this.oneOffs.get(containerId);
-  }
-
   async beforeStart(task: Task, containerId: string, signal: AbortSignal): Promise<void> {
     if (task.spec.container.awaitAttach !== true) return;
-    const isOneOff = isOneOffContainer(task.spec.container);
-    if (isOneOff) this.oneOffs.set(containerId, task.spec);
-    evictOldest(this.oneOffs, REMEMBERED_MAX);
     const either = AbortSignal.any([signal, this.gateOf(containerId).signal]);
     if (!either.aborted) await this.clock.sleep(ATTACH_WAIT_MS, either);
     signal.throwIfAborted();
     // Nobody would see the output of a one-off command, or ever close its input.
-    if (!either.aborted && isOneOff) {
+    if (!either.aborted && isOneOffContainer(task.spec.container)) {
       throw new EngineError('failed', 'no client attached, so the command was not started', 'terminal');
     }
   }

@@ -32,7 +32,7 @@ export class TunnelAgent implements Runnable {
     if (!signal.aborted) await once(signal, 'abort');
     const closing = [...this.sockets].filter(({ closed }) => !closed).map((socket) => once(socket.destroy(), 'close'));
     for (const { channel } of this.links.values()) channel.close();
-    // A one-off run whose input is cut off must be killed before this process exits.
+    // In a container, the watchdogs of one-off runs would end with this process.
     await Promise.allSettled(closing);
   }
 

@@ -13,8 +13,8 @@ import { guardOneOff } from './one-off-attachment.ts';
 
 export interface TargetDependencies {
   readonly dockerSocketPath: string;
-  readonly engine: Pick<ContainerEngine, 'inspectContainer' | 'stopContainer' | 'killContainer'>;
-  readonly gate: Pick<AttachGate, 'noteAttached' | 'oneOffSpecOf'>;
+  readonly engine: Pick<ContainerEngine, 'inspectContainer'>;
+  readonly gate: Pick<AttachGate, 'noteAttached'>;
   readonly transfers: Pick<LayerTransfers, 'open'>;
   readonly projects: Pick<ProjectMounts, 'open'>;
 }
@@ -31,9 +31,11 @@ export async function connectTarget(
   const container = await dependencies.engine.inspectContainer(containerId, signal);
   if (container === undefined) throw new Error(`there is no container "${containerId}"`);
   if (port === undefined) {
-    const socket = await attach(dependencies.dockerSocketPath, container.id, signal);
-    dependencies.gate.noteAttached(container.id);
-    return isOneOffContainer(container) ? guardOneOff(socket, container.id, dependencies) : socket;
+    const { dockerSocketPath: path, gate } = dependencies;
+    const socket = await attach(path, container.id, signal);
+    const stream = isOneOffContainer(container) ? await guardOneOff(socket, path, container.id) : socket;
+    gate.noteAttached(container.id);
+    return stream;
   }
   if (container.status !== 'running') throw new Error(`container ${container.name} is not running`);
   const hosts = ['127.0.0.1', '::1', ...Object.values(container.addresses).filter((address) => address !== '')];
