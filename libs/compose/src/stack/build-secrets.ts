@@ -11,7 +11,10 @@ export interface BuildSecret {
   readonly id: string;
   /** Its name in the cluster, if a service uses it too. */
   readonly name: string;
-  readonly source: { readonly path: string } | { readonly text: string } | { readonly unsetVariable: string };
+  readonly source:
+    | { readonly path: string }
+    | { readonly text: string; readonly variable: string }
+    | { readonly unsetVariable: string };
 }
 
 export function toBuildSecrets(
@@ -39,7 +42,7 @@ export function toBuildSecrets(
 function sourceOf({ file, environment = '', content }: NormalResource, inputs: StackInputs): BuildSecret['source'] {
   if (file !== undefined) return { path: file };
   const text = content ?? inputs.variable(environment);
-  return text === undefined ? { unsetVariable: environment } : { text };
+  return text === undefined ? { unsetVariable: environment } : { text, variable: environment };
 }
 
 /** The definitions that belong in the cluster: all but those that only builds use. */

@@ -33,8 +33,7 @@ it('mounts secrets and an SSH agent, and keeps them out of the output, the image
 services: { web: { build: { secrets: [token, { source: other, target: npm }], ssh: [git=./key] }, ${QUICK} } }
 secrets: { token: { file: ./token }, other: { environment: OTHER } }`,
     token: 'invented-token\n',
-    '.env': 'OTHER=invented-too',
-    '.dockerignore': '.env',
+    '.env': 'OTHER=invented-too\nMODE=live',
     Dockerfile: `FROM skep/web:1
 COPY . /app
 RUN --mount=type=secret,id=token --mount=type=secret,id=npm cat /run/secrets/token /run/secrets/npm
@@ -52,6 +51,7 @@ RUN --mount=type=ssh,id=git,required=true /app/ld-* --library-path /app /app/ssh
   expect(output.match(/\| \*{4}$/gm)).toHaveLength(2);
   expect(output).not.toContain('invented');
   expect(await must('exec', 'private_web.1', 'ls', '/app')).not.toMatch(/^(token|key)$/m);
+  expect((await must('exec', 'private_web.1', 'cat', '/app/.env')).trim()).toBe('MODE=live');
   expect(await must('secret', 'ls')).not.toContain('private_');
 
   const token = path.join(directory, 'private/token');
@@ -59,6 +59,16 @@ RUN --mount=type=ssh,id=git,required=true /app/ld-* --library-path /app /app/ssh
   for (const file of ['token', '.env', 'key']) rmSync(path.join(directory, 'private', file));
   expect(await stack('deploy')).toMatch(/private_web: unchanged[^]*swarmctl secret rm private_token/);
   expect(await stack('deploy --build', 1)).toContain('the secret "token" cannot be read');
+});
+
+it('warns of a secret that the classic builder can copy', async () => {
+  const stack = project('classic', {
+    'compose.yaml':
+      'services: { web: { build: { secrets: [a], network: bridge } } }\nsecrets: { a: { file: ./token } }',
+    token: 'invented-token',
+    Dockerfile: 'FROM skep/web:1\nCOPY . /app',
+  });
+  expect(await stack('plan --build', 1)).toMatch(/classic builder[^]*token can be copied into the image/);
 });
 
 it("builds on an image and on another service's build", async () => {

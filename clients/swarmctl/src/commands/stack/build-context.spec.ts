@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { extract } from 'tar';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { packContext } from './build-context.ts';
+import { listContext, packContext } from './build-context.ts';
 
 async function pack(files: Record<string, string>, build = {}) {
   const root = mkdtempSync(path.join(tmpdir(), 'skep-context-'));
@@ -14,7 +14,7 @@ async function pack(files: Record<string, string>, build = {}) {
     mkdirSync(path.dirname(path.join(context, name)), { recursive: true });
     writeFileSync(path.join(context, name), text);
   }
-  const { archive, dockerfile } = await packContext({ context, ...build });
+  const { archive, dockerfile } = packContext(build, await listContext({ context, ...build }));
   const cwd = path.join(root, 'out');
   mkdirSync(cwd);
   await extract({ input: archive, cwd, strict: true });

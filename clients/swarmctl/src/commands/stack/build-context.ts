@@ -21,6 +21,8 @@ export interface Folder {
   readonly context: string;
   /** The paths that its ignore file does not exclude. */
   readonly entries: readonly string[];
+  /** What the build gets in place of some files' content. */
+  readonly replaced?: ReadonlyMap<string, string>;
 }
 
 /** A build's main context. */
@@ -50,9 +52,9 @@ export async function listFolder(context: string): Promise<Folder> {
   return { context, entries: await listEntries(context, rules) };
 }
 
-/** A tar archive of a local context, for the classic builder. Throws if a file cannot be read. */
-export async function packContext(build: LocalBuild): Promise<BuildContext> {
-  const { context, text, rules, entries: listed } = await listContext(build);
+/** A tar archive of a local context, for the classic builder. */
+export function packContext(build: LocalBuild, listing: ContextListing): BuildContext {
+  const { context, text, rules, entries: listed, replaced = [] } = listing;
   const dockerfilePath = path.resolve(context, build.dockerfile ?? 'Dockerfile');
   const relative = path.relative(context, dockerfilePath).split(path.sep).join('/');
   const isAdded = build.dockerfileInline !== undefined || relative.startsWith('../') || path.isAbsolute(relative);
@@ -62,6 +64,7 @@ export async function packContext(build: LocalBuild): Promise<BuildContext> {
     ['.dockerignore', isAdded ? `${rules}\n${ADDED_DOCKERFILE}\n${rules === '' ? '.dockerignore\n' : ''}` : rules],
   ]);
   if (added.get('.dockerignore') === '') added.clear();
+  for (const [entry, content] of replaced) added.set(entry, content);
   if (isAdded) added.set(ADDED_DOCKERFILE, text);
   else entries.add(relative);
   async function* blocks(): AsyncGenerator<Uint8Array> {

@@ -63,19 +63,24 @@ async function entriesFor(
   { listing, findFolder }: ServedFiles,
 ): Promise<readonly ServedEntry[]> {
   if (headers['dir-name'] === 'dockerfile' && listing !== undefined) {
-    const data = Buffer.from(listing.text);
     // BuildKit keeps its copy of a file whose size and time are unchanged.
-    const stat = { path: SERVED_DOCKERFILE, mode: 0o644, size: data.length, modifiedNs: `${Date.now()}000000` };
-    return [{ stat: () => Promise.resolve(stat), content: () => (data.length === 0 ? [] : [data]) }];
+    const stat = { path: SERVED_DOCKERFILE, mode: 0o644, modifiedNs: `${Date.now()}000000` };
+    return [textEntry(listing.text, () => Promise.resolve(stat))];
   }
-  const { context, entries } = await findFolder(String(headers['dir-name']));
+  const { context, entries, replaced } = await findFolder(String(headers['dir-name']));
   // BuildKit first asks for the ignore file alone. Its rules are applied here already.
   const wanted =
     headers['followpaths'] === '.dockerignore' ? entries.filter((one) => one === '.dockerignore') : entries;
-  return withParents(wanted).map((entry) => ({
-    stat: () => statOf(context, entry),
-    content: () => createReadStream(path.join(context, entry)),
-  }));
+  return withParents(wanted).map((entry) => {
+    const text = replaced?.get(entry);
+    if (text !== undefined) return textEntry(text, () => statOf(context, entry));
+    return { stat: () => statOf(context, entry), content: () => createReadStream(path.join(context, entry)) };
+  });
+}
+
+function textEntry(text: string, stat: ServedEntry['stat']): ServedEntry {
+  const data = Buffer.from(text);
+  return { stat: async () => ({ ...(await stat()), size: data.length }), content: () => (text === '' ? [] : [data]) };
 }
 
 /** In the order that BuildKit demands: by bytes, with each directory directly before its entries. */

@@ -1,13 +1,13 @@
 import type { StackBuild } from '@skep/compose';
 import { type ContextListing, type Folder, listFolder } from './build-context.ts';
 import { refusalOf, servedNameOf } from './build-named-contexts.ts';
-import { withoutSecretFiles } from './build-secrets.ts';
+import { type Redaction, withoutSecrets } from './build-redaction.ts';
 
 /** Finds a context by the name that BuildKit asks for. An additional one need not exist until then. */
 export function folderLookup(
   build: StackBuild,
   main: ContextListing | undefined,
-  warn: (text: string) => void,
+  redaction: Redaction,
 ): (servedName: string) => Promise<Folder> {
   const list = async (servedName: string): Promise<Folder> => {
     if (servedName === 'context' && main !== undefined) return main;
@@ -21,9 +21,5 @@ export function folderLookup(
     }
     throw new Error(`the build has no context "${servedName}"`);
   };
-  return async (servedName) => {
-    const { folder, warnings } = withoutSecretFiles(await list(servedName), build, main?.text ?? '');
-    for (const warning of warnings) warn(warning);
-    return folder;
-  };
+  return async (servedName) => withoutSecrets(await list(servedName), main?.text ?? '', redaction);
 }

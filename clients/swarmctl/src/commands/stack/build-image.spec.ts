@@ -64,7 +64,7 @@ async function buildOn({ hasBuildKit = true, environment = {}, ...more }) {
     ...more,
   };
   const print = (line) => seen.printed.push(line);
-  const options = { names: ['app'], environment: { DOCKER_CONFIG: context, ...environment }, print };
+  const options = { names: ['app'], builds: [build], environment: { DOCKER_CONFIG: context, ...environment }, print };
   return { imageId: await buildImage(api, build, options), ...seen };
 }
 

@@ -9,6 +9,7 @@ import { folderLookup } from './build-folders.ts';
 import { maskerOf } from './build-masking.ts';
 import { inlineContexts, refusalOf } from './build-named-contexts.ts';
 import { followBuild } from './build-output.ts';
+import { type Redaction, withoutSecrets } from './build-redaction.ts';
 import { readBuildSecrets } from './build-secrets.ts';
 import { openBuildSession, type SessionOffer } from './build-session.ts';
 import { solveBuild } from './build-solve.ts';
@@ -22,13 +23,11 @@ const CLASSIC_LIMITS =
   'the classic builder has no secrets, SSH agents or additional folders. ' +
   'For BuildKit, unset DOCKER_BUILDKIT and set build.network to default, host or none.';
 
-export interface BuildOptions {
+export interface BuildOptions extends Redaction {
   /** The names that the image gets. */
   readonly names: readonly string[];
   readonly environment: Environment;
   readonly print: (line: string) => void;
-  /** May be called again with the same text. */
-  readonly warn: (text: string) => void;
 }
 
 /** Builds one image in the cluster, with BuildKit if possible. Returns its ID. */
@@ -58,11 +57,15 @@ async function tryBuildKit(
   build: StackBuild,
   options: BuildOptions & Pick<SessionOffer, 'secrets' | 'agents'>,
 ): Promise<string | undefined> {
-  const { environment, names, print, warn } = options;
+  const { environment, names, print } = options;
   if (environment['DOCKER_BUILDKIT'] === '0' || !BUILDKIT_NETWORKS.includes(build.network ?? 'default'))
     return undefined;
   const listing = path.isAbsolute(build.context) ? await listContext(build) : undefined;
-  const session = await openBuildSession(api, { ...options, listing, findFolder: folderLookup(build, listing, warn) });
+  const session = await openBuildSession(api, {
+    ...options,
+    listing,
+    findFolder: folderLookup(build, listing, options),
+  });
   if (session === undefined) return undefined;
   try {
     if (build.additionalContexts.length > 0) {
@@ -94,7 +97,9 @@ async function buildClassically(api: RemoteEngine, given: StackBuild, options: B
   const hasFolders = given.additionalContexts.some(({ kind }) => kind !== 'image');
   if (given.secrets.length > 0 || given.ssh.length > 0 || hasFolders) options.warn(CLASSIC_LIMITS);
   const build = await withContextsInlined(given, options);
-  const local = path.isAbsolute(build.context) ? await packContext(build) : undefined;
+  const listing = path.isAbsolute(build.context) ? await listContext(build) : undefined;
+  const local =
+    listing && packContext(build, { ...listing, ...(await withoutSecrets(listing, listing.text, options)) });
   // This builder cannot ask for credentials, so it gets those of the registries that the build may name.
   const text = [local?.dockerfileText, ...Object.values(build.args)].join('\n');
   const isNamed = (registry: string): boolean => !local || registry === 'docker.io' || text.includes(registry);

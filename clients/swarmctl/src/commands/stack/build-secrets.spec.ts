@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { maskerOf } from './build-masking.ts';
 import { TracePrinter } from './build-output.ts';
-import { readBuildSecrets, withoutSecretFiles } from './build-secrets.ts';
+import { readBuildSecrets } from './build-secrets.ts';
 import { encodeMessage } from './buildkit-messages.ts';
 
 it.each([
@@ -30,16 +30,4 @@ it.each([
   [{ text: 'x'.repeat(600_000) }, 'too large'],
 ])('refuses an unusable secret (%#)', async (source, problem) => {
   await expect(readBuildSecrets({ secrets: [{ id: 'a', source }] })).rejects.toThrow(problem);
-});
-
-it.each([
-  ['COPY . .\nRUN --mount=type=secret,id=token make', ['app']],
-  ['COPY ./token .\nRUN --mount=type=secret,id=token make', ['app', 'token']],
-  ['COPY . .', ['app', 'token']],
-])('gives %j the files %j, with a warning', (dockerfile, entries) => {
-  const build = { secrets: [{ source: { path: '/p/token' } }], ssh: [] };
-  expect(withoutSecretFiles({ context: '/p', entries: ['app', 'token'] }, build, dockerfile)).toMatchObject({
-    folder: { entries },
-    warnings: [expect.stringContaining('.dockerignore')],
-  });
 });

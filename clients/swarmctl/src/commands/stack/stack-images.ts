@@ -46,6 +46,7 @@ export async function buildImages(
       if (build.pull && !resolved.pull) warnOnce("build.pull is ignored, because no registry has a service's build.");
       const imageId = await buildImage(api, resolved, {
         names,
+        builds,
         environment: terminal.environment,
         print,
         warn: warnOnce,

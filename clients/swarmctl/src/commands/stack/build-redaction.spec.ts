@@ -1,0 +1,48 @@
+import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { expect, it, onTestFinished } from 'vitest';
+import { listFolder } from './build-context.ts';
+import { withoutSecrets } from './build-redaction.ts';
+
+const MOUNT = '\nRUN --mount=type=secret,id=token make';
+
+/** The secrets are the variable TOKEN, and the file "token", which the stack names through a link. */
+async function redact(files, dockerfile = `COPY . .${MOUNT}`) {
+  const root = mkdtempSync(`${tmpdir()}/skep-redaction-`);
+  onTestFinished(() => rmSync(root, { recursive: true }));
+  for (const [name, text] of Object.entries(files)) writeFileSync(`${root}/${name}`, text);
+  symlinkSync('token', `${root}/link`);
+  const sources = [{ text: 'invented-value', variable: 'TOKEN' }, { path: `${root}/${files.token ? 'link' : 'none'}` }];
+  const builds = sources.map((source) => ({ secrets: [{ source }], ssh: [] }));
+  const warnings = [];
+  const folder = await withoutSecrets(await listFolder(root), dockerfile, {
+    builds,
+    warn: (one) => warnings.push(one),
+  });
+  return { ...folder, warnings };
+}
+
+it.each([
+  [`COPY . .${MOUNT}`, false],
+  [`COPY ./token .env ./${MOUNT}`, true],
+  ['COPY . .', true],
+])('warns of secrets in the context of %j, and sends them: %s', async (dockerfile, isSent) => {
+  const { entries, replaced, warnings } = await redact({ token: 'x', '.env': 'TOKEN=y' }, dockerfile);
+  expect([entries.includes('token'), !replaced.has('.env')]).toEqual([isSent, isSent]);
+  expect(warnings).toEqual(Array(2).fill(expect.stringContaining(isSent ? 'can be copied' : 'is left out')));
+});
+
+it.each([
+  ['A=1\nTOKEN=x\nMY_TOKEN=2', 'A=1\n\nMY_TOKEN=2'],
+  ['\uFEFFexport TOKEN = x # note\r\nA=1\r\n', '\r\nA=1\r\n'],
+  ['TOKEN="one\n\\"two"\nA="1"', '\nA="1"'],
+  ["TOKEN: 'one\ntwo'\nA='1'", "\nA='1'"],
+  ['TOKEN=\nA=1', undefined],
+])('keeps the other lines of %j', async (text, rest) => {
+  expect((await redact({ 'prod.env': text })).replaced.get('prod.env')).toBe(rest);
+});
+
+it('names another file with the value, and not an example', async () => {
+  const { warnings } = await redact({ '.npmrc': '_auth=invented-value', '.env.example': 'TOKEN=yours' });
+  expect(warnings).toEqual([expect.stringContaining('.npmrc can be copied')]);
+});

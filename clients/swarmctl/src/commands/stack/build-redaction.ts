@@ -1,0 +1,80 @@
+// Keeps build secrets out of a context, from which `COPY . .` would put them into the image.
+import { lstat, readFile, realpath } from 'node:fs/promises';
+import path from 'node:path';
+import type { StackBuild } from '@skep/compose';
+import type { Folder } from './build-context.ts';
+import { SECRET_BYTES_MAX } from './build-secrets.ts';
+
+const ENV_FILE = /(^|\/)(\.env[^/]*|[^/]*\.env)$/;
+const EXAMPLE_FILE = /(^|[./_-])(example|sample|template|dist)(\.env)?$/;
+/** A quoted value can have several lines. */
+const ASSIGNMENT =
+  /^\uFEFF?[ \t]*(?:export[ \t]+)?([\w.-]+)[ \t]*[=:][ \t]*((?:"(?:\\[^]|[^"\\])*"|'(?:\\[^]|[^'\\])*')?.*)/gm;
+/** A shorter value, such as "postgres", can be in a file by chance. */
+const VALUE_LENGTH_MIN = 10;
+
+export interface Redaction {
+  /** All builds of the stack, because one's context can hold another's secret. */
+  readonly builds: readonly Pick<StackBuild, 'secrets' | 'ssh'>[];
+  /** May be called again with the same text. */
+  readonly warn: (text: string) => void;
+}
+
+/**
+ * Leaves out the files of secrets and keys, and the lines of env files that set a secret's variable. A Dockerfile that
+ * mounts no secret, or copies such a file by name, depends on that copy and gets it. Each case gives a warning.
+ */
+export async function withoutSecrets(folder: Folder, dockerfile: string, { builds, warn }: Redaction): Promise<Folder> {
+  const sources = builds.flatMap(({ secrets, ssh }) => [...secrets.map(({ source }) => source), ...ssh]);
+  if (sources.length === 0) return folder;
+  const paths = sources.flatMap((one) => ('path' in one ? one.path : []));
+  const files = await Promise.all(paths.map((file) => realpath(file).catch(() => file)));
+  const variables = sources.flatMap((one) => ('variable' in one ? one.variable : []));
+  const values = [
+    ...(await Promise.all(files.map(readSmallFile))),
+    ...sources.map((one) => ('text' in one ? one.text : '')),
+  ]
+    .map((value) => value.trim())
+    .filter(({ length }) => length >= VALUE_LENGTH_MIN);
+  const isNeeded = neededBy(dockerfile);
+  const root = await realpath(folder.context);
+  const withheld = new Set<string>();
+  const replaced = new Map<string, string>();
+  for (const entry of folder.entries) {
+    const file = path.join(root, entry);
+    const report = (subject: string, isSent: boolean): void => {
+      const outcome = isSent ? 'can be copied into the image' : 'is left out of the context';
+      warn(`${subject} ${file} ${outcome}. List the file in .dockerignore.`);
+    };
+    if (files.includes(file)) {
+      report('the secret file', isNeeded(entry));
+      if (!isNeeded(entry)) withheld.add(entry);
+    } else if (ENV_FILE.test(entry) || !entry.includes('/')) {
+      const text = await readSmallFile(file);
+      const rest = ENV_FILE.test(entry) && !EXAMPLE_FILE.test(entry) ? withoutVariables(text, variables) : text;
+      if (rest !== text) report('the build secret in', isNeeded(entry));
+      if (rest !== text && !isNeeded(entry)) replaced.set(entry, rest);
+      if (values.some((value) => rest.includes(value))) report('the value of a build secret in', true);
+    }
+  }
+  return { context: folder.context, entries: folder.entries.filter((entry) => !withheld.has(entry)), replaced };
+}
+
+function neededBy(dockerfile: string): (entry: string) => boolean {
+  const copies = dockerfile.replaceAll(/\\\r?\n/g, ' ').match(/^\s*(COPY|ADD)\s.*/gim) ?? [];
+  const copied = new Set(copies.flatMap((line) => line.split(/[\s/"*]/)));
+  const hasMounts = /--mount=\S*type=(secret|ssh)/.test(dockerfile);
+  return (entry) => !hasMounts || copied.has(path.basename(entry));
+}
+
+function withoutVariables(text: string, names: readonly string[]): string {
+  return text.replaceAll(ASSIGNMENT, (line, name: string, value: string) =>
+    value && names.includes(name) ? '' : line,
+  );
+}
+
+/** Empty for anything but a readable, regular file that a secret could fill. */
+async function readSmallFile(file: string): Promise<string> {
+  const stats = await lstat(file).catch(() => undefined);
+  return stats?.isFile() === true && stats.size <= SECRET_BYTES_MAX ? readFile(file, 'utf8').catch(() => '') : '';
+}
