@@ -64,7 +64,7 @@ function siteAtRest(view: StoreView, spec: ServiceSpec, use: LocalVolumeUse, pin
 }
 
 /** Whether replicas were using their own copies before anything pinned the volume. They keep doing so. */
-function hasCopyOnEachNode(view: StoreView, name: string, pin: VolumePin | undefined): boolean {
+export function hasCopyOnEachNode(view: StoreView, name: string, pin: VolumePin | undefined): boolean {
   if (pin?.hostname !== undefined) return pin.perNode === true;
   return new Set([...nodesOfReplicas(view, name), ...(pin === undefined ? [] : [pin.nodeId])]).size > 1;
 }

@@ -68,6 +68,20 @@ describe('pre_start', () => {
     expect(verifiedServiceOf(world.store.view, 'shop_data').spec.annotations.name).toBe('shop_db');
   });
 
+  it.each([
+    [{}, 'volume adopt shop_data'],
+    [{ 'x-pin': true }, 'volume adopt shop_data'],
+    [{ 'x-pin': false }, 'accepted'],
+    [{ driver_opts: { type: 'nfs', device: ':/data' } }, 'accepted'],
+  ])('is not run on one of several copies unasked: %j', async (data, outcome) => {
+    const world = aWorld();
+    const web = server('app:1', 'data:/d', { scale: 3 });
+    await world.release({ web });
+    const release = world.release({ web: { ...web, pre_start: [{ image: 'once:1' }] } }, { data });
+    expect(await release.then(() => 'accepted', String)).toContain(outcome);
+    expect(starts(world).includes('web-pre-start-1')).toBe(outcome === 'accepted');
+  });
+
   it('is not repeated after a release without replicas, or a failed one without the step', async () => {
     const world = aWorld();
     const web = { image: 'app:1', scale: 1, pre_start: [{ image: 'once:1' }] };

@@ -1,7 +1,19 @@
 // What a change of services does to their volumes. Writes, plans, deploys and rollbacks all ask here.
 import type { Mount, Service, ServiceSpec } from '@skep/contracts';
-import { deepEqual, isLocalVolume, pinSettingOf, policyAmong, stackOfSpec, volumeScopeOf } from '@skep/objects';
+import {
+  deepEqual,
+  isLocalVolume,
+  isOnNodeDisk,
+  pinningOf,
+  pinSettingOf,
+  policyAmong,
+  stackOfSpec,
+  STEP_OF_LABEL,
+  volumeNameOf,
+  volumeScopeOf,
+} from '@skep/objects';
 import { RpcError } from '@skep/ports';
+import { hasCopyOnEachNode } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 import { whyForeignPolicy } from '../../../volumes/backups/volume-policies.ts';
 import { policyWarnings } from './policy-warnings.ts';
@@ -24,6 +36,7 @@ export interface ServiceWarning {
 /** Throws RpcError if writing the service would endanger a volume or its backups. What it already has is accepted. */
 export function refuseVolumeHazards(view: StoreView, service: Service, file?: StackFile): void {
   refuseSecondServer(view, service, file);
+  refuseStepOnCopies(view, service);
   const stored = view.get('service', service.id)?.spec.backups?.items ?? [];
   for (const policy of service.spec.backups?.items ?? []) {
     const why = stored.some((one) => deepEqual(one, policy))
@@ -34,6 +47,27 @@ export function refuseVolumeHazards(view: StoreView, service: Service, file?: St
       'failed-precondition',
       `It cannot set the backup policy of volume "${policy.volume}", which ${why}. ` +
         'Remove "x-backup" from the volume here, and set the policy there.',
+    );
+  }
+}
+
+/** A pre_start step runs on one node, so replicas with copies of their own would start without what it has written. */
+function refuseStepOnCopies(view: StoreView, step: Service): void {
+  const { id, spec } = step;
+  const parentName = spec.annotations.labels[STEP_OF_LABEL];
+  // A global service never shares its volumes, and the reader of its file warns of that.
+  if (parentName === undefined || view.byName('service', parentName)?.spec.mode.kind.startsWith('global')) return;
+  const stored = view.get('service', id)?.spec.task.container.mounts ?? [];
+  for (const mount of spec.task.container.mounts) {
+    if (mount.readOnly || pinningOf(spec, mount) !== 'claims' || stored.some((one) => deepEqual(one, mount))) continue;
+    const name = volumeNameOf(step, mount, 1) ?? mount.source;
+    const pin = view.get('pin', name);
+    if (!isOnNodeDisk(pin?.definition) || !hasCopyOnEachNode(view, name, pin)) continue;
+    throw new RpcError(
+      'failed-precondition',
+      `Volume "${name}" has a copy on each of several nodes, and this step would change only one. To use one copy, ` +
+        `scale the volume's services to 0, and run "swarmctl volume adopt ${name} NODE". ` +
+        'If the step does not need the volume, give that "x-pin: false".',
     );
   }
 }
