@@ -699,6 +699,15 @@ describe("a verification's copy", () => {
     expect(world.accept(0)).not.toThrow();
   });
 
+  it.each([false, true])('that needs a service blames the backup only if it has run alone: %s', async (hasPassed) => {
+    const world = await aBackedUpWorld({ dependsOn: { services: [{ service: 'queue', condition: 'started' }] } });
+    if (hasPassed) await world.verify().settle();
+    world.worksWith = (data) => data !== 'data 1';
+    await world.verify().settle();
+    expect(world.operation.error).toContain(hasPassed ? 'Do not rely' : 'cannot reach the service "queue"');
+    expect(world.backups('data')[0].verified).toBe(hasPassed ? false : undefined);
+  });
+
   it('that cannot be set up does not blame the backup', async () => {
     const world = await verifyWith([mount('bind', '/missing')]);
     expect(world.operation.error).toContain('has no path /missing');

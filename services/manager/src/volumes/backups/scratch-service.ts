@@ -17,6 +17,7 @@ import { proposeChanges } from '../../state/reconcile/propose-changes.ts';
 import { Interruption, OperationFailure, SetupFailure } from '../local-volumes/operation-errors.ts';
 import type { OperationRun } from '../local-volumes/operations/operation-run.ts';
 import { STAGING_STATE } from '../local-volumes/operations/operation-state.ts';
+import { findNetworkNeed } from './network-needs.ts';
 import { isolateMounts, removeViews } from './scratch-mounts.ts';
 
 /** For pulling the image, and for a database to initialise or recover itself. */
@@ -132,11 +133,12 @@ export async function stopScratchService(run: OperationRun): Promise<void> {
 /** The copy's log goes with it, so its last lines are quoted. */
 async function startFailure(
   run: OperationRun,
-  { spec }: Service,
+  original: Service,
   task: Task | undefined,
   data: 'empty' | 'restored',
 ): Promise<Error> {
   const { operation } = run;
+  const { spec } = original;
   if (task?.status.state === 'shutdown' || task?.status.state === 'orphaned' || task?.desiredState === 'remove') {
     return new Interruption('the copy of the service was stopped');
   }
@@ -149,6 +151,9 @@ async function startFailure(
     );
   }
   const { volume, lacksFolder } = STAGING_STATE.read(operation);
+  const excuse = lacksFolder
+    ? 'lacked a mounted folder. Let the service start without it'
+    : describeNetworkNeed(run, original, log);
   const [what, remedy] =
     data === 'empty'
       ? [
@@ -157,15 +162,24 @@ async function startFailure(
         ]
       : [
           'stay healthy on the restored data',
-          lacksFolder
-            ? 'The backup is not rejected, because the copy lacked a mounted folder. Let the service start without it.'
-            : 'Do not rely on this backup, unless the service only failed because the copy can reach no other service.',
+          excuse === undefined
+            ? 'Do not rely on this backup, unless the service only failed because the copy can reach no other service.'
+            : `The backup is not rejected, because the copy ${excuse}.`,
         ];
-  const Failure = lacksFolder ? SetupFailure : OperationFailure;
+  // On an empty volume, the copy has not seen the backup yet.
+  const Failure = data === 'restored' && excuse === undefined ? OperationFailure : SetupFailure;
   return new Failure(
     `A copy of the service "${spec.annotations.name}" did not ${what}: ${reason}. ` +
       `${log && `Its log ends with: ${log}. `}${remedy}`,
   );
+}
+
+/** A copy that has passed its checks before can run alone, whatever its spec names. */
+function describeNetworkNeed({ view, operation }: OperationRun, original: Service, log: string): string | undefined {
+  const proof = view.get('pin', STAGING_STATE.read(operation).volume)?.backup?.verification?.verified;
+  const hasRunAlone = proof?.passedHealthCheck === true || proof?.passedCheckCommand === true;
+  const need = hasRunAlone ? undefined : findNetworkNeed(view, original, log);
+  return need && `cannot reach ${need}. In x-backup, set "service" to one that mounts the volume and can run alone`;
 }
 
 function nameOf({ id, verifies }: VolumeOperation): string {
