@@ -7,16 +7,24 @@ const DEFAULT_COLUMNS = 120;
 
 /** As a shell reports a command that SIGPIPE has ended. */
 const EXIT_BROKEN_PIPE = 141;
+/** Lets the command in `exec web cat file | head` end with its own exit code. */
+const BROKEN_PIPE_GRACE_MS = 2_000;
 
 /** The terminal of this process. */
 export function processTerminal(): Terminal {
-  let brokenPipeCode = 0;
-  const onBrokenPipe = (): never => process.exit(brokenPipeCode);
+  let outcome: 'succeed' | 'fail' | undefined;
+  let grace: NodeJS.Timeout | undefined;
+  const endWith = (code: number): void => endAfterCleanup(() => process.exit(process.exitCode ?? code));
+  const onBrokenPipe = (): void => {
+    // What could not be written may be the message of a failure, whose exit code is about to be set.
+    if (outcome === 'succeed') setImmediate(endWith, 0);
+    if (outcome === 'fail') grace ??= setTimeout(endWith, BROKEN_PIPE_GRACE_MS, EXIT_BROKEN_PIPE).unref();
+  };
   return {
     out: sinkOf(process.stdout, onBrokenPipe),
     err: sinkOf(process.stderr, onBrokenPipe),
-    failOnBrokenPipe() {
-      brokenPipeCode = EXIT_BROKEN_PIPE;
+    endOnBrokenPipe(wanted) {
+      outcome = wanted;
     },
     environment: process.env,
     now: () => Date.now(),
@@ -37,9 +45,8 @@ export function processTerminal(): Terminal {
 }
 
 function sinkOf(stream: NodeJS.WriteStream, onBrokenPipe: () => void): TextSink {
-  // A reader that has gone away (`swarmctl task ls | head`) is usually no failure of ours.
   stream.on('error', (error: NodeJS.ErrnoException) => {
-    if (error.code === 'EPIPE') endAfterCleanup(onBrokenPipe);
+    if (error.code === 'EPIPE') onBrokenPipe();
     // The terminal was closed.
     else if (error.code === 'EIO') endAfterCleanup(() => process.exit(1));
     else {

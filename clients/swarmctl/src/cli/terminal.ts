@@ -26,8 +26,13 @@ export interface RawStreams {
 export interface Terminal {
   readonly out: TextSink;
   readonly err: TextSink;
-  /** For a command whose work stops when the reader of its output goes away. Others then exit with 0. */
-  failOnBrokenPipe?(): void;
+  /**
+   * Makes the command end when the reader of its output goes away. By default it finishes its work without output, so
+   * that its exit code is true.
+   * - succeed: its output is all that it does.
+   * - fail: it runs a user's command, which may never end. It gets a moment to finish, and then exits with 141.
+   */
+  endOnBrokenPipe?(outcome: 'succeed' | 'fail'): void;
   readonly environment: Readonly<Record<string, string | undefined>>;
   /** Milliseconds since the epoch. */
   now(): number;
@@ -40,7 +45,7 @@ export interface Terminal {
   raw(): RawStreams;
   /**
    * Runs what ends by itself when the user presses Ctrl-C: its signal aborts. Elsewhere Ctrl-C ends the process.
-   * SIGTERM, SIGHUP and a closed output abort it too, and end the process once it has cleaned up.
+   * SIGTERM, SIGHUP and `endOnBrokenPipe` abort it too, and end the process once it has cleaned up.
    */
   interruptible<T>(run: (interrupted: AbortSignal) => Promise<T>): Promise<T>;
 }

@@ -1,4 +1,3 @@
-import { once } from 'node:events';
 import type { Duplex, Readable, Writable } from 'node:stream';
 import { readFrames, STDOUT_STREAM } from '@skep/docker-api/stream-frames';
 import { CliError } from '../cli/cli-error.ts';
@@ -34,9 +33,10 @@ export async function relayStreams(
   if (flags.interactive === true) relayInput(input, socket, interrupted);
   try {
     const chunks = socket as AsyncIterable<Buffer>;
-    if (flags.tty === true) for await (const chunk of chunks) await write(out, chunk);
+    if (flags.tty === true) for await (const chunk of chunks) await writeOutput(out, chunk);
     else
-      for await (const { stream, data } of readFrames(chunks)) await write(stream === STDOUT_STREAM ? out : err, data);
+      for await (const { stream, data } of readFrames(chunks))
+        await writeOutput(stream === STDOUT_STREAM ? out : err, data);
   } catch (error) {
     rethrowAsLost(error);
   } finally {
@@ -69,6 +69,7 @@ export function followSize(engine: RemoteEngine, path: string, { out }: RawStrea
   return () => out.off('resize', resize);
 }
 
-async function write(to: Writable, data: Buffer): Promise<void> {
-  if (!to.write(data)) await once(to, 'drain');
+/** Never rejects, because the terminal decides what a failed write means. */
+export function writeOutput(to: Writable, data: Buffer): Promise<unknown> {
+  return new Promise((resolve) => to.write(data, resolve));
 }

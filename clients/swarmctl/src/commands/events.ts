@@ -56,6 +56,7 @@ export function addEvents(program: Command, terminal: Terminal): void {
       flags.since === undefined ? {} : accept('since', flags.since, parseStart(flags.since, terminal.now()));
     await withConnection(addressFor(command, terminal), async ({ control }) => {
       const request = await toRequest(control, filters, terminal);
+      terminal.endOnBrokenPipe?.('succeed');
       await terminal.interruptible((signal) => follow({ control, request, since, flags, terminal, signal }));
     });
   });

@@ -91,6 +91,7 @@ export async function showLogs(
       if (!signal.aborted) throw error;
     }
   };
+  terminal.endOnBrokenPipe?.('succeed');
   await terminal.interruptible(async (interrupted) => {
     const done = new AbortController();
     const signal = AbortSignal.any([interrupted, done.signal]);

@@ -121,6 +121,7 @@ function asInteractive(spec: ServiceSpec, flags: RunFlags, terminal: Terminal): 
 }
 
 async function follow(connection: Connection, serviceId: string, flags: RunFlags, terminal: Terminal): Promise<void> {
+  terminal.endOnBrokenPipe?.('fail');
   const exitCode = await terminal.interruptible(async (interrupted) => {
     try {
       if (flags.interactive === true) return await runAttached(connection, serviceId, { flags, terminal }, interrupted);

@@ -59,6 +59,7 @@ export function addStats(program: Command, terminal: Terminal): void {
     if (endpoint.onStaleRead !== undefined) {
       throw new CliError('usage', 'Only the leader knows the usage, so stats cannot use --stale. Leave it out.');
     }
+    terminal.endOnBrokenPipe?.('succeed');
     await withConnection(endpoint, (connection) =>
       terminal.interruptible(async (signal) => {
         const services = await resolveServices(connection.control, given, terminal);

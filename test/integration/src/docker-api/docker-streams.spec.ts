@@ -317,7 +317,7 @@ describe('the Docker API', needsPrograms({ docker: DOCKER }), () => {
 
     it.each([
       ['SIGTERM', (run) => run.kill('SIGTERM'), [null, 'SIGTERM']],
-      ['a closed output', (run) => run.stdout.destroy(), [0, null]],
+      ['a closed output', (run) => run.stdout.destroy(), [141, null]],
     ])('removes a one-off container when %s ends the command', async (_, end, exit) => {
       const words = [
         'run',

@@ -129,6 +129,32 @@ describe('one Compose file', needsPrograms({ compose: COMPOSE }), () => {
     expect((await shell('$S exec web ls /uploads')).stdout).not.toContain('committed');
   });
 
+  it('never takes half an input for the whole when the worker crashes', async () => {
+    const script = 'read x; touch /uploads/crash; cat >/dev/null && touch /uploads/committed';
+    const earlier = await runs();
+    const run = shell(`while echo row; do sleep 0.1; done | $S stack run worker sh -c '${script}'`);
+    await untilFile('crash');
+    const name = (await runs()).find((one) => !earlier.includes(one));
+    const worker = await fixture.workerOf((await fixture.running('shop_worker', 1))[0]);
+    await worker.kill();
+    expect((await run).code).not.toBe(0);
+    await worker.start();
+    await until('the end of the run', async () => /failed/i.test(await must('service', 'ps', name)));
+    await untilFile('crash');
+    expect((await shell('$S exec web ls /uploads')).stdout).not.toContain('committed');
+  });
+
+  it.each([
+    ['exec web yes', 141],
+    ["exec web sh -c 'seq 99999; exit 7'", 7],
+    ['exec web seq 99999', 0],
+    ['service logs --follow shop_missing', 1],
+    ['stack plan --build', 1],
+    ['stats', 0],
+  ])('gives "%s" a true exit code when nothing reads its output', async (command, code) => {
+    expect((await shell(`{ $S ${command} 2>&1; echo $? >&2; } | true`, 'boss')).stderr).toBe(`${code}\n`);
+  });
+
   it('passes on large streams, and fails when its output cannot be written', async () => {
     expect((await shell('head -c 20000000 /dev/zero | $S stack run web cat | wc -c')).stdout).toBe('20000000\n');
     expect(await shell('yes | $S stack run web head -1')).toMatchObject({ code: 0, stdout: 'y\n' });

@@ -49,7 +49,7 @@ export function addStackRun(parent: Command, terminal: Terminal): void {
     const tty = flags.tty ?? (streams.input.isTTY === true && streams.out.rows !== undefined);
     const attachment = { interactive: true, tty };
     checkTerminal(attachment, streams);
-    terminal.failOnBrokenPipe?.();
+    terminal.endOnBrokenPipe?.('fail');
     const entrypoint = new FlagReader({ ...flags }, 'create').parse('entrypoint', parseShellWords);
     const settings = {
       entrypoint: entrypoint?.length === 0 ? [''] : (entrypoint ?? []),

@@ -13,6 +13,7 @@ import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { RemoteEngine, rethrowAsLost } from '../../client/node-engine.ts';
 import { findTaskContainer } from '../../client/running-task.ts';
 import { resolveService } from '../../client/service-reference.ts';
+import { writeOutput } from '../../client/interactive.ts';
 
 /** The directory bit of a Go file mode. */
 const DIRECTORY_MODE = 2 ** 31;
@@ -60,7 +61,12 @@ async function download(remote: Remote, destination: string, terminal: Terminal)
   const isContents = remote.path.endsWith('/.');
   const source = isContents ? remote.path.slice(0, -1) : remote.path;
   const archive = await remote.engine.open({ method: 'GET', path: archivePath(remote, source) });
-  if (destination === '-') return pipeline(archive, terminal.raw().out, { end: false }).catch(rethrowAsLost);
+  if (destination === '-') {
+    terminal.endOnBrokenPipe?.('succeed');
+    return pipeline(archive, async (chunks: AsyncIterable<Buffer>) => {
+      for await (const chunk of chunks) await writeOutput(terminal.raw().out, chunk);
+    }).catch(rethrowAsLost);
+  }
   const name = path.posix.basename(source);
   const isInto = (await stat(destination).catch(() => undefined))?.isDirectory() === true;
   const target = isInto && !isContents ? path.join(destination, name) : destination;

@@ -37,6 +37,7 @@ export function addExec(program: Command, terminal: Terminal): void {
   command.action(async (reference: string, words: readonly string[], flags: ProcessFlags) => {
     const streams = terminal.raw();
     checkTerminal(flags, streams);
+    terminal.endOnBrokenPipe?.('fail');
     const Tty = flags.tty === true;
     const { rows, columns } = streams.out;
     const spec = {
