@@ -5455,6 +5455,11 @@ export const descriptor = {
          "oneof": [
           "rejectedBy"
          ]
+        },
+        "_passedBy": {
+         "oneof": [
+          "passedBy"
+         ]
         }
        },
        "fields": {
@@ -5494,6 +5499,13 @@ export const descriptor = {
         "rejectedBy": {
          "type": "string",
          "id": 7,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "passedBy": {
+         "type": "string",
+         "id": 8,
          "options": {
           "proto3_optional": true
          }

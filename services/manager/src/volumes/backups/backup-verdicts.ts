@@ -16,6 +16,7 @@ export async function recordProof(
   turns: RepositoryTurns,
   passed: readonly VolumeSnapshot[],
   proof: Proof,
+  passedBy = '',
 ): Promise<void> {
   await write(
     run,
@@ -34,7 +35,9 @@ export async function recordProof(
   );
   await run.save({ parameters: VERIFICATION_STATE.write({ verified, newerRejected }) }, (pin) => {
     const own = passed.find(({ volume }) => volume === pin.id);
-    return own === undefined ? pin : withoutRejection(pin, own);
+    if (own === undefined) return pin;
+    const signed = run.keepsRestoreRecords ? withVerification(pin, { ...pin.backup?.verification, passedBy }) : pin;
+    return withoutRejection(signed, own);
   });
 }
 

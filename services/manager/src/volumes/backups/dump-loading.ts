@@ -33,7 +33,7 @@ export async function loadDump(
     const errors = exec.errors().replace(/[.;]$/, '');
     throw new OperationFailure(
       `The restore command ${problem}${errors && `: ${errors}`}. ` +
-        'The live data has not changed. Correct the command in x-backup, and deploy.',
+        'The live data has not changed. Either the dump is damaged, or the command in x-backup is wrong. Check both.',
     );
   } finally {
     over.abort();

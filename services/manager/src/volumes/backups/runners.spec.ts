@@ -57,8 +57,9 @@ function aWorld(spec = {}) {
       id: `op${(count += 1)}`,
       nowMs: world.clock.wallTimeMs(),
     };
-    world.store.seed(...plan(facts).change.actions);
-    return world;
+    const { change, result } = plan(facts);
+    world.store.seed(...change.actions);
+    return Object.assign(world, { result });
   };
   const backups = (volume) =>
     toVolumeSnapshots(repository.snapshots).filter((one) => (volume ?? one.volume) === one.volume);
@@ -494,7 +495,7 @@ it('a verification that fails is a problem until one succeeds', async () => {
 });
 
 it.each([
-  ['returns', 60_000, { succeededAtMs: expect.any(Number), verified: expect.anything() }],
+  ['returns', 60_000, { succeededAtMs: expect.any(Number), verified: expect.anything(), passedBy: `${anId('db')}:1` }],
   ['stays away', 200_000, { error: expect.stringContaining('was unreachable') }],
 ])('a verification whose copy fails while its node is away and %s does not blame the backup', async (_, ms, want) => {
   const world = (await aBackedUpWorld()).verify();
@@ -628,18 +629,21 @@ describe('a rejection', () => {
     expect(world.accept(2, { name: 'copy', source: 'data' })).toThrow('--snapshot latest --from data copy');
   });
 
-  it.each(['nothing', 'volume', 'policy'])('stays when its service is gone, and leaves another: %s', async (left) => {
-    const world = Object.assign(await rejectedTwice(), { worksWith: () => true });
-    world.store.seed({ action: 'remove', kind: 'service', id: anId('db') });
-    if (left !== 'nothing') world.addService('web', VOLUMES);
-    if (left === 'policy') {
-      const backupPolicy = { policy: policy().backups.items[0], serviceId: '', stack: '', hasCommands: true };
-      world.put('pin', { ...world.pins[0], backupPolicy });
-    }
-    await world.verify().finish();
-    expect(world.operation.error).toContain('stays rejected');
-    expect(world.accept(2)).toThrow('has failed its verification');
-  });
+  it.each(['nothing', 'volume', 'policy', 'holder'])(
+    'stays when its service is gone, and leaves another: %s',
+    async (left) => {
+      const world = Object.assign(await rejectedTwice(), { worksWith: () => true });
+      world.store.seed({ action: 'remove', kind: 'service', id: anId('db') });
+      if (left !== 'nothing') world.addService('web', VOLUMES, left === 'holder' ? policy() : {});
+      if (left === 'policy') {
+        const backupPolicy = { policy: policy().backups.items[0], serviceId: '', stack: '', hasCommands: true };
+        world.put('pin', { ...world.pins[0], backupPolicy });
+      }
+      await world.verify().finish();
+      expect(world.operation.error).toContain('stays rejected');
+      expect(world.accept(2)).toThrow('has failed its verification');
+    },
+  );
 
   it('overrules an earlier proof', async () => {
     const world = await aBackedUpWorld();
@@ -699,13 +703,20 @@ describe("a verification's copy", () => {
     expect(world.accept(0)).not.toThrow();
   });
 
-  it.each([false, true])('that needs a service blames the backup only if it has run alone: %s', async (hasPassed) => {
-    const world = await aBackedUpWorld({ dependsOn: { services: [{ service: 'queue', condition: 'started' }] } });
-    if (hasPassed) await world.verify().settle();
-    world.worksWith = (data) => data !== 'data 1';
+  it('that also fails on an empty volume does not blame the backup, and its restore warns', async () => {
+    const world = await verifyWith([], {}, () => false);
+    expect(world.operation.error).toContain('neither verified nor rejected');
+    expect(world.accept(0)).not.toThrow();
+    expect(world.restore().result().warnings[0]).toContain('last verification of volume "data" failed');
+  });
+
+  it('of a new version that cannot run alone leaves an earlier proof', async () => {
+    const world = await aBackedUpWorld();
     await world.verify().settle();
-    expect(world.operation.error).toContain(hasPassed ? 'Do not rely' : 'cannot reach the service "queue"');
-    expect(world.backups('data')[0].verified).toBe(hasPassed ? false : undefined);
+    world.put('service', { ...world.store.view.byName('service', 'db'), specVersion: 2 });
+    world.worksWith = () => false;
+    await world.verify().finish();
+    expect([world.operation.state, world.backups('data')[0].verified]).toEqual(['failed', true]);
   });
 
   it('that cannot be set up does not blame the backup', async () => {

@@ -24,8 +24,11 @@ const DISPOSABLE_TARGET = /^\/(var\/)?(log|run|tmp)(\/|$)|\/logs\/?$/;
 /** These have a meaning in the options of a mount. */
 const OPTION_SYNTAX = /[,:"\\]/;
 
-/** The operation's volumes become its staging volumes. No other mount leads to anything that a live program reads. */
-export async function isolateMounts(run: OperationRun, service: Service): Promise<readonly Mount[]> {
+/**
+ * The operation's volumes become its staging volumes, or with `isBlank` new ones. No other mount leads to anything that
+ * a live program reads.
+ */
+export async function isolateMounts(run: OperationRun, service: Service, isBlank = false): Promise<readonly Mount[]> {
   const { mounts } = service.spec.task.container;
   const binds = mounts.filter(({ type }) => type === 'bind');
   const kinds = await kindsOf(run, binds);
@@ -34,7 +37,7 @@ export async function isolateMounts(run: OperationRun, service: Service): Promis
     const { project: _, ...unpinned } = mount;
     const kind = kinds[binds.indexOf(mount)];
     const staged = stagedMountOf(run.operation, service, mount, kind);
-    if (staged !== undefined) isolated.push(staged);
+    if (staged !== undefined) isolated.push(isBlank ? await blankMountOf(run, mount) : staged);
     else if (mount.type === 'tmpfs' || isSentMount(mount)) isolated.push(mount);
     else if (mount.type === 'bind') isolated.push(...(await isolateBind(run, unpinned, kind)));
     else isolated.push(await isolateVolume(run, mount));
@@ -74,6 +77,11 @@ function stagedMountOf(operation: VolumeOperation, service: Service, mount: Moun
     volume: { ...staged.volume, noCopy: true, subpath },
     project: { ...project, isFile: kind === 'file' },
   };
+}
+
+/** What the service would have at its first deploy. */
+async function blankMountOf(run: OperationRun, mount: Mount): Promise<Mount> {
+  return mount.type === 'volume' ? isolateVolume(run, { ...mount, readOnly: false }) : emptyVolume(mount);
 }
 
 async function isolateVolume(run: OperationRun, mount: Mount): Promise<Mount> {

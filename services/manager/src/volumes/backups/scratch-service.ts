@@ -17,7 +17,6 @@ import { proposeChanges } from '../../state/reconcile/propose-changes.ts';
 import { Interruption, OperationFailure, SetupFailure } from '../local-volumes/operation-errors.ts';
 import type { OperationRun } from '../local-volumes/operations/operation-run.ts';
 import { STAGING_STATE } from '../local-volumes/operations/operation-state.ts';
-import { findNetworkNeed } from './network-needs.ts';
 import { isolateMounts, removeViews } from './scratch-mounts.ts';
 
 /** For pulling the image, and for a database to initialise or recover itself. */
@@ -28,6 +27,12 @@ const FLUSH_MS_MIN = 2 * 60_000;
 const MONITOR_MS_MAX = 60_000;
 const POLL_MS = 200;
 const KILLED = 137;
+
+/** The staging volumes before or after they get the backup, or new volumes in their place. */
+type ScratchData = 'empty' | 'restored' | 'blank';
+
+/** The copy did not stay healthy. The message has no remedy, because the data may not be the cause. */
+export class UnhealthyCopy extends OperationFailure {}
 
 /** The copy has no network and none of the node's devices but GPUs, so the original keeps running undisturbed. */
 function scratchSpecOf(service: Service, operation: VolumeOperation, mounts: readonly Mount[]): ServiceSpec {
@@ -56,16 +61,12 @@ function scratchSpecOf(service: Service, operation: VolumeOperation, mounts: rea
 }
 
 /** Resolves with its task once that runs, and has passed its health check if it has one. */
-export async function startScratchService(
-  run: OperationRun,
-  original: Service,
-  data: 'empty' | 'restored',
-): Promise<Task> {
+export async function startScratchService(run: OperationRun, original: Service, data: ScratchData): Promise<Task> {
   const { registryCredentials } = original;
   const object: Service = {
     id: run.context.random.objectId(),
     meta: EMPTY_META,
-    spec: scratchSpecOf(original, run.operation, await isolateMounts(run, original)),
+    spec: scratchSpecOf(original, run.operation, await isolateMounts(run, original, data === 'blank')),
     specVersion: 1,
     endpoint: { ports: [], virtualIps: [] },
     ...(registryCredentials && { registryCredentials }),
@@ -133,12 +134,11 @@ export async function stopScratchService(run: OperationRun): Promise<void> {
 /** The copy's log goes with it, so its last lines are quoted. */
 async function startFailure(
   run: OperationRun,
-  original: Service,
+  { spec }: Service,
   task: Task | undefined,
-  data: 'empty' | 'restored',
+  data: ScratchData,
 ): Promise<Error> {
   const { operation } = run;
-  const { spec } = original;
   if (task?.status.state === 'shutdown' || task?.status.state === 'orphaned' || task?.desiredState === 'remove') {
     return new Interruption('the copy of the service was stopped');
   }
@@ -151,35 +151,16 @@ async function startFailure(
     );
   }
   const { volume, lacksFolder } = STAGING_STATE.read(operation);
-  const excuse = lacksFolder
-    ? 'lacked a mounted folder. Let the service start without it'
-    : describeNetworkNeed(run, original, log);
-  const [what, remedy] =
+  const what =
+    data === 'empty' ? 'start on an empty volume and without a network' : 'stay healthy on the restored data';
+  const ending = log && ` Its log ends with: ${log}.`;
+  const problem = `A copy of the service "${spec.annotations.name}" did not ${what}: ${reason}.${ending}`;
+  if (data !== 'empty' && !lacksFolder) return new UnhealthyCopy(problem);
+  const remedy =
     data === 'empty'
-      ? [
-          'start on an empty volume and without a network',
-          `To get the dump as a file, run "swarmctl volume restore --from ${volume} NEW_VOLUME".`,
-        ]
-      : [
-          'stay healthy on the restored data',
-          excuse === undefined
-            ? 'Do not rely on this backup, unless the service only failed because the copy can reach no other service.'
-            : `The backup is not rejected, because the copy ${excuse}.`,
-        ];
-  // On an empty volume, the copy has not seen the backup yet.
-  const Failure = data === 'restored' && excuse === undefined ? OperationFailure : SetupFailure;
-  return new Failure(
-    `A copy of the service "${spec.annotations.name}" did not ${what}: ${reason}. ` +
-      `${log && `Its log ends with: ${log}. `}${remedy}`,
-  );
-}
-
-/** A copy that has passed its checks before can run alone, whatever its spec names. */
-function describeNetworkNeed({ view, operation }: OperationRun, original: Service, log: string): string | undefined {
-  const proof = view.get('pin', STAGING_STATE.read(operation).volume)?.backup?.verification?.verified;
-  const hasRunAlone = proof?.passedHealthCheck === true || proof?.passedCheckCommand === true;
-  const need = hasRunAlone ? undefined : findNetworkNeed(view, original, log);
-  return need && `cannot reach ${need}. In x-backup, set "service" to one that mounts the volume and can run alone`;
+      ? `To get the dump as a file, run "swarmctl volume restore --from ${volume} NEW_VOLUME".`
+      : 'The backup is not rejected, because the copy lacked a mounted folder. Let the service start without it.';
+  return new SetupFailure(`${problem} ${remedy}`);
 }
 
 function nameOf({ id, verifies }: VolumeOperation): string {

@@ -17,6 +17,7 @@ import {
   removeScratchService,
   startScratchService,
   stopScratchService,
+  UnhealthyCopy,
 } from './scratch-service.ts';
 import { fillStaging } from './staged-data.ts';
 import { execInContainer } from './task-exec.ts';
@@ -81,7 +82,7 @@ async function verify(run: OperationRun, turns: RepositoryTurns, trial: Trial): 
   const passed = [...snapshots].flatMap(([name, one]) =>
     one.volume === name && trial.volumes.includes(name) ? [one] : [],
   );
-  await recordProof(run, turns, passed, proof ?? NO_PROOF);
+  await recordProof(run, turns, passed, proof ?? NO_PROOF, service && versionOf(service));
   const subject = `The backup ${shortSnapshotId(named.id)} from ${minuteOf(named.takenAtMs)} can be restored`;
   const why = isFile ? 'its policy has no restore command' : 'no service keeps running with the volume';
   const outcome = service && proof ? describeProof(service, proof) : `. That proves little, because ${why}.`;
@@ -94,7 +95,7 @@ function refuseRejected(view: StoreView, snapshots: readonly VolumeSnapshot[]): 
   if (rejected === undefined) return;
   throw new SetupFailure(
     `The backup ${shortSnapshotId(rejected.id)} stays rejected, because the service or the commands that check it ` +
-      'are gone. Deploy them, and try again, or take another backup.',
+      'are gone. Deploy them, or add a "check" to x-backup, and try again, or take another backup.',
   );
 }
 
@@ -107,7 +108,9 @@ function planTrial(view: StoreView, operation: VolumeOperation): Trial {
   );
   const checks = new Map(volumes.map(checkOf).map((command) => [JSON.stringify(command), command]));
   const canLoadDump = (policyOf(view, volume)?.policy.restoreCommand.length ?? 0) > 0;
-  const rejectedBy = policyOf(view, volume) ? undefined : view.get('pin', volume)?.backup?.verification?.rejectedBy;
+  // Another service can overrule a rejection only with a command that reads the data.
+  const readsData = canLoadDump || checkOf(volume).length > 0;
+  const rejectedBy = readsData ? undefined : view.get('pin', volume)?.backup?.verification?.rejectedBy;
   const isInherited =
     (rejectedBy !== undefined && rejectedBy !== service?.spec.annotations.name) ||
     operation.volumes.some((name) => orphanedPolicyOf(view, name) !== undefined);
@@ -135,10 +138,38 @@ export function verifiedServiceOf(view: StoreView, volume: string): Service | un
 }
 
 async function prove(run: OperationRun, service: Service, checks: Trial['checks']): Promise<Proof> {
-  const task = await startScratchService(run, service, 'restored');
-  const passedHealthCheck = await mustKeepRunning(run, service, task);
-  for (const command of checks) await check(run, task, command);
-  return { passedHealthCheck, passedCheckCommand: checks.length > 0 };
+  try {
+    const task = await startScratchService(run, service, 'restored');
+    const passedHealthCheck = await mustKeepRunning(run, service, task);
+    for (const command of checks) await check(run, task, command);
+    return { passedHealthCheck, passedCheckCommand: checks.length > 0 };
+  } catch (error) {
+    if (!(error instanceof UnhealthyCopy)) throw error;
+    if (await canRunAlone(run, service))
+      throw new OperationFailure(`${error.message} Do not rely on this backup. Check the live data, and take another.`);
+    throw new SetupFailure(
+      `${error.message} The backup is neither verified nor rejected, because the copy also fails on an empty volume. ` +
+        'If it needs another service, set "service" in x-backup to one that keeps running alone, and add a "check".',
+    );
+  }
+}
+
+/** Whether a copy can stay healthy at all. One that needs its database cannot, so its failure is not the backup's. */
+async function canRunAlone(run: OperationRun, service: Service): Promise<boolean> {
+  const pin = run.view.get('pin', VERIFICATION_STATE.read(run.operation).volume);
+  if (pin?.backup?.verification?.passedBy === versionOf(service)) return true;
+  await stopScratchService(run);
+  try {
+    await mustKeepRunning(run, service, await startScratchService(run, service, 'blank'));
+    return true;
+  } catch (error) {
+    if (error instanceof OperationFailure) return false;
+    throw error;
+  }
+}
+
+function versionOf({ id, specVersion }: Service): string {
+  return `${id}:${specVersion}`;
 }
 
 async function check(run: OperationRun, task: Task, command: readonly string[]): Promise<void> {

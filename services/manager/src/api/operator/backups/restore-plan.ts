@@ -158,7 +158,7 @@ export function planRestore(
     parameters,
   });
   const warnings = [
-    ...(isRejected(view, snapshot, choice.snapshots) ? ['This backup has failed its verification.'] : []),
+    ...verificationWarnings(view, choice),
     ...others.map((other) => `The volume "${other.id}" belongs to the same service, and is restored too.`),
     ...(loader === undefined ? setWarnings(view, pin, operation.volumes) : loaderWarnings(loader, operation.volumes)),
     ...(targetNodeId === pin.nodeId ? [] : memberWarnings(view, operation.volumes, targetNodeId)),
@@ -166,6 +166,12 @@ export function planRestore(
     ...migrationWarnings(view, [pin, ...others], snapshot.takenAtMs),
   ];
   return { kind: 'change', change, result: () => ({ operation, snapshot, warnings }) };
+}
+
+function verificationWarnings(view: StoreView, { snapshot, snapshots }: RestoreChoice): readonly string[] {
+  if (isRejected(view, snapshot, snapshots)) return ['This backup has failed its verification.'];
+  if (snapshot.verified === true || !view.get('pin', snapshot.volume)?.backup?.verification?.error) return [];
+  return [`This backup is not verified, and the last verification of volume "${snapshot.volume}" failed.`];
 }
 
 /** A volume of the backup's set that has since gone to another service is left alone. */
