@@ -14,6 +14,7 @@ import { warn } from '../cli/warning.ts';
 /** As a shell reports a command that Ctrl-C has ended. */
 export const EXIT_INTERRUPTED = 130;
 const POLL_MS = 100;
+const EXIT_WAIT_MS = 30_000;
 
 export interface Attachment {
   readonly flags: InteractiveFlags;
@@ -53,8 +54,8 @@ export async function runAttached(
     if ((await job.until('started')) === undefined) return undefined;
     if (flags.tty === true) stopResizing = followSize(engine, path, streams);
     await relaying;
-    exitCode = (await engine.json<{ readonly StatusCode: number }>({ method: 'POST', path: `${path}/wait` }))
-      .StatusCode;
+    const exit = engine.json<{ readonly StatusCode: number }>({ method: 'POST', path: `${path}/wait` });
+    exitCode = (await (stopping === undefined ? exit : Promise.race([exit, failAsDetached()]))).StatusCode;
   } catch (error) {
     if (interrupted.aborted) return undefined;
     if ((await findTaskEnd(connection, container.taskId)) !== 'stopped') throw error;
@@ -64,9 +65,16 @@ export async function runAttached(
     await relaying.catch(() => undefined);
   }
   if (exitCode !== undefined && (await findTaskEnd(connection, container.taskId)) !== 'stopped') return exitCode;
-  warn(terminal, 'The command was stopped, as by Ctrl-C, a removal, a drain or a restore. Check how far it got.');
+  const causes = 'Ctrl-C, a closed output, a removal, a drain or a restore';
+  warn(terminal, `The command was stopped, as by ${causes}. Check how far it got.`);
   // A program may exit with 0 when it is told to stop.
   return exitCode || 1;
+}
+
+/** An engine that restarts with live-restore ends the streams, and the container may wait for its input forever. */
+async function failAsDetached(): Promise<never> {
+  await delay(EXIT_WAIT_MS, undefined, { ref: false });
+  throw new CliError('failed', "The node's engine closed the connection while the command was still running.");
 }
 
 export class JobTask {

@@ -144,6 +144,19 @@ describe('one Compose file', needsPrograms({ compose: COMPOSE }), () => {
     expect((await shell('$S exec web ls /uploads')).stdout).not.toContain('committed');
   });
 
+  it('keeps the unread rest of an input when the client is killed', async () => {
+    const wait = 'touch /uploads/unread; until [ -e /uploads/read ]; do echo output; sleep 0.1; done';
+    const script = `${wait}; seq 999999; wc -c >/size; mv /size /uploads`;
+    writeFileSync(`${root}/import.sh`, `echo $$ >pid; exec $S stack run worker sh -c '${script}'`);
+    const run = shell('head -c 260000 /dev/zero | sh import.sh');
+    await untilFile('unread');
+    await shell('kill -9 $(cat pid)');
+    await run;
+    await shell('$S exec web touch /uploads/read');
+    await untilFile('size');
+    expect((await shell('$S exec web cat /uploads/size')).stdout).toBe('260000\n');
+  });
+
   it.each([
     ['exec web yes', 141],
     ["exec web sh -c 'seq 99999; exit 7'", 7],
