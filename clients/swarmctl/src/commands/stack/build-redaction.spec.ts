@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { expect, it, onTestFinished } from 'vitest';
 import { listFolder } from './build-context.ts';
@@ -10,6 +10,8 @@ const MOUNT = '\nRUN --mount=type=secret,id=token make';
 async function redact(files, dockerfile = `COPY . .${MOUNT}`) {
   const root = mkdtempSync(`${tmpdir()}/skep-redaction-`);
   onTestFinished(() => rmSync(root, { recursive: true }));
+  mkdirSync(`${root}/conf`);
+  symlinkSync('conf/linked', `${root}/.env.local`);
   for (const [name, text] of Object.entries(files)) writeFileSync(`${root}/${name}`, text);
   symlinkSync('token', `${root}/link`);
   const sources = [{ text: 'invented-value', variable: 'TOKEN' }, { path: `${root}/${files.token ? 'link' : 'none'}` }];
@@ -17,6 +19,7 @@ async function redact(files, dockerfile = `COPY . .${MOUNT}`) {
   const warnings = [];
   const folder = await withoutSecrets(await listFolder(root), dockerfile, {
     builds,
+    envFiles: [`${root}/conf/given`],
     warn: (one) => warnings.push(one),
   });
   return { ...folder, warnings };
@@ -42,7 +45,11 @@ it.each([
   expect((await redact({ 'prod.env': text })).replaced.get('prod.env')).toBe(rest);
 });
 
+it.each(['conf/given', 'conf/linked'])('knows %s as an env file', async (name) => {
+  expect((await redact({ [name]: 'TOKEN=x' })).replaced.get(name)).toBe('');
+});
+
 it('names another file with the value, and not an example', async () => {
-  const { warnings } = await redact({ '.npmrc': '_auth=invented-value', '.env.example': 'TOKEN=yours' });
+  const { warnings } = await redact({ 'conf/.npmrc': '_auth=invented-value', '.env.example': 'TOKEN=yours' });
   expect(warnings).toEqual([expect.stringContaining('.npmrc can be copied')]);
 });

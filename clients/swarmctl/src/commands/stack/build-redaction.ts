@@ -1,5 +1,6 @@
 // Keeps build secrets out of a context, from which `COPY . .` would put them into the image.
-import { lstat, readFile, realpath } from 'node:fs/promises';
+import { lstatSync, readFileSync } from 'node:fs';
+import { realpath } from 'node:fs/promises';
 import path from 'node:path';
 import type { StackBuild } from '@skep/compose';
 import type { Folder } from './build-context.ts';
@@ -16,6 +17,8 @@ const VALUE_LENGTH_MIN = 10;
 export interface Redaction {
   /** All builds of the stack, because one's context can hold another's secret. */
   readonly builds: readonly Pick<StackBuild, 'secrets' | 'ssh'>[];
+  /** Files of variables, whatever their names. */
+  readonly envFiles: readonly string[];
   /** May be called again with the same text. */
   readonly warn: (text: string) => void;
 }
@@ -24,20 +27,20 @@ export interface Redaction {
  * Leaves out the files of secrets and keys, and the lines of env files that set a secret's variable. A Dockerfile that
  * mounts no secret, or copies such a file by name, depends on that copy and gets it. Each case gives a warning.
  */
-export async function withoutSecrets(folder: Folder, dockerfile: string, { builds, warn }: Redaction): Promise<Folder> {
+export async function withoutSecrets(folder: Folder, dockerfile: string, redaction: Redaction): Promise<Folder> {
+  const { builds, envFiles, warn } = redaction;
   const sources = builds.flatMap(({ secrets, ssh }) => [...secrets.map(({ source }) => source), ...ssh]);
   if (sources.length === 0) return folder;
   const paths = sources.flatMap((one) => ('path' in one ? one.path : []));
-  const files = await Promise.all(paths.map((file) => realpath(file).catch(() => file)));
+  const files = await resolveLinks(paths);
   const variables = sources.flatMap((one) => ('variable' in one ? one.variable : []));
-  const values = [
-    ...(await Promise.all(files.map(readSmallFile))),
-    ...sources.map((one) => ('text' in one ? one.text : '')),
-  ]
+  const values = [...files.map(readSmallFile), ...sources.map((one) => ('text' in one ? one.text : ''))]
     .map((value) => value.trim())
     .filter(({ length }) => length >= VALUE_LENGTH_MIN);
   const isNeeded = neededBy(dockerfile);
   const root = await realpath(folder.context);
+  const named = folder.entries.filter((entry) => ENV_FILE.test(entry) && !EXAMPLE_FILE.test(entry));
+  const withVariables = await resolveLinks([...envFiles, ...named.map((entry) => path.join(root, entry))]);
   const withheld = new Set<string>();
   const replaced = new Map<string, string>();
   for (const entry of folder.entries) {
@@ -49,9 +52,9 @@ export async function withoutSecrets(folder: Folder, dockerfile: string, { build
     if (files.includes(file)) {
       report('the secret file', isNeeded(entry));
       if (!isNeeded(entry)) withheld.add(entry);
-    } else if (ENV_FILE.test(entry) || !entry.includes('/')) {
-      const text = await readSmallFile(file);
-      const rest = ENV_FILE.test(entry) && !EXAMPLE_FILE.test(entry) ? withoutVariables(text, variables) : text;
+    } else {
+      const text = readSmallFile(file);
+      const rest = withVariables.includes(file) ? withoutVariables(text, variables) : text;
       if (rest !== text) report('the build secret in', isNeeded(entry));
       if (rest !== text && !isNeeded(entry)) replaced.set(entry, rest);
       if (values.some((value) => rest.includes(value))) report('the value of a build secret in', true);
@@ -73,8 +76,17 @@ function withoutVariables(text: string, names: readonly string[]): string {
   );
 }
 
-/** Empty for anything but a readable, regular file that a secret could fill. */
-async function readSmallFile(file: string): Promise<string> {
-  const stats = await lstat(file).catch(() => undefined);
-  return stats?.isFile() === true && stats.size <= SECRET_BYTES_MAX ? readFile(file, 'utf8').catch(() => '') : '';
+function resolveLinks(files: readonly string[]): Promise<readonly string[]> {
+  return Promise.all(files.map((file) => realpath(file).catch(() => file)));
+}
+
+/** Empty for anything but a small, regular file. Synchronous calls are much faster for thousands of files. */
+function readSmallFile(file: string): string {
+  try {
+    const stats = lstatSync(file);
+    return stats.isFile() && stats.size <= SECRET_BYTES_MAX ? readFileSync(file, 'utf8') : '';
+  } catch {
+    // The build reports an unreadable file, if it needs it.
+    return '';
+  }
 }

@@ -18,7 +18,7 @@ export interface BuiltImages {
 /** Builds every image, even after one has failed. For a plan the images get no names, so no later deploy finds them. */
 export async function buildImages(
   connection: Connection,
-  { builds, defined }: StackInput,
+  { builds, defined, envFiles }: StackInput,
   terminal: Terminal,
   { isQuiet, isPlan }: { readonly isQuiet: boolean; readonly isPlan: boolean },
 ): Promise<BuiltImages> {
@@ -47,6 +47,7 @@ export async function buildImages(
       const imageId = await buildImage(api, resolved, {
         names,
         builds,
+        envFiles,
         environment: terminal.environment,
         print,
         warn: warnOnce,

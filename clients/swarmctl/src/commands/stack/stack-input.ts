@@ -25,6 +25,8 @@ export interface StackInput
   extends Pick<Extract<ReadStack, { kind: 'services' }>, 'builds' | 'config' | 'hostMounts' | 'folders'> {
   readonly stack: string;
   readonly defined: DefinedState;
+  /** Those of --env-file. */
+  readonly envFiles: readonly string[];
   /** For further warnings about the files. */
   readonly onWarning: Warn;
   /** The stack with these bind mounts as configs, if their sources are relative. */
@@ -84,7 +86,7 @@ export async function readStack(
     for (const line of warnings.filter(isNews)) onWarning(line, standing?.get(line));
     const defined = await toDesiredState(read, verb);
     const { builds, config, hostMounts, folders } = read as Extract<ReadStack, { kind: 'services' }>;
-    return { stack, builds, config, hostMounts, folders, defined, onWarning, withConfigs };
+    return { stack, builds, config, hostMounts, folders, defined, envFiles, onWarning, withConfigs };
   };
   return withConfigs([]);
 }
