@@ -5,7 +5,7 @@ import type { HostPathFinding, HostPin } from '@skep/contracts';
 import { isEligibleFor, isSystemPath, pathWithin } from '@skep/objects';
 import type { MountPlan } from './mount-plan.ts';
 import { HostFacts, namesOf } from './host-facts.ts';
-import { choosePins, mayPin, type PinGroup } from './host-pins.ts';
+import { choosePins, isLocalData, mayPin, type PinGroup } from './host-pins.ts';
 
 export function planHostPaths(
   plan: MountPlan,
@@ -69,6 +69,11 @@ function finish(hosts: HostFacts, use: HostMount, group: PinGroup | undefined): 
     );
   }
   report(hosts, use, pin, { home, isCreated: isCreated && isNowhere });
+  if (!pin && plan.hasSteps(use) && plan.claims(use) && isLocalData(hosts, use)) {
+    const problem = `several nodes have their own ${use.source}, and pre_start would change only one`;
+    const remedy = 'To run all replicas with one, set "x-pin: true". If no step needs it, set "x-pin: false"';
+    plan.refuse(use, `${problem}. ${remedy}`, 'refused');
+  }
 }
 
 function report(
@@ -94,6 +99,7 @@ function report(
     !running.project?.pin &&
     !pin.isExplicit &&
     !use.policy &&
+    !plan.hasSteps(use) &&
     running.createSource === mount?.createSource;
   const pinned = pin ? `${isDeferred ? 'to be ' : ''}pinned${place} as ${pin.volume}` : 'not pinned';
   plan.describe(use, `${what}, ${pinned}.${isCreated ? ' It is created empty.' : ''}`);

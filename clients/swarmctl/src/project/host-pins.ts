@@ -65,11 +65,17 @@ function choosePin(hosts: HostFacts, use: HostMount, groups: readonly PinGroup[]
 }
 
 export function mayPin(hosts: HostFacts, use: HostMount): boolean {
-  if (use.pin === true) return true;
-  const found = hosts.findings.filter((one) => one.path === use.source);
-  const isLocalData = found.length > 0 && !found.some(({ kind, isShared }) => isShared || kind === 'special');
   // Replicas that run with the path on several nodes each have their own.
-  return isLocalData && !isSystemPath(use.source) && !hosts.plan.isGlobal(use) && hosts.nodesRunning(use).length <= 1;
+  return (
+    use.pin === true || (isLocalData(hosts, use) && !hosts.plan.isGlobal(use) && hosts.nodesRunning(use).length <= 1)
+  );
+}
+
+export function isLocalData({ findings }: HostFacts, { source }: HostMount): boolean {
+  const found = findings.filter((one) => one.path === source);
+  return (
+    found.length > 0 && !found.some(({ kind, isShared }) => isShared || kind === 'special') && !isSystemPath(source)
+  );
 }
 
 function chooseNode(hosts: HostFacts, { pin, uses, nodeIds }: PinGroup): void {
@@ -78,9 +84,18 @@ function chooseNode(hosts: HostFacts, { pin, uses, nodeIds }: PinGroup): void {
   const settle = (nodeId: string | undefined): void => {
     for (const { service } of uses) if (nodeId !== undefined) hosts.homes.set(service, nodeId);
   };
-  // The managers pin a path where its service last ran.
-  if (hosts.pinnedNodeOf(pin.volume) ?? uses.every((use) => hosts.nodesRunning(use).length > 0))
-    return settle(nodeIds[0]);
+  const adopt = (node: string): void => {
+    settle(node);
+    plan.adoptions.set(pin.volume, {
+      node,
+      hostPath: plan.projectOf(first.path, { pin: { ...pin, isExplicit: false } }),
+    });
+  };
+  const [known] = nodeIds;
+  if (hosts.pinnedNodeOf(pin.volume)) return settle(known);
+  // The managers pin a path where its service last ran. A step starts before they know that the service has the path.
+  if (uses.every((use) => hosts.nodesRunning(use).length > 0))
+    return known && uses.some((use) => plan.hasSteps(use)) ? adopt(known) : settle(known);
   const home = uses.map((use) => hosts.homeOf(use)).find(Boolean);
   const nodes = plan.facts.nodes.filter((node) => nodeIds.includes(node.id));
   const filled = nodes.filter(({ id }) => hosts.hasData(id, pin.path));
@@ -107,9 +122,5 @@ function chooseNode(hosts: HostFacts, { pin, uses, nodeIds }: PinGroup): void {
       `${pin.path} has data on ${namesOf(filled)}, and is pinned to ${hostnameOf(node)}. For another, run ` +
         `"swarmctl volume adopt ${pin.volume} NODE" while its services are stopped`,
     );
-  settle(node.id);
-  plan.adoptions.set(pin.volume, {
-    node: node.id,
-    hostPath: plan.projectOf(first.path, { pin: { ...pin, isExplicit: false } }),
-  });
+  adopt(node.id);
 }

@@ -98,9 +98,13 @@ export class MountPlan {
     return this.specOf(use).mode.kind.startsWith('global');
   }
 
+  hasSteps({ service }: HostMount): boolean {
+    return this.facts.withSteps.includes(service);
+  }
+
   /** Whether the mount creates a pin, by the rule for named volumes. */
   claims(use: HostMount): boolean {
-    const hasOneWriter = runsOneTask(this.specOf(use)) || this.facts.withSteps.includes(use.service);
+    const hasOneWriter = runsOneTask(this.specOf(use)) || this.hasSteps(use);
     return use.pin ?? (!use.readOnly && !this.isGlobal(use) && hasOneWriter);
   }
 

@@ -1,6 +1,6 @@
 // Reads `pre_start`. A deploy makes a migration of each step, once it knows the service's image and mounts.
 import type { Mount, ServiceSpec } from '@skep/contracts';
-import { pinningOf, type PreStartStep, resolveReplicas, runsOneTask, volumeScopeOf } from '@skep/objects';
+import { pinningOf, type PreStartStep, resolveReplicas, runsOneTask, stepNameOf, volumeScopeOf } from '@skep/objects';
 import { toServiceSpec } from '../document-to-spec.ts';
 import { toEntries } from './normalise-pairs.ts';
 import type { ServiceEntry } from './service-networks.ts';
@@ -24,7 +24,7 @@ export function toPreStartSteps(
   }
   return service.pre_start.map(({ per_replica: perReplica, image = '', ...step }, index) => {
     const report = parent.below(['pre_start', index]);
-    const name = `${spec.annotations.name}-pre-start-${index + 1}`;
+    const name = stepNameOf(spec, index + 1);
     if (perReplica === true) {
       const remedy = 'Remove the key to run the step once for the service, or run the command in the entrypoint';
       report.problem(['per_replica'], `true is not supported. ${remedy}.`);

@@ -441,5 +441,6 @@ export {
   oneOffNameOf,
   type PreStartStep,
   STEP_OF_LABEL,
+  stepNameOf,
   toSideTask,
 } from './services/side-task.ts';

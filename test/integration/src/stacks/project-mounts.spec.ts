@@ -194,6 +194,25 @@ services: { db: { <<: *app, volumes: ["${root}/host:/host", /kept, /www, ${more}
     );
   });
 
+  it("give a new pre_start step its replicas' host path, or refuse it", async () => {
+    const line = (scale, steps = '') => {
+      const service = `{ <<: *app, scale: ${scale}, volumes: ["${root}/steps:/d"], pre_start: [${steps}] }`;
+      write({ 'steps.yaml': `x-app: &app ${APP}\nservices: { app: ${service} }` });
+      return '-c steps.yaml steps';
+    };
+    const [boss, step] = [{ user: 'boss' }, '{ command: "true" }'];
+    await deploy(line(4), boss);
+    expect(await laptop(`stack deploy --no-resolve-image ${line(4, step)}`, boss)).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('pre_start would change only one'),
+    });
+    await must('service', 'scale', 'steps_app=0');
+    await deploy(line(4, step), boss);
+    const tasks = [...(await fixture.running('steps_app', 4)), ...(await fixture.tasks('steps_app-pre-start-1'))];
+    expect(tasks.map(({ nodeId }) => nodeId)).toEqual(Array(5).fill(tasks[0].nodeId));
+    await must('stack', 'rm', 'steps');
+  });
+
   it('keep a service with the file that it writes as it stops', async () => {
     const command = `[sh, -c, "trap 'echo saved >/state; exit' TERM; sleep 9999 & wait"]`;
     const service = `{ <<: *app, command: ${command}, stop_grace_period: 9s, volumes: ["./web.ini:/state"] }`;

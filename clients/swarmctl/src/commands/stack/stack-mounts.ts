@@ -4,7 +4,7 @@ import { type HostMount, sentConfigOf } from '@skep/compose';
 import type { HostPathFinding } from '@skep/contracts';
 import type { Problem } from '@skep/deploy';
 import { listNodes, listServices, listTasks, READ } from '@skep/deploy/control';
-import { isCheckablePath, pathWithin, stackOfSpec } from '@skep/objects';
+import { isCheckablePath, isSystemPath, pathWithin, stackOfSpec } from '@skep/objects';
 import { featureLevelOf, LEVEL_OF_PROJECT_MOUNTS } from '@skep/store';
 import { failedWith } from '../../cli/cli-error.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
@@ -67,6 +67,10 @@ export async function planMounts(
   planProjectFiles(plan, disk, projectFiles, flags.overwrite ?? []);
   if (plan.problems.length === 0) await reviseDeliveries(connection, plan, disk);
   planHostPaths(plan, hostPaths, findings);
+  for (const use of hostMounts) {
+    if (!plan.hasSteps(use) || use.readOnly || plan.claims(use) || isSystemPath(use.source)) continue;
+    plan.warnOnce(use, `pre_start runs on one node, and ${use.path} is not pinned, so other copies lack its changes`);
+  }
   const say = (text: string): void =>
     void (flags.quiet || printLine(flags.isPlan && flags.format !== 'json' ? terminal.out : terminal.err, text));
   const lines = plan.problems.length > 0 ? [] : plan.lines.filter(({ isNew }) => isNew || flags.isPlan);

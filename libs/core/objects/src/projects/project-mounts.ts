@@ -3,6 +3,7 @@ import type { Mount, ProjectMount, ServiceSpec, TaskSpec, VolumeOptions } from '
 import { STACK_LABEL } from '../services/stack.ts';
 import { deepEqual } from '../specs/spec-equality.ts';
 import { withStoredSpelling } from '../specs/stored-spelling.ts';
+import { stepNameOf } from '../services/side-task.ts';
 
 /** On a volume: the path that it stands for, as the Compose file has it. */
 export const PROJECT_PATH_LABEL = 'com.skep.path';
@@ -98,9 +99,13 @@ export function withKeptProjectMounts(spec: ServiceSpec, stored: ServiceSpec): S
 /** A pin or preference that nobody asked for is no reason to replace tasks, so it waits for a change that does. */
 export function withDeferredPins(spec: ServiceSpec, stored: ServiceSpec | undefined): ServiceSpec {
   if (stored === undefined || !spec.task.container.mounts.some(({ project }) => project)) return spec;
+  // The tasks must be where their pre_start step has written.
+  const hasSteps = spec.dependsOn?.services.some(({ service }) => service === stepNameOf(spec, 1)) === true;
   const unpinned = mapMounts(spec, (mount) => {
     const { project, ...plain } = mount;
-    const isAsked = project?.pin?.isExplicit || spec.backups?.items.some(({ volume }) => volume === mount.source);
+    const isAsked =
+      (project?.pin && (project.pin.isExplicit || hasSteps)) ||
+      spec.backups?.items.some(({ volume }) => volume === mount.source);
     const former = counterpartOf(mount, stored)?.project;
     return mount.type !== 'bind' || isAsked || former?.pin ? mount : { ...plain, ...(former && { project: former }) };
   });

@@ -69,6 +69,11 @@ export function isExclusiveRun(service: { readonly spec: ServiceSpec }): boolean
   return isOneOff(service) && service.spec.annotations.name.endsWith('-run');
 }
 
+/** Steps are counted from 1. */
+export function stepNameOf({ annotations }: ServiceSpec, position: number): string {
+  return `${annotations.name}-pre-start-${position}`;
+}
+
 export function isPreStartStep({ spec }: { readonly spec: ServiceSpec }): boolean {
   return STEP_OF_LABEL in spec.annotations.labels;
 }

@@ -13,7 +13,7 @@ import {
   volumeScopeOf,
 } from '@skep/objects';
 import { RpcError } from '@skep/ports';
-import { hasCopyOnEachNode } from '@skep/scheduling';
+import { hasCopyOnEachNode, siteOf } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 import { whyForeignPolicy } from '../../../volumes/backups/volume-policies.ts';
 import { policyWarnings } from './policy-warnings.ts';
@@ -62,7 +62,8 @@ function refuseStepOnCopies(view: StoreView, step: Service): void {
     if (mount.readOnly || pinningOf(spec, mount) !== 'claims' || stored.some((one) => deepEqual(one, mount))) continue;
     const name = volumeNameOf(step, mount, 1) ?? mount.source;
     const pin = view.get('pin', name);
-    if (!isOnNodeDisk(pin?.definition) || !hasCopyOnEachNode(view, name, pin)) continue;
+    const hasCopies = hasCopyOnEachNode(view, name, pin) || siteOf(view, spec, { name, mount }).kind === 'ambiguous';
+    if (!hasCopies || !isOnNodeDisk(pin?.definition)) continue;
     throw new RpcError(
       'failed-precondition',
       `Volume "${name}" has a copy on each of several nodes, and this step would change only one. To use one copy, ` +
