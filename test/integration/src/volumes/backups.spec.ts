@@ -207,6 +207,20 @@ describe('backups', needsPrograms({ rclone: RCLONE }), () => {
     await until('the cleanup', async () => expect(await docker('volume', 'ls', '-q')).not.toContain('staging'));
   });
 
+  it.each([
+    ['damaged', 'test ! -e /data/bad', 'Do not rely on this backup', false],
+    ['dependent', 'test -e /sys/class/net/eth0', 'also fails on an empty volume', undefined],
+    ['installed', 'test ! -e /data/bad || nc db 80', 'may need the network', undefined],
+  ])('are rejected only if the data makes the copy fail: %s', async (name, test, verdict, verified) => {
+    const flags = ['--name', name, '--mount', `src=${name},dst=/data`, '--stop-grace-period', '0s'];
+    await must('service', 'create', ...flags, 'skep/web:1', 'sh', '-c', `${test} && touch /data/bad && sleep 999`);
+    await must('volume', 'backup', '--method', 'live', name);
+    expect(await swarmctl('volume', 'verify', name)).toMatchObject(failed(verdict));
+    expect((await backups(name)).map((one) => one.verified)).toEqual([verified]);
+    await must('service', 'rm', name);
+    await until('the removal', () => must('volume', 'rm', name));
+  });
+
   it('are verified in a copy that uses a mounted folder, but cannot change it or reach its FIFO', async () => {
     const folder = `${directory}/run`;
     mkdirSync(folder);

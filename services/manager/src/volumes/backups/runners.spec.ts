@@ -11,6 +11,7 @@ import { planVerification } from '../../api/operator/backups/verification-plan.t
 import { computeProblems } from '../../monitoring/problems/problems.ts';
 import { writePins } from '../local-volumes/operations/operation-records.ts';
 import { isCancellable } from '../local-volumes/operations/phases.ts';
+import { VolumeNode } from '../local-volumes/volume-node.ts';
 import { backupRunner } from './backup-runner.ts';
 import { backupSchedules } from './backup-schedules.ts';
 import { RepositoryTurns } from './repository-turns.ts';
@@ -708,6 +709,17 @@ describe("a verification's copy", () => {
     expect(world.operation.error).toContain('neither verified nor rejected');
     expect(world.accept(0)).not.toThrow();
     expect(world.restore().result().warnings[0]).toContain('last verification of volume "data" failed');
+  });
+
+  it.each([
+    [false, 'Do not rely'],
+    [true, 'may need the network'],
+  ])('with a dependency blames the backup unless it ran and was unhealthy: %s', async (isUnhealthy, verdict) => {
+    const world = await aBackedUpWorld({ dependsOn: { services: [{ service: 'cache', condition: 'started' }] } });
+    vi.spyOn(VolumeNode.prototype, 'stateOf').mockResolvedValue({ isRunning: true, isUnhealthy });
+    world.worksWith = (data) => data !== 'data 1';
+    await world.verify().finish();
+    expect(world.operation.error).toContain(verdict);
   });
 
   it('of a new version that cannot run alone leaves an earlier proof', async () => {

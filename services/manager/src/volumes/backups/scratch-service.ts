@@ -8,6 +8,7 @@ import {
   isTerminal,
   normaliseServiceSpec,
   OPERATION_LABEL,
+  resolveDependencies,
   resolveStopGracePeriodMs,
   resolveUpdateConfig,
 } from '@skep/objects';
@@ -27,12 +28,25 @@ const FLUSH_MS_MIN = 2 * 60_000;
 const MONITOR_MS_MAX = 60_000;
 const POLL_MS = 200;
 const KILLED = 137;
+/** How C libraries and common runtimes report a missing network. */
+const NETWORK_ERRORS = [
+  /name resolution|name or service not known|(translate|resolve) host|no such host|bad address '/i,
+  /[Nn]etwork (is )?unreachable|getaddrinfo|ENETUNREACH|UnknownHost/,
+];
 
 /** The staging volumes before or after they get the backup, or new volumes in their place. */
 type ScratchData = 'empty' | 'restored' | 'blank';
 
 /** The copy did not stay healthy. The message has no remedy, because the data may not be the cause. */
-export class UnhealthyCopy extends OperationFailure {}
+export class UnhealthyCopy extends OperationFailure {
+  /** Its log has a network error, or it ran but failed its health check while it depends on another service. */
+  readonly mayLackNetwork: boolean;
+
+  constructor(message: string, mayLackNetwork: boolean) {
+    super(message);
+    this.mayLackNetwork = mayLackNetwork;
+  }
+}
 
 /** The copy has no network and none of the node's devices but GPUs, so the original keeps running undisturbed. */
 function scratchSpecOf(service: Service, operation: VolumeOperation, mounts: readonly Mount[]): ServiceSpec {
@@ -155,7 +169,11 @@ async function startFailure(
     data === 'empty' ? 'start on an empty volume and without a network' : 'stay healthy on the restored data';
   const ending = log && ` Its log ends with: ${log}.`;
   const problem = `A copy of the service "${spec.annotations.name}" did not ${what}: ${reason}.${ending}`;
-  if (data !== 'empty' && !lacksFolder) return new UnhealthyCopy(problem);
+  if (data !== 'empty' && !lacksFolder) {
+    const hasPeer = resolveDependencies(spec).some(({ condition }) => condition !== 'completed');
+    const state = hasPeer ? await run.node(operation.targetNodeId).stateOf(containerId) : undefined;
+    return new UnhealthyCopy(problem, state?.isUnhealthy === true || NETWORK_ERRORS.some((one) => one.test(log)));
+  }
   const remedy =
     data === 'empty'
       ? `To get the dump as a file, run "swarmctl volume restore --from ${volume} NEW_VOLUME".`

@@ -95,7 +95,7 @@ function refuseRejected(view: StoreView, snapshots: readonly VolumeSnapshot[]): 
   if (rejected === undefined) return;
   throw new SetupFailure(
     `The backup ${shortSnapshotId(rejected.id)} stays rejected, because the service or the commands that check it ` +
-      'are gone. Deploy them, or add a "check" to x-backup, and try again, or take another backup.',
+      'have changed. Deploy them, or add a "check" to x-backup, and try again, or take another backup.',
   );
 }
 
@@ -144,20 +144,26 @@ async function prove(run: OperationRun, service: Service, checks: Trial['checks'
     for (const command of checks) await check(run, task, command);
     return { passedHealthCheck, passedCheckCommand: checks.length > 0 };
   } catch (error) {
-    if (!(error instanceof UnhealthyCopy)) throw error;
-    if (await canRunAlone(run, service))
-      throw new OperationFailure(`${error.message} Do not rely on this backup. Check the live data, and take another.`);
-    throw new SetupFailure(
-      `${error.message} The backup is neither verified nor rejected, because the copy also fails on an empty volume. ` +
-        'If it needs another service, set "service" in x-backup to one that keeps running alone, and add a "check".',
-    );
+    throw error instanceof UnhealthyCopy ? await judge(run, service, error) : error;
   }
 }
 
-/** Whether a copy can stay healthy at all. One that needs its database cannot, so its failure is not the backup's. */
-async function canRunAlone(run: OperationRun, service: Service): Promise<boolean> {
+/** Decides whether the failure is the backup's. A copy that needs its database fails on any data. */
+async function judge(run: OperationRun, service: Service, { message, mayLackNetwork }: UnhealthyCopy): Promise<Error> {
   const pin = run.view.get('pin', VERIFICATION_STATE.read(run.operation).volume);
-  if (pin?.backup?.verification?.passedBy === versionOf(service)) return true;
+  const hasPassed = pin?.backup?.verification?.passedBy === versionOf(service);
+  const remedy =
+    'If it needs another service, set "service" in x-backup to one that keeps running alone, with a "check".';
+  if (hasPassed) return new OperationFailure(`${message} Do not rely on this backup: this version has passed before.`);
+  // A program such as WordPress runs alone on an empty volume, and needs its database once it is installed.
+  if (!mayLackNetwork && (await runsOnEmptyVolumes(run, service))) {
+    return new OperationFailure(`${message} Do not rely on this backup: the copy runs on an empty volume. ${remedy}`);
+  }
+  const why = mayLackNetwork ? 'may need the network' : 'also fails on an empty volume';
+  return new SetupFailure(`${message} The backup is neither verified nor rejected, because the copy ${why}. ${remedy}`);
+}
+
+async function runsOnEmptyVolumes(run: OperationRun, service: Service): Promise<boolean> {
   await stopScratchService(run);
   try {
     await mustKeepRunning(run, service, await startScratchService(run, service, 'blank'));

@@ -8,6 +8,7 @@ import type { EngineRequest, NodeEngine } from '../../engines/pool/node-engine.t
 const ANSWER_DEADLINE_MS = 30_000;
 /** For stopping a container, and for deleting a volume's files. */
 const SLOW_ANSWER_DEADLINE_MS = 600_000;
+const DEFAULT_HEALTH_RETRIES = 3;
 const LOG_LINES_MAX = 3;
 const LOG_LENGTH_MAX = 600;
 
@@ -15,6 +16,7 @@ export interface ContainerState {
   readonly isRunning: boolean;
   readonly exitCode: number;
   readonly hasHealthCheck: boolean;
+  readonly isUnhealthy: boolean;
 }
 
 export interface NodeVolume {
@@ -143,12 +145,17 @@ export class VolumeNode {
 
   /** Undefined if the container no longer exists. */
   async stateOf(id: string): Promise<ContainerState | undefined> {
-    const found = await this.ask<{ State: { Running: boolean; ExitCode: number; Health?: object } }>({
+    const found = await this.ask<{
+      State: { Running: boolean; ExitCode: number; Health?: { FailingStreak: number } };
+      Config?: { Healthcheck?: { Retries?: number } };
+    }>({
       path: `/containers/${id}/json`,
     });
     if (found === undefined) return undefined;
     const { Running: isRunning, ExitCode: exitCode, Health } = found.State;
-    return { isRunning, exitCode, hasHealthCheck: Health !== undefined };
+    // An engine calls any container unhealthy that has exited.
+    const isUnhealthy = (Health?.FailingStreak ?? 0) >= (found.Config?.Healthcheck?.Retries || DEFAULT_HEALTH_RETRIES);
+    return { isRunning, exitCode, hasHealthCheck: Health !== undefined, isUnhealthy };
   }
 
   /** The end of a container's log, as one line. Empty if the engine does not give it. */
