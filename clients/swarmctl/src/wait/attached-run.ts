@@ -26,6 +26,9 @@ export interface Attachment {
 /** The container has not run, and will not. */
 export class NotStarted extends CliError {}
 
+/** The container runs, but its streams are gone. */
+export class Detached extends CliError {}
+
 /**
  * Attaches to the container of a one-off job before it starts, and stays until it exits. Resolves with its exit code;
  * undefined when the user interrupted.
@@ -74,7 +77,10 @@ export async function runAttached(
 /** An engine that restarts with live-restore ends the streams, and the container may wait for its input forever. */
 async function failAsDetached(): Promise<never> {
   await delay(EXIT_WAIT_MS, undefined, { ref: false });
-  throw new CliError('failed', "The node's engine closed the connection while the command was still running.");
+  throw new Detached(
+    'failed',
+    "The node's engine dropped the command's streams, so it is stopped. Check how far it got.",
+  );
 }
 
 export class JobTask {

@@ -15,7 +15,7 @@ const SCOPE_SCRIPT = `scope="systemd-run --scope --quiet --collect --description
 [ -n "$INVOCATION_ID" ] && timeout 5 $scope true && exec $scope "$@"; exec "$@"`;
 const PROCESS_NAME = 'skep-attach-watchdog';
 
-/** How much of its input the container has. `unneeded`: it has exited. */
+/** How much of its input the container has. `unneeded`: the engine has ended the streams. */
 type InputState = 'partial' | 'complete' | 'unneeded';
 
 export interface AttachWatchdog {

@@ -9,6 +9,11 @@ export async function guardOneOff(socket: Socket, enginePath: string, containerI
     throw new Error(`cannot start the run's watchdog: ${cause.message}`, { cause });
   });
   let hasInput = false;
+  let closing: Promise<void> | undefined;
+  const close = (): Promise<void> => {
+    socket.destroy();
+    return (closing ??= watchdog.release());
+  };
   const guarded = new Duplex({
     read: () => void socket.resume(),
     write: (chunk: Buffer, _, done) => {
@@ -18,14 +23,15 @@ export async function guardOneOff(socket: Socket, enginePath: string, containerI
       watchdog.note('partial', send);
     },
     final: (done) => watchdog.note('complete', () => void socket.end(() => done())),
-    destroy: (error, done) => {
-      if (socket.readableEnded) watchdog.note('unneeded');
-      socket.destroy();
-      void watchdog.release().then(() => done(error));
-    },
+    destroy: (error, done) => void close().then(() => done(error)),
   });
   socket.on('data', (chunk: Buffer) => guarded.push(chunk) || socket.pause());
-  socket.once('end', () => guarded.push(null));
+  socket.once('end', () => {
+    guarded.push(null);
+    watchdog.note('unneeded');
+    // A newer engine neither reads nor refuses the rest of the input.
+    void close();
+  });
   socket.once('close', () => socket.readableEnded || guarded.destroy());
   return guarded;
 }

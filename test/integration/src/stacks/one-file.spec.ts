@@ -178,6 +178,12 @@ describe('one Compose file', needsPrograms({ compose: COMPOSE }), () => {
     });
   });
 
+  it('leaves no watchdog behind when a command ignores its input', async () => {
+    expect((await shell("yes | $S stack run web sh -c 'sleep 1; exit 2'")).code).toBe(2);
+    const { host } = await fixture.workerOf((await fixture.running('shop_web', 1))[0]);
+    await until('its end', async () => (await shell(`pgrep -f '[a]ttach-watchdog.*${host.dockerSocket}'`)).code === 1);
+  });
+
   it('refuses a second server, also with the command of its image', async () => {
     for (const command of ['', 'web']) {
       expect(await shell(`$S stack run db ${command}`)).toMatchObject({

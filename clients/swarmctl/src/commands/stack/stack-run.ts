@@ -12,7 +12,7 @@ import { checkTerminal } from '../../client/interactive.ts';
 import { listServices, READ } from '../../client/listing.ts';
 import { didYouMean } from '../../client/service-reference.ts';
 import { FlagReader } from '../../spec/flag-reader.ts';
-import { type Attachment, EXIT_INTERRUPTED, NotStarted, runAttached } from '../../wait/attached-run.ts';
+import { type Attachment, Detached, EXIT_INTERRUPTED, NotStarted, runAttached } from '../../wait/attached-run.ts';
 import { findProjectName } from './stack-project.ts';
 import { addProcessFlags, type ProcessFlags, withValue } from '../process-flags.ts';
 
@@ -127,7 +127,7 @@ async function follow(
     return interrupted.aborted ? undefined : exitCode;
   } catch (error) {
     if (interrupted.aborted) return void (await remove());
-    if (error instanceof NotStarted) await remove();
+    if (error instanceof NotStarted || error instanceof Detached) await remove();
     else (error as Error).message += `\nThe command may have gone on, or got only part of its input. ${advice}`;
     throw error;
   }
