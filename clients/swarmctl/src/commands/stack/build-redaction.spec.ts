@@ -11,7 +11,7 @@ async function redact(files, dockerfile = `COPY . .${MOUNT}`) {
   const root = mkdtempSync(`${tmpdir()}/skep-redaction-`);
   onTestFinished(() => rmSync(root, { recursive: true }));
   mkdirSync(`${root}/conf`);
-  symlinkSync('conf/linked', `${root}/.env.local`);
+  if (files['conf/linked']) symlinkSync('conf/linked', `${root}/.env`);
   for (const [name, text] of Object.entries(files)) writeFileSync(`${root}/${name}`, text);
   symlinkSync('token', `${root}/link`);
   const sources = [{ text: 'invented-value', variable: 'TOKEN' }, { path: `${root}/${files.token ? 'link' : 'none'}` }];
@@ -46,7 +46,7 @@ it.each([
 });
 
 it.each(['conf/given', 'conf/linked'])('knows %s as an env file', async (name) => {
-  expect((await redact({ [name]: 'TOKEN=x' })).replaced.get(name)).toBe('');
+  expect((await redact({ [name]: 'TOKEN=x', '.dockerignore': '.env' })).replaced.get(name)).toBe('');
 });
 
 it('names another file with the value, and not an example', async () => {

@@ -40,7 +40,8 @@ export async function withoutSecrets(folder: Folder, dockerfile: string, redacti
   const isNeeded = neededBy(dockerfile);
   const root = await realpath(folder.context);
   const named = folder.entries.filter((entry) => ENV_FILE.test(entry) && !EXAMPLE_FILE.test(entry));
-  const withVariables = await resolveLinks([...envFiles, ...named.map((entry) => path.join(root, entry))]);
+  // An ignored .env can be a link to a file that is not ignored.
+  const withVariables = await resolveLinks([...envFiles, ...['.env', ...named].map((entry) => path.join(root, entry))]);
   const withheld = new Set<string>();
   const replaced = new Map<string, string>();
   for (const entry of folder.entries) {
