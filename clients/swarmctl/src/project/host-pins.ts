@@ -1,7 +1,7 @@
 // Which paths of the nodes are pinned, and to which node.
 import type { HostMount } from '@skep/compose';
 import type { HostPin, Node } from '@skep/contracts';
-import { hostDataOn, hostnameOf, hostPathOf, isSystemPath, pathWithin } from '@skep/objects';
+import { hostDataOn, hostnameOf, hostPathOf, isSystemPath, pathWithin, runsOneTask } from '@skep/objects';
 import { type HostFacts, namesOf } from './host-facts.ts';
 
 /** The mounts that share a path, or a folder inside it. */
@@ -65,10 +65,15 @@ function choosePin(hosts: HostFacts, use: HostMount, groups: readonly PinGroup[]
 }
 
 export function mayPin(hosts: HostFacts, use: HostMount): boolean {
-  // Replicas that run with the path on several nodes each have their own.
-  return (
-    use.pin === true || (isLocalData(hosts, use) && !hosts.plan.isGlobal(use) && hosts.nodesRunning(use).length <= 1)
-  );
+  return use.pin === true || (isLocalData(hosts, use) && !hosts.plan.isGlobal(use) && !hasOwnCopies(hosts, use));
+}
+
+/** Whether replicas have the path on several nodes. A new step must not put stopped ones on one copy either. */
+function hasOwnCopies(hosts: HostFacts, use: HostMount): boolean {
+  const { plan, findings } = hosts;
+  const isStopped = hosts.runningOf(use) !== undefined && !hosts.hasRun(use);
+  if (!isStopped || !plan.hasSteps(use) || runsOneTask(plan.specOf(use))) return hosts.nodesRunning(use).length > 1;
+  return findings.filter(({ path, kind }) => path === use.source && kind !== 'missing').length > 1;
 }
 
 export function isLocalData({ findings }: HostFacts, { source }: HostMount): boolean {

@@ -202,14 +202,21 @@ services: { db: { <<: *app, volumes: ["${root}/host:/host", /kept, /www, ${more}
     };
     const [boss, step] = [{ user: 'boss' }, '{ command: "true" }'];
     await deploy(line(4), boss);
-    expect(await laptop(`stack deploy --no-resolve-image ${line(4, step)}`, boss)).toMatchObject({
-      code: 1,
-      stderr: expect.stringContaining('pre_start would change only one'),
-    });
-    await must('service', 'scale', 'steps_app=0');
-    await deploy(line(4, step), boss);
-    const tasks = [...(await fixture.running('steps_app', 4)), ...(await fixture.tasks('steps_app-pre-start-1'))];
-    expect(tasks.map(({ nodeId }) => nodeId)).toEqual(Array(5).fill(tasks[0].nodeId));
+    for (const replicas of [4, 0]) {
+      await must('service', 'scale', `steps_app=${replicas}`);
+      expect(await laptop(`stack deploy --no-resolve-image ${line(4, step)}`, boss)).toMatchObject({
+        code: 1,
+        stderr: expect.stringContaining('pre_start would change only one'),
+      });
+    }
+    await must('service', 'scale', 'steps_app=1');
+    const { nodeId } = await taskOf('steps_app');
+    await deploy(line(1, step), boss);
+    const pinned = { nodeId, spec: { container: { mounts: [{ project: { pin: { path: `${root}/steps` } } }] } } };
+    expect([await taskOf('steps_app'), ...(await fixture.tasks('steps_app-pre-start-1'))]).toMatchObject([
+      pinned,
+      pinned,
+    ]);
     await must('stack', 'rm', 'steps');
   });
 
