@@ -218,7 +218,7 @@ describe('backups', needsPrograms({ rclone: RCLONE }), () => {
     expect(await swarmctl('volume', 'verify', name)).toMatchObject(failed(verdict));
     expect((await backups(name)).map((one) => one.verified)).toEqual([verified]);
     await must('service', 'rm', name);
-    await until('the removal', () => must('volume', 'rm', name));
+    await until('the removal', () => must('volume', 'rm', '--yes', name));
   });
 
   it('are verified in a copy that uses a mounted folder, but cannot change it or reach its FIFO', async () => {
