@@ -731,6 +731,23 @@ describe("a verification's copy", () => {
     expect([world.operation.state, world.backups('data')[0].verified]).toEqual(['failed', true]);
   });
 
+  it('that is slow to end leaves no staging volume, although its volume is removed meanwhile', async () => {
+    const world = await aBackedUpWorld();
+    const find = world.source.find.bind(world.source);
+    world.worksWith = () => {
+      world.source.find = (request) =>
+        request.method === 'DELETE' ? Promise.reject(new DockerError(409, 'volume is in use')) : find(request);
+      return false;
+    };
+    await world.verify().settle();
+    world.store.seed({ action: 'remove', kind: 'service', id: anId('db') });
+    for (const { id } of world.pins) world.store.seed({ action: 'remove', kind: 'pin', id });
+    expect([...world.source.volumes.keys()]).not.toEqual(VOLUMES);
+    world.source.find = find;
+    await world.finish();
+    expect([...world.source.volumes.keys()]).toEqual(VOLUMES);
+  });
+
   it('that cannot be set up does not blame the backup', async () => {
     const world = await verifyWith([mount('bind', '/missing')]);
     expect(world.operation.error).toContain('has no path /missing');

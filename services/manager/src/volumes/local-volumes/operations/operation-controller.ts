@@ -19,6 +19,7 @@ const PARALLEL_OPERATIONS_MAX = 4;
 const IDLE_TURN_MS_MAX = 30_000;
 const IDLE_POLL_MS = 1_000;
 const CLEANUP_RETRY_MS = 5_000;
+const UNRECORDED_CLEANUPS_MAX = 120;
 
 type RunFactory = (operation: VolumeOperation, signal: AbortSignal) => OperationRun;
 
@@ -118,8 +119,12 @@ export class OperationController extends KeyedJobs<VolumeDataContext> {
 
   private async cleanUp(operation: VolumeOperation, leading: AbortSignal): Promise<void> {
     const run = this.createRun(operation, leading);
-    if (!(await removeLeftovers(run, this.runner))) return this.dependencies.clock.sleep(CLEANUP_RETRY_MS, leading);
     const pins = (): VolumePin[] => operation.volumes.flatMap((name) => run.view.get('pin', name) ?? []);
+    for (let attempt = 1; !(await removeLeftovers(run, this.runner)); attempt += 1) {
+      await this.dependencies.clock.sleep(CLEANUP_RETRY_MS, leading);
+      // A pin brings this job back. If the volume has been removed meanwhile, only this call knows of the leftovers.
+      if (pins().length > 0 || leading.aborted || attempt === UNRECORDED_CLEANUPS_MAX) return;
+    }
     await run
       .updatePins((pin) => withCleanedOperation(pin, operation.id), pins)
       .catch((error: unknown) => {
