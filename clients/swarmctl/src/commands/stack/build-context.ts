@@ -13,7 +13,6 @@ export interface BuildContext {
   readonly archive: Readable;
   /** The Dockerfile's path in the archive. */
   readonly dockerfile: string;
-  readonly dockerfileText: string;
 }
 
 /** What a build may read of a local context. */
@@ -75,7 +74,7 @@ export function packContext(build: LocalBuild, listing: ContextListing): BuildCo
     else yield* create({ cwd: context, noDirRecurse: true, portable: true, strict: true }, paths);
   }
   const archive = Readable.from(blocks(), { objectMode: false });
-  return { archive, dockerfile: isAdded ? ADDED_DOCKERFILE : relative, dockerfileText: text };
+  return { archive, dockerfile: isAdded ? ADDED_DOCKERFILE : relative };
 }
 
 async function listEntries(context: string, rules: string): Promise<readonly string[]> {

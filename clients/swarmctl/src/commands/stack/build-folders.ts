@@ -21,5 +21,12 @@ export function folderLookup(
     }
     throw new Error(`the build has no context "${servedName}"`);
   };
-  return async (servedName) => withoutSecrets(await list(servedName), main?.text ?? '', redaction);
+  // BuildKit asks for a context twice, and the search for secrets reads its files.
+  const folders = new Map<string, Promise<Folder>>();
+  return (servedName) => {
+    const folder =
+      folders.get(servedName) ?? list(servedName).then((one) => withoutSecrets(one, main?.text ?? '', redaction));
+    folders.set(servedName, folder);
+    return folder;
+  };
 }

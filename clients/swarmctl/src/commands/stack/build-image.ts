@@ -101,7 +101,7 @@ async function buildClassically(api: RemoteEngine, given: StackBuild, options: B
   const local =
     listing && packContext(build, { ...listing, ...(await withoutSecrets(listing, listing.text, options)) });
   // This builder cannot ask for credentials, so it gets those of the registries that the build may name.
-  const text = [local?.dockerfileText, ...Object.values(build.args)].join('\n');
+  const text = [listing?.text, ...Object.values(build.args)].join('\n');
   const isNamed = (registry: string): boolean => !local || registry === 'docker.io' || text.includes(registry);
   const response = await api.open({
     method: 'POST',

@@ -53,7 +53,7 @@ export async function withoutSecrets(folder: Folder, dockerfile: string, redacti
     if (files.includes(file)) {
       report('the secret file', isNeeded(entry));
       if (!isNeeded(entry)) withheld.add(entry);
-    } else {
+    } else if (values.length > 0 || withVariables.includes(file)) {
       const text = readSmallFile(file);
       const rest = withVariables.includes(file) ? withoutVariables(text, variables) : text;
       if (rest !== text) report('the build secret in', isNeeded(entry));
