@@ -1,6 +1,13 @@
 import { DockerError, isPlainVolume, type VolumeJson } from '@skep/docker-api';
 import { readFrames } from '@skep/docker-api/stream-frames';
-import { hostPinLabelOf, isSwarmContainer, KEPT_VOLUMES_LABEL, OPERATION_LABEL, TASK_ID_LABEL } from '@skep/objects';
+import {
+  DEFAULT_HEALTH_RETRIES,
+  hostPinLabelOf,
+  isSwarmContainer,
+  KEPT_VOLUMES_LABEL,
+  OPERATION_LABEL,
+  TASK_ID_LABEL,
+} from '@skep/objects';
 import { removeHelper } from '@skep/helper-containers';
 import { volumePath } from '../../engines/pool/engine-volumes.ts';
 import type { EngineRequest, NodeEngine } from '../../engines/pool/node-engine.ts';
@@ -8,7 +15,6 @@ import type { EngineRequest, NodeEngine } from '../../engines/pool/node-engine.t
 const ANSWER_DEADLINE_MS = 30_000;
 /** For stopping a container, and for deleting a volume's files. */
 const SLOW_ANSWER_DEADLINE_MS = 600_000;
-const DEFAULT_HEALTH_RETRIES = 3;
 const LOG_LINES_MAX = 3;
 const LOG_LENGTH_MAX = 600;
 
