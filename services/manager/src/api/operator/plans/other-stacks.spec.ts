@@ -19,15 +19,16 @@ async function duringUpdate(task = {}) {
   return world;
 }
 
-const deedsOf = ({ services }) => services.map(({ name, tasks }) => [name, ...tasks.map(({ deed }) => deed)].join(' '));
+const actionsOf = ({ services }) =>
+  services.map(({ name, tasks }) => [name, ...tasks.map(({ deed }) => deed)].join(' '));
 
 it("leaves another stack's running update out of a plan", async () => {
   const world = await duringUpdate();
-  expect(deedsOf(await world.plan([member('web', 'web:1')]))).toEqual(['web create']);
+  expect(actionsOf(await world.plan([member('web', 'web:1')]))).toEqual(['web create']);
 });
 
 it('lists the tasks of that stack that the deploy would displace', async () => {
   const world = await duringUpdate(reserving(1, 0));
   const plan = await world.plan([member('web', 'web:1', {}, reserving(7, 5))]);
-  expect(deedsOf(plan)).toEqual(['blog wait', 'web create']);
+  expect(actionsOf(plan)).toEqual(['blog wait', 'web create']);
 });
