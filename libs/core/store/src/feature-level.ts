@@ -34,7 +34,7 @@ import type { Cluster } from '@skep/contracts';
  *    A second server of a data directory waits. A copy of a volume records which writes it lacks.
  *    Mounts can have a project's files or a pinned host path. Tasks keep anonymous volumes and find their host data.
  *    There are one-off runs of services, container names, host namespaces, runtimes and restarts after dependencies.
- *    Revisions record their origin and their warnings.
+ *    Revisions record their origin and their warnings. Images have owners, platforms, second copies and backups.
  */
 export const FEATURE_LEVEL_SUPPORTED = 11;
 
@@ -186,6 +186,9 @@ export const LEVEL_OF_COMPOSE_KEYS = 11;
 
 /** From this level on a job can be a one-off run of a service, which an older leader would count into its stack. */
 export const LEVEL_OF_ONE_OFFS = 11;
+
+/** From this level on the cluster records more about its own images, copies them to a second node and backs them up. */
+export const LEVEL_OF_SAFE_IMAGES = 11;
 
 /** The level assumed for a member that reports none. Managers at level 1 did not report their level. */
 export const FEATURE_LEVEL_UNSAID = 1;
