@@ -151,7 +151,7 @@ export class FakeEngine {
   private aboutImages(action: string, name: string, query: URLSearchParams): Answer | undefined {
     const imageOf = (Id: string) => {
       const RepoTags = [...this.tags].flatMap(([tag, id]) => (id === Id ? [tag] : []));
-      return { Id, ParentId: '', Created: 1, RepoTags, RepoDigests: [] };
+      return { Id, ParentId: '', Created: 1, Size: 100, RepoTags, RepoDigests: [] };
     };
     const ids = [...new Set(this.tags.values())];
     if (name === 'json') return [200, ids.map(imageOf)];

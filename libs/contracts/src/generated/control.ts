@@ -508,6 +508,20 @@ export interface RemoveNodeRequest {
 
 export interface RemoveNodeResponse {
   readonly nodeId: string;
+  /** Unset if there are none. */
+  readonly imageLosses?: ImageLosses;
+}
+
+export interface ImageLosses {
+  readonly items: readonly ImageLoss[];
+}
+
+/** A service's built, pushed or loaded image that none of the remaining nodes is known to have. */
+export interface ImageLoss {
+  readonly serviceId: string;
+  readonly image: string;
+  /** A warning for the user. */
+  readonly message: string;
 }
 
 export interface GetTaskRequest {
@@ -771,6 +785,8 @@ export interface PlanChangesResponse {
    * does. Each names its service. `volume_warnings` and the deploy's writes may have the same sentences.
    */
   readonly standingWarnings?: ServiceWarnings;
+  /** For the loss of nodes. Unset if there are none. */
+  readonly imageLosses?: ImageLosses;
 }
 
 export interface PlanRefusals {

@@ -1331,6 +1331,35 @@ export const descriptor = {
         "nodeId": {
          "type": "string",
          "id": 1
+        },
+        "imageLosses": {
+         "type": "ImageLosses",
+         "id": 1220
+        }
+       }
+      },
+      "ImageLosses": {
+       "fields": {
+        "items": {
+         "rule": "repeated",
+         "type": "ImageLoss",
+         "id": 1
+        }
+       }
+      },
+      "ImageLoss": {
+       "fields": {
+        "serviceId": {
+         "type": "string",
+         "id": 1
+        },
+        "image": {
+         "type": "string",
+         "id": 2
+        },
+        "message": {
+         "type": "string",
+         "id": 3
         }
        }
       },
@@ -1958,6 +1987,10 @@ export const descriptor = {
         "standingWarnings": {
          "type": "ServiceWarnings",
          "id": 801
+        },
+        "imageLosses": {
+         "type": "ImageLosses",
+         "id": 1220
         }
        }
       },
@@ -4954,6 +4987,35 @@ export const descriptor = {
         "removedNodes": {
          "type": "RemovedNodes",
          "id": 1120
+        },
+        "loneImages": {
+         "type": "LoneImages",
+         "id": 1220
+        }
+       }
+      },
+      "LoneImages": {
+       "fields": {
+        "items": {
+         "rule": "repeated",
+         "type": "LoneImage",
+         "id": 1
+        }
+       }
+      },
+      "LoneImage": {
+       "fields": {
+        "imageId": {
+         "type": "string",
+         "id": 1
+        },
+        "nodeId": {
+         "type": "string",
+         "id": 2
+        },
+        "reason": {
+         "type": "string",
+         "id": 3
         }
        }
       },

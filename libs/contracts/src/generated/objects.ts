@@ -518,6 +518,21 @@ export interface Cluster {
   readonly failingControllers?: FailingControllers;
   /** Never shown to callers. Needs feature level 11. */
   readonly removedNodes?: RemovedNodes;
+  /** Written by the leader, and shown to callers only as problems. Unset if there are none. Needs feature level 11. */
+  readonly loneImages?: LoneImages;
+}
+
+export interface LoneImages {
+  readonly items: readonly LoneImage[];
+}
+
+/** A service's built, pushed or loaded image that the leader cannot keep on two nodes. */
+export interface LoneImage {
+  readonly imageId: string;
+  /** The node that has it. Empty if none that answers does. */
+  readonly nodeId: string;
+  /** Why the other nodes get no copy. */
+  readonly reason: string;
 }
 
 /** Tells a node that was removed from one that a restored cluster has never known. */

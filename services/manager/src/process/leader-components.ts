@@ -15,6 +15,7 @@ import { sendRequest } from '../monitoring/notifications/send-request.ts';
 import { BuildTagCollector } from '../engines/images/build-tag-collector.ts';
 import { EngineObserver } from '../engines/pool/engine-observer.ts';
 import { ImageKeeper } from '../engines/images/image-keeper.ts';
+import { ImageReplicator } from '../engines/images/image-replicator.ts';
 import { StaleNameSweeper } from '../engines/images/stale-name-sweeper.ts';
 import { SteadyClock } from '../state/reconcile/steady-clock.ts';
 import { TimeRepairer } from '../state/reconcile/future-timestamps.ts';
@@ -69,6 +70,7 @@ export function createLeaderComponents(options: LeaderOptions, wiring: LeaderWir
     new Notifier({ ...steady, send: sendRequest }),
     new BuildTagCollector(dependencies),
     new ImageKeeper({ ...dependencies, pool }),
+    new ImageReplicator({ ...dependencies, pool, usages, images: wiring.images }),
     new FileKeeper({ ...dependencies, pool, servicesOf: (revision) => contentOf(revision)?.services ?? [] }),
     new StaleNameSweeper({ ...dependencies, pool }),
     leading.dispatcher.hold(dispatcher),

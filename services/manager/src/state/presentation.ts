@@ -4,7 +4,7 @@ import { memberOfNode } from '../cluster/raft/member-choice.ts';
 import type { ManagerMember, ReplicatedStore } from './replicated-store.ts';
 
 /** The cluster as callers may see it: without its keys and join tokens. */
-export function redactCluster({ proxyKeys: _, removedNodes: __, ...cluster }: Cluster): Cluster {
+export function redactCluster({ proxyKeys: _, removedNodes: __, loneImages: ___, ...cluster }: Cluster): Cluster {
   const autolock = cluster.autolock && { ...cluster.autolock, unlockKey: '', pendingUnlockKey: '' };
   const rotation = cluster.rootCa.rotation && { ...cluster.rootCa.rotation, privateKey: '' };
   return {

@@ -139,7 +139,7 @@ describe('images in the pool', needsPrograms({ docker: DOCKER, buildx: BUILDX })
     const id = await build(name, 'by hand', { engine: 'w2' });
     await createService('hand', name, '--replicas', '3', '--constraint', 'node.hostname==w3');
     expect(await marksOf('hand', 3)).toEqual(['by hand', 'by hand', 'by hand']);
-    const log = readFileSync(pool.cluster.node('m1').process.logFile, 'utf8').split('\n');
+    const log = pool.cluster.managers.flatMap(({ process }) => readFileSync(process.logFile, 'utf8').split('\n'));
     expect(log.filter((line) => line.includes('image-copied') && line.includes(id))).toHaveLength(1);
 
     await build(name, 'pushed', { engine: 'w2' });
@@ -284,7 +284,7 @@ describe('images in the pool', needsPrograms({ docker: DOCKER, buildx: BUILDX })
     expect((await send('DELETE', '/images/made:1')).status).toBe(404);
   });
 
-  it('prunes no built image that a job or a rollback version names', async () => {
+  it('copies the built image of a job to a second node, and prunes none that a job or a rollback version names', async () => {
     const labelled = async (name: string) => {
       const context = contextOf({ Dockerfile: `FROM skep/web:1\nLABEL prune=named\nCOPY mark /mark\n`, mark: name });
       await must(['build', '-t', name, context], { env: CLASSIC });
@@ -301,6 +301,14 @@ describe('images in the pool', needsPrograms({ docker: DOCKER, buildx: BUILDX })
     await service('create', '-d', '--name=nightly', '--mode=replicated-job', '--schedule=30 3 1 1 *', 'nightly:1');
     await service('create', '-d', '--name=idle', '--replicas=0', 'idle:1');
     await service('update', '-d', '--image=idle:2', 'idle');
+    for (const name of ['nightly:1', 'idle:2']) {
+      await until(`${name} has a second copy`, async () => expect(await holders(name)).toHaveLength(2));
+    }
+    const planLoss = async (nodes: string[]) =>
+      (await pool.cluster.swarmctl(['plan', ...nodes.map((node) => `--lose=${node}`)])).stdout;
+    const both = await holders(ofJob);
+    expect(await planLoss(both)).toContain('warning: Image nightly:1 of nightly is on no other node.');
+    expect(await planLoss(both.slice(1))).not.toContain('nightly:1');
     const prune = () => must(['image', 'prune', '-af', '--filter', 'label=prune=named']);
     const report = await prune();
     expect(report).toContain(spare);

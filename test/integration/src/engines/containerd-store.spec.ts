@@ -85,6 +85,9 @@ describe('the built images of a service', () => {
     const second = await build('second');
     await swarmctl('service update --force app');
     expect(await mark()).toBe('second');
+    await until('the other node has a second copy', async () =>
+      expect((await other.host.engine.json('GET', '/images/app/json')).Id).toBe(second),
+    );
     await swarmctl('service rollback app');
     expect(await mark()).toBe('first');
     expect(await dockerApi('GET', '/images/json')).not.toContain('skep.invalid');

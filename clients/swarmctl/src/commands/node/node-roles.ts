@@ -28,8 +28,10 @@ export function addNodeRoles(node: Command, terminal: Terminal): void {
       const stranded = await forWarning(
         connection.control.getNode({ reference }, READ).then((found) => describeHostData(connection, found.node)),
       );
-      await withFreshRead(() => connection.control.removeNode({ reference, force: force === true }, READ));
-      warn(terminal, ...stranded);
+      const { imageLosses } = await withFreshRead(() =>
+        connection.control.removeNode({ reference, force: force === true }, READ),
+      );
+      warn(terminal, ...stranded, ...(imageLosses?.items.map(({ message }) => message) ?? []));
       if (before.length > 0) warnOfStrandedVolumes(terminal, before, await listPinnedVolumes(connection));
     },
   });

@@ -51,6 +51,7 @@ export function describePlan(
     ...plan.configs.map((config) => describeObject('config', config)),
     ...plan.nodes.map((node) => describeObject('node', node)),
     ...plan.services.map((service) => describeService(service, nameOf, style)),
+    ...(plan.imageLosses?.items ?? []).map(({ message }) => `warning: ${escapeLine(message)}\n`),
   ];
   const hasHidden = !style.showsValues && plan.services.flatMap(keysOf).some(isVariable);
   const hint = hasHidden ? 'To see the values of variables, add --show-values.\n' : '';

@@ -17,6 +17,7 @@ import { createControlHandlers } from './control-handlers.ts';
 import { swarmSecretImporter } from './files/swarm-secrets.ts';
 import type { AnyHandler } from './forwarding.ts';
 import { createImageHandlers } from './images/image-handlers.ts';
+import { withImageLosses } from './images/image-losses.ts';
 import { OPERATOR_METHODS, type OperatorMethod, type OperatorServices } from './methods.ts';
 import { notificationHandlers } from './notifications/notification-handlers.ts';
 import { Pipeline, type PipelineDependencies } from './pipeline/pipeline.ts';
@@ -60,7 +61,7 @@ export function createOperatorApi(dependencies: OperatorApiDependencies): Operat
   const access = new StoreAccess(dependencies.store, dependencies.clock, dependencies.selfNodeId);
   const control = createControlHandlers(dependencies);
   const useCases: OperatorApi = {
-    Control: withVolumeWarnings(withBindChecks(control, dependencies), dependencies),
+    Control: withVolumeWarnings(withBindChecks(withImageLosses(control, dependencies), dependencies), dependencies),
     Stacks: {
       ...stackHandlers(access, { ...dependencies, planChanges: control.planChanges }),
       spreadFiles: async (request, { signal }) =>

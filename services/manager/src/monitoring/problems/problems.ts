@@ -6,6 +6,7 @@ import type { ReplicatedStore } from '../../state/replicated-store.ts';
 import { controllerProblems } from './controller-problems.ts';
 import { backupProblems, certificateProblems } from './data-problems.ts';
 import { encryptionProblems } from './encryption-problems.ts';
+import { imageProblems } from './image-problems.ts';
 import { memberProblems } from './member-problems.ts';
 import { nodeProblems, type Quorum, quorumProblems } from './node-problems.ts';
 import { pathProblems } from './path-problems.ts';
@@ -37,6 +38,7 @@ export function computeProblems(view: StoreView, quorum: Quorum, nowMs: number):
     ...stackProblems(view, ofServices, nowMs),
     ...memberProblems(view),
     ...backupProblems(view, nowMs),
+    ...imageProblems(view),
     ...certificateProblems(view, nowMs),
     ...receiverProblems(view),
     ...controllerProblems(view),

@@ -72,7 +72,8 @@ export class NodesController {
   async remove(@Call() call: DockerCall, @Param('reference') reference: string): Promise<void> {
     const force = call.flag('force');
     try {
-      await about('node', reference, call.api.Control.removeNode({ reference, force }, call.context));
+      const removed = await about('node', reference, call.api.Control.removeNode({ reference, force }, call.context));
+      call.warn(removed.imageLosses?.items.map(({ message }) => message) ?? []);
     } catch (error) {
       if (force || !hasCode(error, 'failed-precondition')) throw error;
       const { id, manager, status } = await this.get(call, reference);

@@ -120,11 +120,11 @@ export const networkWithUse: Filter<GetNetworkResponse> = (response, audience) =
   return { ...rest, use: { ...use, services, containers } };
 };
 
-export const plan: Filter<PlanChangesResponse> = (response, audience) =>
-  messages(
-    { ...response, services: response.services.filter((one) => seesService(audience, one.serviceId)) },
-    audience,
-  );
+export const plan: Filter<PlanChangesResponse> = ({ imageLosses, ...response }, audience) => {
+  const services = response.services.filter((one) => seesService(audience, one.serviceId));
+  const items = imageLosses?.items.filter((one) => seesService(audience, one.serviceId, '')) ?? [];
+  return messages({ ...response, services, ...(items.length > 0 && { imageLosses: { items } }) }, audience);
+};
 
 export const events: Filter<WatchResponse> = (response, { view, principal }) => ({
   ...response,
