@@ -76,10 +76,12 @@ function hostOf(address: string): string {
   return address.replace(/^\w+:\/\//, '').split('/', 1)[0] ?? '';
 }
 
+export function dockerConfigDirectory(environment: Environment): string {
+  return environment['DOCKER_CONFIG'] || `${environment['HOME'] ?? environment['USERPROFILE'] ?? ''}/.docker`;
+}
+
 function configPath(environment: Environment): string {
-  const directory =
-    environment['DOCKER_CONFIG'] || `${environment['HOME'] ?? environment['USERPROFILE'] ?? ''}/.docker`;
-  return `${directory}/config.json`;
+  return `${dockerConfigDirectory(environment)}/config.json`;
 }
 
 async function readConfig(path: string): Promise<DockerConfig> {

@@ -5,12 +5,12 @@ import { hostnameOf } from '@skep/objects';
 import type { Command } from 'commander';
 import { CliError } from '../../cli/cli-error.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
+import { warn } from '../../cli/warning.ts';
 import { type Connection, withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { listNodes } from '../../client/listing.ts';
 import { RemoteEngine } from '../../client/node-engine.ts';
-
-const DEFAULT_ENGINE = 'unix:///var/run/docker.sock';
+import { findLocalEngine, socketPathOf } from '../../registry/local-engine.ts';
 
 const EXAMPLES = `
 The image is loaded into one node's engine, and copied from there to any node that needs it. No registry is involved.
@@ -27,10 +27,10 @@ export function addImage(program: Command, terminal: Terminal): void {
     .command('push')
     .description("Copy images from this machine's Docker Engine into the cluster")
     .argument('<image...>', 'Image names')
-    .option('--from <address>', `Engine to read from, as unix:///path (default: DOCKER_HOST, or ${DEFAULT_ENGINE})`);
+    .option('--from <address>', "Engine to read from, as unix:///path (default: DOCKER_HOST, or Docker's context)");
   addHostFlag(command).addHelpText('after', EXAMPLES);
   command.action(async (images: readonly string[], { from }: { readonly from?: string }) => {
-    const socketPath = socketPathOf(from ?? (terminal.environment['DOCKER_HOST'] || DEFAULT_ENGINE));
+    const socketPath = await chooseSocket(from, terminal);
     const local = localEngine(socketPath);
     const names = images.map(withTag);
     for (const name of names) await local.json({ method: 'GET', path: `/images/${encodeURI(name)}/json` });
@@ -50,8 +50,14 @@ function withTag(image: string): string {
   return /:[^/]*$/.test(image) ? image : `${image}:latest`;
 }
 
-function socketPathOf(address: string): string {
-  if (address.startsWith('unix:///')) return address.slice('unix://'.length);
+async function chooseSocket(from: string | undefined, terminal: Terminal): Promise<string> {
+  const { address, contextProblem } =
+    from === undefined ? await findLocalEngine(terminal.environment) : { address: from };
+  if (contextProblem !== undefined) {
+    warn(terminal, `${contextProblem}. Reading from ${address} instead. Select an engine with --from.`);
+  }
+  const socketPath = socketPathOf(address);
+  if (socketPath !== undefined) return socketPath;
   throw new CliError('usage', `Cannot read images from "${address}". Use --from with a unix:///path address.`);
 }
 
