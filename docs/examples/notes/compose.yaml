@@ -13,7 +13,8 @@ services:
       update_config: { order: start-first }
 
   db:
-    image: postgres:17
+    image: postgres:17-trixie
+    pull_policy: missing
     environment:
       POSTGRES_USER: notes
       POSTGRES_PASSWORD_FILE: /run/secrets/db_password

@@ -29,6 +29,8 @@ export interface DesiredService {
   readonly modePlace: string;
   /** From a Compose file's `platform`. */
   readonly architecture?: string;
+  /** From a Compose file's `pull_policy`: the service stays on its digest when the tag moves. */
+  readonly keepsDigest?: boolean;
   readonly preStart?: readonly PreStartStep[];
 }
 

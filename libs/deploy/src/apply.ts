@@ -59,7 +59,7 @@ export async function applyDesiredState(
   try {
     for (const service of desired.services) {
       const listed = current.get(keyOf(service));
-      const resolved = (await options.resolveImage?.(service, listed?.spec)) ?? service;
+      const resolved = (await options.resolveImage?.(service, listed)) ?? service;
       // The first write advances the index. Later writes rely on the listed versions.
       const isFirst = !hasResources && counts.created + counts.updated === 0;
       const guard = checkIndex !== undefined && isFirst ? { checkIndex } : {};

@@ -1,4 +1,4 @@
-import type { NetworkSpec, RegistryCredentials, SecretSpec, ServiceSpec, VolumeSpec } from '@skep/contracts';
+import type { NetworkSpec, RegistryCredentials, SecretSpec, Service, ServiceSpec, VolumeSpec } from '@skep/contracts';
 import type { FileKind, PreStartStep } from '@skep/objects';
 
 export interface DesiredService {
@@ -7,6 +7,8 @@ export interface DesiredService {
   readonly modePlace: string;
   /** From a Compose file's `platform`. */
   readonly architecture?: string;
+  /** From a Compose file's `pull_policy`: the service stays on its digest when the tag moves. */
+  readonly keepsDigest?: boolean;
   readonly preStart?: readonly PreStartStep[];
   readonly registryCredentials?: RegistryCredentials;
 }
@@ -26,5 +28,5 @@ export interface DesiredState {
   readonly services: readonly DesiredService[];
 }
 
-/** Pins a service's image and adds its credentials. `current` is the spec in the cluster. */
-export type ImageResolver = (service: DesiredService, current: ServiceSpec | undefined) => Promise<DesiredService>;
+/** Pins a service's image and adds its credentials. `current` is the service in the cluster. */
+export type ImageResolver = (service: DesiredService, current: Service | undefined) => Promise<DesiredService>;

@@ -8,16 +8,14 @@ export async function withPreStartSteps(
   service: DesiredService,
   resolve: (step: DesiredService) => Promise<DesiredService>,
 ): Promise<readonly DesiredService[]> {
-  const { spec, preStart = [] } = service;
+  const { spec, modePlace, keepsDigest = false, preStart = [] } = service;
   if (preStart.length === 0) return [service];
   const own = spec.dependsOn?.services ?? [];
   const steps: DesiredService[] = [];
   let awaited = own.map(({ restart: _, ...dependency }) => dependency);
   for (const step of preStart) {
     const stepSpec = { ...toStepSpec(spec, step), ...(awaited.length > 0 && { dependsOn: { services: awaited } }) };
-    steps.push(
-      step.image ? await resolve({ spec: stepSpec, modePlace: service.modePlace }) : { ...service, spec: stepSpec },
-    );
+    steps.push(step.image ? await resolve({ spec: stepSpec, modePlace, keepsDigest }) : { ...service, spec: stepSpec });
     awaited = [...awaited, { service: step.name, condition: 'completed' }];
   }
   // It waits for every step, because a later one that has not changed stays completed while an earlier one runs again.

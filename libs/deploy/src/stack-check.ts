@@ -60,7 +60,7 @@ export async function checkStack(
   ];
   const resolve = async (service: DesiredService): Promise<DesiredService> => {
     const resolved = await request
-      .resolveImage?.(service, inventory.services.get(keyOf(service))?.spec)
+      .resolveImage?.(service, inventory.services.get(keyOf(service)))
       .catch((error: unknown) => {
         if (isFailedCall(error) && error.isUnanswered) throw error;
         problems.push(refused(`service ${nameOf(service)}: ${(error as Error).message}`));

@@ -1,12 +1,13 @@
 import type { Environment } from '@skep/compose/values';
-import type { RegistryCredentials, ResolveImageResponse, ServiceSpec } from '@skep/contracts';
+import type { RegistryCredentials, ResolveImageResponse, Service, ServiceSpec } from '@skep/contracts';
 import { pinImage } from '@skep/deploy/control';
-import { parseImageReference, registryOf, withImageId } from '@skep/objects';
+import { registryOf, stackOfSpec } from '@skep/objects';
 import type { Command } from 'commander';
 import { failedWith } from '../cli/cli-error.ts';
 import type { Connection } from '../client/connection.ts';
 import { READ } from '../client/listing.ts';
 import { printLine, type Terminal } from '../cli/terminal.ts';
+import { warn } from '../cli/warning.ts';
 import { readRegistryAuth } from './docker-config.ts';
 
 /** A registry that is slower than this is one that does not answer: the service is made all the same. */
@@ -30,12 +31,24 @@ export async function readImageCredentials(
   flags: ImageFlags,
   terminal: Terminal,
 ): Promise<RegistryCredentials | undefined> {
-  if (flags.withRegistryAuth !== true) return undefined;
-  const registry = registryOf(image);
-  const registryAuth = await readRegistryAuth(registry, terminal.environment);
-  if (registryAuth !== undefined) return { registryAuth, registry };
-  printLine(terminal.err, `No credentials were found for ${registry}, so nodes will pull ${image} anonymously.`);
+  const credentials = await credentialsToSend(image, flags, terminal);
+  if (credentials !== undefined || flags.withRegistryAuth !== true) return credentials;
+  printLine(
+    terminal.err,
+    `No credentials were found for ${registryOf(image)}, so nodes will pull ${image} anonymously.`,
+  );
   return undefined;
+}
+
+/** The user's credentials leave this machine only with --with-registry-auth. */
+async function credentialsToSend(
+  image: string,
+  flags: ImageFlags,
+  { environment }: Terminal,
+): Promise<RegistryCredentials | undefined> {
+  const registry = registryOf(image);
+  const registryAuth = flags.withRegistryAuth === true ? await readRegistryAuth(registry, environment) : undefined;
+  return registryAuth === undefined ? undefined : { registryAuth, registry };
 }
 
 /** Where a tag can be asked for. */
@@ -44,61 +57,43 @@ interface Resolvers {
   readonly connection: Pick<Connection, 'images'>;
 }
 
-/**
- * Pins the spec's image to the tag's current digest and platforms, so that every node runs the same image. The local
- * engine queries the registry, or else the cluster does. On failure it warns and leaves the spec as it is, or keeps the
- * `before` image if that has the same name.
- */
-export async function resolveSpecImage(
+/** What a deploy knows beyond the spec. */
+interface Deployed {
+  readonly before?: Service | undefined;
+  readonly keepsDigest?: boolean | undefined;
+}
+
+/** Pins the spec's image, as `pinImage` says. The local engine queries the registry, or else the cluster does. */
+export function resolveSpecImage(
   spec: ServiceSpec,
   flags: ImageFlags,
   resolvers: Resolvers,
-  before?: ServiceSpec,
+  { before, keepsDigest }: Deployed = {},
 ): Promise<ServiceSpec> {
+  const { terminal, connection } = resolvers;
   const { image } = spec.task.container;
-  const reference = parseImageReference(image);
-  if (reference === undefined || reference.digest !== '') return spec;
-  const named = reference.tag === '' ? `${image}:latest` : image;
-  const poolId = await findPoolImage(named, resolvers);
-  // The leader pins these. Unlike a deploy, an image that the user names is taken even if it was rolled back.
-  if (poolId !== undefined) return withImageId(spec, before === undefined ? poolId : '');
-  const resolved = flags.resolveImage === false ? spec : await resolveInRegistry(spec, named, flags, resolvers, before);
-  const stored = (before ?? spec).task.container;
-  const isMoved = stored.image.startsWith(`${named}@`) && stored.image !== resolved.task.container.image;
-  return isMoved || stored.imageId !== undefined ? withImageId(resolved, '') : resolved;
-}
-
-async function resolveInRegistry(
-  spec: ServiceSpec,
-  named: string,
-  flags: ImageFlags,
-  resolvers: Resolvers,
-  before: ServiceSpec | undefined,
-): Promise<ServiceSpec> {
-  const { terminal } = resolvers;
-  const { image } = spec.task.container;
-  const reasons: string[] = [];
-  const noted = (error: unknown): undefined => void reasons.push(reasonOf(error));
-  const found =
-    (await askEngine(named, terminal.environment).catch(noted)) ??
-    (await askCluster({ image: named, serviceName: spec.annotations.name }, flags, resolvers).catch(noted));
-  const kept = pinImage(spec, named, found, before);
-  if (found !== undefined) return kept;
-  const effect =
-    kept === spec ? 'A node that already has this tag will not pull it again.' : 'The service keeps its digest.';
-  if (reasons.length > 0) printLine(terminal.err, `Cannot pin ${image} to a digest: ${reasons.join('; ')}. ${effect}`);
-  return kept;
-}
-
-/** The ID of an image that was built or loaded in the cluster. What a registry has under its name is another image. */
-async function findPoolImage(name: string, { connection }: Resolvers): Promise<string | undefined> {
-  try {
-    const { names } = await connection.images.listImageNames({ names: [name] }, READ);
-    return names.find(({ imageId, inRegistry }) => imageId !== '' && !inRegistry)?.imageId;
-  } catch (error) {
-    if (failedWith(error, 'unimplemented')) return undefined;
-    throw error;
-  }
+  const findTag = async (tagged: string): Promise<ResolveImageResponse | undefined> => {
+    if (flags.resolveImage === false) return undefined;
+    const reasons: string[] = [];
+    const noted = (error: unknown): undefined => void reasons.push(reasonOf(error));
+    const found =
+      (await askEngine(tagged, terminal.environment).catch(noted)) ??
+      (await askCluster({ image: tagged, serviceName: spec.annotations.name }, flags, resolvers).catch(noted));
+    if (found !== undefined || reasons.length === 0) return found;
+    const effect = before?.spec.task.container.image.startsWith(`${tagged}@`)
+      ? 'The service keeps its digest.'
+      : 'A node that already has this tag will not pull it again.';
+    printLine(terminal.err, `Cannot pin ${image} to a digest: ${reasons.join('; ')}. ${effect}`);
+    return undefined;
+  };
+  return pinImage(spec, before, {
+    images: connection.images,
+    findTag,
+    keepsDigest,
+    readCredentials: () => credentialsToSend(image, flags, terminal),
+    remedy: `${stackOfSpec(spec) ? 'set "pull_policy: missing" for it, or ' : ''}pass --no-resolve-image`,
+    warn: (message) => warn(terminal, message),
+  });
 }
 
 function reasonOf(error: unknown): string {
@@ -106,24 +101,21 @@ function reasonOf(error: unknown): string {
   return (error as Error).message.replace(/\.$/, '');
 }
 
-/** The user's credentials leave this machine only with --with-registry-auth. */
 async function askCluster(
   wanted: { readonly image: string; readonly serviceName: string },
   flags: ImageFlags,
   { terminal, connection }: Resolvers,
 ): Promise<ResolveImageResponse | undefined> {
-  const registry = registryOf(wanted.image);
-  const registryAuth =
-    flags.withRegistryAuth === true ? await readRegistryAuth(registry, terminal.environment) : undefined;
-  const credentials = registryAuth === undefined ? {} : { credentials: { registry, registryAuth } };
-  const found = await connection.images.resolveImage({ ...wanted, ...credentials }, READ);
+  const credentials = await credentialsToSend(wanted.image, flags, terminal);
+  const found = await connection.images.resolveImage({ ...wanted, ...(credentials && { credentials }) }, READ);
   return found.digest === '' ? undefined : found;
 }
 
 /** Undefined when there is no engine to ask. */
 async function askEngine(image: string, environment: Environment): Promise<ResolveImageResponse | undefined> {
-  const socketPath = (environment['DOCKER_HOST'] ?? 'unix:///var/run/docker.sock').replace(/^unix:\/\//, '');
-  if (!socketPath.startsWith('/')) return undefined;
+  const { findLocalEngine, socketPathOf } = await import('./local-engine.ts');
+  const socketPath = socketPathOf((await findLocalEngine(environment)).address);
+  if (socketPath === undefined) return undefined;
   const { existsSync } = await import('node:fs');
   if (!existsSync(socketPath)) return undefined;
   const registryAuth = (await readRegistryAuth(registryOf(image), environment)) ?? '';

@@ -37,6 +37,16 @@ export interface InfoJson {
   /** From API 1.49 on: "iptables" or "nftables", either perhaps with "+firewalld". */
   readonly FirewallBackend?: { readonly Driver?: string } | null;
   readonly Labels?: readonly string[] | null;
+  readonly RegistryConfig?: {
+    /** Of Docker Hub. */
+    readonly Mirrors?: readonly string[] | null;
+    readonly InsecureRegistryCIDRs?: readonly string[] | null;
+    readonly IndexConfigs?: Readonly<Record<string, { readonly Secure?: boolean }>> | null;
+  } | null;
+  /** The engine masks a proxy's user and password. */
+  readonly HttpProxy?: string;
+  readonly HttpsProxy?: string;
+  readonly NoProxy?: string;
   readonly Runtimes?: Readonly<Record<string, unknown>> | null;
   readonly Plugins?: {
     readonly Volume?: readonly string[] | null;

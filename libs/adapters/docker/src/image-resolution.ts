@@ -1,30 +1,31 @@
+import { mustExist } from '@skep/base';
+import type { ImageComparison, ResolveImageResponse } from '@skep/contracts';
+import { parseImageReference, registryOf } from '@skep/objects';
 import { EngineApi, parseReply } from './engine-api.ts';
 import { toEngineError } from './engine-failure.ts';
 import { pathSegment } from './engine-http.ts';
 import type { DistributionJson } from './engine-json.ts';
+import { readManifests } from './registry/read-manifests.ts';
+import { endpointsOf } from './registry/registry-endpoints.ts';
+import { isSameImage } from './registry/same-image.ts';
 
 const DEADLINE_MS = 30_000;
-
-/** What a registry says of an image. */
-export interface ResolvedImage {
-  /** sha256:… of the manifest, or of the list of manifests. */
-  readonly digest: string;
-  readonly platforms: readonly { readonly os: string; readonly architecture: string }[];
-}
 
 export interface ImageResolutionOptions {
   readonly socketPath: string;
   readonly image: string;
   /** For X-Registry-Auth; empty for none. */
   readonly registryAuth: string;
+  readonly comparison?: ImageComparison;
   readonly signal: AbortSignal;
 }
 
-/** Asks an image's registry, through an engine and as that is set up to. Rejects with EngineError without an answer. */
-export async function resolveImage(options: ImageResolutionOptions): Promise<ResolvedImage> {
+/** Asks an image's registry, through an engine and as that is set up to. Rejects without an answer. */
+export async function resolveImage(options: ImageResolutionOptions): Promise<ResolveImageResponse> {
   const { image, registryAuth, signal } = options;
   const api = new EngineApi(options.socketPath);
   try {
+    if (options.comparison !== undefined) return await compareImages(api, options, options.comparison);
     const reply = await api.call({
       method: 'GET',
       path: `/distribution/${image.split('/').map(pathSegment).join('/')}/json`,
@@ -44,4 +45,19 @@ export async function resolveImage(options: ImageResolutionOptions): Promise<Res
   } finally {
     api.close();
   }
+}
+
+async function compareImages(
+  api: EngineApi,
+  { image, registryAuth, signal: cancelled }: ImageResolutionOptions,
+  comparison: ImageComparison,
+): Promise<ResolveImageResponse> {
+  const signal = AbortSignal.any([cancelled, AbortSignal.timeout(DEADLINE_MS)]);
+  const { path, digest } = mustExist(parseImageReference(image), 'the image reference');
+  const registry = registryOf(image);
+  const repository = registry === 'docker.io' && !path.includes('/') ? `library/${path}` : path;
+  const request = { repository, digests: [comparison.digest, digest], registryAuth, signal };
+  const [one, other] = await readManifests(endpointsOf(registry, await api.info(signal)), request);
+  const isSame = one !== undefined && other !== undefined && isSameImage(one, other, comparison.platforms);
+  return { digest, platforms: [], isSame };
 }

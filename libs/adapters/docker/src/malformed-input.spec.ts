@@ -3,6 +3,7 @@ import { checkParser, inChunks, malformedBytes, malformedJson } from '@skep/test
 import { expect, it } from 'vitest';
 import { parseEvent, readNetworkChanges } from './event-stream.ts';
 import { demultiplexLog, splitTerminalLog } from './log-frames.ts';
+import { isSameImage } from './registry/same-image.ts';
 
 const LINE = '2026-01-02T03:04:05.000000006Z a=b hello\n';
 const FRAME = Buffer.concat([Buffer.from([1, 0, 0, 0, 0, 0, 0, LINE.length]), Buffer.from(LINE)]);
@@ -30,3 +31,12 @@ it('reads or skips any event', () =>
       for (const name of removed) expect(name).toBeTypeOf('string');
     }
   }));
+
+it('compares or refuses any index', () => {
+  const platform = { os: 'linux', architecture: 'amd64' };
+  return checkParser(
+    malformedJson({ manifests: [{ digest: 'sha256:a', platform }] }),
+    (text) => expect(isSameImage({ digest: 'one', text }, { digest: 'other', text: '{}' }, [platform])).toBe(false),
+    SyntaxError,
+  );
+});

@@ -53,6 +53,7 @@ export type ComposeService = Replace<
     readonly network_mode?: string;
     readonly restart?: string;
     readonly platform?: string;
+    readonly pull_policy?: string;
     readonly container_name?: string;
     readonly pre_start?: readonly StepDocument[];
     readonly scale?: number;

@@ -441,3 +441,15 @@ describe('a file that Compose runs too', () => {
     expect(mustRead(`${file(keys)}\nnetworks: { default: { driver: bridge } }`).warnings).toEqual([]);
   });
 });
+
+it.each([
+  ['always', undefined, 0],
+  ['missing', true, 0],
+  ['if_not_present', true, 0],
+  ['never', true, 1],
+  ['build', undefined, 1],
+  ['every_12h', undefined, 1],
+])('pull_policy: %s keeps the digest (%s), with %i warnings', (policy, keepsDigest, warningCount) => {
+  const { services, warnings } = mustRead(`services: { db: { image: db, pull_policy: ${policy} } }`);
+  expect([services[0].keepsDigest, warnings.length]).toEqual([keepsDigest, warningCount]);
+});

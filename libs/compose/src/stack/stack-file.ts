@@ -22,7 +22,7 @@ import { STACK_DEFAULT_NETWORK, type StackNames, withoutDots } from './stack-nam
 import { type Findings, Report } from './stack-report.ts';
 import { normaliseResource, toStackFile, toStackNetwork } from './stack-resources.ts';
 import { SECTION_SCHEMAS, type Section, stackSchema } from './stack-schema.ts';
-import { toArchitecture, toStackContext, toStackService } from './stack-service.ts';
+import { keepsDigest, toArchitecture, toStackContext, toStackService } from './stack-service.ts';
 import { withBackupPolicies } from './volume-backups.ts';
 import { type HostMount, hostMountsOf } from './host-mounts.ts';
 import { toPreStartSteps } from './pre-start.ts';
@@ -137,6 +137,7 @@ class StackReading {
         spec,
         modePlace: formatPlace(entry.report.place(['deploy', 'mode'])),
         ...present('architecture', toArchitecture(entry)),
+        ...(keepsDigest(entry) && { keepsDigest: true }),
         ...present('preStart', toPreStartSteps(entry, spec, context)),
       };
     });

@@ -74,6 +74,10 @@ const serviceKeys: Keys = {
   pids_limit: ['Default for deploy.resources.limits.pids', integer()],
   container_name: ["Another name on the service's networks, unless it already resolves", text('a name')],
   platform: ['Run only on nodes of this architecture, and build for it', text('a platform such as linux/amd64')],
+  pull_policy: [
+    "Whether a deploy follows a tag that has moved (always, the default) or keeps the service's digest",
+    text('always, missing, if_not_present or never'),
+  ],
   pid: ["Share the node's PID namespace; others than host give a warning", text('host')],
   ipc: ["Share the node's IPC namespace; another container's gives a warning", text('host, private or shareable')],
   pre_start: ['Steps that must succeed, in order, before a new version starts', list('a list of steps', step)],
@@ -98,7 +102,6 @@ const serviceKeys: Keys = {
   isolation: ignored(WINDOWS),
   mac_address: ADDRESS,
   oom_kill_disable: ignored('The OOM killer cannot be disabled for a task. Use oom_score_adj'),
-  pull_policy: ignored('A deploy resolves the image, and nodes pull it when they need it'),
   pull_refresh_after: ignored('A deploy resolves the image, and nodes pull it when they need it'),
   storage_opt: ignored("Tasks use the engine's default storage options"),
   userns_mode: NAMESPACE,

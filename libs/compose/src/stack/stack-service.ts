@@ -113,6 +113,19 @@ export function toArchitecture({ service: { platform }, report }: ServiceEntry):
   return architecture && canonicalArchitecture(architecture);
 }
 
+/** Whether `pull_policy` keeps the service on its digest when the tag moves. */
+export function keepsDigest({ service: { pull_policy: policy }, report }: ServiceEntry): boolean {
+  if (!policy || policy === 'always') return false;
+  const path = ['pull_policy'];
+  if (policy === 'never') report.warn(path, 'acts as missing, because a node pulls an image that it lacks.');
+  if (['missing', 'if_not_present', 'never'].includes(policy)) return true;
+  report.ignore(
+    path,
+    policy === 'build' ? 'Deploy with --build' : 'Every deploy follows the tag. Use always or missing',
+  );
+  return false;
+}
+
 function toImage({ image, build }: NormalService, builtImage: string, report: Report): string {
   const given = image?.trim();
   if (!given && build === undefined) report.problem(['image'], 'missing value. Set image or build.');

@@ -14124,6 +14124,23 @@ export const descriptor = {
         "registryAuth": {
          "type": "string",
          "id": 2
+        },
+        "comparison": {
+         "type": "ImageComparison",
+         "id": 1240
+        }
+       }
+      },
+      "ImageComparison": {
+       "fields": {
+        "digest": {
+         "type": "string",
+         "id": 1
+        },
+        "platforms": {
+         "rule": "repeated",
+         "type": "Platform",
+         "id": 2
         }
        }
       },
@@ -14641,6 +14658,13 @@ export const descriptor = {
        "fields": {}
       },
       "ResolveImageRequest": {
+       "oneofs": {
+        "_comparedDigest": {
+         "oneof": [
+          "comparedDigest"
+         ]
+        }
+       },
        "fields": {
         "image": {
          "type": "string",
@@ -14653,10 +14677,24 @@ export const descriptor = {
         "serviceName": {
          "type": "string",
          "id": 3
+        },
+        "comparedDigest": {
+         "type": "string",
+         "id": 1240,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
       "ResolveImageResponse": {
+       "oneofs": {
+        "_isSame": {
+         "oneof": [
+          "isSame"
+         ]
+        }
+       },
        "fields": {
         "digest": {
          "type": "string",
@@ -14666,6 +14704,13 @@ export const descriptor = {
          "rule": "repeated",
          "type": "Platform",
          "id": 2
+        },
+        "isSame": {
+         "type": "bool",
+         "id": 1240,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },

@@ -6,7 +6,7 @@ import type { ResolveImageResponse } from './images.ts';
 import type { Task } from './objects.ts';
 import type { OptionalPrograms } from './programs.ts';
 import type { ProxyAcknowledgement, ProxyCredentialsChange, Routing, RoutingChange } from './routing.ts';
-import type { AddressBlock, ContainerAttachment, EndpointMode, ImageCollection, Ipv6Subnet, LogDriver, NetworkFinding, NodeDescription, NodeEncryption, NodeRole, PlannedStop, PortProtocol, ProxyProtocol, RegistryCredentials, SessionAffinity, SystemSummary, TaskStatus, VolumeOptions } from './types.ts';
+import type { AddressBlock, ContainerAttachment, EndpointMode, ImageCollection, Ipv6Subnet, LogDriver, NetworkFinding, NodeDescription, NodeEncryption, NodeRole, PlannedStop, Platform, PortProtocol, ProxyProtocol, RegistryCredentials, SessionAffinity, SystemSummary, TaskStatus, VolumeOptions } from './types.ts';
 import type { MachineUsage } from './usage.ts';
 import type { NodeVolumes, VolumeOrder, VolumeOrderResult } from './volumes.ts';
 
@@ -613,6 +613,15 @@ export interface FindImage {
   readonly image: string;
   /** As in RegistryCredentials; empty for none. */
   readonly registryAuth: string;
+  /** Compares `image`, which then has a digest, with another. An older worker ignores it. */
+  readonly comparison?: ImageComparison;
+}
+
+export interface ImageComparison {
+  /** Of the other image, in the same repository. */
+  readonly digest: string;
+  /** Differences for other platforms do not count. */
+  readonly platforms: readonly Platform[];
 }
 
 export interface NodeAnswer {

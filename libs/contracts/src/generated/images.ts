@@ -51,13 +51,20 @@ export interface ResolveImageRequest {
   readonly credentials?: RegistryCredentials;
   /** The service that will run the image. It need not exist. */
   readonly serviceName: string;
+  /** Another digest of the same repository. `image` must then have a digest too, and the two images are compared. */
+  readonly comparedDigest?: string;
 }
 
 export interface ResolveImageResponse {
   /** sha256:… of the manifest or manifest list. */
   readonly digest: string;
-  /** Empty when the engine reports none. */
+  /** Empty when the engine reports none, and after a comparison. */
   readonly platforms: readonly Platform[];
+  /**
+   * Whether `compared_digest` is the same image for the platforms of all nodes. Unset if the leader or the node that it
+   * asked is too old to compare.
+   */
+  readonly isSame?: boolean;
 }
 
 export interface SetImageNameRequest {

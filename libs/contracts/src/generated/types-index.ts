@@ -360,6 +360,7 @@ export type {
   HeldNetwork,
   HeldNetworkState,
   HeldTask,
+  ImageComparison,
   KnownVolume,
   KnownVolumes,
   LostNodes,

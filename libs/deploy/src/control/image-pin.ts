@@ -1,19 +1,109 @@
-import type { Platform, ResolveImageResponse, ServiceSpec } from '@skep/contracts';
-import { emptyPlacement } from '@skep/objects';
+import type {
+  ImagesMethods,
+  Platform,
+  RegistryCredentials,
+  ResolveImageResponse,
+  Service,
+  ServiceSpec,
+} from '@skep/contracts';
+import { emptyPlacement, parseImageReference, rolledBackImagesOf, withDefaultTag, withImageId } from '@skep/objects';
+import type { RpcClient } from '@skep/ports';
+import { READ } from './control.ts';
+import { failedWith, isFailedCall } from './failed-call.ts';
+
+export interface PinOptions {
+  readonly images: Pick<RpcClient<ImagesMethods>, 'listImageNames' | 'resolveImage'>;
+  /** The tag's present digest. Undefined if the registry is not to be asked, or has not answered. */
+  readonly findTag: (tagged: string) => Promise<ResolveImageResponse | undefined>;
+  /** Only a tag that is new to the service is looked up. */
+  readonly keepsDigest?: boolean | undefined;
+  /** Default: those stored with the service. */
+  readonly readCredentials?: () => Promise<RegistryCredentials | undefined>;
+  /** Completes "To keep a service's image, ". */
+  readonly remedy: string;
+  readonly warn: (message: string) => void;
+}
 
 /**
- * Pins a spec's image, `named` with its tag, to the digest that was found. Without one, the digest of `before` stays if
- * that has the same name; otherwise the spec itself is returned.
+ * Pins the spec's tag to a digest and its platforms, so that every node runs the same image. `before` is the service
+ * that a deploy updates. It keeps its digest unless the tag has moved to an image that differs for some node.
  */
-export function pinImage(
+export async function pinImage(
   spec: ServiceSpec,
-  named: string,
-  found: ResolveImageResponse | undefined,
-  before: ServiceSpec | undefined,
-): ServiceSpec {
-  if (found !== undefined) return withImage(spec, `${named}@${found.digest}`, found.platforms);
-  const kept = before?.task.container.image ?? '';
-  return kept.startsWith(`${named}@`) ? withImage(spec, kept, before?.task.placement?.platforms ?? []) : spec;
+  before: Service | undefined,
+  options: PinOptions,
+): Promise<ServiceSpec> {
+  const { image } = spec.task.container;
+  if (parseImageReference(image)?.digest !== '') return spec;
+  const tagged = withDefaultTag(image);
+  const poolId = await findPoolImage(tagged, options);
+  // The leader pins these. Unlike a deploy, an image that the user names is taken even if it was rolled back.
+  if (poolId !== undefined) return withImageId(spec, before === undefined ? poolId : '');
+  const stored = (before?.spec ?? spec).task.container;
+  if (before !== undefined && stored.imageId === undefined && stored.image.split('@')[0] === tagged) {
+    return followTag(spec, before, options);
+  }
+  const found = await options.findTag(tagged);
+  const pinned = found === undefined ? spec : withImage(spec, `${tagged}@${found.digest}`, found.platforms);
+  return stored.imageId === undefined ? pinned : withImageId(pinned, '');
+}
+
+/** For a service that already runs the spec's tag. */
+async function followTag(spec: ServiceSpec, before: Service, options: PinOptions): Promise<ServiceSpec> {
+  const { container, placement } = before.spec.task;
+  const [tagged = '', digest] = container.image.split('@');
+  const kept = digest === undefined ? spec : withImage(spec, container.image, placement?.platforms ?? []);
+  const found = options.keepsDigest === true ? undefined : await options.findTag(tagged);
+  if (found === undefined) return kept;
+  const image = `${tagged}@${found.digest}`;
+  const pinned = withImage(spec, image, found.platforms);
+  if (found.digest === digest) return pinned;
+  const serviceName = before.spec.annotations.name;
+  const effect = `so a deploy replaces the tasks of ${serviceName}. To keep a service's image, ${options.remedy}.`;
+  if (digest === undefined) {
+    options.warn(`The tag ${tagged} gets its first digest, ${shorten(found.digest)}, ${effect}`);
+    return pinned;
+  }
+  // With an empty ID, the leader holds back an image that was rolled back, and says so itself.
+  const moved = withImageId(pinned, '');
+  if (rolledBackImagesOf(before).includes(image)) return moved;
+  const { isSame, problem } = await compare({ image, serviceName, comparedDigest: digest }, options);
+  if (isSame) return kept;
+  const doubt = problem === undefined ? '' : ` The two images could not be compared: ${problem}.`;
+  options.warn(`The tag ${tagged} has moved from ${shorten(digest)} to ${shorten(found.digest)}, ${effect}${doubt}`);
+  return moved;
+}
+
+/** Images that cannot be compared count as different, because a release must not be left out. */
+async function compare(
+  request: { readonly image: string; readonly serviceName: string; readonly comparedDigest: string },
+  { images, readCredentials }: PinOptions,
+): Promise<{ readonly isSame: boolean; readonly problem?: string }> {
+  const tooOld = { isSame: false, problem: 'the cluster needs an upgrade for that' };
+  const credentials = await readCredentials?.();
+  try {
+    const { isSame } = await images.resolveImage({ ...request, ...(credentials && { credentials }) }, READ);
+    return isSame === undefined ? tooOld : { isSame };
+  } catch (error) {
+    if (!isFailedCall(error)) throw error;
+    return error.code === 'unimplemented' ? tooOld : { isSame: false, problem: error.message.replace(/\.$/, '') };
+  }
+}
+
+/** The ID of an image that was built or loaded in the cluster. What a registry has under its name is another image. */
+async function findPoolImage(name: string, { images }: PinOptions): Promise<string | undefined> {
+  try {
+    const { names } = await images.listImageNames({ names: [name] }, READ);
+    return names.find(({ imageId, inRegistry }) => imageId !== '' && !inRegistry)?.imageId;
+  } catch (error) {
+    if (failedWith(error, 'unimplemented')) return undefined;
+    throw error;
+  }
+}
+
+/** The twelve digits that Docker shows of a digest. */
+function shorten(digest: string): string {
+  return digest.replace(/^.*:/, '').slice(0, 12);
 }
 
 function withImage(spec: ServiceSpec, image: string, platforms: readonly Platform[]): ServiceSpec {

@@ -79,6 +79,56 @@ describe('an image that a node lacks', () => {
     await fixture.cluster.mustSwarmctl(['service', 'rm', 'moving']);
   });
 
+  it("is replaced by a deploy only if its tag has moved for the nodes' platform", async () => {
+    const { cluster } = fixture;
+    const { client } = cluster;
+    const pushed = async (image) => {
+      await push(image, 'db');
+      const { body } = await cluster.node('w1').host.engine.request('GET', `/distribution/${registry}/db:1/json`);
+      return JSON.parse(body).Descriptor;
+    };
+    const [one, two] = [await pushed('skep/web:1'), await pushed('skep/web:2')];
+    const publish = (own, foreign) => {
+      const mediaType = 'application/vnd.oci.image.index.v1+json';
+      const manifests = Object.entries({ amd64: own, arm64: own, s390x: foreign }).map(([architecture, manifest]) => ({
+        ...manifest,
+        platform: { os: 'linux', architecture },
+      }));
+      const request = {
+        method: 'PUT',
+        headers: { 'content-type': mediaType },
+        body: JSON.stringify({ schemaVersion: 2, mediaType, manifests }),
+      };
+      const script = `assert((await fetch('http://${registry}/v2/db/manifests/17', ${JSON.stringify(request)})).ok)`;
+      return mustRunCommand([...client.enterCommand, process.execPath, '-e', script]);
+    };
+    const file = `${client.directory}/tags.yaml`;
+    writeFileSync(
+      file,
+      `{ version: "3.8", services: { db: { image: "${registry}/db:17", deploy: { replicas: 0 } } } }`,
+    );
+    const plan = () => cluster.swarmctl(['stack', 'plan', '-c', file, 'tags'], undefined, loggedIn);
+    const docker = ['docker', '-H', `unix://${(await fixture.leader()).dockerApiSocketPath}`];
+    const deploy = async (...flags) => {
+      const { code, stderr } = await runCommand([...docker, 'stack', 'deploy', ...flags, '-c', file, 'tags']);
+      expect(code, stderr).toBe(0);
+      const format = '{{.Spec.TaskTemplate.ContainerSpec.Image}}';
+      return {
+        image: await mustRunCommand([...docker, 'service', 'inspect', '-f', format, 'tags_db']),
+        isMoved: stderr.includes('has moved'),
+      };
+    };
+    await publish(one, one);
+    const first = await deploy();
+    await publish(one, two);
+    expect(await deploy()).toEqual(first);
+    await publish(two, two);
+    expect((await plan()).stderr).toMatch(/db:17 has moved .* pass --no-resolve-image\.$/m);
+    expect(await deploy('--resolve-image', 'changed')).toEqual(first);
+    expect(await deploy()).toEqual({ image: expect.not.stringContaining(first.image), isMoved: true });
+    await cluster.mustSwarmctl(['stack', 'rm', 'tags']);
+  });
+
   it('behind a login, is pulled by its digest with credentials that nobody else gets to see', async () => {
     const args = ['service', 'create', '--detach', '--name', 'locked', '--constraint', 'node.hostname==w2'];
     const image = `${lockedRegistry}/pulled:1`;

@@ -46,7 +46,7 @@ export async function buildTutorialImages(directory: string, mountedAt: string):
   };
   const data = '/var/lib/postgresql/data';
   const imports = await Promise.all([
-    build('postgres:17', POSTGRES, `ENV PGDATA=${data}`, `VOLUME ${data}`, 'STOPSIGNAL SIGINT', 'CMD ["start"]'),
+    build('postgres:17-trixie', POSTGRES, `ENV PGDATA=${data}`, `VOLUME ${data}`, 'STOPSIGNAL SIGINT', 'CMD ["start"]'),
     build('oven/bun:1-alpine', BUN),
   ]);
   return imports.join('\n');

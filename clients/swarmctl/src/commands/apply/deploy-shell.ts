@@ -26,9 +26,14 @@ export function printStep(terminal: Terminal): (step: Step) => void {
 }
 
 export function imageResolver(connection: Connection, flags: ImageFlags, terminal: Terminal): ImageResolver {
-  return async (service, current) => ({
+  return async (service, before) => ({
     ...service,
-    spec: await resolveSpecImage(service.spec, flags, { terminal, connection }, current),
+    spec: await resolveSpecImage(
+      service.spec,
+      flags,
+      { terminal, connection },
+      { before, keepsDigest: service.keepsDigest },
+    ),
     ...present('registryCredentials', await readImageCredentials(service.spec.task.container.image, flags, terminal)),
   });
 }

@@ -133,14 +133,14 @@ async function pinned(
 ): Promise<readonly HypotheticalChange[]> {
   if (!changes.some(({ kind }) => kind === 'service')) return changes;
   const listed = await listServices(connection.control);
-  const present = new Map(listed.map(({ service }) => [service.spec.annotations.name.toLowerCase(), service.spec]));
+  const present = new Map(listed.map(({ service }) => [service.spec.annotations.name.toLowerCase(), service]));
   const resolved: HypotheticalChange[] = [];
   for (const change of changes) {
     if (change.kind !== 'service') resolved.push(change);
     else {
       const before = present.get(change.spec.annotations.name.toLowerCase());
-      const spec = asUpdateOf(change.spec, before);
-      resolved.push({ ...change, spec: await resolveSpecImage(spec, flags, { terminal, connection }, before) });
+      const spec = asUpdateOf(change.spec, before?.spec);
+      resolved.push({ ...change, spec: await resolveSpecImage(spec, flags, { terminal, connection }, { before }) });
     }
   }
   return resolved;

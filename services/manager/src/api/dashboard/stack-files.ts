@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import type { ResolveImageResponse } from '@skep/contracts';
 import type { StackFileRequest, StackOutcome } from '@skep/dashboard-model';
 import {
   DeployError,
@@ -10,7 +11,7 @@ import {
   type Stacks,
 } from '@skep/deploy';
 import { type Control, pinImage } from '@skep/deploy/control';
-import { isBuildName, parseImageReference, withDefaultTag } from '@skep/objects';
+import { isBuildName } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import type { AnyHandler } from '../operator/forwarding.ts';
 import { inFileKeys } from './file-keys.ts';
@@ -64,12 +65,12 @@ async function withStack(
   if (stack === undefined) return call.send(read);
   const warnings = [...read.warnings];
   try {
-    const resolveImage = request.pinImages ? { resolveImage: imageResolver(call, warnings) } : {};
+    const resolveImage = imageResolver(request, call, warnings);
     const missing = await findMissingVolumes(clientOf(call, 'VolumePins'), stack.desired.services, (one) =>
       warnings.push(one),
     );
     const problems = [...(stack.problems ?? []), ...missing];
-    const outcome = await use(clientOf(call, 'Control'), { ...stack, ...resolveImage, problems }, warnings, file);
+    const outcome = await use(clientOf(call, 'Control'), { ...stack, resolveImage, problems }, warnings, file);
     await call.send({ problems: [], warnings, ...outcome });
   } catch (error) {
     if (!(error instanceof DeployError)) throw error;
@@ -88,23 +89,37 @@ function checkRequest({ stack, text, attachments }: Partial<Record<keyof StackFi
   throw new RpcError('invalid-argument', 'Invalid stack name. Use only letters, digits, "-" and "_".');
 }
 
-function imageResolver({ api, context }: StackCall, warnings: string[]): ImageResolver {
+function imageResolver({ pinImages }: StackFileRequest, call: StackCall, warnings: string[]): ImageResolver {
+  const warn = (message: string): undefined => void warnings.push(message);
+  const remedy = 'set "pull_policy: missing" for it, or turn off "Pin images to their current digests"';
   return async (service, current) => {
-    const { spec } = service;
-    const { image } = spec.task.container;
+    const { spec, keepsDigest } = service;
     // An image that the cluster has built is in no registry.
-    if (parseImageReference(image)?.digest !== '' || isBuildName(image)) return service;
-    const request = { image: withDefaultTag(image), serviceName: spec.annotations.name };
-    const found = await api.Images.resolveImage(request, context).catch((error: unknown) => {
-      if (!(error instanceof RpcError) || error.code !== 'failed-precondition') throw error;
-      warnings.push(`Cannot pin ${image} to a digest: ${error.message}`);
+    if (isBuildName(spec.task.container.image)) return service;
+    const findTag = async (image: string): Promise<ResolveImageResponse | undefined> => {
+      if (!pinImages) return undefined;
+      const request = { image, serviceName: spec.annotations.name };
+      return call.api.Images.resolveImage(request, call.context).catch((error: unknown) => {
+        if (!(error instanceof RpcError) || error.code !== 'failed-precondition') throw error;
+        return warn(`Cannot pin ${image} to a digest: ${error.message}`);
+      });
+    };
+    const pinned = await pinImage(spec, current, {
+      images: clientOf(call, 'Images'),
+      findTag,
+      keepsDigest,
+      remedy,
+      warn,
     });
-    return { ...service, spec: pinImage(spec, request.image, found?.digest ? found : undefined, current) };
+    return { ...service, spec: pinned };
   };
 }
 
 /** The handlers of a service as a client that calls with the page's rights. */
-function clientOf<Client>({ api, context }: StackCall, service: 'Control' | 'Stacks' | 'VolumePins'): Client {
+function clientOf<Client>(
+  { api, context }: StackCall,
+  service: 'Control' | 'Images' | 'Stacks' | 'VolumePins',
+): Client {
   const handlers = Object.entries(api[service] as unknown as Readonly<Record<string, AnyHandler>>);
   const methods = handlers.map(([name, run]) => [name, (request: unknown) => run(request, context)]);
   return Object.fromEntries(methods) as Client;

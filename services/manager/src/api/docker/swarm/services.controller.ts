@@ -18,7 +18,7 @@ import {
   withGeneratedName,
 } from '@skep/docker-api';
 import { serviceWarningsOf } from '@skep/deploy/control';
-import { isPredefinedNetwork, STACK_LABEL, withImageId } from '@skep/objects';
+import { isPredefinedNetwork, STACK_LABEL } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import { filterInSlices, listServices } from '../../engine-operations/lists.ts';
 import { Call, DockerCall } from '../docker-call.ts';
@@ -26,6 +26,7 @@ import { about, hasCode } from './errors.ts';
 import { versionsFor } from './file-versions.ts';
 import { Formats } from './formats.ts';
 import { noteServiceList, withinDeploy } from './stack-deploys.ts';
+import { pinStackImage } from './stack-image.ts';
 
 const ALLOCATION_WAIT_MS = 2000;
 const ALLOCATION_POLL_MS = 10;
@@ -132,8 +133,10 @@ export class ServicesController {
       apiMinor: call.apiMinor,
       versions: await versionsFor(call, parseServiceSpec(body).value),
     };
-    const { value, isDeploy, warnings } = parseServiceUpdate(body, service.spec, context);
-    const spec = isDeploy ? withImageId(value, '') : value;
+    const { value, isDeploy, warnings: ignored } = parseServiceUpdate(body, service.spec, context);
+    const warnings = [...ignored];
+    const sent = { spec: value, ...credentialsOf(call, value) };
+    const spec = isDeploy ? await pinStackImage(call, sent, service, (one) => warnings.push(one)) : value;
     // The CLI takes the outcome of an earlier update for that of this one, and would stop waiting.
     const request = { serviceId, versionIndex: meta.versionIndex, spec, clearFinishedUpdate: true };
     // "docker stack deploy" sends each service of the stack, also if it has not changed.

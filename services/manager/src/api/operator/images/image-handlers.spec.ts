@@ -22,18 +22,21 @@ function cluster(nodes: readonly Node[], answers: Record<string, Partial<NodeAns
     ...nodes.map((object) => ({ action: 'create', kind: 'node', object }) as const),
   );
   const asked: string[] = [];
+  const comparisons = [];
   const handlers = createImageHandlers({
     store,
     clock: new VirtualClock(),
     askNode: async (nodeId, inquiry) => {
       const name = store.view.get('node', nodeId)?.description?.hostname ?? '';
       if (inquiry.kind === 'find-image') asked.push(`${name} ${inquiry.registryAuth}`.trim());
+      comparisons.push(inquiry.comparison);
       if (answers[name] === undefined) throw new RpcError('unavailable', 'No session.');
       return { questionId: '', error: '', ...answers[name] };
     },
   });
-  const resolve = (image = 'lab.test:5000/web:1') => handlers.resolveImage({ image, serviceName: 'web' }, aCall());
-  return { asked, resolve };
+  const resolve = (image = 'lab.test:5000/web:1', more = {}) =>
+    handlers.resolveImage({ ...more, image, serviceName: 'web' }, aCall());
+  return { asked, comparisons, resolve };
 }
 
 describe('resolving a tag', () => {
@@ -48,6 +51,20 @@ describe('resolving a tag', () => {
     const { asked, resolve } = cluster([node('m', 'manager')], { m: { foundImage: FOUND } });
     await resolve('other.test/web:1');
     expect(asked).toEqual(['m']);
+  });
+
+  it('compares two digests for the platforms of all nodes, also those that are down', async () => {
+    const platform = { os: 'linux', architecture: 'arm64' };
+    const nodes = [
+      node('a', 'manager'),
+      node('b', 'worker'),
+      aNode({ id: anId('c'), status: { state: 'down' }, description: { platform } }),
+    ];
+    const { comparisons, resolve } = cluster(nodes, { a: { foundImage: FOUND } });
+    const { digest } = FOUND;
+    await resolve(`web:1@${digest}`, { comparedDigest: digest });
+    expect(comparisons).toEqual([{ digest, platforms: [nodes[0].description.platform, platform] }]);
+    await expect(resolve(`web:1@${digest}`, { comparedDigest: '1' })).rejects.toThrow('A comparison needs');
   });
 
   it('says why it cannot', async () => {

@@ -1,4 +1,4 @@
-import type { ImagesMethods, Node, ResolveImageRequest, ResolveImageResponse } from '@skep/contracts';
+import type { ImageComparison, ImagesMethods, Node, ResolveImageRequest, ResolveImageResponse } from '@skep/contracts';
 import { credentialsFor, hostnameOf, listedImageName, parseImageReference, registryOf } from '@skep/objects';
 import { type CallContext, type Clock, RpcError, type RpcHandlers } from '@skep/ports';
 import type { StoreView } from '@skep/store';
@@ -46,6 +46,8 @@ async function resolveOnNodes(
 ): Promise<ResolveImageResponse> {
   const endsAtMs = clock.monotonicMs() + RESOLVE_DEADLINE_MS;
   const auth = registryAuthFor(request, store.view);
+  const comparison = comparisonFor(request, store.view);
+  const inquiry = { kind: 'find-image', image: request.image, ...(comparison && { comparison }) } as const;
   let firstFailure: string | undefined;
   for (const node of nodesToAsk(store.view)) {
     const leftMs = Math.floor(endsAtMs - clock.monotonicMs());
@@ -53,7 +55,7 @@ async function resolveOnNodes(
     const name = hostnameOf(node);
     const registryAuth = node.role === 'manager' ? auth : '';
     try {
-      const answer = await askNode(node.id, { kind: 'find-image', image: request.image, registryAuth }, leftMs, signal);
+      const answer = await askNode(node.id, { ...inquiry, registryAuth }, leftMs, signal);
       if (answer.foundImage !== undefined) return answer.foundImage;
       const hint = registryAuth === auth ? '' : ' (without credentials, which are sent only to managers)';
       firstFailure ??= `node ${name}${hint}: ${answer.error}`;
@@ -63,6 +65,19 @@ async function resolveOnNodes(
     }
   }
   throw new RpcError('failed-precondition', firstFailure ?? 'no ready node has a worker that can resolve tags');
+}
+
+/** Nodes that are down or drained count too, because they may run the image later. */
+function comparisonFor(
+  { image, comparedDigest: digest }: ResolveImageRequest,
+  view: StoreView,
+): ImageComparison | undefined {
+  if (digest === undefined) return undefined;
+  if (!image.includes('@') || !/^sha256:[0-9a-f]{64}$/.test(digest)) {
+    throw new RpcError('invalid-argument', 'A comparison needs sha256:<64 digits> in both image and comparedDigest.');
+  }
+  const platforms = view.list('node').flatMap(({ description }) => description?.platform ?? []);
+  return { digest, platforms: [...new Map(platforms.map((one) => [`${one.os}/${one.architecture}`, one])).values()] };
 }
 
 /** Managers first. An older worker would not understand the question. */
