@@ -2,14 +2,14 @@ import { existsSync } from 'node:fs';
 import { hostname, networkInterfaces } from 'node:os';
 import type { Duplex } from 'node:stream';
 import { fileURLToPath } from 'node:url';
-import { resolveImage } from '@skep/adapter-docker';
+import { pruneBuildCache, resolveImage } from '@skep/adapter-docker';
 import { NodeCredentials, RpcChannel, taskSocketBeside } from '@skep/adapter-grpc';
 import { IprouteHost, ProcessCommandRunner, ShellCommandRunner } from '@skep/adapter-iproute';
 import type { NodeState, StateDirectory } from '@skep/adapter-state-dir';
 import { RunnableGroup, systemAddresses, SystemBootClock, systemNetworks } from '@skep/adapter-system';
 import { type Validity, validityOf } from '@skep/adapter-x509';
 import type { ImageCopiesMethods, LogBrokerMethods, NetworkState, TaskOutputMethods } from '@skep/contracts';
-import { type ReservedRanges, toReservedRanges } from '@skep/objects';
+import { type ReservedRanges, toReservedRanges, IMAGE_DISK_REMEDY } from '@skep/objects';
 import type { Clock, ContainerEngine, EngineDiagnostics, Logger, Random, Runnable, Signer } from '@skep/ports';
 import { createNodeAgent, type NodeAgent, type NodeAgentDependencies } from './agent/node-agent.ts';
 import { diagnoseNode } from './doctor/node-doctor.ts';
@@ -292,6 +292,9 @@ export class WorkerNode implements Runnable {
     const paths = this.watchPaths({ ranges, agent, network, descriptionChanged });
     const collector = new ImageCollector({
       engine,
+      findImage: (request, within) =>
+        resolveImage({ ...request, socketPath: settings.dockerSocketPath, signal: within }),
+      pruneBuildCache: (unusedMs, within) => pruneBuildCache(settings.dockerSocketPath, unusedMs, within),
       record: images,
       order: () => tasks.collectionOrder(),
       observer: metrics,
@@ -332,7 +335,7 @@ export class WorkerNode implements Runnable {
         async () => overlapFault(node.ranges, systemNetworks()),
         async (signal) => (await stateSpace(signal)) ?? (await tryWriting(state.path)),
         node.agent.checkEngine,
-        watchSpace("the engine's images and containers", (signal) => diagnostics.freeSpace(signal)),
+        watchSpace("the engine's images and containers", (signal) => diagnostics.freeSpace(signal), IMAGE_DISK_REMEDY),
       ],
       certificate: node.certificate,
       renewalRefusal: () => node.renewal.refusal,

@@ -4742,6 +4742,13 @@ export const descriptor = {
        }
       },
       "ImageName": {
+       "oneofs": {
+        "_replaced": {
+         "oneof": [
+          "replaced"
+         ]
+        }
+       },
        "fields": {
         "id": {
          "type": "string",
@@ -4764,6 +4771,13 @@ export const descriptor = {
          "rule": "repeated",
          "type": "string",
          "id": 5
+        },
+        "replaced": {
+         "type": "bool",
+         "id": 1220,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -13149,6 +13163,31 @@ export const descriptor = {
         "credentialsByRegistry": {
          "type": "CredentialsByRegistry",
          "id": 440
+        },
+        "formerImages": {
+         "type": "FormerImages",
+         "id": 1220
+        }
+       }
+      },
+      "FormerImages": {
+       "fields": {
+        "items": {
+         "rule": "repeated",
+         "type": "FormerImage",
+         "id": 1
+        }
+       }
+      },
+      "FormerImage": {
+       "fields": {
+        "image": {
+         "type": "string",
+         "id": 1
+        },
+        "credentials": {
+         "type": "RegistryCredentials",
+         "id": 2
         }
        }
       },

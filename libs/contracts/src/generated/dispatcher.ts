@@ -231,6 +231,19 @@ export interface NodeDirectives {
    * because an older worker sends those to any registry that the service's images name.
    */
   readonly credentialsByRegistry?: CredentialsByRegistry;
+  /** Those of `kept_images` that have a digest and that only a rollback needs. Unset if there are none. */
+  readonly formerImages?: FormerImages;
+}
+
+export interface FormerImages {
+  readonly items: readonly FormerImage[];
+}
+
+/** A node whose disk is too full may remove this image, once its registry has confirmed that it still has it. */
+export interface FormerImage {
+  readonly image: string;
+  /** Sent only while the node reports a disk that is filling or full. Never written to disk. */
+  readonly credentials?: RegistryCredentials;
 }
 
 export interface CredentialsByRegistry {

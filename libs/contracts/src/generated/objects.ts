@@ -428,6 +428,11 @@ export interface ImageName {
   readonly inRegistry: boolean;
   /** Nodes that missed the name's removal. */
   readonly staleNodeIds: readonly string[];
+  /**
+   * A service ran the image and went on to another, so the leader releases the name once nothing needs it. Setting the
+   * name clears this. Needs feature level 11.
+   */
+  readonly replaced?: boolean;
 }
 
 export interface JoinTokens {

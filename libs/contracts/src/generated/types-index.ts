@@ -353,6 +353,8 @@ export type {
   EndpointNames,
   FileContent,
   FindImage,
+  FormerImage,
+  FormerImages,
   Heartbeat,
   HeartbeatAcknowledgement,
   HeldAssignments,

@@ -1,3 +1,4 @@
+import { differenceOf } from '@skep/objects';
 import { aCluster, aNode, aService, aTask, anId } from '@skep/objects/testing';
 import { LEVEL_OF_PREFETCHES, Store } from '@skep/store';
 import { describe, expect, it } from 'vitest';
@@ -39,6 +40,22 @@ it('orders another attempt when the update is resumed', () => {
 it.each([{ prepulledAtMs: 7 }, { state: 'paused', prepulling: true }])('withdraws both at %o', (status) => {
   const { prepulls, credentials } = directivesDuring(status);
   expect([prepulls, credentials]).toEqual([undefined, []]);
+});
+
+it.each([
+  [[], undefined],
+  [[{ kind: 'disk filling' }], CREDENTIALS],
+])('names the former images that have a digest, with credentials only for a filling disk: %j', (items, credentials) => {
+  const [now, old] = ['1', '2'].map((digit) => `app@sha256:${digit.repeat(64)}`);
+  const specs = [now, old, 'app:moving'].map((image) => aService({ spec: { task: { container: { image } } } }).spec);
+  const former = [1, 2].map((at) => ({ changes: differenceOf(specs[at - 1], specs[at]) }));
+  const service = aService({ spec: specs[0], history: { former }, registryCredentials: CREDENTIALS });
+  const view = Store.of(1, [
+    { kind: 'node', object: aNode({ id: 'n', description: { faults: { items } } }) },
+    { kind: 'service', object: service },
+    { kind: 'task', object: aTask({ serviceId: service.id, nodeId: 'n', status: { state: 'running' } }) },
+  ]);
+  expect(computeDirectives(view, 'n').formerImages.items).toEqual([{ image: old, credentials }]);
 });
 
 describe('an update that does not wait for pulls', () => {

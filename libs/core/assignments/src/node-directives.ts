@@ -1,6 +1,16 @@
 import { compareText } from '@skep/base';
-import type { MeasuredService, NodeDirectives, NodeVolume, PoolImage, Service, Task } from '@skep/contracts';
+import type {
+  FormerImage,
+  MeasuredService,
+  Node,
+  NodeDirectives,
+  NodeVolume,
+  PoolImage,
+  Service,
+  Task,
+} from '@skep/contracts';
 import {
+  credentialsFor,
   deepEqual,
   dueRole,
   formerVersions,
@@ -43,9 +53,14 @@ export function computeDirectives(view: StoreView, nodeId: string): NodeDirectiv
   }
   const prepulls = computePrepullOrders(view, nodeId, tasks);
   for (const image of prepulls.flatMap((order) => poolImageOf(view, order.image))) poolImages.set(image.name, image);
+  const formerImages = formerImagesOf(
+    [...serviceIds].flatMap((id) => view.get('service', id) ?? []),
+    node,
+  );
   return {
     ...computeCredentials(view, tasks, prepulls),
     keptImages: [...keptImages].sort(compareText),
+    ...(formerImages.length === 0 ? {} : { formerImages: { items: formerImages } }),
     imageCollection: resolveImageCollection(cluster?.imageCollection, node?.spec.imageCollection),
     ...(cluster?.defaultLogDriver === undefined ? {} : { defaultLogDriver: cluster.defaultLogDriver }),
     measuredServices: measured.sort((a, b) => compareText(a.serviceId, b.serviceId)),
@@ -57,6 +72,22 @@ export function computeDirectives(view: StoreView, nodeId: string): NodeDirectiv
     ...(knownVolumes.length === 0 ? {} : { knownVolumes: { items: knownVolumes } }),
     ...(plannedStop === undefined ? {} : { plannedStop }),
   };
+}
+
+/** A tag may have moved, so only an image with a digest can be pulled again. */
+function formerImagesOf(services: readonly Service[], node: Node | undefined): readonly FormerImage[] {
+  const current = new Set(services.map(({ spec }) => spec.task.container.image));
+  const isFilling = node?.description?.faults?.items.some(
+    ({ kind }) => kind === 'disk filling' || kind === 'disk full',
+  );
+  const found = services.flatMap((service) =>
+    [...new Set(imagesOf(service))].flatMap((image) => {
+      if (current.has(image) || !image.includes('@')) return [];
+      const credentials = isFilling ? credentialsFor(service, image) : undefined;
+      return { image, ...(credentials && { credentials }) };
+    }),
+  );
+  return found.sort((a, b) => compareText(a.image, b.image));
 }
 
 function poolImageOf(view: StoreView, image: string): readonly PoolImage[] {

@@ -69,6 +69,7 @@ export {
 } from './specs/defaults.ts';
 export { dueRole } from './nodes/due-role.ts';
 export { formatBytes } from './byte-size.ts';
+export { IMAGE_DISK_REMEDY } from './images/disk-remedy.ts';
 export { describeTransfer, isTransferred } from './images/image-transfer.ts';
 export { hostnameIn, hostnameOf } from './nodes/node-names.ts';
 export {

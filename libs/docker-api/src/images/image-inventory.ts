@@ -137,7 +137,7 @@ function namesIn(listed: readonly string[] | null | undefined): readonly string[
   return (listed ?? []).flatMap((name) => listedImageName(name) ?? []).filter((name) => !isKeepName(name));
 }
 
-export function keptIdsOf({ RepoTags }: ImageSummary): readonly string[] {
+export function keptIdsOf({ RepoTags }: Pick<ImageSummary, 'RepoTags'>): readonly string[] {
   return (RepoTags ?? []).flatMap((name) => keptIdOf(name) ?? []);
 }
 

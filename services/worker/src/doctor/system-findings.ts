@@ -1,5 +1,6 @@
 import type { Validity } from '@skep/adapter-x509';
 import type { NetworkFinding, SystemSummary } from '@skep/contracts';
+import { IMAGE_DISK_REMEDY } from '@skep/objects';
 import type { DiskUsage } from '@skep/ports';
 import { finding } from '../network/doctor/finding.ts';
 import { type MachineFacts, machineFindings } from './machine-findings.ts';
@@ -42,7 +43,7 @@ export function systemFindings(facts: SystemFacts): NetworkFinding[] {
     // An engine that is down has been reported, and cannot say where its images are.
     ...(typeof facts.engine === 'string'
       ? []
-      : diskFindings("the engine's images", facts.imageDisk, 'Run "docker system prune", or enlarge the disk.')),
+      : diskFindings("the engine's images", facts.imageDisk, `${IMAGE_DISK_REMEDY}.`)),
     ...certificateFindings(facts),
   ];
 }

@@ -22,6 +22,7 @@ function isFilling({ availableBytes, totalBytes }: DiskSpace, wasFilling: boolea
 export function watchSpace(
   what: string,
   read: (signal: AbortSignal) => Promise<DiskSpace>,
+  remedy = 'Free some space or inodes on it',
 ): (signal: AbortSignal) => Promise<NodeFault | undefined> {
   let wasFull = false;
   let wasFilling = false;
@@ -30,9 +31,9 @@ export function watchSpace(
     wasFull = isFull(space, wasFull);
     wasFilling = isFilling(space, wasFilling);
     // Without numbers: each new message is a write to the cluster's store.
-    const message = `The disk that holds ${what} is full. Free some space or inodes on it.`;
+    const message = `The disk that holds ${what} is full. ${remedy}.`;
     if (wasFull) return { kind: 'disk full', message, blocksTasks: true };
-    const warning = `The disk that holds ${what} is about nine tenths full. Free some space on it.`;
+    const warning = `The disk that holds ${what} is about nine tenths full. ${remedy}.`;
     return wasFilling ? { kind: 'disk filling', message: warning, blocksTasks: false } : undefined;
   };
 }

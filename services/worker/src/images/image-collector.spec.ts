@@ -28,12 +28,19 @@ async function aWorld(order: Partial<CollectionOrder['collection']>, references:
   });
   engine.imageSizeBytes = 10;
   const removed: number[] = [];
+  const [former, asked, cache] = [[], [], { prune: async () => 0 }];
   let wanted: CollectionOrder | undefined = {
     collection: { highPercent: 50, lowPercent: 35, minimumAgeMs: 0, ...order },
     references: new Set(references),
+    former,
   };
   const collector = new ImageCollector({
     engine,
+    findImage: async ({ image, registryAuth }) => {
+      asked.push(image);
+      if (registryAuth !== 'valid') throw new Error('unauthorized');
+    },
+    pruneBuildCache: () => cache.prune(),
     record,
     order: () => wanted,
     observer: { noteDiskUsage: () => {}, noteImageRemoved: (sizeBytes) => removed.push(sizeBytes) },
@@ -66,7 +73,20 @@ async function aWorld(order: Partial<CollectionOrder['collection']>, references:
   };
   disposals.push(end);
   disposals.push(async () => await rm(folder, { recursive: true }));
-  return { engine, record, removed, round, after, end, need, forgetOrder, path: join(folder, 'images.json') };
+  return {
+    former,
+    asked,
+    cache,
+    engine,
+    record,
+    removed,
+    round,
+    after,
+    end,
+    need,
+    forgetOrder,
+    path: join(folder, 'images.json'),
+  };
 }
 
 describe('a disk that is too full', () => {
@@ -90,6 +110,26 @@ describe('a disk that is too full', () => {
     world.need(['a:1', 'b:1', 'c:1']);
     // The record is written to a real disk in between, which takes real time.
     await vi.waitFor(async () => expect(await world.after(5_000)).not.toContain('d:1'), 60_000);
+  });
+
+  it('loses unneeded images, then build cache, then what a rollback can pull again', async () => {
+    const { former, cache, engine, round } = await aWorld({ lowPercent: 1 }, ['d:1']);
+    former.push({ image: 'a:1', credentials: { registryAuth: 'valid' } }, { image: 'b:1' });
+    cache.prune = async () => {
+      engine.journal.push('prune');
+      throw new EngineError('failed', 'no builder', 'terminal');
+    };
+    await round();
+    expect(engine.journal).toEqual(['remove-image c:1', 'prune', 'remove-image a:1']);
+  });
+
+  it('asks a registry that refuses again only with other credentials', async () => {
+    const { former, asked, record, after } = await aWorld({}, ['b:1', 'c:1', 'd:1']);
+    record.save = async () => {};
+    former.push({ image: 'a:1' });
+    expect([await after(600_000), asked]).toEqual([expect.arrayContaining(['a:1']), ['a:1']]);
+    former[0].credentials = { registryAuth: 'valid' };
+    expect(await after(5_000)).not.toContain('a:1');
   });
 
   it("keeps what anybody's container uses", async () => {

@@ -1,4 +1,4 @@
-import type { ImageCollection } from '@skep/contracts';
+import type { FormerImage, ImageCollection } from '@skep/contracts';
 import { parseImageReference, registryOf, resolveImageCollection, withDefaultTag } from '@skep/objects';
 import { type Clock, type ContainerEngine, type DiskUsage, EngineError, type Logger, type Runnable } from '@skep/ports';
 import { computeRemovableImages, mustCollect, type PulledImage } from '@skep/task-machine';
@@ -11,15 +11,23 @@ const PERIOD_MS = 60_000;
 const STILL_FULL_PERIOD_MS = 5_000;
 /** Removed in one round. The next round goes on, so that none holds the engine for long. */
 const REMOVALS_PER_ROUND_MAX = 50;
+/** How long a registry's answer holds. Each question counts against its rate limit. */
+const ANSWER_LIFETIME_MS = 6 * 3_600_000;
 
 /** What the node must keep, and when to begin. */
 export interface CollectionOrder {
   readonly collection: ImageCollection;
   readonly references: ReadonlySet<string>;
+  /** What a rollback needs, and could pull again. */
+  readonly former: readonly FormerImage[];
 }
 
 export interface ImageCollectorDependencies {
   readonly engine: Pick<ContainerEngine, 'listImages' | 'removeImage' | 'diskUsage'>;
+  /** Rejects unless the image's registry has it. */
+  readonly findImage: (request: { image: string; registryAuth: string }, signal: AbortSignal) => Promise<unknown>;
+  /** Resolves with the bytes freed. */
+  readonly pruneBuildCache: (unusedMs: number, signal: AbortSignal) => Promise<number>;
   readonly record: ImageRecord;
   /**
    * Undefined until the managers have said this node's assignments and the images to keep; nothing is removed before
@@ -37,13 +45,16 @@ export interface ImageObserver {
 }
 
 /**
- * Removes images when the engine's disk is too full: only what this worker pulled, never what a task here or a rollback
- * needs, and never by force, so that the engine keeps whatever a container of anybody uses.
+ * Frees the engine's disk when it is too full: first images that nothing needs, then build cache, then those that a
+ * rollback can pull again. It removes only images that this worker pulled, never one that a task here needs, and never
+ * by force, so that the engine keeps whatever a container of anybody uses.
  */
 export class ImageCollector implements Runnable {
   readonly name = 'image-collector';
   private readonly parts: ImageCollectorDependencies;
   private readonly wakeSignal: WakeSignal;
+  private readonly answers = new Map<string, { readonly isThere: boolean; readonly atMs: number }>();
+  private prunedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(parts: ImageCollectorDependencies) {
     this.parts = parts;
@@ -99,16 +110,67 @@ export class ImageCollector implements Runnable {
       { references: wanted.references, minimumAgeMs },
       clock.wallTimeMs(),
     );
-    for (const image of removable.slice(0, REMOVALS_PER_ROUND_MAX)) {
+    const formerOf = ({ id }: PulledImage): readonly FormerImage[] => {
+      const references = pulled.filter((other) => other.id === id).map(({ reference }) => reference);
+      return order()?.former.filter(({ image }) => references.includes(image)) ?? [];
+    };
+    const removalOf = (image: PulledImage) => async (): Promise<boolean> => {
+      for (const former of formerOf(image)) if (!(await this.canPullAgain(former, signal))) return false;
       // What was not needed a moment ago may be now.
       const needed = order()?.references;
-      if (needed === undefined || needed.has(image.reference) || needed.has(image.id)) continue;
-      if (!(await this.remove(image, usage, signal))) continue;
+      if (needed === undefined || needed.has(image.reference) || needed.has(image.id)) return false;
+      return this.remove(image, usage, signal);
+    };
+    const { unneeded = [], former = [] } = Object.groupBy(removable, (image) =>
+      formerOf(image).length === 0 ? 'unneeded' : 'former',
+    );
+    const steps = [...unneeded.map(removalOf), () => this.pruneCache(minimumAgeMs, signal), ...former.map(removalOf)];
+    let removalCount = 0;
+    for (const step of steps) {
+      if (!(await step())) continue;
       usage = await engine.diskUsage(signal);
       observer.noteDiskUsage(usage);
       if (!mustCollect(usage, lowPercent)) return true;
+      removalCount += 1;
+      if (removalCount === REMOVALS_PER_ROUND_MAX) break;
     }
     return !mustCollect(usage, highPercent);
+  }
+
+  /** A registry may have deleted the image, or the credentials may have expired. Then this may be the last copy. */
+  private async canPullAgain({ image, credentials }: FormerImage, signal: AbortSignal): Promise<boolean> {
+    const { findImage, clock, logger } = this.parts;
+    const nowMs = clock.monotonicMs();
+    for (const [key, { atMs }] of this.answers) if (nowMs - atMs >= ANSWER_LIFETIME_MS) this.answers.delete(key);
+    const registryAuth = credentials?.registryAuth ?? '';
+    const key = `${image} ${registryAuth}`;
+    const known = this.answers.get(key);
+    if (known !== undefined) return known.isThere;
+    const isThere = await findImage({ image, registryAuth }, signal).then(
+      () => true,
+      (error: unknown) => {
+        logger.info('image-not-confirmed', { image, error: String(error) });
+        return false;
+      },
+    );
+    this.answers.set(key, { isThere, atMs: nowMs });
+    return isThere;
+  }
+
+  /** False when it frees nothing. */
+  private async pruneCache(minimumAgeMs: number, signal: AbortSignal): Promise<boolean> {
+    const { pruneBuildCache, clock, logger } = this.parts;
+    if (clock.monotonicMs() - this.prunedAtMs < PERIOD_MS) return false;
+    this.prunedAtMs = clock.monotonicMs();
+    try {
+      const sizeBytes = await pruneBuildCache(minimumAgeMs, signal);
+      if (sizeBytes > 0) logger.info('build-cache-pruned', { sizeBytes });
+      return sizeBytes > 0;
+    } catch (error) {
+      if (!(error instanceof EngineError) || signal.aborted) throw error;
+      logger.warn('build-cache-not-pruned', { error: error.message });
+      return false;
+    }
   }
 
   /** The recorded images that the engine has; those that are gone, or are another image by now, are forgotten. */

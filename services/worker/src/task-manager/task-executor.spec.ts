@@ -12,7 +12,8 @@ describe('images that must stay', () => {
     expect(world.executor?.collectionOrder()).toBeUndefined();
     world.executor?.takeDirectives({
       credentials: [],
-      keptImages: ['web:0'],
+      keptImages: ['web:0', 'old@1', 'test:1'],
+      formerImages: { items: [{ image: 'old@1' }, { image: 'test:1' }] },
       imageCollection: { highPercent: 50 },
       measuredServices: [],
     });
@@ -24,6 +25,7 @@ describe('images that must stay', () => {
     expect(world.executor?.collectionOrder()).toEqual({
       collection: { highPercent: 50 },
       references: new Set(['web:0', 'test:1']),
+      former: [{ image: 'old@1' }, { image: 'test:1' }],
     });
   });
 });

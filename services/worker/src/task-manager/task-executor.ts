@@ -232,11 +232,13 @@ export class TaskExecutor implements Runnable {
     const { directives } = this;
     if (directives === undefined || !this.hasFullSet) return undefined;
     const references = new Set(directives.keptImages);
+    const former = directives.formerImages?.items ?? [];
+    for (const { image } of former) references.delete(image);
     for (const task of this.wanted.values()) {
       const state = this.runners.get(task.id)?.status.state ?? task.status.state;
       if (!isTerminal(state)) references.add(task.spec.container.image);
     }
-    return { collection: directives.imageCollection, references };
+    return { collection: directives.imageCollection, references, former };
   }
 
   /** For X-Registry-Auth; empty when the service needs none, undefined when the managers have not said yet. */

@@ -351,6 +351,13 @@ describe('images in the pool', needsPrograms({ docker: DOCKER, buildx: BUILDX })
       await prune();
       expect((await ofEngines()).flatMap(({ BuildCache }) => BuildCache ?? [])).toEqual([]);
     }
+
+    await build('cached', randomBytes(8), { engine: 'w3', env: {} });
+    await pool.cluster.mustSwarmctl(['node', 'update', '--image-high=1', '--image-low=0', '--image-age=0s', 'w3']);
+    await until('a node whose disk is too full prunes its own', async () =>
+      expect(readFileSync(pool.cluster.node('w3').process.logFile, 'utf8')).toContain('build-cache-pruned'),
+    );
+    await pool.cluster.mustSwarmctl(['node', 'update', '--image-high=100', 'w3']);
   });
 
   it('holds a sender back while its receiver does not read, in both directions', async () => {

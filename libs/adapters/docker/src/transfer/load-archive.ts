@@ -1,13 +1,14 @@
 import { createReadStream } from 'node:fs';
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
+import { IMAGE_DISK_REMEDY } from '@skep/objects';
 import { Header } from 'tar';
 import { PIECE_BYTES } from './channel.ts';
 import type { TransferEngine } from './transfer-engine.ts';
 
 const BLOCK_BYTES = 512;
 /** The engine's own message buries this after hundreds of characters. */
-const DISK_FULL = 'no space left on device. Free some of its disk, as with "docker image prune"';
+const DISK_FULL = `no space left on device. ${IMAGE_DISK_REMEDY}`;
 
 export interface ArchiveParts {
   /** By their names in the archive. */

@@ -1,27 +1,40 @@
 import type { ImageName } from '@skep/contracts';
 import { repositoryOf } from '@skep/docker-api';
 import { isBuildName, isTerminal, listedImageName } from '@skep/objects';
-import { featureLevelOf, LEVEL_OF_IMAGE_PINS, type StoreView, updateOf } from '@skep/store';
-import { KeyedJobs, type LoopDependencies } from '../../state/reconcile/keyed-jobs.ts';
+import { type ChangeEvent, featureLevelOf, LEVEL_OF_IMAGE_PINS, type StoreView, updateOf } from '@skep/store';
+import { CLUSTER_KEY, KeyedJobs, type LoopDependencies } from '../../state/reconcile/keyed-jobs.ts';
 import { proposeChanges } from '../../state/reconcile/propose-changes.ts';
 import { imageReferencesOf } from './image-retention.ts';
 import { isOwnName } from './image-supply.ts';
+import { computeReplacedNames } from './replaced-images.ts';
 
 const PERIOD_MS = 10 * 60_000;
+const DELAY_MS = 1_000;
 /** A deploy may wait for its other builds, and for another deploy, before a service names the tag. */
 const GRACE_MS = 60 * 60_000;
 const TAGS_PER_ROUND_MAX = 50;
 
-/** Runs on the leader. Releases the build tags that nothing needs. StaleNameSweeper removes them from the nodes. */
+/**
+ * Runs on the leader. Releases the tags of builds and of replaced releases that nothing needs. StaleNameSweeper removes
+ * them from the nodes.
+ */
 export class BuildTagCollector extends KeyedJobs {
   readonly name = 'build-tag-collector';
 
   constructor(dependencies: LoopDependencies) {
-    super(dependencies, { delayMs: PERIOD_MS });
+    super(dependencies, { delayMs: DELAY_MS });
+  }
+
+  /** A replaced image must be noted before further updates push it out of the service's history. */
+  protected override follow(event: ChangeEvent): void {
+    if (event.kind !== 'service' || event.action !== 'updated') return;
+    if (event.object.specVersion !== event.previous.specVersion) this.mark(CLUSTER_KEY);
   }
 
   protected async runJob(): Promise<number> {
     const { store, clock, logger } = this.dependencies;
+    const marks = computeReplacedNames(store.view).map((record) => updateOf('image', record));
+    if (!(await proposeChanges(store, marks, logger))) return DELAY_MS;
     const { view } = store;
     const unused = computeUnusedBuildTags(view, clock.wallTimeMs()).slice(0, TAGS_PER_ROUND_MAX);
     const staleNodeIds = view.list('node').flatMap(({ id, description }) => (description?.opensTunnels ? [id] : []));
@@ -42,16 +55,20 @@ export function computeUnusedBuildTags(view: StoreView, nowMs: number): readonly
   const old = records.filter(
     (record) =>
       isOwnName(record) &&
-      isBuildName(record.id, record.imageId) &&
       nowMs - record.meta.updatedAtMs >= GRACE_MS &&
-      !latest.has(keyOf(record)),
+      (isBuildName(record.id, record.imageId) ? !latest.has(keyOf(record)) : record.replaced === true),
   );
   if (old.length === 0) return [];
   const references = new Set([
     ...imageReferencesOf(view.list('service'), view.list('revision')),
     ...view.list('container').map(({ spec }) => spec.image),
   ]);
-  for (const { status, spec } of view.list('task')) if (!isTerminal(status.state)) references.add(spec.container.image);
+  for (const { status, spec } of view.list('task')) {
+    const { image, imageId = image } = spec.container;
+    if (!isTerminal(status.state)) references.add(image).add(imageId);
+  }
   const needed = new Set([...references].map((reference) => listedImageName(reference) ?? reference));
-  return old.filter(({ id, imageId }) => !needed.has(id) && !needed.has(imageId));
+  // An image that is needed under one name keeps its others.
+  for (const { id, imageId } of records) if (needed.has(id)) needed.add(imageId);
+  return old.filter(({ imageId }) => !needed.has(imageId));
 }

@@ -1,11 +1,12 @@
 import type { ImageName } from '@skep/contracts';
+import { keptIdsOf } from '@skep/docker-api';
 import { keepNameOf } from '@skep/objects';
 import { type ChangeEvent, removalOf, updateOf } from '@skep/store';
 import { KeyedJobs, type LoopDependencies } from '../../state/reconcile/keyed-jobs.ts';
 import { proposeChanges } from '../../state/reconcile/propose-changes.ts';
-import { deleteImage, inspectImage, tagImage } from '../pool/engine-images.ts';
+import { deleteImage, inspectImage, tagImage, unlessInUse } from '../pool/engine-images.ts';
 import type { EnginePool } from '../pool/engine-pool.ts';
-import { imageReferencesOf } from './image-retention.ts';
+import { imageReferencesOf, neededImageIds } from './image-retention.ts';
 
 const PERIOD_MS = 2_000;
 const REMOVAL_DEADLINE_MS = 30_000;
@@ -62,5 +63,11 @@ export class StaleNameSweeper extends KeyedJobs<StaleNameSweeperDependencies> {
       await tagImage(engine, image.Id, keepNameOf(image.Id), signal);
     }
     await deleteImage(engine, record.id, { force: true }, signal);
+    // Otherwise a keep name would hold the disk space for another hour.
+    for (const id of keptIdsOf(image)) {
+      const isNamed = store.view.list('image').some(({ imageId }) => imageId === id);
+      if (isNamed || neededImageIds(store.view).has(id)) continue;
+      await unlessInUse(deleteImage(engine, keepNameOf(id), {}, signal));
+    }
   }
 }

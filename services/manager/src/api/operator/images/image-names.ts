@@ -56,7 +56,8 @@ function planName(view: StoreView, id: string, meaning: Meaning | undefined): Wr
     return known === undefined ? { kind: 'unchanged', result: {} } : change({ action: 'remove', kind: 'image', id });
   }
   if (known !== undefined) {
-    const object = { ...known, ...meaning };
+    const { replaced: _, ...rest } = known;
+    const object = { ...rest, ...meaning };
     if (deepEqual(object, known)) return { kind: 'unchanged', result: {} };
     return change({ action: 'update', kind: 'image', object });
   }
