@@ -1,6 +1,6 @@
 import type { PortConfig } from '@skep/contracts';
 import type { ContainerInspection } from '@skep/ports';
-import { DEFAULT_HEALTH_RETRIES, isAnonymousName } from '@skep/objects';
+import { isAnonymousName } from '@skep/objects';
 import type { ContainerJson, PortBindingJson } from './engine-json.ts';
 import { HELD_VOLUMES_PATH } from './mount-body.ts';
 
@@ -15,6 +15,7 @@ const STATUSES: readonly ContainerInspection['status'][] = [
 ];
 const HEALTHS: readonly ContainerInspection['health'][] = ['none', 'starting', 'healthy', 'unhealthy'];
 const SHORT_ID_LENGTH = 12;
+const DEFAULT_HEALTH_RETRIES = 3;
 
 /**
  * The engine marks a container as unhealthy when it is paused, and until the first successful probe after that. Such a

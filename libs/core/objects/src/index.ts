@@ -44,7 +44,6 @@ export {
 } from './validation/file-spec-check.ts';
 export {
   DEFAULT_CLUSTER_NAME,
-  DEFAULT_HEALTH_RETRIES,
   DEFAULT_HEARTBEAT_PERIOD_MS,
   DEFAULT_NODE_CERTIFICATE_GRACE_MS,
   DEFAULT_NODE_DOWN_GRACE_MS,
@@ -54,10 +53,10 @@ export {
   defaultClusterSpec,
   isJob,
   type ResolvedDependency,
-  resolveDependencies,
   type ResolvedPort,
   type ResolvedRestartPolicy,
   type ResolvedUpdateConfig,
+  resolveDependencies,
   resolveEndpointMode,
   resolveImageCollection,
   resolvePort,

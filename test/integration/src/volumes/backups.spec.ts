@@ -208,15 +208,15 @@ describe('backups', needsPrograms({ rclone: RCLONE }), () => {
   });
 
   it.each([
-    ['damaged', 'test ! -e /data/bad', 'Do not rely on this backup', false],
-    ['dependent', 'test -e /sys/class/net/eth0', 'also fails on an empty volume', undefined],
-    ['installed', 'test ! -e /data/bad || nc db 80', 'may need the network', undefined],
-  ])('are rejected only if the data makes the copy fail: %s', async (name, test, verdict, verified) => {
+    ['damaged', 'test ! -e /data/bad', 'It runs on an empty volume'],
+    ['dependent', 'test ! -e /data/bad && test -e /sys/class/net/eth0', 'It also fails on an empty volume'],
+  ])('are not restored by default once a copy has failed with them: %s', async (name, test, evidence) => {
     const flags = ['--name', name, '--mount', `src=${name},dst=/data`, '--stop-grace-period', '0s'];
     await must('service', 'create', ...flags, 'skep/web:1', 'sh', '-c', `${test} && touch /data/bad && sleep 999`);
     await must('volume', 'backup', '--method', 'live', name);
-    expect(await swarmctl('volume', 'verify', name)).toMatchObject(failed(verdict));
-    expect((await backups(name)).map((one) => one.verified)).toEqual([verified]);
+    expect(await swarmctl('volume', 'verify', name)).toMatchObject(failed(evidence));
+    expect((await backups(name)).map((one) => one.verified)).toEqual([false]);
+    expect(await swarmctl('volume', 'restore', name)).toMatchObject(failed('its data may be good'));
     await must('service', 'rm', name);
     await until('the removal', () => must('volume', 'rm', '--yes', name));
   });

@@ -238,6 +238,3 @@ export function defaultClusterSpec(name: string = DEFAULT_CLUSTER_NAME): Cluster
     nodeCertificateValidityMs: DEFAULT_NODE_CERTIFICATE_VALIDITY_MS,
   };
 }
-
-/** The engine's number of failed probes that make a container unhealthy. */
-export const DEFAULT_HEALTH_RETRIES = 3;

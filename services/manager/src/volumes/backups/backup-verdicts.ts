@@ -16,7 +16,6 @@ export async function recordProof(
   turns: RepositoryTurns,
   passed: readonly VolumeSnapshot[],
   proof: Proof,
-  passedBy = '',
 ): Promise<void> {
   await write(
     run,
@@ -35,9 +34,7 @@ export async function recordProof(
   );
   await run.save({ parameters: VERIFICATION_STATE.write({ verified, newerRejected }) }, (pin) => {
     const own = passed.find(({ volume }) => volume === pin.id);
-    if (own === undefined) return pin;
-    const signed = run.keepsRestoreRecords ? withVerification(pin, { ...pin.backup?.verification, passedBy }) : pin;
-    return withoutRejection(signed, own);
+    return own === undefined ? pin : withoutRejection(pin, own);
   });
 }
 

@@ -496,7 +496,7 @@ it('a verification that fails is a problem until one succeeds', async () => {
 });
 
 it.each([
-  ['returns', 60_000, { succeededAtMs: expect.any(Number), verified: expect.anything(), passedBy: `${anId('db')}:1` }],
+  ['returns', 60_000, { succeededAtMs: expect.any(Number), verified: expect.anything() }],
   ['stays away', 200_000, { error: expect.stringContaining('was unreachable') }],
 ])('a verification whose copy fails while its node is away and %s does not blame the backup', async (_, ms, want) => {
   const world = (await aBackedUpWorld()).verify();
@@ -612,7 +612,7 @@ describe('a rejection', () => {
     ['refuses', refusing],
   ])('that the repository %s stays until the same backup passes', async (_, prepare) => {
     const world = await rejectedTwice(prepare);
-    expect(world.accept(2)).toThrow('has failed its verification');
+    expect(world.accept(2)).toThrow('has failed its verification. The newest that has passed is');
     expect(world.problems()).toEqual(VOLUMES.map((name) => `A verification of volume ${name} has failed`));
     await Object.assign(world, { worksWith: () => true })
       .verify()
@@ -698,37 +698,15 @@ describe("a verification's copy", () => {
     expectServing(world, 2);
   });
 
-  it('that fails without one of its folders does not blame the backup', async () => {
-    const world = await verifyWith([mount('bind', '/a,b/directory')], {}, (data) => data !== 'data 1');
-    expect(world.operation.error).toContain('lacked a mounted folder');
-    expect(world.accept(0)).not.toThrow();
-  });
-
-  it('that also fails on an empty volume does not blame the backup, and its restore warns', async () => {
-    const world = await verifyWith([], {}, () => false);
-    expect(world.operation.error).toContain('neither verified nor rejected');
-    expect(world.accept(0)).not.toThrow();
-    expect(world.restore().result().warnings[0]).toContain('last verification of volume "data" failed');
-  });
-
   it.each([
-    [false, 'Do not rely'],
-    [true, 'may need the network'],
-  ])('with a dependency blames the backup unless it ran and was unhealthy: %s', async (isUnhealthy, verdict) => {
-    const world = await aBackedUpWorld({ dependsOn: { services: [{ service: 'cache', condition: 'started' }] } });
-    vi.spyOn(VolumeNode.prototype, 'stateOf').mockResolvedValue({ isRunning: true, isUnhealthy });
-    world.worksWith = (data) => data !== 'data 1';
-    await world.verify().finish();
-    expect(world.operation.error).toContain(verdict);
-  });
-
-  it('of a new version that cannot run alone leaves an earlier proof', async () => {
-    const world = await aBackedUpWorld();
-    await world.verify().settle();
-    world.put('service', { ...world.store.view.byName('service', 'db'), specVersion: 2 });
-    world.worksWith = () => false;
-    await world.verify().finish();
-    expect([world.operation.state, world.backups('data')[0].verified]).toEqual(['failed', true]);
+    ['It lacked a mounted folder', [mount('bind', '/a,b/directory')], (data) => data !== 'data 1'],
+    ['It runs on an empty volume', [], (data) => data !== 'data 1'],
+    ['It also fails on an empty volume', [], () => false],
+  ])('that fails names both causes, and stops a plain restore: %s', async (evidence, mounts, worksWith) => {
+    const world = await verifyWith(mounts, {}, worksWith);
+    expect(world.operation.error).toContain(evidence);
+    expect(world.operation.error).toContain('Either the backup is damaged, or the service cannot run alone');
+    expect(world.accept(0)).toThrow(/its data may be good.*--snapshot latest/);
   });
 
   it('that is slow to end leaves no staging volume, although its volume is removed meanwhile', async () => {

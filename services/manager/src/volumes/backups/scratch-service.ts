@@ -8,7 +8,6 @@ import {
   isTerminal,
   normaliseServiceSpec,
   OPERATION_LABEL,
-  resolveDependencies,
   resolveStopGracePeriodMs,
   resolveUpdateConfig,
 } from '@skep/objects';
@@ -28,23 +27,18 @@ const FLUSH_MS_MIN = 2 * 60_000;
 const MONITOR_MS_MAX = 60_000;
 const POLL_MS = 200;
 const KILLED = 137;
-/** How C libraries and common runtimes report a missing network. */
-const NETWORK_ERRORS = [
-  /name resolution|name or service not known|(translate|resolve) host|no such host|bad address '/i,
-  /[Nn]etwork (is )?unreachable|getaddrinfo|ENETUNREACH|UnknownHost/,
-];
 
 /** The staging volumes before or after they get the backup, or new volumes in their place. */
 type ScratchData = 'empty' | 'restored' | 'blank';
 
 /** The copy did not stay healthy. The message has no remedy, because the data may not be the cause. */
 export class UnhealthyCopy extends OperationFailure {
-  /** Its log has a network error, or it ran but failed its health check while it depends on another service. */
-  readonly mayLackNetwork: boolean;
+  /** The task's error and the end of its log. */
+  readonly symptom: string;
 
-  constructor(message: string, mayLackNetwork: boolean) {
+  constructor(message: string, symptom: string) {
     super(message);
-    this.mayLackNetwork = mayLackNetwork;
+    this.symptom = symptom;
   }
 }
 
@@ -167,18 +161,10 @@ async function startFailure(
   const { volume, lacksFolder } = STAGING_STATE.read(operation);
   const what =
     data === 'empty' ? 'start on an empty volume and without a network' : 'stay healthy on the restored data';
-  const ending = log && ` Its log ends with: ${log}.`;
-  const problem = `A copy of the service "${spec.annotations.name}" did not ${what}: ${reason}.${ending}`;
-  if (data !== 'empty' && !lacksFolder) {
-    const hasPeer = resolveDependencies(spec).some(({ condition }) => condition !== 'completed');
-    const state = hasPeer ? await run.node(operation.targetNodeId).stateOf(containerId) : undefined;
-    return new UnhealthyCopy(problem, state?.isUnhealthy === true || NETWORK_ERRORS.some((one) => one.test(log)));
-  }
-  const remedy =
-    data === 'empty'
-      ? `To get the dump as a file, run "swarmctl volume restore --from ${volume} NEW_VOLUME".`
-      : 'The backup is not rejected, because the copy lacked a mounted folder. Let the service start without it.';
-  return new SetupFailure(`${problem} ${remedy}`);
+  const symptom = `${reason}.${log && ` Its log ends with: ${log}.`}`;
+  const problem = `A copy of the service "${spec.annotations.name}" did not ${what}: ${symptom}`;
+  if (data !== 'empty') return new UnhealthyCopy(`${problem}${lacksFolder ? ' It lacked a mounted folder.' : ''}`, symptom);
+  return new SetupFailure(`${problem} To get the dump as a file, run "swarmctl volume restore --from ${volume} NEW_VOLUME".`);
 }
 
 function nameOf({ id, verifies }: VolumeOperation): string {

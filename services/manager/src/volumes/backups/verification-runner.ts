@@ -82,7 +82,7 @@ async function verify(run: OperationRun, turns: RepositoryTurns, trial: Trial): 
   const passed = [...snapshots].flatMap(([name, one]) =>
     one.volume === name && trial.volumes.includes(name) ? [one] : [],
   );
-  await recordProof(run, turns, passed, proof ?? NO_PROOF, service && versionOf(service));
+  await recordProof(run, turns, passed, proof ?? NO_PROOF);
   const subject = `The backup ${shortSnapshotId(named.id)} from ${minuteOf(named.takenAtMs)} can be restored`;
   const why = isFile ? 'its policy has no restore command' : 'no service keeps running with the volume';
   const outcome = service && proof ? describeProof(service, proof) : `. That proves little, because ${why}.`;
@@ -144,38 +144,31 @@ async function prove(run: OperationRun, service: Service, checks: Trial['checks'
     for (const command of checks) await check(run, task, command);
     return { passedHealthCheck, passedCheckCommand: checks.length > 0 };
   } catch (error) {
-    throw error instanceof UnhealthyCopy ? await judge(run, service, error) : error;
+    throw error instanceof UnhealthyCopy ? await explain(run, service, error) : error;
   }
 }
 
-/** Decides whether the failure is the backup's. A copy that needs its database fails on any data. */
-async function judge(run: OperationRun, service: Service, { message, mayLackNetwork }: UnhealthyCopy): Promise<Error> {
-  const pin = run.view.get('pin', VERIFICATION_STATE.read(run.operation).volume);
-  const hasPassed = pin?.backup?.verification?.passedBy === versionOf(service);
-  const remedy =
-    'If it needs another service, set "service" in x-backup to one that keeps running alone, with a "check".';
-  if (hasPassed) return new OperationFailure(`${message} Do not rely on this backup: this version has passed before.`);
-  // A program such as WordPress runs alone on an empty volume, and needs its database once it is installed.
-  if (!mayLackNetwork && (await runsOnEmptyVolumes(run, service))) {
-    return new OperationFailure(`${message} Do not rely on this backup: the copy runs on an empty volume. ${remedy}`);
-  }
-  const why = mayLackNetwork ? 'may need the network' : 'also fails on an empty volume';
-  return new SetupFailure(`${message} The backup is neither verified nor rejected, because the copy ${why}. ${remedy}`);
+/**
+ * A copy fails on damaged data, and also on good data if it needs its database. Nothing tells these apart for certain:
+ * WordPress runs alone on an empty volume, and needs its database once it is installed. So the user gets the evidence.
+ */
+async function explain(run: OperationRun, service: Service, { message }: UnhealthyCopy): Promise<Error> {
+  return new OperationFailure(
+    `${message} ${await tryEmptyVolumes(run, service)} Either the backup is damaged, or the service cannot run ` +
+      'alone. In that case, set "service" in x-backup to one that can, with a "check", and verify again.',
+  );
 }
 
-async function runsOnEmptyVolumes(run: OperationRun, service: Service): Promise<boolean> {
-  await stopScratchService(run);
+async function tryEmptyVolumes(run: OperationRun, service: Service): Promise<string> {
   try {
+    await stopScratchService(run);
     await mustKeepRunning(run, service, await startScratchService(run, service, 'blank'));
-    return true;
+    return 'It runs on an empty volume.';
   } catch (error) {
-    if (error instanceof OperationFailure) return false;
+    if (error instanceof UnhealthyCopy) return `It also fails on an empty volume: ${error.symptom}`;
+    if (error instanceof OperationFailure) return 'It could not be tried on an empty volume.';
     throw error;
   }
-}
-
-function versionOf({ id, specVersion }: Service): string {
-  return `${id}:${specVersion}`;
 }
 
 async function check(run: OperationRun, task: Task, command: readonly string[]): Promise<void> {

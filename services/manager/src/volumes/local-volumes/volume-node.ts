@@ -1,13 +1,6 @@
 import { DockerError, isPlainVolume, type VolumeJson } from '@skep/docker-api';
 import { readFrames } from '@skep/docker-api/stream-frames';
-import {
-  DEFAULT_HEALTH_RETRIES,
-  hostPinLabelOf,
-  isSwarmContainer,
-  KEPT_VOLUMES_LABEL,
-  OPERATION_LABEL,
-  TASK_ID_LABEL,
-} from '@skep/objects';
+import { hostPinLabelOf, isSwarmContainer, KEPT_VOLUMES_LABEL, OPERATION_LABEL, TASK_ID_LABEL } from '@skep/objects';
 import { removeHelper } from '@skep/helper-containers';
 import { volumePath } from '../../engines/pool/engine-volumes.ts';
 import type { EngineRequest, NodeEngine } from '../../engines/pool/node-engine.ts';
@@ -22,7 +15,6 @@ export interface ContainerState {
   readonly isRunning: boolean;
   readonly exitCode: number;
   readonly hasHealthCheck: boolean;
-  readonly isUnhealthy: boolean;
 }
 
 export interface NodeVolume {
@@ -151,17 +143,12 @@ export class VolumeNode {
 
   /** Undefined if the container no longer exists. */
   async stateOf(id: string): Promise<ContainerState | undefined> {
-    const found = await this.ask<{
-      State: { Running: boolean; ExitCode: number; Health?: { FailingStreak: number } };
-      Config?: { Healthcheck?: { Retries?: number } };
-    }>({
+    const found = await this.ask<{ State: { Running: boolean; ExitCode: number; Health?: object } }>({
       path: `/containers/${id}/json`,
     });
     if (found === undefined) return undefined;
     const { Running: isRunning, ExitCode: exitCode, Health } = found.State;
-    // An engine calls any container unhealthy that has exited.
-    const isUnhealthy = (Health?.FailingStreak ?? 0) >= (found.Config?.Healthcheck?.Retries || DEFAULT_HEALTH_RETRIES);
-    return { isRunning, exitCode, hasHealthCheck: Health !== undefined, isUnhealthy };
+    return { isRunning, exitCode, hasHealthCheck: Health !== undefined };
   }
 
   /** The end of a container's log, as one line. Empty if the engine does not give it. */

@@ -7,15 +7,7 @@ import {
   volumeNameDenial,
 } from '@skep/access';
 import type { RestoreVolumeRequest, RestoreVolumeResponse, Service, VolumePin, VolumeSnapshot } from '@skep/contracts';
-import {
-  chooseSnapshot,
-  currentCopyOf,
-  EMPTY_META,
-  mountsVolume,
-  STACK_LABEL,
-  setOf,
-  shortSnapshotId,
-} from '@skep/objects';
+import { chooseSnapshot, currentCopyOf, EMPTY_META, minuteOf, mountsVolume, setOf, shortSnapshotId, STACK_LABEL } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import { newerCopyOffer, servicesMounting } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
@@ -92,8 +84,8 @@ export function refuseDoubtfulDefault(
   if (isRejected(view, snapshot, snapshots)) {
     throw new RpcError(
       'failed-precondition',
-      `The latest backup of volume "${snapshot.volume}" has failed its verification. Choose another from ` +
-        `"swarmctl volume backups ${snapshot.volume}" with --snapshot ID. ${remedy}`,
+      `The latest backup of volume "${snapshot.volume}" has failed its verification. ` +
+        `${describeAlternative(view, snapshot, snapshots)} ${remedy}`,
     );
   }
   const pin = view.get('pin', name);
@@ -107,6 +99,17 @@ export function refuseDoubtfulDefault(
       : '';
   if (offer === '') return;
   throw new RpcError('failed-precondition', `The volume "${name}" has newer data than its backup. ${offer}${remedy}`);
+}
+
+function describeAlternative(view: StoreView, failed: VolumeSnapshot, snapshots: readonly VolumeSnapshot[]): string {
+  const passed = snapshots
+    .filter((one) => one.volume === failed.volume && one.stack === failed.stack && one.clusterId === failed.clusterId)
+    .findLast((one) => one.identity === failed.identity && one.verified === true && !isRejected(view, one, snapshots));
+  const evidence =
+    passed === undefined
+      ? 'None has passed, so its data may be good: a service that needs another one fails every verification.'
+      : `The newest that has passed is ${shortSnapshotId(passed.id)} from ${minuteOf(passed.takenAtMs)}.`;
+  return `${evidence} Choose another from "swarmctl volume backups ${failed.volume}" with --snapshot ID.`;
 }
 
 /** The snapshots of one stop are restored together, so one that has failed counts for all. */
