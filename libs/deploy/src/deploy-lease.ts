@@ -17,7 +17,7 @@ const BUSY_PAUSE_MS = 500;
 /** Enough to outlast an election. */
 const ATTEMPTS_MAX = 4;
 
-export type Stacks = Pick<RpcClient<StacksMethods>, 'beginDeploy' | 'advanceDeploy' | 'listRevisions'>;
+export type Stacks = Pick<RpcClient<StacksMethods>, 'beginDeploy' | 'advanceDeploy' | 'listRevisions' | 'prepareImage'>;
 
 /** How a deploy enters its stack's history. */
 export interface RevisionOptions {

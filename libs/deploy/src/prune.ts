@@ -1,17 +1,38 @@
-import type { PlannedService, Service } from '@skep/contracts';
+import type { PlannedService, Service, ServiceSpec } from '@skep/contracts';
 import { routeNameOf, routesOf } from '@skep/objects';
-import { whyRemovedFirst } from '@skep/orchestration';
+import { urgentSuccessors, whyRemovedFirst } from '@skep/orchestration';
 import { type Control, READ } from './control/control.ts';
+import { failedWith } from './control/failed-call.ts';
 import { listServices } from './control/listing.ts';
+import type { Stacks } from './deploy-lease.ts';
+import type { DesiredService } from './desired-state.ts';
 import { keyOf, nameOf } from './members.ts';
+import { DeployError, refused } from './problems.ts';
 import type { CheckedStack } from './stack-check.ts';
 import type { OnStep } from './steps.ts';
+
+/** A little more than the manager gives a pull. */
+const PREPARE_DEADLINE_MS = 31 * 60_000;
 
 interface Removal {
   readonly service: Service;
   readonly retire: boolean;
   /** Set if that interrupts a route or a published port. */
   readonly warning: string | undefined;
+}
+
+/** Throws DeployError unless the nodes get the images of the services that replace those that must go first. */
+export async function prepareSuccessors(stacks: Stacks, stack: string, checked: CheckedStack): Promise<void> {
+  for (const { spec, registryCredentials } of urgentSuccessors(checked.pruned, successorsOf(checked))) {
+    const request = { stack, spec, ...(registryCredentials && { registryCredentials }) };
+    try {
+      await stacks.prepareImage(request, { deadlineMs: PREPARE_DEADLINE_MS });
+    } catch (error) {
+      if (failedWith(error, 'unimplemented')) return;
+      if (!failedWith(error, 'failed-precondition')) throw error;
+      throw new DeployError([refused(`service ${spec.annotations.name}: ${(error as Error).message}`)]);
+    }
+  }
 }
 
 /** Removes the services that must go first. Returns the names of the others, which the leader removes on success. */
@@ -50,12 +71,16 @@ export function withPruneWarnings(
   });
 }
 
-function removalsOf({ pruned, desired, inventory }: CheckedStack): readonly Removal[] {
-  const successors = desired.services.map((one) => ({
-    spec: one.spec,
-    current: inventory.services.get(keyOf(one))?.spec,
-  }));
-  return pruned.map((service) => {
+function successorsOf({
+  desired,
+  inventory,
+}: CheckedStack): readonly (DesiredService & { readonly current: ServiceSpec | undefined })[] {
+  return desired.services.map((one) => ({ ...one, current: inventory.services.get(keyOf(one))?.spec }));
+}
+
+function removalsOf(checked: CheckedStack): readonly Removal[] {
+  const successors = successorsOf(checked);
+  return checked.pruned.map((service) => {
     const why = whyRemovedFirst(service, successors);
     const ports = service.endpoint.ports.map(({ publishedPort }) => `Port ${publishedPort}`);
     const [address] = [...routesOf(service.spec).map(routeNameOf), ...ports];

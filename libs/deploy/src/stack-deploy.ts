@@ -9,7 +9,7 @@ import { DeployLease, listRetainedFiles, type RevisionOptions, type Stacks } fro
 import { findUnused, type StoredVersion, versionOf } from './file-versions.ts';
 import { readInventory } from './inventory.ts';
 import { nameOf } from './members.ts';
-import { prune, reportRetired, withPruneWarnings } from './prune.ts';
+import { prepareSuccessors, prune, reportRetired, withPruneWarnings } from './prune.ts';
 import { checkStack, type StackRequest } from './stack-check.ts';
 import type { OnStep } from './steps.ts';
 
@@ -88,6 +88,7 @@ export async function deployStack(control: Control, request: StackRequest, optio
     const checked = await checkStack(control, request, true).catch(giveUp);
     standing = [...checked.warnings, ...(checked.dryRun.standingWarnings?.items ?? [])];
     for (const message of checked.warnings) onStep({ kind: 'warning', message });
+    if (revision !== undefined) await prepareSuccessors(revision.stacks, request.stack, checked).catch(giveUp);
     await request.prepare?.().catch(giveUp);
     lease?.mustHold();
     if (revision?.rollbackOnFailure === true && lease?.fallbackNumber === undefined) {

@@ -4,6 +4,7 @@ import type {
   LogDriver,
   Mount,
   NodeDescription,
+  Platform,
   PortConfig,
   ResourceRequirements,
   VolumeOptions,
@@ -148,6 +149,8 @@ export interface ContainerEngine {
   describe(signal: AbortSignal): Promise<Omit<NodeDescription, 'hostname'> & { readonly hostname: string }>;
   /** The id of the image on this node; undefined when it is not here. */
   findImage(image: string, signal: AbortSignal): Promise<string | undefined>;
+  /** Where the image runs without emulation. Empty when it is not here, or the engine does not say. */
+  findImagePlatforms(image: string, signal: AbortSignal): Promise<readonly Platform[]>;
   /**
    * `image-not-found` (terminal) when the registry refuses, `pull-failed` (temporary) when it can't be reached, breaks
    * off or stands still.

@@ -1,4 +1,4 @@
-import type { NodeDescription, VolumeOptions } from '@skep/contracts';
+import type { NodeDescription, Platform, VolumeOptions } from '@skep/contracts';
 import { isLocalVolume, isPredefinedNetwork, TASK_ID_LABEL } from '@skep/objects';
 import {
   type NetworkChange,
@@ -50,6 +50,7 @@ const NOBODYS_REGISTRY = '127.0.0.1:1/';
  * `exit N` joined by `;` runs to its end at once; everything else runs until it is stopped.
  */
 export class FakeEngine implements ContainerEngine {
+  readonly imagePlatforms = new Map<string, readonly Platform[]>();
   /** Images that are here. */
   readonly images = new Set<string>(['test:1']);
   /** Images that a pull can fetch. */
@@ -148,6 +149,10 @@ export class FakeEngine implements ContainerEngine {
   async inspectVolume(name: string): Promise<VolumeOptions | undefined> {
     await this.enter('inspectVolume');
     return this.volumes.get(name);
+  }
+
+  async findImagePlatforms(image: string): Promise<readonly Platform[]> {
+    return this.imagePlatforms.get(image) ?? [];
   }
 
   async findImage(image: string): Promise<string | undefined> {

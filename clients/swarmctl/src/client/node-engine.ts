@@ -40,6 +40,11 @@ export class RemoteEngine extends EngineClient {
     return new RemoteEngine(dial, nodeId === undefined ? {} : { 'x-skep-node': nodeId });
   }
 
+  /** The same API for a stack's builds, whose image names then hold for that stack alone. */
+  forStack(stack: string): RemoteEngine {
+    return new RemoteEngine(this.connect, { ...this.headers, 'x-skep-stack': stack });
+  }
+
   async send(request: EngineRequest): Promise<EngineResponse> {
     const socket = await this.connect();
     const { archive } = request;

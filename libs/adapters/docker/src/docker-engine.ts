@@ -1,4 +1,4 @@
-import type { NodeDescription, VolumeOptions } from '@skep/contracts';
+import type { NodeDescription, Platform, VolumeOptions } from '@skep/contracts';
 import { definitionOf } from '@skep/objects';
 import {
   type NetworkChange,
@@ -108,6 +108,10 @@ export class DockerEngine implements ContainerEngine {
   /** Yields whenever a named volume may have been created or removed. Ends when the signal aborts. */
   volumeChanges(signal: AbortSignal): AsyncGenerator<void> {
     return this.changes({ type: ['volume'], event: ['create', 'destroy'] }, readVolumeChanges, undefined, signal);
+  }
+
+  async findImagePlatforms(image: string, signal: AbortSignal): Promise<readonly Platform[]> {
+    return await this.images.platformsOf(image, signal);
   }
 
   async findImage(image: string, signal: AbortSignal): Promise<string | undefined> {

@@ -1,12 +1,13 @@
 // The parts of the Engine API's JSON that this adapter reads. Everything is optional on purpose: engines from 1.41 on
 // leave out different things, and a missing field must not bring the worker down.
+import type { InspectedPlatforms } from '@skep/objects';
 
 export interface VersionJson {
   readonly ApiVersion?: string;
   readonly MinAPIVersion?: string;
 }
 
-export interface ImageJson {
+export interface ImageJson extends InspectedPlatforms {
   readonly Id?: string;
   readonly RepoTags?: readonly string[] | null;
   readonly RepoDigests?: readonly string[] | null;

@@ -1,3 +1,5 @@
+import type { Platform } from '@skep/contracts';
+import { toImagePlatforms } from '@skep/objects';
 import { type DiskUsage, EngineError, type EngineImage } from '@skep/ports';
 import { type EngineApi, parseReply } from './engine-api.ts';
 import { toEngineError } from './engine-failure.ts';
@@ -25,9 +27,24 @@ export class EngineImages {
     return found === undefined ? undefined : (found.Id ?? '');
   }
 
-  private async inspect(image: string, signal: AbortSignal): Promise<ImageJson | undefined> {
+  async platformsOf(image: string, signal: AbortSignal): Promise<readonly Platform[]> {
+    return toImagePlatforms((await this.inspect(image, signal, { manifests: '1' })) ?? {});
+  }
+
+  private async inspect(
+    image: string,
+    signal: AbortSignal,
+    query: Readonly<Record<string, string>> = {},
+  ): Promise<ImageJson | undefined> {
     const path = `/images/${image.split('/').map(pathSegment).join('/')}/json`;
-    const reply = await this.api.call({ method: 'GET', path, lane: 'call', deadlineMs: CALL_DEADLINE_MS, signal });
+    const reply = await this.api.call({
+      method: 'GET',
+      path,
+      query,
+      lane: 'call',
+      deadlineMs: CALL_DEADLINE_MS,
+      signal,
+    });
     if (reply.status === 404) return undefined;
     if (reply.status !== 200) throw toEngineError(reply, `look for image "${image}"`);
     return parseReply<ImageJson>(reply);

@@ -181,8 +181,6 @@ export interface VerificationStatus {
   readonly rejected?: RejectedBackups;
   /** The name of the service whose copy last failed. Needs feature level 11. */
   readonly rejectedBy?: string;
-  /** The service whose copy last passed, as ID:SPEC_VERSION. That version is known to run without a network. */
-  readonly passedBy?: string;
 }
 
 export interface RejectedBackups {

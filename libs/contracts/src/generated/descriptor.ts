@@ -4778,6 +4778,61 @@ export const descriptor = {
          "options": {
           "proto3_optional": true
          }
+        },
+        "platforms": {
+         "type": "ImagePlatforms",
+         "id": 1260
+        },
+        "owners": {
+         "type": "ImageOwners",
+         "id": 1261
+        }
+       }
+      },
+      "ImagePlatforms": {
+       "fields": {
+        "items": {
+         "rule": "repeated",
+         "type": "Platform",
+         "id": 1
+        }
+       }
+      },
+      "ImageOwners": {
+       "fields": {
+        "stacks": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 1
+        },
+        "byLimitedUser": {
+         "type": "bool",
+         "id": 2
+        },
+        "images": {
+         "rule": "repeated",
+         "type": "StackImage",
+         "id": 3
+        }
+       }
+      },
+      "StackImage": {
+       "fields": {
+        "stack": {
+         "type": "string",
+         "id": 1
+        },
+        "imageId": {
+         "type": "string",
+         "id": 2
+        },
+        "platforms": {
+         "type": "ImagePlatforms",
+         "id": 3
+        },
+        "setAtMs": {
+         "type": "int64",
+         "id": 4
         }
        }
       },
@@ -5531,11 +5586,6 @@ export const descriptor = {
          "oneof": [
           "rejectedBy"
          ]
-        },
-        "_passedBy": {
-         "oneof": [
-          "passedBy"
-         ]
         }
        },
        "fields": {
@@ -5578,15 +5628,15 @@ export const descriptor = {
          "options": {
           "proto3_optional": true
          }
-        },
-        "passedBy": {
-         "type": "string",
-         "id": 8,
-         "options": {
-          "proto3_optional": true
-         }
         }
-       }
+       },
+       "reserved": [
+        [
+         8,
+         8
+        ],
+        "passed_by"
+       ]
       },
       "RejectedBackups": {
        "fields": {
@@ -13240,6 +13290,11 @@ export const descriptor = {
          "oneof": [
           "imageId"
          ]
+        },
+        "_formerImage": {
+         "oneof": [
+          "formerImage"
+         ]
         }
        },
        "fields": {
@@ -13262,6 +13317,13 @@ export const descriptor = {
         "imageId": {
          "type": "string",
          "id": 520,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "formerImage": {
+         "type": "string",
+         "id": 1260,
          "options": {
           "proto3_optional": true
          }
@@ -14766,6 +14828,27 @@ export const descriptor = {
         "inRegistry": {
          "type": "bool",
          "id": 3
+        },
+        "platforms": {
+         "type": "ImagePlatforms",
+         "id": 1260
+        },
+        "scope": {
+         "type": "ImageNameScope",
+         "id": 1261
+        }
+       }
+      },
+      "ImageNameScope": {
+       "fields": {
+        "stacks": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 1
+        },
+        "byLimitedUser": {
+         "type": "bool",
+         "id": 2
         }
        }
       },
@@ -17606,6 +17689,10 @@ export const descriptor = {
          "requestType": "SpreadFilesRequest",
          "responseType": "SpreadFilesResponse"
         },
+        "PrepareImage": {
+         "requestType": "PrepareImageRequest",
+         "responseType": "PrepareImageResponse"
+        },
         "AdvanceDeploy": {
          "requestType": "AdvanceDeployRequest",
          "responseType": "AdvanceDeployResponse"
@@ -18232,6 +18319,26 @@ export const descriptor = {
          "id": 1
         }
        }
+      },
+      "PrepareImageRequest": {
+       "fields": {
+        "stack": {
+         "type": "string",
+         "id": 1
+        },
+        "spec": {
+         "type": "ServiceSpec",
+         "id": 2,
+         "options": {}
+        },
+        "registryCredentials": {
+         "type": "RegistryCredentials",
+         "id": 3
+        }
+       }
+      },
+      "PrepareImageResponse": {
+       "fields": {}
       },
       "SpreadFilesRequest": {
        "fields": {

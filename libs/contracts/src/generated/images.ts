@@ -1,7 +1,7 @@
 // Generated from proto/ by `npm run contracts`. Do not edit.
 
 import type { Rpc } from '../rpc.ts';
-import type { ImageName } from './objects.ts';
+import type { ImageName, ImagePlatforms } from './objects.ts';
 import type { ImageTransfer, Platform, RegistryCredentials } from './types.ts';
 
 /**
@@ -74,6 +74,16 @@ export interface SetImageNameRequest {
   readonly imageId: string;
   /** The image was pulled or pushed under this name. */
   readonly inRegistry: boolean;
+  /** Services that run the image are scheduled by these. */
+  readonly platforms?: ImagePlatforms;
+  /** Default: the name is set for every stack. */
+  readonly scope?: ImageNameScope;
+}
+
+/** See ImageOwners. */
+export interface ImageNameScope {
+  readonly stacks: readonly string[];
+  readonly byLimitedUser: boolean;
 }
 
 export type SetImageNameResponse = Readonly<Record<never, never>>;

@@ -6,7 +6,7 @@ import type { BackupSettings } from './backups.ts';
 import type { ProxyKeys } from './route_certificates.ts';
 import type { ProxySettings } from './routes.ts';
 import type { ClusterSpec, ConfigSpec, NetworkSpec, NodeSpec, SecretSpec, ServiceSpec, TaskSpec } from './specs.ts';
-import type { AddressBlock, ContainerAttachment, Endpoint, GenericResources, Ipv6Subnet, ManagerStatus, Meta, NetworkAttachment, NodeDescription, NodeRole, NodeStatus, PortConfig, RegistryCredentials, TaskState, TaskStatus, TaskVolumes, UpdateStatus } from './types.ts';
+import type { AddressBlock, ContainerAttachment, Endpoint, GenericResources, Ipv6Subnet, ManagerStatus, Meta, NetworkAttachment, NodeDescription, NodeRole, NodeStatus, Platform, PortConfig, RegistryCredentials, TaskState, TaskStatus, TaskVolumes, UpdateStatus } from './types.ts';
 
 /** A machine in the cluster. */
 export interface Node {
@@ -433,6 +433,33 @@ export interface ImageName {
    * name clears this. Needs feature level 11.
    */
   readonly replaced?: boolean;
+  /** Unset for a name that was set below feature level 11. */
+  readonly platforms?: ImagePlatforms;
+  /** Unset while the name has only been set for the whole cluster. Needs feature level 11. */
+  readonly owners?: ImageOwners;
+}
+
+/** Where an image runs without emulation. */
+export interface ImagePlatforms {
+  /** Empty if the engine does not say. */
+  readonly items: readonly Platform[];
+}
+
+/** A stack's build, or a user who is limited to stacks, sets a name for those stacks. The others keep their images. */
+export interface ImageOwners {
+  /** For which stacks the name was last set. Empty: for all. A stack that the caller cannot see has an empty name. */
+  readonly stacks: readonly string[];
+  /** It was last set by a user who is limited to stacks. */
+  readonly byLimitedUser: boolean;
+  readonly images: readonly StackImage[];
+}
+
+/** What a name means for the services of one stack. */
+export interface StackImage {
+  readonly stack: string;
+  readonly imageId: string;
+  readonly platforms?: ImagePlatforms;
+  readonly setAtMs: number;
 }
 
 export interface JoinTokens {

@@ -2,7 +2,8 @@
 
 import type { Rpc } from '../rpc.ts';
 import type { PlannedDeed, PlannedField, PlannedFields, ServiceWarnings } from './control.ts';
-import type { Meta } from './types.ts';
+import type { ServiceSpec } from './specs.ts';
+import type { Meta, RegistryCredentials } from './types.ts';
 
 export interface StacksMethods {
   /**
@@ -12,6 +13,11 @@ export interface StacksMethods {
   readonly beginDeploy: Rpc<'one-one', BeginDeployRequest, BeginDeployResponse>;
   /** Copies sent files that a node has to the given nodes, and to a second one. Callers: operators. */
   readonly spreadFiles: Rpc<'one-one', SpreadFilesRequest, SpreadFilesResponse>;
+  /**
+   * Pulls or copies a service's image to a node that can run it, before a deploy removes the service that it replaces.
+   * FAILED_PRECONDITION if no such node gets it. Callers: operators.
+   */
+  readonly prepareImage: Rpc<'one-one', PrepareImageRequest, PrepareImageResponse>;
   /** Renews the lease, and records how far the deploy has come. ABORTED if the lease was lost. Callers: operators. */
   readonly advanceDeploy: Rpc<'one-one', AdvanceDeployRequest, AdvanceDeployResponse>;
   /** Starts to restore the services of a revision. Callers: operators. */
@@ -275,6 +281,16 @@ export interface GetRevisionFileResponse {
   /** As JSON. */
   readonly file: string;
 }
+
+export interface PrepareImageRequest {
+  readonly stack: string;
+  /** As the deploy will write it. */
+  readonly spec: ServiceSpec;
+  /** Default: those stored with the service. */
+  readonly registryCredentials?: RegistryCredentials;
+}
+
+export type PrepareImageResponse = Readonly<Record<never, never>>;
 
 export interface SpreadFilesRequest {
   readonly stack: string;

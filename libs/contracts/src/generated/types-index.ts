@@ -462,6 +462,7 @@ export type {
   FetchImageRequest,
   FetchImageResponse,
   ImageCopiesMethods,
+  ImageNameScope,
   ImagesMethods,
   ListImageNamesRequest,
   ListImageNamesResponse,
@@ -541,6 +542,8 @@ export type {
   HostDataRecord,
   HostDataRecords,
   ImageName,
+  ImageOwners,
+  ImagePlatforms,
   JobRun,
   JobRunCause,
   JobRunState,
@@ -569,6 +572,7 @@ export type {
   ServiceVersion,
   SharingDecision,
   SharingDecisions,
+  StackImage,
   Task,
 } from './objects.ts';
 export type {
@@ -720,6 +724,8 @@ export type {
   GitCommit,
   ListRevisionsRequest,
   ListRevisionsResponse,
+  PrepareImageRequest,
+  PrepareImageResponse,
   Release,
   ReleasedService,
   RevisionCause,

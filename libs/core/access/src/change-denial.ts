@@ -7,6 +7,7 @@ import {
   filesKeyOf,
   formerVersions,
   hostsOverlap,
+  imageNameFor,
   isArchiveFile,
   isBackupSecret,
   isDashboardSecret,
@@ -153,7 +154,8 @@ function runsTheSame(view: StoreView, given: ServiceSpec, previous: ServiceSpec)
   const { mode, task } = previous;
   // A restart follows the image's name, which only those who may change the service can move.
   const { image, imageId } = given.task.container;
-  const followsName = imageId === view.get('image', listedImageName(image) ?? '')?.imageId;
+  const record = view.get('image', listedImageName(image) ?? '');
+  const followsName = imageId === imageNameFor(record, previous.annotations.labels[STACK_LABEL])?.imageId;
   const spec = followsName ? withImageId(given, task.container.imageId) : given;
   const restarted = { ...spec, mode, task: { ...spec.task, forceUpdate: task.forceUpdate } };
   return deepEqual(withoutHarmlessKeys(restarted, previous), withoutHarmlessKeys(previous, previous));
@@ -173,7 +175,7 @@ function withoutHarmlessKeys(spec: ServiceSpec, previous: ServiceSpec): object {
   return {
     ...spec,
     annotations: { ...annotations, labels: { ...annotations.labels, ...omitted } },
-    task: { ...task, placement: { ...task.placement, constraints } },
+    task: { ...task, placement: { ...task.placement, constraints, platforms: [] } },
     dependsOn: dependsOn?.services.map(({ restart: _, ...dependency }) => dependency),
   };
 }

@@ -48,7 +48,7 @@ export {
 } from './verdicts/judge-release.ts';
 export { judgeChanges, judgeService, withAdvice } from './verdicts/judge-service.ts';
 export { computePolicyHandover } from './policy-handover.ts';
-export { retiringInTheWay, whyRemovedFirst } from './retirement.ts';
+export { retiringInTheWay, urgentSuccessors, whyRemovedFirst } from './retirement.ts';
 export { completedReplicas, hasCompleted, hasCompletedLate, hasFailed, isOneShot } from './completion.ts';
 export { isPausedByWait, withRerun, withResumedRollback, withResumedWait, withRetry } from './retry.ts';
 export { withSkippedRun } from './skip-run.ts';

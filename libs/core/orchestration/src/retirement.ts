@@ -1,6 +1,6 @@
 // A service that leaves its stack retires: it serves until the release has succeeded. These are the exceptions.
 import type { Service, ServiceSpec, Task } from '@skep/contracts';
-import { resolvePort } from '@skep/objects';
+import { resolveDependencies, resolvePort } from '@skep/objects';
 import { explainTask, PlacementIndex } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 
@@ -13,14 +13,33 @@ interface Successor {
 /** Why a service cannot run beside its successors, as in "because …". Undefined if it can. */
 export function whyRemovedFirst(leaving: Service, successors: readonly Successor[]): string | undefined {
   if (leaving.spec.schedule !== undefined) return 'its schedule must not run twice';
-  const held = new Set(claimsOf(leaving.spec, [...(leaving.spec.endpoint?.ports ?? []), ...leaving.endpoint.ports]));
-  for (const { spec, current } of successors) {
-    // What the two share already does no harm for a little longer.
-    const shared = new Set(current && claimsOf(current));
-    const claim = claimsOf(spec).find((one) => held.has(one) && !shared.has(one));
-    if (claim !== undefined) return `${spec.annotations.name} also ${claim}`;
+  for (const successor of successors) {
+    const claim = contestedClaim(leaving, successor);
+    if (claim !== undefined) return `${successor.spec.annotations.name} also ${claim}`;
   }
   return undefined;
+}
+
+/** The successors that take over from services that are removed first, and all that those wait for. */
+export function urgentSuccessors<T extends Successor>(
+  leaving: readonly Service[],
+  successors: readonly T[],
+): readonly T[] {
+  const takesOver = (one: T, service: Service): boolean =>
+    contestedClaim(service, one) !== undefined || Boolean(service.spec.schedule && one.spec.schedule && !one.current);
+  const urgent = new Set(successors.filter((one) => leaving.some((service) => takesOver(one, service))));
+  for (const { spec } of urgent) {
+    const awaited = resolveDependencies(spec).map(({ service }) => service);
+    for (const one of successors) if (awaited.includes(one.spec.annotations.name)) urgent.add(one);
+  }
+  return [...urgent];
+}
+
+function contestedClaim(leaving: Service, { spec, current }: Successor): string | undefined {
+  const held = new Set(claimsOf(leaving.spec, [...(leaving.spec.endpoint?.ports ?? []), ...leaving.endpoint.ports]));
+  // What the two share already does no harm for a little longer.
+  const shared = new Set(current && claimsOf(current));
+  return claimsOf(spec).find((one) => held.has(one) && !shared.has(one));
 }
 
 function claimsOf(spec: ServiceSpec, ports = spec.endpoint?.ports ?? []): readonly string[] {

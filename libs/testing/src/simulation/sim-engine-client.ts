@@ -1,4 +1,4 @@
-import type { NodeDescription, VolumeOptions } from '@skep/contracts';
+import type { NodeDescription, Platform, VolumeOptions } from '@skep/contracts';
 import {
   type ContainerCreation,
   type ContainerEngine,
@@ -35,6 +35,11 @@ export class SimEngineClient implements ContainerEngine {
 
   describe(signal: AbortSignal): Promise<NodeDescription> {
     return this.look('describe the engine', signal, (truth) => truth.describe());
+  }
+
+  /** Simulated images run on any node. */
+  async findImagePlatforms(): Promise<readonly Platform[]> {
+    return [];
   }
 
   findImage(image: string, signal: AbortSignal): Promise<string | undefined> {

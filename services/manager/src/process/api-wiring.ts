@@ -121,7 +121,10 @@ export class ApiWiring {
       dial: (target, signal) => tunnels.dial(target, signal),
     });
     this.ports = createTlsPorts(options, store);
+    this.server = new RpcServer({ logger, mapError: toRpcError });
+    this.images = this.serveImages((target, signal) => tunnels.dial(target, signal));
     const api = createOperatorApi({
+      images: this.images,
       dashboardPort: Number(options.dashboardAddress.split(':').at(-1)) || undefined,
       openDashboardPort: () => this.ports.dashboard.open(),
       replaceSession: (request, signal) => this.api.Dashboard.replaceSession(request, ownCall(signal)),
@@ -164,7 +167,6 @@ export class ApiWiring {
       leaderClient: () => this.leaderLink.client<CaMethods>('Ca'),
     });
     const clientOf = (raftId: string): ReturnType<GrpcRaftTransport['membershipOf']> => transport.membershipOf(raftId);
-    this.server = new RpcServer({ logger, mapError: toRpcError });
     this.guard.onRightsChanged((isAffected) => this.server.reauthorise(isAffected));
     this.serve<RaftMethods>('Raft', transport.handlers());
     this.serve<RaftMembershipMethods>(
@@ -179,7 +181,6 @@ export class ApiWiring {
     for (const [service, handlers] of Object.entries(this.api)) this.serve<unknown>(service, handlers);
     this.serve<TunnelsMethods>('Tunnels', tunnels.handlers);
     this.serve<TaskApiMethods>('TaskApi', taskApiHandlers(this, options.dockerApi));
-    this.images = this.serveImages((target, signal) => tunnels.dial(target, signal));
     this.serve<CaMethods>('Ca', withAuditedJoins(ca, this.audit));
     const dispatcher = createDispatcherHandlers(store, this.leading.dispatcher.current);
     this.serve<DispatcherMethods>('Dispatcher', dispatcher);

@@ -1,5 +1,6 @@
 import { AssertionError } from '@skep/base';
 import type { PrepullOrder, PrepullStatus } from '@skep/contracts';
+import { deepEqual, describeMisfit } from '@skep/objects';
 import { type Clock, EngineError, type Logger } from '@skep/ports';
 import { retryDelayMs } from '@skep/task-machine';
 import type { OnPull } from '../images/pull-traffic.ts';
@@ -82,6 +83,19 @@ export class Prepuller {
     this.report(prepull, { ...status, done: true, error: error.slice(0, ERROR_LENGTH_MAX) });
   }
 
+  /** An engine pulls an image of one platform whatever its own is. If the old image is foreign too, it is emulated. */
+  private async findMisfit(
+    { image, formerImage }: PrepullOrder,
+    reference: string,
+    signal: AbortSignal,
+  ): Promise<string | undefined> {
+    if (formerImage === undefined) return undefined;
+    const { engine } = this.parts;
+    const platforms = await engine.findImagePlatforms(reference, signal);
+    if (deepEqual(platforms, await engine.findImagePlatforms(formerImage, signal))) return undefined;
+    return describeMisfit(image, platforms, await engine.describe(signal));
+  }
+
   /** Returns why the image cannot be pulled. Empty on success, and for a failure that says nothing about the image. */
   private async pull(
     prepull: Prepull,
@@ -91,8 +105,8 @@ export class Prepuller {
   ): Promise<string> {
     for (let attempt = 1; !signal.aborted; attempt += 1) {
       try {
-        await prepareImage(this.parts, prepull.order, signal, onPull);
-        return '';
+        const reference = await prepareImage(this.parts, prepull.order, signal, onPull);
+        return (await this.findMisfit(prepull.order, reference, signal)) ?? '';
       } catch (error) {
         if (error instanceof AssertionError) throw error;
         if (!(error instanceof EngineError)) return '';

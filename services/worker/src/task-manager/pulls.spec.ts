@@ -151,6 +151,17 @@ describe("an order to pull a service's next image", () => {
     expect(world.engine.journal.filter((line) => line.startsWith('pull'))).toEqual(['pull far:2 with login']);
   });
 
+  it.each([
+    ['fails', ['far:2'], expect.stringContaining('is for linux/s390x')],
+    ['passes if the node emulates the old image', ['far:1', 'far:2'], ''],
+  ])('for another platform %s', async (_, foreign, error) => {
+    const { world, order, report } = await aRunningTask();
+    world.engine.registry.add('far:2');
+    for (const image of foreign) world.engine.imagePlatforms.set(image, [{ os: 'linux', architecture: 's390x' }]);
+    await order({ orderedAtMs: 5, formerImage: 'far:1' });
+    expect(report()).toMatchObject({ done: true, error });
+  });
+
   it('reports a refusal, and tries again for a new order', async () => {
     const { world, order, report } = await aRunningTask();
     await order({ orderedAtMs: 5 });

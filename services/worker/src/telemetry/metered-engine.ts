@@ -1,4 +1,4 @@
-import type { NodeDescription, VolumeOptions } from '@skep/contracts';
+import type { NodeDescription, Platform, VolumeOptions } from '@skep/contracts';
 import type {
   NetworkChange,
   ContainerCreation,
@@ -27,6 +27,10 @@ export class MeteredEngine implements ContainerEngine {
 
   describe(signal: AbortSignal): Promise<NodeDescription> {
     return this.engine.describe(signal);
+  }
+
+  findImagePlatforms(image: string, signal: AbortSignal): Promise<readonly Platform[]> {
+    return this.engine.findImagePlatforms(image, signal);
   }
 
   findImage(image: string, signal: AbortSignal): Promise<string | undefined> {

@@ -108,3 +108,37 @@ it('copies from another folder, or says that the engine is too old', async () =>
   rmSync(path.join(directory, 'folder/lib'), { recursive: true });
   expect(await stack('deploy --build', 1)).toContain('the additional context "lib" cannot be read');
 });
+
+it('runs its own build although another stack has built under the same name, until that is promoted', async () => {
+  const [live, staging] = ['live', 'staging'].map((name) =>
+    project(name, {
+      'compose.yaml': `services: { web: { build: ., image: app, ${QUICK} }, queue: { image: app, ${QUICK} } }`,
+      Dockerfile: `FROM skep/web:1\nRUN echo ${name} >/owner`,
+    }),
+  );
+  await live('deploy --build');
+  await staging('deploy --build');
+  expect(await live('deploy')).toContain('keeps its own image');
+  for (const service of ['live_web', 'live_queue'])
+    expect(await must('exec', service, 'cat', '/owner')).toContain('live');
+  await must('service', 'update', '--image', 'app', 'live_web');
+  expect(await must('exec', 'live_web', 'cat', '/owner')).toContain('staging');
+});
+
+it('stops nothing for an image of another platform, or for a successor without an image', async () => {
+  const release = (name, source) =>
+    project('site', {
+      'compose.yaml': `services: { ${name}: { ${source}, ports: ["8080:80"], ${QUICK} } }`,
+      Dockerfile: 'FROM scratch\nCOPY Dockerfile /',
+    });
+  await release('web', 'image: skep/web:1')('deploy --no-resolve-image');
+  const [{ id }] = await fixture.running('site_web', 1);
+  const foreign = release('web', 'build: { platforms: [linux/s390x] }');
+  expect(await foreign('deploy --build', 1)).toMatch(/is for linux.s390x.*--platform/);
+  const mistyped = release('front', 'image: "127.0.0.1:1/mistyped"');
+  expect(await mistyped('deploy --prune --no-resolve-image', 1)).toContain('cannot get the image');
+  expect(await fixture.running('site_web', 1)).toMatchObject([{ id }]);
+  expect(await release('front', 'image: skep/web:2')('deploy --prune --no-resolve-image')).toContain(
+    'site_web: removed',
+  );
+});

@@ -76,6 +76,7 @@ export function createLeader({ process, machineOf, ...parts }: SimLeaderDependen
     ...shared,
     audit,
     signer,
+    images: IMAGES,
     guard: new AccessGuard({ ...shared, audit }),
     engines: new EngineObserver(pool),
     listEngineVolumes: (signal) => listEngineVolumes(pool, signal),

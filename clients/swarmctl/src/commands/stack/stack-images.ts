@@ -1,6 +1,7 @@
 import type { StackBuild } from '@skep/compose';
+import type { ImageName } from '@skep/contracts';
 import { findIgnoredPlatforms, type Problem } from '@skep/deploy';
-import { buildTagOf } from '@skep/objects';
+import { buildTagOf, describeSharedName, imageNameFor, isForeignName } from '@skep/objects';
 import { CliError, failedWith } from '../../cli/cli-error.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { printedWarnings, warn } from '../../cli/warning.ts';
@@ -18,14 +19,14 @@ export interface BuiltImages {
 /** Builds every image, even after one has failed. For a plan the images get no names, so no later deploy finds them. */
 export async function buildImages(
   connection: Connection,
-  { builds, defined, envFiles }: StackInput,
+  { stack, builds, defined, envFiles }: StackInput,
   terminal: Terminal,
   { isQuiet, isPlan }: { readonly isQuiet: boolean; readonly isPlan: boolean },
 ): Promise<BuiltImages> {
   const images = new Map<string, string>();
   const problems: Problem[] = [];
   if (builds.length === 0) return { images, problems };
-  const api = RemoteEngine.ofCluster(connection);
+  const api = RemoteEngine.ofCluster(connection).forStack(stack);
   const { buildImage } = await import('./build-image.ts');
   const ignoredPlatforms = await findIgnoredPlatforms(connection.control, defined.services);
   const built = new Map<string, string>();
@@ -55,7 +56,12 @@ export async function buildImages(
       const { repo, tag } = pinnedName(build.image, imageId);
       const path = `/images/${imageId}/tag?${new URLSearchParams({ repo, tag }).toString()}`;
       // A build can refer to another only by name. No deploy looks for this tag alone.
-      if (!isPlan || needed.has(build.service)) await api.json({ method: 'POST', path });
+      if (!isPlan || needed.has(build.service)) {
+        await api.json({ method: 'POST', path }).catch(async (error: unknown) => {
+          // Another stack has built the same image, and its tag is protected.
+          if ((await recordOf(connection, `${repo}:${tag}`))?.imageId !== imageId) throw error;
+        });
+      }
       built.set(build.service, `${repo}:${tag}`);
     } catch (error) {
       if (error instanceof CliError && error.code === 'unreachable') throw error;
@@ -83,33 +89,42 @@ function withServiceImages(build: StackBuild, built: ReadonlyMap<string, string>
   return { ...build, additionalContexts, pull: build.pull && servicesNeededBy(build).length === 0 };
 }
 
-/** The images of earlier builds, so that a deploy without --build restarts nothing. Missing ones are problems. */
-export async function findBuiltImages(connection: Connection, { stack, builds }: StackInput): Promise<BuiltImages> {
+/** The stack's earlier builds, so that a deploy without --build restarts nothing. Missing ones are problems. */
+export async function findBuiltImages(
+  connection: Connection,
+  { stack, builds }: StackInput,
+  terminal: Terminal,
+): Promise<BuiltImages> {
   const images = new Map<string, string>();
-  const unbuilt: StackBuild[] = [];
+  const problems: Problem[] = [];
   for (const build of builds) {
-    const imageId = await recordedId(connection, build.image);
+    const latest = await recordOf(connection, build.image);
+    const isForeign = isForeignName(latest, stack);
+    const imageId = isForeign ? '' : (imageNameFor(latest, stack)?.imageId ?? '');
     const { repo, tag } = pinnedName(build.image, imageId);
     const isDefaultName =
       build.image.toLowerCase() === `${stack}-${build.service.slice(stack.length + 1)}`.toLowerCase();
-    if (imageId !== '' && (await recordedId(connection, `${repo}:${tag}`)) === imageId) {
+    if (imageId !== '' && (await recordOf(connection, `${repo}:${tag}`))?.imageId === imageId) {
+      if (imageId !== latest?.imageId)
+        warn(terminal, `service ${build.service}: ${describeSharedName(build.image, build.service)}`);
       images.set(build.service, `${repo}:${tag}`);
     } else if (isDefaultName) {
       // A registry's image of this name would be somebody else's.
       images.set(build.service, build.image);
-      if (imageId === '') unbuilt.push(build);
+      if (imageId !== '' || (!isForeign && (await isOnAnyNode(connection, build.image)))) continue;
+      const problem = `the image ${build.image} has not been built${isForeign ? ' by this stack' : ''}`;
+      problems.push({
+        kind: 'refused',
+        message: `service ${build.service}: ${problem}. Deploy with --build, or set "image".`,
+      });
     }
   }
-  const problems: Problem[] = [];
-  if (unbuilt.length === 0) return { images, problems };
-  const api = RemoteEngine.ofCluster(connection);
-  for (const { service, image } of unbuilt) {
-    const response = await api.probe({ method: 'GET', path: `/images/${encodeURI(image)}/json` });
-    if (response.statusCode !== 404) continue;
-    const message = `service ${service}: the image ${image} has not been built. Deploy with --build, or set "image".`;
-    problems.push({ kind: 'refused', message });
-  }
   return { images, problems };
+}
+
+async function isOnAnyNode(connection: Connection, image: string): Promise<boolean> {
+  const path = `/images/${encodeURI(image)}/json`;
+  return (await RemoteEngine.ofCluster(connection).probe({ method: 'GET', path })).statusCode !== 404;
 }
 
 /** The tag contains the image's ID, so a new image rolls a service and a rollback restores the old one. */
@@ -117,12 +132,11 @@ function pinnedName(image: string, imageId: string): { readonly repo: string; re
   return { repo: image.replace(/:[^/]*$/, ''), tag: buildTagOf(imageId) };
 }
 
-/** Empty if the cluster has not recorded the name. */
-async function recordedId({ images }: Connection, name: string): Promise<string> {
+async function recordOf({ images }: Connection, name: string): Promise<ImageName | undefined> {
   try {
-    return (await images.listImageNames({ names: [name] }, READ)).names[0]?.imageId ?? '';
+    return (await images.listImageNames({ names: [name] }, READ)).names[0];
   } catch (error) {
-    if (failedWith(error, 'unimplemented') || failedWith(error, 'invalid-argument')) return '';
+    if (failedWith(error, 'unimplemented') || failedWith(error, 'invalid-argument')) return undefined;
     throw error;
   }
 }

@@ -1,5 +1,5 @@
 import { DeployError, findMissingVolumes, type StackRequest } from '@skep/deploy';
-import { withImageId } from '@skep/objects';
+import { isBuildName, withImageId } from '@skep/objects';
 import type { Terminal } from '../../cli/terminal.ts';
 import { warn } from '../../cli/warning.ts';
 import type { Connection } from '../../client/connection.ts';
@@ -38,7 +38,7 @@ export async function toStackRequest(
   const built =
     flags.build === true
       ? await buildImages(connection, input, terminal, { isQuiet: flags.quiet === true, isPlan: flags.isPlan === true })
-      : await findBuiltImages(connection, input);
+      : await findBuiltImages(connection, input, terminal);
   // A plan can show a service whose image has yet to be built.
   const needsImages = flags.isPlan !== true || flags.build === true;
   if (!needsImages) warn(terminal, ...built.problems.map(({ message }) => message));
@@ -53,7 +53,10 @@ export async function toStackRequest(
     resolveImage: async (service, current) => {
       const { spec } = service;
       const image = built.images.get(spec.annotations.name);
-      if (image === undefined) return resolveInRegistry(service, current);
+      const pinnedId = current?.task.container.imageId;
+      // The service already runs this build under its plain name.
+      const isRunning = flags.build !== true && pinnedId !== undefined && isBuildName(image ?? '', pinnedId);
+      if (image === undefined || isRunning) return resolveInRegistry(service, current);
       const named = { ...spec, task: { ...spec.task, container: { ...spec.task.container, image } } };
       // With an empty ID, the leader keeps the service's image if this one was rolled back.
       return { ...service, spec: flags.build === true ? named : withImageId(named, '') };

@@ -1,5 +1,5 @@
 import type { Service } from '@skep/contracts';
-import { asksForApiSocket, formerVersions, isKeepName, listedImageName, STACK_LABEL } from '@skep/objects';
+import { asksForApiSocket, formerVersions, isBuildName, isKeepName, listedImageName, STACK_LABEL } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { hasRole, isInScope, type Principal } from '../principal.ts';
 import { rootAccessOf } from '../root-access.ts';
@@ -10,7 +10,11 @@ import { rootAccessOf } from '../root-access.ts';
  */
 export function protectedImageNames(view: StoreView, principal: Principal): ReadonlySet<string> {
   if (hasRole(principal, 'admin')) return new Set();
-  return new Set(view.list('service').flatMap((service) => protectedNamesOf(service, principal)));
+  const revisions = view.list('revision').filter(({ stack }) => !isInScope(principal, stack));
+  return new Set([
+    ...view.list('service').flatMap((service) => protectedNamesOf(view, service, principal)),
+    ...revisions.flatMap(({ images }) => images.filter((one) => isBuildName(one)).map(tagOf)),
+  ]);
 }
 
 /** Why the caller may not set or remove one of these image names; undefined when it may. */
@@ -26,13 +30,37 @@ export function imageNameDenial(view: StoreView, principal: Principal, names: re
   );
 }
 
-function protectedNamesOf(service: Service, principal: Principal): readonly string[] {
-  const isOwn = isInScope(principal, service.spec.annotations.labels[STACK_LABEL]);
+/** As `imageNameDenial`. A name also says which image another stack has built last, and a removal would forget that. */
+export function imageRemovalDenial(
+  view: StoreView,
+  principal: Principal,
+  names: readonly string[],
+): string | undefined {
+  const isShared = (name: string): boolean =>
+    view.get('image', name)?.owners?.images.some(({ stack }) => !isInScope(principal, stack)) === true;
+  const shared = names.map(tagOf).find(isShared);
+  if (shared === undefined) return imageNameDenial(view, principal, names);
+  return `Another stack uses the image name "${shared}", so ${principal.name} cannot remove it. Ask an admin.`;
+}
+
+function protectedNamesOf(view: StoreView, service: Service, principal: Principal): readonly string[] {
+  const stack = service.spec.annotations.labels[STACK_LABEL];
+  const isOwn = isInScope(principal, stack);
   const isLimited = principal.stacks.length > 0;
-  return [service, ...formerVersions(service)]
+  const names = [service, ...formerVersions(service)]
     .map(({ spec }) => spec.task)
     .filter((task) => !isOwn || rootAccessOf(task).length > 0 || (isLimited && asksForApiSocket(task.container)))
     .map(({ container }) => tagOf(container.image));
+  // In the caller's own stack, the next deploy would run what the caller puts under the name of such a service's build.
+  const built = isOwn ? names.filter((name) => isBuildName(name)).map(withoutTag) : [];
+  const sources = (built.length === 0 ? [] : view.list('image')).filter(
+    ({ id, owners }) => built.includes(withoutTag(id)) && owners?.images.some((one) => one.stack === stack),
+  );
+  return [...names, ...sources.map(({ id }) => id)];
+}
+
+function withoutTag(name: string): string {
+  return name.slice(0, name.lastIndexOf(':'));
 }
 
 /** The listed name without a digest. */

@@ -1,5 +1,6 @@
 import type { Node, PrepullOrder, Service, Task, UpdateStatus } from '@skep/contracts';
 import { meetsConstraint, parseConstraint } from '../services/constraint.ts';
+import { runsOnAnyPlatform } from './image-platforms.ts';
 import { imageIdentityOf } from './service-images.ts';
 import { isTerminal } from '../services/task-state.ts';
 
@@ -42,11 +43,14 @@ export function prepullOrderOf(service: Service, tasks: readonly Task[], prefetc
     tasks.find((task) => hasFormerImage(service, task)) ?? (isAwaited ? undefined : tasks.find(wasReplaced));
   if (reporter === undefined) return undefined;
   const { image, imageId } = service.spec.task.container;
+  const former = reporter.spec.container;
+  const isUnchecked = isAwaited && !service.spec.task.placement?.platforms.length && !runsOnAnyPlatform(service.spec);
   return {
     taskId: reporter.id,
     serviceId: service.id,
     image,
     ...(imageId === undefined ? {} : { imageId }),
+    ...(isUnchecked && { formerImage: former.imageId ?? former.image }),
     orderedAtMs: attemptStartedAtMs(status),
   };
 }

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http';
 import type { Duplex, Readable } from 'node:stream';
 import { createParamDecorator, type ExecutionContext } from '@nestjs/common';
-import type { Principal } from '@skep/access';
+import { isInScope, type Principal } from '@skep/access';
 import { assert, messageOf, mustExist } from '@skep/base';
 import {
   checkJsonLimits,
@@ -142,6 +142,11 @@ export class DockerCall implements OperationCall {
   /** The node that the client expects to have the container or take the image. */
   get nodeHint(): string | undefined {
     return this.headers['x-skep-node']?.toString();
+  }
+
+  get stack(): string | undefined {
+    const stack = this.headers['x-skep-stack']?.toString();
+    return stack && isInScope(this.principal, stack) ? stack : undefined;
   }
 
   admit(principal: Principal): void {

@@ -19,6 +19,8 @@ export interface OperationCall {
   readonly process: { readonly clock: Clock; readonly logger: Logger; readonly dockerApiSocketPath: string };
   readonly context: CallContext;
   readonly principal: Principal;
+  /** The stack for which a deploy builds. It is one that the caller may change. */
+  readonly stack?: string | undefined;
   /** Aborts when the client goes away or has its answer. */
   readonly signal: AbortSignal;
   /** The x of the client's API version 1.x. */

@@ -182,6 +182,7 @@ export const OPERATOR_METHODS: MethodTable = {
     beginDeploy: { ...CHANGE_STACK, isAudited: false },
     advanceDeploy: { ...CHANGE_STACK, isAudited: false },
     spreadFiles: { ...CHANGE_STACK, ...READ, filter: nothingHidden, quota: 'node-requests' },
+    prepareImage: { ...CHANGE_STACK, ...READ, filter: nothingHidden },
     rollBackStack: CHANGE_STACK,
     listRevisions: { ...VIEW, object: 'revision', scope: namedStack, filter: filters.revisionList },
     getRevisionChanges: { ...VIEW, object: 'revision', scope: namedStack, filter: messages },
@@ -266,7 +267,7 @@ export const OPERATOR_METHODS: MethodTable = {
     },
     setImageName: { ...WRITE, ...ADMIN, object: 'image' },
     removeImageName: { ...WRITE, ...ADMIN, object: 'image' },
-    listImageNames: { ...VIEW, object: 'image', filter: nothingHidden },
+    listImageNames: { ...VIEW, object: 'image', filter: filters.imageNames },
   },
   Usage: {
     // The handler leaves other stacks' tasks out before it sums.

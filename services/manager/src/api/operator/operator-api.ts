@@ -24,6 +24,7 @@ import { Pipeline, type PipelineDependencies } from './pipeline/pipeline.ts';
 import { type ProxyDependencies, proxyHandlers } from './routes/proxy-handlers.ts';
 import { type SessionDependencies, sessionHandlers } from './sessions/session-handlers.ts';
 import { stackHandlers } from './stacks/stack-handlers.ts';
+import type { SuccessorDependencies } from './stacks/successor-images.ts';
 import { type UserDependencies, userHandlers } from './users/user-handlers.ts';
 import { volumeOperationHandlers } from './local-volumes/operation-handlers.ts';
 import { volumePinHandlers } from './local-volumes/pin-handlers.ts';
@@ -42,6 +43,7 @@ export interface OperatorApiDependencies
     UserDependencies,
     SessionDependencies,
     ProxyDependencies,
+    SuccessorDependencies,
     PipelineDependencies {
   readonly audit: AuditLog;
   /** Serves a log subscription on the leader. */

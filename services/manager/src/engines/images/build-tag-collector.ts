@@ -50,8 +50,14 @@ export class BuildTagCollector extends KeyedJobs {
 export function computeUnusedBuildTags(view: StoreView, nowMs: number): readonly ImageName[] {
   if (featureLevelOf(view.cluster()) < LEVEL_OF_IMAGE_PINS) return [];
   const records = view.list('image');
-  const keyOf = ({ id, imageId }: ImageName): string => `${repositoryOf(id)} ${imageId}`;
-  const latest = new Set(records.filter(({ id }) => !isBuildName(id)).map(keyOf));
+  const keyOf = ({ id, imageId }: Pick<ImageName, 'id' | 'imageId'>): string => `${repositoryOf(id)} ${imageId}`;
+  const latest = new Set(
+    records
+      .filter(({ id }) => !isBuildName(id))
+      .flatMap((record) =>
+        [record, ...(record.owners?.images ?? [])].map(({ imageId }) => keyOf({ id: record.id, imageId })),
+      ),
+  );
   const old = records.filter(
     (record) =>
       isOwnName(record) &&

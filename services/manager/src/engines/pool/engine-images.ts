@@ -1,8 +1,9 @@
 import type { Readable } from 'node:stream';
 import { Permits } from '@skep/adapter-system';
 import { LineSplitter } from '@skep/base';
+import type { Platform } from '@skep/contracts';
 import { DockerError, type ImageSummary, keptIdsOf, repositoryOf } from '@skep/docker-api';
-import { keepNameOf } from '@skep/objects';
+import { type InspectedPlatforms, keepNameOf, toImagePlatforms } from '@skep/objects';
 import type { EngineRequest, NodeEngine } from './node-engine.ts';
 
 /** A longer line is passed on in pieces, and not parsed. */
@@ -46,6 +47,16 @@ export function inspectImage(
   signal: AbortSignal,
 ): Promise<ImageInspection | undefined> {
   return engine.find({ path: imagePath(reference, '/json'), signal });
+}
+
+/** Where the image runs without emulation. Empty if the engine lacks it, or does not say. */
+export async function inspectPlatforms(
+  engine: NodeEngine,
+  reference: string,
+  signal: AbortSignal,
+): Promise<readonly Platform[]> {
+  const request = { path: imagePath(reference, '/json'), query: { manifests: '1' }, signal };
+  return toImagePlatforms((await engine.find<InspectedPlatforms>(request)) ?? {});
 }
 
 /** As `inspectImage`. For an ID, it also finds a copy to which the engine's image store gave another. */

@@ -163,8 +163,11 @@ async function startFailure(
     data === 'empty' ? 'start on an empty volume and without a network' : 'stay healthy on the restored data';
   const symptom = `${reason}.${log && ` Its log ends with: ${log}.`}`;
   const problem = `A copy of the service "${spec.annotations.name}" did not ${what}: ${symptom}`;
-  if (data !== 'empty') return new UnhealthyCopy(`${problem}${lacksFolder ? ' It lacked a mounted folder.' : ''}`, symptom);
-  return new SetupFailure(`${problem} To get the dump as a file, run "swarmctl volume restore --from ${volume} NEW_VOLUME".`);
+  if (data !== 'empty')
+    return new UnhealthyCopy(`${problem}${lacksFolder ? ' It lacked a mounted folder.' : ''}`, symptom);
+  return new SetupFailure(
+    `${problem} To get the dump as a file, run "swarmctl volume restore --from ${volume} NEW_VOLUME".`,
+  );
 }
 
 function nameOf({ id, verifies }: VolumeOperation): string {

@@ -1,8 +1,10 @@
 // Makes a name that one engine has set or removed hold for the cluster. Each record is written even if the client has
 // gone, because the engine's part cannot be undone.
+import { DockerError } from '@skep/docker-api';
 import { listedImageName } from '@skep/objects';
 import { RpcError } from '@skep/ports';
-import { inspectImage, tagImage } from '../../../engines/pool/engine-images.ts';
+import { shortId } from '../../../engines/images/image-copier.ts';
+import { inspectImage, inspectPlatforms, tagImage } from '../../../engines/pool/engine-images.ts';
 import type { ImageScan } from '../../../engines/images/image-catalog.ts';
 import type { NodeEngine } from '../../../engines/pool/node-engine.ts';
 import { asManager } from '../as-manager.ts';
@@ -23,12 +25,34 @@ export interface NewNames {
 export async function recordNames(call: OperationCall, engine: NodeEngine, given: NewNames): Promise<void> {
   const { Images } = call.cluster.api;
   const { names, inRegistry = false } = given;
+  const scope = { stacks: stacksOf(call), byLimitedUser: call.principal.stacks.length > 0 };
   for (const name of names) {
     await write(call, name, async (signal) => {
       const imageId = given.imageId ?? (await inspectImage(engine, name, signal))?.Id;
-      if (imageId !== undefined) await Images.setImageName({ name, imageId, inRegistry }, asManager(call, signal));
+      if (imageId === undefined) return;
+      const platforms = { items: await inspectPlatforms(engine, imageId, signal) };
+      await Images.setImageName({ name, imageId, inRegistry, platforms, scope }, asManager(call, signal));
     });
   }
+}
+
+/** Throws DockerError if a user of other stacks has put an image under the name that a build starts from. */
+export async function refuseForeignBase(call: OperationCall, reference: string): Promise<void> {
+  const record = await call.cluster.images.catalog.recordOf(reference, call.signal);
+  if (record?.owners?.byLimitedUser !== true || record.inRegistry) return;
+  const { images } = record.owners;
+  const stacks = stacksOf(call);
+  if (stacks.length === 0 || images.some((one) => stacks.includes(one.stack) && one.imageId === record.imageId)) return;
+  throw new DockerError(
+    409,
+    `The base image ${record.id} was last set by a user of another stack. Pull, build or push it again. ` +
+      `To accept that user's image, run "docker tag ${shortId(record.imageId)} ${record.id}".`,
+  );
+}
+
+/** The stacks for which the call sets names. Empty: for all. */
+function stacksOf({ stack, principal }: OperationCall): readonly string[] {
+  return stack === undefined ? principal.stacks : [stack];
 }
 
 /** After the name was removed from every node that answered in the scan. */

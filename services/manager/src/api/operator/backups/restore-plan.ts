@@ -7,7 +7,16 @@ import {
   volumeNameDenial,
 } from '@skep/access';
 import type { RestoreVolumeRequest, RestoreVolumeResponse, Service, VolumePin, VolumeSnapshot } from '@skep/contracts';
-import { chooseSnapshot, currentCopyOf, EMPTY_META, minuteOf, mountsVolume, setOf, shortSnapshotId, STACK_LABEL } from '@skep/objects';
+import {
+  chooseSnapshot,
+  currentCopyOf,
+  EMPTY_META,
+  minuteOf,
+  mountsVolume,
+  setOf,
+  shortSnapshotId,
+  STACK_LABEL,
+} from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import { newerCopyOffer, servicesMounting } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';

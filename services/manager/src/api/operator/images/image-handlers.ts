@@ -21,7 +21,7 @@ export interface ImageHandlersOptions {
 /** The leader resolves tags, because the nodes' sessions are with it. */
 export function createImageHandlers(options: ImageHandlersOptions): RpcHandlers<ImagesMethods> {
   return {
-    ...imageNameHandlers(new StoreAccess(options.store, options.clock)),
+    ...imageNameHandlers(new StoreAccess(options.store, options.clock), options.clock),
     resolveImage: async (request, context) => {
       if (parseImageReference(request.image) === undefined) {
         throw new RpcError(

@@ -1,9 +1,16 @@
 import type { ImageName, ImagesMethods } from '@skep/contracts';
 import { deepEqual, EMPTY_META, listedImageName } from '@skep/objects';
-import { RpcError, type RpcHandlers } from '@skep/ports';
-import { LEVEL_OF_IMAGE_NAMES, type StoreAction, type StoreView } from '@skep/store';
+import { type Clock, RpcError, type RpcHandlers } from '@skep/ports';
+import {
+  featureLevelOf,
+  LEVEL_OF_IMAGE_NAMES,
+  LEVEL_OF_SAFE_IMAGES,
+  type StoreAction,
+  type StoreView,
+} from '@skep/store';
 import { refuseBelowLevel } from '../base/errors.ts';
 import type { StoreAccess, WritePlan } from '../base/store-access.ts';
+import { computeOwners } from './image-owners.ts';
 
 /** All of them fit into one response. */
 const IMAGE_NAMES_MAX = 10_000;
@@ -12,14 +19,21 @@ type Meaning = Omit<ImageName, 'id' | 'meta'>;
 type NameMethod = 'setImageName' | 'removeImageName' | 'listImageNames';
 
 /** Which image each name means in the cluster. */
-export function imageNameHandlers(access: StoreAccess): RpcHandlers<Pick<ImagesMethods, NameMethod>> {
+export function imageNameHandlers(access: StoreAccess, clock: Clock): RpcHandlers<Pick<ImagesMethods, NameMethod>> {
   return {
-    setImageName: async ({ name, imageId, inRegistry }, context) => {
+    setImageName: async (request, context) => {
+      const { name, imageId, inRegistry } = request;
       const id = checkedName(name);
       if (!/^sha256:[0-9a-f]{64}$/.test(imageId)) {
         throw new RpcError('invalid-argument', `image_id: "${imageId}" is not an image ID. Use sha256:<64 digits>.`);
       }
-      return access.write(context, (view) => planName(view, id, { imageId, inRegistry, staleNodeIds: [] }));
+      return access.write(context, (view) => {
+        const meaning = { imageId, inRegistry, staleNodeIds: [] };
+        if (featureLevelOf(view.cluster()) < LEVEL_OF_SAFE_IMAGES) return planName(view, id, meaning);
+        const { platforms = { items: [] } } = request;
+        const owners = computeOwners(view, { ...request, name: id }, clock.wallTimeMs());
+        return planName(view, id, { ...meaning, platforms, ...(owners && { owners }) });
+      });
     },
 
     removeImageName: async (request, context) => {
@@ -56,8 +70,7 @@ function planName(view: StoreView, id: string, meaning: Meaning | undefined): Wr
     return known === undefined ? { kind: 'unchanged', result: {} } : change({ action: 'remove', kind: 'image', id });
   }
   if (known !== undefined) {
-    const { replaced: _, ...rest } = known;
-    const object = { ...rest, ...meaning };
+    const object = { id, meta: known.meta, ...meaning };
     if (deepEqual(object, known)) return { kind: 'unchanged', result: {} };
     return change({ action: 'update', kind: 'image', object });
   }

@@ -6,7 +6,8 @@ import { isBeingReleased } from '../../../orchestration/revisions/revision-histo
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import type { VolumeDataDependencies } from '../base/volume-data-dependencies.ts';
 import { backupStopWarnings } from '../services/backup-stops.ts';
-import { heldImageWarnings } from '../services/service-image.ts';
+import { heldImageWarnings, sharedImageWarnings } from '../services/service-image.ts';
+import { findMisfit } from '../services/service-platforms.ts';
 import { computeVolumeChangeWarnings, foreignPolicyWarnings, keptPolicyWarnings } from '../services/volume-changes.ts';
 import { findImageVolumeWarnings } from './image-volumes.ts';
 import { computeVolumeWarnings } from './volume-warnings.ts';
@@ -38,11 +39,20 @@ export function withVolumeWarnings(
   };
   return {
     ...handlers,
-    createService: async (request, context) => warned(await handlers.createService(request, context)),
+    createService: async (request, context) => {
+      const created = await handlers.createService(request, context);
+      const shared = request.restore === undefined ? sharedImageWarnings(store.view, request.spec, undefined) : [];
+      return warned(created, undefined, [shared, findMisfit(store.view, created.service.spec) ?? []].flat());
+    },
     updateService: async (request, context) => {
       const before = store.view.get('service', request.serviceId);
       const isNew = before !== undefined && request.restore === undefined;
-      const held = isNew ? heldImageWarnings(store.view, request.spec, before) : [];
+      const held = isNew
+        ? [
+            ...heldImageWarnings(store.view, request.spec, before),
+            ...sharedImageWarnings(store.view, request.spec, before),
+          ]
+        : [];
       return warned(await handlers.updateService(request, context), before, held);
     },
     rollBackService: async (request, context) =>

@@ -20,6 +20,7 @@ import type {
   GetServiceResponse,
   JudgeServicesResponse,
   ListContainersResponse,
+  ListImageNamesResponse,
   ListProblemsResponse,
   ListRevisionsResponse,
   ListRoutesResponse,
@@ -46,6 +47,16 @@ export type Filter<Response> = (response: Response, audience: Audience) => Respo
 
 /** For an answer that has nothing of any stack, or that its handler has made for the caller. */
 export const nothingHidden = <Response>(response: Response): Response => response;
+
+/** Image names are shared, but not which other stacks use them. */
+export const imageNames: Filter<ListImageNamesResponse> = ({ names }, { principal }) => ({
+  names: names.map(({ owners, ...record }) => {
+    if (owners === undefined) return record;
+    const stacks = owners.stacks.map((stack) => (isInScope(principal, stack) ? stack : ''));
+    const images = owners.images.filter(({ stack }) => isInScope(principal, stack));
+    return { ...record, owners: { ...owners, stacks, images } };
+  }),
+});
 
 /** For an answer whose only risk is in its warnings and errors. */
 export const messages = <Response>(response: Response, { view, principal }: Audience): Response =>

@@ -39,7 +39,8 @@ import { refuseIneffectiveOptions, withKeptSwitches } from '../routes/extended-o
 import { clashesWithProxy } from '../routes/proxy-settings-plan.ts';
 import { authoriseRoutes, refuseBadSecrets, refuseTakenRoutes, withRequestedRoutes } from '../routes/route-draft.ts';
 import { dependenciesOf } from './service-dependencies.ts';
-import { withPinnedImage, withRestoredImage } from './service-image.ts';
+import { authorisePromotion, withPinnedImage, withRestoredImage } from './service-image.ts';
+import { refuseMisfit, withImagePlatforms } from './service-platforms.ts';
 import { refuseOversizedService, refuseOversizedTask } from './service-size.ts';
 import { refuseLostProjectMount, withInheritedPins } from './bind-sources.ts';
 
@@ -110,10 +111,23 @@ export function prepareSpec(
   const prepared = isRestored || stored === undefined ? resolved : withStoredSpelling(resolved, stored);
   const pinned = isRestored
     ? withRestoredImage(view, prepared)
-    : withDeferredPins(withPinnedImage(view, prepared, before), stored);
+    : withDeferredPins(withCheckedImage(view, prepared, before, principal), stored);
   refuseOversizedService(view, pinned, serviceId);
   // This default alone is no reason to update a service that an earlier release has stored.
   return given.rollback?.order !== undefined || deepEqual(pinned, stored) ? pinned : withUpdateOrder(view, pinned);
+}
+
+/** Throws RpcError if the service may not, or cannot, run the image that its spec names. */
+function withCheckedImage(
+  view: StoreView,
+  spec: ServiceSpec,
+  before: Service | undefined,
+  principal: Principal | undefined,
+): ServiceSpec {
+  const pinned = withImagePlatforms(view, withPinnedImage(view, spec, before), before?.spec);
+  if (principal !== undefined) authorisePromotion(view, principal, pinned, before);
+  refuseMisfit(view, pinned, before?.spec);
+  return pinned;
 }
 
 /** Adds what the service has, and an older client cannot send. */

@@ -1,7 +1,11 @@
+import { isInScope, type Principal } from '@skep/access';
 import type { ImageName, Service, ServiceSpec } from '@skep/contracts';
 import {
+  describeSharedName,
   imageIdentityOf,
+  imageNameFor,
   isBuildName,
+  isForeignName,
   listedImageName,
   rolledBackImagesOf,
   sameTasksServe,
@@ -18,10 +22,10 @@ import { revisionsOf } from '../../../orchestration/revisions/revision-history.t
 export function withPinnedImage(view: StoreView, spec: ServiceSpec, before: Service | undefined): ServiceSpec {
   if (featureLevelOf(view.cluster()) < LEVEL_OF_IMAGE_PINS) return withImageId(spec, undefined);
   const { image, imageId } = spec.task.container;
-  const record = ownRecordOf(view, image);
+  const record = ownRecordOf(view, spec, before);
   const latest = withImageId(spec, record?.imageId);
   if (before === undefined) return latest;
-  if (isHeldBack(view, spec, before)) return withImageOf(spec, before.spec);
+  if (isHeldBack(view, spec, before) || isShadowed(view, spec, before)) return withImageOf(spec, before.spec);
   const stored = before.spec.task.container;
   if (image !== stored.image) return latest;
   const asksForLatest = followsName(spec, before) || (imageId !== undefined && imageId === record?.imageId);
@@ -77,7 +81,7 @@ function followsName({ task }: ServiceSpec, before: Service): boolean {
 function isHeldBack(view: StoreView, spec: ServiceSpec, before: Service): boolean {
   const image = withDefaultTag(spec.task.container.image);
   const stored = before.spec.task.container.image;
-  const imageId = ownRecordOf(view, image)?.imageId;
+  const imageId = ownRecordOf(view, spec, before)?.imageId;
   const isDeploy = spec.task.container.imageId === '';
   const isImplied = isDeploy
     ? isBuildName(image) || withoutDigest(image) === withoutDigest(stored)
@@ -86,10 +90,74 @@ function isHeldBack(view: StoreView, spec: ServiceSpec, before: Service): boolea
 }
 
 /** The record of a name that was built or loaded in the cluster. A build's own tag never moves, and needs no pin. */
-function ownRecordOf(view: StoreView, image: string): ImageName | undefined {
-  const record = view.get('image', listedImageName(image) ?? '');
+function ownRecordOf(view: StoreView, spec: ServiceSpec, before: Service | undefined): ImageName | undefined {
+  const latest = recordOf(view, spec);
+  const record = isPromotion(latest, spec, before) ? latest : imageNameFor(latest, stackOf(spec));
   if (record === undefined || record.imageId === '' || record.inRegistry) return undefined;
   return isBuildName(record.id, record.imageId) ? undefined : record;
+}
+
+export function recordOf(view: StoreView, { task }: ServiceSpec): ImageName | undefined {
+  return view.get('image', listedImageName(task.container.image) ?? '');
+}
+
+function stackOf({ annotations }: ServiceSpec): string | undefined {
+  return annotations.labels[STACK_LABEL];
+}
+
+/** An update that asks for the name's latest image by its ID gets it, whichever stack it is from. */
+function isPromotion(latest: ImageName | undefined, { task }: ServiceSpec, before: Service | undefined): boolean {
+  return before !== undefined && task.container.imageId === latest?.imageId;
+}
+
+/** Whether another stack has built or loaded an image under a name that the service takes from a registry. */
+function isShadowed(view: StoreView, spec: ServiceSpec, before: Service): boolean {
+  const latest = recordOf(view, spec);
+  if (stackOf(spec) === undefined || !isForeignName(latest, stackOf(spec)) || isPromotion(latest, spec, before))
+    return false;
+  const { image, imageId } = before.spec.task.container;
+  return imageId === undefined && image.includes('@') && listedImageName(withoutDigest(image)) === latest?.id;
+}
+
+/** The stacks whose image a pinned spec takes over. Empty if the image is its own stack's, or everybody's. */
+function promotedFrom(view: StoreView, pinned: ServiceSpec, before: Service | undefined): readonly string[] {
+  const { imageId } = pinned.task.container;
+  const latest = recordOf(view, pinned);
+  if (latest?.owners === undefined || imageId !== latest.imageId || imageId === before?.spec.task.container.imageId)
+    return [];
+  const { images, stacks } = latest.owners;
+  return images.some((one) => one.stack === stackOf(pinned) && one.imageId === imageId) ? [] : stacks;
+}
+
+/** Throws RpcError if the spec would run the image of a stack that the caller may not change. */
+export function authorisePromotion(
+  view: StoreView,
+  principal: Principal,
+  pinned: ServiceSpec,
+  before: Service | undefined,
+): void {
+  if (promotedFrom(view, pinned, before).every((stack) => isInScope(principal, stack))) return;
+  throw new RpcError(
+    'failed-precondition',
+    `The image ${pinned.task.container.image} was built or pushed for a stack that ${principal.name} may not change. ` +
+      'Build, push or pull your own image under that name, or ask somebody who may change both stacks.',
+  );
+}
+
+/** Says that the service takes another stack's image, or that it does not although its name has moved to one. */
+export function sharedImageWarnings(
+  view: StoreView,
+  given: ServiceSpec,
+  before: Service | undefined,
+): readonly string[] {
+  const latest = recordOf(view, given);
+  if (latest?.owners === undefined) return [];
+  const pinned = withPinnedImage(view, given, before);
+  const stacks = promotedFrom(view, pinned, before);
+  if (stacks.length > 0) return [`The image ${latest.id} was built or pushed for the stack ${stacks.join(', ')}.`];
+  if (pinned.task.container.imageId === latest.imageId || (before && !followsName(given, before))) return [];
+  const isKept = imageNameFor(latest, stackOf(given)) !== latest || (before && isShadowed(view, given, before));
+  return isKept ? [describeSharedName(latest.id, given.annotations.name)] : [];
 }
 
 function hasTasksOlderThan(view: StoreView, { id }: Service, record: ImageName): boolean {

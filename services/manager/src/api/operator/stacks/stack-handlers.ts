@@ -24,10 +24,11 @@ import { refuseBelowLevel } from '../base/errors.ts';
 import type { StoreAccess, WritePlan } from '../base/store-access.ts';
 import { callerNameOf } from '../identity.ts';
 import { computeVolumeChangeWarnings, keptPolicyWarnings, toSentences } from '../services/volume-changes.ts';
+import { checkRestoredImages, prepareImage, type SuccessorDependencies } from './successor-images.ts';
 
 const TOKEN_LENGTH_MAX = 100;
 
-export interface StackDependencies {
+export interface StackDependencies extends SuccessorDependencies {
   readonly clock: Clock;
   readonly guard: { principalOf(context: CallContext): Principal };
   /** The use case, which checks each change with the rights in the call's context. */
@@ -116,6 +117,11 @@ export function stackHandlers(
         return planOf(history, history.newest === undefined ? {} : { newest: present(history.newest) });
       }),
 
+    prepareImage: async (request, context) => {
+      await prepareImage(dependencies, await access.read(context), request, context.signal);
+      return {};
+    },
+
     rollBackStack: async ({ stack, toNumber, timeoutMs, origin }, context) => {
       if ((timeoutMs ?? 0) < 0) throw new RpcError('invalid-argument', 'timeout_ms: must not be negative.');
       const before = await access.read(context);
@@ -123,6 +129,7 @@ export function stackHandlers(
       if (checked.newest && holdsUpRollback(checked)) return { busyWith: present(checked.newest) };
       const target = chooseTarget(checked, stack, toNumber);
       const steps = await checkRestore(before, target, context);
+      await checkRestoredImages(dependencies, before, steps, context.signal);
       const items = [
         ...restoreWarnings(before, target, steps, clock.wallTimeMs()),
         ...volumeWarnings(before, target, steps),

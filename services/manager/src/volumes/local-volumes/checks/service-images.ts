@@ -1,11 +1,8 @@
 // A service that an operation stops must find its image when it starts again.
-import type { Service } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api';
-import { credentialsFor, listedImageName } from '@skep/objects';
+import { credentialsFor } from '@skep/objects';
 import { membersOf } from '@skep/orchestration';
-import { completeOperation, inspectImage } from '../../../engines/pool/engine-images.ts';
-import { computePrecedents } from '../../../engines/images/image-precedents.ts';
-import type { NodeEngine } from '../../../engines/pool/node-engine.ts';
+import { obtainServiceImage } from '../../../engines/images/obtain-service-image.ts';
 import { OperationFailure } from '../operation-errors.ts';
 import type { OperationRun } from '../operations/operation-run.ts';
 
@@ -43,7 +40,13 @@ async function supplyImages(run: OperationRun, nodeId: string): Promise<readonly
     const { image } = service.spec.task.container;
     run.reportWait(`the image ${image} on node ${engine.name}`);
     try {
-      images.push(await supplyImage(run, engine, service));
+      const signal = AbortSignal.any([run.signal, AbortSignal.timeout(SUPPLY_DEADLINE_MS)]);
+      const need = {
+        spec: service.spec,
+        credentials: credentialsFor(service, image),
+        tasks: run.view.tasksOfService(service.id),
+      };
+      images.push(await obtainServiceImage(run.context.images, engine, need, signal));
     } catch (error) {
       if (!(error instanceof DockerError) || !run.isReachable(nodeId)) throw error;
       throw new OperationFailure(
@@ -55,28 +58,4 @@ async function supplyImages(run: OperationRun, nodeId: string): Promise<readonly
     }
   }
   return images;
-}
-
-/** Tries the sources that the node's worker would. Returns a reference that the engine knows. */
-async function supplyImage(run: OperationRun, engine: NodeEngine, service: Service): Promise<string> {
-  const { images } = run.context;
-  const { image, imageId } = service.spec.task.container;
-  const signal = AbortSignal.any([run.signal, AbortSignal.timeout(SUPPLY_DEADLINE_MS)]);
-  const options = { signal, isForTask: true };
-  const pinned = imageId === undefined ? undefined : await images.copyPinned(engine, image, imageId, options);
-  if (pinned !== undefined) return pinned;
-  if (!image.includes('@') && (await images.ensure(engine, image, options))) return image;
-  if ((await inspectImage(engine, image, signal)) !== undefined) return image;
-  const auth = credentialsFor(service, image)?.registryAuth;
-  const query = { fromImage: listedImageName(image) ?? image };
-  const headers = auth === undefined ? {} : { 'x-registry-auth': auth };
-  try {
-    await completeOperation(engine, { method: 'POST', path: '/images/create', query, headers, signal });
-    return image;
-  } catch (error) {
-    const precedents = computePrecedents(run.view.tasksOfService(service.id), image);
-    const copied = await images.copyPrecedent(engine, image, precedents, options);
-    if (copied === undefined) throw error;
-    return copied;
-  }
 }

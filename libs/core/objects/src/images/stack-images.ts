@@ -1,0 +1,22 @@
+// Stacks can share an image name, and each runs the image that was last given that name for it. See ImageOwners.
+import type { ImageName } from '@skep/contracts';
+
+/** The record with the image that the name means for a stack. Without one of its own, that is the latest. */
+export function imageNameFor(record: ImageName | undefined, stack: string | undefined): ImageName | undefined {
+  const own = record?.owners?.images.find((one) => one.stack === stack);
+  if (record === undefined || own === undefined || own.imageId === record.imageId) return record;
+  return { ...record, imageId: own.imageId, platforms: own.platforms ?? { items: [] }, inRegistry: false };
+}
+
+/** Whether only other stacks have built or loaded an image under the name. */
+export function isForeignName(record: ImageName | undefined, stack: string | undefined): boolean {
+  if (record?.owners === undefined || record.inRegistry) return false;
+  return record.owners.stacks.length > 0 && !record.owners.images.some((one) => one.stack === stack);
+}
+
+export function describeSharedName(name: string, service: string): string {
+  return (
+    `Another stack has since used the image name ${name}, and this stack keeps its own image. ` +
+    `To run the other one, use "swarmctl service update --image ${name} ${service}".`
+  );
+}

@@ -1,0 +1,72 @@
+import { toImagePlatforms } from '@skep/objects';
+import { aCluster, aNode, aService, aTask } from '@skep/objects/testing';
+import { expect, it } from 'vitest';
+import { refuseMisfit, withImagePlatforms } from './service-platforms.ts';
+
+const [OLD, NEW] = ['a', 'b'].map((digit) => `sha256:${digit.repeat(64)}`);
+const ARM = [{ os: 'linux', architecture: 'arm64' }];
+
+function nodeOf(id, architecture, others = {}) {
+  return aNode({
+    id,
+    description: { hostname: id, platform: { os: 'linux', architecture }, engine: { version: '28' } },
+    ...others,
+  });
+}
+
+/** `app:latest` is an arm64 image, and the service runs on the amd64 node, which has the volume "data". */
+function aView(others = [], featureLevel = 11) {
+  const objects = { image: { imageId: NEW, platforms: { items: ARM } }, pin: { nodeId: 'pc', hostname: 'pc' } };
+  return {
+    cluster: () => aCluster({ featureLevel }),
+    get: (kind) => objects[kind],
+    list: (kind) => (kind === 'node' ? [nodeOf('pc', 'x86_64'), ...others] : []),
+    byName: () => aService(),
+    tasksOfService: () => [aTask({ nodeId: 'pc', status: { state: 'running' } })],
+  };
+}
+
+function specOf(imageId, { mounts = [], constraints = [], ...others } = {}) {
+  const task = { container: { image: 'app:latest', imageId, mounts }, placement: { constraints, platforms: [] } };
+  return aService({ spec: { task, ...others } }).spec;
+}
+
+function update(view, spec, stored = specOf(OLD)) {
+  const pinned = withImagePlatforms(view, spec, stored);
+  refuseMisfit(view, pinned, stored);
+  return pinned.task.placement.platforms;
+}
+
+const PI = nodeOf('pi', 'aarch64');
+
+it.each([
+  ['no node fits', [], {}],
+  ['the node that fits is down', [nodeOf('pi', 'aarch64', { status: { state: 'down' } })], {}],
+  ['a constraint excludes it', [PI], { constraints: ['node.hostname==pc'] }],
+  ['the data is elsewhere', [PI], { mounts: [{ type: 'volume', source: 'data', target: '/data' }] }],
+  ['a global service would leave a node', [PI], { mode: { kind: 'global' } }],
+])('refuses a new image if %s', (_, nodes, options) => {
+  expect(() => update(aView(nodes), specOf(NEW, options))).toThrow(/is for linux.arm64.*"--platform linux.amd64"/);
+});
+
+it('schedules by the platform in a mixed cluster', () => {
+  expect(update(aView([PI]), specOf(NEW))).toEqual(ARM);
+});
+
+it('leaves alone a running image, an emulated one, and a cluster with older managers', () => {
+  expect(update(aView(), specOf(NEW), specOf(NEW))).toEqual([]);
+  expect(update(aView(), specOf(NEW, { annotations: { labels: { 'com.skep.any-platform': 'true' } } }))).toEqual([]);
+  expect(update(aView([], 10), specOf(NEW))).toEqual([]);
+});
+
+it('reads the variants that an engine has, and knows that amd64 runs 386', () => {
+  const variant = (architecture, Available) => ({ Available, ImageData: { Platform: { os: 'linux', architecture } } });
+  expect(
+    toImagePlatforms({ Manifests: [variant('arm64', true), variant('amd64', false), { Available: true }] }),
+  ).toEqual(ARM);
+  expect(toImagePlatforms({ Os: 'linux', Architecture: '386' }).map((one) => one.architecture)).toEqual([
+    '386',
+    'amd64',
+  ]);
+  expect(toImagePlatforms({ Os: '', Architecture: '' })).toEqual([]);
+});

@@ -1,0 +1,107 @@
+// A renamed service that holds a port or a volume is removed before its successor starts. That needs an image first.
+import type { PrepareImageRequest } from '@skep/contracts';
+import { DockerError } from '@skep/docker-api';
+import { credentialsFor, describeMisfit, hostnameOf, registryOf, runsOnAnyPlatform, STACK_LABEL } from '@skep/objects';
+import { urgentSuccessors } from '@skep/orchestration';
+import { RpcError } from '@skep/ports';
+import { hasAnyPlatform } from '@skep/scheduling';
+import type { StoreView } from '@skep/store';
+import { type ImageSources, obtainServiceImage } from '../../../engines/images/obtain-service-image.ts';
+import { inspectPlatforms } from '../../../engines/pool/engine-images.ts';
+import type { EnginePool } from '../../../engines/pool/engine-pool.ts';
+import type { RestoreSteps } from '../../../orchestration/revisions/restore-steps.ts';
+import { withPinnedImage } from '../services/service-image.ts';
+import { candidatesFor, findMisfit, withImagePlatforms } from '../services/service-platforms.ts';
+
+const NODES_TRIED_MAX = 3;
+const ROLLBACK_CHECK_MS_MAX = 10_000;
+const PREPARE_MS_MAX = 30 * 60_000;
+
+export interface SuccessorDependencies {
+  readonly pool: EnginePool;
+  readonly images: ImageSources;
+}
+
+/** Stacks.PrepareImage. */
+export async function prepareImage(
+  parts: SuccessorDependencies,
+  view: StoreView,
+  request: PrepareImageRequest,
+  signal: AbortSignal,
+): Promise<void> {
+  const before = view.byName('service', request.spec.annotations.name);
+  if ([request, before ?? request].some(({ spec }) => spec.annotations.labels[STACK_LABEL] !== request.stack)) {
+    throw new RpcError(
+      'invalid-argument',
+      `spec: this is no service of the stack "${request.stack}". Correct its name or label.`,
+    );
+  }
+  const spec = withImagePlatforms(view, withPinnedImage(view, request.spec, before), before?.spec);
+  const within = AbortSignal.any([signal, AbortSignal.timeout(PREPARE_MS_MAX)]);
+  const problem = await findImageProblem(parts, view, { ...request, spec }, within);
+  if (problem !== undefined) throw new RpcError('failed-precondition', problem);
+}
+
+/** Throws RpcError if a rollback would remove a service for one whose image is gone. A slow pull does not hold it up. */
+export async function checkRestoredImages(
+  parts: SuccessorDependencies,
+  view: StoreView,
+  { removed, restored }: RestoreSteps,
+  signal: AbortSignal,
+): Promise<void> {
+  const within = AbortSignal.any([signal, AbortSignal.timeout(ROLLBACK_CHECK_MS_MAX)]);
+  const successors = restored.map((one) => {
+    const current = view.byName('service', one.spec.annotations.name);
+    return { ...one, current: removed.some(({ id }) => id === current?.id) ? undefined : current?.spec };
+  });
+  for (const successor of urgentSuccessors(removed, successors)) {
+    const problem = await findImageProblem(parts, view, successor, within);
+    if (problem === undefined || within.aborted) continue;
+    throw new RpcError('failed-precondition', `service ${successor.spec.annotations.name}: ${problem}`);
+  }
+}
+
+/** Brings a pinned spec's image to a node that can run it, or says why that fails. */
+async function findImageProblem(
+  { pool, images }: SuccessorDependencies,
+  view: StoreView,
+  { spec, registryCredentials }: Omit<PrepareImageRequest, 'stack'>,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const { image } = spec.task.container;
+  const service = view.byName('service', spec.annotations.name);
+  const given = registryCredentials?.registry === registryOf(image) ? registryCredentials : undefined;
+  const need = {
+    spec,
+    credentials: given ?? (service && credentialsFor(service, image)),
+    tasks: service ? view.tasksOfService(service.id) : [],
+  };
+  const nodes = candidatesFor(view, spec).filter(
+    (node) => node.description?.opensTunnels && hasAnyPlatform(node, spec.task.placement?.platforms ?? []),
+  );
+  const runsImage = (nodeId: string): boolean =>
+    view
+      .tasksOnNode(nodeId)
+      .some(
+        (task) =>
+          task.status.state === 'running' &&
+          task.spec.container.image === image &&
+          task.spec.container.imageId === spec.task.container.imageId,
+      );
+  if (nodes.some(({ id }) => runsImage(id))) return undefined;
+  let problem = findMisfit(view, spec);
+  for (const node of nodes.slice(0, NODES_TRIED_MAX)) {
+    try {
+      const engine = pool.engine(node.id);
+      const reference = await obtainServiceImage(images, engine, need, signal);
+      const platforms = runsOnAnyPlatform(spec) ? [] : await inspectPlatforms(engine, reference, signal);
+      problem = describeMisfit(image, platforms, node.description);
+      if (problem === undefined) return undefined;
+    } catch (error) {
+      if (!(error instanceof DockerError) && !signal.aborted) throw error;
+      const reason = signal.aborted ? 'it takes too long' : (error as Error).message.replace(/\.$/, '');
+      problem ??= `Node ${hostnameOf(node)} cannot get the image ${image}: ${reason}. Correct its name, or make it available.`;
+    }
+  }
+  return problem;
+}
