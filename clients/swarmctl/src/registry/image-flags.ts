@@ -72,14 +72,14 @@ export function resolveSpecImage(
 ): Promise<ServiceSpec> {
   const { terminal, connection } = resolvers;
   const { image } = spec.task.container;
-  const findTag = async (tagged: string): Promise<ResolveImageResponse | undefined> => {
+  const findTag = async (tagged: string, isQuiet = false): Promise<ResolveImageResponse | undefined> => {
     if (flags.resolveImage === false) return undefined;
     const reasons: string[] = [];
     const noted = (error: unknown): undefined => void reasons.push(reasonOf(error));
     const found =
       (await askEngine(tagged, terminal.environment).catch(noted)) ??
       (await askCluster({ image: tagged, serviceName: spec.annotations.name }, flags, resolvers).catch(noted));
-    if (found !== undefined || reasons.length === 0) return found;
+    if (found !== undefined || reasons.length === 0 || isQuiet) return found;
     const effect = before?.spec.task.container.image.startsWith(`${tagged}@`)
       ? 'The service keeps its digest.'
       : 'A node that already has this tag will not pull it again.';

@@ -78,3 +78,13 @@ it('drops the digest once the name has been built in the cluster', async () => {
   const names = [{ imageId: NEW, inRegistry: false }];
   expect(await deploy({ names, keepsDigest: true })).toMatchObject({ image: 'db:17', imageId: '' });
 });
+
+it.each([
+  ['follows its own tag in the registry', 'db:17', false, {}, `db:17@${NEW}`],
+  ["prefers the registry's image to a limited user's", 'db:18', true, {}, `db:18@${NEW}`],
+  ["promotes a limited user's image that no registry has", 'db:18', true, { findTag: async () => undefined }, 'db:18'],
+  ['promotes a build that it names', 'db:18', false, {}, 'db:18'],
+])('once another stack has set a name, a service %s', async (_, image, byLimitedUser, options, want) => {
+  const names = [{ imageId: OLD, owners: { stacks: ['blog'], byLimitedUser, images: [] } }];
+  expect((await deploy({ image, names, ...options })).image).toBe(want);
+});

@@ -1,4 +1,5 @@
 import type {
+  ImageName,
   ImagesMethods,
   Platform,
   RegistryCredentials,
@@ -6,7 +7,16 @@ import type {
   Service,
   ServiceSpec,
 } from '@skep/contracts';
-import { emptyPlacement, parseImageReference, rolledBackImagesOf, withDefaultTag, withImageId } from '@skep/objects';
+import {
+  emptyPlacement,
+  imageNameFor,
+  isForeignName,
+  parseImageReference,
+  rolledBackImagesOf,
+  stackOfSpec,
+  withDefaultTag,
+  withImageId,
+} from '@skep/objects';
 import type { RpcClient } from '@skep/ports';
 import { READ } from './control.ts';
 import { failedWith, isFailedCall } from './failed-call.ts';
@@ -14,7 +24,7 @@ import { failedWith, isFailedCall } from './failed-call.ts';
 export interface PinOptions {
   readonly images: Pick<RpcClient<ImagesMethods>, 'listImageNames' | 'resolveImage'>;
   /** The tag's present digest. Undefined if the registry is not to be asked, or has not answered. */
-  readonly findTag: (tagged: string) => Promise<ResolveImageResponse | undefined>;
+  readonly findTag: (tagged: string, isQuiet?: boolean) => Promise<ResolveImageResponse | undefined>;
   /** Only a tag that is new to the service is looked up. */
   readonly keepsDigest?: boolean | undefined;
   /** Default: those stored with the service. */
@@ -36,14 +46,17 @@ export async function pinImage(
   const { image } = spec.task.container;
   if (parseImageReference(image)?.digest !== '') return spec;
   const tagged = withDefaultTag(image);
-  const poolId = await findPoolImage(tagged, options);
-  // The leader pins these. Unlike a deploy, an image that the user names is taken even if it was rolled back.
-  if (poolId !== undefined) return withImageId(spec, before === undefined ? poolId : '');
   const stored = (before?.spec ?? spec).task.container;
+  const own = await findPoolImage(tagged, stackOfSpec(spec), options);
+  const isForeign = isForeignName(own, stackOfSpec(spec));
   if (before !== undefined && stored.imageId === undefined && stored.image.split('@')[0] === tagged) {
-    return followTag(spec, before, options);
+    if (own === undefined || (isForeign && stored.image !== tagged)) return followTag(spec, before, options);
   }
-  const found = await options.findTag(tagged);
+  // A user of another stack must not be able to put an image in the place of a registry's.
+  const isDoubted = isForeign && own?.owners?.byLimitedUser === true && !(stored.imageId && stored.image === tagged);
+  const found = own === undefined || isDoubted ? await options.findTag(tagged, isDoubted) : undefined;
+  // The leader pins these. Unlike a deploy, an image that the user names is taken even if it was rolled back.
+  if (own !== undefined && found === undefined) return withImageId(spec, before === undefined ? own.imageId : '');
   const pinned = found === undefined ? spec : withImage(spec, `${tagged}@${found.digest}`, found.platforms);
   return stored.imageId === undefined ? pinned : withImageId(pinned, '');
 }
@@ -90,11 +103,15 @@ async function compare(
   }
 }
 
-/** The ID of an image that was built or loaded in the cluster. What a registry has under its name is another image. */
-async function findPoolImage(name: string, { images }: PinOptions): Promise<string | undefined> {
+/** The name's record, if it means a built or loaded image for the stack. A registry's image would be another one. */
+async function findPoolImage(
+  name: string,
+  stack: string | undefined,
+  { images }: PinOptions,
+): Promise<ImageName | undefined> {
   try {
     const { names } = await images.listImageNames({ names: [name] }, READ);
-    return names.find(({ imageId, inRegistry }) => imageId !== '' && !inRegistry)?.imageId;
+    return names.find((one) => one.imageId !== '' && !imageNameFor(one, stack)?.inRegistry);
   } catch (error) {
     if (failedWith(error, 'unimplemented')) return undefined;
     throw error;

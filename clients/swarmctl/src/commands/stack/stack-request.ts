@@ -53,7 +53,7 @@ export async function toStackRequest(
     resolveImage: async (service, current) => {
       const { spec } = service;
       const image = built.images.get(spec.annotations.name);
-      const pinnedId = current?.task.container.imageId;
+      const pinnedId = current?.spec.task.container.imageId;
       // The service already runs this build under its plain name.
       const isRunning = flags.build !== true && pinnedId !== undefined && isBuildName(image ?? '', pinnedId);
       if (image === undefined || isRunning) return resolveInRegistry(service, current);

@@ -96,12 +96,12 @@ function imageResolver({ pinImages }: StackFileRequest, call: StackCall, warning
     const { spec, keepsDigest } = service;
     // An image that the cluster has built is in no registry.
     if (isBuildName(spec.task.container.image)) return service;
-    const findTag = async (image: string): Promise<ResolveImageResponse | undefined> => {
+    const findTag = async (image: string, isQuiet = false): Promise<ResolveImageResponse | undefined> => {
       if (!pinImages) return undefined;
       const request = { image, serviceName: spec.annotations.name };
       return call.api.Images.resolveImage(request, call.context).catch((error: unknown) => {
         if (!(error instanceof RpcError) || error.code !== 'failed-precondition') throw error;
-        return warn(`Cannot pin ${image} to a digest: ${error.message}`);
+        return isQuiet ? undefined : warn(`Cannot pin ${image} to a digest: ${error.message}`);
       });
     };
     const pinned = await pinImage(spec, current, {

@@ -38,7 +38,9 @@ export class BuildTagCollector extends KeyedJobs {
     const { view } = store;
     const unused = computeUnusedBuildTags(view, clock.wallTimeMs()).slice(0, TAGS_PER_ROUND_MAX);
     const staleNodeIds = view.list('node').flatMap(({ id, description }) => (description?.opensTunnels ? [id] : []));
-    const changes = unused.map((record) => updateOf('image', { ...record, imageId: '', staleNodeIds }));
+    const changes = unused.map(({ owners: _, ...record }) =>
+      updateOf('image', { ...record, imageId: '', staleNodeIds }),
+    );
     if (changes.length > 0 && staleNodeIds.length > 0 && (await proposeChanges(store, changes, logger))) {
       logger.info('build-tags-collected', { names: unused.map(({ id }) => id).join(' ') });
     }
@@ -50,19 +52,16 @@ export class BuildTagCollector extends KeyedJobs {
 export function computeUnusedBuildTags(view: StoreView, nowMs: number): readonly ImageName[] {
   if (featureLevelOf(view.cluster()) < LEVEL_OF_IMAGE_PINS) return [];
   const records = view.list('image');
-  const keyOf = ({ id, imageId }: Pick<ImageName, 'id' | 'imageId'>): string => `${repositoryOf(id)} ${imageId}`;
-  const latest = new Set(
-    records
-      .filter(({ id }) => !isBuildName(id))
-      .flatMap((record) =>
-        [record, ...(record.owners?.images ?? [])].map(({ imageId }) => keyOf({ id: record.id, imageId })),
-      ),
-  );
+  const keysOf = (record: ImageName): readonly string[] =>
+    idsOf(record).map((id) => `${repositoryOf(record.id)} ${id}`);
+  const latest = new Set(records.filter(({ id }) => !isBuildName(id)).flatMap(keysOf));
   const old = records.filter(
     (record) =>
       isOwnName(record) &&
       nowMs - record.meta.updatedAtMs >= GRACE_MS &&
-      (isBuildName(record.id, record.imageId) ? !latest.has(keyOf(record)) : record.replaced === true),
+      (isBuildName(record.id, record.imageId)
+        ? !keysOf(record).some((key) => latest.has(key))
+        : record.replaced === true),
   );
   if (old.length === 0) return [];
   const references = new Set([
@@ -76,5 +75,10 @@ export function computeUnusedBuildTags(view: StoreView, nowMs: number): readonly
   const needed = new Set([...references].map((reference) => listedImageName(reference) ?? reference));
   // An image that is needed under one name keeps its others.
   for (const { id, imageId } of records) if (needed.has(id)) needed.add(imageId);
-  return old.filter(({ imageId }) => !needed.has(imageId));
+  return old.filter((record) => !idsOf(record).some((id) => needed.has(id)));
+}
+
+/** A name can mean another image for each stack. */
+function idsOf(record: ImageName): readonly string[] {
+  return [record, ...(record.owners?.images ?? [])].map(({ imageId }) => imageId);
 }

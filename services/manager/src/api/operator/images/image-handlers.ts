@@ -1,7 +1,15 @@
 import type { ImageComparison, ImagesMethods, Node, ResolveImageRequest, ResolveImageResponse } from '@skep/contracts';
-import { credentialsFor, hostnameOf, listedImageName, parseImageReference, registryOf } from '@skep/objects';
+import {
+  credentialsFor,
+  hostnameOf,
+  isForeignName,
+  listedImageName,
+  parseImageReference,
+  registryOf,
+} from '@skep/objects';
 import { type CallContext, type Clock, RpcError, type RpcHandlers } from '@skep/ports';
 import type { StoreView } from '@skep/store';
+import { isOwnName } from '../../../engines/images/image-supply.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { StoreAccess } from '../base/store-access.ts';
 import type { ReplicatedStore } from '../../../state/replicated-store.ts';
@@ -29,9 +37,10 @@ export function createImageHandlers(options: ImageHandlersOptions): RpcHandlers<
           `"${request.image}" is not an image reference. Use [registry/]name[:tag].`,
         );
       }
-      // Whatever a registry has under this name is somebody else's image.
+      // Whatever a registry has under this name is somebody else's image, but not for a stack that did not set it.
       const known = options.store.view.get('image', listedImageName(request.image) ?? '');
-      if (known !== undefined && known.imageId !== '' && !known.inRegistry) {
+      const stack = known?.owners?.images.find((one) => request.serviceName.startsWith(`${one.stack}_`))?.stack;
+      if (isOwnName(known) && !(request.serviceName !== '' && isForeignName(known, stack))) {
         throw new RpcError('failed-precondition', `${known.id} was built or loaded in the cluster, and has no digest`);
       }
       return resolveOnNodes(request, context, options);

@@ -10,6 +10,7 @@ import {
   rolledBackImagesOf,
   sameTasksServe,
   STACK_LABEL,
+  stackOfSpec,
   withDefaultTag,
   withImageId,
 } from '@skep/objects';
@@ -92,17 +93,13 @@ function isHeldBack(view: StoreView, spec: ServiceSpec, before: Service): boolea
 /** The record of a name that was built or loaded in the cluster. A build's own tag never moves, and needs no pin. */
 function ownRecordOf(view: StoreView, spec: ServiceSpec, before: Service | undefined): ImageName | undefined {
   const latest = recordOf(view, spec);
-  const record = isPromotion(latest, spec, before) ? latest : imageNameFor(latest, stackOf(spec));
+  const record = isPromotion(latest, spec, before) ? latest : imageNameFor(latest, stackOfSpec(spec));
   if (record === undefined || record.imageId === '' || record.inRegistry) return undefined;
   return isBuildName(record.id, record.imageId) ? undefined : record;
 }
 
 export function recordOf(view: StoreView, { task }: ServiceSpec): ImageName | undefined {
   return view.get('image', listedImageName(task.container.image) ?? '');
-}
-
-function stackOf({ annotations }: ServiceSpec): string | undefined {
-  return annotations.labels[STACK_LABEL];
 }
 
 /** An update that asks for the name's latest image by its ID gets it, whichever stack it is from. */
@@ -113,7 +110,7 @@ function isPromotion(latest: ImageName | undefined, { task }: ServiceSpec, befor
 /** Whether another stack has built or loaded an image under a name that the service takes from a registry. */
 function isShadowed(view: StoreView, spec: ServiceSpec, before: Service): boolean {
   const latest = recordOf(view, spec);
-  if (stackOf(spec) === undefined || !isForeignName(latest, stackOf(spec)) || isPromotion(latest, spec, before))
+  if (stackOfSpec(spec) === undefined || !isForeignName(latest, stackOfSpec(spec)) || isPromotion(latest, spec, before))
     return false;
   const { image, imageId } = before.spec.task.container;
   return imageId === undefined && image.includes('@') && listedImageName(withoutDigest(image)) === latest?.id;
@@ -126,7 +123,7 @@ function promotedFrom(view: StoreView, pinned: ServiceSpec, before: Service | un
   if (latest?.owners === undefined || imageId !== latest.imageId || imageId === before?.spec.task.container.imageId)
     return [];
   const { images, stacks } = latest.owners;
-  return images.some((one) => one.stack === stackOf(pinned) && one.imageId === imageId) ? [] : stacks;
+  return images.some((one) => one.stack === stackOfSpec(pinned) && one.imageId === imageId) ? [] : stacks;
 }
 
 /** Throws RpcError if the spec would run the image of a stack that the caller may not change. */
@@ -156,7 +153,7 @@ export function sharedImageWarnings(
   const stacks = promotedFrom(view, pinned, before);
   if (stacks.length > 0) return [`The image ${latest.id} was built or pushed for the stack ${stacks.join(', ')}.`];
   if (pinned.task.container.imageId === latest.imageId || (before && !followsName(given, before))) return [];
-  const isKept = imageNameFor(latest, stackOf(given)) !== latest || (before && isShadowed(view, given, before));
+  const isKept = imageNameFor(latest, stackOfSpec(given)) !== latest || (before && isShadowed(view, given, before));
   return isKept ? [describeSharedName(latest.id, given.annotations.name)] : [];
 }
 
