@@ -30,19 +30,6 @@ export function imageNameDenial(view: StoreView, principal: Principal, names: re
   );
 }
 
-/** As `imageNameDenial`. A name also says which image another stack has built last, and a removal would forget that. */
-export function imageRemovalDenial(
-  view: StoreView,
-  principal: Principal,
-  names: readonly string[],
-): string | undefined {
-  const isShared = (name: string): boolean =>
-    view.get('image', name)?.owners?.images.some(({ stack }) => !isInScope(principal, stack)) === true;
-  const shared = names.map(tagOf).find(isShared);
-  if (shared === undefined) return imageNameDenial(view, principal, names);
-  return `Another stack uses the image name "${shared}", so ${principal.name} cannot remove it. Ask an admin.`;
-}
-
 function protectedNamesOf(view: StoreView, service: Service, principal: Principal): readonly string[] {
   const stack = service.spec.annotations.labels[STACK_LABEL];
   const isOwn = isInScope(principal, stack);

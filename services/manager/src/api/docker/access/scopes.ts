@@ -3,7 +3,6 @@ import {
   containerScopeDenial,
   hasRole,
   imageNameDenial,
-  imageRemovalDenial,
   nameDenial,
   networkJoinDenial,
   protectedImageNames,
@@ -145,7 +144,7 @@ export const SCOPES = {
   'removed-names': async ({ call, backend, reference }) => {
     const imageToRemove = await findImageToRemove(call, reference);
     const { name, image } = imageToRemove;
-    deny(imageRemovalDenial(backend.view, call.principal, name === undefined ? (image?.tags ?? []) : [name]));
+    deny(imageNameDenial(backend.view, call.principal, name === undefined ? (image?.tags ?? []) : [name]));
     return { imageToRemove };
   },
   /** An engine names the images before it reports them, so the names are checked on their way to it. */

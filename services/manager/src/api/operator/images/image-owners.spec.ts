@@ -1,4 +1,4 @@
-import { imageNameDenial, imageRemovalDenial } from '@skep/access';
+import { imageNameDenial } from '@skep/access';
 import { buildTagOf, EMPTY_META, emptyServiceSpec, imageNameFor, STACK_LABEL, withImageId } from '@skep/objects';
 import { aCluster, aService } from '@skep/objects/testing';
 import { expect, it } from 'vitest';
@@ -87,12 +87,11 @@ it('follows a name that starts with the name of the stack that builds it', () =>
   expect(pin(specOf('', name)).imageId).toBe(B);
 });
 
-it("lets a stack's user set a shared name, but not remove it or see who shares it", () => {
+it("lets a stack's user set a shared name, but not see who shares it", () => {
   const { view, set } = aWorld(specOf(undefined, buildOf(A)));
   const principal = operator('staging');
   set(A, ['live']);
   expect(imageNameDenial(view, principal, ['app'])).toBeUndefined();
-  expect(imageRemovalDenial(view, principal, ['app'])).toContain('Another stack');
   expect(JSON.stringify(imageNames({ names: view.list('image') }, { principal }))).not.toContain('live');
 });
 
