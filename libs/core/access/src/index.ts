@@ -10,7 +10,7 @@ export {
   volumeMountDenial,
 } from './docker/engine-objects.ts';
 export { type EngineAnswerKind, redactEngineAnswer } from './docker/engine-redaction.ts';
-export { imageNameDenial, protectedImageNames } from './docker/image-names.ts';
+export { imageNameDenial, protectedImageNames, stackBuildDenial } from './docker/image-names.ts';
 export { FAILURE_BURST_MAX, FAILURE_PERIOD_MS, FailureLimiter } from './failure-limiter.ts';
 export { volumeOptionsReachNode } from './fields/setting-checks.ts';
 export { hasRole, isInScope, type Principal, roleDenial, scopeDenial, stackDenial, stackOf } from './principal.ts';

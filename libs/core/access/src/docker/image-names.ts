@@ -1,5 +1,14 @@
 import type { Service } from '@skep/contracts';
-import { asksForApiSocket, formerVersions, isBuildName, isKeepName, listedImageName, STACK_LABEL } from '@skep/objects';
+import {
+  asksForApiSocket,
+  formerVersions,
+  isBuildName,
+  isKeepName,
+  isNamedAfter,
+  listedImageName,
+  STACK_LABEL,
+  stackOfSpec,
+} from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { hasRole, isInScope, type Principal } from '../principal.ts';
 import { rootAccessOf } from '../root-access.ts';
@@ -27,6 +36,21 @@ export function imageNameDenial(view: StoreView, principal: Principal, names: re
   return (
     `The image name "${name}" is used by a service that has root on its node or belongs to another stack, ` +
     `so ${principal.name} cannot change it. Use another name, or ask an admin.`
+  );
+}
+
+/** Why a stack may not build under one of these names. A service without a digest or an ID runs what its name means. */
+export function stackBuildDenial(view: StoreView, stack: string, names: readonly string[]): string | undefined {
+  const taken = names.map(tagOf).filter((name) => !isNamedAfter(name, stack));
+  const user = view.list('service').find(({ id, spec }) => {
+    const { image, imageId } = spec.task.container;
+    if ((stackOfSpec(spec) ?? stack) === stack || imageId !== undefined || image.includes('@')) return false;
+    return taken.includes(tagOf(image)) && view.tasksOfService(id).some(({ status }) => status.container);
+  });
+  if (user === undefined) return undefined;
+  return (
+    `Another stack runs ${user.spec.task.container.image} without a digest, so its next task would run this build. ` +
+    'Give the build another "image", or deploy that stack with a digest first.'
   );
 }
 

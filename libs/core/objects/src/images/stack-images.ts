@@ -14,6 +14,11 @@ export function isForeignName(record: ImageName | undefined, stack: string | und
   return record.owners.stacks.length > 0 && !record.owners.images.some((one) => one.stack === stack);
 }
 
+/** A file that says "image: staging-web" asks for the builds of the stack "staging". */
+export function isNamedAfter(name: string, stack: string): boolean {
+  return name.startsWith(`${stack.toLowerCase()}-`);
+}
+
 export function describeSharedName(name: string, service: string): string {
   return (
     `Another stack has since used the image name ${name}, and this stack keeps its own image. ` +

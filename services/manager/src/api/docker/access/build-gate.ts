@@ -1,5 +1,5 @@
 import type { OutgoingHttpHeaders } from 'node:http2';
-import { hasRole, imageNameDenial, type Principal, rootAccessDenial } from '@skep/access';
+import { hasRole, imageNameDenial, type Principal, rootAccessDenial, stackBuildDenial } from '@skep/access';
 import { listedImageName } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import type { Backend } from '../backend.ts';
@@ -29,7 +29,7 @@ const AUDIT_ACTIONS = new Map([
 ]);
 
 /** Checks and audits each call on a client's BuildKit connection. */
-export function buildGate(backend: Backend, { context, principal }: DockerCall): Targets['buildGate'] {
+export function buildGate(backend: Backend, { context, principal, stack }: DockerCall): Targets['buildGate'] {
   // buildx asks for the builder's features with a build that does nothing, also before one that is refused.
   const isIdleByRef = new Map<string, boolean>();
   return (headers) => {
@@ -54,7 +54,7 @@ export function buildGate(backend: Backend, { context, principal }: DockerCall):
       readBuild: (message) => {
         const build = decodeBuild(message);
         subject.objectName = build.exportedNames.join(', ');
-        deny('image.build', buildDenial(backend.view, principal, build));
+        deny('image.build', buildDenial(backend.view, principal, build, stack));
         if (!isIdleByRef.has(build.ref)) isIdleByRef.set((ref = build.ref), build.isEmpty);
         return build;
       },
@@ -84,8 +84,10 @@ export function buildDenial(
   view: StoreView,
   principal: Principal,
   { privileges, exportedNames }: Pick<BuildRequest, 'privileges' | 'exportedNames'>,
+  stack: string | undefined,
 ): string | undefined {
-  if (hasRole(principal, 'admin')) return undefined;
+  const takeover = stack === undefined ? undefined : stackBuildDenial(view, stack, exportedNames);
+  if (takeover !== undefined || hasRole(principal, 'admin')) return takeover;
   if (privileges.length > 0) return rootAccessDenial(principal, `The build asks for ${privileges.join(', ')}`);
   // BuildKit replaces "*" with a name that the frontend chooses.
   if (exportedNames.some((name) => listedImageName(name) === undefined)) {

@@ -155,7 +155,7 @@ export const SCOPES = {
   },
   'built-names': ({ call, backend }) => {
     const exportedNames = call.queryList('t').filter(Boolean);
-    deny(buildDenial(backend.view, call.principal, { privileges: [], exportedNames }));
+    deny(buildDenial(backend.view, call.principal, { privileges: [], exportedNames }, call.stack));
   },
   buildkit: ({ call, backend }) => ({ buildGate: buildGate(backend, call) }),
 } satisfies Record<string, Scope>;

@@ -1,4 +1,4 @@
-import { imageNameDenial } from '@skep/access';
+import { imageNameDenial, stackBuildDenial } from '@skep/access';
 import { buildTagOf, EMPTY_META, emptyServiceSpec, imageNameFor, STACK_LABEL, withImageId } from '@skep/objects';
 import { aCluster, aService } from '@skep/objects/testing';
 import { expect, it } from 'vitest';
@@ -103,4 +103,12 @@ it('keeps operators from the name under which a service with root was built', ()
   });
   set(A, ['live']);
   expect(imageNameDenial(view, operator(), ['app'])).toContain('has root');
+});
+
+it('refuses a build under a name that another stack runs unpinned', () => {
+  const denialOf = (spec, stack) =>
+    stackBuildDenial({ ...aWorld(spec).view, tasksOfService: () => [{ status: { container: {} } }] }, stack, ['app']);
+  expect(denialOf(specOf(undefined), 'staging')).toContain('without a digest');
+  expect(denialOf(specOf(undefined), 'live')).toBeUndefined();
+  expect(denialOf(specOf(A), 'staging')).toBeUndefined();
 });

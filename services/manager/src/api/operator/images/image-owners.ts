@@ -1,7 +1,7 @@
 // Decides what an image name means for each stack after it is set.
 import type { ImageName, ImageOwners, Service, SetImageNameRequest, StackImage } from '@skep/contracts';
 import { repositoryOf } from '@skep/docker-api';
-import { imageNameFor, isBuildName, listedImageName, STACK_LABEL } from '@skep/objects';
+import { imageNameFor, isBuildName, isNamedAfter, listedImageName, STACK_LABEL } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 
 /** How long a stack without services keeps its image once others take the name. Its first deploy may be under way. */
@@ -23,8 +23,7 @@ export function computeOwners(view: StoreView, request: SetImageNameRequest, now
   }
   const deployed = Map.groupBy(view.list('service'), ({ spec }) => spec.annotations.labels[STACK_LABEL]);
   const kept = former.filter(({ stack, setAtMs }) => deployed.has(stack) || nowMs - setAtMs < UNDEPLOYED_MS_MAX);
-  // A file that says "image: staging-web" asks for the builds of the stack "staging".
-  const isFollowed = stacks.some((stack) => name.startsWith(`${stack.toLowerCase()}-`));
+  const isFollowed = stacks.some((stack) => isNamedAfter(name, stack));
   const users = [...deployed].flatMap(([stack, services]) => {
     if (known === undefined || stack === undefined || former.some((one) => one.stack === stack)) return [];
     const used =
