@@ -384,6 +384,7 @@ export class FakeManager {
     const unused = () => Promise.reject(new RpcError('unimplemented', 'The test needs no such method.'));
     return {
       updateBackupSettings: unused,
+      backUpArtifacts: async (...call) => this.backups.backUpArtifacts?.(...call),
       backUpVolume: (...call) => this.backups.backUpVolume?.(...call) ?? unused(),
       listVolumeBackups: (...call) => this.backups.listVolumeBackups?.(...call) ?? unused(),
       restoreVolume: (...call) => this.backups.restoreVolume?.(...call) ?? unused(),

@@ -159,6 +159,7 @@ export function operatorApiOf(
     leaderClient: () => undefined,
     subscribeLogs: async () => undefined,
     watchUsage: async () => undefined,
+    repositoryUpkeep: () => undefined,
     dialNode: async () => undefined,
     dialDockerApi: async () => undefined,
     findRedisProblem: async () => undefined,

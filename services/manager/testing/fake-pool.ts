@@ -13,7 +13,7 @@ import { scanVolume } from '../src/api/engine-operations/volumes/volume-scan.ts'
 import { EngineObserver } from '../src/engines/pool/engine-observer.ts';
 import { EnginePool } from '../src/engines/pool/engine-pool.ts';
 import { neededImageIds } from '../src/engines/images/image-retention.ts';
-import { ImageSupply } from '../src/engines/images/image-supply.ts';
+import { type ArtifactBackups, ImageSupply } from '../src/engines/images/image-supply.ts';
 import { aCall, controlFixture, operatorApiOf } from './control-fixture.ts';
 import { FakeEngine } from './fake-engine.ts';
 import { MemoryReplicatedStore } from './memory-replicated-store.ts';
@@ -59,7 +59,9 @@ export function fakePool() {
   const listNames = async (names: readonly string[]) => (await api.Images.listImageNames({ names }, aCall())).names;
   // The fake nodes have engines and no workers, so their copies are whole.
   const whole = { transfersLayers: () => false, dial: () => Promise.reject(new Error('There is no worker.')) };
+  const backups: ArtifactBackups = { restore: async () => undefined };
   const images = new ImageSupply({
+    backups,
     ...whole,
     pool,
     clock,
@@ -98,6 +100,7 @@ export function fakePool() {
     store,
     cluster,
     audited,
+    backups,
     callOf,
     records: () => store.view.list('container'),
     /** The host names of the nodes to which volumes are pinned. */

@@ -19,6 +19,12 @@ export interface BackupsMethods {
   readonly verifyVolume: Rpc<'one-one', VerifyVolumeRequest, VerifyVolumeResponse>;
   /** Sends a file or a directory of a backup, and changes nothing. NOT_FOUND if the backup lacks the path. */
   readonly fetchBackupFiles: Rpc<'one-stream', FetchBackupFilesRequest, FetchBackupFilesResponse>;
+  /**
+   * Saves what Control.BackUpCluster leaves out in the repository: the images and sent files of services that only the
+   * cluster has. FAILED_PRECONDITION if there are any, and the repository is unset or unusable. Callers: admins. Needs
+   * feature level 11.
+   */
+  readonly backUpArtifacts: Rpc<'one-stream', BackUpArtifactsRequest, BackUpArtifactsResponse>;
 }
 
 /** Stored beside the cluster's spec, because a client that does not know a field drops it when it writes the spec back. */
@@ -61,6 +67,8 @@ export interface StateBackupRun {
   readonly snapshotId: string;
   /** Empty if the run succeeded. */
   readonly error: string;
+  /** The images and sent files that a successful run could not save, and why. Only for admins. Needs feature level 11. */
+  readonly unsaved?: string;
 }
 
 export interface BackupSchedule {
@@ -242,6 +250,16 @@ export interface UpdateBackupSettingsRequest {
 
 export interface UpdateBackupSettingsResponse {
   readonly warnings: readonly string[];
+}
+
+export type BackUpArtifactsRequest = Readonly<Record<never, never>>;
+
+/** One for each image, and for each mount's sent files. */
+export interface BackUpArtifactsResponse {
+  /** For people, such as "the image of service web". */
+  readonly subject: string;
+  /** Why it could not be saved. Empty if the repository has it. */
+  readonly error: string;
 }
 
 export interface BackUpVolumeRequest {

@@ -5183,6 +5183,11 @@ export const descriptor = {
          "requestType": "FetchBackupFilesRequest",
          "responseType": "FetchBackupFilesResponse",
          "responseStream": true
+        },
+        "BackUpArtifacts": {
+         "requestType": "BackUpArtifactsRequest",
+         "responseType": "BackUpArtifactsResponse",
+         "responseStream": true
         }
        }
       },
@@ -5294,6 +5299,13 @@ export const descriptor = {
        }
       },
       "StateBackupRun": {
+       "oneofs": {
+        "_unsaved": {
+         "oneof": [
+          "unsaved"
+         ]
+        }
+       },
        "fields": {
         "endedAtMs": {
          "type": "int64",
@@ -5306,6 +5318,13 @@ export const descriptor = {
         "error": {
          "type": "string",
          "id": 3
+        },
+        "unsaved": {
+         "type": "string",
+         "id": 1200,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -5882,6 +5901,21 @@ export const descriptor = {
          "rule": "repeated",
          "type": "string",
          "id": 1
+        }
+       }
+      },
+      "BackUpArtifactsRequest": {
+       "fields": {}
+      },
+      "BackUpArtifactsResponse": {
+       "fields": {
+        "subject": {
+         "type": "string",
+         "id": 1
+        },
+        "error": {
+         "type": "string",
+         "id": 2
         }
        }
       },

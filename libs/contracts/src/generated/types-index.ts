@@ -32,6 +32,8 @@ export type {
   UpdateAutolockResponse,
 } from './autolock.ts';
 export type {
+  BackUpArtifactsRequest,
+  BackUpArtifactsResponse,
   BackUpVolumeRequest,
   BackUpVolumeResponse,
   BackupMethod,

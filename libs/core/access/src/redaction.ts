@@ -126,7 +126,10 @@ export function redactClusterSettings(cluster: Cluster): Cluster {
     ...(driver && { defaultLogDriver: { ...driver, options: redactOptions(driver.options) } }),
     ...(prometheusUrl && { prometheusUrl: prometheusUrl.replace(/\/\/[^/]*@/, `//${REDACTED}@`) }),
   };
-  return { ...cluster, spec };
+  const { backups } = cluster;
+  // What a backup lacks names the services of all stacks.
+  const state = backups?.state && { ...backups.state, runs: backups.state.runs.map(({ unsaved: _, ...run }) => run) };
+  return { ...cluster, spec, ...(state && { backups: { ...backups, state } }) };
 }
 
 /** Removes those settings from messages, such as a task's error from the default log driver. Undefined for none. */

@@ -273,6 +273,15 @@ export {
   type RetentionRule,
 } from './backups/snapshot-tidying.ts';
 export {
+  type Artifact,
+  ARTIFACT_TAG,
+  artifactTag,
+  FILE_BACKUP_TAG,
+  findUnneededArtifacts,
+  needTag,
+  savedArtifacts,
+} from './backups/artifact-snapshots.ts';
+export {
   ADOPTION,
   copiesNewerThan,
   copyRecordsOf,
@@ -298,6 +307,7 @@ export {
   latestSnapshot,
   RECEIPT_TAG,
   type RepositorySnapshot,
+  runTagOf,
   setOf,
   shortSnapshotId,
   snapshotTag,

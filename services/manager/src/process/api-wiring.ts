@@ -50,6 +50,8 @@ import { dockerApiDialer, taskApiHandlers } from '../api/tunnels/api-connections
 import { dialAsCaller, transfersLayers } from '../api/tunnels/tunnel-access.ts';
 import { TunnelBroker } from '../engines/pool/tunnel-broker.ts';
 import type { UsageMonitor } from '../monitoring/usage/usage-monitor.ts';
+import { ArtifactRestorer } from '../volumes/backups/artifacts/artifact-restorer.ts';
+import type { RepositoryUpkeep } from '../volumes/backups/repository-upkeep.ts';
 import { OperationProgress } from '../volumes/local-volumes/operation-progress.ts';
 import { createHealthHandlers } from './health.ts';
 import { LeaderLink } from './leader-link.ts';
@@ -79,6 +81,7 @@ export class ApiWiring {
     dispatcher: new WhileLeading<Dispatcher>(),
     logBroker: new WhileLeading<LogBroker>(),
     usageMonitor: new WhileLeading<UsageMonitor>(),
+    repositoryUpkeep: new WhileLeading<RepositoryUpkeep>(),
   };
   private readonly options: ClusterRuntimeOptions;
 
@@ -135,6 +138,7 @@ export class ApiWiring {
       subscribeLogs: logSubscriber(logBroker, store, this.history, clock),
       history: this.history,
       watchUsage: (...call) => this.watchUsage(...call),
+      repositoryUpkeep: this.leading.repositoryUpkeep.current,
       dialNode: tunnels.dialNode,
       dialDockerApi: dockerApiDialer(options.dockerApi),
       findRedisProblem: (settings, signal) => findRedisProblem(store.view, settings, signal),
@@ -200,7 +204,9 @@ export class ApiWiring {
   private serveImages(dial: RelayDependencies['dial']): ImageSupply {
     const { pool } = this;
     const { clock, logger } = this.options;
+    const backups = new ArtifactRestorer({ ...this.options, pool, store: this.store });
     const images = new ImageSupply({
+      backups,
       pool,
       clock,
       logger,
@@ -214,7 +220,7 @@ export class ApiWiring {
       (await access.read(context)).get('task', id);
     const serviceOf = (id: string): Service | undefined => this.store.view.get('service', id);
     const tasksOf = (id: string): readonly Task[] => this.store.view.tasksOfService(id);
-    const handlers = imageFetchHandlers({ pool, images, taskOf, serviceOf, tasksOf, clock });
+    const handlers = imageFetchHandlers({ pool, images, backups, taskOf, serviceOf, tasksOf, clock });
     this.serve<ImageCopiesMethods>('ImageCopies', handlers);
     return images;
   }

@@ -64,7 +64,9 @@ export function createLeaderComponents(options: LeaderOptions, wiring: LeaderWir
     new VolumeController({ ...dependencies, ask: async (...question) => dispatcher.ask(...question), observer }),
     new ContainerController({ ...dependencies, engines: new EngineObserver(pool) }),
     ...createMoveComponents(volumeData),
-    ...createBackupComponents({ ...volumeData, ...steady, captureState: () => store.captureState() }),
+    ...createBackupComponents({ ...volumeData, ...steady, captureState: () => store.captureState() }, (upkeep) =>
+      leading.repositoryUpkeep.hold(upkeep),
+    ),
     new RevisionController({ ...steady, control: wiring.api.Control }),
     new CertificateController({ ...steady, signer, observer, loadAcme }),
     new Notifier({ ...steady, send: sendRequest }),

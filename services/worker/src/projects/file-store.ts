@@ -60,12 +60,14 @@ export class FileStore {
     request: (lacking: readonly SentFile[]) => Promise<(file: SentFile) => AsyncIterable<Uint8Array>>,
   ): Promise<string> {
     return this.writing(stack, async () => {
-      const lacking = new Map<string, SentFile>();
+      const lacking = new Set<SentFile>();
       await forEach(filesIn(set), async (file) => {
         const found = await fs.stat(this.blobOf(stack, file)).catch(() => undefined);
-        if (found?.size !== file.size) lacking.set(`${file.digest} ${file.size}`, file);
+        if (found?.size !== file.size) lacking.add(file);
       });
-      const files = [...lacking.values()];
+      // In the order of the set, because a backup can only be read from its start.
+      const ordered = filesIn(set).filter((file) => lacking.has(file));
+      const files = [...new Map(ordered.map((file) => [`${file.digest} ${file.size}`, file])).values()];
       await this.requireRoom(files);
       const contentOf = await request(files);
       for (const file of files) await writeWhole(this.blobOf(stack, file), contentOf(file));

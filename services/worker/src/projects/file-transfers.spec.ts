@@ -1,7 +1,15 @@
 import { createHash } from 'node:crypto';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir, userInfo } from 'node:os';
-import { FileChannel, idOfSet, relayTransfer, sendFiles } from '@skep/adapter-docker/transfer';
+import { Readable } from 'node:stream';
+import {
+  FileChannel,
+  idOfSet,
+  recordFiles,
+  relayTransfer,
+  replayRecording,
+  sendFiles,
+} from '@skep/adapter-docker/transfer';
 import { expect, it, onTestFinished } from 'vitest';
 import { FileStore } from './file-store.ts';
 import { openFileTransfer } from './file-transfers.ts';
@@ -31,6 +39,18 @@ function aNode() {
 it('takes only the files that the stack lacks', async () => {
   const { send } = aNode();
   expect([await send(FIRST), await send(SECOND), await send(SECOND, 'blog')]).toEqual([['a', 'b'], ['c'], ['a', 'c']]);
+});
+
+it('restores a recorded set in one reading, to a node that has some of its files', async () => {
+  const [source, target] = [aNode(), aNode()];
+  const files = Array.from({ length: 40 }, (_, index) => file(`f${index}`));
+  const set = setOf(file('a'), ...files, { ...file(''), path: 'empty' });
+  await Promise.all([source.send(set), target.send(FIRST)]);
+  const recording = await Array.fromAsync(
+    recordFiles(source.open({ stack: 'shop', sentFilesId: idOfSet(set) }), idOfSet(set)),
+  );
+  const filesId = await replayRecording(target.open({ stack: 'shop' }), () => Readable.from(recording.splice(0)));
+  expect(readFileSync(`${await target.store.unpack({ stack: 'shop', filesId }, userInfo())}/f39`, 'utf8')).toBe('f39');
 });
 
 it('copies a set to another node', async () => {

@@ -64,6 +64,7 @@ export function createLeader({ process, machineOf, ...parts }: SimLeaderDependen
     dispatcher: new WhileLeading<Dispatcher>(),
     logBroker: new WhileLeading<never>(),
     usageMonitor: new WhileLeading<never>(),
+    repositoryUpkeep: new WhileLeading<never>(),
   };
   const dispatcher = (): Dispatcher => mustExist(leading.dispatcher.current(), 'a running dispatcher');
   const shared = { ...parts, pool, selfNodeId: NODE_ID, ownPorts: [], volumeProgress: new OperationProgress() };
@@ -89,7 +90,7 @@ export function createLeader({ process, machineOf, ...parts }: SimLeaderDependen
     raft: { removeMember: unsimulated, giveUpLeadership: unsimulated, captureState: unsimulated },
     ...{ createJoinToken: unsimulated, createRotation: unsimulated, findRedisProblem: unsimulated },
     ...{ openDashboardPort: unsimulated, replaceSession: unsimulated, subscribeLogs: unsimulated },
-    ...{ watchUsage: unsimulated, dialNode: unsimulated, dialDockerApi: unsimulated },
+    ...{ watchUsage: unsimulated, dialNode: unsimulated, dialDockerApi: unsimulated, repositoryUpkeep: unsimulated },
   });
   const all = createLeaderComponents(
     { ...parts, signer, metrics: METRICS },

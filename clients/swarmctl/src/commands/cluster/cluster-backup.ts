@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import { backUpArtifacts, FILE_LACKS_ARTIFACTS } from '../../backup/artifact-backup.ts';
 import { saveBackup } from '../../backup/backup-file.ts';
 import { addPassphraseFlag, type PassphraseFlags, readPassphrase } from '../../backup/passphrase.ts';
 import { withConnection } from '../../client/connection.ts';
@@ -22,6 +23,9 @@ export function addClusterBackup(parent: Command, terminal: Terminal): void {
 A backup is a consistent snapshot that includes every change acknowledged before it. Take it on any running manager.
 Without a quorum, "swarmctl --stale cluster backup FILE" saves the local state of one manager.
 
+The file has no volumes, images or project files. If the cluster has a backup repository, the command then saves the
+images and project files that only the cluster has there.
+
 Examples:
   swarmctl cluster backup --passphrase-file /root/passphrase cluster.backup
   swarmctl cluster backup verify cluster.backup`,
@@ -32,8 +36,9 @@ Examples:
       const { header, sizeBytes } = await saveBackup(connection, file, passphrase);
       const which = `cluster ${header.clusterId} at log index ${header.appliedIndex}`;
       printLine(terminal.out, `Saved ${which} to ${file}: ${sizeBytes} bytes of state.`);
-      if (header.stale)
-        printLine(terminal.err, 'This backup was taken without a quorum and may lack the latest changes.');
+      if (!header.stale) return backUpArtifacts(connection, terminal);
+      printLine(terminal.err, 'This backup was taken without a quorum and may lack the latest changes.');
+      printLine(terminal.err, `${FILE_LACKS_ARTIFACTS}, and none were saved in the backup repository.`);
     });
   });
   addVerify(command, terminal);

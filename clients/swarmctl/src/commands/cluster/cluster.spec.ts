@@ -100,6 +100,24 @@ describe('cluster backup', () => {
     });
   });
 
+  it.each([
+    [
+      'one image',
+      (out) => out.write({ subject: 'the image of service web', error: 'It is lost.' }),
+      /^warning: .*service web. It is lost/,
+    ],
+    [
+      'any image',
+      () => Promise.reject(new RpcError('failed-precondition', 'No repository.')),
+      /^warning: The file has no images.*No repository/,
+    ],
+  ])('succeeds with a warning if the repository cannot get %s', async (_, answer, warning) => {
+    await serveBackup();
+    manager.backups.backUpArtifacts = (_request, _context, out) => answer(out);
+    const done = await swarmctl(['cluster', 'backup', '--passphrase-file', passphraseFile, inDirectory('new')]);
+    expect(done).toMatchObject({ code: 0, err: expect.stringMatching(warning) });
+  });
+
   it('takes the passphrase from the environment or asks for it twice', async () => {
     await serveBackup();
     const environment = { SKEP_BACKUP_PASSPHRASE: 'correct horse' };

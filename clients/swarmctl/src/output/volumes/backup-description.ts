@@ -15,7 +15,7 @@ export function describeBackupSettings(cluster: Cluster): readonly Pair[] {
     ['Prune error', backups?.pruneError],
     ['State backups', state && describePlan(state.schedule, state.retention)],
     ['Last state backup', state && (atMs === undefined ? 'never' : `${new Date(atMs).toISOString()}${place}`)],
-    ['State backup error', run?.error],
+    ['State backup error', run?.unsaved ?? run?.error],
   ];
 }
 

@@ -7,3 +7,5 @@ export { toTransferError, TransferError } from './transfer-error.ts';
 export { FileChannel, fileReaderOf, idOfSet, sendFiles } from './file-transfer.ts';
 export { requireRoom } from './disk-room.ts';
 export type { Message } from './channel.ts';
+export { recordFiles, recordImage } from './recording.ts';
+export { replayRecording } from './replay.ts';

@@ -222,6 +222,7 @@ export const OPERATOR_METHODS: MethodTable = {
   },
   Backups: {
     updateBackupSettings: { ...WRITE, ...ADMIN, object: 'cluster' },
+    backUpArtifacts: { ...WRITE, ...ADMIN, object: 'cluster' },
     backUpVolume: CHANGE_VOLUME,
     listVolumeBackups: { ...VIEW, ...LEADER_READ, object: 'pin', scope: inHandler, filter: filters.backupList },
     restoreVolume: CHANGE_VOLUME,

@@ -6,6 +6,7 @@ import { computeActivities } from '../../monitoring/problems/activities.ts';
 import { withEarlierKind } from '../../monitoring/problems/problem.ts';
 import { problemsOf } from '../../monitoring/problems/problems.ts';
 import { countUnscheduledVolumes } from '../../monitoring/problems/unscheduled-volumes.ts';
+import type { ArtifactBackupDependencies } from './backups/artifact-backup.ts';
 import { backupHandlers } from './backups/backup-handlers.ts';
 import type { ControlDependencies } from './base/control-dependencies.ts';
 import { StoreAccess } from './base/store-access.ts';
@@ -38,6 +39,7 @@ export type OperatorApi = { readonly [S in keyof OperatorServices]: RpcHandlers<
 export interface OperatorApiDependencies
   extends ControlDependencies,
     ArchiveSettingsDependencies,
+    ArtifactBackupDependencies,
     ContainerDependencies,
     VolumeDataDependencies,
     UserDependencies,

@@ -5,7 +5,7 @@ import { type CallContext, type Clock, RpcError, type RpcHandlers } from '@skep/
 import type { EnginePool } from '../pool/engine-pool.ts';
 import { computePrecedents } from './image-precedents.ts';
 import type { CopyProgress } from './image-relay.ts';
-import type { ImageSupply } from './image-supply.ts';
+import type { ArtifactBackups, ImageSupply } from './image-supply.ts';
 import { type FilePool, spreadFiles, takeInventory } from '../projects/file-copies.ts';
 
 const PROGRESS_PERIOD_MS = 1_000;
@@ -13,6 +13,7 @@ const PROGRESS_PERIOD_MS = 1_000;
 export interface ImageFetchDependencies {
   readonly pool: Pick<EnginePool, 'engine'> & FilePool;
   readonly images: Pick<ImageSupply, 'ensure' | 'copyPinned' | 'copyPrecedent'>;
+  readonly backups: ArtifactBackups;
   readonly taskOf: (taskId: string, context: CallContext) => Promise<Task | undefined>;
   readonly serviceOf: (serviceId: string) => Service | undefined;
   readonly tasksOf: (serviceId: string) => readonly Task[];
@@ -21,7 +22,7 @@ export interface ImageFetchDependencies {
 
 /** Serves the nodes' requests for images. A node gets only the images of its own tasks and of their services. */
 export function imageFetchHandlers(dependencies: ImageFetchDependencies): RpcHandlers<ImageCopiesMethods> {
-  const { pool, images, taskOf, serviceOf, tasksOf, clock } = dependencies;
+  const { pool, images, backups, taskOf, serviceOf, tasksOf, clock } = dependencies;
   const ownTask = async (taskId: string, context: CallContext): Promise<Task> => {
     const { caller } = context;
     const task = await taskOf(taskId, context);
@@ -36,6 +37,12 @@ export function imageFetchHandlers(dependencies: ImageFetchDependencies): RpcHan
       const inventory = await takeInventory(pool, context.signal);
       const { nodeIds, failures } = await spreadFiles(pool, inventory, { ...files, nodeIds: [nodeId] }, context.signal);
       if (nodeIds.includes(nodeId)) return {};
+      try {
+        if (nodeIds.length === 0 && (await backups.restore(files, pool.engine(nodeId), { signal: context.signal })))
+          return {};
+      } catch (error) {
+        throw error instanceof DockerError ? new RpcError('unavailable', error.message) : error;
+      }
       throw new RpcError('unavailable', failures[nodeId] ?? 'no node that answers has them. Deploy the stack again');
     },
     fetchImage: async ({ taskId, image: requested, acceptsUnnamed, pinnedId }, context, out) => {

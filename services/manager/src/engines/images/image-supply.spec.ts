@@ -70,6 +70,7 @@ async function poolOf(...engines: Engine[]) {
     transfersLayers: () => false,
     neededIds: () => new Set(),
     listNames: async () => [],
+    backups: { restore: async () => undefined },
   });
   const target = pool.engine(String(engines.length - 1));
   const ensure = (signal = NEVER, isForTask = false) => images.ensure(target, 'app', { signal, isForTask });

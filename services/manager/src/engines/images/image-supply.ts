@@ -1,6 +1,7 @@
+import { Permits } from '@skep/adapter-system';
 import type { ImageName } from '@skep/contracts';
 import { DockerError, type InventoryImage, repositoryOf } from '@skep/docker-api';
-import { listedImageName, parseImageReference } from '@skep/objects';
+import { type Artifact, keepNameOf, listedImageName, parseImageReference } from '@skep/objects';
 import { completeOperation, inspectImage, keepImages, tagImage } from '../pool/engine-images.ts';
 import type { EnginePool } from '../pool/engine-pool.ts';
 import { ImageCatalog, type ImageCatalogDependencies, type ImageScan } from './image-catalog.ts';
@@ -24,15 +25,29 @@ export interface SupplyOptions extends CopyOptions {
   readonly isForTask?: boolean;
 }
 
+/** The last source of an image or of sent files. */
+export interface ArtifactBackups {
+  /** Resolves with its ID on the node, or undefined if no backup has it. Throws DockerError. */
+  restore(artifact: Artifact, target: NodeEngine, options: CopyOptions): Promise<string | undefined>;
+}
+
+interface ImageSupplyDependencies extends ImageCatalogDependencies, Omit<ImageCopierDependencies, 'pool'> {
+  readonly backups: ArtifactBackups;
+}
+
 /** Makes a reference mean the same image on one engine as in the cluster. */
 export class ImageSupply {
   readonly catalog: ImageCatalog;
   private readonly pool: EnginePool;
   private readonly copier: ImageCopier;
   private readonly neededIds: ImageCopierDependencies['neededIds'];
+  private readonly backups: ArtifactBackups;
+  /** By image ID. One node gets the image from the backups, and the others from that node. */
+  private readonly restores = new Map<string, { readonly turn: Permits; userCount: number }>();
   private readonly lookUps = new Map<string, Promise<ImageScan>>();
 
-  constructor(dependencies: ImageCatalogDependencies & Omit<ImageCopierDependencies, 'pool'>) {
+  constructor(dependencies: ImageSupplyDependencies) {
+    this.backups = dependencies.backups;
     this.pool = dependencies.pool;
     this.catalog = new ImageCatalog(dependencies);
     this.copier = new ImageCopier(dependencies);
@@ -61,6 +76,9 @@ export class ImageSupply {
     const scan = await (isLastResort ? this.sharedLookUp(reference) : this.catalog.lookUp(reference, signal));
     const image = scan.inventory.find(reference) ?? scan.inventory.equivalentsOf(record?.imageId ?? '')[0];
     if (image === undefined) {
+      const restoredId = isOwnName(record) ? await this.restore(engine, record.imageId, options) : undefined;
+      if (restoredId !== undefined)
+        return this.giveName(engine, restoredId, { reference, name: record?.id, record }, options);
       refuseLost(reference, scan);
       return false;
     }
@@ -76,6 +94,17 @@ export class ImageSupply {
     if (options.isForTask === true && !isRecorded && mayBePrivate(image, name)) return false;
     const isThere = image.copies.some(({ nodeId }) => nodeId === engine.nodeId);
     const localId = isThere ? image.id : await this.copier.copy(record?.imageId || image.id, engine, options);
+    return this.giveName(engine, localId, { reference, name, record }, options);
+  }
+
+  /** `record` is the name's from before the copy. */
+  private async giveName(
+    engine: NodeEngine,
+    localId: string,
+    { reference, name, record }: { reference: string; name: string | undefined; record: ImageName | undefined },
+    options: SupplyOptions,
+  ): Promise<boolean> {
+    const { signal } = options;
     if (name === undefined) return true;
     // A rebuild during the copy wins.
     const current = await this.catalog.recordOf(name, signal);
@@ -98,11 +127,14 @@ export class ImageSupply {
     const known = await this.catalog.recordOf(reference, signal);
     if (known?.imageId === imageId && known.inRegistry) return undefined;
     const { inventory, silent } = await this.sharedLookUp(imageId);
-    if (inventory.equivalentsOf(imageId).length === 0) {
+    const isLost = inventory.equivalentsOf(imageId).length === 0;
+    const localId = await (isLost
+      ? this.restore(engine, imageId, options)
+      : this.copier.copy(imageId, engine, options));
+    if (localId === undefined) {
       const subject = `image ${reference} (${shortId(imageId)}) was built or loaded in the cluster`;
       throw lostImage(subject, silent, 'Build or load it again, and then deploy again or update with --force');
     }
-    const localId = await this.copier.copy(imageId, engine, options);
     const record = await this.catalog.recordOf(reference, signal);
     if (record?.imageId === imageId) await tagImage(engine, localId, record.id, signal);
     return localId;
@@ -125,6 +157,26 @@ export class ImageSupply {
     });
     const imageId = await findPrecedentImage(candidates, reference, options.signal);
     return imageId === undefined ? undefined : await this.copier.copy(imageId, engine, options);
+  }
+
+  /** For an image that no node was found to have. Returns its ID on the engine, or undefined if no backup has it. */
+  private async restore(engine: NodeEngine, imageId: string, options: CopyOptions): Promise<string | undefined> {
+    const { signal } = options;
+    const shared = this.restores.get(imageId) ?? { turn: new Permits(1), userCount: 0 };
+    this.restores.set(imageId, shared);
+    shared.userCount += 1;
+    try {
+      return await shared.turn.hold(signal, async () => {
+        const { inventory } = await this.catalog.lookUp(imageId, signal);
+        if (inventory.equivalentsOf(imageId).length > 0) return this.copier.copy(imageId, engine, options);
+        const localId = await this.backups.restore({ imageId }, engine, options);
+        if (localId !== undefined) await tagImage(engine, localId, keepNameOf(imageId), signal);
+        return localId;
+      });
+    } finally {
+      shared.userCount -= 1;
+      if (shared.userCount === 0) this.restores.delete(imageId);
+    }
   }
 
   /** A service with a misspelt image makes every node ask, and each question would go to every node. */

@@ -54,7 +54,15 @@ export function backupProblems(view: StoreView, nowMs: number): readonly Problem
       ...divergenceProblems(view, pin),
       ...pinProblems(view, pin, nowMs),
     ]);
-  return [...volumes, ...verifications, ...state, ...pins];
+  return [...volumes, ...verifications, ...state, ...unsavedProblems(view), ...pins];
+}
+
+function unsavedProblems(view: StoreView): readonly Problem[] {
+  const reason = view.cluster()?.backups?.state?.runs.find(({ error }) => error === '')?.unsaved;
+  if (reason === undefined) return [];
+  const about = { kind: 'backup', key: 'unsaved', severity: 'warning', subject: 'cluster' } as const;
+  const title = 'The last backup of the cluster lacks images or project files';
+  return [toProblem({ ...about, title, reason, command: 'swarmctl cluster inspect --pretty' })];
 }
 
 function commandProblems(view: StoreView, { id, stack = '' }: VolumePin): readonly Problem[] {

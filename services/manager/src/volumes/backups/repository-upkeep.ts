@@ -1,14 +1,22 @@
-import { sealBackup } from '@skep/adapter-manager-state/backup';
+import { Permits } from '@skep/adapter-system';
 import { backOffMs, messageOf, mustExist } from '@skep/base';
-import type { BackupScheduleStatus, BackupSettings, StateBackupRun, StateBackups, VolumePin } from '@skep/contracts';
-import { computeScheduleStep, repositoryDirectoryOf, snapshotTag } from '@skep/objects';
+import type {
+  BackUpArtifactsResponse,
+  BackupScheduleStatus,
+  BackupSettings,
+  StateBackupRun,
+  StateBackups,
+  VolumePin,
+} from '@skep/contracts';
+import { computeScheduleStep, repositoryDirectoryOf } from '@skep/objects';
 import { type ChangeEvent, updateOf, writeOf } from '@skep/store';
 import type { NodeEngine } from '../../engines/pool/node-engine.ts';
 import { CLUSTER_KEY, KeyedJobs } from '../../state/reconcile/keyed-jobs.ts';
 import { proposeChanges, proposeUntilApplied } from '../../state/reconcile/propose-changes.ts';
-import { PRODUCT_VERSION } from '../../version.ts';
 import { Interruption } from '../local-volumes/operation-errors.ts';
-import type { VolumeDataContext } from '../local-volumes/volume-data-context.ts';
+import { ArtifactSaver } from './artifacts/artifact-saver.ts';
+import type { UsedArtifact } from './artifacts/used-artifacts.ts';
+import { type BackupWriters, type ClusterBackupContext, saveArtifacts, saveState } from './cluster-backup.ts';
 import type { RepositoryTurns } from './repository-turns.ts';
 import { onAnyNode, onAnyNodePatiently, ResticUnavailable } from './restic/any-node.ts';
 import { openRepository } from './restic/opening.ts';
@@ -17,9 +25,7 @@ import { type LockContext, UPKEEP_ID, unlessLocked } from './restic/repository-l
 import { Restic, ResticFailure } from './restic/restic.ts';
 import { SnapshotWriter } from './restic/snapshot-writer.ts';
 import { type Tidying, tidyRepository } from './restic/tidying.ts';
-import { stateMessages } from './state-messages.ts';
 
-const STATE_FILE = 'cluster.backup';
 const STATE_RUNS_MAX = 10;
 const ERROR_LENGTH_MAX = 2_000;
 const PRUNE_PERIOD_MS = 7 * 24 * 3_600_000;
@@ -30,27 +36,47 @@ const TIDY_RETRY_MS_MAX = 10 * 60_000;
 const PRUNE_RETRY_MS = 10 * 60_000;
 /** A stalled storage must not hold up the backups that wait for a prune, or the next backup of the state. */
 const PRUNE_DEADLINE_MS = 5 * 3_600_000;
-const STATE_DEADLINE_MS = 3_600_000;
+const STATE_DEADLINE_MS = 2 * 3_600_000;
+/** Leaves the rest of that time to the state. */
+const ARTIFACTS_DEADLINE_MS = 3_600_000;
 const STATE_ID = 'state';
 const BARRIER_DEADLINE_MS = 10_000;
 
-export interface UpkeepContext extends VolumeDataContext {
-  readonly captureState: () => Parameters<typeof stateMessages>[1];
-}
+type StateResult = Omit<StateBackupRun, 'endedAtMs'>;
 
 /**
  * Runs on the leader. Backs up the cluster's state on its schedule, tidies the repository after backups that could not,
  * and prunes it once a week.
  */
-export class RepositoryUpkeep extends KeyedJobs<UpkeepContext & LockContext> {
+export class RepositoryUpkeep extends KeyedJobs<ClusterBackupContext & LockContext> {
   readonly name = 'backup-repository';
   private readonly notBeforeMs = { tidy: 0, prune: 0 };
+  private readonly writing = new Permits(1);
   private tidyFailureCount = 0;
   /** The node whose backup of the state is not tagged yet. */
   private untidyNodeId: string | undefined;
 
-  constructor(context: UpkeepContext, turns: RepositoryTurns) {
+  constructor(context: ClusterBackupContext, turns: RepositoryTurns) {
     super({ ...context, turns });
+  }
+
+  /** For a backup whose state goes to a file. Rejects with OperationFailure if the repository cannot be used. */
+  backUpArtifacts(
+    artifacts: readonly UsedArtifact[],
+    within: AbortSignal,
+  ): Promise<readonly BackUpArtifactsResponse[]> {
+    const { store, pool } = this.dependencies;
+    const { id } = mustExist(store.view.cluster(), 'the cluster');
+    const signal = AbortSignal.any([within, AbortSignal.timeout(STATE_DEADLINE_MS)]);
+    const deadline = AbortSignal.timeout(ARTIFACTS_DEADLINE_MS);
+    return onAnyNode(pool.engines(), async (engine) => {
+      const results = await this.write(engine, { signal, deadline }, (writers) =>
+        saveArtifacts(id, writers, artifacts),
+      );
+      this.untidyNodeId = engine.nodeId;
+      this.mark(CLUSTER_KEY);
+      return results;
+    });
   }
 
   protected override follow({ kind, object }: ChangeEvent): void {
@@ -74,45 +100,55 @@ export class RepositoryUpkeep extends KeyedJobs<UpkeepContext & LockContext> {
     if (state === undefined) return undefined;
     const step = computeScheduleStep(state.schedule, state.status, clock.wallTimeMs());
     if (step.kind === 'wait') return step.untilMs;
-    let result = step.kind === 'miss' ? { snapshotId: '', error: step.error } : undefined;
+    let result: StateResult | undefined = step.kind === 'miss' ? { snapshotId: '', error: step.error } : undefined;
     if (step.kind === 'run') {
-      result = await this.backUpState(state, AbortSignal.any([signal, AbortSignal.timeout(STATE_DEADLINE_MS)])).then(
-        (snapshotId) => ({ snapshotId, error: '' }),
+      result = await this.backUpState(state, AbortSignal.any([signal, AbortSignal.timeout(STATE_DEADLINE_MS)])).catch(
         (error: unknown) => ({ snapshotId: '', error: messageOf(error).slice(0, ERROR_LENGTH_MAX) }),
       );
     }
     signal.throwIfAborted();
-    if (result !== undefined) logger[result.error === '' ? 'info' : 'warn']('state-backup-ended', result);
+    if (result !== undefined) logger[result.error || result.unsaved ? 'warn' : 'info']('state-backup-ended', result);
     const endedAtMs = clock.wallTimeMs();
     const [status, run] = [{ ...step.status, handledUntilMs: endedAtMs }, result && { ...result, endedAtMs }];
     await this.update(signal, (now) => ({ ...now, ...(now.state && { state: withRun(now.state, status, run) }) }));
     return undefined;
   }
 
-  private async backUpState({ passphraseSecretId }: StateBackups, signal: AbortSignal): Promise<string> {
-    const { store, clock, turns } = this.dependencies;
-    const cluster = mustExist(store.view.cluster(), 'the cluster');
-    const passphrase = readPassword(store.view, passphraseSecretId);
-    const nodeId = store.members().find(({ raftId }) => raftId === store.leadership().leaderRaftId)?.nodeId ?? '';
-    const produce = (): AsyncIterable<Uint8Array> => {
-      const origin = { takenAtMs: clock.wallTimeMs(), nodeId, version: PRODUCT_VERSION, stale: false };
-      return sealBackup(stateMessages(cluster, this.dependencies.captureState(), origin), passphrase);
-    };
-    const tags = ['state', snapshotTag('cluster', cluster.id)];
-    const saveOn = async (engine: NodeEngine): Promise<string> => {
-      const restic = this.resticOn(engine, signal, STATE_ID);
-      const writer = new SnapshotWriter(this.dependencies, restic);
-      const { snapshotId } = await turns.share(signal, async () => {
-        await openRepository(store.view, restic);
-        const draft = await writer.saveStream(STATE_FILE, produce, { tags });
-        await writer.commit(cluster.id, [draft]);
-        return draft;
-      });
+  private async backUpState({ passphraseSecretId }: StateBackups, signal: AbortSignal): Promise<StateResult> {
+    const passphrase = readPassword(this.dependencies.store.view, passphraseSecretId);
+    const deadline = AbortSignal.timeout(ARTIFACTS_DEADLINE_MS);
+    const saveOn = async (engine: NodeEngine): Promise<StateResult> => {
+      const { snapshotId, unsaved } = await this.write(engine, { signal, deadline }, (writers) =>
+        saveState(this.dependencies, writers, passphrase),
+      );
       const { isComplete, snapshots } = await this.tidy(engine, [], signal);
       this.untidyNodeId = isComplete ? undefined : engine.nodeId;
-      return snapshots.find(({ formerId }) => formerId?.startsWith(snapshotId))?.id ?? snapshotId;
+      return {
+        snapshotId: snapshots.find(({ formerId }) => formerId?.startsWith(snapshotId))?.id ?? snapshotId,
+        error: '',
+        ...(unsaved !== '' && { unsaved: unsaved.slice(0, ERROR_LENGTH_MAX) }),
+      };
     };
     return onAnyNodePatiently(this.dependencies, saveOn, signal);
+  }
+
+  /** Runs one backup of the cluster at a time, during which nothing is forgotten. `deadline` is for its artifacts. */
+  private write<T>(
+    engine: NodeEngine,
+    { signal, deadline }: Record<'signal' | 'deadline', AbortSignal>,
+    work: (writers: BackupWriters) => Promise<T>,
+  ): Promise<T> {
+    const context = this.dependencies;
+    const open = async (): Promise<T> => {
+      const restic = this.resticOn(engine, signal, STATE_ID);
+      const snapshots = (await openRepository(context.store.view, restic)) ?? [];
+      const limited = this.resticOn(engine, AbortSignal.any([signal, deadline]), STATE_ID);
+      return work({
+        writer: new SnapshotWriter(context, restic),
+        saver: new ArtifactSaver(context, limited, snapshots),
+      });
+    };
+    return this.writing.hold(signal, () => context.turns.share(signal, open));
   }
 
   private async maybeTidy(signal: AbortSignal): Promise<void> {

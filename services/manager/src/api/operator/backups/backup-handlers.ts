@@ -15,6 +15,7 @@ import { deny, refuseBelowLevel } from '../base/errors.ts';
 import type { ReviewedContext, StoreAccess } from '../base/store-access.ts';
 import type { VolumeDataDependencies } from '../base/volume-data-dependencies.ts';
 import { resolvePin } from '../local-volumes/resolve-pin.ts';
+import { artifactBackup, type ArtifactBackupDependencies } from './artifact-backup.ts';
 import { planBackup } from './backup-plan.ts';
 import { fileFetcher } from './file-fetch.ts';
 import { enginesFor, RepositoryQueries } from './repository-queries.ts';
@@ -26,7 +27,7 @@ import { planVerification } from './verification-plan.ts';
 
 export function backupHandlers(
   access: StoreAccess,
-  dependencies: ControlDependencies & VolumeDataDependencies,
+  dependencies: ControlDependencies & VolumeDataDependencies & ArtifactBackupDependencies,
 ): RpcHandlers<BackupsMethods> {
   const { store, clock, random, guard, pool, selfNodeId } = dependencies;
   const queries = new RepositoryQueries(dependencies);
@@ -43,6 +44,7 @@ export function backupHandlers(
       }
     };
   return {
+    backUpArtifacts: artifactBackup(access, dependencies),
     fetchBackupFiles: fileFetcher(access, dependencies, queries),
 
     updateBackupSettings: handle(async (request, context, view) => {

@@ -5,7 +5,7 @@ import { DockerError } from '@skep/docker-api';
 import { shortSnapshotId } from '@skep/objects';
 import { RpcError, type RpcHandlers, type StreamOutput } from '@skep/ports';
 import { LEVEL_OF_TASK_PINS } from '@skep/store';
-import { TrailedCommand } from '../../../volumes/backups/trailed-command.ts';
+import { outputOf, type Reader } from '../../../volumes/backups/restic/streamed-output.ts';
 import { repositoryOf } from '../../../volumes/backups/restic/repository.ts';
 import { Restic } from '../../../volumes/backups/restic/restic.ts';
 import { DATA_PATH, DUMP_FILE } from '../../../volumes/backups/restic/snapshot-writer.ts';
@@ -25,8 +25,6 @@ const PATH_LENGTH_MAX = 4_096;
 const LISTING_LINE_LENGTH_MAX = 1024 * 1024;
 const MESSAGE_BYTES_MAX = 256 * 1024;
 const NO_DATA = new Uint8Array();
-
-type Reader = Pick<Restic, 'start' | 'failure'>;
 
 /** Serves FetchBackupFiles. */
 export function fileFetcher(
@@ -145,22 +143,6 @@ export async function sendContents(
     }
   }
   await out.write({ data: NO_DATA, end: true });
-}
-
-/** Throws at its end unless restic succeeded and nothing was lost. A reader that leaves early kills restic. */
-async function* outputOf(restic: Reader, words: readonly string[], within: AbortSignal): AsyncGenerator<Buffer> {
-  const trailed = new TrailedCommand(['restic', ...words]);
-  const call = { purpose: 'read the backup', command: trailed.command };
-  const over = new AbortController();
-  try {
-    const helper = await restic.start(call, { signal: AbortSignal.any([within, over.signal]) });
-    yield* trailed.output(helper.stdout.iterator({ destroyOnReturn: false }));
-    helper.stdin.end();
-    const { stderr } = await helper.exited;
-    if (trailed.exitCode !== 0) throw restic.failure(call, stderr || 'its output was cut off');
-  } finally {
-    over.abort();
-  }
 }
 
 function parseEntry(line: string): Readonly<Record<string, unknown>> {

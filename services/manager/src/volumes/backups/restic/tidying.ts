@@ -4,14 +4,17 @@ import {
   findDebris,
   findExpired,
   findExpiredBackups,
+  findUnneededArtifacts,
   findUntagged,
   GOOD_TAG,
   type RepositorySnapshot,
   type RetentionRule,
   snapshotTag,
+  toBackupRetention,
   toVolumeSnapshots,
 } from '@skep/objects';
 import type { StoreView } from '@skep/store';
+import { usedArtifacts } from '../artifacts/used-artifacts.ts';
 import { volumesWithPolicies } from '../volume-policies.ts';
 import { type LockContext, unlessLocked } from './repository-locks.ts';
 import type { Restic } from './restic.ts';
@@ -29,7 +32,8 @@ export interface Tidying {
 
 /**
  * Tags the cluster's confirmed snapshots as good, and removes its unfinished ones. Applies the retention of the state
- * and of the `due` volumes. Rejects with ResticFailure for anything but a lock.
+ * and of the `due` volumes, and removes the artifacts that nothing needs. Rejects with ResticFailure for anything but a
+ * lock.
  */
 export async function tidyRepository(context: LockContext, restic: Restic, due: readonly string[]): Promise<Tidying> {
   const { store, turns } = context;
@@ -47,7 +51,11 @@ export async function tidyRepository(context: LockContext, restic: Restic, due: 
       // restic exits with 0 even if it could not change a snapshot.
       snapshots = await restic.snapshots();
     }
-    const unwanted = [...findDebris(snapshots, clusterId), ...expiredIn(store.view, snapshots, due)];
+    const ended = new Set([...findDebris(snapshots, clusterId), ...expiredIn(store.view, snapshots, due)]);
+    const kept = snapshots.filter(({ id }) => !ended.has(id));
+    const retention = toBackupRetention(store.view.cluster()?.backups?.state?.retention);
+    const cluster = { id: clusterId, retention, inUse: usedArtifacts(store.view) };
+    const unwanted = [...ended, ...findUnneededArtifacts(kept, cluster)];
     const ids = unwanted.slice(0, CHANGES_AT_ONCE_MAX.forgotten);
     const isForgotten =
       ids.length === 0 || (await change('remove old snapshots', ['restic', 'forget', '--quiet', ...ids]));
