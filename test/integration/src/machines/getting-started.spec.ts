@@ -3,35 +3,12 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { DataCentre } from './data-centre.ts';
 import { needsPackages } from '../needs-packages.ts';
 import { CHECKOUT, copyDeb } from '../packages.ts';
+import { normalise, patternOf, stepsOf } from '../page-steps.ts';
 import type { SuiteMachine } from '../suite-machine.ts';
 import { buildTutorialImages, NEEDS_PROGRAMS } from './tutorial-images.ts';
 
 const PAGE = readFileSync(`${CHECKOUT}/docs/getting-started.md`, 'utf8').replaceAll('192.0.2.10', '10.77.0.1');
-const OMITTED = '…';
-
-/** The page's `console` blocks: each command with the output below it. */
-const steps = [...PAGE.matchAll(/^```console\n(.*?)^```$/gms)]
-  .flatMap(([, block = '']) => block.split(/^(?=\$ )/m))
-  .map((step) => {
-    const [, command = '', output = ''] = /^\$ (.*?[^\\])\n(.*)$/s.exec(step) ?? [];
-    return { command, output };
-  });
-
-/** An output on one line, because the page wraps long lines, and without what differs between two correct runs. */
-function normalise(output: string): string {
-  return output
-    .replace(/\s+/g, ' ')
-    .replace(/\b(?:[0-9a-z]{25}|[0-9a-f]{12}|[0-9a-f]{8})\b/g, 'ID')
-    .replace(/(?:less than a|about an?|\d+) (?:second|minute)s? ago/gi, 'AGE')
-    .replace(/\d{4}-\d\d-\d\d[T ][\d:]+/g, 'TIME')
-    .replace(/[\d.]+ ?[KM]i?B/g, 'SIZE')
-    .trim();
-}
-
-function patternOf(shown: string): RegExp {
-  const parts = normalise(shown).split(OMITTED);
-  return new RegExp(`^${parts.map((part) => RegExp.escape(part.trim())).join('.*')}$`);
-}
+const steps = stepsOf(PAGE, ['console']);
 
 describe('docs/getting-started.md', { ...NEEDS_PROGRAMS, ...(await needsPackages(['systemd-container'])) }, () => {
   let centre: DataCentre;
