@@ -341,7 +341,7 @@ describe('images in the pool', needsPrograms({ docker: DOCKER, buildx: BUILDX })
     const ofEngines = () =>
       Promise.all(pool.cluster.workers.map(({ host }) => host.engine.json<Usage>('GET', '/system/df')));
     const own = await ofEngines();
-    const usage = JSON.parse((await send('GET', '/system/df')).body) as Usage;
+    const usage = JSON.parse((await send('GET', '/v1.44/system/df')).body) as Usage;
     expect(usage.LayersSize).toBe(own.reduce((sum, { LayersSize }) => sum + LayersSize, 0));
     expect(usage.Images).toHaveLength(new Set(own.flatMap(({ Images }) => Images.map(({ Id }) => Id))).size);
     expect(await must(['system', 'df', '-v'])).toContain('cached');
