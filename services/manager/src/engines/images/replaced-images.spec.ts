@@ -18,9 +18,9 @@ async function fixture() {
   onTestFinished(() => stop.abort());
   const start = (Loop) =>
     void new Loop({ ...cluster, clock, logger: silentLogger(), failures: NO_FAILURES }).run(stop.signal);
-  const push = (name, digit) => {
+  const push = (name, digit, scope) => {
     one.tags.set(name, idOf(digit));
-    return cluster.api.Images.setImageName({ name, imageId: idOf(digit), inRegistry: false }, aCall());
+    return cluster.api.Images.setImageName({ name, imageId: idOf(digit), inRegistry: false, scope }, aCall());
   };
   const specOf = (digit) => withImageId(emptyServiceSpec('web', `app:${digit}`), idOf(digit));
   const service = { ...aService(), spec: specOf(1) };
@@ -71,6 +71,15 @@ it('keeps a release that the service has returned to', async () => {
   await clock.advance(2_000);
   remove();
   expect(await namesLater()).toEqual(['app:1']);
+});
+
+it('keeps a name under which another stack has an image that never ran', async () => {
+  const { push, remove, namesLater } = await fixture();
+  await push('app:1', 3, { stacks: ['blog'] });
+  await push('app:1', 1, { stacks: ['shop'] });
+  await namesLater();
+  remove();
+  expect(await namesLater()).toEqual(['app:1', 'app:2']);
 });
 
 it.each([1, 3])('keeps a name that is pushed again, with image %i', async (digit) => {

@@ -19,8 +19,12 @@ export function computeReplacedNames(view: StoreView): readonly ImageName[] {
   const current = new Set(services.map(({ spec }) => keyOf(spec.task.container)));
   const former = new Set(services.flatMap(formerImagesOf).map(keyOf));
   return records.flatMap(({ replaced = false, ...record }) => {
-    const key = `${repositoryOf(record.id)} ${record.imageId}`;
-    const isReplaced = !current.has(key) && !record.id.endsWith(':latest') && (replaced || former.has(key));
+    // A name can mean another image for each stack, and goes for all of them at once.
+    const keys = [record, ...(record.owners?.images ?? [])].map(
+      ({ imageId }) => `${repositoryOf(record.id)} ${imageId}`,
+    );
+    const isCurrent = record.id.endsWith(':latest') || keys.some((key) => current.has(key));
+    const isReplaced = !isCurrent && (replaced || keys.every((key) => former.has(key)));
     return isReplaced === replaced ? [] : { ...record, ...(isReplaced && { replaced: true }) };
   });
 }
