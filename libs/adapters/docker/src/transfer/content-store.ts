@@ -23,6 +23,8 @@ export interface Blobs {
 export interface StoredImage {
   readonly root: Descriptor;
   readonly variants: readonly ImageVariant[];
+  /** The architectures of the other variants. */
+  readonly incomplete: readonly string[];
   readonly documents: Documents;
 }
 
@@ -99,7 +101,8 @@ export async function readStoredImage(blobs: Blobs, imageId: string): Promise<St
     if (sizes.includes(undefined)) documents.delete(variant.manifest.digest);
     else variants.push(variant);
   }
-  return { root, variants, documents };
+  const incomplete = found.variants.filter((one) => !variants.includes(one)).map(({ architecture }) => architecture);
+  return { root, variants, incomplete, documents };
 }
 
 function fieldOf<T>(message: Uint8Array, wanted: number, read: (reader: PbfReader) => T): T | undefined {

@@ -23,6 +23,8 @@ export interface ImageOffer {
   readonly documents: readonly string[];
   /** The classic store keeps no manifest, so the source has written one. Its layers' sizes are estimates. */
   readonly isClassic: boolean;
+  /** The architectures that are left out because the source lacks some of their layers. */
+  readonly incomplete?: readonly string[];
 }
 
 /** The image for one platform, or an attestation about one. */
@@ -115,6 +117,10 @@ export function describeRoot(bytes: Buffer): Descriptor {
   return describe(mediaType ?? (manifests ? 'application/vnd.oci.image.index.v1+json' : MANIFEST_TYPE), bytes);
 }
 
+export function isAttestation({ architecture }: ImageVariant): boolean {
+  return architecture === 'unknown';
+}
+
 export function digestOf(bytes: Uint8Array | string): string {
   return `sha256:${createHash('sha256').update(bytes).digest('hex')}`;
 }
@@ -164,4 +170,13 @@ function listOf(value: unknown, countMax: number, what: string): readonly unknow
 
 export function invalid(problem: string): TransferError {
   return new TransferError(`the image is invalid: ${problem}`);
+}
+
+/** A pull into the containerd store may skip the blob of a layer that it has unpacked from another (moby issue 49784). */
+export function lacksLayers(): TransferError {
+  return new TransferError(
+    'the source engine lacks the archives of some of its layers, so it cannot export the image even if it runs it. ' +
+      'Deploy it from a registry. Or remove it there, with the images and build cache that share its layers, and pull ' +
+      'or build it again',
+  );
 }

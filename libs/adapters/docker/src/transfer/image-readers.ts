@@ -6,7 +6,16 @@ import { findEngineRoot } from '../image-directory.ts';
 import { type Blobs, ContentStore, readStoredImage } from './content-store.ts';
 import { FileReader } from './file-reader.ts';
 import { archiveTree, directoryTree, type FileTree } from './file-tree.ts';
-import { blobPath, classicOffer, digestOf, hexOf, type ImageOffer, toOffer } from './image-offer.ts';
+import {
+  blobPath,
+  classicOffer,
+  digestOf,
+  hexOf,
+  type ImageOffer,
+  isAttestation,
+  lacksLayers,
+  toOffer,
+} from './image-offer.ts';
 import { type EngineImage, StoreContainer } from './store-container.ts';
 import { assembleLayer } from './tar-split.ts';
 
@@ -58,9 +67,9 @@ export function readersOf(source: ImageSource): readonly (() => Promise<ImageRea
 }
 
 async function openBlobs(blobs: Blobs, { imageId }: ImageSource): Promise<ImageReader> {
-  const { root, variants, documents } = await readStoredImage(blobs, imageId);
-  if (variants.length === 0) throw new Error("the engine lacks some of the image's layers");
-  return { offer: toOffer(root, documents.values(), false), read: (digest) => blobs.read(digest) };
+  const { root, variants, incomplete, documents } = await readStoredImage(blobs, imageId);
+  if (variants.every(isAttestation)) throw lacksLayers();
+  return { offer: { ...toOffer(root, documents.values(), false), incomplete }, read: (digest) => blobs.read(digest) };
 }
 
 /** The files of the classic store with the driver overlay2. Their layout has been the same since Docker 1.12. */

@@ -10,6 +10,8 @@ import {
   type ImageOffer,
   type ImageVariant,
   invalid,
+  isAttestation,
+  lacksLayers,
   readVariants,
   toDescriptor,
   writeManifest,
@@ -48,7 +50,10 @@ export async function readOffer(offer: ImageOffer, architecture: string): Promis
   const given = documentsOf(offer);
   const { variants, documents } = await readVariants(offer.root, (digest) => given.get(digest));
   const runnable = variants.filter((variant) => !isAttestation(variant));
-  const main = runnable.find((variant) => variant.architecture === architecture) ?? runnable[0];
+  const native = runnable.find((variant) => variant.architecture === architecture);
+  const isIncomplete = Array.isArray(offer.incomplete) && offer.incomplete.includes(architecture);
+  if (native === undefined && isIncomplete) throw lacksLayers();
+  const main = native ?? runnable[0];
   if (main === undefined) throw invalid('it has no configuration for any platform');
   if (main.layers.length !== main.diffIds.length) throw invalid('its manifest and configuration list different layers');
   return { root: toDescriptor(offer.root), isClassic: offer.isClassic === true, variants, main, documents };
@@ -137,10 +142,6 @@ function layoutOf(root: Descriptor, documents: Documents): ReturnType<LoadPlan['
   files.set('oci-layout', jsonOf({ imageLayoutVersion: '1.0.0' }));
   files.set('index.json', jsonOf({ schemaVersion: 2, manifests: [root] }));
   return { imageId: root.digest, files };
-}
-
-function isAttestation({ architecture }: ImageVariant): boolean {
-  return architecture === 'unknown';
 }
 
 function jsonOf(value: unknown): Buffer {

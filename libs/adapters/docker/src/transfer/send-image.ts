@@ -137,6 +137,8 @@ class LayerSender {
         this.sent.clear();
         return this.reader;
       } catch (error) {
+        // A slower reader would find the same fault in the image.
+        if (error instanceof TransferError && !error.lacksRoom) throw error;
         failure = error;
       }
     }
