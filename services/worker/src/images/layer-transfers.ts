@@ -1,5 +1,5 @@
 import { type Duplex, duplexPair } from 'node:stream';
-import { ImageReceiver, sendImage, StagingArea } from '@skep/adapter-docker/transfer';
+import { ImageReceiver, sendImage, SharedLayers, StagingArea } from '@skep/adapter-docker/transfer';
 import { noteMoved } from '@skep/adapter-grpc';
 import { messageOf } from '@skep/base';
 import type { TransferEnd } from '@skep/contracts';
@@ -20,12 +20,14 @@ export class LayerTransfers implements Runnable {
   readonly name = 'layer-transfers';
   private readonly dependencies: LayerTransfersDependencies;
   private readonly staging: StagingArea;
+  private readonly shared: SharedLayers;
   private readonly receiver: ImageReceiver;
   private readonly stopped = new AbortController();
 
   constructor(dependencies: LayerTransfersDependencies) {
     this.dependencies = dependencies;
     this.staging = new StagingArea(dependencies.directory);
+    this.shared = new SharedLayers(dependencies.directory);
     this.receiver = new ImageReceiver({ ...dependencies, staging: this.staging, noteMoved });
   }
 
@@ -57,7 +59,7 @@ export class LayerTransfers implements Runnable {
     const { socketPath, directory, logger } = this.dependencies;
     const onFallback = (problem: string): void => logger.warn('image-read-whole', { imageId, problem });
     const source = { socketPath, directory, reference: imageId, mayCreateContainer: false };
-    return sendImage(stream, { ...source, compressionLevel: 1, noteMoved, onFallback });
+    return sendImage(stream, { ...source, compressionLevel: 1, shared: this.shared, noteMoved, onFallback });
   }
 
   private sweep(): Promise<void> {

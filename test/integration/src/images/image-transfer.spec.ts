@@ -4,7 +4,7 @@ import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'n
 import { createServer, request } from 'node:http';
 import { Duplex, duplexPair, Readable } from 'node:stream';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
-import { ImageReceiver, relayTransfer, sendImage, StagingArea } from '@skep/adapter-docker/transfer';
+import { ImageReceiver, relayTransfer, sendImage, SharedLayers, StagingArea } from '@skep/adapter-docker/transfer';
 import { SystemClock } from '@skep/adapter-system';
 import { Lab, type LabHost, mustRunCommand, useEngine, writeTar } from '@skep/testing';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
@@ -97,6 +97,7 @@ async function transfer(from: LabHost, to: LabHost, reference: string, options =
     directory: stagingOf(from),
     mayCreateContainer: false,
     compressionLevel: 1,
+    shared: new SharedLayers(stagingOf(from)),
   };
   const ends = [sendImage(sender, { ...local, reference, onFallback, ...sending }), receiver.receive(recipient, NEVER)];
   const settled = Promise.allSettled(ends);

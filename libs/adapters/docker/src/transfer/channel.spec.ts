@@ -3,7 +3,7 @@ import { Duplex, duplexPair } from 'node:stream';
 import { zstdCompressSync } from 'node:zlib';
 import { expect, it } from 'vitest';
 import { framed } from '../grpc-frames.ts';
-import { Channel } from './channel.ts';
+import { Channel, FrameEncoder, PIECE_BYTES } from './channel.ts';
 
 function reading(bytes: Buffer) {
   const [near, far] = duplexPair();
@@ -25,6 +25,17 @@ it('compresses where that pays, and costs a few bytes where it does not', async 
   const channel = reading(Buffer.concat(frames));
   for (const data of [text, noise, text.subarray(0, 5000)]) expect(data.equals((await channel.read()).data)).toBe(true);
   await expect(channel.read()).rejects.toThrow('the connection was lost');
+});
+
+it("reads standalone frames of several encoders, also one that exactly fills the compressor's buffer", async () => {
+  const [near, far] = duplexPair();
+  const channel = new Channel(near);
+  const noise = randomBytes(PIECE_BYTES);
+  for (let headerBytes = 0; headerBytes < 32; headerBytes += 1) {
+    const data = noise.subarray(headerBytes);
+    far.write(await new FrameEncoder({ isStandalone: true }).encode({ data }, true));
+    expect(data.equals((await channel.read()).data)).toBe(true);
+  }
 });
 
 it('refuses what is not zstd', async () => {

@@ -31,6 +31,7 @@ const COMPRESSED_BYTES_MIN = 1024;
 const ZSTD_MATCH_BYTES_MIN = 5;
 /** 8 MiB, which limits the memory that the other end can make this one use. */
 const ZSTD_WINDOW_LOG_MAX = 23;
+const ZSTD_EMPTY = Buffer.from('28b52ffd2000010000', 'hex');
 
 export interface Message {
   readonly fileSet?: FileSet;
@@ -63,15 +64,13 @@ export class Channel {
   private readonly stream: Duplex;
   private readonly frames: ReturnType<typeof readFrames>;
   private readonly closed: AbortSignal;
-  private readonly level: number;
-  /** One of each for all messages: V8 frees such an object, and its buffers, only in a full collection. */
-  private compressor: Transform | undefined;
+  private readonly encoder: FrameEncoder;
+  /** One for all messages: V8 frees such an object, and its buffers, only in a full collection. */
   private decompressor: Transform | undefined;
 
-  /** `level` is zstd's. */
-  constructor(stream: Duplex, level = 1) {
+  constructor(stream: Duplex, compression: Compression = {}) {
     const closed = new AbortController();
-    this.level = level;
+    this.encoder = new FrameEncoder(compression);
     this.stream = stream.on('error', () => undefined).once('close', () => closed.abort(connectionLost()));
     this.frames = readFrames(stream.iterator({ destroyOnReturn: false }), MESSAGE_BYTES_MAX);
     this.closed = closed.signal;
@@ -99,11 +98,11 @@ export class Channel {
 
   /** One call at a time. Resolves when the connection has taken the message. zstd passes on what it cannot shrink. */
   async write(message: Message, mayCompress = true): Promise<void> {
-    const [body, flags] = message.data === undefined ? [jsonOf(message), 0] : [message.data, FLAG_DATA];
-    const frame =
-      mayCompress && body.length >= COMPRESSED_BYTES_MIN
-        ? framed(await passThrough((this.compressor ??= createCompressor(this.level)), body), flags | FLAG_ZSTD)
-        : framed(body, flags);
+    return this.writeFrame(await this.encoder.encode(message, mayCompress));
+  }
+
+  /** For a frame from another encoder. Both that and this channel must be standalone. */
+  writeFrame(frame: Buffer): Promise<void> {
     return new Promise((resolve, reject) => {
       const onClose = (): void => reject(connectionLost());
       this.closed.addEventListener('abort', onClose);
@@ -131,9 +130,37 @@ export class Channel {
   }
 }
 
-function createCompressor(level: number): Transform {
+interface Compression {
+  /** zstd's. Default 1. */
+  readonly level?: number;
+  /** No frame refers to an earlier one, so it can be sent on several connections. Small messages shrink less. */
+  readonly isStandalone?: boolean;
+}
+
+/** Turns messages into frames, one call at a time. */
+export class FrameEncoder {
+  private readonly compression: Compression;
+  private compressor: Transform | undefined;
+
+  constructor(compression: Compression) {
+    this.compression = compression;
+  }
+
+  async encode(message: Message, mayCompress: boolean): Promise<Buffer> {
+    const [body, flags] = message.data === undefined ? [jsonOf(message), 0] : [message.data, FLAG_DATA];
+    if (!mayCompress || body.length < COMPRESSED_BYTES_MIN) return framed(body, flags);
+    const packed = await passThrough((this.compressor ??= createCompressor(this.compression)), body);
+    // Node.js adds an empty zstd frame to one that exactly fills its buffer, and its decompressor would stop there.
+    const isUnreadable =
+      this.compression.isStandalone === true && packed.subarray(-ZSTD_EMPTY.length).equals(ZSTD_EMPTY);
+    return isUnreadable ? framed(body, flags) : framed(packed, flags | FLAG_ZSTD);
+  }
+}
+
+function createCompressor({ level = 1, isStandalone = false }: Compression): Transform {
   const params = { [constants.ZSTD_c_compressionLevel]: level, [constants.ZSTD_c_minMatch]: ZSTD_MATCH_BYTES_MIN };
-  return createZstdCompress({ params, chunkSize: PIECE_BYTES, flush: constants.ZSTD_e_flush });
+  const flush = isStandalone ? constants.ZSTD_e_end : constants.ZSTD_e_flush;
+  return createZstdCompress({ params, chunkSize: PIECE_BYTES, flush });
 }
 
 function createDecompressor(): Transform {

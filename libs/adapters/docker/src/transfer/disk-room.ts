@@ -1,4 +1,6 @@
-import { type FileHandle, statfs } from 'node:fs/promises';
+import { randomUUID } from 'node:crypto';
+import { type FileHandle, mkdir, open, rm, statfs } from 'node:fs/promises';
+import { join } from 'node:path';
 import { formatBytes } from '@skep/objects';
 import { TransferError } from './transfer-error.ts';
 
@@ -15,6 +17,18 @@ export async function requireRoom(directory: string, sizeBytes: number, what = "
   if (freeBytes - sizeBytes >= Math.min(RESERVE_BYTES, blocks * bsize * RESERVE_RATIO)) return;
   const message = `the disk of ${directory} has no room for ${what}, with ${formatBytes(freeBytes)} free`;
   throw new TransferError(message, { lacksRoom: true });
+}
+
+/** A file to append to and read from. It has no name, so it is gone when it is closed or the process ends. */
+export async function openUnnamedFile(directory: string): Promise<FileHandle> {
+  const path = join(directory, `skep-${randomUUID()}.part`);
+  await mkdir(directory, { recursive: true, mode: 0o700 });
+  const file = await open(path, 'ax+', 0o600);
+  await rm(path, { force: true }).catch(async (error: unknown) => {
+    await file.close();
+    throw error;
+  });
+  return file;
 }
 
 /** Appends to a file of unknown final size in the directory, and stops at the reserve. */

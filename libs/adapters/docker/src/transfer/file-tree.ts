@@ -1,10 +1,8 @@
-import { randomUUID } from 'node:crypto';
 import { createReadStream } from 'node:fs';
-import { mkdir, open, rm } from 'node:fs/promises';
 import { join, posix } from 'node:path';
 import { Parser } from 'tar';
 import { PIECE_BYTES } from './channel.ts';
-import { appenderTo } from './disk-room.ts';
+import { appenderTo, openUnnamedFile } from './disk-room.ts';
 import type { FileReader, Gap } from './file-reader.ts';
 
 /** Regular files, by their relative paths. */
@@ -29,15 +27,12 @@ export function directoryTree(root: string, reader: FileReader): FileTree {
   };
 }
 
-/** The files of a tar archive. It is kept in a file without a name, which is gone when the process is. */
+/** The files of a tar archive. It is kept in a temporary file. */
 export async function archiveTree(archive: AsyncIterable<Uint8Array>, directory: string): Promise<ArchiveTree> {
-  const path = join(directory, `skep-${randomUUID()}.part`);
-  await mkdir(directory, { recursive: true, mode: 0o700 });
-  const file = await open(path, 'ax+', 0o600);
+  const file = await openUnnamedFile(directory);
   const places = new Map<string, { readonly offset: number; readonly size: number }>();
   const links = new Map<string, string>();
   try {
-    await rm(path, { force: true });
     const [parser, append] = [new Parser({ strict: true }), appenderTo(file, directory)];
     for await (const chunk of inPieces(archive)) {
       parser.push(chunk);

@@ -2,6 +2,7 @@ export { ImageReceiver } from './image-receiver.ts';
 export { readLoadOutput } from './load-archive.ts';
 export { relayTransfer } from './relay-transfer.ts';
 export { sendImage } from './send-image.ts';
+export { SharedLayers } from './shared-layers.ts';
 export { StagingArea } from './staging-area.ts';
 export { toTransferError, TransferError } from './transfer-error.ts';
 export { FileChannel, fileReaderOf, idOfSet, sendFiles } from './file-transfer.ts';

@@ -4,10 +4,14 @@ import type { ImageTransfer } from '@skep/contracts';
 import type { InfoJson } from '../engine-json.ts';
 import { Channel } from './channel.ts';
 import { inPieces } from './file-tree.ts';
-import { documentsOf, type ImageOffer, readVariants } from './image-offer.ts';
+import { type Descriptor, documentsOf, type ImageOffer, readVariants } from './image-offer.ts';
 import { type ImageReader, type ImageSource, readersOf } from './image-readers.ts';
+import type { SharedLayers } from './shared-layers.ts';
 import { TransferEngine } from './transfer-engine.ts';
 import { toTransferError, TransferError } from './transfer-error.ts';
+
+/** A smaller layer is sent sooner than a file is set up to share it. */
+const SHARED_BYTES_MIN = 1024 * 1024;
 
 export interface SendOptions extends Pick<ImageSource, 'directory' | 'mayCreateContainer'> {
   readonly socketPath: string;
@@ -15,6 +19,8 @@ export interface SendOptions extends Pick<ImageSource, 'directory' | 'mayCreateC
   readonly reference: string;
   /** zstd's level. 1 keeps up with a network of 1 Gbit/s, and 3 sends a twentieth less at half the speed. */
   readonly compressionLevel: number;
+  /** For a source with several targets. Shared layers are compressed at level 1. */
+  readonly shared?: SharedLayers;
   /** Told of each buffer of a layer that has become garbage. */
   readonly noteMoved?: (sizeBytes: number) => void;
   readonly onProgress?: (progress: ImageTransfer) => void;
@@ -27,7 +33,7 @@ export interface SendOptions extends Pick<ImageSource, 'directory' | 'mayCreateC
  * the stream cancels it.
  */
 export async function sendImage(stream: Duplex, options: SendOptions): Promise<string> {
-  const channel = new Channel(stream, options.compressionLevel);
+  const channel = new Channel(stream, { level: options.compressionLevel, isStandalone: options.shared !== undefined });
   const ended = new AbortController();
   const signal = AbortSignal.any([channel.signal, ended.signal]);
   await using resources = new AsyncDisposableStack();
@@ -69,18 +75,23 @@ export async function sendImage(stream: Duplex, options: SendOptions): Promise<s
 class LayerSender {
   private readonly channel: Channel;
   private readonly signal: AbortSignal;
+  private readonly resources: AsyncDisposableStack;
   private readonly options: SendOptions;
   private readonly untried: (() => Promise<ImageReader>)[];
   private reader: ImageReader | undefined;
-  /** By the digests of the layers on offer: whether the source has it compressed. */
-  private offered: ReadonlyMap<string, boolean> = new Map();
+  /** By digest. */
+  private offered: ReadonlyMap<string, Descriptor> = new Map();
+  /** Unset once a layer has arrived damaged, because its shared copy has the same damage. */
+  private shared: SharedLayers | undefined;
   /** The layers that the present reader has sent, each with what went wrong. */
   private readonly sent = new Map<string, string>();
 
   constructor(channel: Channel, source: ImageSource, options: SendOptions) {
     this.channel = channel;
     this.signal = source.signal;
+    this.resources = source.resources;
     this.options = options;
+    this.shared = options.shared;
     this.untried = [...readersOf(source)];
   }
 
@@ -93,13 +104,14 @@ class LayerSender {
   async send(digests: readonly string[]): Promise<void> {
     // A layer that is asked for again did not arrive intact, for which the reader may be to blame.
     const problem = digests.map((digest) => this.sent.get(digest)).find((known) => known !== undefined);
+    if (problem !== undefined) this.shared = undefined;
     const reader =
       problem === undefined && this.reader !== undefined ? this.reader : await this.nextReader(problem ?? '');
     for (const digest of digests) {
-      const isCompressed = this.offered.get(digest);
-      if (isCompressed === undefined) throw new TransferError(`the image has no layer ${digest}`);
+      const layer = this.offered.get(digest);
+      if (layer === undefined) throw new TransferError(`the image has no layer ${digest}`);
       await this.channel.write({ layer: digest });
-      const failed = await this.sendData(reader.read(digest), !isCompressed).then(
+      const failed = await this.sendLayer(reader, layer).then(
         () => undefined,
         (error: unknown) => ({ problem: messageOf(error) }),
       );
@@ -107,6 +119,27 @@ class LayerSender {
       this.sent.set(digest, failed?.problem ?? `layer ${digest} is damaged`);
       await this.channel.write({ layerEnd: failed ?? {} });
     }
+  }
+
+  private async sendLayer(reader: ImageReader, { digest, mediaType, size }: Descriptor): Promise<void> {
+    const mayCompress = !/gzip|zstd/.test(mediaType);
+    let sentBytes = 0;
+    if (this.shared !== undefined && size >= SHARED_BYTES_MIN) {
+      const source = { read: () => inPieces(reader.read(digest)), mayCompress };
+      try {
+        for await (const { frame, dataBytes } of this.shared.read(digest, source, this.resources)) {
+          this.signal.throwIfAborted();
+          await this.channel.writeFrame(frame);
+          sentBytes += dataBytes;
+          this.options.noteMoved?.(dataBytes);
+        }
+        return;
+      } catch {
+        // The disk may be full, or the transfer that read the layer may have ended. This one reads the rest itself.
+        this.signal.throwIfAborted();
+      }
+    }
+    await this.sendData(skipping(sentBytes, reader.read(digest)), mayCompress);
   }
 
   /** One piece is compressed and sent while the next is read. */
@@ -146,9 +179,17 @@ class LayerSender {
   }
 }
 
-async function layersOf(offer: ImageOffer): Promise<ReadonlyMap<string, boolean>> {
+async function layersOf(offer: ImageOffer): Promise<ReadonlyMap<string, Descriptor>> {
   const documents = documentsOf(offer);
   const { variants } = await readVariants(offer.root, (digest) => documents.get(digest));
   const layers = variants.flatMap((variant) => variant.layers);
-  return new Map(layers.map(({ digest, mediaType }) => [digest, /gzip|zstd/.test(mediaType)]));
+  return new Map(layers.map((layer) => [layer.digest, layer]));
+}
+
+async function* skipping(sizeBytes: number, chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  let leftBytes = sizeBytes;
+  for await (const chunk of chunks) {
+    if (chunk.length > leftBytes) yield chunk.subarray(leftBytes);
+    leftBytes = Math.max(0, leftBytes - chunk.length);
+  }
 }
