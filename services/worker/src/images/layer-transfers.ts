@@ -1,11 +1,13 @@
 import { type Duplex, duplexPair } from 'node:stream';
 import { ImageReceiver, sendImage, SharedLayers, StagingArea } from '@skep/adapter-docker/transfer';
-import { noteMoved } from '@skep/adapter-grpc';
+import { noteMoved as noteTunnelled } from '@skep/adapter-grpc';
 import { messageOf } from '@skep/base';
 import type { TransferEnd } from '@skep/contracts';
 import type { Clock, Logger, Runnable } from '@skep/ports';
 
 const SWEEP_PERIOD_MS = 5 * 60_000;
+/** A byte leaves about four dead buffers in a tunnel, which counts those itself, and one where it is read or staged. */
+const GARBAGE_RATIO = 1 / 4;
 
 export interface LayerTransfersDependencies {
   readonly socketPath: string;
@@ -66,4 +68,8 @@ export class LayerTransfers implements Runnable {
     const { clock, logger } = this.dependencies;
     return this.staging.sweep(clock.wallTimeMs()).catch((error: unknown) => logger.warn('layers-not-swept', { error }));
   }
+}
+
+function noteMoved(sizeBytes: number): void {
+  noteTunnelled(sizeBytes * GARBAGE_RATIO);
 }

@@ -125,13 +125,12 @@ class LayerSender {
     const mayCompress = !/gzip|zstd/.test(mediaType);
     let sentBytes = 0;
     if (this.shared !== undefined && size >= SHARED_BYTES_MIN) {
-      const source = { read: () => inPieces(reader.read(digest)), mayCompress };
+      const source = { read: () => this.piecesOf(reader.read(digest), 0), mayCompress };
       try {
         for await (const { frame, dataBytes } of this.shared.read(digest, source, this.resources)) {
           this.signal.throwIfAborted();
           await this.channel.writeFrame(frame);
           sentBytes += dataBytes;
-          this.options.noteMoved?.(dataBytes);
         }
         return;
       } catch {
@@ -139,20 +138,28 @@ class LayerSender {
         this.signal.throwIfAborted();
       }
     }
-    await this.sendData(skipping(sentBytes, reader.read(digest)), mayCompress);
+    await this.sendData(this.piecesOf(reader.read(digest), sentBytes), mayCompress);
+  }
+
+  private async *piecesOf(layer: AsyncIterable<Uint8Array>, skippedBytes: number): AsyncGenerator<Uint8Array> {
+    let leftBytes = skippedBytes;
+    for await (const piece of inPieces(layer)) {
+      if (piece.length > leftBytes) yield piece.subarray(leftBytes);
+      leftBytes = Math.max(0, leftBytes - piece.length);
+      this.options.noteMoved?.(piece.length);
+    }
   }
 
   /** One piece is compressed and sent while the next is read. */
-  private async sendData(layer: AsyncIterable<Uint8Array>, mayCompress: boolean): Promise<void> {
+  private async sendData(pieces: AsyncIterable<Uint8Array>, mayCompress: boolean): Promise<void> {
     let previous = Promise.resolve();
     try {
-      for await (const data of inPieces(layer)) {
+      for await (const data of pieces) {
         this.signal.throwIfAborted();
         await previous;
         previous = this.channel.write({ data }, mayCompress);
         // It is awaited after the next read.
         previous.catch(() => undefined);
-        this.options.noteMoved?.(data.length);
       }
     } finally {
       await previous;
@@ -184,12 +191,4 @@ async function layersOf(offer: ImageOffer): Promise<ReadonlyMap<string, Descript
   const { variants } = await readVariants(offer.root, (digest) => documents.get(digest));
   const layers = variants.flatMap((variant) => variant.layers);
   return new Map(layers.map((layer) => [layer.digest, layer]));
-}
-
-async function* skipping(sizeBytes: number, chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-  let leftBytes = sizeBytes;
-  for await (const chunk of chunks) {
-    if (chunk.length > leftBytes) yield chunk.subarray(leftBytes);
-    leftBytes = Math.max(0, leftBytes - chunk.length);
-  }
 }
