@@ -1,4 +1,5 @@
 import { LineSplitter } from '@skep/base';
+import { IMAGE_DISK_REMEDY } from '@skep/objects';
 import { EngineError, type PullProgress } from '@skep/ports';
 import type { EngineApi } from './engine-api.ts';
 import { toEngineError } from './engine-failure.ts';
@@ -146,7 +147,8 @@ function refusedWith(status: number, text: string, image: string): string {
 }
 
 function refusal(image: string, problem: string): EngineError {
-  const message = `cannot pull image "${image}": ${problem}`;
+  const remedy = problem.includes('no space left on device') ? `. ${IMAGE_DISK_REMEDY}` : '';
+  const message = `cannot pull image "${image}": ${problem}${remedy}`;
   return FINAL.test(problem)
     ? new EngineError('image-not-found', message, 'terminal')
     : new EngineError('pull-failed', message, 'temporary');
