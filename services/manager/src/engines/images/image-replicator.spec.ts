@@ -168,6 +168,13 @@ describe('an image that stays alone', () => {
     expect(titles()).toEqual(['Image app:1 of web is on no node that answers']);
   });
 
+  it('comes back from the backups instead, if they have it', async () => {
+    const { copiesAfter, titles, cluster, store, two } = fixture();
+    store.seed({ action: 'remove', kind: 'node', id: anId('one') });
+    cluster.images.backups.restore = async ({ imageId }) => two.tags.set(keepNameOf(imageId), imageId) && imageId;
+    expect([await copiesAfter(0), await copiesAfter(60), titles()]).toEqual([0, 1, []]);
+  });
+
   it("is named in the plan of its node's loss", async () => {
     const { cluster, copiesAfter, store } = fixture();
     const lose = (...nodes) =>

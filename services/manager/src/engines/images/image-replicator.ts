@@ -100,7 +100,10 @@ export class ImageReplicator extends KeyedJobs<ImageReplicatorDependencies> {
     const { pool, clock } = this.dependencies;
     const { imageId } = use;
     const { holders, others } = await this.locate(imageId, signal);
-    const obstacles = await this.spread(use, holders, others, signal);
+    const isLost = holders.length === 0 && clock.monotonicMs() - (watch.lackingSinceMs ?? Infinity) >= SETTLE_MS;
+    const failures = isLost ? await this.recover(use, holders, others, signal) : [];
+    const lacking = others.filter((node) => !holders.includes(node));
+    const obstacles = [...failures, ...(await this.spread(use, holders, lacking, signal))];
     const nowMs = clock.monotonicMs();
     const isLacking = pool
       .engines()
@@ -120,6 +123,21 @@ export class ImageReplicator extends KeyedJobs<ImageReplicatorDependencies> {
       // Nodes that do not answer, as after an election, neither raise nor resolve a problem.
       return lackingMs < SETTLE_MS || others.length === 0 ? items : [...rest, found];
     }, signal);
+  }
+
+  /** Brings a lost image back from the backups, as for a job that has no task to ask for it. Its size is unknown. */
+  private async recover(
+    use: ImageUse,
+    holders: Node[],
+    others: readonly Node[],
+    signal: AbortSignal,
+  ): Promise<readonly Obstacle[]> {
+    const [best] = await this.candidatesAmong(others, use, signal);
+    if (best === undefined) return [];
+    const obstacle = await this.copy(use, 0, best.node, signal);
+    if (obstacle !== undefined) return [obstacle];
+    holders.push(best.node);
+    return [];
   }
 
   /** Copies the image until enough nodes have it, and adds them to `holders`. */
