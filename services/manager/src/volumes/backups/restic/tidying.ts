@@ -20,8 +20,6 @@ import { type LockContext, unlessLocked } from './repository-locks.ts';
 import type { Restic } from './restic.ts';
 
 const CHANGES_AT_ONCE_MAX = { tagged: 20, forgotten: 500 };
-/** Arguments: pairs of tags and a snapshot. */
-const TAG_SCRIPT = 'while [ $# -gt 0 ]; do restic tag --quiet --add "$1" "$2" || exit; shift 2; done';
 
 export interface Tidying {
   /** False if the repository was in use, or work is left. */
@@ -43,14 +41,13 @@ export async function tidyRepository(context: LockContext, restic: Restic, due: 
   const tidied = await turns.tryAlone(restic.options.signal, async (): Promise<Tidying> => {
     let snapshots = await restic.snapshots();
     const untagged = findUntagged(snapshots, clusterId).slice(0, CHANGES_AT_ONCE_MAX.tagged);
-    if (untagged.length > 0) {
-      const pairs = untagged.flatMap(({ id, tags }) => [tags.join(','), id]);
-      if (!(await change('mark snapshots as good', ['sh', '-c', TAG_SCRIPT, 'sh', ...pairs]))) {
-        return { isComplete: false, snapshots };
-      }
-      // restic exits with 0 even if it could not change a snapshot.
-      snapshots = await restic.snapshots();
+    // Not in one shell: the lock that a crash leaves is recognised as ours only if restic was process 1.
+    for (const { id, tags } of untagged) {
+      const command = ['restic', 'tag', '--quiet', '--add', tags.join(','), id];
+      if (!(await change('mark snapshots as good', command))) return { isComplete: false, snapshots };
     }
+    // restic exits with 0 even if it could not change a snapshot.
+    if (untagged.length > 0) snapshots = await restic.snapshots();
     const ended = new Set([...findDebris(snapshots, clusterId), ...expiredIn(store.view, snapshots, due)]);
     const kept = snapshots.filter(({ id }) => !ended.has(id));
     const retention = toBackupRetention(store.view.cluster()?.backups?.state?.retention);
