@@ -54,7 +54,11 @@ export class ImageInventory {
   constructor(nodes: readonly NodeImages[], recorded: readonly ImageName[]) {
     const groups = groupCopies(nodes);
     const records = new Map(recorded.map((record) => [record.id, record]));
-    for (const { id, imageId } of recorded) if (imageId !== '') this.idsByName.set(id, imageId);
+    // Without the original, a name means the copy to which another kind of image store gave another ID.
+    const localIds = new Map(groups.flat().flatMap(({ keptIds, summary }) => keptIds.map((id) => [id, summary.Id])));
+    for (const [{ summary }] of groups) localIds.delete(summary.Id);
+    for (const { id, imageId } of recorded)
+      if (imageId !== '') this.idsByName.set(id, localIds.get(imageId) ?? imageId);
     for (const { nodeId, tags, summary } of groups.flat()) {
       this.parentIds.add(summary.ParentId);
       for (const name of tags) {

@@ -1,3 +1,4 @@
+import { keepNameOf } from '@skep/objects';
 import { describe, expect, it } from 'vitest';
 import { clusterDiskUsage } from './disk-usage.ts';
 import { ImageInventory, type ImageSummary } from './image-inventory.ts';
@@ -158,4 +159,12 @@ it('lists an image once in the disk usage, with the size and containers of all c
     apiMinor: 47,
   });
   expect(usage).toMatchObject({ LayersSize: 20, Images: [{ Size: 20, SharedSize: 8, Containers: 2 }], Volumes: null });
+});
+
+it('gives a name to the copy in another kind of image store, once the original is gone', () => {
+  const [original, copy] = ['a', 'b'].map((digit) => `sha256:${digit.repeat(64)}`);
+  const nodeWith = (Id) => ({ nodeId: Id, images: [{ Id, Created: 1, RepoTags: [keepNameOf(original)] }] });
+  const records = [{ id: 'app:1', imageId: original, staleNodeIds: [] }];
+  const meaningAmong = (...ids) => new ImageInventory(ids.map(nodeWith), records).find('app:1').id;
+  expect([meaningAmong(original, copy), meaningAmong(copy)]).toEqual([original, copy]);
 });

@@ -97,14 +97,16 @@ describe('the only copy, which has another ID in its image store', () => {
     expect([one.tags.get(IMAGE), one.tags.get(KEEP)]).toEqual([THIRD_ID, THIRD_ID]);
   });
 
-  it('is pruned only when nothing needs it', async () => {
-    const { one, two, callOf, removeService } = await withOnlyCopy();
+  it('is pruned only when nothing needs it, and it has no name', async () => {
+    const { one, two, callOf, cluster, removeService } = await withOnlyCopy();
     const prune = async () => {
       for (const engine of [one, two]) engine.intercept(/prune$/, () => [200, { SpaceReclaimed: 0 }]);
       return (await pruneImages(callOf(), new Map(), new URLSearchParams())).ImagesDeleted;
     };
     expect(await prune()).toBeNull();
     removeService();
+    expect(await prune()).toBeNull();
+    await cluster.api.Images.removeImageName({ name: IMAGE, staleNodeIds: [] }, callOf().context);
     expect(await prune()).toEqual([{ Deleted: OTHER_ID }]);
   });
 });
