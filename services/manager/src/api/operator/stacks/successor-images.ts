@@ -1,4 +1,5 @@
-// A renamed service that holds a port or a volume is removed before its successor starts. That needs an image first.
+// Checks images before a release changes anything. A renamed service that holds a port or a volume is removed before
+// its successor starts, so the successor's own pull would come too late.
 import type { PrepareImageRequest } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api';
 import { credentialsFor, describeMisfit, hostnameOf, registryOf, runsOnAnyPlatform, STACK_LABEL } from '@skep/objects';
@@ -7,8 +8,10 @@ import { RpcError } from '@skep/ports';
 import { hasAnyPlatform } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 import { type ImageSources, obtainServiceImage } from '../../../engines/images/obtain-service-image.ts';
-import { inspectPlatforms } from '../../../engines/pool/engine-images.ts';
+import { ownImageIdOf } from '../../../engines/images/running-images.ts';
+import { inspectCopy, inspectPlatforms } from '../../../engines/pool/engine-images.ts';
 import type { EnginePool } from '../../../engines/pool/engine-pool.ts';
+import type { NodeEngine } from '../../../engines/pool/node-engine.ts';
 import type { RestoreSteps } from '../../../orchestration/revisions/restore-steps.ts';
 import { withPinnedImage } from '../services/service-image.ts';
 import { candidatesFor, findMisfit, withImagePlatforms } from '../services/service-platforms.ts';
@@ -39,10 +42,11 @@ export async function prepareImage(
   const spec = withImagePlatforms(view, withPinnedImage(view, request.spec, before), before?.spec);
   const within = AbortSignal.any([signal, AbortSignal.timeout(PREPARE_MS_MAX)]);
   const problem = await findImageProblem(parts, view, { ...request, spec }, within);
-  if (problem !== undefined) throw new RpcError('failed-precondition', problem);
+  if (problem === undefined) return;
+  throw new RpcError('failed-precondition', `${problem} Correct that, and deploy again.`);
 }
 
-/** Throws RpcError if a rollback would remove a service for one whose image is gone. A slow pull does not hold it up. */
+/** Throws RpcError if a rollback needs a lost build, or a successor's image that no node gets. A slow pull passes. */
 export async function checkRestoredImages(
   parts: SuccessorDependencies,
   view: StoreView,
@@ -54,11 +58,28 @@ export async function checkRestoredImages(
     const current = view.byName('service', one.spec.annotations.name);
     return { ...one, current: removed.some(({ id }) => id === current?.id) ? undefined : current?.spec };
   });
-  for (const successor of urgentSuccessors(removed, successors)) {
+  const urgent = urgentSuccessors(removed, successors);
+  for (const successor of successors) {
+    const [id, currentId] = [successor.spec, successor.current].map(
+      (one) => one && ownImageIdOf(view, one.task.container),
+    );
+    const isLost = id !== undefined && id !== currentId && !(await isOnAnyNode(parts.pool, id, within));
+    if (!isLost && !urgent.includes(successor)) continue;
     const problem = await findImageProblem(parts, view, successor, within);
     if (problem === undefined || within.aborted) continue;
-    throw new RpcError('failed-precondition', `service ${successor.spec.annotations.name}: ${problem}`);
+    throw new RpcError(
+      'failed-precondition',
+      `service ${successor.spec.annotations.name}: ${problem} Nothing was changed. ` +
+        'Choose another revision with --to, or use "swarmctl service rollback" for the other services.',
+    );
   }
+}
+
+/** Does not wait for a slow node once another has the image. */
+function isOnAnyNode(pool: EnginePool, imageId: string, signal: AbortSignal): Promise<boolean> {
+  const search = async (engine: NodeEngine): Promise<boolean> =>
+    (await inspectCopy(engine, imageId, signal)) !== undefined || Promise.reject(new Error('it lacks the image'));
+  return Promise.any(pool.engines().map(search)).catch(() => false);
 }
 
 /** Brings a pinned spec's image to a node that can run it, or says why that fails. */
@@ -100,7 +121,7 @@ async function findImageProblem(
     } catch (error) {
       if (!(error instanceof DockerError) && !signal.aborted) throw error;
       const reason = signal.aborted ? 'it takes too long' : (error as Error).message.replace(/\.$/, '');
-      problem ??= `Node ${hostnameOf(node)} cannot get the image ${image}: ${reason}. Correct its name, or make it available.`;
+      problem ??= `Node ${hostnameOf(node)} cannot get the image ${image}: ${reason}.`;
     }
   }
   return problem;
