@@ -98,7 +98,9 @@ function remedyForDown(view: StoreView, node: Node, members: Quorum['members']):
   const pins = view.list('pin').filter(({ nodeId }) => nodeId === node.id);
   if (pins.length === 0) return undefined;
   if (pins.every(isBeingRestoredElsewhere)) return 'Its volumes are being restored.';
-  return `If the machine is lost for good, run "swarmctl volume restore --lost-node ${hostnameOf(node)}".`;
+  const hasNamesake = view.list('node').some((one) => one.id !== node.id && hostnameOf(one) === hostnameOf(node));
+  const reference = hasNamesake ? node.id : hostnameOf(node);
+  return `If the machine is lost for good, run "swarmctl volume restore --lost-node ${reference}".`;
 }
 
 function haveRoutesChanged(view: StoreView, sinceAtMs: number): boolean {

@@ -264,6 +264,11 @@ it.each([
   expect(lines).toEqual([`error: Node alpha is down: no heartbeat. ${remedy}`]);
 });
 
+it('names a lost node by its ID once its replacement has the same name', () => {
+  const replacement = ['node', aNode({ id: 'n9', description: { hostname: 'alpha' } })];
+  expect(linesOf([down(), replacement, ['pin', { id: 'rows', nodeId: 'n1' }]])[0]).toContain('--lost-node n1"');
+});
+
 it('reports a backup that is overdue', () => {
   const backups = { items: [{ volume: 'rows', schedule: { cron: '@daily', timeZone: '' } }] };
   const mounts = [{ type: 'volume', source: 'rows', target: '/rows' }];
