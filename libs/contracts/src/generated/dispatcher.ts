@@ -278,7 +278,7 @@ export interface PrepullOrder {
   readonly orderedAtMs: number;
   /** See ContainerSpec. */
   readonly imageId?: string;
-  /** The old task's image, if the new one's platforms are unknown. The pull then fails if only the old one fits the node. */
+  /** The old task's image, if the new one's platforms are unknown. The pull fails if only the old one fits the node. */
   readonly formerImage?: string;
 }
 

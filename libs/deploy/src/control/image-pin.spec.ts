@@ -6,7 +6,8 @@ import { pinImage } from './image-pin.ts';
 const [OLD, NEW] = ['a', 'b'].map((digit) => `sha256:${digit.repeat(64)}`);
 const [AMD, ARM] = ['amd64', 'arm64'].map((architecture) => ({ os: 'linux', architecture }));
 const MOVED =
-  "The tag db:17 has moved from aaaaaaaaaaaa to bbbbbbbbbbbb, so a deploy replaces the tasks of db. To keep a service's image, say so.";
+  'The tag db:17 has moved from aaaaaaaaaaaa to bbbbbbbbbbbb, so a deploy replaces the tasks of db. ' +
+  "To keep a service's image, say so.";
 
 const serviceOf = (image, platforms = []) =>
   aService({ spec: { annotations: { name: 'db' }, task: { container: { image }, placement: { platforms } } } });

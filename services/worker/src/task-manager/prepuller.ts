@@ -93,7 +93,8 @@ export class Prepuller {
     const { engine } = this.parts;
     const platforms = await engine.findImagePlatforms(reference, signal);
     if (deepEqual(platforms, await engine.findImagePlatforms(formerImage, signal))) return undefined;
-    return describeMisfit(image, platforms, await engine.describe(signal));
+    const { platform } = await engine.describe(signal);
+    return describeMisfit(image, platforms, { platform });
   }
 
   /** Returns why the image cannot be pulled. Empty on success, and for a failure that says nothing about the image. */

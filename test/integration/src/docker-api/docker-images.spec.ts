@@ -284,7 +284,7 @@ describe('images in the pool', needsPrograms({ docker: DOCKER, buildx: BUILDX })
     expect((await send('DELETE', '/images/made:1')).status).toBe(404);
   });
 
-  it('copies the built image of a job to a second node, and prunes none that a job or a rollback version names', async () => {
+  it('copies the image of a job to a second node, and prunes none that a job or a rollback names', async () => {
     const labelled = async (name: string) => {
       const context = contextOf({ Dockerfile: `FROM skep/web:1\nLABEL prune=named\nCOPY mark /mark\n`, mark: name });
       await must(['build', '-t', name, context], { env: CLASSIC });

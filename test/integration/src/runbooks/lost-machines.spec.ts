@@ -123,7 +123,8 @@ describe('the runbooks for lost machines', () => {
   it('"All managers are lost" does so from the repository alone', async () => {
     const soon = new Date(Date.now() + 10_000).getUTCSeconds();
     await site.run(
-      `swarmctl cluster update --backup-state-schedule '${soon} * * * * *' --backup-state-passphrase-secret state-passphrase`,
+      `swarmctl cluster update --backup-state-schedule '${soon} * * * * *' ` +
+        '--backup-state-passphrase-secret state-passphrase',
     );
     await shows('swarmctl cluster inspect --pretty', /Last state backup: +\d/);
     await site.lab.crash('s1');

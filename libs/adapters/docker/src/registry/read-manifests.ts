@@ -47,7 +47,7 @@ interface Reply {
   readonly body: Buffer;
 }
 
-/** From the first endpoint that has them all. Each is checked against its digest, so no endpoint needs to be trusted. */
+/** From the first endpoint that has them all. Each is checked against its digest, so no endpoint is trusted. */
 export async function readManifests(
   endpoints: AsyncIterable<RegistryEndpoint>,
   request: ManifestRequest,

@@ -172,11 +172,12 @@ export function invalid(problem: string): TransferError {
   return new TransferError(`the image is invalid: ${problem}`);
 }
 
-/** A pull into the containerd store may skip the blob of a layer that it has unpacked from another (moby issue 49784). */
+/** A pull into the containerd store may skip the blob of a layer that it has unpacked from another (moby#49784). */
 export function lacksLayers(): TransferError {
   return new TransferError(
     'the source engine lacks the archives of some of its layers, so it cannot export the image even if it runs it. ' +
-      'Deploy it from a registry. Or remove it there, with the images and build cache that share its layers, and pull ' +
+      'Deploy it from a registry. Or remove it there, ' +
+      'with the images and build cache that share its layers, and pull ' +
       'or build it again',
   );
 }

@@ -53,7 +53,8 @@ it('replays only the wanted layers, in any order', async () => {
 });
 
 it('reads the format that repositories hold', async () => {
-  const stored = `\0\0\0\0\x0c{"offer":{}}\0\0\0\0\x52{"blob":"${digestOf('a')}"}\x01\0\0\0\x01a\0\0\0\0\x10{"blobEnd":true}`;
+  const stored =
+    `\0\0\0\0\x0c{"offer":{}}\0\0\0\0\x52{"blob":"${digestOf('a')}"}` + '\x01\0\0\0\x01a\0\0\0\0\x10{"blobEnd":true}';
   expect(await replay(Buffer.from(stored), ['a'])).toBe('a');
 });
 

@@ -20,7 +20,7 @@ beforeEach(() => {
   return () => rmSync(directory, { recursive: true });
 });
 
-/** An engine with the containerd store. Its image has a layer for each architecture, but no blob for those in `lacking`. */
+/** A containerd store. Its image has a layer for each architecture, but no blob for those in `lacking`. */
 async function startEngine(layers, lacking = []) {
   const blobs = new Map();
   const manifests = Object.entries(layers).map(([architecture, layer]) => {

@@ -39,14 +39,16 @@ export function runsOnAnyPlatform({ annotations }: ServiceSpec): boolean {
 export function describeMisfit(
   image: string,
   platforms: readonly Platform[],
-  node: { readonly hostname: string; readonly platform: Platform } | undefined,
+  node: { readonly hostname?: string; readonly platform: Platform } | undefined,
 ): string | undefined {
   if (platforms.length === 0 || !node?.platform.architecture) return undefined;
   const [offered, needed] = [platforms.map(platformText), platformText(node.platform)];
   if (offered.includes(needed)) return undefined;
+  const subject = node.hostname ? `node ${node.hostname}` : 'its node';
   return (
-    `The image ${image.replace(/@.*/, '')} is for ${offered.join(', ')}, but node ${node.hostname} is ${needed}. ` +
-    `Build it with "--platform ${needed}". If the node emulates it, give the service the label ${ANY_PLATFORM_LABEL}=true.`
+    `The image ${image.replace(/@.*/, '')} is for ${offered.join(', ')}, but ${subject} is ${needed}. ` +
+    `Build it with "--platform ${needed}". ` +
+    `If the node emulates it, give the service the label ${ANY_PLATFORM_LABEL}=true.`
   );
 }
 

@@ -43,7 +43,7 @@ async function fixture() {
   return { one, clock, start, push, deploy, remove, namesLater };
 }
 
-it('deletes a replaced release once no rollback needs it, and keeps the last one and those that never ran', async () => {
+it('deletes a replaced release once no rollback needs it, but not the last one or those that never ran', async () => {
   const { push, remove, namesLater, one, start, clock } = await fixture();
   await push('app:base', 3);
   await push('app:commit', 1);

@@ -2,7 +2,7 @@ import { duplexPair } from 'node:stream';
 import { computeVisible, visibleFindings } from '@skep/access';
 import { keepNameOf, toBackupRetention } from '@skep/objects';
 import { anId, aSecret, aService, aTask } from '@skep/objects/testing';
-import { afterEach, describe, expect, it, vi } from 'vitest';
+import { afterAll, afterEach, describe, expect, it, vi } from 'vitest';
 import { fakePool, IMAGE, IMAGE_ID } from '../../../testing/fake-pool.ts';
 import { FakeRestic } from '../../../testing/fake-restic.ts';
 import { silentLogger } from '../../../testing/silent-logger.ts';
@@ -13,6 +13,9 @@ import { RepositoryTurns } from './repository-turns.ts';
 import { RepositoryUpkeep } from './repository-upkeep.ts';
 import { Restic } from './restic/restic.ts';
 
+// Test files share their modules, so the mocks need fresh ones, and must not leave theirs behind.
+vi.hoisted(() => vi.resetModules());
+afterAll(() => vi.resetModules());
 // The fake nodes have no workers, and sealing is slow on purpose.
 vi.mock('@skep/adapter-docker/transfer', async (original) => ({
   ...(await original()),

@@ -112,3 +112,10 @@ it('refuses a build under a name that another stack runs unpinned', () => {
   expect(denialOf(specOf(undefined), 'live')).toBeUndefined();
   expect(denialOf(specOf(A), 'staging')).toBeUndefined();
 });
+
+it('says when a deploy takes an image that was pushed for all stacks that share its name', () => {
+  const { view, service, set } = aWorld(specOf(A), { 'app:latest': A });
+  set(B, ['staging']);
+  set(C, []);
+  expect(sharedImageWarnings(view, specOf(''), service)[0]).toContain('for all stacks');
+});

@@ -137,7 +137,7 @@ export function authorisePromotion(
   throw new RpcError(
     'failed-precondition',
     `The image ${pinned.task.container.image} was built or pushed for a stack that ${principal.name} may not change. ` +
-      'Build, push or pull your own image under that name, or ask somebody who may change both stacks.',
+      "Give this stack's image another name, or ask somebody who may change both stacks.",
   );
 }
 
@@ -152,8 +152,13 @@ export function sharedImageWarnings(
   const pinned = withPinnedImage(view, given, before);
   const stacks = promotedFrom(view, pinned, before);
   if (stacks.length > 0) return [`The image ${latest.id} was built or pushed for the stack ${stacks.join(', ')}.`];
-  if (pinned.task.container.imageId === latest.imageId || (before && !followsName(given, before))) return [];
-  const isKept = imageNameFor(latest, stackOfSpec(given)) !== latest || (before && isShadowed(view, given, before));
+  if (before === undefined || !followsName(given, before)) return [];
+  if (pinned.task.container.imageId === latest.imageId) {
+    const isForAll = latest.owners.stacks.length === 0 && latest.owners.images.length > 1;
+    const isNew = before.spec.task.container.imageId !== latest.imageId;
+    return isForAll && isNew ? [`The image ${latest.id} was pushed or tagged for all stacks that share its name.`] : [];
+  }
+  const isKept = imageNameFor(latest, stackOfSpec(given)) !== latest || isShadowed(view, given, before);
   return isKept ? [describeSharedName(latest.id, given.annotations.name)] : [];
 }
 
