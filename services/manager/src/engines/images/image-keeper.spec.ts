@@ -107,6 +107,7 @@ describe('the only copy, which has another ID in its image store', () => {
     removeService();
     expect(await prune()).toBeNull();
     await cluster.api.Images.removeImageName({ name: IMAGE, staleNodeIds: [] }, callOf().context);
+    two.tags.delete(IMAGE);
     expect(await prune()).toEqual([{ Deleted: OTHER_ID }]);
   });
 });
