@@ -142,14 +142,21 @@ function parseLine(line: string): ProgressLine {
 function refusedWith(status: number, text: string, image: string): string {
   const failure = toEngineError({ status, text }, `pull image "${image}"`);
   if (failure.retry === 'temporary') throw failure;
-  if ([400, 401, 403, 404].includes(status)) throw new EngineError('image-not-found', failure.message, 'terminal');
+  if ([400, 401, 403, 404].includes(status)) {
+    throw new EngineError('image-not-found', `${failure.message}${remedyFor(failure.message)}`, 'terminal');
+  }
   return failure.message.replace(/^cannot pull image "[^"]*": /, '');
 }
 
 function refusal(image: string, problem: string): EngineError {
-  const remedy = problem.includes('no space left on device') ? `. ${IMAGE_DISK_REMEDY}` : '';
-  const message = `cannot pull image "${image}": ${problem}${remedy}`;
+  const message = `cannot pull image "${image}": ${problem}${remedyFor(problem)}`;
   return FINAL.test(problem)
     ? new EngineError('image-not-found', message, 'terminal')
     : new EngineError('pull-failed', message, 'temporary');
+}
+
+function remedyFor(problem: string): string {
+  if (problem.includes('no space left on device')) return `. ${IMAGE_DISK_REMEDY}`;
+  const platform = /no matching manifest for (\w+\/\w+)/.exec(problem)?.[1];
+  return platform === undefined ? '' : `. Build it with "--platform ${platform}"`;
 }

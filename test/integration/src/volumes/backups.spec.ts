@@ -216,7 +216,7 @@ describe('backups', needsPrograms({ rclone: RCLONE }), () => {
     await must('volume', 'backup', '--method', 'live', name);
     expect(await swarmctl('volume', 'verify', name)).toMatchObject(failed(evidence));
     expect((await backups(name)).map((one) => one.verified)).toEqual([false]);
-    expect(await swarmctl('volume', 'restore', name)).toMatchObject(failed('its data may be good'));
+    expect(await swarmctl('volume', 'restore', name)).toMatchObject(failed('None has passed'));
     await must('service', 'rm', name);
     await until('the removal', () => must('volume', 'rm', '--yes', name));
   });

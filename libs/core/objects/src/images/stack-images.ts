@@ -22,6 +22,6 @@ export function isNamedAfter(name: string, stack: string): boolean {
 export function describeSharedName(name: string, service: string): string {
   return (
     `Another stack has since used the image name ${name}, and this stack keeps its own image. ` +
-    `To run the other one, use "swarmctl service update --image ${name} ${service}".`
+    `A user of both can promote the other with "swarmctl service update --image ${name} ${service}".`
   );
 }

@@ -63,13 +63,13 @@ export class ImageKeeper extends KeyedJobs<ImageKeeperDependencies> {
     }
   }
 
-  private mayRelease(id: string, { RepoTags }: ImageSummary): boolean {
+  private mayRelease(id: string, { Id, RepoTags }: ImageSummary): boolean {
     const { view } = this.dependencies.store;
     // What was needed under the previous leader is unknown.
     if (this.neededAtMs.has(id) || this.visitedAtMs - this.startedAtMs < GRACE_MS) return false;
-    // An image that has a name in the cluster must stay, even if this engine does not know it by that name.
+    // An image that has a name in the cluster must stay, even if this engine does not know it by that name or ID.
     const names = view.list('image').filter(({ imageId }) => imageId === id);
-    if (names.length > 0 && !names.some((name) => RepoTags?.includes(name.id))) return false;
+    if (names.length > 0 && (Id !== id || !names.some((name) => RepoTags?.includes(name.id)))) return false;
     return !neededImageIds(view).has(id);
   }
 }

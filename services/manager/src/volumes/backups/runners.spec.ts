@@ -11,7 +11,6 @@ import { planVerification } from '../../api/operator/backups/verification-plan.t
 import { computeProblems } from '../../monitoring/problems/problems.ts';
 import { writePins } from '../local-volumes/operations/operation-records.ts';
 import { isCancellable } from '../local-volumes/operations/phases.ts';
-import { VolumeNode } from '../local-volumes/volume-node.ts';
 import { backupRunner } from './backup-runner.ts';
 import { backupSchedules } from './backup-schedules.ts';
 import { RepositoryTurns } from './repository-turns.ts';
@@ -706,7 +705,7 @@ describe("a verification's copy", () => {
     const world = await verifyWith(mounts, {}, worksWith);
     expect(world.operation.error).toContain(evidence);
     expect(world.operation.error).toContain('Either the backup is damaged, or the service cannot run alone');
-    expect(world.accept(0)).toThrow(/its data may be good.*--snapshot latest/);
+    expect(world.accept(0)).toThrow(/None has passed.*--snapshot latest/);
   });
 
   it('that is slow to end leaves no staging volume, although its volume is removed meanwhile', async () => {

@@ -155,7 +155,7 @@ async function prove(run: OperationRun, service: Service, checks: Trial['checks'
 async function explain(run: OperationRun, service: Service, { message }: UnhealthyCopy): Promise<Error> {
   return new OperationFailure(
     `${message} ${await tryEmptyVolumes(run, service)} Either the backup is damaged, or the service cannot run ` +
-      'alone. In that case, set "service" in x-backup to one that can, with a "check", and verify again.',
+      'alone. To tell which, set "service" in x-backup to one that can, with a "check", and verify again.',
   );
 }
 

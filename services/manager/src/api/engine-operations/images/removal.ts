@@ -113,8 +113,10 @@ export async function pruneImages(call: OperationCall, filters: Filters, query: 
   // A node that does not answer may still have the image, and use it.
   if (after.silent.length === 0) {
     const current = new Set(after.records.map(({ id, imageId }) => `${id} ${imageId}`));
-    for (const { id, tags } of gone) {
-      for (const name of tags.filter((tag) => current.has(`${tag} ${id}`))) await dropName(call, name, after);
+    for (const { id, tags, copies } of gone) {
+      const ids = [id, ...copies.flatMap(({ keptIds }) => keptIds)];
+      const isCurrent = (tag: string): boolean => ids.some((one) => current.has(`${tag} ${one}`));
+      for (const name of tags.filter(isCurrent)) await dropName(call, name, after);
     }
   }
   const deleted = deletedIn(engineItems).filter(({ Deleted = '' }) => after.inventory.find(Deleted) === undefined);
@@ -220,7 +222,9 @@ async function pruneSuperseded(
     const isSuperseded = image.tags.length === 0 && copy.tags.length > 0 && !inventory.isParent(image);
     // By id: the tag may have moved since the scan.
     const outdated = isSuperseded && copy.tags.every((tag) => recorded.has(tag)) ? [image.id] : [];
-    for (const reference of [...copy.keptIds.map(keepNameOf), ...outdated]) {
+    // A copy with another ID than its original has its names in the cluster only through its keep name.
+    const released = copy.keptIds.filter((id) => id === image.id || image.tags.length === 0);
+    for (const reference of [...released.map(keepNameOf), ...outdated]) {
       const removed = await unlessInUse(deleteImage(engine, reference, {}, signal));
       items.push(...removed);
       if (deletedIn(removed).length > 0) sizeBytes += copy.summary.Size ?? 0;

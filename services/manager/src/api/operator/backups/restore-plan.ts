@@ -88,13 +88,14 @@ export function refuseDoubtfulDefault(
   snapshots: readonly VolumeSnapshot[],
 ): void {
   if (reference !== '') return;
-  const command = `swarmctl volume restore --snapshot latest ${source && `--from ${source} `}${name}`;
-  const remedy = `To restore the latest backup all the same, run "${command}".`;
+  const commandFor = (id: string): string =>
+    `swarmctl volume restore --snapshot ${id} ${source && `--from ${source} `}${name}`;
+  const remedy = `To restore the latest backup all the same, run "${commandFor('latest')}".`;
   if (isRejected(view, snapshot, snapshots)) {
     throw new RpcError(
       'failed-precondition',
       `The latest backup of volume "${snapshot.volume}" has failed its verification. ` +
-        `${describeAlternative(view, snapshot, snapshots)} ${remedy}`,
+        `${describeAlternative(view, snapshot, snapshots, commandFor)} ${remedy}`,
     );
   }
   const pin = view.get('pin', name);
@@ -110,15 +111,23 @@ export function refuseDoubtfulDefault(
   throw new RpcError('failed-precondition', `The volume "${name}" has newer data than its backup. ${offer}${remedy}`);
 }
 
-function describeAlternative(view: StoreView, failed: VolumeSnapshot, snapshots: readonly VolumeSnapshot[]): string {
+function describeAlternative(
+  view: StoreView,
+  failed: VolumeSnapshot,
+  snapshots: readonly VolumeSnapshot[],
+  commandFor: (id: string) => string,
+): string {
   const passed = snapshots
     .filter((one) => one.volume === failed.volume && one.stack === failed.stack && one.clusterId === failed.clusterId)
     .findLast((one) => one.identity === failed.identity && one.verified === true && !isRejected(view, one, snapshots));
-  const evidence =
-    passed === undefined
-      ? 'None has passed, so its data may be good: a service that needs another one fails every verification.'
-      : `The newest that has passed is ${shortSnapshotId(passed.id)} from ${minuteOf(passed.takenAtMs)}.`;
-  return `${evidence} Choose another from "swarmctl volume backups ${failed.volume}" with --snapshot ID.`;
+  if (passed !== undefined) {
+    const command = commandFor(shortSnapshotId(passed.id));
+    return `The newest that has passed is from ${minuteOf(passed.takenAtMs)}: run "${command}".`;
+  }
+  return (
+    'None has passed, so it is unknown whether its data is damaged or its service cannot run alone. ' +
+    `For another one from "swarmctl volume backups ${failed.volume}", run "${commandFor('ID')}".`
+  );
 }
 
 /** The snapshots of one stop are restored together, so one that has failed counts for all. */

@@ -148,18 +148,28 @@ export function sharedImageWarnings(
   before: Service | undefined,
 ): readonly string[] {
   const latest = recordOf(view, given);
-  if (latest?.owners === undefined) return [];
+  if (latest === undefined) return [];
   const pinned = withPinnedImage(view, given, before);
   const stacks = promotedFrom(view, pinned, before);
   if (stacks.length > 0) return [`The image ${latest.id} was built or pushed for the stack ${stacks.join(', ')}.`];
   if (before === undefined || !followsName(given, before)) return [];
   if (pinned.task.container.imageId === latest.imageId) {
-    const isForAll = latest.owners.stacks.length === 0 && latest.owners.images.length > 1;
     const isNew = before.spec.task.container.imageId !== latest.imageId;
-    return isForAll && isNew ? [`The image ${latest.id} was pushed or tagged for all stacks that share its name.`] : [];
+    if (!isNew || latest.owners?.stacks.length || !isUsedByOtherStack(view, latest, given)) return [];
+    return [`The new image ${latest.id} is for all stacks that use this name. To keep them apart, give each its own.`];
   }
   const isKept = imageNameFor(latest, stackOfSpec(given)) !== latest || isShadowed(view, given, before);
   return isKept ? [describeSharedName(latest.id, given.annotations.name)] : [];
+}
+
+function isUsedByOtherStack(view: StoreView, record: ImageName, given: ServiceSpec): boolean {
+  const own = stackOfSpec(given);
+  const users = view.list('service').filter(({ spec }) => recordOf(view, spec) === record);
+  const stacks = [
+    ...users.map(({ spec }) => stackOfSpec(spec)),
+    ...(record.owners?.images ?? []).map((one) => one.stack),
+  ];
+  return own !== undefined && stacks.some((stack) => stack !== undefined && stack !== own);
 }
 
 function hasTasksOlderThan(view: StoreView, { id }: Service, record: ImageName): boolean {
