@@ -8,6 +8,11 @@ export function imageNameFor(record: ImageName | undefined, stack: string | unde
   return { ...record, imageId: own.imageId, platforms: own.platforms ?? { items: [] }, inRegistry: false };
 }
 
+/** Every image that the name means: the latest, and that of each stack. */
+export function meaningsOf(record: ImageName): readonly Pick<ImageName, 'imageId' | 'platforms'>[] {
+  return [record, ...(record.owners?.images ?? [])];
+}
+
 /** Whether only other stacks have built or loaded an image under the name. */
 export function isForeignName(record: ImageName | undefined, stack: string | undefined): boolean {
   if (record?.owners === undefined || record.inRegistry) return false;

@@ -1,6 +1,6 @@
 import type { ImageName } from '@skep/contracts';
 import { repositoryOf } from '@skep/docker-api';
-import { isBuildName, isTerminal, listedImageName } from '@skep/objects';
+import { isBuildName, isTerminal, listedImageName, meaningsOf } from '@skep/objects';
 import { type ChangeEvent, featureLevelOf, LEVEL_OF_IMAGE_PINS, type StoreView, updateOf } from '@skep/store';
 import { CLUSTER_KEY, KeyedJobs, type LoopDependencies } from '../../state/reconcile/keyed-jobs.ts';
 import { proposeChanges } from '../../state/reconcile/propose-changes.ts';
@@ -53,7 +53,7 @@ export function computeUnusedBuildTags(view: StoreView, nowMs: number): readonly
   if (featureLevelOf(view.cluster()) < LEVEL_OF_IMAGE_PINS) return [];
   const records = view.list('image');
   const keysOf = (record: ImageName): readonly string[] =>
-    idsOf(record).map((id) => `${repositoryOf(record.id)} ${id}`);
+    meaningsOf(record).map(({ imageId }) => `${repositoryOf(record.id)} ${imageId}`);
   const latest = new Set(records.filter(({ id }) => !isBuildName(id)).flatMap(keysOf));
   const old = records.filter(
     (record) =>
@@ -75,10 +75,5 @@ export function computeUnusedBuildTags(view: StoreView, nowMs: number): readonly
   const needed = new Set([...references].map((reference) => listedImageName(reference) ?? reference));
   // An image that is needed under one name keeps its others.
   for (const { id, imageId } of records) if (needed.has(id)) needed.add(imageId);
-  return old.filter((record) => !idsOf(record).some((id) => needed.has(id)));
-}
-
-/** A name can mean another image for each stack. */
-function idsOf(record: ImageName): readonly string[] {
-  return [record, ...(record.owners?.images ?? [])].map(({ imageId }) => imageId);
+  return old.filter((record) => !meaningsOf(record).some(({ imageId }) => needed.has(imageId)));
 }

@@ -74,7 +74,7 @@ export class ImageSupply {
     if (local !== undefined && (isDigest || local.Id === (record?.imageId ?? reference))) return true;
     const isLastResort = options.isForTask === true && record === undefined;
     const scan = await (isLastResort ? this.sharedLookUp(reference) : this.catalog.lookUp(reference, signal));
-    const image = scan.inventory.find(reference) ?? scan.inventory.equivalentsOf(record?.imageId ?? '')[0];
+    const image = scan.inventory.find(reference);
     if (image === undefined) {
       const restoredId = isOwnName(record) ? await this.restore(engine, record.imageId, options) : undefined;
       if (restoredId !== undefined)

@@ -1,6 +1,13 @@
 import type { ContainerSpec, ImageName, Service } from '@skep/contracts';
 import { repositoryOf } from '@skep/docker-api';
-import { formerVersions, imageIdentityOf, isBuildName, listedImageName, rolledBackImagesOf } from '@skep/objects';
+import {
+  formerVersions,
+  imageIdentityOf,
+  isBuildName,
+  listedImageName,
+  meaningsOf,
+  rolledBackImagesOf,
+} from '@skep/objects';
 import { featureLevelOf, LEVEL_OF_SAFE_IMAGES, type StoreView } from '@skep/store';
 import { isOwnName } from './image-supply.ts';
 import { ownImageIdOf } from './running-images.ts';
@@ -20,9 +27,7 @@ export function computeReplacedNames(view: StoreView): readonly ImageName[] {
   const former = new Set(services.flatMap(formerImagesOf).map(keyOf));
   return records.flatMap(({ replaced = false, ...record }) => {
     // A name can mean another image for each stack, and goes for all of them at once.
-    const keys = [record, ...(record.owners?.images ?? [])].map(
-      ({ imageId }) => `${repositoryOf(record.id)} ${imageId}`,
-    );
+    const keys = meaningsOf(record).map(({ imageId }) => `${repositoryOf(record.id)} ${imageId}`);
     const isCurrent = record.id.endsWith(':latest') || keys.some((key) => current.has(key));
     const isReplaced = !isCurrent && (replaced || keys.every((key) => former.has(key)));
     return isReplaced === replaced ? [] : { ...record, ...(isReplaced && { replaced: true }) };

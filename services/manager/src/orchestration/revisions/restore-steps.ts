@@ -143,3 +143,14 @@ function inDependencyOrder(services: readonly RecordedService[]): readonly Recor
 function byName<T extends RecordedService>(services: readonly T[] = []): Map<string, T> {
   return new Map(services.map((service) => [service.spec.annotations.name, service]));
 }
+
+/** The services that a rollback writes, each with its present spec unless the rollback removes that first. */
+export function successorsOf(
+  view: StoreView,
+  { removed, restored }: Pick<RestoreSteps, 'removed' | 'restored'>,
+): readonly (RestoreSteps['restored'][number] & { readonly current: ServiceSpec | undefined })[] {
+  return restored.map((one) => {
+    const current = view.byName('service', one.spec.annotations.name);
+    return { ...one, current: removed.some(({ id }) => id === current?.id) ? undefined : current?.spec };
+  });
+}

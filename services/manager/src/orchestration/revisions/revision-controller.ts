@@ -6,7 +6,7 @@ import { isTransient, ownCall, RpcError, type RpcHandlers } from '@skep/ports';
 import type { ChangeEvent } from '@skep/store';
 import { KeyedJobs, type LoopDependencies } from '../../state/reconcile/keyed-jobs.ts';
 import { proposeChanges } from '../../state/reconcile/propose-changes.ts';
-import { computeRestoreSteps } from './restore-steps.ts';
+import { computeRestoreSteps, successorsOf } from './restore-steps.ts';
 import { contentOf } from './revision-content.ts';
 import { isLeased, RevisionHistory, revisionsOf } from './revision-history.ts';
 
@@ -134,10 +134,7 @@ export class RevisionController extends KeyedJobs<RevisionControllerDependencies
         ...resolveDependencies(spec).map(({ service }) => service),
       ]),
     );
-    const successors = restored.map(({ spec }) => {
-      const current = store.view.byName('service', spec.annotations.name);
-      return { spec, current: current && !removed.includes(current) ? current.spec : undefined };
-    });
+    const successors = successorsOf(store.view, { removed, restored });
     const removals = removed.map((service) => ({
       service,
       retire: whyRemovedFirst(service, successors) === undefined,

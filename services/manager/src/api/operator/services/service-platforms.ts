@@ -7,6 +7,7 @@ import {
   imageIdentityOf,
   isBuildName,
   isEligibleFor,
+  meaningsOf,
   meetsConstraintsOf,
   runsOnAnyPlatform,
   volumeScopeOf,
@@ -34,7 +35,7 @@ function computePlatforms(view: StoreView, spec: ServiceSpec, stored: ServiceSpe
   if (stored !== undefined && hasSameImage(spec, stored)) return given.length > 0 ? given : platformsOf(stored);
   const record = recordOf(view, spec);
   const { imageId = record?.imageId } = spec.task.container;
-  const known = [record, ...(record?.owners?.images ?? [])].find((one) => one?.imageId === imageId);
+  const known = record && meaningsOf(record).find((one) => one.imageId === imageId);
   return known?.platforms?.items ?? [];
 }
 

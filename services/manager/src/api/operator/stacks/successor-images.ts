@@ -2,7 +2,15 @@
 // its successor starts, so the successor's own pull would come too late.
 import type { PrepareImageRequest } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api';
-import { credentialsFor, describeMisfit, hostnameOf, registryOf, runsOnAnyPlatform, STACK_LABEL } from '@skep/objects';
+import {
+  credentialsFor,
+  describeMisfit,
+  hostnameOf,
+  imageIdentityOf,
+  registryOf,
+  runsOnAnyPlatform,
+  STACK_LABEL,
+} from '@skep/objects';
 import { urgentSuccessors } from '@skep/orchestration';
 import { RpcError } from '@skep/ports';
 import { hasAnyPlatform } from '@skep/scheduling';
@@ -12,7 +20,7 @@ import { ownImageIdOf } from '../../../engines/images/running-images.ts';
 import { inspectCopy, inspectPlatforms } from '../../../engines/pool/engine-images.ts';
 import type { EnginePool } from '../../../engines/pool/engine-pool.ts';
 import type { NodeEngine } from '../../../engines/pool/node-engine.ts';
-import type { RestoreSteps } from '../../../orchestration/revisions/restore-steps.ts';
+import { type RestoreSteps, successorsOf } from '../../../orchestration/revisions/restore-steps.ts';
 import { withPinnedImage } from '../services/service-image.ts';
 import { candidatesFor, findMisfit, withImagePlatforms } from '../services/service-platforms.ts';
 
@@ -50,15 +58,12 @@ export async function prepareImage(
 export async function checkRestoredImages(
   parts: SuccessorDependencies,
   view: StoreView,
-  { removed, restored }: RestoreSteps,
+  steps: RestoreSteps,
   signal: AbortSignal,
 ): Promise<void> {
   const within = AbortSignal.any([signal, AbortSignal.timeout(ROLLBACK_CHECK_MS_MAX)]);
-  const successors = restored.map((one) => {
-    const current = view.byName('service', one.spec.annotations.name);
-    return { ...one, current: removed.some(({ id }) => id === current?.id) ? undefined : current?.spec };
-  });
-  const urgent = urgentSuccessors(removed, successors);
+  const successors = successorsOf(view, steps);
+  const urgent = urgentSuccessors(steps.removed, successors);
   for (const successor of successors) {
     const [id, currentId] = [successor.spec, successor.current].map(
       (one) => one && ownImageIdOf(view, one.task.container),
@@ -100,15 +105,11 @@ async function findImageProblem(
   const nodes = candidatesFor(view, spec).filter(
     (node) => node.description?.opensTunnels && hasAnyPlatform(node, spec.task.placement?.platforms ?? []),
   );
+  const identity = imageIdentityOf(spec.task.container);
   const runsImage = (nodeId: string): boolean =>
     view
       .tasksOnNode(nodeId)
-      .some(
-        (task) =>
-          task.status.state === 'running' &&
-          task.spec.container.image === image &&
-          task.spec.container.imageId === spec.task.container.imageId,
-      );
+      .some((task) => task.status.state === 'running' && imageIdentityOf(task.spec.container) === identity);
   if (nodes.some(({ id }) => runsImage(id))) return undefined;
   let problem = findMisfit(view, spec);
   for (const node of nodes.slice(0, NODES_TRIED_MAX)) {
