@@ -35,6 +35,7 @@ import type { Cluster } from '@skep/contracts';
  *    Mounts can have a project's files or a pinned host path. Tasks keep anonymous volumes and find their host data.
  *    There are one-off runs of services, container names, host namespaces, runtimes and restarts after dependencies.
  *    Revisions record their origin and their warnings. Images have owners, platforms, second copies and backups.
+ *    Certificates can be ordered with DNS-01, and a stack can be in maintenance.
  */
 export const FEATURE_LEVEL_SUPPORTED = 11;
 
@@ -189,6 +190,12 @@ export const LEVEL_OF_ONE_OFFS = 11;
 
 /** From this level on the cluster records more about its own images, copies them to a second node and backs them up. */
 export const LEVEL_OF_SAFE_IMAGES = 11;
+
+/** From this level on certificates can be ordered with DNS-01. An older leader would leave their DNS records behind. */
+export const LEVEL_OF_DNS_CHALLENGES = 11;
+
+/** From this level on a stack can be in maintenance, which an older leader would not tell the proxies. */
+export const LEVEL_OF_MAINTENANCE = 11;
 
 /** The level assumed for a member that reports none. Managers at level 1 did not report their level. */
 export const FEATURE_LEVEL_UNSAID = 1;
