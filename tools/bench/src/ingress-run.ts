@@ -17,6 +17,13 @@ const ROUNDS = 3;
 const LOAD_SECONDS = 3;
 const FIRST_PORT = 8_000;
 
+/** For wrk: every tenth request is a POST. */
+const MIXED_SCRIPT = `
+local count, get, post = 0
+function init() get, post = wrk.format(), wrk.format("POST", nil, { Host = "localhost" }, "name=value") end
+function request() count = count + 1; return count % 10 == 0 and post or get end
+`;
+
 const [directory = '', traefik = '', caddy = ''] = process.argv.slice(2);
 
 /** nginx answers with 1 KiB that starts with the port. */
@@ -50,10 +57,10 @@ async function timeChange(proxy: IngressProxy, sites: readonly Site[], changed: 
   return elapsedMs;
 }
 
-async function measureLoad(proxy: IngressProxy): Promise<string> {
+async function measureLoad(proxy: IngressProxy, ...wrkFlags: string[]): Promise<string> {
   const beforeMs = processorTimeMs([proxy.pid()]);
   const argv = wrkCommand({ url: 'https://localhost', mode: 'keep-alive', seconds: LOAD_SECONDS, connections: 32 });
-  const report = parseWrkReport(await mustRunCommand(argv));
+  const report = parseWrkReport(await mustRunCommand([...argv, ...wrkFlags]));
   if (errorCount(report) > 0) throw new Error(`${proxy.name} failed requests: ${JSON.stringify(report.errors)}`);
   return (report.requests / ((processorTimeMs([proxy.pid()]) - beforeMs) / 1000)).toFixed(0);
 }
@@ -75,6 +82,7 @@ async function measure(proxy: IngressProxy, first: Site, many: readonly Site[], 
   await change(first);
   await measureLoad(proxy);
   await row('1 route: requests per CPU second', () => measureLoad(proxy));
+  await row('1 route: the same with one POST in ten', () => measureLoad(proxy, '--script', `${directory}/mixed.lua`));
   await row('1 route: a new replica, ms', (index) => addReplica(first, index));
   await change({ ...first, ports: [SINK_PORT] });
   await row('upload at 50 ms, HTTP/2 offered, MB/s', () => measureUpload(directory, '--http2'));
@@ -91,6 +99,7 @@ async function measure(proxy: IngressProxy, first: Site, many: readonly Site[], 
   await proxy.stop();
 }
 
+writeFileSync(`${directory}/mixed.lua`, MIXED_SCRIPT);
 startReplicas();
 startSlowLink(directory);
 const others: Site[] = [];

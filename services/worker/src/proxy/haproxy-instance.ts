@@ -8,7 +8,7 @@ import type { CheckedPlan } from './checked-plan.ts';
 import { findUser, HaproxyMaster } from './haproxy-master.ts';
 import { isOutdated } from './haproxy-process.ts';
 import { HaproxySession } from './haproxy-socket.ts';
-import { parseBusySlots, parseRequests } from './haproxy-tables.ts';
+import { askBusySlots, parseRequests } from './haproxy-tables.ts';
 import { findHaproxyProblem } from './haproxy-version.ts';
 import { LoginProcesses } from './login-processes.ts';
 import type { NodeProxyOptions } from './proxy-options.ts';
@@ -243,8 +243,8 @@ async function freeSlots(session: HaproxySession, pools: readonly Pool[]): Promi
       freed.push(pool);
       continue;
     }
-    const busy = parseBusySlots(await session.ask(`show stat ${pool.name} 4 -1`));
-    const isFree = (index: number): boolean => !busy.includes(`${pool.name}/${slotNameOf(index)}`);
+    const busy = await askBusySlots([pool.name], (line) => session.ask(line));
+    const isFree = (index: number): boolean => !busy.has(`${pool.name}/${slotNameOf(index)}`);
     freed.push({
       ...pool,
       slots: pool.slots.map((slot, index) => (slot?.isRetired && isFree(index) ? undefined : slot)),

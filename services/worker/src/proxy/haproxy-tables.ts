@@ -1,3 +1,5 @@
+import { poolOf, sectionsOf } from './pools.ts';
+
 /** Reads the answer to "show stat": one record for each row, with the named columns. */
 export function parseStatistics<Column extends string>(
   answer: string,
@@ -13,11 +15,24 @@ export function parseStatistics<Column extends string>(
   });
 }
 
-/** Reads the answer to "show stat" for servers: each "POOL/SLOT" that has requests, or can still get some. */
-export function parseBusySlots(answer: string): string[] {
-  return parseStatistics(answer, ['pxname', 'svname', 'scur', 'status'])
-    .filter(({ scur, status }) => scur !== '0' || !status.startsWith('MAINT'))
-    .map(({ pxname, svname }) => `${pxname}/${svname}`);
+/** With more pools to look at than this, one question about all of them is faster. */
+const POOL_QUESTIONS_MAX = 16;
+
+/** Each "POOL/SLOT" that has requests or can still get some, in at least these pools and their twins. */
+export async function askBusySlots(
+  pools: readonly string[],
+  ask: (line: string) => Promise<string>,
+): Promise<Set<string>> {
+  const busy = new Set<string>();
+  for (const section of pools.length > POOL_QUESTIONS_MAX ? ['-1'] : pools.flatMap(sectionsOf)) {
+    const answer = await ask(`show stat ${section} 4 -1`);
+    // A process that Skep 0.3.0 or earlier has configured has no twins.
+    if (section !== poolOf(section) && answer.startsWith('No such proxy')) continue;
+    for (const { pxname, svname, scur, status } of parseStatistics(answer, ['pxname', 'svname', 'scur', 'status'])) {
+      if (scur !== '0' || !status.startsWith('MAINT')) busy.add(`${poolOf(pxname)}/${svname}`);
+    }
+  }
+  return busy;
 }
 
 /** Reads the answer to "show table" for the table of response times. */
@@ -33,5 +48,5 @@ export function parseLatencies(answer: string): { pool: string; ms: number; coun
 export function parseRequests(answer: string): string[] {
   // The question itself is always listed.
   if (!answer.includes(' fe=')) throw new Error(`HAProxy listed no requests: ${answer.trim()}`);
-  return [...answer.matchAll(/ be=(\w+) srv=(\w+) /g)].map(([, pool, slot]) => `${pool}/${slot}`);
+  return [...answer.matchAll(/ be=(\w+) srv=(\w+) /g)].map(([, section = '', slot]) => `${poolOf(section)}/${slot}`);
 }

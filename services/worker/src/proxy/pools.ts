@@ -30,6 +30,17 @@ const SPARES = [
   { protocol: 'https', slotCount: SLOTS_MIN, count: 2 },
 ] as const;
 
+/** Ends the name of a pool's twin: a second section with the same slots, for the requests that reuse connections. */
+export const TWIN_SUFFIX = '_reuse';
+
+export function sectionsOf(pool: string): string[] {
+  return [pool, pool + TWIN_SUFFIX];
+}
+
+export function poolOf(section: string): string {
+  return section.replace(TWIN_SUFFIX, '');
+}
+
 export function slotNameOf(index: number): string {
   return `s${index}`;
 }

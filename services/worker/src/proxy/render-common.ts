@@ -14,16 +14,21 @@ export function fromVersion(version: string, lines: readonly string[], earlier: 
   return [`.if version_atleast(${version})`, ...lines, '.else', ...earlier, '.endif'];
 }
 
+export const READ_HOST = "set-var(txn.host) req.fhdr(host),lower,field(1,:),rtrim('.')";
+
+/** How long a task's node may take to acknowledge a new connection, or a request on a reused one. */
+export const CONNECT_TIMEOUT = '2s';
+
 export const DEFAULTS = section('defaults', [
   'mode http',
   'balance roundrobin',
-  'timeout connect 2s',
+  `timeout connect ${CONNECT_TIMEOUT}`,
   'timeout server 1m',
   'timeout tunnel 1h',
   'retries 3',
   'retry-on conn-failure',
   'option redispatch 1',
-  // Each request has a new connection. If a reused one ends without an answer, nobody can tell whether the task
+  // Only twins reuse connections. If a reused one ends without an answer, nobody can tell whether the task
   // closed it as idle, or died after it had acted on the request.
   'http-reuse never',
   'option http-server-close',

@@ -1,10 +1,11 @@
 import { type CheckedPlan, digestOf, type PasswordList, type PoolKind } from './checked-plan.ts';
-import { DEFAULTS, fromVersion, JAIL, requestRules, section } from './render-common.ts';
-import { type Pool, type Slot, slotNameOf } from './pools.ts';
+import { CONNECT_TIMEOUT, DEFAULTS, fromVersion, JAIL, requestRules, section } from './render-common.ts';
+import { type Pool, type Slot, slotNameOf, TWIN_SUFFIX } from './pools.ts';
 import { type Exceptions, findExceptions, renderCertificateFiles } from './render-certificates.ts';
 import { CONNECTIONS_MAX, renderFrontends } from './render-frontend.ts';
 import { ASK_FOR_LOGIN, renderLoginProcess } from './render-logins.ts';
 import { MAP_NAMES, type Maps, renderMaps } from './render-maps.ts';
+import { REPEAT_SERVER, twinLines } from './render-reuse.ts';
 
 export const CONFIG_FILE = 'haproxy.cfg';
 export const ADMIN_SOCKET = 'admin.sock';
@@ -76,7 +77,6 @@ const MAIN_SETTINGS = [
   'noreuseport',
   // Each frontend has its own limit, so that clients cannot take the connections that their hops need.
   `maxconn ${4 * CONNECTIONS_MAX}`,
-  ...fromVersion('3.0', [], ['set-var proc.before3 bool(1)']),
   ...fromVersion(
     '3.1',
     [`tune.h2.fe.rxbuf ${2 * UPLOAD_WINDOW_BYTES}`],
@@ -116,8 +116,7 @@ const GRPC_LINES = [
 ];
 
 function renderPool({ name, kind, slots }: Pool): string {
-  const options = serverOptionsOf(kind);
-  return section(`backend ${name}`, [
+  const rules = [
     ...(kind.protocol === 'h2c' ? GRPC_LINES : []),
     ...requestRules([
       'deny if { var(txn.denied) -m found }',
@@ -127,13 +126,24 @@ function renderPool({ name, kind, slots }: Pool): string {
       'set-timeout tunnel var(txn.idle_ms)',
     ]),
     ...(kind.stickyCookie === undefined ? [] : stickyRules(name, kind.stickyCookie)),
-    ...slots.map((slot, index) => `server ${slotNameOf(index)} ${renderSlot(slot)}${options}`),
-  ]);
+  ];
+  const options = serverOptionsOf(kind);
+  const servers = (more: string): string[] =>
+    slots.map((slot, index) => `server ${slotNameOf(index)} ${renderSlot(slot)}${options}${more}`);
+  return (
+    section(`backend ${name}`, [...rules, ...servers(kind.protocol === 'h2c' ? ' max-reuse 0' : '')]) +
+    section(`backend ${name}${TWIN_SUFFIX}`, [
+      ...rules,
+      ...twinLines(name, kind.protocol),
+      ...servers(` tcp-ut ${CONNECT_TIMEOUT}`),
+    ])
+  );
 }
 
 function stickyRules(pool: string, cookie: string): string[] {
   const value = `%[str(${pool}),concat(:,txn.slot),map(sticky.map)]`;
-  const isNew = '!{ var(txn.slot),strcmp(txn.sticky) eq 0 }';
+  // The response to a repeat has its cookie already.
+  const isNew = `!{ var(txn.slot),strcmp(txn.sticky) eq 0 } !{ var(txn.slot) -m str ${REPEAT_SERVER} }`;
   const addCookie = `http-response add-header set-cookie "${cookie}=${value}; Path=%[var(txn.prefix)]; HttpOnly`;
   return [
     `http-request set-var(txn.cookie) req.cook(${cookie})`,
@@ -152,7 +162,7 @@ function serverOptionsOf({ protocol, rootsPem }: PoolKind): string {
   return {
     http: '',
     // Few servers take WebSockets over HTTP/2.
-    h2c: ' proto h2 ws h1 max-reuse 0',
+    h2c: ' proto h2 ws h1',
     // A task is known by its address, and its certificate is usually self-signed.
     https: ' ssl verify none sni var(txn.host)',
   }[protocol];

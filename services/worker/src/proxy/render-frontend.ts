@@ -2,9 +2,10 @@ import { PROXY_HTTP_PORT, PROXY_HTTPS_PORT, ROUTE_DEFAULTS } from '@skep/objects
 import { type CheckedPlan, passwordListsOf } from './checked-plan.ts';
 import { DEFAULTS, fromVersion, JAIL, requestRules, section } from './render-common.ts';
 import { CERTIFICATE_LIST } from './render-certificates.ts';
-import { ARRIVAL_RULES, DIRECT_HOP, HOP_RULES, HOP_SOCKET, IS_HOP, RESUMING_RULES, renderHop } from './render-hops.ts';
+import { ARRIVAL_LINES, DIRECT_HOP, HOP_RULES, HOP_SOCKET, IS_HOP, RESUMING_RULES, renderHop } from './render-hops.ts';
 import { renderLoginHops } from './render-logins.ts';
 import { fieldOf, PROXY_PROTOCOL_LIST } from './render-maps.ts';
+import { POOL_CHOICE, REPEATABLE_RULE, renderRepeats, TURNS_SECTION } from './render-reuse.ts';
 import { addressRules, IS_GRPC, isInList, routingRules } from './routing-rules.ts';
 
 /** The stick table that counts responses by "POOL:MILLISECONDS". */
@@ -47,9 +48,10 @@ export function renderFrontends(plan: CheckedPlan, hasIpv6: boolean): string {
     section('defaults', ['mode http', 'option abortonclose']),
     section('frontend local', [
       `bind unix@${JAIL}/${HOP_SOCKET} mode 666 accept-proxy`,
-      ...requestRules(RESUMING_RULES),
+      ...requestRules([REPEATABLE_RULE, ...RESUMING_RULES]),
       ...serving,
     ]),
+    renderRepeats(CONNECTIONS_MAX),
     DEFAULTS,
     ...(hasGates ? [PROXY_HTTP_PORT, PROXY_HTTPS_PORT].map((port) => renderGate(port, addresses(port))) : []),
     section('frontend public', [
@@ -57,13 +59,17 @@ export function renderFrontends(plan: CheckedPlan, hasIpv6: boolean): string {
       // An earlier version cannot report a cut response over HTTP/2, so only clients without a choice get that.
       ...fromVersion('3.0', bindTls('h2,http/1.1'), bindTls('http/1.1,h2')),
       'option clitcpka',
-      ...requestRules(ARRIVAL_RULES),
+      // The default would close the connections of twins too.
+      'option http-keep-alive',
+      ...requestRules([REPEATABLE_RULE]),
+      ...ARRIVAL_LINES,
       ...serving,
       // A load balancer moves only new connections.
       ...(plan.isLeaving ? ['http-after-response set-header connection close unless { status 101 }'] : []),
     ]),
     renderHop(DIRECT_HOP, HOP_SOCKET),
     renderLoginHops(passwordListsOf(plan)),
+    TURNS_SECTION,
     section(`backend ${LATENCY_TABLE}`, ['stick-table type string len 24 size 200k store http_req_cnt']),
   ].join('');
 }
@@ -88,7 +94,7 @@ function servingLines(plan: CheckedPlan): string[] {
     // From version 2.8, only the client's timeout applies until a request has ended.
     ...fromVersion('2.9', [`http-request set-timeout client var(txn.idle_ms) if ${IS_GRPC} !${IS_HOP}`]),
     `use_backend %[var(txn.hop)] if ${IS_HOP}`,
-    'use_backend %[var(txn.pool)]',
+    ...POOL_CHOICE,
     `http-response allow if ${IS_HOP}`,
     ...latencyRules(),
     `http-after-response set-header strict-transport-security ${HSTS} ` +

@@ -1,15 +1,18 @@
 import type { IpRange } from '@skep/objects';
 import { type CheckedPlan, type CheckedRoute, digestOf } from './checked-plan.ts';
 import { type Pool, slotNameOf } from './pools.ts';
+import { computeTurns } from './turns.ts';
 
 /** Entries are added in this order and deleted in reverse, so that nothing refers to an entry that is not there. */
-export const MAP_NAMES = ['settings', 'ranges', 'sticky', 'guards', 'routes', 'hosts'] as const;
+export const MAP_NAMES = ['settings', 'ranges', 'sticky', 'turns', 'ids', 'guards', 'routes', 'hosts'] as const;
 
 export type Maps = Readonly<Record<(typeof MAP_NAMES)[number], ReadonlyMap<string, string>>>;
 
 /** The fields of a value in routes.map, which are joined by commas. The last says which rules the route needs. */
-export const ROUTE_FIELDS = [
+const ROUTE_FIELDS = [
   'pool',
+  'response_ms',
+  'idle_ms',
   'name',
   'prefix',
   'stripped',
@@ -17,15 +20,19 @@ export const ROUTE_FIELDS = [
   'redirect',
   'passwords',
   'hsts',
-  'protocol',
-  'response_ms',
-  'idle_ms',
+  'id',
   'extent',
 ] as const;
 
+type Field = (typeof ROUTE_FIELDS)[number];
+
 /** How a rule reads a field of the request's route. */
-export function fieldOf(field: (typeof ROUTE_FIELDS)[number]): string {
+export function fieldOf(field: Field): string {
   return `var(txn.route),field(${ROUTE_FIELDS.indexOf(field) + 1},",")`;
+}
+
+export function readFields(...fields: Field[]): string[] {
+  return fields.map((field) => `set-var(txn.${field}) '${fieldOf(field)}'`);
 }
 
 /** Stands for a field that is not set. */
@@ -43,6 +50,8 @@ export const PATH_END = '?';
  *   settings  "thumbprint" and "log"
  *   ranges    LIST:ADDRESS-PREFIX, for allowlists, trusted proxies and the sources of the PROXY protocol
  *   sticky    POOL:COOKIE to a slot, and POOL:SLOT to a cookie
+ *   turns     NUMBER:POOL to a turn of its tasks, and POOL to the number of turns
+ *   ids       a route's ID, which is short enough for a PROXY header, to its key in `routes`
  *   guards    the keys of `routes` in lower case, for hosts that restrict some route
  *   routes    HOST/PATH/ to ROUTE_FIELDS, with PATH_END for an exact route
  *   hosts     HOST to "HOST,TLS,guarded|open"
@@ -57,13 +66,23 @@ export function renderMaps(plan: CheckedPlan, pools: readonly Pool[]): Maps {
   ]);
   const guardedHosts = new Set(plan.routes.filter(isRestricted).map(({ host }) => host));
   const table = (): Map<string, string> => new Map();
-  const maps = { settings, ranges, sticky: table(), guards: table(), routes: table(), hosts: table() };
+  const maps = {
+    settings,
+    ranges,
+    sticky: table(),
+    turns: table(),
+    ids: table(),
+    guards: table(),
+    routes: table(),
+    hosts: table(),
+  };
   for (const { name: pool, route, slots } of pools) {
     if (route === undefined) continue;
     const { name, host, path, isExact } = route;
     const allowlist = route.allowed.length === 0 ? NONE : digestOf(route.allowed.flatMap(prefixesOf).join());
     for (const [key, value] of rangeEntries(allowlist, route.allowed)) ranges.set(key, value);
-    const fields: Record<(typeof ROUTE_FIELDS)[number], string | number> = {
+    const id = digestOf(`${name} ${route.serviceName}`);
+    const fields: Record<Field, string | number> = {
       pool,
       name,
       prefix: path || '/',
@@ -72,13 +91,17 @@ export function renderMaps(plan: CheckedPlan, pools: readonly Pool[]): Maps {
       redirect: route.redirectTo ?? NONE,
       passwords: route.passwords?.digest ?? NONE,
       hsts: route.hasHsts ? 'on' : NONE,
-      protocol: route.kind.protocol,
+      id,
       response_ms: route.responseTimeoutMs,
       idle_ms: route.idleTimeoutMs,
       extent: guardedHosts.has(host) || hasOptions(route) ? 'full' : 'plain',
     };
     const keyOf = (exactPath: string): string => (isExact ? `${host}${exactPath}/${PATH_END}` : `${name}/`);
     maps.routes.set(keyOf(path || '/'), ROUTE_FIELDS.map((field) => fields[field]).join());
+    maps.ids.set(id, keyOf(path || '/'));
+    const turns = computeTurns(slots);
+    for (const [index, turn] of turns.entries()) maps.turns.set(`${index}:${pool}`, turn);
+    maps.turns.set(pool, String(turns.length));
     maps.hosts.set(host, [host, route.tls, guardedHosts.has(host) ? 'guarded' : 'open'].join());
     // Other spellings of an open exact path belong to the route around it.
     if (isExact ? isRestricted(route) : guardedHosts.has(host)) {

@@ -2,13 +2,17 @@ import type { Registry } from '@skep/adapter-prometheus';
 import { raise } from '@skep/base';
 import type { CheckedRoute } from './checked-plan.ts';
 import { parseLatencies, parseStatistics } from './haproxy-tables.ts';
-import type { Pool } from './pools.ts';
+import { type Pool, poolOf } from './pools.ts';
 import { LATENCY_STEPS, LATENCY_TABLE } from './render-frontend.ts';
+import { REPEAT_SERVER } from './render-reuse.ts';
 
 const REQUESTS = 'skep_route_requests_total';
 const DURATION = 'skep_route_response_duration_seconds';
 
 const CLASSES = ['1xx', '2xx', '3xx', '4xx', '5xx', 'other'] as const;
+const COLUMNS = ['pxname', 'svname', ...CLASSES.map((name) => `hrsp_${name}` as const)] as const;
+type Column = (typeof COLUMNS)[number];
+
 /** Each is a multiple of the step to which HAProxy rounds times of its size. */
 const BUCKETS_MS = [5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 5_000, 10_000, 30_000, 60_000];
 
@@ -69,11 +73,13 @@ export class RouteMetrics {
       counters.set(key, count);
       return count >= before ? count - before : count;
     };
-    const columns = ['pxname', ...CLASSES.map((name) => `hrsp_${name}` as const)] as const;
-    for (const row of parseStatistics(await ask('show stat -1 2 -1'), columns)) {
-      for (const name of CLASSES) {
-        const added = increase(`${row.pxname} ${name}`, Number(row[`hrsp_${name}`]));
-        const requests = totals.get(row.pxname)?.requests;
+    // The sections, and the first server of each.
+    const rows = parseStatistics(await ask('show stat -1 6 1'), COLUMNS);
+    for (const name of CLASSES) {
+      for (const [pool, count] of countRequests(rows, `hrsp_${name}`)) {
+        const key = `${pool} ${name}`;
+        const added = increase(key, Math.max(count, counters.get(key) ?? 0));
+        const requests = totals.get(pool)?.requests;
         if (requests !== undefined) raise(requests, name, added);
       }
     }
@@ -83,6 +89,19 @@ export class RouteMetrics {
       if (responses !== undefined) raise(responses, Math.max(ms, 0), added);
     }
   }
+}
+
+/**
+ * By pool. Both the pool and its twin count a repeated request, so it is subtracted once. That happens at the start of
+ * its response, and the count is too low until the end.
+ */
+function countRequests(rows: readonly Record<Column, string>[], column: Column): Map<string, number> {
+  const counts = new Map<string, number>();
+  for (const row of rows) {
+    if (row.svname === 'BACKEND') raise(counts, poolOf(row.pxname), Number(row[column]));
+    if (row.svname === REPEAT_SERVER) raise(counts, poolOf(row.pxname), -Number(row[column]));
+  }
+  return counts;
 }
 
 function keyOf({ name, serviceName }: CheckedRoute): string {

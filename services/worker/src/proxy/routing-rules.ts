@@ -1,8 +1,8 @@
 import { PROXY_HTTPS_PORT } from '@skep/objects';
 import { type CheckedPlan, type CheckedRoute, passwordListsOf } from './checked-plan.ts';
-import { IS_BEFORE_3, IS_HTTP2 } from './render-hops.ts';
+import { READ_HOST } from './render-common.ts';
 import { LOGIN_RULES } from './render-logins.ts';
-import { fieldOf, NONE, PATH_END, type ROUTE_FIELDS, strippedSegmentsOf, TRUSTED_LIST } from './render-maps.ts';
+import { fieldOf, NONE, PATH_END, readFields, strippedSegmentsOf, TRUSTED_LIST } from './render-maps.ts';
 
 /** The most trusted proxies in a row behind which the client is found. */
 const TRUSTED_HOPS_MAX = 4;
@@ -88,7 +88,7 @@ function proxyRules(): string[] {
 const NO_ROUTE = 'There is no route for this host and path.';
 
 const HOST = [
-  "set-var(txn.host) req.fhdr(host),lower,field(1,:),rtrim('.')",
+  READ_HOST,
   'set-var(txn.site) var(txn.host),map(hosts.map)',
   'set-var(txn.site) \'var(txn.host),regsub("^[a-z0-9_-]+",*),map(hosts.map)\' unless { var(txn.site) -m found }',
   answer(404, NO_ROUTE, 'unless { var(txn.site) -m found }'),
@@ -98,12 +98,6 @@ const HOST = [
     '{ var(txn.site) -m sub ,acme, } { str(thumbprint),map(settings.map) -m found }',
 ];
 
-type Field = (typeof ROUTE_FIELDS)[number];
-
-function readFields(...fields: Field[]): string[] {
-  return fields.map((field) => `set-var(txn.${field}) '${fieldOf(field)}'`);
-}
-
 /** A path is passed on as it came, and applications differ in how they read it. So no dot segment is let through. */
 const ROUTE = [
   'set-var(txn.path) path',
@@ -112,8 +106,6 @@ const ROUTE = [
   answer(400, 'The path has a dot segment.', "if { var(txn.decoded) -m reg '[/\\x5c][.][.]?([/\\x5c;]|$)' }"),
   `set-var(txn.route) var(txn.domain),concat(,txn.path,/${PATH_END}),map_beg(routes.map)`,
   answer(404, NO_ROUTE, 'unless { var(txn.route) -m found }'),
-  // These versions end a cut response as if it were complete. gRPC notices that by the missing trailers.
-  answer(505, 'Use HTTP/1.1.', `if ${IS_HTTP2} ${IS_BEFORE_3} !${IS_GRPC} !{ '${fieldOf('protocol')}' -m str h2c }`),
   ...readFields('pool', 'response_ms', 'idle_ms'),
 ];
 

@@ -1,4 +1,4 @@
-import { slotNameOf } from './pools.ts';
+import { sectionsOf, slotNameOf } from './pools.ts';
 import { CERTIFICATE_LIST, certificateEntryOf, certificateFileOf } from './render-certificates.ts';
 import type { Setup } from './render-files.ts';
 import { MAP_NAMES } from './render-maps.ts';
@@ -35,16 +35,20 @@ function slotCommands(before: Setup, after: Setup): Changes {
       if (slot === undefined) continue;
       const old = before.pools[poolIndex]?.slots[index];
       const wasActive = old?.isRetired === false;
-      const server = `set server ${name}/${slotNameOf(index)}`;
+      const set = (setting: string, answer: Pick<RuntimeCommand, 'success'> = {}): RuntimeCommand[] =>
+        sectionsOf(name).map((section) => ({
+          line: `set server ${section}/${slotNameOf(index)} ${setting}`,
+          ...answer,
+        }));
       if (slot.isRetired) {
         // Unlike "drain", this also turns sticky clients away.
-        if (wasActive) changes.removals.push({ line: `${server} state maint` });
+        if (wasActive) changes.removals.push(...set('state maint'));
         continue;
       }
       const { address, port, weight } = slot.backend;
-      if (!wasActive) changes.additions.push({ line: `${server} addr ${address} port ${port}`, success: /change/ });
-      if (!wasActive || old.backend.weight !== weight) changes.additions.push({ line: `${server} weight ${weight}` });
-      if (!wasActive) changes.additions.push({ line: `${server} state ready` });
+      if (!wasActive) changes.additions.push(...set(`addr ${address} port ${port}`, { success: /change/ }));
+      if (!wasActive || old.backend.weight !== weight) changes.additions.push(...set(`weight ${weight}`));
+      if (!wasActive) changes.additions.push(...set('state ready'));
     }
   }
   return changes;

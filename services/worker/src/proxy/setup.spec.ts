@@ -3,6 +3,7 @@ import { checkPlan, passwordListsOf } from './checked-plan.ts';
 import { layOutPools, refillPools } from './pools.ts';
 import { renderFiles, renderLoginConfig, renderSetup } from './render-files.ts';
 import { computeCommands } from './runtime-commands.ts';
+import { computeTurns, TURN_SHARES } from './turns.ts';
 
 const MACHINE = { hasIpv6: false, uid: 7, gid: 7, fallbackPem: '' };
 const HASH = `$2y$05$${'a'.repeat(53)}`;
@@ -109,40 +110,65 @@ it.each([
   expect([...ranges.keys()]).toEqual(prefixes.map((prefix) => `trusted:${prefix}`));
 });
 
+it.each([[[256, 256, 256]], [[256, 0, 1]], [[256, 3, 3, 3]], [[23, 256, 256, 256, 256]], [[1, 2, 3, 200, 256, 90]]])(
+  'shares turns by the weights %j',
+  (weights) => {
+    const slots = weights.map((weight, index) => ({ backend: task(index, weight), isRetired: false }));
+    const turns = computeTurns([...slots, undefined, { backend: task(9), isRetired: true }]);
+    const parts = weights.map(() => 0);
+    for (const [slot, other = slot, shares = TURN_SHARES] of turns.map((turn) => turn.split(','))) {
+      parts[slot.slice(1)] += shares / TURN_SHARES / turns.length;
+      parts[other.slice(1)] += (1 - shares / TURN_SHARES) / turns.length;
+    }
+    const total = weights.reduce((sum, weight) => sum + weight);
+    expect(parts).toEqual(weights.map((weight) => expect.closeTo(weight / total, 4)));
+  },
+);
+
 describe('changing a running process', () => {
+  const inBoth = (pool, change) => [`set server ${pool}/${change}`, `set server ${pool}_reuse/${change}`];
   const one = check([route('a.test')]);
 
   it('does nothing for the same plan', () => expect(changes(one, one)).toEqual([]));
 
   it("adds a task before it retires another, and does not use that one's slot", () => {
     expect(changes(one, check([route('a.test', {}, [task(2)])]))).toEqual([
-      'set server p0/s1 addr 10.0.0.2 port 80',
-      'set server p0/s1 weight 256',
-      'set server p0/s1 state ready',
-      'set server p0/s0 state maint',
+      ...inBoth('p0', 's1 addr 10.0.0.2 port 80'),
+      ...inBoth('p0', 's1 weight 256'),
+      ...inBoth('p0', 's1 state ready'),
+      'set map turns.map 0:p0 s1',
+      ...inBoth('p0', 's0 state maint'),
     ]);
   });
 
   it('completes a new route before requests can find it, and removes an old one in reverse', () => {
     const other = check([route('b.test')], { certificates: { 'b.test': pair() } });
-    expect(changes(one, other).slice(2)).toEqual([
-      'set server p1/s0 state ready',
+    expect(changes(one, other).slice(4)).toEqual([
+      ...inBoth('p1', 's0 state ready'),
       'new ssl cert HOST.pem',
       'set ssl cert HOST.pem',
       'commit ssl cert HOST.pem',
       'add ssl crt-list certificates.list',
+      'add map turns.map 0:p1 s0',
+      'add map turns.map p1 1',
+      expect.stringMatching(/^add map ids.map \w+ b.test\/$/),
       'add map routes.map b.test/ p1',
       'add map hosts.map b.test b.test',
       'del map hosts.map a.test',
       'del map routes.map a.test/',
-      'set server p0/s0 state maint',
+      expect.stringMatching(/^del map ids.map/),
+      'del map turns.map 0:p0',
+      'del map turns.map p0',
+      ...inBoth('p0', 's0 state maint'),
     ]);
   });
 
   it('moves a route that outgrows its pool to a larger one', () => {
-    expect(changes(one, check([route('a.test', {}, tasks(9))])).slice(-2)).toEqual([
+    expect(changes(one, check([route('a.test', {}, tasks(9))])).slice(-5)).toEqual([
       expect.stringMatching(/^set map routes.map a.test\/ p[1-9]/),
-      'set server p0/s0 state maint',
+      'del map turns.map 0:p0',
+      'del map turns.map p0',
+      ...inBoth('p0', 's0 state maint'),
     ]);
   });
 

@@ -2,11 +2,8 @@ import { rename, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { readIfPresent } from '@skep/adapter-state-dir';
 import type { HaproxyMaster } from './haproxy-master.ts';
-import { parseBusySlots, parseRequests } from './haproxy-tables.ts';
+import { askBusySlots, parseRequests } from './haproxy-tables.ts';
 import { type Pool, slotNameOf } from './pools.ts';
-
-/** With more pools to look at than this, one question about all of them is faster. */
-const POOL_QUESTIONS_MAX = 16;
 
 type Owners = Map<string, string>;
 
@@ -75,9 +72,5 @@ async function findBusySlots(
 ): Promise<Set<string>> {
   if (!isCurrent) return new Set(parseRequests(await master.ask(pid, 'show sess')));
   const pools = new Set(slots.map(([slot]) => slot.slice(0, slot.indexOf('/'))));
-  const busy = new Set<string>();
-  for (const pool of pools.size > POOL_QUESTIONS_MAX ? ['-1'] : pools) {
-    for (const slot of parseBusySlots(await master.ask(pid, `show stat ${pool} 4 -1`))) busy.add(slot);
-  }
-  return busy;
+  return await askBusySlots([...pools], (line) => master.ask(pid, line));
 }

@@ -21,8 +21,7 @@ const LOGIN = { authorization: `Basic ${btoa('ann:secret')}` };
 const AUTH = { basicAuth: { source: 'users', name: 'users' } };
 
 let lab, node, credentials;
-/** Whether this HAProxy serves every route over HTTP/2. */
-let hasHttp2;
+let isVersion3;
 const tasks = {};
 /** Responses to "/hold", which stay open until a test ends them. */
 const held = [];
@@ -40,6 +39,9 @@ function answerAs(id) {
     if (request.url === '/drop') return void (droppedCount += 1), dropConnection(request);
     if (request.url === '/cut') return void response.write('half', () => dropConnection(request));
     if (request.url === '/close') return void response.end('{}', () => request.socket.destroy());
+    if (request.url === '/hints') return void request.socket.end('HTTP/1.1 103 Early Hints\r\n\r\n');
+    if (request.url === '/flaky' && (droppedCount += 1) % 2 === 1) return void dropConnection(request);
+    response.setHeader('peer-port', request.socket.remotePort);
     response.end(JSON.stringify({ id, url: request.url, headers: request.headers }));
   };
 }
@@ -153,7 +155,7 @@ describe("a node's proxy", () => {
     });
     await startTask('grpc', grpc);
     for (const id of ['h2a', 'h2b']) await startTask(id, createHttp2Server(answerAs(id)));
-    hasHttp2 = !/version 2\./.test(await mustRunCommand(['haproxy', '-v']));
+    isVersion3 = !/version 2\./.test(await mustRunCommand(['haproxy', '-v']));
   });
 
   afterEach(({ task }) => {
@@ -363,12 +365,64 @@ describe("a node's proxy", () => {
     expect(moved.headers['set-cookie']).toHaveLength(1);
   });
 
-  it('retries a refused connection on another task', async () => {
-    await serve([route(APP, [{ ...tasks.a, id: 'dead', port: CLOSED_PORT }, 'b'])]);
-    expect(await idsOf(`https://${APP}/`, 4, { method: 'POST' })).toEqual(['b', 'b', 'b', 'b']);
+  it.each(['GET', 'POST'])('retries the refused connections of a %s on other tasks', async (method) => {
+    const dead = ['x', 'y', 'z'].map((id) => ({ ...tasks.a, id, port: CLOSED_PORT }));
+    await serve([route(APP, [...dead, 'b'])]);
+    expect(await idsOf(`https://${APP}/`, 4, { method })).toEqual(['b', 'b', 'b', 'b']);
   });
 
-  it.each(['GET', 'POST'])('answers a %s that a task drops with a logged 502, on any connection', async (method) => {
+  it('reuses connections only for GET, HEAD and OPTIONS, also for a client that speaks only HTTP/2', async () => {
+    await serve([route(APP, ['a']), route(H2C, ['h2a'], { protocol: 'h2c' })]);
+    for (const host of [APP, H2C]) {
+      const session = await openHttp2(`https://${host}`);
+      for (const [index, method] of ['GET', 'HEAD', 'OPTIONS', 'POST', 'PUT', 'DELETE'].entries()) {
+        const ports = new Set();
+        for (let round = 0; round < 10; round += 1) {
+          const stream = session.request({ ':method': method }, { endStream: true }).resume();
+          const [[headers]] = await Promise.all([once(stream, 'response'), once(stream, 'close')]);
+          expect(headers[':status']).toBe(200);
+          ports.add(headers['peer-port']);
+        }
+        expect(ports.size < 5, `${method} ${host}: ${ports.size} connections`).toBe(index < 3);
+      }
+      session.close();
+    }
+  });
+
+  it('repeats a GET unchanged, with one cookie, and for its own route after a reload', async () => {
+    const api = route(`${APP}/api`, ['b'], { ...AUTH, stripPrefix: true, stickyCookie: 'task' });
+    await serve([api, route(APP, ['a'])]);
+    const options = { headers: LOGIN, from: '127.0.0.5' };
+    const plain = await node.get(`https://${APP}/api/`, options);
+    droppedCount = 0;
+    const repeated = await node.get(`https://${APP}/api/flaky`, options);
+    expect(JSON.parse(repeated.body)).toEqual({ ...JSON.parse(plain.body), url: '/flaky' });
+    expect(repeated.headers['set-cookie']).toEqual(plain.headers['set-cookie']);
+    const waiting = node.get(`https://${APP}/api/silent`, options);
+    await soon('the request', () => held.length === 1);
+    await reloadWith([route('aaa.test', ['a']), route(APP, ['a']), { ...api, backends: [tasks.c] }]);
+    held.pop().destroy();
+    await soon('the repeat', () => held.length === 1);
+    held[0].end(String(held[0].socket.localPort));
+    expect(await waiting).toMatchObject({ status: 200, body: String(tasks.c.port) });
+  });
+
+  it('fails only that request if a task drops it after an interim response', async () => {
+    await serve([route(APP, ['a'], { responseTimeoutMs: 10_000 })]);
+    const [socket, other] = [await node.connect(`https://${APP}`), await node.connect(`https://${APP}`)];
+    // Some versions have discarded their copy of the request by then, and answer 500. All may close instead.
+    expect(await statusOf(`https://${APP}/hints`, { socket }).catch(({ code }) => code)).toBeOneOf([
+      500,
+      502,
+      'ECONNRESET',
+    ]);
+    expect(await idsOf(`https://${APP}/`, 2, { socket: other })).toEqual(['a', 'a']);
+  });
+
+  it.each([
+    ['GET', 2],
+    ['POST', 1],
+  ])('sends a %s that tasks drop to %i of them, on any connection, and logs a 502', async (method, attempts) => {
     await serve([route(APP, ['a', 'b']), route(H2C, ['h2a'], { protocol: 'h2c' })], { hasAccessLog: true });
     droppedCount = 0;
     const answers = [await statusOf(`https://${APP}/drop`, { method })];
@@ -377,23 +431,23 @@ describe("a node's proxy", () => {
       await idsOf(`https://${host}/`, 2, { socket });
       answers.push(await statusOf(`https://${host}/drop`, { socket, method }));
     }
-    for (const host of hasHttp2 ? [APP, H2C] : [H2C]) {
+    for (const host of [APP, H2C]) {
       const session = await openHttp2(`https://${host}`);
       for (let round = 0; round < 2; round += 1) await text(session.request());
       answers.push(await statusOverHttp2(session, { ':method': method, ':path': '/drop' }));
       session.close();
     }
     expect(answers).toEqual(answers.map(() => 502));
-    expect(droppedCount).toBe(answers.length);
+    expect(droppedCount).toBe(attempts * answers.length);
     const line = new RegExp(`"${method} \\S*/drop \\S+" 502 `, 'g');
     await soon('the log', () => expect(accessLog().match(line)).toHaveLength(answers.length));
   });
 
-  it('has no errors with a task that closes idle connections at once', async () => {
+  it.each(['GET', 'POST'])('fails no %s if a task closes idle connections at once', async (method) => {
     await serve([route(APP, ['a'])]);
     const client = async () => {
       const socket = await node.connect(`https://${APP}`);
-      await idsOf(`https://${APP}/close`, 50, { socket, method: 'POST' });
+      await idsOf(`https://${APP}/close`, 50, { socket, method });
       socket.destroy();
     };
     await Promise.all([client(), client(), client(), client()]);
@@ -410,9 +464,6 @@ describe("a node's proxy", () => {
         expect(code !== 0 || stdout.includes('502 Bad Gateway'), stdout).toBe(true);
       }
     }
-    const session = await openHttp2(`https://${APP}`);
-    expect(await statusOverHttp2(session, {})).toBe(hasHttp2 ? 200 : 505);
-    session.close();
   });
 
   it('ends the requests of a lost task, also in an old process, but not while it is listed', async () => {
@@ -430,7 +481,9 @@ describe("a node's proxy", () => {
     expect(await draining()).toEqual(['a']);
     const cut = expect(text(streamed)).rejects.toThrow();
     await serve([route(APP, ['b'])], { lostBackends: [tasks.a] });
-    expect(await Promise.all(waiting)).toEqual([502, 502]);
+    await soon('the repeat of the GET', () => held.length === 4);
+    held.pop().end();
+    expect(await Promise.all(waiting)).toEqual([502, 200]);
     await cut;
     await soon('the end of draining', async () => (await draining()).length === 0);
   });
@@ -521,7 +574,7 @@ describe("a node's proxy", () => {
     }
     if (!earlier[1].closed) await text(earlier[1].request());
     await askedToLeave;
-    if (hasHttp2) await Promise.all([once(later[1], 'goaway'), text(later[1].request())]);
+    if (isVersion3) await Promise.all([once(later[1], 'goaway'), text(later[1].request())]);
     later[1].close();
     (await openWebSocket(`https://${APP}`)).destroy();
     await serve(routes);
@@ -748,9 +801,11 @@ describe("a node's proxy", () => {
   });
 
   it('counts requests across reloads, and logs them on request', async () => {
-    const routes = [route(`${APP}/counted`, ['a'])];
+    const routes = [route(`${APP}/counted`, ['a'], { stripPrefix: true })];
     await serve(routes);
-    await idsOf(`https://${APP}/counted/unlogged`, 2);
+    await echo(`https://${APP}/counted/unlogged`, { method: 'POST' });
+    droppedCount = 0;
+    await echo(`https://${APP}/counted/flaky`);
     await reloadWith(routes);
     await serve(routes, { hasAccessLog: true });
     await statusOf(`http://${APP}/counted`);
