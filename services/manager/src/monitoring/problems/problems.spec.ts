@@ -101,6 +101,13 @@ describe('a node', () => {
     );
     expect(effects[0].reason).toBe(error);
   });
+
+  it('that is down does not explain the crashes of a replacement', () => {
+    const lost = task(1, 'running', { nodeId: 'n1', desiredState: 'shutdown', ageMs: MINUTE });
+    const crashes = [3, 2, 1].map((age) => failed(1, 'exit 1', age * 1_000));
+    const problems = problemsIn([down(), web(), lost, ...crashes, ...running()]);
+    expect(problems).toMatchObject([{ kind: 'node-down' }, { title: 'web keeps restarting', causeId: '' }]);
+  });
 });
 
 it('counts only voters for the quorum, and says when it is at risk or lost', () => {

@@ -127,8 +127,10 @@ function explain({ cause, text }: ServiceWait): Pick<Finding, 'reason'> & Partia
 }
 
 /** The node whose loss explains the service's problem: it has one of its tasks, or the volume that one waits for. */
-function findDownNode(view: StoreView, { serviceId, wait }: ServiceState): string | undefined {
-  const unended = view.tasksOfService(serviceId).filter(({ status }) => !isTerminal(status.state));
+function findDownNode(view: StoreView, { serviceId, wait, unstable }: ServiceState): string | undefined {
+  // A lost node keeps its old task, but does not explain why the replacement fails on another node.
+  const failsItself = unstable || ['restarting', 'ended', 'closed-port'].includes(wait?.cause ?? '');
+  const unended = failsItself ? [] : view.tasksOfService(serviceId).filter(({ status }) => !isTerminal(status.state));
   const nodeIds = new Set([wait?.nodeId ?? '', ...unended.map(({ nodeId }) => nodeId)]);
   return [...nodeIds].find((nodeId) => view.get('node', nodeId)?.status.state === 'down');
 }
