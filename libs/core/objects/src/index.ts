@@ -371,7 +371,15 @@ export {
   runsOnAnyPlatform,
   toImagePlatforms,
 } from './images/image-platforms.ts';
-export { describeSharedName, imageNameFor, isForeignName, isNamedAfter, meaningsOf } from './images/stack-images.ts';
+export {
+  describeSharedName,
+  IMAGE_FROM_LABEL,
+  imageNameFor,
+  isForeignName,
+  isNamedAfter,
+  isUntrustedName,
+  meaningsOf,
+} from './images/stack-images.ts';
 export { findRouteObstacle } from './networks/route-obstacle.ts';
 export { validateProxySettings } from './validation/route-check.ts';
 export { SAVED_VOLUME_LABEL, withKeptSavedMounts, withSavedMounts } from './volumes/saved-mounts.ts';

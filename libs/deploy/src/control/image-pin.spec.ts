@@ -83,9 +83,9 @@ it('drops the digest once the name has been built in the cluster', async () => {
 it.each([
   ['follows its own tag in the registry', 'db:17', false, {}, `db:17@${NEW}`],
   ["prefers the registry's image to a limited user's", 'db:18', true, {}, `db:18@${NEW}`],
-  ["promotes a limited user's image that no registry has", 'db:18', true, { findTag: async () => undefined }, 'db:18'],
+  ['asks the leader for one that no registry has', 'db:18', true, { findTag: async () => undefined }, 'db:18'],
   ['promotes a build that it names', 'db:18', false, {}, 'db:18'],
 ])('once another stack has set a name, a service %s', async (_, image, byLimitedUser, options, want) => {
-  const names = [{ imageId: OLD, owners: { stacks: ['blog'], byLimitedUser, images: [] } }];
+  const names = [{ id: image, imageId: OLD, owners: { stacks: ['blog'], byLimitedUser, images: [] } }];
   expect((await deploy({ image, names, ...options })).image).toBe(want);
 });

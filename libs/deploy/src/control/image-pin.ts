@@ -11,6 +11,7 @@ import {
   emptyPlacement,
   imageNameFor,
   isForeignName,
+  isUntrustedName,
   parseImageReference,
   rolledBackImagesOf,
   stackOfSpec,
@@ -53,7 +54,7 @@ export async function pinImage(
     if (own === undefined || (isForeign && stored.image !== tagged)) return followTag(spec, before, options);
   }
   // A user of another stack must not be able to put an image in the place of a registry's.
-  const isDoubted = isForeign && own?.owners?.byLimitedUser === true && !(stored.imageId && stored.image === tagged);
+  const isDoubted = isForeign && isUntrustedName(own, spec) && !(stored.imageId && stored.image === tagged);
   const found = own === undefined || isDoubted ? await options.findTag(tagged, isDoubted) : undefined;
   // The leader pins these. Unlike a deploy, an image that the user names is taken even if it was rolled back.
   if (own !== undefined && found === undefined) return withImageId(spec, before === undefined ? own.imageId : '');

@@ -288,13 +288,16 @@ describe('users of the Docker API', needsPrograms({ docker: DOCKER }), () => {
     expect(await imageId()).toBe(before);
   });
 
-  it("builds on no image that another stack's user has put under the base image's name", async () => {
+  it("uses no image that another stack's user has put under a name", async () => {
     await succeeds(docker('blog', `tag ${IMAGE} runtime:1`));
     mkdirSync(`${home}/based`);
     writeFileSync(`${home}/based/Dockerfile`, 'FROM runtime:1\nRUN touch /built\n');
     writeFileSync(`${home}/based/compose.yaml`, 'services: { app: { build: . } }');
     await fails(swarmctl('shop', `stack deploy --build -c ${home}/based/compose.yaml shop`), 'a user of another stack');
     await succeeds(docker('blog', `build ${home}/based`));
+    for (const command of [`build ${home}/based`, 'create runtime:1', 'service create --detach runtime:1']) {
+      await fails(docker('admin', command), 'was last set by a user');
+    }
   });
 
   it("serves swarmctl's streams to an operator", async () => {

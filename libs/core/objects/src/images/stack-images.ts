@@ -1,5 +1,8 @@
 // Stacks can share an image name, and each runs the image that was last given that name for it. See ImageOwners.
-import type { ImageName } from '@skep/contracts';
+import type { ImageName, ServiceSpec } from '@skep/contracts';
+
+/** On a service: the stack whose limited users may supply its image. */
+export const IMAGE_FROM_LABEL = 'com.skep.image-from';
 
 /** The record with the image that the name means for a stack. Without one of its own, that is the latest. */
 export function imageNameFor(record: ImageName | undefined, stack: string | undefined): ImageName | undefined {
@@ -22,6 +25,17 @@ export function isForeignName(record: ImageName | undefined, stack: string | und
 /** A file that says "image: staging-web" asks for the builds of the stack "staging". */
 export function isNamedAfter(name: string, stack: string): boolean {
   return name.startsWith(`${stack.toLowerCase()}-`);
+}
+
+/**
+ * Whether a limited user has set a name that does not show whose it is. Others may expect a registry's image or their
+ * own under it. `spec` is a service that asks for the name, and may trust that user's stack.
+ */
+export function isUntrustedName(record: ImageName | undefined, spec?: ServiceSpec): boolean {
+  if (record?.owners?.byLimitedUser !== true || record.inRegistry) return false;
+  const trusted = spec?.annotations.labels[IMAGE_FROM_LABEL];
+  const showsOwner = (stack: string): boolean => isNamedAfter(record.id, stack) && !record.id.includes('/');
+  return !record.owners.stacks.some((stack) => stack === trusted || showsOwner(stack));
 }
 
 export function describeSharedName(name: string, service: string): string {

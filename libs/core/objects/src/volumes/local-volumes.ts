@@ -133,7 +133,11 @@ export function localVolumesOf(task: Task, node?: Node): readonly LocalVolumeUse
 }
 
 /** The volume that a mount gives to one of a service's slots. Undefined if the slot does not decide that. */
-export function volumeNameOf({ id, spec }: Service, mount: Mount, slot: number | string): string | undefined {
+export function volumeNameOf(
+  { id, spec }: Pick<Service, 'id' | 'spec'>,
+  mount: Mount,
+  slot: number | string,
+): string | undefined {
   if (!isLocalVolume(mount) || volumeScopeOf(mount) === 'other') return undefined;
   const { name, labels } = spec.annotations;
   return maybeExpandTemplate(mount.project?.pin?.volume ?? mount.source, {
@@ -144,7 +148,7 @@ export function volumeNameOf({ id, spec }: Service, mount: Mount, slot: number |
 }
 
 /** Returns a function that finds the slots, existing or not, to which a per-slot mount gives a volume. */
-export function slotFinderOf(service: Service, mount: Mount): (name: string) => readonly number[] {
+export function slotFinderOf(service: Pick<Service, 'id' | 'spec'>, mount: Mount): (name: string) => readonly number[] {
   const [prefix = '', ...rest] = volumeNameOf(service, mount, '\0')?.split('\0') ?? [];
   // These words can make the text after the number differ between slots.
   const suffix = /\b(eq|ne|index)\b/.test(mount.source) ? '' : (rest.at(-1) ?? '');

@@ -6,7 +6,7 @@ import { listedImageName } from '@skep/objects';
 import { askLiveEngines } from '../../engine-operations/ask-engines.ts';
 import { BuildNode } from '../../engine-operations/images/build-node.ts';
 import { ensureImage } from '../../engine-operations/images/image-locator.ts';
-import { recordNames, refuseForeignBase } from '../../engine-operations/images/image-names.ts';
+import { recordNames, refuseForeignImage } from '../../engine-operations/images/image-names.ts';
 import { inspectImage } from '../../../engines/pool/engine-images.ts';
 import type { NodeEngine } from '../../../engines/pool/node-engine.ts';
 import { Call, DockerCall } from '../docker-call.ts';
@@ -236,7 +236,7 @@ export class BuildController {
       const source = inputs.contexts.get(base.replace(/:latest$/, '')) ?? `docker-image://${base}`;
       const [, reference] = source.split('docker-image://');
       if (reference === undefined) continue;
-      await refuseForeignBase(call, reference);
+      await refuseForeignImage(call, reference);
       await ensureImage(call, engine, reference);
     }
   }

@@ -13,6 +13,7 @@ import { refuseLost } from '../../../engines/images/image-supply.ts';
 import type { NodeEngine } from '../../../engines/pool/node-engine.ts';
 import { asManager } from '../as-manager.ts';
 import { ensureImage, noSuchImage } from '../images/image-locator.ts';
+import { refuseForeignImage } from '../images/image-names.ts';
 import { type OperationCall, withDeadline } from '../operation-call.ts';
 import { addGateway, joinNetwork, waitForNetworks, whenAllocated } from './cluster-networks.ts';
 import { CreateFindings } from './create-findings.ts';
@@ -63,6 +64,7 @@ export async function createContainer(call: OperationCall, wanted: NewContainer)
     const engine = await call.cluster.pool.reach(record.nodeId, call.signal);
     for await (const volume of bringVolumes(call, engine, placed, findings)) brought.add(volume);
     for (const image of [request.image, ...request.mountedImages]) {
+      await refuseForeignImage(call, image);
       if (!(await ensureImage(call, engine, image))) throw noSuchImage(image);
     }
     await waitForNetworks(call, engine, request.endpoints);

@@ -1,7 +1,7 @@
 // Makes a name that one engine has set or removed hold for the cluster. Each record is written even if the client has
 // gone, because the engine's part cannot be undone.
 import { DockerError } from '@skep/docker-api';
-import { listedImageName } from '@skep/objects';
+import { isUntrustedName, listedImageName } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import { shortId } from '../../../engines/images/image-copier.ts';
 import { inspectImage, inspectPlatforms, tagImage } from '../../../engines/pool/engine-images.ts';
@@ -36,16 +36,17 @@ export async function recordNames(call: OperationCall, engine: NodeEngine, given
   }
 }
 
-/** Throws DockerError if a user of other stacks has put an image under the name that a build starts from. */
-export async function refuseForeignBase(call: OperationCall, reference: string): Promise<void> {
+/** Throws DockerError if a user of other stacks has put an image under a name that a build or a container uses. */
+export async function refuseForeignImage(call: OperationCall, reference: string): Promise<void> {
   const record = await call.cluster.images.catalog.recordOf(reference, call.signal);
   if (record?.owners?.byLimitedUser !== true || record.inRegistry) return;
   const { images } = record.owners;
   const stacks = stacksOf(call);
-  if (stacks.length === 0 || images.some((one) => stacks.includes(one.stack) && one.imageId === record.imageId)) return;
+  if (stacks.length === 0 && !isUntrustedName(record)) return;
+  if (images.some((one) => stacks.includes(one.stack) && one.imageId === record.imageId)) return;
   throw new DockerError(
     409,
-    `The base image ${record.id} was last set by a user of another stack. Pull, build or push it again. ` +
+    `The image ${record.id} was last set by a user of another stack. Pull, build or push it again. ` +
       `To accept that user's image, run "docker tag ${shortId(record.imageId)} ${record.id}".`,
   );
 }

@@ -4,6 +4,7 @@ import { aCluster, aService } from '@skep/objects/testing';
 import { expect, it } from 'vitest';
 import { computeUnusedBuildTags } from '../../../engines/images/build-tag-collector.ts';
 import { imageNames } from '../pipeline/response-filters.ts';
+import { withCheckedImage } from '../services/service-draft.ts';
 import { authorisePromotion, sharedImageWarnings, withPinnedImage } from '../services/service-image.ts';
 import { computeOwners } from './image-owners.ts';
 
@@ -28,9 +29,9 @@ function aWorld(spec = undefined, older = {}) {
     list: (kind) => ({ image: [...records.values()], service: service && [service] })[kind] ?? [],
     tasksOfService: () => [],
   };
-  const set = (imageId, stacks, { name = 'app:latest', inRegistry = false, nowMs = 0 } = {}) => {
+  const set = (imageId, stacks, { name = 'app:latest', inRegistry = false, nowMs = 0, byLimitedUser = false } = {}) => {
     const facts = { inRegistry, platforms: { items: [] } };
-    const owners = computeOwners(view, { name, imageId, ...facts, scope: { stacks } }, nowMs);
+    const owners = computeOwners(view, { name, imageId, ...facts, scope: { stacks, byLimitedUser } }, nowMs);
     records.set(name, { ...recordOf(name, imageId), ...facts, owners });
   };
   const meaning = (stack, name = 'app:latest') => imageNameFor(records.get(name), stack).imageId;
@@ -118,4 +119,24 @@ it('says when a deploy takes an image that was pushed for all stacks that share 
   set(B, ['staging']);
   set(C, []);
   expect(sharedImageWarnings(view, specOf(''), service)[0]).toContain('for all stacks');
+});
+
+it.each([
+  ['a new service', undefined, specOf(B), false],
+  ['a deploy', specOf(A, 'app:1'), specOf(''), false],
+  ["an update of a registry's image", specOf(undefined, `db:17@${A}`), specOf(B, 'db:18'), false],
+  ['a registry that is named like the stack', undefined, specOf(B, 'staging-x.example/app:1'), false],
+  ['an update of a pushed image', specOf(A, 'app:1'), specOf(B), true],
+  ['a name that shows its stack', undefined, specOf(B, 'staging-web:latest'), true],
+  ["a build's tag", undefined, specOf(undefined, buildOf(B)), true],
+])("takes a limited user's image only if that is meant: %s", (_, stored, given, isMeant) => {
+  const { view, service, set } = aWorld(stored);
+  set(B, ['staging'], { name: given.task.container.image, byLimitedUser: true });
+  const trusting = (stack) => () => {
+    const labels = { ...given.annotations.labels, 'com.skep.image-from': stack };
+    withCheckedImage(view, { ...given, annotations: { ...given.annotations, labels } }, service, operator());
+  };
+  if (isMeant) expect(trusting('blog')).not.toThrow();
+  else expect(trusting('blog')).toThrow('com.skep.image-from=staging');
+  expect(trusting('staging')).not.toThrow();
 });

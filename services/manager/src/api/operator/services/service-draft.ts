@@ -39,7 +39,7 @@ import { refuseIneffectiveOptions, withKeptSwitches } from '../routes/extended-o
 import { clashesWithProxy } from '../routes/proxy-settings-plan.ts';
 import { authoriseRoutes, refuseBadSecrets, refuseTakenRoutes, withRequestedRoutes } from '../routes/route-draft.ts';
 import { dependenciesOf } from './service-dependencies.ts';
-import { authorisePromotion, withPinnedImage, withRestoredImage } from './service-image.ts';
+import { authorisePromotion, refuseUntrustedImage, withPinnedImage, withRestoredImage } from './service-image.ts';
 import { refuseMisfit, withImagePlatforms } from './service-platforms.ts';
 import { refuseOversizedService, refuseOversizedTask } from './service-size.ts';
 import { refuseLostProjectMount, withInheritedPins } from './bind-sources.ts';
@@ -118,7 +118,7 @@ export function prepareSpec(
 }
 
 /** Throws RpcError if the service may not, or cannot, run the image that its spec names. */
-function withCheckedImage(
+export function withCheckedImage(
   view: StoreView,
   spec: ServiceSpec,
   before: Service | undefined,
@@ -126,6 +126,7 @@ function withCheckedImage(
 ): ServiceSpec {
   const pinned = withImagePlatforms(view, withPinnedImage(view, spec, before), before?.spec);
   if (principal !== undefined) authorisePromotion(view, principal, pinned, before);
+  refuseUntrustedImage(view, spec, pinned, before);
   refuseMisfit(view, pinned, before?.spec);
   return pinned;
 }

@@ -2,10 +2,12 @@ import { isInScope, type Principal } from '@skep/access';
 import type { ImageName, Service, ServiceSpec } from '@skep/contracts';
 import {
   describeSharedName,
+  IMAGE_FROM_LABEL,
   imageIdentityOf,
   imageNameFor,
   isBuildName,
   isForeignName,
+  isUntrustedName,
   listedImageName,
   rolledBackImagesOf,
   sameTasksServe,
@@ -139,6 +141,31 @@ export function authorisePromotion(
     `The image ${pinned.task.container.image} was built or pushed for a stack that ${principal.name} may not change. ` +
       "Give this stack's image another name, or ask somebody who may change both stacks.",
   );
+}
+
+/**
+ * Throws RpcError if a limited user of another stack has put an image under the name, and the request does not show that
+ * it means that image. An update that replaces one of the cluster's own images by name does: that is a promotion.
+ */
+export function refuseUntrustedImage(
+  view: StoreView,
+  given: ServiceSpec,
+  pinned: ServiceSpec,
+  before: Service | undefined,
+): void {
+  const [stack] = promotedFrom(view, pinned, before);
+  if (stack === undefined || !isUntrustedName(recordOf(view, pinned), pinned)) return;
+  if (before !== undefined && hasOwnImage(before.spec) && !followsName(given, before)) return;
+  const { image } = pinned.task.container;
+  throw new RpcError(
+    'failed-precondition',
+    `The image name ${image} was last set by a user of the stack ${stack}. To run that user's images, give the ` +
+      `service the label ${IMAGE_FROM_LABEL}=${stack}. Otherwise pull, build or push ${image} again.`,
+  );
+}
+
+export function hasOwnImage({ task: { container } }: ServiceSpec): boolean {
+  return container.imageId !== undefined || isBuildName(container.image);
 }
 
 /** Says that the service takes another stack's image, or that it does not although its name has moved to one. */

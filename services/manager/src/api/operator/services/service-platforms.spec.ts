@@ -14,13 +14,17 @@ function nodeOf(id, architecture, others = {}) {
   });
 }
 
-/** `app:latest` is an arm64 image, and the service runs on the amd64 node, which has the volume "data". */
+/** `app:latest` is an arm64 image, and the service runs on the amd64 node, which has the pinned volumes. */
 function aView(others = [], featureLevel = 11) {
-  const objects = { image: { imageId: NEW, platforms: { items: ARM } }, pin: { nodeId: 'pc', hostname: 'pc' } };
+  const objects = {
+    image: [{ id: 'app:latest', imageId: NEW, platforms: { items: ARM } }],
+    pin: ['data', 'shard-2'].map((id) => ({ id, nodeId: 'pc', hostname: 'pc' })),
+    node: [nodeOf('pc', 'x86_64'), ...others],
+  };
   return {
     cluster: () => aCluster({ featureLevel }),
-    get: (kind) => objects[kind],
-    list: (kind) => (kind === 'node' ? [nodeOf('pc', 'x86_64'), ...others] : []),
+    get: (kind, id) => objects[kind]?.find((one) => one.id === id),
+    list: (kind) => objects[kind] ?? [],
     byName: () => aService(),
     tasksOfService: () => [aTask({ nodeId: 'pc', status: { state: 'running' } })],
   };
@@ -38,12 +42,22 @@ function update(view, spec, stored = specOf(OLD)) {
 }
 
 const PI = nodeOf('pi', 'aarch64');
+const shards = (replicas) => ({
+  mode: { kind: 'replicated', replicas },
+  mounts: [{ type: 'volume', source: 'shard-{{.Task.Slot}}', target: '/data' }],
+});
 
 it.each([
   ['no node fits', [], {}],
   ['the node that fits is down', [nodeOf('pi', 'aarch64', { status: { state: 'down' } })], {}],
   ['a constraint excludes it', [PI], { constraints: ['node.hostname==pc'] }],
   ['the data is elsewhere', [PI], { mounts: [{ type: 'volume', source: 'data', target: '/data' }] }],
+  ["one slot's data is elsewhere", [PI], shards(2)],
+  [
+    'a host path is elsewhere',
+    [PI],
+    { mounts: [{ type: 'bind', source: '/srv', target: '/data', project: { pin: { volume: 'data' } } }] },
+  ],
   ['a global service would leave a node', [PI], { mode: { kind: 'global' } }],
 ])('refuses a new image if %s', (_, nodes, options) => {
   expect(() => update(aView(nodes), specOf(NEW, options))).toThrow(/is for linux.arm64.*"--platform linux.amd64"/);
@@ -51,6 +65,7 @@ it.each([
 
 it('schedules by the platform in a mixed cluster', () => {
   expect(update(aView([PI]), specOf(NEW))).toEqual(ARM);
+  expect(update(aView([PI]), specOf(NEW, shards(1)))).toEqual(ARM);
 });
 
 it('leaves alone a running image, an emulated one, and a cluster with older managers', () => {
