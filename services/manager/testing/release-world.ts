@@ -10,10 +10,12 @@ import { silentLogger } from './silent-logger.ts';
 export class ReleaseWorld extends DeployWorld {
   readonly logger = silentLogger();
   readonly api = operatorApiOf(this.dependencies);
+  prepareImages = async () => {};
   private readonly controller = new RevisionController({
     ...this.fixture,
     logger: this.logger,
     control: this.api.Control,
+    prepareImages: () => this.prepareImages(),
   });
 
   get revisions() {

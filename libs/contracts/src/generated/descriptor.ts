@@ -1039,6 +1039,11 @@ export const descriptor = {
          "oneof": [
           "retire"
          ]
+        },
+        "_withoutRelease": {
+         "oneof": [
+          "withoutRelease"
+         ]
         }
        },
        "fields": {
@@ -1049,6 +1054,13 @@ export const descriptor = {
         "retire": {
          "type": "bool",
          "id": 720,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "withoutRelease": {
+         "type": "bool",
+         "id": 1262,
          "options": {
           "proto3_optional": true
          }

@@ -1,4 +1,5 @@
 import type { Runnable } from '@skep/ports';
+import { prepareRestoredImages } from '../api/operator/stacks/successor-images.ts';
 import { createBackupComponents } from '../volumes/backups/backup-components.ts';
 import { RootRotator } from '../cluster/ca/root-rotator.ts';
 import { EncryptionGuard } from '../cluster/encryption-guard.ts';
@@ -67,7 +68,12 @@ export function createLeaderComponents(options: LeaderOptions, wiring: LeaderWir
     ...createBackupComponents({ ...volumeData, ...steady, captureState: () => store.captureState() }, (upkeep) =>
       leading.repositoryUpkeep.hold(upkeep),
     ),
-    new RevisionController({ ...steady, control: wiring.api.Control }),
+    new RevisionController({
+      ...steady,
+      control: wiring.api.Control,
+      prepareImages: (steps, signal) =>
+        prepareRestoredImages({ pool, images: wiring.images }, store.view, steps, signal),
+    }),
     new CertificateController({ ...steady, signer, observer, loadAcme }),
     new Notifier({ ...steady, send: sendRequest }),
     new BuildTagCollector(dependencies),

@@ -339,6 +339,30 @@ describe("the docker CLI's swarm commands", needsPrograms({ docker: DOCKER }), (
     await docker('stack rm data');
   });
 
+  it("prunes a renamed service only once its successor's image is there", async () => {
+    const file = `${pool.configDirectory}/site.yml`;
+    const service = (image, ports = []) => ({ image, ports, stop_grace_period: '0s' });
+    const deploy = (services, networks = {}) => {
+      writeFileSync(file, JSON.stringify({ version: '3.9', services, networks }));
+      return docker(`stack deploy --prune --resolve-image never -c ${file} site`);
+    };
+    const replicas = () => lines('stack services site --format', '{{.Name}} {{.Replicas}}');
+    const expectOld = async () => expect(await replicas()).toEqual(['site_queue 1/1', 'site_web 1/1']);
+    await deploy({ web: service('skep/web:1', ['8097:80']), queue: service('skep/web:1') });
+    await eventually(expectOld, { timeoutMs: SETTLE_TIMEOUT_MS, what: 'both run' });
+    const renamed = { front: service('skep/web:2', ['8097:80']) };
+    await expect(deploy({ front: service('127.0.0.1:1/mistyped', ['8097:80']) })).rejects.toThrow(
+      /cannot get the image.*site_web/,
+    );
+    await expect(deploy(renamed, { default: { external: true, name: 'absent' } })).rejects.toThrow('absent');
+    await expectOld();
+    expect((await pool.cluster.swarmctl(['status'])).stdout).toContain('site still runs pruned services');
+    await deploy(renamed);
+    expect(await replicas()).toEqual([expect.stringContaining('site_front')]);
+    await docker('stack rm site');
+    expect(await docker('service ls')).not.toContain('site_');
+  });
+
   it('creates, lists, removes and prunes networks', async () => {
     const id = await docker('network create --subnet 10.77.0.0/22 --label a=b plain');
     await docker('network create --driver overlay --opt com.docker.network.driver.mtu=1300 wide');

@@ -1,5 +1,5 @@
 import type { Problem, Service, StackRevision, Task } from '@skep/contracts';
-import { authorOf, describeOrigin, sameTaskSpec, STACK_LABEL } from '@skep/objects';
+import { authorOf, describeOrigin, sameTaskSpec, stackOfSpec } from '@skep/objects';
 import { judgeService } from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
 import { stayingServices } from '../../orchestration/revisions/revision-content.ts';
@@ -8,15 +8,9 @@ import { ROLLBACK_SHOWN_MS } from './service-problems.ts';
 
 /** How releases have ended, because nobody may have been watching. `known` are the problems of services. */
 export function stackProblems(view: StoreView, known: readonly Problem[], nowMs: number): readonly Problem[] {
-  const retiring = Map.groupBy(
-    view.list('service').filter((service) => service.retiring === true),
-    ({ spec }) => spec.annotations.labels[STACK_LABEL],
-  );
-  return newestRevisions(view).flatMap(({ stack, number, cause, state, user, meta, watch, unpromoted, origin }) => {
-    const report = (title: string, reason: string): Problem => {
-      const about = { subject: 'stack', subjectId: stack, stack, command: `swarmctl stack history ${stack}` } as const;
-      return toProblem({ ...about, kind: 'update', severity: 'warning', title, reason });
-    };
+  const newest = newestRevisions(view);
+  const ofReleases = newest.flatMap(({ stack, number, cause, state, user, meta, watch, origin }) => {
+    const report = (title: string, reason: string): Problem => stackProblem(stack, title, reason);
     const isUnsettled = (): boolean =>
       stayingServices(view, stack).some((one) => waitsSince(view, one, meta.updatedAtMs, nowMs));
     if (state === 'failed' && !known.some((problem) => problem.stack === stack) && isUnsettled()) {
@@ -36,14 +30,25 @@ export function stackProblems(view: StoreView, known: readonly Problem[], nowMs:
       const reason = `Revision ${number - 1} failed.${originOf(view, stack, number - 1)}${back}`;
       return report(`The deploy of ${stack} failed, and ${sequel}`, reason);
     }
-    const names = retiring.get(stack)?.map(({ spec }) => spec.annotations.name);
-    if (names === undefined || (watch ?? unpromoted) !== undefined) return [];
-    const remedy = 'Deploy again with --prune, or roll back.';
-    return report(
-      `${stack} still runs pruned services`,
-      `They stay until a release succeeds: ${names.join(', ')}. ${remedy}`,
-    );
+    return [];
   });
+  const releasing = newest.filter(({ watch, unpromoted }) => watch ?? unpromoted);
+  return [...ofReleases, ...pruneProblems(view, new Set([...ofReleases, ...releasing].map(({ stack }) => stack)))];
+}
+
+function pruneProblems(view: StoreView, skippedStacks: ReadonlySet<string>): readonly Problem[] {
+  const retiring = view.list('service').filter((service) => service.retiring === true);
+  return [...Map.groupBy(retiring, ({ spec }) => stackOfSpec(spec))].flatMap(([stack, services]) => {
+    if (stack === undefined || skippedStacks.has(stack)) return [];
+    const names = services.map(({ spec }) => spec.annotations.name).join(', ');
+    const reason = `They stay until a release succeeds: ${names}. Deploy again with --prune, or roll back.`;
+    return stackProblem(stack, `${stack} still runs pruned services`, reason);
+  });
+}
+
+function stackProblem(stack: string, title: string, reason: string): Problem {
+  const about = { subject: 'stack', subjectId: stack, stack, command: `swarmctl stack history ${stack}` } as const;
+  return toProblem({ ...about, kind: 'update', severity: 'warning', title, reason });
 }
 
 /** A failed release has no problem of its own while its services have one, so theirs say where it came from. */

@@ -6,7 +6,7 @@ import { isTransient, ownCall, RpcError, type RpcHandlers } from '@skep/ports';
 import type { ChangeEvent } from '@skep/store';
 import { KeyedJobs, type LoopDependencies } from '../../state/reconcile/keyed-jobs.ts';
 import { proposeChanges } from '../../state/reconcile/propose-changes.ts';
-import { computeRestoreSteps, successorsOf } from './restore-steps.ts';
+import { computeRestoreSteps, type RestoreSteps, successorsOf } from './restore-steps.ts';
 import { contentOf } from './revision-content.ts';
 import { isLeased, RevisionHistory, revisionsOf } from './revision-history.ts';
 
@@ -20,6 +20,8 @@ type Obstacle = { readonly kind: 'changed'; readonly name: string } | { readonly
 
 export interface RevisionControllerDependencies extends LoopDependencies {
   readonly control: Pick<RpcHandlers<ControlMethods>, 'createService' | 'updateService' | 'removeService'>;
+  /** Throws RpcError if a service would be removed for a successor whose image no node gets. */
+  readonly prepareImages: (steps: RestoreSteps, signal: AbortSignal) => Promise<void>;
 }
 
 /** Applies rollbacks, judges releases, and forgets the revisions of removed stacks. A key is a stack's name. */
@@ -111,8 +113,11 @@ export class RevisionController extends KeyedJobs<RevisionControllerDependencies
     { revisions: [rollback, replaced], protectedMigrations }: RevisionHistory,
     signal: AbortSignal,
   ): Promise<Obstacle | undefined> {
-    const { store, control } = this.dependencies;
+    const { store, control, prepareImages } = this.dependencies;
     const context = ownCall(signal);
+    await prepareImages(computeRestoreSteps(store.view, target, replaced), signal);
+    // A pull takes time, in which the stack can change.
+    if (revisionsOf(store.view, target.stack)[0] !== rollback) return undefined;
     const { removed, restored } = computeRestoreSteps(store.view, target, replaced);
     const found = new Map(rollback?.watch?.release?.services.map((one) => [one.name, one]));
     const modes = new Map(

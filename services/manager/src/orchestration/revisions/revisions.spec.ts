@@ -41,7 +41,13 @@ function cluster(featureLevel = FEATURE_LEVEL_SUPPORTED) {
   const as = (userId) => aCall(userId && { caller: { kind: 'user', userId, fingerprint: '', address: 'a:1' } });
   const client = (name, user) =>
     Object.fromEntries(Object.entries(api[name]).map(([method, run]) => [method, (request) => run(request, as(user))]));
-  const controller = new RevisionController({ store, clock, logger: silentLogger(), control: api.Control });
+  const controller = new RevisionController({
+    store,
+    clock,
+    logger: silentLogger(),
+    control: api.Control,
+    prepareImages: async () => {},
+  });
   const reconcile = () => checkStacks(controller);
 
   const settle = (stateOf = ({ task }) => (task.restart?.condition === 'none' ? 'complete' : 'running')) => {

@@ -1,4 +1,5 @@
 // What meets a release that has failed, or has not finished.
+import { RpcError } from '@skep/ports';
 import { describe, expect, it } from 'vitest';
 import { aCall } from '../../../testing/control-fixture.ts';
 import { NO_FAILURES } from '../../../testing/no-failures.ts';
@@ -255,6 +256,17 @@ it.each([
   }
 });
 
+it('removes nothing in a rollback whose successor gets no image', async () => {
+  const shop = new Shop();
+  await shop.release({ web: { image: 'web:1', ports: ['80:80'] } });
+  await shop.release({ site: { image: 'bad:2', ports: ['80:80'] } }, 0);
+  shop.askForRollback();
+  shop.prepareImages = () => Promise.reject(new RpcError('failed-precondition', 'no image'));
+  await shop.pass(400);
+  expect(shop.revisions[0]).toMatchObject({ cause: 'rollback', state: 'failed', error: 'no image' });
+  expect(shop.service('shop_site').retiring).toBeUndefined();
+});
+
 it('does not return to a count of 0 that a deploy has overridden', async () => {
   const shop = new Shop();
   await shop.release({ web: { image: 'web:1', deploy: { replicas: 1 } } });
@@ -299,6 +311,7 @@ it("does not count the leader's own stall against a release", async () => {
   await shop.release({ web: { image: 'web:1' } }, 0);
   const stop = new AbortController();
   const run = new RevisionController({
+    prepareImages: async () => {},
     failures: NO_FAILURES,
     ...shop.fixture,
     logger: shop.logger,

@@ -27,6 +27,7 @@ import { versionsFor } from './file-versions.ts';
 import { Formats } from './formats.ts';
 import { noteServiceList, withinDeploy } from './stack-deploys.ts';
 import { pinStackImage } from './stack-image.ts';
+import { makeWayFor, removeOrRetire } from './stack-prunes.ts';
 
 const ALLOCATION_WAIT_MS = 2000;
 const ALLOCATION_POLL_MS = 10;
@@ -75,8 +76,10 @@ export class ServicesController {
       withFileVersions(value, await versionsFor(call, value)),
       randomBytes(4).toString('hex'),
     );
+    const sent = { spec, ...credentialsOf(call, spec) };
+    await makeWayFor(call, sent);
     const creation = withinDeploy(call.request.socket, spec, (file) =>
-      Control.createService({ spec, ...file, ...credentialsOf(call, spec) }, call.context),
+      Control.createService({ ...sent, ...file }, call.context),
     );
     const created = await about('service', spec.annotations.name, this.explained(call, spec, creation));
     const { service } = created;
@@ -100,7 +103,7 @@ export class ServicesController {
 
   @Delete(':reference')
   async remove(@Call() call: DockerCall, @Param('reference') reference: string): Promise<void> {
-    await about('service', reference, call.api.Control.removeService({ reference }, call.context));
+    await about('service', reference, removeOrRetire(call, reference));
     call.reply(200);
   }
 
@@ -137,6 +140,7 @@ export class ServicesController {
     const warnings = [...ignored];
     const sent = { spec: value, ...credentialsOf(call, value) };
     const spec = isDeploy ? await pinStackImage(call, sent, service, (one) => warnings.push(one)) : value;
+    await makeWayFor(call, { ...sent, spec }, service.spec);
     // The CLI takes the outcome of an earlier update for that of this one, and would stop waiting.
     const request = { serviceId, versionIndex: meta.versionIndex, spec, clearFinishedUpdate: true };
     // "docker stack deploy" sends each service of the stack, also if it has not changed.

@@ -69,6 +69,13 @@ const RENAME = [{ db: server() }, { postgres: server() }];
 const waitWith = (remedy) => [{ kind: 'volume-wait', reason: expect.stringContaining(remedy) }];
 
 describe('a second server of a data directory', () => {
+  it('waits for one that a failed prune has left running', async () => {
+    const world = await worldAfter([RENAME[0]]);
+    await world.control.removeService({ reference: 'shop_db', retire: true, withoutRelease: true });
+    await world.docker(RENAME[1]);
+    expect(world.running).toBe('db');
+  });
+
   it.each([
     ['the same image', server(), {}],
     ['another image, path and command', server('vector', 'data:/rows', { command: 'serve' }), {}],

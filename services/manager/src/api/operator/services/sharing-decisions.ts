@@ -29,6 +29,8 @@ import {
 interface Circumstances extends ServiceWrite {
   /** The services of the same file, in lower case. Undefined if the client has named no file. */
   readonly fileNames: ReadonlySet<string> | undefined;
+  /** The write is part of a release, which would never succeed if it waited for a service that it retires. */
+  readonly isRelease: boolean;
   /** A stack's rollback, or a deploy by an older client, which has dealt with the running services that left. */
   readonly isCheckedRelease: boolean;
 }
@@ -37,11 +39,13 @@ interface Circumstances extends ServiceWrite {
 export function withSharingDecisions(view: StoreView, after: Service, deployedWith?: ServiceNames): Service {
   if (after.spec.mode.kind !== 'replicated' || writesOf(after).length === 0) return after;
   if (featureLevelOf(view.cluster()) < LEVEL_OF_SHARING_DECISIONS) return after;
+  const isRelease = isBeingReleased(view, after);
   const write: Circumstances = {
     before: view.get('service', after.id),
     after,
     fileNames: deployedWith && new Set(deployedWith.items.map((name) => name.toLowerCase())),
-    isCheckedRelease: deployedWith === undefined && isBeingReleased(view, after),
+    isRelease,
+    isCheckedRelease: deployedWith === undefined && isRelease,
   };
   const decisions = new Map(after.sharing?.items.map((one) => [one.serviceId, one]));
   const decide = (other: Service, allowed: boolean | undefined): void => {
@@ -76,7 +80,7 @@ function mayShare(write: Circumstances, fellow: FellowWriter): boolean | undefin
     // Services that run together need no record until one of them is scaled to 0.
     return hasReplicas(after) && hasReplicas(other) ? undefined : true;
   }
-  if (!starts || !isSole(other) || other.retiring === true) return undefined;
+  if (!starts || !isSole(other) || (other.retiring === true && write.isRelease)) return undefined;
   const hasLeftFile = isSameStack && fileNames !== undefined;
   const isSecond = fellow.isExternal ? isSameProgram && isSameStack : isSameProgram || hasLeftFile;
   return isSecond ? false : undefined;

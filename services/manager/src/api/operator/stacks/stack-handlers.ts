@@ -118,7 +118,7 @@ export function stackHandlers(
       }),
 
     prepareImage: async (request, context) => {
-      await prepareImage(dependencies, await access.read(context), request, context.signal);
+      await prepareImage(dependencies, await access.read(context), request, context);
       return {};
     },
 

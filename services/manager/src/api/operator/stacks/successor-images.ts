@@ -1,6 +1,6 @@
 // Checks images before a release changes anything. A renamed service that holds a port or a volume is removed before
 // its successor starts, so the successor's own pull would come too late.
-import type { PrepareImageRequest } from '@skep/contracts';
+import type { PrepareImageRequest, ServiceSpec } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api';
 import {
   credentialsFor,
@@ -21,11 +21,14 @@ import { inspectCopy, inspectPlatforms } from '../../../engines/pool/engine-imag
 import type { EnginePool } from '../../../engines/pool/engine-pool.ts';
 import type { NodeEngine } from '../../../engines/pool/node-engine.ts';
 import { type RestoreSteps, successorsOf } from '../../../orchestration/revisions/restore-steps.ts';
-import { withPinnedImage } from '../services/service-image.ts';
-import { candidatesFor, findMisfit, withImagePlatforms } from '../services/service-platforms.ts';
+import type { ReviewedContext } from '../base/store-access.ts';
+import { withCheckedImage } from '../services/service-draft.ts';
+import { candidatesFor, findMisfit } from '../services/service-platforms.ts';
 
 const NODES_TRIED_MAX = 3;
 const ROLLBACK_CHECK_MS_MAX = 10_000;
+/** Deploys of the stack wait meanwhile. */
+const ROLLBACK_PULL_MS_MAX = 5 * 60_000;
 const PREPARE_MS_MAX = 30 * 60_000;
 
 export interface SuccessorDependencies {
@@ -38,7 +41,7 @@ export async function prepareImage(
   parts: SuccessorDependencies,
   view: StoreView,
   request: PrepareImageRequest,
-  signal: AbortSignal,
+  { signal, review }: ReviewedContext,
 ): Promise<void> {
   const before = view.byName('service', request.spec.annotations.name);
   if ([request, before ?? request].some(({ spec }) => spec.annotations.labels[STACK_LABEL] !== request.stack)) {
@@ -47,7 +50,7 @@ export async function prepareImage(
       `spec: this is no service of the stack "${request.stack}". Correct its name or label.`,
     );
   }
-  const spec = withImagePlatforms(view, withPinnedImage(view, request.spec, before), before?.spec);
+  const spec = withCheckedImage(view, request.spec, before, review?.principal());
   const within = AbortSignal.any([signal, AbortSignal.timeout(PREPARE_MS_MAX)]);
   const problem = await findImageProblem(parts, view, { ...request, spec }, within);
   if (problem === undefined) return;
@@ -71,13 +74,31 @@ export async function checkRestoredImages(
     const isLost = id !== undefined && id !== currentId && !(await isOnAnyNode(parts.pool, id, within));
     if (!isLost && !urgent.includes(successor)) continue;
     const problem = await findImageProblem(parts, view, successor, within);
-    if (problem === undefined || within.aborted) continue;
-    throw new RpcError(
-      'failed-precondition',
-      `service ${successor.spec.annotations.name}: ${problem} Nothing was changed. ` +
-        'Choose another revision with --to, or use "swarmctl service rollback" for the other services.',
-    );
+    if (problem !== undefined && !within.aborted) throw refusedRollback(successor.spec, problem);
   }
+}
+
+/** Throws RpcError unless nodes get the images of the services that replace those that a rollback removes first. */
+export async function prepareRestoredImages(
+  parts: SuccessorDependencies,
+  view: StoreView,
+  steps: RestoreSteps,
+  signal: AbortSignal,
+): Promise<void> {
+  for (const successor of urgentSuccessors(steps.removed, successorsOf(view, steps))) {
+    const within = AbortSignal.any([signal, AbortSignal.timeout(ROLLBACK_PULL_MS_MAX)]);
+    const problem = await findImageProblem(parts, view, successor, within);
+    if (signal.aborted) throw new RpcError('aborted', 'This manager has stopped leading.');
+    if (problem !== undefined) throw refusedRollback(successor.spec, problem);
+  }
+}
+
+function refusedRollback({ annotations }: ServiceSpec, problem: string): RpcError {
+  return new RpcError(
+    'failed-precondition',
+    `service ${annotations.name}: ${problem} Nothing was changed. Choose another revision with ` +
+      '"swarmctl stack rollback --to", or use "swarmctl service rollback" for the other services.',
+  );
 }
 
 /** Does not wait for a slow node once another has the image. */
@@ -94,6 +115,8 @@ async function findImageProblem(
   { spec, registryCredentials }: Omit<PrepareImageRequest, 'stack'>,
   signal: AbortSignal,
 ): Promise<string | undefined> {
+  const misfit = findMisfit(view, spec);
+  if (misfit !== undefined) return misfit;
   const { image } = spec.task.container;
   const service = view.byName('service', spec.annotations.name);
   const given = registryCredentials?.registry === registryOf(image) ? registryCredentials : undefined;
@@ -111,7 +134,7 @@ async function findImageProblem(
       .tasksOnNode(nodeId)
       .some((task) => task.status.state === 'running' && imageIdentityOf(task.spec.container) === identity);
   if (nodes.some(({ id }) => runsImage(id))) return undefined;
-  let problem = findMisfit(view, spec);
+  let problem: string | undefined;
   for (const node of nodes.slice(0, NODES_TRIED_MAX)) {
     try {
       const engine = pool.engine(node.id);
