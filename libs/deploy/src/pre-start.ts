@@ -1,7 +1,19 @@
 // Each pre_start step is a migration: a service that runs once, and that the next step or the service waits for.
 import type { Mount, ServiceSpec } from '@skep/contracts';
-import { emptyPlacement, type PreStartStep, STACK_LABEL, stackOfSpec, STEP_OF_LABEL, toSideTask } from '@skep/objects';
+import {
+  ANY_PLATFORM_LABEL,
+  emptyPlacement,
+  IMAGE_FROM_LABEL,
+  type PreStartStep,
+  STACK_LABEL,
+  stackOfSpec,
+  STEP_OF_LABEL,
+  toSideTask,
+} from '@skep/objects';
 import type { DesiredService } from './desired-state.ts';
+
+/** They decide which images a service may run, and a step has no labels of its own. */
+const IMAGE_LABELS = [ANY_PLATFORM_LABEL, IMAGE_FROM_LABEL];
 
 /** The service's steps, and then the service. Its own image must be resolved, and `resolve` does that for others. */
 export async function withPreStartSteps(
@@ -30,10 +42,15 @@ function toStepSpec(parent: ServiceSpec, { name, image, env, user, dir, ...own }
     ...mount,
     source: mount.source.replace(/\{\{\s*\.Service\.Name\s*\}\}/g, parent.annotations.name),
   });
+  const imageLabels = Object.entries(parent.annotations.labels).filter(([key]) => IMAGE_LABELS.includes(key));
   return {
     annotations: {
       name,
-      labels: { [STACK_LABEL]: stackOfSpec(parent) ?? '', [STEP_OF_LABEL]: parent.annotations.name },
+      labels: {
+        ...Object.fromEntries(imageLabels),
+        [STACK_LABEL]: stackOfSpec(parent) ?? '',
+        [STEP_OF_LABEL]: parent.annotations.name,
+      },
     },
     mode: { kind: 'replicated', replicas: 1 },
     task: {

@@ -366,6 +366,7 @@ export {
   tlsOf,
 } from './networks/routes.ts';
 export {
+  ANY_PLATFORM_LABEL,
   describeMisfit,
   type InspectedPlatforms,
   runsOnAnyPlatform,

@@ -2,7 +2,7 @@ import type { Platform, ServiceSpec } from '@skep/contracts';
 import { canonicalArchitecture } from '../services/constraint.ts';
 
 /** For a service whose nodes emulate its image's platform, or whose image states a wrong one. */
-const ANY_PLATFORM_LABEL = 'com.skep.any-platform';
+export const ANY_PLATFORM_LABEL = 'com.skep.any-platform';
 
 /** The 64-bit architectures that run the programs of a 32-bit one. */
 const WIDER = new Map([

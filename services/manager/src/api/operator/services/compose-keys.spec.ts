@@ -35,6 +35,13 @@ describe('pre_start', () => {
     },
   });
 
+  it('may run the images that its service may', async () => {
+    const world = aWorld();
+    const labels = { 'com.skep.any-platform': 'true', 'com.skep.image-from': 'staging' };
+    await world.release({ ...file('1'), web: { ...file('1').web, deploy: { labels } } }, SETTLED);
+    expect(world.service('shop_web-pre-start-1').spec.annotations.labels).toMatchObject(labels);
+  });
+
   it('runs once for each version, in order, and not for a rollback', async () => {
     const world = aWorld();
     await world.release(file('1'), SETTLED);
