@@ -10,10 +10,19 @@ export interface AcmeOrderState {
   readonly retryAfterMs: number | undefined;
 }
 
+export type AcmeChallengeType = 'http-01' | 'dns-01';
+
+interface AcmeChallenge {
+  readonly url: string;
+  readonly token: string;
+  readonly isPending: boolean;
+  readonly problem: string;
+}
+
 export interface AcmeAuthorization {
   readonly isPending: boolean;
-  /** The HTTP-01 challenge. Undefined if the authority offers none. */
-  readonly challenge: { readonly url: string; readonly isPending: boolean; readonly problem: string } | undefined;
+  /** The challenge of the requested type. Undefined if the authority offers none. */
+  readonly challenge: AcmeChallenge | undefined;
 }
 
 export interface RenewalWindow {
@@ -29,7 +38,7 @@ export interface AcmeOrders {
   /** Returns the order's URL. `replaces` is the ID of the certificate that it renews (RFC 9773). */
   createOrder(host: string, replaces: string | undefined): Promise<string>;
   readOrder(url: string): Promise<AcmeOrderState>;
-  readAuthorization(url: string): Promise<AcmeAuthorization>;
+  readAuthorization(url: string, type: AcmeChallengeType): Promise<AcmeAuthorization>;
   startChallenge(url: string): Promise<void>;
   finalize(url: string, requestDer: Uint8Array): Promise<void>;
   /** Returns the chain in PEM. */
@@ -51,6 +60,34 @@ export interface AcmeAuthorityOptions {
   readonly rootsPem: string | undefined;
   /** An ECDSA P-256 key. */
   readonly accountKeyPem: string;
+}
+
+/** Its names have no final dot. */
+export interface TxtRecord {
+  /** The zone of the settings that contains the name. */
+  readonly zone: string;
+  readonly name: string;
+  readonly value: string;
+}
+
+export interface DnsProviderOptions {
+  /** "cloudflare" or a URL. */
+  readonly provider: string;
+  readonly credentials: string;
+}
+
+/** Both calls can be repeated, and leave the name's other values alone. Their AcmeError never has the credentials. */
+export interface DnsProvider {
+  add(record: TxtRecord, signal: AbortSignal): Promise<void>;
+  remove(record: TxtRecord, signal: AbortSignal): Promise<void>;
+}
+
+/** A query that fails or times out counts as an empty answer. */
+export interface DnsLookups {
+  /** The end of the name's chain of CNAME records, or else the name itself. */
+  followAliases(name: string): Promise<string>;
+  /** Whether every authoritative server of the zone has the record. */
+  isPropagated(record: TxtRecord): Promise<boolean>;
 }
 
 interface AcmeErrorDetails {

@@ -1,7 +1,7 @@
 export interface HttpRequest {
   /** A user name and password in it are sent as basic authentication. */
   readonly url: string;
-  readonly method: 'GET' | 'HEAD' | 'POST';
+  readonly method: 'GET' | 'HEAD' | 'POST' | 'DELETE';
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string;
   /** A longer response is an error. Without it, the response's body is not read. */

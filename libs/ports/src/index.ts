@@ -2,10 +2,15 @@ export {
   type AcmeAuthority,
   type AcmeAuthorityOptions,
   type AcmeAuthorization,
+  type AcmeChallengeType,
   AcmeError,
   type AcmeOrders,
   type AcmeOrderState,
+  type DnsLookups,
+  type DnsProvider,
+  type DnsProviderOptions,
   type RenewalWindow,
+  type TxtRecord,
 } from './acme.ts';
 export type {
   Archive,

@@ -6,7 +6,10 @@ import {
   type AcmeOrders,
   type AcmeOrderState,
   type Clock,
+  type DnsProvider,
+  type DnsProviderOptions,
   type RenewalWindow,
+  type TxtRecord,
 } from '@skep/ports';
 import type { AcmeAdapter } from '../src/routes/certificate-context.ts';
 
@@ -34,6 +37,12 @@ export class FakeAcme {
   /** The status of a challenge whose validation has failed. Unless it is invalid, the order stays open. */
   failedChallenge: 'invalid' | 'pending' | 'processing' = 'invalid';
   window: RenewalWindow | undefined;
+  /** The TXT records of all DNS providers, each as "PROVIDER NAME VALUE". */
+  readonly records = new Set<string>();
+  readonly aliases = new Map<string, string>();
+  /** The credentials that the DNS providers accept. */
+  credentials = ['user:right'];
+  isPropagated = true;
   private readonly clock: Clock;
 
   constructor(clock: Clock) {
@@ -49,7 +58,21 @@ export class FakeAcme {
     return {
       authorityOf: ({ directoryUrl }) => authorityAt(directoryUrl),
       checkHost: () => this.call('checkHost', () => this.checkProblem),
+      dnsProviderOf: (options) => this.dnsProviderOf(options),
+      dnsLookups: {
+        followAliases: (name) => this.call('followAliases', () => this.aliases.get(name) ?? name),
+        isPropagated: () => this.call('isPropagated', () => this.isPropagated),
+      },
     };
+  }
+
+  private dnsProviderOf({ provider, credentials }: DnsProviderOptions): DnsProvider {
+    const edit = (action: 'add' | 'delete', { name, value }: TxtRecord): Promise<void> =>
+      this.call(`${action}Record`, () => {
+        if (!this.credentials.includes(credentials)) throw new AcmeError('Wrong password.');
+        this.records[action](`${provider} ${name} ${value}`);
+      });
+    return { add: (record) => edit('add', record), remove: (record) => edit('delete', record) };
   }
 
   private ordersAt(directory: string): AcmeOrders {
@@ -72,7 +95,7 @@ export class FakeAcme {
           const isPending = at(url).status === 'pending';
           const problem = at(url).wasValidated === true ? this.validationProblem : '';
           const isRetried = problem !== '' && this.failedChallenge === 'processing';
-          return { isPending, challenge: { url, isPending: isPending && !isRetried, problem } };
+          return { isPending, challenge: { url, token: `token${url}`, isPending: isPending && !isRetried, problem } };
         }),
       startChallenge: (url) =>
         this.call('startChallenge', () => {

@@ -2,6 +2,7 @@ import {
   type AcmeAuthority,
   type AcmeAuthorityOptions,
   type AcmeAuthorization,
+  type AcmeChallengeType,
   AcmeError,
   type AcmeOrders,
   type AcmeOrderState,
@@ -90,8 +91,8 @@ class AccountOrders implements AcmeOrders {
     return parseOrder(await this.post(url));
   }
 
-  async readAuthorization(url: string): Promise<AcmeAuthorization> {
-    return parseAuthorization(await this.post(url));
+  async readAuthorization(url: string, type: AcmeChallengeType): Promise<AcmeAuthorization> {
+    return parseAuthorization(await this.post(url), type);
   }
 
   async startChallenge(url: string): Promise<void> {

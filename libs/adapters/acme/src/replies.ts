@@ -1,5 +1,6 @@
 import {
   type AcmeAuthorization,
+  type AcmeChallengeType,
   AcmeError,
   type AcmeOrderState,
   type HttpResponse,
@@ -34,7 +35,7 @@ export function mustBeUrl(value: unknown, what: string): string {
 }
 
 /** Makes a server's text safe to store and to print. */
-function toPrintable(text: unknown): string {
+export function toPrintable(text: unknown): string {
   if (typeof text !== 'string') return '';
   return text
     .slice(0, TEXT_LENGTH_MAX)
@@ -77,13 +78,14 @@ export function parseOrder(reply: HttpResponse): AcmeOrderState {
   };
 }
 
-export function parseAuthorization(reply: HttpResponse): AcmeAuthorization {
+export function parseAuthorization(reply: HttpResponse, wanted: AcmeChallengeType): AcmeAuthorization {
   const { status, challenges } = jsonOf(reply);
   const found = listOf(challenges)
     .map(objectOf)
-    .find(({ type }) => type === 'http-01');
+    .find(({ type }) => type === wanted);
   const challenge = found && {
     url: mustBeUrl(found['url'], 'the challenge'),
+    token: toPrintable(found['token']),
     isPending: found['status'] === 'pending',
     problem: toPrintable(objectOf(found['error'])['detail']),
   };

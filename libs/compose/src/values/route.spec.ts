@@ -50,7 +50,6 @@ describe('a route', () => {
     ['host=a.test\nbackend x', 'host'],
     ['10.0.0.1', 'host'],
     ['bücher.test', 'host'],
-    ['*.a.test', 'host'],
     ['intranet', 'host'],
     ['a.test/a b', 'path'],
     ['a.test/a/../b', 'path'],

@@ -6458,7 +6458,72 @@ export const descriptor = {
          "options": {
           "proto3_optional": true
          }
+        },
+        "challengeRecords": {
+         "type": "ChallengeRecords",
+         "id": 1300
         }
+       }
+      },
+      "ChallengeRecords": {
+       "fields": {
+        "items": {
+         "rule": "repeated",
+         "type": "ChallengeRecord",
+         "id": 1
+        }
+       }
+      },
+      "ChallengeRecord": {
+       "fields": {
+        "zone": {
+         "type": "string",
+         "id": 1
+        },
+        "name": {
+         "type": "string",
+         "id": 2
+        },
+        "value": {
+         "type": "string",
+         "id": 3
+        },
+        "provider": {
+         "type": "string",
+         "id": 4
+        },
+        "secretId": {
+         "type": "string",
+         "id": 5
+        },
+        "orderUrl": {
+         "type": "string",
+         "id": 6
+        },
+        "state": {
+         "type": "ChallengeRecordState",
+         "id": 7
+        },
+        "changedAtMs": {
+         "type": "int64",
+         "id": 8
+        },
+        "failedRemovalCount": {
+         "type": "uint32",
+         "id": 9
+        },
+        "error": {
+         "type": "string",
+         "id": 10
+        }
+       }
+      },
+      "ChallengeRecordState": {
+       "values": {
+        "CHALLENGE_RECORD_STATE_UNSPECIFIED": 0,
+        "CHALLENGE_RECORD_STATE_REQUESTED": 1,
+        "CHALLENGE_RECORD_STATE_PUBLISHED": 2,
+        "CHALLENGE_RECORD_STATE_READY": 3
        }
       },
       "IssuedCertificate": {
@@ -6564,6 +6629,11 @@ export const descriptor = {
          "oneof": [
           "settingsDigest"
          ]
+        },
+        "_usedDns": {
+         "oneof": [
+          "usedDns"
+         ]
         }
        },
        "fields": {
@@ -6590,6 +6660,13 @@ export const descriptor = {
         "settingsDigest": {
          "type": "string",
          "id": 6,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "usedDns": {
+         "type": "bool",
+         "id": 1300,
          "options": {
           "proto3_optional": true
          }
@@ -6969,6 +7046,27 @@ export const descriptor = {
         "proxyProtocolFrom": {
          "type": "AddressRanges",
          "id": 840
+        },
+        "dns": {
+         "type": "DnsSettings",
+         "id": 1300
+        }
+       }
+      },
+      "DnsSettings": {
+       "fields": {
+        "zones": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 1
+        },
+        "provider": {
+         "type": "string",
+         "id": 2
+        },
+        "secret": {
+         "type": "RouteSecret",
+         "id": 3
         }
        }
       },

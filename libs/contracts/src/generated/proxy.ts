@@ -5,8 +5,8 @@ import type { ProxySettings, Route } from './routes.ts';
 
 export interface ProxyMethods {
   /**
-   * Replaces the settings. FAILED_PRECONDITION if a manager is too old, or if port 80 or 443 is published. ABORTED if
-   * the cluster has changed since `version_index`. Callers: admins.
+   * Replaces the settings. FAILED_PRECONDITION if a manager is too old, port 80 or 443 is published, or a test record
+   * fails with new DNS settings. ABORTED if the cluster has changed since `version_index`. Callers: admins.
    */
   readonly updateProxy: Rpc<'one-one', UpdateProxyRequest, UpdateProxyResponse>;
   /** Callers: viewers. */

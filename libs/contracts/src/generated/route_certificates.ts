@@ -16,7 +16,39 @@ export interface RouteCertificate {
   readonly acme?: AcmeProgress;
   /** Set while no route needs the certificate. */
   readonly unusedSinceMs?: number;
+  /** Unset if there are none. They outlast their order until they are removed. Needs feature level 11. */
+  readonly challengeRecords?: ChallengeRecords;
 }
+
+export interface ChallengeRecords {
+  /** Oldest first. */
+  readonly items: readonly ChallengeRecord[];
+}
+
+/** The TXT record of a DNS-01 challenge. Stored before the provider is asked, so that any later leader removes it. */
+export interface ChallengeRecord {
+  readonly zone: string;
+  /** Without a final dot. */
+  readonly name: string;
+  readonly value: string;
+  /** The provider and the secret with which it was published. */
+  readonly provider: string;
+  readonly secretId: string;
+  readonly orderUrl: string;
+  readonly state: ChallengeRecordState;
+  /** When the state was set, or a removal last failed. */
+  readonly changedAtMs: number;
+  readonly failedRemovalCount: number;
+  /** Why the last removal failed. */
+  readonly error: string;
+}
+
+export type ChallengeRecordState =
+  /** The provider may or may not have it. */
+  | 'requested'
+  | 'published'
+  /** The zone's name servers have it, or the wait for them is over. */
+  | 'ready';
 
 export interface IssuedCertificate {
   readonly source: RouteTls;
@@ -66,8 +98,10 @@ export interface AcmeBackoff {
   readonly refusalCount: number;
   /** Attempts in a row that ended without a verdict on the host, such as by a network error or a rate limit. */
   readonly interruptionCount: number;
-  /** If set, the wait ends early when the email address or the trusted certificates no longer have this digest. */
+  /** If set, the wait ends early when the email address, trusted certificates and DNS settings have another digest. */
   readonly settingsDigest?: string;
+  /** The attempt used DNS-01. Needs feature level 11. */
+  readonly usedDns?: boolean;
 }
 
 export interface FailedHostCheck {

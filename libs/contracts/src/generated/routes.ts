@@ -24,7 +24,7 @@ export type RouteProtocol =
 
 /** Sends the requests for a host and a path to a service. An exact host wins over a wildcard, and then the longest path. */
 export interface Route {
-  /** A lower-case DNS name in ASCII. With a certificate that is not from ACME, it may start with "*.", for one label. */
+  /** A lower-case DNS name in ASCII. It may start with "*.", for one label, which with ACME needs a DNS zone. */
   readonly host: string;
   /** A prefix of whole path segments, such as "/api". Empty for all paths. */
   readonly path: string;
@@ -101,6 +101,18 @@ export interface ProxySettings {
    * without it keeps the stored list, as one without the dashboard's `hsts` keeps that.
    */
   readonly proxyProtocolFrom?: AddressRanges;
+  /** Needs feature level 11. An update without it keeps the stored settings, and one without zones removes them. */
+  readonly dns?: DnsSettings;
+}
+
+/** Which hosts the ACME authority validates by DNS-01, and how the leader publishes their records. */
+export interface DnsSettings {
+  /** Lower-case DNS names. Each includes all names below it. */
+  readonly zones: readonly string[];
+  /** "cloudflare", or the URL of a server that takes POST /present and /cleanup. */
+  readonly provider: string;
+  /** Holds Cloudflare's API token, or USER:PASSWORD for a URL. */
+  readonly secret?: RouteSecret;
 }
 
 export interface AddressRanges {

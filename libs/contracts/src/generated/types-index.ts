@@ -638,6 +638,9 @@ export type {
   AcmeBackoff,
   AcmeOrder,
   AcmeProgress,
+  ChallengeRecord,
+  ChallengeRecordState,
+  ChallengeRecords,
   FailedHostCheck,
   IssuedCertificate,
   ProxyKeys,
@@ -646,6 +649,7 @@ export type {
 } from './route_certificates.ts';
 export type {
   AddressRanges,
+  DnsSettings,
   ProxySettings,
   Route,
   RouteProtocol,

@@ -11,6 +11,7 @@ import {
   isArchiveFile,
   isBackupSecret,
   isDashboardSecret,
+  isDnsSecret,
   isLocalVolume,
   isOneOff,
   listedImageName,
@@ -199,7 +200,7 @@ function privilegeDenial(question: Question, service: Service, remedy: string): 
   );
 }
 
-/** With these, one could read and change the audit records, and every stack's logs or backups. */
+/** With these, one could read and change the audit records, DNS zones, and every stack's logs or backups. */
 function clusterSecretDenial({ view, principal }: Question, reference: string): string | undefined {
   const secret = view.get('secret', reference) ?? view.byName('secret', reference);
   if (secret === undefined) return undefined;
@@ -208,6 +209,8 @@ function clusterSecretDenial({ view, principal }: Question, reference: string): 
     return roleDenial(principal, 'admin', `Using the backup secret "${name}"`);
   if (isDashboardSecret(view.cluster(), secret.id))
     return roleDenial(principal, 'admin', `Using the dashboard's secret "${name}"`);
+  if (isDnsSecret(view.cluster(), secret.id))
+    return roleDenial(principal, 'admin', `Using the DNS provider's secret "${name}"`);
   if (!isArchiveFile(view.cluster(), secret.id)) return undefined;
   return roleDenial(principal, 'admin', `Using the archive's secret "${name}"`);
 }

@@ -338,13 +338,17 @@ export {
 } from './images/service-images.ts';
 export { parsePasswordFile } from './networks/password-file.ts';
 export {
+  dnsZoneOf,
   drainTimeoutOf,
   hasSameTls,
   hostsOverlap,
   isDashboardSecret,
+  isDnsSecret,
   isProxyPort,
+  lacksDnsZone,
   mapRouteSecrets,
   ROUTES_LABEL,
+  wildcardOf,
   withRouteSecrets,
   HAPROXY_REMEDY,
   HAPROXY_VERSION_MIN,

@@ -1,10 +1,17 @@
 import type { Cluster, Service, Volume } from '@skep/contracts';
-import { isArchiveFile, isBackupSecret, isDashboardSecret, serviceFilesOf, usesSecret } from '@skep/objects';
+import {
+  isArchiveFile,
+  isBackupSecret,
+  isDashboardSecret,
+  isDnsSecret,
+  serviceFilesOf,
+  usesSecret,
+} from '@skep/objects';
 import type { ObjectKind, StoreView } from './types.ts';
 
 /**
  * A service whose tasks or routes need the secret or config, a volume whose plugin needs the secret, or the
- * cluster if its archive, backups or dashboard do. Undefined for every other kind. It is also checked when a removal
+ * cluster if its archive, backups or proxy do. Undefined for every other kind. It is also checked when a removal
  * is applied, because something may have started to use the file since the proposal.
  */
 export function userOfFile(
@@ -20,7 +27,7 @@ export function userOfFile(
   const cluster = view.cluster();
   if (
     cluster !== undefined &&
-    (isArchiveFile(cluster, id) || isBackupSecret(cluster, id) || isDashboardSecret(cluster, id))
+    [isArchiveFile, isBackupSecret, isDashboardSecret, isDnsSecret].some((isUsed) => isUsed(cluster, id))
   )
     return { kind: 'cluster', object: cluster };
   const service = view.list('service').find(({ spec }) => serviceFilesOf(spec).some((file) => file.id === id));

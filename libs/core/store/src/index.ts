@@ -57,6 +57,7 @@ export {
   LEVEL_OF_VOLUME_COPIES,
   mustSupportLevel,
 } from './feature-level.ts';
+export { userOfFile } from './file-users.ts';
 export { parseJsonObject, StoreFormatError } from './format-error.ts';
 export { type EventOf, followKinds, isObjectKind, KIND_TRAITS, labelsOf, nameOf, OBJECT_KINDS } from './kinds.ts';
 export { ObjectSizes } from './object-sizes.ts';

@@ -20,6 +20,7 @@ import { AccessGuard } from '../api/operator/access.ts';
 import { toRpcError } from '../api/operator/base/errors.ts';
 import { StoreAccess } from '../api/operator/base/store-access.ts';
 import { OPERATOR_METHODS } from '../api/operator/methods.ts';
+import { loadAcme } from '../routes/load-acme.ts';
 import { createOperatorApi, type OperatorApi } from '../api/operator/operator-api.ts';
 import { withRequestLimits } from '../api/operator/request-limits.ts';
 import { AuditLog } from '../api/audit/audit-log.ts';
@@ -129,6 +130,7 @@ export class ApiWiring {
     const api = createOperatorApi({
       images: this.images,
       dashboardPort: Number(options.dashboardAddress.split(':').at(-1)) || undefined,
+      loadAcme,
       openDashboardPort: () => this.ports.dashboard.open(),
       replaceSession: (request, signal) => this.api.Dashboard.replaceSession(request, ownCall(signal)),
       guard: this.guard,

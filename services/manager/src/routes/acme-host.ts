@@ -1,12 +1,14 @@
 import { createKey, renewalIdOf } from '@skep/adapter-x509';
 import { mustExist } from '@skep/base';
 import type { AcmeProgress, ProxySettings, RouteCertificate } from '@skep/contracts';
+import { dnsZoneOf } from '@skep/objects';
 import { AcmeError, type AcmeOrders } from '@skep/ports';
 import type { AcmeAccountKeeper } from './acme-account.ts';
 import { digestOf, progressOf, withCheck, withProgress } from './acme-progress.ts';
 import { type AcmeFailure, computeBackoff } from './backoff.ts';
 import { type CertificateContext, emptyCertificate, updateCertificate } from './certificate-context.ts';
-import { completeOrder, type OpenOrder } from './complete-order.ts';
+import { type ChallengeSolver, completeOrder, type OpenOrder } from './complete-order.ts';
+import { RecordKeeper } from './dns/record-keeper.ts';
 import { findBudgetFailure, recentOrdersOf } from './order-budget.ts';
 import { computeAdvice, postponeAdvice } from './renewal.ts';
 import type { ServablePair } from './user-certificate.ts';
@@ -29,11 +31,13 @@ export class AcmeHost {
   private readonly context: CertificateContext;
   private readonly options: AcmeHostOptions;
   private readonly directory: string;
+  private readonly usesDns: boolean;
 
   constructor(context: CertificateContext, options: AcmeHostOptions) {
     this.context = context;
     this.options = options;
     this.directory = directoryOf(options.settings);
+    this.usesDns = dnsZoneOf(options.host, options.settings.dns) !== undefined;
   }
 
   async check(): Promise<void> {
@@ -72,7 +76,9 @@ export class AcmeHost {
     let orders: AcmeOrders | undefined;
     try {
       orders = (await account.authority(settings)).ordersOf(await account.url(settings, signal), signal);
-      const outcome = await completeOrder(orders, await this.open(orders), { clock, signal });
+      const order = await this.open(orders);
+      const outcome = await completeOrder(orders, order, { solver: this.solverOf(order), clock, signal });
+      if (outcome === 'unprepared') return;
       if ('refusal' in outcome) await this.fail({ error: outcome.refusal, isRefusal: true }, false);
       else await this.succeed(outcome);
     } catch (error) {
@@ -92,6 +98,12 @@ export class AcmeHost {
       const remedy = type === 'invalidContact' ? ' Give another address with "swarmctl proxy enable --email".' : '';
       await this.fail({ error: error.message + remedy, isRefusal, retryAfterMs }, keepsOrder);
     }
+  }
+
+  private solverOf({ url }: OpenOrder): ChallengeSolver {
+    // The proxies answer every HTTP-01 challenge without being told of it.
+    if (!this.usesDns) return { type: 'http-01', prepare: () => Promise.resolve(true) };
+    return { type: 'dns-01', prepare: (token) => new RecordKeeper(this.context, this.options).publish(url, token) };
   }
 
   private async open(orders: AcmeOrders): Promise<OpenOrder> {
@@ -126,7 +138,7 @@ export class AcmeHost {
     const { clock, logger, observer } = this.context;
     const { host, settings } = this.options;
     const moment = { nowMs: clock.wallTimeMs(), settingsDigest: digestOf(settings) };
-    const backoff = computeBackoff(this.progress(), failure, moment);
+    const backoff = { ...computeBackoff(this.progress(), failure, moment), ...(this.usesDns && { usedDns: true }) };
     await this.update(({ order, retryRequested: _, ...progress }) => ({
       ...progress,
       ...(keepsOrder && order && { order }),

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { AcmeProgress, ProxySettings, RouteCertificate } from '@skep/contracts';
+import { imposedWaitEndOf } from './backoff.ts';
 
 /** The host's progress with this authority. That with another one does not count. */
 export function progressOf({ acme }: RouteCertificate, directory: string): AcmeProgress {
@@ -10,6 +11,13 @@ export function progressOf({ acme }: RouteCertificate, directory: string): AcmeP
 export function withProgress(certificate: RouteCertificate, acme: AcmeProgress): RouteCertificate {
   const error = [acme.backoff?.error, acme.failedCheck?.problem].filter((text) => text !== undefined).join(' ');
   return { ...certificate, acme, error };
+}
+
+/** Forgets the failures of the other type of challenge, except for a wait that the authority requires. */
+export function withChallengeType(progress: AcmeProgress, usesDns: boolean, nowMs: number): AcmeProgress {
+  const { backoff, failedCheck, ...rest } = progress;
+  const keepsBackoff = (backoff?.usedDns ?? false) === usesDns || imposedWaitEndOf(progress) > nowMs;
+  return { ...rest, ...(keepsBackoff && backoff && { backoff }), ...(!usesDns && failedCheck && { failedCheck }) };
 }
 
 /** Notes how a check of the host ended. */
@@ -27,9 +35,9 @@ export function withCheck(
   return { ...rest, failedCheck: { sinceMs: failedCheck?.sinceMs ?? nowMs, problem } };
 }
 
-/** Of the settings with which an admin can repair a failed connection or registration. */
-export function digestOf({ email, acmeCa }: ProxySettings): string {
+/** Of the settings with which an admin can repair a failed connection, registration or DNS record. */
+export function digestOf({ email, acmeCa, dns }: ProxySettings): string {
   return createHash('sha256')
-    .update(JSON.stringify([email, acmeCa]))
+    .update(JSON.stringify([email, acmeCa, ...(dns ? [dns.zones, dns.provider, dns.secret?.source] : [])]))
     .digest('base64url');
 }

@@ -1,6 +1,14 @@
 import type { ProxyKeys, RouteCertificate } from '@skep/contracts';
 import { deepEqual, EMPTY_META } from '@skep/objects';
-import type { AcmeAuthority, AcmeAuthorityOptions, Random, Signer } from '@skep/ports';
+import type {
+  AcmeAuthority,
+  AcmeAuthorityOptions,
+  DnsLookups,
+  DnsProvider,
+  DnsProviderOptions,
+  Random,
+  Signer,
+} from '@skep/ports';
 import { type Change, updateOf } from '@skep/store';
 import type { LoopDependencies } from '../state/reconcile/keyed-jobs.ts';
 import { proposeUntilApplied } from '../state/reconcile/propose-changes.ts';
@@ -13,6 +21,8 @@ export interface AcmeAdapter {
   readonly authorityOf: (options: AcmeAuthorityOptions) => AcmeAuthority;
   /** Why the cluster's proxy does not answer a challenge under this name. Undefined if it does. */
   readonly checkHost: (host: string, thumbprint: string, signal: AbortSignal) => Promise<string | undefined>;
+  readonly dnsProviderOf: (options: DnsProviderOptions) => DnsProvider;
+  readonly dnsLookups: DnsLookups;
 }
 
 export interface CertificateContext extends LoopDependencies {

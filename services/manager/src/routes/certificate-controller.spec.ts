@@ -9,6 +9,7 @@ import { MemoryReplicatedStore } from '../../testing/memory-replicated-store.ts'
 import { NO_FAILURES } from '../../testing/no-failures.ts';
 import { silentLogger } from '../../testing/silent-logger.ts';
 import { planRetry } from '../api/operator/routes/retry-plan.ts';
+import { dnsRecordProblems } from '../monitoring/problems/data-problems.ts';
 import { presentObject } from '../state/presentation.ts';
 import { CertificateController } from './certificate-controller.ts';
 import { certificateStatusOf } from './certificate-status.ts';
@@ -303,4 +304,168 @@ it("keeps a user's last good pair, and drops its copy with the route", async () 
   expect(status(good).state).toBe('expired');
   setRoutes();
   await until(() => certificate() === undefined);
+});
+
+describe('DNS-01', () => {
+  const WILD = { host: '*.app.test', path: '' };
+  const WWW = { host: 'www.app.test', path: '' };
+  const dnsWith = (source, rest) => ({ zones: ['app.test'], provider: 'one', secret: { source, name: '' }, ...rest });
+
+  function setUpDns(...routes) {
+    const world = setUp(...routes);
+    for (const name of ['right', 'next']) {
+      const spec = { annotations: { name, labels: {} }, data: btoa(`user:${name}\n`) };
+      world.store.seed({ action: 'create', kind: 'secret', object: { id: name, meta: EMPTY_META, spec } });
+    }
+    world.setProxy({ dns: dnsWith('right') });
+    const isDone = (route) => world.status(route).state === 'valid' && !world.certificate(route.host).challengeRecords;
+    return {
+      ...world,
+      done: (...wanted) => world.until(() => wanted.every(isDone)),
+      orderedHosts: () => world.acme.orders.map(({ host }) => host),
+      untilWaiting: () => {
+        world.acme.isPropagated = false;
+        return world.until(() => world.acme.calls.includes('isPropagated'));
+      },
+    };
+  }
+
+  it.each(['createOrder', 'addRecord', 'isPropagated', 'startChallenge', 'download', 'deleteRecord'])(
+    'places one order and leaves no record if the leader dies during %s',
+    async (call) => {
+      const { acme, lead, until, done } = setUpDns(WILD);
+      let stopped;
+      acme.afterCall = (name) => {
+        if (name === 'startChallenge') expect(acme.records.size).toBe(1);
+        if (name !== call || stopped !== undefined) return;
+        stopped = stopLeader();
+        throw new AcmeError('Aborted.');
+      };
+      await until(() => stopped !== undefined);
+      await stopLeader();
+      lead();
+      await done(WILD);
+      expect([acme.orders.length, acme.records.size, acme.calls.includes('checkHost')]).toEqual([1, 0, false]);
+    },
+  );
+
+  it('waits five minutes for the name servers under any leader, and holds up no other order', async () => {
+    const routes = [APP, WILD, ...[1, 2, 3, 4].map((index) => ({ host: `h${index}.x.app.test`, path: '' }))];
+    const { clock, acme, lead, until, done, status } = setUpDns(...routes);
+    acme.isPropagated = false;
+    await until(() => acme.records.size === 6);
+    expect([...acme.records].filter((record) => record.includes(' _acme-challenge.app.test '))).toHaveLength(2);
+    await clock.advance(200_000);
+    expect([acme.calls.includes('startChallenge'), status()]).toEqual([false, { state: 'pending', error: '' }]);
+    await stopLeader();
+    lead();
+    await clock.advance(120_000);
+    expect(acme.calls).toContain('startChallenge');
+    await done(...routes);
+  });
+
+  it.each([
+    ['a.other.test', 'a.other.test'],
+    ['a.foreign.test', '_acme-challenge.app.test'],
+  ])('publishes the record for a CNAME to %s at %s', async (target, name) => {
+    const { acme, setProxy, untilWaiting } = setUpDns(WILD);
+    setProxy({ dns: dnsWith('right', { zones: ['app.test', 'other.test'] }) });
+    acme.aliases.set('_acme-challenge.app.test', target);
+    await untilWaiting();
+    expect([...acme.records]).toEqual([expect.stringContaining(` ${name} `)]);
+  });
+
+  it.each([
+    ['the route is removed', ({ setRoutes }) => setRoutes()],
+    ['the route leaves ACME', ({ setRoutes }) => setRoutes({ ...WILD, tls: 'internal' })],
+    ['the proxy is disabled', ({ setProxy }) => setProxy({ enabled: false })],
+    ['DNS-01 is turned off', ({ setProxy }) => setProxy({ dns: undefined })],
+    ['the authority changes', ({ setProxy }) => setProxy({ acmeDirectory: 'https://other.test' })],
+    ['the provider changes', ({ setProxy }) => setProxy({ dns: dnsWith('next', { provider: 'two' }) })],
+    ['the order is refused', ({ acme }) => Object.assign(acme, { isPropagated: true, validationProblem: 'No' })],
+  ])('removes the record when %s', async (_, change) => {
+    const world = setUpDns(WILD);
+    await world.untilWaiting();
+    const [record] = world.acme.records;
+    change(world);
+    await world.clock.advance(20_000);
+    expect(world.acme.records).not.toContain(record);
+  });
+
+  it('reports a revoked token, and continues the same order at once with a new one', async () => {
+    const { clock, acme, until, done, status, certificate, setProxy } = setUpDns(APP);
+    acme.credentials = ['user:next'];
+    await until(() => certificate()?.acme.backoff?.interruptionCount === 4);
+    expect([status().error, certificate().challengeRecords.items.length]).toEqual(['Wrong password.', 1]);
+    setProxy({ dns: dnsWith('next') });
+    await clock.advance(2_000);
+    expect(acme.records.size).toBe(1);
+    await done(APP);
+    expect(acme.orders).toHaveLength(1);
+  });
+
+  it('reports a record that it cannot remove, and removes it with the next token', async () => {
+    const { store, acme, until, done, status, setProxy, untilWaiting } = setUpDns(APP);
+    await untilWaiting();
+    Object.assign(acme, { isPropagated: true, credentials: ['user:next'] });
+    await until(() => dnsRecordProblems(store.view).length === 1);
+    expect(status()).toMatchObject({ state: 'valid', error: '' });
+    setProxy({ dns: dnsWith('next') });
+    await done(APP);
+    expect([acme.records.size, dnsRecordProblems(store.view)]).toEqual([0, []]);
+  });
+
+  it('serves covered hosts from the wildcard, through its renewal and after its route is gone', async () => {
+    const { clock, until, done, certificate, status, retry, setRoutes, orderedHosts } = setUpDns(WWW, WILD);
+    await done(WWW, WILD);
+    expect(() => retry(WWW.host)).toThrow('shares the certificate of *.app.test');
+    const { chainPem } = certificate(WWW.host).issued;
+    clock.jump(61 * DAY_MS);
+    await until(() => certificate(WWW.host).issued.chainPem !== chainPem);
+    expect(certificate(WWW.host).issued).toEqual(certificate(WILD.host).issued);
+    setRoutes(WWW);
+    await clock.advance(60_000);
+    expect([status(WWW).state, orderedHosts()]).toEqual(['valid', [WILD.host, WILD.host]]);
+    clock.jump(61 * DAY_MS);
+    await until(() => orderedHosts().includes(WWW.host));
+  });
+
+  it('orders for a covered host if the authority refuses the wildcard', async () => {
+    const { acme, done, orderedHosts } = setUpDns(WWW, WILD);
+    acme.failures.set('createOrder', new AcmeError('No wildcards.', { status: 400 }));
+    await done(WWW);
+    expect(orderedHosts()[0]).toBe(WWW.host);
+  });
+
+  it('keeps every certificate while it is turned on and off', async () => {
+    const own = { ...WILD, tls: 'internal' };
+    const { acme, until, done, certificate, status, retry, setProxy, setRoutes, untilWaiting } = setUpDns(WWW, own);
+    const served = () => [WWW, WILD].map(({ host }) => certificate(host).issued.chainPem);
+    setProxy({ dns: undefined });
+    await done(WWW, own);
+    const before = served();
+    setProxy({ dns: dnsWith('right') });
+    setRoutes(WWW, WILD);
+    await untilWaiting();
+    expect(served()).toEqual(before);
+    acme.isPropagated = true;
+    await until(() => new Set(served()).size === 1);
+    setProxy({ dns: undefined });
+    await until(() => status(WILD).error.includes('--dns-zone'));
+    expect([status(WILD).state, status(WWW).state, status(WWW).error]).toEqual(['valid', 'valid', '']);
+    expect(() => retry(WILD.host)).toThrow('--dns-zone');
+    setProxy({ dns: dnsWith('right') });
+    await until(() => status(WILD).error === '');
+    expect(acme.orders).toHaveLength(2);
+  });
+
+  it('ends the wait and the errors of a host that HTTP-01 could not validate', async () => {
+    const { clock, acme, until, certificate, status, setProxy } = setUpDns(APP);
+    setProxy({ dns: undefined });
+    Object.assign(acme, { checkProblem: 'no answer', validationProblem: 'Timeout', isPropagated: false });
+    await until(() => certificate()?.acme.backoff !== undefined);
+    setProxy({ dns: dnsWith('right') });
+    await clock.advance(5_000);
+    expect([acme.orders.length, status().error]).toEqual([2, '']);
+  });
 });

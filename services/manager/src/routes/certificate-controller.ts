@@ -1,17 +1,19 @@
 import { Permits } from '@skep/adapter-system';
 import type { ProxySettings, Route } from '@skep/contracts';
-import { tlsOf } from '@skep/objects';
+import { dnsZoneOf, tlsOf } from '@skep/objects';
 import { type ChangeEvent, followKinds } from '@skep/store';
 import { CLUSTER_KEY, KeyedJobs } from '../state/reconcile/keyed-jobs.ts';
 import { AcmeAccountKeeper } from './acme-account.ts';
 import { AcmeHost } from './acme-host.ts';
 import { digestOf } from './acme-progress.ts';
 import { type CertificateContext, emptyCertificate, updateCertificate } from './certificate-context.ts';
+import { RecordKeeper } from './dns/record-keeper.ts';
+import { findCoveringWildcard } from './dns/wildcards.ts';
 import { copySecrets, createProxyKeys, issueInternal } from './local-certificates.ts';
-import { computeStep, computeUnusedSteps, type Step, type Work } from './next-step.ts';
+import { computeStep, computeUnusedSteps, type Step, withRecordRemoval } from './next-step.ts';
 import { originOf, routesByHost } from './wanted-certificates.ts';
 
-const PARALLEL_MAX = { orders: 4, checks: 8, local: 8 } as const;
+const PARALLEL_MAX = { orders: 4, checks: 8, local: 8, propagations: 32, removals: 4 } as const;
 /** Lets changes that come together share one pass over all hosts. */
 const PASS_PAUSE_MS = 50;
 /** Also bounds a wait that was computed with a wrong clock. */
@@ -40,7 +42,7 @@ export class CertificateController extends KeyedJobs<CertificateContext> {
   private readonly goals = new Map<string, string>();
   private readonly checks = new Map<string, { readonly goal: string; readonly atMs: number }>();
   /** Separate, so that dead names or a slow authority delay no other kind of work. */
-  private readonly permits: Readonly<Record<Work | 'store', Permits>>;
+  private readonly permits: Readonly<Record<Exclude<Step['kind'], 'wait'>, Permits>>;
   private routes: ReadonlyMap<string, Route> | undefined;
 
   constructor(context: CertificateContext) {
@@ -48,7 +50,16 @@ export class CertificateController extends KeyedJobs<CertificateContext> {
     this.account = new AcmeAccountKeeper(context);
     const [authority, local] = [new Permits(PARALLEL_MAX.orders), new Permits(PARALLEL_MAX.local)];
     const check = new Permits(PARALLEL_MAX.checks);
-    this.permits = { order: authority, 'ask-renewal': authority, check, issue: local, copy: local, store: local };
+    this.permits = {
+      order: authority,
+      'ask-renewal': authority,
+      check,
+      issue: local,
+      copy: local,
+      store: local,
+      'await-record': new Permits(PARALLEL_MAX.propagations),
+      'remove-record': new Permits(PARALLEL_MAX.removals),
+    };
   }
 
   protected override follow(event: ChangeEvent): void {
@@ -69,7 +80,7 @@ export class CertificateController extends KeyedJobs<CertificateContext> {
     } else if (key === ACCOUNT) await this.account.updateContact(settings, signal);
     else {
       const route = routes.get(key);
-      const step = route ? this.stepOf(key, route, settings) : this.unusedSteps(routes).get(key);
+      const step = route ? this.stepOf(route, routes, settings) : this.unusedSteps(routes, settings).get(key);
       this.goals.set(key, this.goalOf(route, settings));
       if (step !== undefined && step.kind !== 'wait') {
         await this.permits[step.kind].hold(signal, () => this.perform(step, { host: key, route }, signal));
@@ -89,8 +100,8 @@ export class CertificateController extends KeyedJobs<CertificateContext> {
     if (needsContact && [...routes.values()].some((route) => tlsOf(route) === 'acme')) this.mark(ACCOUNT);
 
     const [nowMs, digest] = [this.dependencies.clock.wallTimeMs(), digestOf(settings)];
-    const steps = this.unusedSteps(routes);
-    for (const [host, route] of routes) steps.set(host, this.stepOf(host, route, settings, digest));
+    const steps = this.unusedSteps(routes, settings);
+    for (const [host, route] of routes) steps.set(host, this.stepOf(route, routes, settings, digest));
     let waitMs = PASS_PERIOD_MS;
     for (const [host, step] of steps) {
       if (this.isBusy(host)) continue;
@@ -100,21 +111,38 @@ export class CertificateController extends KeyedJobs<CertificateContext> {
     return waitMs;
   }
 
-  private stepOf(host: string, route: Route, settings: ProxySettings, settingsDigest = digestOf(settings)): Step {
+  private stepOf(
+    route: Route,
+    routes: ReadonlyMap<string, Route>,
+    settings: ProxySettings,
+    settingsDigest = digestOf(settings),
+  ): Step {
     const { store, clock } = this.dependencies;
+    const { host } = route;
+    const nowMs = clock.wallTimeMs();
     const certificate = store.view.get('certificate', host) ?? emptyCertificate(host);
+    const wildcard = findCoveringWildcard(store.view, host, { routes, settings, nowMs });
     const checkedAtMs = this.checks.get(host)?.atMs;
-    return computeStep({ settings, settingsDigest, nowMs: clock.wallTimeMs(), route, certificate, checkedAtMs });
+    const facts = { settings, settingsDigest, nowMs, route, certificate, wildcard, checkedAtMs };
+    return withRecordRemoval(computeStep(facts), route, facts);
   }
 
-  private unusedSteps(routes: ReadonlyMap<string, Route>): Map<string, Step> {
+  private unusedSteps(routes: ReadonlyMap<string, Route>, settings: ProxySettings): Map<string, Step> {
     const { store, clock } = this.dependencies;
+    const nowMs = clock.wallTimeMs();
     const unused = store.view.list('certificate').filter(({ id }) => !routes.has(id));
-    return new Map(computeUnusedSteps(unused, clock.wallTimeMs()));
+    const steps = new Map<string, Step>();
+    for (const [host, step] of computeUnusedSteps(unused, nowMs)) {
+      const certificate = store.view.get('certificate', host) ?? emptyCertificate(host);
+      steps.set(host, withRecordRemoval(step, undefined, { certificate, settings, nowMs }));
+    }
+    return steps;
   }
 
   private goalOf(route: Route | undefined, settings: ProxySettings): string {
-    return route === undefined ? '' : [settings.enabled, tlsOf(route), originOf(route, settings)].join();
+    if (route === undefined) return '';
+    const { enabled, dns } = settings;
+    return [enabled, tlsOf(route), originOf(route, settings), dnsZoneOf(route.host, dns) && dns?.provider].join();
   }
 
   private async perform(
@@ -130,7 +158,12 @@ export class CertificateController extends KeyedJobs<CertificateContext> {
     const settings = context.store.view.cluster()?.proxy;
     const goal = this.goals.get(host);
     // The settings may have changed while the job waited for its turn.
-    if (route === undefined || settings === undefined || goal !== this.goalOf(route, settings)) return;
+    if (settings === undefined || goal !== this.goalOf(route, settings)) return;
+    if ('record' in step) {
+      const keeper = new RecordKeeper(context, { host, settings, signal });
+      return step.kind === 'await-record' ? keeper.awaitPropagation(step.record) : keeper.remove(step.record);
+    }
+    if (route === undefined) return;
     if (step.kind === 'issue') return issueInternal(context, host, signal);
     const acme = new AcmeHost(context, { account, host, settings, signal });
     if (step.kind === 'ask-renewal') return acme.askRenewal();

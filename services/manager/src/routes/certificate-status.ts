@@ -1,5 +1,5 @@
 import type { AcmeProgress, CertificateStatus, Route } from '@skep/contracts';
-import { tlsOf } from '@skep/objects';
+import { lacksDnsZone, tlsOf } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { backoffEndOf, uncheckedOrderTimeOf } from './backoff.ts';
 import { directoryOf } from './wanted-certificates.ts';
@@ -9,7 +9,8 @@ export function certificateStatusOf(view: StoreView, route: Route, nowMs: number
   const tls = tlsOf(route);
   if (tls === 'off') return { state: 'none', error: '' };
   const { issued, acme, error = '' } = view.get('certificate', route.host) ?? {};
-  const retryAtMs = tls === 'acme' && error !== '' && acme !== undefined ? retryTimeOf(acme) : 0;
+  const isOrdered = tls === 'acme' && !lacksDnsZone(route, view.cluster()?.proxy?.dns);
+  const retryAtMs = isOrdered && error !== '' && acme !== undefined ? retryTimeOf(acme) : 0;
   const failure = { error, ...(retryAtMs > nowMs && { retryAtMs }) };
   if (issued?.source !== tls || (tls === 'acme' && issued.origin !== directoryOf(view.cluster()?.proxy))) {
     return { state: 'pending', ...failure };

@@ -24,6 +24,20 @@ export async function startDns(host: LabHost, address: string): Promise<LabProce
   return server;
 }
 
+/** An httpreq server for the DNS server of `startDns`. The host is also the resolver for its zones. */
+export async function startDnsProvider(
+  host: LabHost,
+  credentials: string,
+): Promise<{ readonly url: string; records(): Promise<unknown[]> }> {
+  const program = new URL('./mock-dns-provider.ts', import.meta.url).pathname;
+  await host.spawn([process.execPath, program, host.address, credentials], { what: 'dns-provider' });
+  const url = `http://${host.address}:8056`;
+  const records = async (): Promise<unknown[]> =>
+    JSON.parse((await host.exec(['curl', '--noproxy', '*', url])).stdout) as unknown[];
+  await eventually(records, { ...START, what: 'the DNS provider answers' });
+  return { url, records };
+}
+
 export interface Pebble {
   /** The flags of "proxy enable" that choose it. */
   readonly flags: readonly string[];
@@ -49,7 +63,8 @@ export async function startPebble(host: LabHost, port: number, validitySeconds: 
   };
   writeFileSync(`${path}.json`, JSON.stringify({ pebble }));
   const argv = ['pebble', '-strict', '-config', `${path}.json`, '-dnsserver', `127.0.0.1:${DNS_PORT}`];
-  const { logFile } = await host.spawn(argv, { what: `pebble-${port}`, env: { PEBBLE_VA_NOSLEEP: '1' } });
+  const env = { PEBBLE_VA_NOSLEEP: '1', PEBBLE_AUTHZREUSE: '0' };
+  const { logFile } = await host.spawn(argv, { what: `pebble-${port}`, env });
   const rootFile = `${path}-root.crt`;
   const download = ['curl', '--fail', '--noproxy', '*', '--cacert', certificate, '--output', rootFile];
   const hasRoot = async (): Promise<boolean> =>

@@ -2,15 +2,17 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { buildTestImage, eventually, LabCluster } from '@skep/testing';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { selfSigned, startDns, startPebble } from './pebble.ts';
+import { selfSigned, startDns, startDnsProvider, startPebble } from './pebble.ts';
 
 const WAIT = { timeoutMs: 90_000, intervalMs: 250 };
-const WITH_HOSTS_FILE = 'mount --bind "$0" /etc/hosts && exec "$@"';
+const WITH_NAMES = 'mount --bind "$0/hosts" /etc/hosts && mount --bind "$0/resolv.conf" /etc/resolv.conf && exec "$@"';
 
 let cluster: LabCluster;
 let dns;
 let pebble;
 let forwardProxy;
+let provider;
+let startManager;
 
 const swarmctl = (...args) => cluster.mustSwarmctl(args);
 const addRoute = (route) => swarmctl('service', 'update', '--detach', '--route-add', route, 'web');
@@ -22,18 +24,22 @@ beforeAll(async () => {
   // The leader's check and the authority's validation arrive at different nodes.
   const hostsFile = `${client.directory}/hosts`;
   writeFileSync(hostsFile, `127.0.0.1 localhost\n${workers[0].host.address} app.test slow.test late.test\n`);
+  writeFileSync(`${client.directory}/resolv.conf`, `nameserver ${client.address}\n`);
   writeFileSync(`${client.directory}/tinyproxy.conf`, 'Port 3128\nLogLevel Connect\n');
   forwardProxy = await client.spawn(['stdbuf', '-oL', 'tinyproxy', '-d', '-c', `${client.directory}/tinyproxy.conf`], {
     what: 'tinyproxy',
   });
   const environment = { https_proxy: `${client.address}:3128`, http_proxy: `${client.address}:3128`, no_proxy: '' };
+  startManager = (manager) =>
+    manager.start(environment, ['unshare', '--mount', 'sh', '-c', WITH_NAMES, client.directory]);
   const restart = async (manager) => {
     await manager.stop();
-    await manager.start(environment, ['unshare', '--mount', 'sh', '-c', WITH_HOSTS_FILE, hostsFile]);
+    await startManager(manager);
   };
-  [dns, pebble] = await Promise.all([
+  [dns, pebble, provider] = await Promise.all([
     startDns(client, workers[1].host.address),
     startPebble(client, 14000, 86_400),
+    startDnsProvider(client, 'skep:right-password'),
     ...managers.map(restart),
   ]);
   await eventually(() => swarmctl('proxy', 'enable', '--email', 'admin@example.com', ...pebble.flags), {
@@ -44,6 +50,11 @@ beforeAll(async () => {
 });
 
 afterAll(() => cluster?.destroy());
+
+async function findLeader() {
+  const nodes = await cluster.swarmctlJson(['node', 'ls']);
+  return cluster.node(nodes.find(({ manager }) => manager?.leader).description.hostname);
+}
 
 /** Requests the host from every node until all verify against the root and agree. Returns the serial number. */
 function servedSerial(host, rootFile) {
@@ -90,8 +101,7 @@ it("reaches the authority through the managers' HTTP proxy, but checks the host 
 });
 
 it('finishes the order of a leader that is killed in the middle of it', async () => {
-  const nodes = await cluster.swarmctlJson(['node', 'ls']);
-  const leader = cluster.node(nodes.find(({ manager }) => manager?.leader).description.hostname);
+  const leader = await findLeader();
   // Without DNS, the authority cannot finish its validation.
   dns.signal('SIGSTOP');
   const adding = cluster.swarmctl(['service', 'update', '--detach', '--route-add', 'slow.test:80', 'web']);
@@ -103,6 +113,7 @@ it('finishes the order of a leader that is killed in the middle of it', async ()
 
   await servedSerial('slow.test', pebble.rootFile);
   expect(pebble.counts()).toEqual({ accounts: 1, orders: 2, certificates: 2 });
+  await startManager(leader);
 });
 
 it('orders again on request after a refusal, but not for a valid certificate', async () => {
@@ -126,4 +137,45 @@ it('moves to another authority, and renews its short-lived certificates', async 
   const isRenewed = async () => (await servedSerial('app.test', shortLived.rootFile)) !== first;
   await eventually(isRenewed, { ...WAIT, what: 'a renewal' });
   expect(pebble.counts().orders).toBe(4);
+});
+
+it('issues and renews a wildcard by DNS-01, with port 80 closed and the leader killed halfway', async () => {
+  const { client } = cluster;
+  const others = ['app.test', 'slow.test', 'late.test'].flatMap((host) => ['--route-rm', host]);
+  await swarmctl('service', 'update', '--detach', ...others, 'web');
+  const chain = 'chain out { type filter hook output priority 0; tcp dport 80 drop; }';
+  expect(await client.exec(['nft', `table inet closed { ${chain}; }`])).toMatchObject({ code: 0 });
+  const authority = await startPebble(client, 14004, 24);
+  const enable = async (secret) => {
+    writeFileSync(`${client.directory}/${secret}`, `skep:${secret}-password\n`);
+    await swarmctl('secret', 'create', secret, `${client.directory}/${secret}`);
+    const flags = ['--dns-zone', 'app.test', '--dns-provider', provider.url, '--dns-secret', secret];
+    return cluster.swarmctl(['proxy', 'enable', ...authority.flags, ...flags]);
+  };
+  const settings = async () => JSON.parse(await swarmctl('proxy', 'status', '--format', 'json')).settings;
+  const untilRecords = (count) =>
+    eventually(async () => (await provider.records()).length === count, { ...WAIT, what: `${count} TXT records` });
+
+  const before = await settings();
+  expect(await enable('wrong')).toMatchObject({ code: 1, stderr: expect.stringContaining('status 401') });
+  expect(await settings()).toEqual(before);
+  expect(await enable('right')).toMatchObject({ code: 0 });
+  expect(await provider.records()).toEqual([]);
+
+  const leader = await findLeader();
+  await swarmctl('service', 'update', '--detach', '--route-add', '*.app.test:80', '--route-add', 'www.app.test', 'web');
+  await untilRecords(1);
+  await leader.kill();
+  expect(authority.counts()).toMatchObject({ orders: 1, certificates: 0 });
+  await servedSerial('any.app.test', `${client.directory}/wildcard.crt`);
+
+  const first = await servedSerial('any.app.test', authority.rootFile);
+  expect(await servedSerial('www.app.test', authority.rootFile)).toBe(first);
+  await untilRecords(0);
+  expect(authority.counts()).toMatchObject({ orders: 1, certificates: 1 });
+
+  const isRenewed = async () => (await servedSerial('any.app.test', authority.rootFile)) !== first;
+  await eventually(isRenewed, { ...WAIT, what: 'a renewal' });
+  await untilRecords(0);
+  expect(authority.counts()).toMatchObject({ orders: 2, certificates: 2 });
 });

@@ -86,6 +86,7 @@ export function createLeader({ process, machineOf, ...parts }: SimLeaderDependen
     leaderClient: () => undefined,
     productVersion: '0.0.0',
     dashboardPort: undefined,
+    loadAcme: unsimulated,
     history: { embedded: { read: async () => [], findTasks: async () => [] }, external: undefined },
     raft: { removeMember: unsimulated, giveUpLeadership: unsimulated, captureState: unsimulated },
     ...{ createJoinToken: unsimulated, createRotation: unsimulated, findRedisProblem: unsimulated },

@@ -15,6 +15,7 @@ import { printJson } from '../../output/formatting/format.ts';
 import { renderPairs, renderTable } from '../../output/formatting/table.ts';
 import { FlagReader } from '../../spec/flag-reader.ts';
 import { repeatable } from '../../spec/service-flags.ts';
+import { readDnsFlags } from './dns-flags.ts';
 
 const NEVER_ENABLED: ProxySettings = {
   enabled: false,
@@ -35,6 +36,7 @@ Ordering a certificate means that you accept the terms of service of the ACME au
 Examples:
   swarmctl proxy enable --email YOUR_ADDRESS
   swarmctl proxy enable --constraint node.labels.edge==true --dashboard skep.example.com
+  swarmctl proxy enable --dns-zone example.com --dns-provider cloudflare --dns-secret cloudflare-token
   swarmctl proxy enable --constraint ''`;
 
 /** `swarmctl proxy …` */
@@ -50,6 +52,9 @@ function addEnable(parent: Command, terminal: Terminal): Command {
     .option('--email <address>', 'Contact address for the ACME authority')
     .option('--acme-directory <url>', "Directory of the ACME authority (default: Let's Encrypt)")
     .option('--acme-ca <file>', "Certificates to trust for the directory's HTTPS (default: the system's)")
+    .addOption(repeatable('--dns-zone <zone>', "Validate this domain and all below it by DNS-01; '' turns that off"))
+    .option('--dns-provider <provider>', '"cloudflare", or the URL of an httpreq server that edits the zones')
+    .option('--dns-secret <name>', "Secret with Cloudflare's API token, or with USER:PASSWORD for the URL")
     .addOption(repeatable('--constraint <constraint>', 'Run the proxy only on nodes that meet it (default: all nodes)'))
     .addOption(repeatable('--trusted-proxy <cidr>', 'Believe the X-Forwarded-* headers of a proxy at this address'))
     .addOption(repeatable('--proxy-protocol-from <cidr>', 'Accept the PROXY protocol from a balancer at this address'))
@@ -62,9 +67,14 @@ function addEnable(parent: Command, terminal: Terminal): Command {
     const flags = new FlagReader(given, 'create');
     const changes = await readChanges(flags);
     await withConnection(addressFor(command, terminal), async (connection) => {
-      await update(connection, { ...changes, enabled: true }, terminal);
+      const changesOf = ({ dns }: ProxySettings): Changes => ({
+        ...changes,
+        dns: readDnsFlags(flags, dns),
+        enabled: true,
+      });
+      await update(connection, changesOf, terminal);
       const { nodes, settings = NEVER_ENABLED } = await waitForNodes(connection);
-      refuseDropped(changes, settings);
+      refuseDropped(changes, flags.list('dns-zone').some(Boolean), settings);
       const failing = nodes.filter(({ problem }) => problem !== '');
       warn(terminal, ...failing.map(({ hostname, problem }) => `node ${hostname}: ${problem}`));
       printLine(terminal.out, `The proxy runs on ${nodes.length - failing.length} of ${nodes.length} nodes.`);
@@ -102,10 +112,11 @@ async function readChanges(flags: FlagReader): Promise<Changes> {
 }
 
 /** A manager of an earlier release drops what it does not know, without an error. */
-function refuseDropped({ proxyProtocolFrom, dashboard }: Changes, stored: ProxySettings): void {
+function refuseDropped({ proxyProtocolFrom, dashboard }: Changes, wantsDns: boolean, stored: ProxySettings): void {
   const dropped = [
     (proxyProtocolFrom?.items.length ?? 0) > 0 && stored.proxyProtocolFrom === undefined && '--proxy-protocol-from',
     dashboard?.hsts === true && stored.dashboard?.hsts !== true && "the dashboard's hsts",
+    wantsDns && stored.dns === undefined && 'DNS-01',
   ].filter((setting) => setting !== false);
   if (dropped.length === 0) return;
   throw new CliError(
@@ -120,10 +131,14 @@ function readCa(file: string): Promise<string> {
   });
 }
 
-async function update({ proxy }: Connection, changes: Changes, terminal: Terminal): Promise<void> {
+async function update(
+  { proxy }: Connection,
+  changesOf: (before: ProxySettings) => Changes,
+  terminal: Terminal,
+): Promise<void> {
   const { warnings } = await withFreshRead(async () => {
     const { settings: before = NEVER_ENABLED, versionIndex } = await proxy.getProxy({}, READ);
-    const entries = Object.entries({ ...before, ...changes }).filter(([, value]) => value !== undefined);
+    const entries = Object.entries({ ...before, ...changesOf(before) }).filter(([, value]) => value !== undefined);
     return proxy.updateProxy({ settings: Object.fromEntries(entries) as unknown as ProxySettings, versionIndex }, READ);
   });
   warn(terminal, ...warnings);
@@ -141,7 +156,7 @@ function addDisable(parent: Command, terminal: Terminal): Command {
   const command = parent.command('disable').description('Stop serving routes; settings and certificates are kept');
   return command.action(async () => {
     await withConnection(addressFor(command, terminal), (connection) =>
-      update(connection, { enabled: false }, terminal),
+      update(connection, () => ({ enabled: false }), terminal),
     );
     printLine(terminal.out, 'The proxy is disabled.');
   });
@@ -161,6 +176,9 @@ function addStatus(parent: Command, terminal: Terminal): Command {
         ['Proxy', settings.enabled ? 'enabled' : 'disabled'],
         ['Email', settings.email],
         ['ACME directory', settings.acmeDirectory ?? "Let's Encrypt"],
+        ['DNS zones', settings.dns?.zones.join(', ')],
+        ['DNS provider', settings.dns?.provider],
+        ['DNS secret', settings.dns?.secret?.name],
         ['Constraints', settings.constraints.join(', ')],
         ['Trusted proxies', settings.trustedProxies.join(', ')],
         ['PROXY protocol from', settings.proxyProtocolFrom?.items.join(', ')],

@@ -1,4 +1,13 @@
-import type { Cluster, ProxySettings, Route, RouteSecret, Routes, RouteTls, ServiceSpec } from '@skep/contracts';
+import type {
+  Cluster,
+  DnsSettings,
+  ProxySettings,
+  Route,
+  RouteSecret,
+  Routes,
+  RouteTls,
+  ServiceSpec,
+} from '@skep/contracts';
 
 /** The service label that declares routes where a client has no field for them, as in "docker stack deploy". */
 export const ROUTES_LABEL = 'com.skep.routes';
@@ -98,9 +107,13 @@ export function hasSameTls(a: Route, b: Route): boolean {
   return tlsOf(a) === tlsOf(b) && a.certificate?.source === b.certificate?.source && a.key?.source === b.key?.source;
 }
 
+/** The wildcard that matches a host. */
+export function wildcardOf(host: string): string {
+  return host.replace(/^[^.]+/, '*');
+}
+
 /** Whether some name matches both hosts, of which either can be a wildcard. */
 export function hostsOverlap(a: string, b: string): boolean {
-  const wildcardOf = (host: string): string => host.replace(/^[^.]+/, '*');
   return a === b || a === wildcardOf(b) || b === wildcardOf(a);
 }
 
@@ -117,4 +130,18 @@ export function isProxyPort({
 export function isDashboardSecret(cluster: Cluster | undefined, id: string): boolean {
   const route = cluster?.proxy?.dashboard;
   return route !== undefined && secretsOfRoute(route).some(({ source }) => source === id);
+}
+
+export function isDnsSecret(cluster: Cluster | undefined, id: string): boolean {
+  return cluster?.proxy?.dns?.secret?.source === id;
+}
+
+/** The longest zone that contains the name. A host that has one is validated by DNS-01. */
+export function dnsZoneOf(name: string, dns: DnsSettings | undefined): string | undefined {
+  return dns?.zones.filter((zone) => `.${name}`.endsWith(`.${zone}`)).sort((a, b) => b.length - a.length)[0];
+}
+
+/** Whether the route asks ACME for a wildcard that cannot be validated. */
+export function lacksDnsZone(route: Route, dns: DnsSettings | undefined): boolean {
+  return tlsOf(route) === 'acme' && route.host.startsWith('*.') && dnsZoneOf(route.host, dns) === undefined;
 }

@@ -1,4 +1,4 @@
-import type { ProxySettings, Route, ServiceSpec } from '@skep/contracts';
+import type { DnsSettings, ProxySettings, Route, ServiceSpec } from '@skep/contracts';
 import { parseConstraint } from '../services/constraint.ts';
 import { isJob } from '../specs/defaults.ts';
 import { parseIpRange } from '../ip/ip-range.ts';
@@ -17,6 +17,7 @@ import { ProblemList, type SpecProblem } from './spec-problem.ts';
 
 const ROUTES_PER_SERVICE_MAX = 100;
 const ADDRESSES_MAX = 100;
+const DNS_ZONES_MAX = 50;
 const HOST_LENGTH_MAX = 253;
 const PATH_LENGTH_MAX = 256;
 const CA_LENGTH_MAX = 64 * 1024;
@@ -77,7 +78,22 @@ export function validateProxySettings(settings: ProxySettings): readonly SpecPro
     list.integer('drainTimeoutMs', drainTimeoutMs, { low: 0, high: DRAIN_TIMEOUT_MAX_MS });
   }
   if (dashboard !== undefined) checkDashboardRoute(list, dashboard);
+  if (settings.dns !== undefined && settings.dns.zones.length > 0) checkDns(list, settings.dns);
   return list.problems;
+}
+
+function checkDns(list: ProblemList, { zones, provider, secret }: DnsSettings): void {
+  list.check(zones.length <= DNS_ZONES_MAX, 'dns.zones', zones.length, `at most ${DNS_ZONES_MAX} zones`);
+  zones.slice(0, DNS_ZONES_MAX).forEach((zone, index) => {
+    list.check(isHostName(zone), `dns.zones[${index}]`, zone, 'a DNS name in lower case, such as example.com');
+  });
+  list.check(
+    provider === 'cloudflare' || /^https?:\/\/[\w.:[\]-]+(\/[\w./~%-]{0,1000})?$/.test(provider),
+    'dns.provider',
+    /[@?]/.test(provider) ? '(not shown)' : provider,
+    'cloudflare, or an https:// or http:// URL without credentials or a query (--dns-provider)',
+  );
+  list.check(Boolean(secret?.source), 'dns.secret', '', "a secret with the provider's credentials (--dns-secret)");
 }
 
 function checkDashboardRoute(list: ProblemList, route: Route): void {
@@ -124,7 +140,6 @@ function checkTls(list: ProblemList, at: string, route: Route): void {
   else list.check((certificate ?? key) === undefined, `${at}.tls`, tls, 'tls=secret with cert, or no cert and key');
   if (tls !== 'acme') return;
   const remedy = 'Use tls=internal, tls=off, or your own certificate with cert=SECRET';
-  list.check(!host.startsWith('*'), `${at}.host`, host, `no wildcard, which ACME cannot validate by HTTP. ${remedy}`);
   list.check(host.includes('.'), `${at}.host`, host, `a name with a domain, for a certificate from ACME. ${remedy}`);
 }
 

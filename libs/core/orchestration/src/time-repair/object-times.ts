@@ -83,10 +83,15 @@ export function repairContainer(record: StandaloneContainer, now: number): Stand
   return isInFuture(record.leasedUntilMs, latestMs) ? { ...record, leasedUntilMs: latestMs } : record;
 }
 
-/** Renewal, back-off, the budget of orders, and the removal of an unused certificate. */
+/** Renewal, back-off, the budget of orders, DNS records, and the removal of an unused certificate. */
 export function repairCertificate(certificate: RouteCertificate, now: number): RouteCertificate {
-  const repaired = withRepaired(withPastTimes(certificate, now, 'unusedSinceMs'), 'issued', (issued) =>
+  let repaired = withRepaired(withPastTimes(certificate, now, 'unusedSinceMs'), 'issued', (issued) =>
     withPastTimes(issued, now, 'obtainedAtMs'),
+  );
+  repaired = withRepaired(repaired, 'challengeRecords', (records) =>
+    records.items.some(({ changedAtMs }) => isInFuture(changedAtMs, now))
+      ? { items: records.items.map((record) => withPastTimes(record, now, 'changedAtMs')) }
+      : records,
   );
   return withRepaired(repaired, 'acme', (before) => {
     let acme = withRepaired(before, 'backoff', (backoff) => withPastTimes(backoff, now, 'failedAtMs'));

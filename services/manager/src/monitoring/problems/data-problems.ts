@@ -10,6 +10,7 @@ import {
 } from '../../volumes/backups/backup-health.ts';
 import { orphanedPolicyOf, policyOf } from '../../volumes/backups/volume-policies.ts';
 import { certificateStatusOf } from '../../routes/certificate-status.ts';
+import { recordsOf } from '../../routes/dns/challenge-records.ts';
 import { holdsUsersSinceMs, kindOf, mustFinish } from '../../volumes/local-volumes/operations/phases.ts';
 import { nodeDownId, toProblem } from './problem.ts';
 
@@ -173,6 +174,25 @@ export function certificateProblems(view: StoreView, nowMs: number): readonly Pr
       title,
       reason: [error, expiry].filter(Boolean).join(' '),
       command: 'swarmctl route ls',
+    });
+  });
+}
+
+/** They belong to no stack, because only an admin can repair the provider's settings. */
+export function dnsRecordProblems(view: StoreView): readonly Problem[] {
+  return view.list('certificate').flatMap((certificate) => {
+    // The certificate's own problem already reports a provider that has never accepted the record.
+    const record = recordsOf(certificate).find(({ state, error }) => state !== 'requested' && error !== '');
+    if (record === undefined) return [];
+    return toProblem({
+      kind: 'certificate',
+      key: 'dns-record',
+      severity: 'warning',
+      subject: 'route',
+      subjectId: certificate.id,
+      title: `The TXT record ${record.name} cannot be removed`,
+      reason: `${record.error} The leader keeps trying for a day. The record's value is ${record.value}.`,
+      command: 'swarmctl proxy status',
     });
   });
 }

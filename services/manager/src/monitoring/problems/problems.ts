@@ -4,7 +4,7 @@ import { judgeService } from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
 import type { ReplicatedStore } from '../../state/replicated-store.ts';
 import { controllerProblems } from './controller-problems.ts';
-import { backupProblems, certificateProblems } from './data-problems.ts';
+import { backupProblems, certificateProblems, dnsRecordProblems } from './data-problems.ts';
 import { encryptionProblems } from './encryption-problems.ts';
 import { imageProblems } from './image-problems.ts';
 import { memberProblems } from './member-problems.ts';
@@ -40,6 +40,7 @@ export function computeProblems(view: StoreView, quorum: Quorum, nowMs: number):
     ...backupProblems(view, nowMs),
     ...imageProblems(view),
     ...certificateProblems(view, nowMs),
+    ...dnsRecordProblems(view),
     ...receiverProblems(view),
     ...controllerProblems(view),
   ];

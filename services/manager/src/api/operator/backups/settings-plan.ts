@@ -1,13 +1,11 @@
 import type { BackupSettings, StateBackups, UpdateBackupSettingsRequest, VolumeSnapshot } from '@skep/contracts';
 import {
-  containerFilesOf,
   deepEqual,
   findRepositoryProblem,
   isBackupSecret,
-  isTerminal,
+  isDnsSecret,
   repositoryDirectoryOf,
   toBackupRetention,
-  usesSecret,
   validateStateBackups,
   withFoundBackups,
 } from '@skep/objects';
@@ -27,6 +25,7 @@ import { joinChanges } from '../../../state/reconcile/propose-changes.ts';
 import { resolveSecret } from '../../../state/references.ts';
 import type { WritePlan } from '../base/store-access.ts';
 import { mustHaveCluster } from '../cluster/cluster.ts';
+import { userOfSecret } from '../files/secret-users.ts';
 
 /**
  * The settings after the request; undefined for none. `isEmpty` says that a node has found no backup of this cluster in
@@ -115,23 +114,13 @@ function secretIdOf(view: StoreView, reference = ''): string {
   const subject = `The secret "${spec.annotations.name}"`;
   if (spec.templateDriver !== undefined)
     throw invalid(`${subject} is a template, which only a task can render. Use a plain secret.`);
+  if (isDnsSecret(view.cluster(), id)) throw invalid(`${subject} is the DNS provider's. Create one for backups alone.`);
   const user = isBackupSecret(view.cluster(), id) ? undefined : userOfSecret(view, id);
   if (user === undefined) return id;
   throw new RpcError(
     'failed-precondition',
     `${subject} is used by ${user}, where others can read it. Create a secret for backups alone.`,
   );
-}
-
-function userOfSecret(view: StoreView, id: string): string | undefined {
-  const service = view.list('service').find(({ id: serviceId, spec }) => {
-    const live = view.tasksOfService(serviceId).filter(({ status }) => !isTerminal(status.state));
-    const specs = new Set([spec.task, ...live.map((task) => task.spec)]);
-    return [...specs].some(({ container }) => containerFilesOf(container).some((file) => file.id === id));
-  });
-  if (service !== undefined) return `service ${service.spec.annotations.name}`;
-  const volume = view.list('volume').find(({ spec }) => usesSecret(spec, id));
-  return volume && `volume ${volume.spec.annotations.name}`;
 }
 
 /** Whether both open the same repository in the same way. */

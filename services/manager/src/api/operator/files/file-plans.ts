@@ -7,6 +7,7 @@ import {
   isArchiveFile,
   isBackupSecret,
   isDashboardSecret,
+  isDnsSecret,
   TEMPLATE_EXPECTED,
   usesSecret,
   validateFileAnnotations,
@@ -121,6 +122,12 @@ export function planFileRemoval(view: StoreView, kind: FileKind, file: File<File
     throw new RpcError(
       'failed-precondition',
       `${name} is in use by the dashboard's route. Replace it with "swarmctl proxy enable --dashboard" first.`,
+    );
+  }
+  if (isDnsSecret(view.cluster(), id)) {
+    throw new RpcError(
+      'failed-precondition',
+      `${name} is in use by the DNS provider. Replace it with "swarmctl proxy enable --dns-secret" first.`,
     );
   }
   const users = servicesWithFile(view, id);

@@ -35,12 +35,13 @@ export function withKeptSwitches(given: ServiceSpec, stored: ServiceSpec | undef
 
 /** The settings with what an older client cannot send back. An empty list and false remove it. */
 export function withKeptSettings(given: ProxySettings, stored: ProxySettings | undefined): ProxySettings {
-  const { proxyProtocolFrom = stored?.proxyProtocolFrom, dashboard, ...rest } = given;
+  const { proxyProtocolFrom = stored?.proxyProtocolFrom, dns = stored?.dns, dashboard, ...rest } = given;
   const hsts = dashboard?.host === stored?.dashboard?.host && stored?.dashboard?.hsts === true;
   return {
     ...rest,
     ...(dashboard && { dashboard: tidied({ hsts, ...dashboard }) }),
     ...(proxyProtocolFrom !== undefined && proxyProtocolFrom.items.length > 0 && { proxyProtocolFrom }),
+    ...(dns !== undefined && dns.zones.length > 0 && { dns }),
   };
 }
 

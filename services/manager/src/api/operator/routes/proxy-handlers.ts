@@ -1,9 +1,12 @@
 import type { ProxyMethods, ProxySettings } from '@skep/contracts';
-import type { Clock, RpcHandlers } from '@skep/ports';
+import { type Clock, RpcError, type RpcHandlers } from '@skep/ports';
+import type { AcmeAdapter } from '../../../routes/certificate-context.ts';
+import { readCredentials, testProvider } from '../../../routes/dns/dns-provider.ts';
 import { directoryOf, isLetsEncrypt } from '../../../routes/wanted-certificates.ts';
 import type { StoreAccess } from '../base/store-access.ts';
 import { mustHaveCluster } from '../cluster/cluster.ts';
-import { planProxyUpdate } from './proxy-settings-plan.ts';
+import { needsTest } from './dns-settings.ts';
+import { computeProxySettings, planProxyUpdate } from './proxy-settings-plan.ts';
 import { planRetry } from './retry-plan.ts';
 import { listProxyNodes, listRouteStatuses } from './route-status.ts';
 
@@ -11,16 +14,27 @@ export interface ProxyDependencies {
   readonly clock: Clock;
   /** The port of this manager's dashboard. Undefined if it is off. */
   readonly dashboardPort: number | undefined;
+  readonly loadAcme: () => Promise<AcmeAdapter>;
 }
 
 export function proxyHandlers(
   access: StoreAccess,
-  { clock, dashboardPort }: ProxyDependencies,
+  { clock, dashboardPort, loadAcme }: ProxyDependencies,
 ): RpcHandlers<ProxyMethods> {
   return {
     updateProxy: async (request, context) => {
+      const facts = { nowMs: clock.wallTimeMs(), dashboardPort };
+      const before = await access.read(context);
+      const { dns } = computeProxySettings(before, request, facts);
+      if (dns !== undefined && needsTest(dns, before.cluster()?.proxy?.dns)) {
+        const credentials = readCredentials(before, dns.secret?.source);
+        const failure = await testProvider(await loadAcme(), dns, credentials);
+        if (failure !== undefined) throw new RpcError('failed-precondition', `${failure} No setting was changed.`);
+      }
+      // The secret's name may have passed to another secret during the test, so its ID is used.
+      const tested = { ...request, settings: { ...request.settings, ...(dns && { dns }) } };
       const { warnings } = await access.write(context, (view) =>
-        planProxyUpdate(view, request, { nowMs: clock.wallTimeMs(), dashboardPort }),
+        planProxyUpdate(view, computeProxySettings(view, tested, facts)),
       );
       return { warnings: [...warnings, ...contactWarningsOf(request.settings)] };
     },

@@ -15,6 +15,7 @@ import { LEVEL_OF_ROUTES, type StoreView, updateOf, versionOf } from '@skep/stor
 import { refuseBelowLevel, refuseProblems, versionMismatch } from '../base/errors.ts';
 import type { WritePlan } from '../base/store-access.ts';
 import { mustHaveCluster } from '../cluster/cluster.ts';
+import { dnsWarningsOf, withKnownDnsSecret } from './dns-settings.ts';
 import { hasIdleHsts, refuseUnsupported, withKeptSettings } from './extended-options.ts';
 import { refuseBadSecrets, withKnownSecrets } from './route-draft.ts';
 import { listProxyNodes } from './route-status.ts';
@@ -35,11 +36,8 @@ export function clashesWithProxy(
   return port.publishMode !== 'host' || settings.constraints.length === 0;
 }
 
-export function planProxyUpdate(
-  view: StoreView,
-  request: UpdateProxyRequest,
-  facts: Facts,
-): WritePlan<UpdateProxyResponse> {
+/** The settings after the request. Throws RpcError if it is refused. */
+export function computeProxySettings(view: StoreView, request: UpdateProxyRequest, facts: Facts): ProxySettings {
   refuseBelowLevel(view, LEVEL_OF_ROUTES, 'use the proxy');
   const cluster = mustHaveCluster(view);
   const { id, meta } = cluster;
@@ -47,15 +45,23 @@ export function planProxyUpdate(
     throw versionMismatch({ objectKind: 'cluster', id, wanted: request.versionIndex, found: meta.versionIndex });
   }
   refuseProblems(validateProxySettings(request.settings));
-  const proxy = withDashboardRoute(view, withKeptSettings(request.settings, cluster.proxy), facts);
+  const given = withKeptSettings(request.settings, cluster.proxy);
+  const proxy = withKnownDnsSecret(view, withDashboardRoute(view, given, facts));
   const had = cluster.proxy === undefined ? [] : extendedSettingsOf(cluster.proxy);
   const added = extendedSettingsOf(proxy).filter((option) => !had.includes(option));
   if (added.length > 0) refuseUnsupported(view, proxy, `use ${added.join(' and ')}`);
   refusePublishedPorts(view, proxy);
-  const result = { warnings: [...warningsOf(view, proxy), ...hstsWarningsOf(view, proxy)] };
+  return proxy;
+}
+
+export function planProxyUpdate(view: StoreView, proxy: ProxySettings): WritePlan<UpdateProxyResponse> {
+  const cluster = mustHaveCluster(view);
+  const result = {
+    warnings: [...warningsOf(view, proxy), ...hstsWarningsOf(view, proxy), ...dnsWarningsOf(view, proxy)],
+  };
   if (deepEqual(proxy, cluster.proxy)) return { kind: 'unchanged', result };
-  const secrets = (proxy.dashboard ? secretsOfRoute(proxy.dashboard) : []).flatMap(
-    ({ source }) => view.get('secret', source) ?? [],
+  const secrets = [...(proxy.dashboard ? secretsOfRoute(proxy.dashboard) : []), proxy.dns?.secret].flatMap(
+    (secret) => view.get('secret', secret?.source ?? '') ?? [],
   );
   return {
     kind: 'change',

@@ -1,10 +1,11 @@
 import type { AcmeProgress, ProxySettings, RetryCertificateResponse } from '@skep/contracts';
-import { tlsOf } from '@skep/objects';
+import { lacksDnsZone, tlsOf } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import { LEVEL_OF_ORDER_RETRIES, type StoreView } from '@skep/store';
 import { digestOf, progressOf } from '../../../routes/acme-progress.ts';
 import { imposedWaitEndOf, isBackingOff } from '../../../routes/backoff.ts';
 import { emptyCertificate, toCertificateChange } from '../../../routes/certificate-context.ts';
+import { findCoveringWildcard, NO_ZONE_ERROR } from '../../../routes/dns/wildcards.ts';
 import { orderTimeOf } from '../../../routes/next-step.ts';
 import { findBudgetFailure, findRetryLimit } from '../../../routes/order-budget.ts';
 import { directoryOf, routesByHost } from '../../../routes/wanted-certificates.ts';
@@ -16,6 +17,10 @@ export function planRetry(view: StoreView, name: string, nowMs: number): WritePl
   refuseBelowLevel(view, LEVEL_OF_ORDER_RETRIES, 'retry an order');
   const host = name.toLowerCase();
   const settings = mustUseAcme(view, host);
+  const wildcard = findCoveringWildcard(view, host, { routes: routesByHost(view), settings, nowMs });
+  if (wildcard !== undefined) {
+    throw new RpcError('failed-precondition', `${host} shares the certificate of ${wildcard.host}. Retry that host.`);
+  }
   const before = view.get('certificate', host);
   const certificate = before ?? emptyCertificate(host);
   const progress = progressOf(certificate, directoryOf(settings));
@@ -45,6 +50,7 @@ function mustUseAcme(view: StoreView, host: string): ProxySettings {
     throw new RpcError('failed-precondition', message);
   }
   const settings = view.cluster()?.proxy;
+  if (lacksDnsZone(route, settings?.dns)) throw new RpcError('failed-precondition', NO_ZONE_ERROR);
   if (settings?.enabled === true) return settings;
   throw new RpcError(
     'failed-precondition',

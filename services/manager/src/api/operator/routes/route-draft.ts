@@ -7,7 +7,7 @@ import {
   deepEqual,
   hasSameTls,
   hostnameOf,
-  isBackupSecret,
+  lacksDnsZone,
   mapRouteSecrets,
   parsePasswordFile,
   ROUTES_LABEL,
@@ -21,6 +21,7 @@ import { LEVEL_OF_ROUTES, type StoreView } from '@skep/store';
 import { findCertificateProblem } from '../../../routes/user-certificate.ts';
 import { deny, refuseBelowLevel, refuseProblems } from '../base/errors.ts';
 import { resolveSecret } from '../../../state/references.ts';
+import { protectedBy } from '../files/secret-users.ts';
 import { findObject } from '../pipeline/request-target.ts';
 
 const ROUTES_PER_CLUSTER_MAX = 5_000;
@@ -91,8 +92,9 @@ export function withKnownSecrets(view: StoreView, route: Route, at: string): Rou
       throw error instanceof RpcError ? refusal(error.message) : error;
     }
     const { name } = secret.spec.annotations;
-    if (isBackupSecret(view.cluster(), secret.id)) {
-      throw refusal(`the secret "${name}" protects the cluster's backups. Create another one for the route.`);
+    const asset = protectedBy(view, secret.id);
+    if (asset !== undefined) {
+      throw refusal(`the secret "${name}" protects ${asset}. Create another one for the route.`);
     }
     if (secret.spec.templateDriver !== undefined) {
       throw refusal(`the secret "${name}" is a template, which only a task can render. Use a plain secret.`);
@@ -154,6 +156,21 @@ export function refuseTakenRoutes(view: StoreView, spec: ServiceSpec, serviceId:
   }
   if (count <= ROUTES_PER_CLUSTER_MAX) return;
   throw refusal(`A cluster can have ${ROUTES_PER_CLUSTER_MAX} routes. Remove some, or use a wildcard host.`);
+}
+
+/** Throws RpcError for a new wildcard that ACME cannot validate. One that has lost its zone blocks no change. */
+export function refuseWildcardsWithoutZone(view: StoreView, spec: ServiceSpec, serviceId: string): void {
+  const lacksZone = (route: Route): boolean => lacksDnsZone(route, view.cluster()?.proxy?.dns);
+  const stored = view.get('service', serviceId)?.spec.routes?.items.filter(lacksZone) ?? [];
+  const expected =
+    'no wildcard outside the zones of "swarmctl proxy enable --dns-zone", because ACME needs DNS-01 for it. ' +
+    'Add its zone, or use tls=internal, tls=off, or your own certificate with cert=SECRET';
+  refuseProblems(
+    routesOf(spec).flatMap((route, index) => {
+      const isRefused = lacksZone(route) && !stored.some(({ host }) => host === route.host);
+      return isRefused ? [{ path: `routes.items[${index}].host`, given: route.host, expected }] : [];
+    }),
+  );
 }
 
 /** The service that has taken over one of a retiring service's routes. */

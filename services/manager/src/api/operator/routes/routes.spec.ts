@@ -5,6 +5,7 @@ import { aNode, aTask } from '@skep/objects/testing';
 import { FEATURE_LEVEL_SUPPORTED } from '@skep/store';
 import { describe, expect, it } from 'vitest';
 import { aCall, controlFixture, operatorApiOf } from '../../../../testing/control-fixture.ts';
+import { FakeAcme } from '../../../../testing/fake-acme.ts';
 import { directoryOf, routesByHost } from '../../../routes/wanted-certificates.ts';
 
 const HASH = `$2y$05$${'a'.repeat(53)}`;
@@ -30,7 +31,13 @@ function cluster(featureLevel = FEATURE_LEVEL_SUPPORTED) {
     { action: 'update', kind: 'cluster', object: { ...store.view.cluster(), featureLevel } },
     { action: 'create', kind: 'user', object: { id: 'ci', spec: user, certificateFingerprint: '' } },
   );
-  const api = operatorApiOf({ ...dependencies, dashboardPort: 2378, random: { ...dependencies.random, objectId } });
+  const acme = new FakeAcme(dependencies.clock);
+  const api = operatorApiOf({
+    ...dependencies,
+    loadAcme: async () => acme.adapter(),
+    dashboardPort: 2378,
+    random: { ...dependencies.random, objectId },
+  });
   const as = (userId) => aCall(userId && { caller: { kind: 'user', userId, fingerprint: '', address: 'a:1' } });
   const control = Object.fromEntries(
     Object.entries(api.Control).map(([method, run]) => [method, (request) => run(request, as())]),
@@ -39,6 +46,7 @@ function cluster(featureLevel = FEATURE_LEVEL_SUPPORTED) {
   return {
     store,
     control,
+    acme,
     stored,
     create: (name, fields, userId) => api.Control.createService({ spec: specOf(name, fields) }, as(userId)),
     update: (name, fields) =>
@@ -394,6 +402,77 @@ it('lets a name reach starting tasks from feature level 10', async () => {
   const fields = { labels: { 'com.skep.reach-starting': 'true' } };
   await expect(cluster(9).create('shop_kv', fields)).rejects.toThrow('level 10 is required');
   await expect(cluster(10).create('shop_kv', fields, 'ci')).resolves.toBeDefined();
+});
+
+describe('the settings for DNS-01', () => {
+  const dns = (source, rest) => ({
+    dns: { zones: ['a.test'], provider: 'https://dns.test', secret: { source, name: '' }, ...rest },
+  });
+  const OFF = { dns: { zones: [], provider: '' } };
+  const mounting = (source) => {
+    const { task } = specOf('web');
+    const files = { secrets: [{ source, name: '', target: 'token', uid: 0, gid: 0 }], configs: [] };
+    return { task: { ...task, container: { ...task.container, files } } };
+  };
+
+  async function withDns() {
+    const world = cluster();
+    await world.secret('token', 'user:right\n');
+    await world.enable(dns('token'));
+    return world;
+  }
+
+  it('are tested once, and survive a client that does not know them', async () => {
+    const { acme, enable, getProxy } = await withDns();
+    const { settings } = await getProxy();
+    await enable({ accessLog: true });
+    expect((await getProxy()).settings).toEqual({ ...settings, accessLog: true });
+    expect([acme.calls, acme.records.size]).toEqual([['followAliases', 'addRecord', 'deleteRecord'], 0]);
+    await expect(cluster(10).enable(dns('token'))).rejects.toThrow('level 11 is required');
+  });
+
+  it.each([
+    ['Wrong password. No setting was changed.', dns('wrong')],
+    ['USER:PASSWORD', dns('bare')],
+    ['no such secret', dns('user:hunter2')],
+    ['belongs to the stack shop', dns('shop_token')],
+    ['used by service web', dns('mounted')],
+    ['without credentials', dns('token', { provider: 'https://user:hunter2@dns.test' })],
+    ['dns.zones[0]', dns('token', { zones: ['*.a.test'] })],
+  ])('are refused with "%s", which changes nothing and quotes no password', async (text, settings) => {
+    const { store, secret, create, enable } = await withDns();
+    for (const name of ['wrong', 'mounted']) await secret(name, 'user:hunter2');
+    await secret('bare', 'hunter2');
+    await secret('shop_token', 'user:right', { [STACK_LABEL]: 'shop' });
+    await create('web', mounting('mounted'));
+    const before = store.view.cluster();
+    const { message } = await enable({ ...settings, accessLog: true }).catch((error) => error);
+    expect(message).toContain(text);
+    expect(message).not.toContain('hunter2');
+    expect(store.view.cluster()).toBe(before);
+  });
+
+  it('keep their secret from services, routes and removal until it is replaced', async () => {
+    const { control, secret, create, enable } = await withDns();
+    for (const use of [mounting('token'), routes('b.test,basic-auth=token')]) {
+      await expect(create('web', use)).rejects.toThrow("protects the proxy's DNS zones");
+      await expect(create('shop_web', use, 'ci')).rejects.toThrow(/DNS zones|limited to/);
+    }
+    await expect(control.removeSecret({ reference: 'token' })).rejects.toThrow('in use by the DNS provider');
+    await secret('next', 'user:right');
+    expect((await enable(dns('next'))).warnings.join()).toContain('swarmctl secret rm token');
+    await control.removeSecret({ reference: 'token' });
+  });
+
+  it('allow wildcards in their zones only, and block no update after they are removed', async () => {
+    const { create, update, enable, getProxy } = await withDns();
+    await expect(create('web', routes('*.nota.test'))).rejects.toThrow('--dns-zone');
+    await create('web', routes('*.a.test'));
+    expect((await enable(OFF)).warnings.join()).toContain('No DNS zone contains *.a.test');
+    expect((await getProxy()).settings.dns).toBeUndefined();
+    await update('web', routes('*.a.test:8080'));
+    await expect(update('web', routes('*.b.a.test'))).rejects.toMatchObject({ code: 'invalid-argument' });
+  });
 });
 
 describe('ACME', () => {

@@ -3,7 +3,6 @@ import type { NetworkAttachmentConfig, PortConfig, Service, ServiceSpec } from '
 import {
   asksForApiSocket,
   deepEqual,
-  isBackupSecret,
   normaliseServiceSpec,
   predefinedNetworkOf,
   reachesStarting,
@@ -35,9 +34,16 @@ import {
 import { refuseGoneFiles, withKnownFiles } from '../files/container-files.ts';
 import { refuseBelowLevel, refuseProblems } from '../base/errors.ts';
 import { resolveNetwork } from '../../../state/references.ts';
+import { protectedBy } from '../files/secret-users.ts';
 import { refuseIneffectiveOptions, withKeptSwitches } from '../routes/extended-options.ts';
 import { clashesWithProxy } from '../routes/proxy-settings-plan.ts';
-import { authoriseRoutes, refuseBadSecrets, refuseTakenRoutes, withRequestedRoutes } from '../routes/route-draft.ts';
+import {
+  authoriseRoutes,
+  refuseBadSecrets,
+  refuseTakenRoutes,
+  refuseWildcardsWithoutZone,
+  withRequestedRoutes,
+} from '../routes/route-draft.ts';
 import { dependenciesOf } from './service-dependencies.ts';
 import { authorisePromotion, refuseUntrustedImage, withPinnedImage, withRestoredImage } from './service-image.ts';
 import { refuseMisfit, withImagePlatforms } from './service-platforms.ts';
@@ -82,6 +88,7 @@ export function prepareSpec(
   const spec = normaliseServiceSpec(withAutoscaledReplicas(view, named, serviceId));
   refuseTakenPorts(view, spec, serviceId);
   refuseTakenRoutes(view, spec, serviceId);
+  refuseWildcardsWithoutZone(view, spec, serviceId);
   refuseIneffectiveOptions(view, spec, serviceId);
   refusePrivileged(view, spec);
   if (asksForApiSocket(spec.task.container)) refuseBelowLevel(view, LEVEL_OF_API_SOCKETS, 'give tasks an API socket');
@@ -97,7 +104,7 @@ export function prepareSpec(
   if (spec.backups?.items.some(({ verification }) => verification !== undefined) === true) {
     refuseBelowLevel(view, LEVEL_OF_VOLUME_COPIES, 'verify backups');
   }
-  refuseBackupSecrets(view, spec);
+  refuseProtectedSecrets(view, spec);
   if (!isRestored)
     for (const route of routesOf(spec)) refuseBadSecrets(view, route, stored?.routes?.items ?? [], nowMs);
   const dependsOn = dependenciesOf(view, spec);
@@ -188,10 +195,11 @@ function withAutoscaledReplicas(view: StoreView, given: ServiceSpec, serviceId: 
 export function checkFormerSpec(view: StoreView, spec: ServiceSpec, serviceId: string): void {
   refuseTakenPorts(view, spec, serviceId);
   refuseTakenRoutes(view, spec, serviceId);
+  refuseWildcardsWithoutZone(view, spec, serviceId);
   refuseIneffectiveOptions(view, spec, serviceId);
   refusePrivileged(view, spec);
   refuseGoneFiles(view, spec);
-  refuseBackupSecrets(view, spec);
+  refuseProtectedSecrets(view, spec);
   refuseOversizedService(view, spec, serviceId);
   if (predefinedNetworkOf(spec.task) !== undefined) return;
   for (const { target } of spec.task.networks) resolveNetwork(view, target);
@@ -208,14 +216,16 @@ function refusePrivileged(view: StoreView, spec: ServiceSpec): void {
 }
 
 /** Also for admins: operators could read the secret in the service's tasks. */
-function refuseBackupSecrets(view: StoreView, { task }: ServiceSpec): void {
-  const index = task.container.files?.secrets.findIndex(({ source }) => isBackupSecret(view.cluster(), source)) ?? -1;
-  if (index === -1) return;
-  throw new RpcError(
-    'failed-precondition',
-    `task.container.files.secrets[${index}]: the secret protects the cluster's backups, so no service may mount it. ` +
-      'Create another secret for the service.',
-  );
+function refuseProtectedSecrets(view: StoreView, { task }: ServiceSpec): void {
+  for (const [index, { source }] of (task.container.files?.secrets ?? []).entries()) {
+    const asset = protectedBy(view, source);
+    if (asset === undefined) continue;
+    throw new RpcError(
+      'failed-precondition',
+      `task.container.files.secrets[${index}]: the secret protects ${asset}, so no service may mount it. ` +
+        'Create another secret for the service.',
+    );
+  }
 }
 
 function attachmentsOf(view: StoreView, spec: ServiceSpec): readonly NetworkAttachmentConfig[] {
