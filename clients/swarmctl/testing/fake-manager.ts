@@ -15,6 +15,7 @@ import type {
   ServiceSpec,
   SubscribeLogsRequest,
   SubscribeLogsResponse,
+  StacksMethods,
   UsageMethods,
   Task,
   UpdateServiceRequest,
@@ -152,6 +153,11 @@ export class FakeManager {
   /** Another process of the same machine. */
   async listenAsWorker(): Promise<void> {
     await this.server.listenUnix(`${this.directory}/worker.sock`);
+  }
+
+  /** Until this is called, the manager is one from before the service Stacks. */
+  serveStacks(handlers: RpcHandlers<StacksMethods>): void {
+    this.server.addService<StacksMethods>('Stacks', handlers, () => undefined);
   }
 
   async stop(): Promise<void> {

@@ -19,6 +19,7 @@ export function troubleOfRoute(
     'no-proxy': 'no proxy is serving',
     'no-certificate': 'no certificate yet',
     'certificate-expired': 'certificate expired',
+    maintenance: 'in maintenance',
     'no-task': status.desiredBackends === 0 ? 'service stopped' : 'no healthy task',
   };
   return obstacle && texts[obstacle];

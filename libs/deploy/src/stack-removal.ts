@@ -1,5 +1,6 @@
-import type { Task } from '@skep/contracts';
+import type { StacksMethods, Task } from '@skep/contracts';
 import { STACK_LABEL } from '@skep/objects';
+import type { RpcClient } from '@skep/ports';
 import { type Control, READ } from './control/control.ts';
 import { failedWith } from './control/failed-call.ts';
 import { fileMethods } from './control/file-objects.ts';
@@ -16,7 +17,7 @@ const POLL_PERIOD_MS = 200;
 
 export interface RemovalOptions {
   readonly onStep: OnStep;
-  readonly stacks?: Stacks;
+  readonly stacks?: Stacks & Pick<RpcClient<StacksMethods>, 'getMaintenance' | 'setMaintenance'>;
   /** Does not wait for tasks, and leaves the networks that they still use. */
   readonly detach?: boolean;
   readonly clock: { monotonicMs(): number; sleep(durationMs: number): Promise<void> };
@@ -24,7 +25,7 @@ export interface RemovalOptions {
   readonly hasContainer?: (nodeId: string, containerId: string) => Promise<boolean>;
 }
 
-/** Removes a stack's services, secrets, configs and networks. Throws DeployError with whatever remains. */
+/** Removes a stack's services, maintenance, secrets, configs and networks. Throws DeployError with what remains. */
 export async function removeStack(control: Control, stack: string, options: RemovalOptions): Promise<void> {
   const { onStep, detach = false } = options;
   // A deploy or rollback that is still writing would create services again.
@@ -45,7 +46,8 @@ export async function removeStack(control: Control, stack: string, options: Remo
       name: nameOf(object),
     })),
   );
-  if (services.length + resources.length === 0) {
+  const hasMaintenance = await isInMaintenance(stack, options);
+  if (services.length + resources.length === 0 && !hasMaintenance) {
     throw new DeployError([refused(`Stack "${stack}" was not found. List stacks with "swarmctl stack ls".`)]);
   }
   // Listed first, because a task that has already stopped is deleted at once, before its container is.
@@ -56,6 +58,11 @@ export async function removeStack(control: Control, stack: string, options: Remo
       if (!failedWith(error, 'not-found')) throw error;
     });
     onStep({ kind: 'service', name: nameOf(service), action: 'removed' });
+  }
+  // After the services, so that no visitor reaches them in between.
+  if (hasMaintenance) {
+    await options.stacks?.setMaintenance({ stack }, READ);
+    onStep({ kind: 'maintenance', name: stack, action: 'removed' });
   }
   const problems: Problem[] = [];
   if (!detach) {
@@ -83,6 +90,13 @@ export async function removeStack(control: Control, stack: string, options: Remo
     } else problems.push(refused(refusal));
   }
   if (problems.length > 0) throw new DeployError(problems);
+}
+
+async function isInMaintenance(stack: string, { stacks }: RemovalOptions): Promise<boolean> {
+  const answer = await stacks?.getMaintenance({ stack, versionIndex: 0 }, READ).catch((error: unknown) => {
+    if (!failedWith(error, 'unimplemented')) throw error;
+  });
+  return answer?.enabled === true;
 }
 
 /** Includes the tasks of services that were removed earlier. */

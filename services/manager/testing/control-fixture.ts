@@ -167,6 +167,7 @@ export function operatorApiOf(
     ownPorts: [],
     engines: { inspect: async () => ({ kind: 'silent' }) },
     pool: new EnginePool({ selfNodeId: '', nodes: () => [], dial: () => Promise.reject(new Error('no engine')) }),
+    proxyIndexes: () => undefined,
     isNetworkApplied: () => true,
     ...overrides,
   });

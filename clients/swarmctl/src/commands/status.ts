@@ -1,5 +1,12 @@
 import { compareText, nameSome } from '@skep/base';
-import type { Activity, GetManagerStatusResponse, Node, Problem, ServiceStatus } from '@skep/contracts';
+import type {
+  Activity,
+  GetManagerStatusResponse,
+  MaintenanceSummary,
+  Node,
+  Problem,
+  ServiceStatus,
+} from '@skep/contracts';
 import { hostnameOf } from '@skep/objects';
 import type { Command } from 'commander';
 import { CliError } from '../cli/cli-error.ts';
@@ -16,6 +23,7 @@ import { renderPairs } from '../output/formatting/table.ts';
 const PROBLEMS_SHOWN_MAX = 8;
 const EFFECTS_SHOWN_MAX = 3;
 const NODES_NAMED_MAX = 5;
+const RANGES_NAMED_MAX = 3;
 
 interface StatusFlags {
   readonly format?: string;
@@ -34,16 +42,15 @@ export function addStatus(program: Command, terminal: Terminal): void {
   command.action(async (flags: StatusFlags) => {
     checkFormat(flags);
     const endpoint = { ...addressFor(command, terminal), onStaleRead: () => undefined };
-    const [{ problems, activities, unscheduledVolumeCount = 0 }, managers, { nodes }, services] = await withConnection(
-      endpoint,
-      ({ control, problems }) =>
-        Promise.all([
-          problems.listProblems({ newerKinds: true }, READ),
-          control.getManagerStatus({}, READ),
-          listNodes(control),
-          listServices(control),
-        ]),
+    const [listed, managers, { nodes }, services] = await withConnection(endpoint, ({ control, problems }) =>
+      Promise.all([
+        problems.listProblems({ newerKinds: true }, READ),
+        control.getManagerStatus({}, READ),
+        listNodes(control),
+        listServices(control),
+      ]),
     );
+    const { problems, activities, maintenances, unscheduledVolumeCount = 0 } = listed;
     const summary = summarise(
       managers,
       nodes,
@@ -51,9 +58,11 @@ export function addStatus(program: Command, terminal: Terminal): void {
       unscheduledVolumeCount,
     );
     const inProgress = activities?.items ?? [];
-    if (flags.format === 'json') printJson(terminal.out, { problems, inProgress, ...summary });
+    const maintenance = maintenances?.items ?? [];
+    if (flags.format === 'json') printJson(terminal.out, { problems, inProgress, maintenance, ...summary });
     else {
       for (const line of problemLines(problems, flags.all === true)) printLine(terminal.out, line);
+      for (const line of maintenanceLines(maintenance, terminal.now())) printLine(terminal.out, line);
       for (const line of activityLines(inProgress, flags.all === true, terminal.now())) printLine(terminal.out, line);
       terminal.out.write(describeSummary(summary));
     }
@@ -87,6 +96,15 @@ function activityLines(activities: readonly Activity[], showsAll: boolean, nowMs
     ({ title, reason, sinceAtMs }) => `  ${title}: ${reason} (began ${describeAge(sinceAtMs, nowMs)})`,
   );
   return ['In progress:', ...lines, ...more(activities.length - shown.length, '  '), ''];
+}
+
+function maintenanceLines(maintenances: readonly MaintenanceSummary[], nowMs: number): readonly string[] {
+  if (maintenances.length === 0) return [];
+  const lines = maintenances.map(({ stack, sinceAtMs, allowedAddresses }) => {
+    const except = allowedAddresses.length === 0 ? '' : `, except to ${nameSome(allowedAddresses, RANGES_NAMED_MAX)}`;
+    return `  ${stack}: its routes answer 503${except} (began ${describeAge(sinceAtMs, nowMs)})`;
+  });
+  return ['In maintenance:', ...lines, '  To end it: swarmctl stack maintenance off STACK', ''];
 }
 
 function more(count: number, indent: string): readonly string[] {

@@ -6965,6 +6965,19 @@ export const descriptor = {
         }
        }
       },
+      "Maintenance": {
+       "fields": {
+        "page": {
+         "type": "string",
+         "id": 1
+        },
+        "allowedAddresses": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 2
+        }
+       }
+      },
       "RouteSecret": {
        "fields": {
         "source": {
@@ -8203,6 +8216,11 @@ export const descriptor = {
          "oneof": [
           "extendedOptions"
          ]
+        },
+        "_maintenancePages": {
+         "oneof": [
+          "maintenancePages"
+         ]
         }
        },
        "fields": {
@@ -8227,6 +8245,13 @@ export const descriptor = {
         "extendedOptions": {
          "type": "bool",
          "id": 842,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "maintenancePages": {
+         "type": "bool",
+         "id": 1320,
          "options": {
           "proto3_optional": true
          }
@@ -15234,6 +15259,32 @@ export const descriptor = {
          "options": {
           "proto3_optional": true
          }
+        },
+        "maintenances": {
+         "type": "ProxyMaintenances",
+         "id": 1320
+        }
+       }
+      },
+      "ProxyMaintenances": {
+       "fields": {
+        "items": {
+         "rule": "repeated",
+         "type": "ProxyMaintenance",
+         "id": 1
+        }
+       }
+      },
+      "ProxyMaintenance": {
+       "fields": {
+        "stack": {
+         "type": "string",
+         "id": 1
+        },
+        "maintenance": {
+         "type": "Maintenance",
+         "id": 2,
+         "options": {}
         }
        }
       },
@@ -15268,6 +15319,13 @@ export const descriptor = {
        }
       },
       "ServiceRoutes": {
+       "oneofs": {
+        "_maintenanceStack": {
+         "oneof": [
+          "maintenanceStack"
+         ]
+        }
+       },
        "fields": {
         "serviceId": {
          "type": "string",
@@ -15281,6 +15339,13 @@ export const descriptor = {
          "rule": "repeated",
          "type": "Route",
          "id": 3
+        },
+        "maintenanceStack": {
+         "type": "string",
+         "id": 1320,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -17013,6 +17078,36 @@ export const descriptor = {
          "options": {
           "proto3_optional": true
          }
+        },
+        "maintenances": {
+         "type": "MaintenanceSummaries",
+         "id": 1320
+        }
+       }
+      },
+      "MaintenanceSummaries": {
+       "fields": {
+        "items": {
+         "rule": "repeated",
+         "type": "MaintenanceSummary",
+         "id": 1
+        }
+       }
+      },
+      "MaintenanceSummary": {
+       "fields": {
+        "stack": {
+         "type": "string",
+         "id": 1
+        },
+        "sinceAtMs": {
+         "type": "int64",
+         "id": 2
+        },
+        "allowedAddresses": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 3
         }
        }
       },
@@ -17257,6 +17352,13 @@ export const descriptor = {
        }
       },
       "RouteStatus": {
+       "oneofs": {
+        "_maintenance": {
+         "oneof": [
+          "maintenance"
+         ]
+        }
+       },
        "fields": {
         "route": {
          "type": "Route",
@@ -17287,6 +17389,13 @@ export const descriptor = {
          "type": "CertificateStatus",
          "id": 7,
          "options": {}
+        },
+        "maintenance": {
+         "type": "bool",
+         "id": 1320,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -17856,6 +17965,14 @@ export const descriptor = {
         "GetRevisionFile": {
          "requestType": "GetRevisionFileRequest",
          "responseType": "GetRevisionFileResponse"
+        },
+        "SetMaintenance": {
+         "requestType": "SetMaintenanceRequest",
+         "responseType": "SetMaintenanceResponse"
+        },
+        "GetMaintenance": {
+         "requestType": "GetMaintenanceRequest",
+         "responseType": "GetMaintenanceResponse"
         }
        }
       },
@@ -18512,6 +18629,90 @@ export const descriptor = {
          "keyType": "string",
          "type": "string",
          "id": 2
+        }
+       }
+      },
+      "StackMaintenance": {
+       "fields": {
+        "id": {
+         "type": "string",
+         "id": 1
+        },
+        "meta": {
+         "type": "Meta",
+         "id": 2,
+         "options": {}
+        },
+        "maintenance": {
+         "type": "Maintenance",
+         "id": 3,
+         "options": {}
+        }
+       }
+      },
+      "SetMaintenanceRequest": {
+       "fields": {
+        "stack": {
+         "type": "string",
+         "id": 1
+        },
+        "maintenance": {
+         "type": "Maintenance",
+         "id": 2
+        }
+       }
+      },
+      "SetMaintenanceResponse": {
+       "fields": {
+        "versionIndex": {
+         "type": "uint64",
+         "id": 1
+        },
+        "warnings": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 2
+        }
+       }
+      },
+      "GetMaintenanceRequest": {
+       "fields": {
+        "stack": {
+         "type": "string",
+         "id": 1
+        },
+        "versionIndex": {
+         "type": "uint64",
+         "id": 2
+        }
+       }
+      },
+      "GetMaintenanceResponse": {
+       "fields": {
+        "enabled": {
+         "type": "bool",
+         "id": 1
+        },
+        "unconfirmed": {
+         "rule": "repeated",
+         "type": "UnconfirmedProxy",
+         "id": 2
+        }
+       }
+      },
+      "UnconfirmedProxy": {
+       "fields": {
+        "hostname": {
+         "type": "string",
+         "id": 1
+        },
+        "reason": {
+         "type": "string",
+         "id": 2
+        },
+        "expected": {
+         "type": "bool",
+         "id": 3
         }
        }
       },

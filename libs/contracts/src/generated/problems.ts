@@ -18,6 +18,19 @@ export interface ListProblemsResponse {
   readonly activities?: Activities;
   /** How many of the caller's pinned volumes a service writes to, although they have no backup schedule. Unset for none. */
   readonly unscheduledVolumeCount?: number;
+  /** Unset if none of the caller's stacks is in maintenance. */
+  readonly maintenances?: MaintenanceSummaries;
+}
+
+export interface MaintenanceSummaries {
+  readonly items: readonly MaintenanceSummary[];
+}
+
+export interface MaintenanceSummary {
+  readonly stack: string;
+  readonly sinceAtMs: number;
+  /** As in Maintenance. */
+  readonly allowedAddresses: readonly string[];
 }
 
 export interface Activities {

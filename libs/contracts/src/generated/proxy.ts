@@ -82,6 +82,8 @@ export interface RouteStatus {
   readonly healthyBackends: number;
   readonly desiredBackends: number;
   readonly certificate: CertificateStatus;
+  /** Set while its stack is in maintenance. */
+  readonly maintenance?: boolean;
 }
 
 export type CertificateState =

@@ -66,6 +66,14 @@ export interface Route {
   readonly backendTls?: boolean;
 }
 
+/** Makes a stack's routes answer 503. */
+export interface Maintenance {
+  /** HTML of at most 24 KiB. Empty for the default page. */
+  readonly page: string;
+  /** IPv4 and IPv6 addresses or CIDRs of the clients that are served as usual. */
+  readonly allowedAddresses: readonly string[];
+}
+
 export interface RouteSecret {
   /** ID or name of the secret in a request; its ID in a stored object. */
   readonly source: string;

@@ -1,6 +1,6 @@
 // Generated from proto/ by `npm run contracts`. Do not edit.
 
-import type { AddressRanges, Route } from './routes.ts';
+import type { AddressRanges, Maintenance, Route } from './routes.ts';
 
 /** The part of a node's network state that concerns routes. */
 export interface Routing {
@@ -53,6 +53,17 @@ export interface ProxyOptions {
   readonly proxyProtocolFrom?: AddressRanges;
   /** The node drains or shuts down, so load balancers should send it no new connections. */
   readonly leaving?: boolean;
+  /** Unset if no stack is in maintenance. */
+  readonly maintenances?: ProxyMaintenances;
+}
+
+export interface ProxyMaintenances {
+  readonly items: readonly ProxyMaintenance[];
+}
+
+export interface ProxyMaintenance {
+  readonly stack: string;
+  readonly maintenance: Maintenance;
 }
 
 export interface DashboardRoute {
@@ -75,6 +86,8 @@ export interface ServiceRoutes {
   readonly serviceId: string;
   readonly serviceName: string;
   readonly routes: readonly Route[];
+  /** The service's stack, while that is in maintenance. */
+  readonly maintenanceStack?: string;
 }
 
 export interface ServiceBackends {

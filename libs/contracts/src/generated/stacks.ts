@@ -2,6 +2,7 @@
 
 import type { Rpc } from '../rpc.ts';
 import type { PlannedDeed, PlannedField, PlannedFields, ServiceWarnings } from './control.ts';
+import type { Maintenance } from './routes.ts';
 import type { ServiceSpec } from './specs.ts';
 import type { Meta, RegistryCredentials } from './types.ts';
 
@@ -31,6 +32,14 @@ export interface StacksMethods {
   readonly getRevisionChanges: Rpc<'one-one', GetRevisionChangesRequest, GetRevisionChangesResponse>;
   /** Callers: operators, because the file has the values of environment variables. */
   readonly getRevisionFile: Rpc<'one-one', GetRevisionFileRequest, GetRevisionFileResponse>;
+  /**
+   * Starts, replaces or ends a stack's maintenance, without waiting for the proxies. NOT_FOUND if the stack has neither
+   * services nor a maintenance. FAILED_PRECONDITION if a manager or a proxy is too old to start it. RESOURCE_EXHAUSTED
+   * if the pages of all stacks would exceed 1 MiB. Callers: operators.
+   */
+  readonly setMaintenance: Rpc<'one-one', SetMaintenanceRequest, SetMaintenanceResponse>;
+  /** Whether a stack is in maintenance, and which proxies may not know that. Callers: viewers. */
+  readonly getMaintenance: Rpc<'one-one', GetMaintenanceRequest, GetMaintenanceResponse>;
 }
 
 export type RevisionState =
@@ -304,4 +313,43 @@ export interface SpreadFilesResponse {
   readonly nodeIds: readonly string[];
   /** Why a copy has failed, by node ID. */
   readonly failures: Readonly<Record<string, string>>;
+}
+
+/** Exists while a stack is in maintenance, even if the stack has no services. Needs feature level 11. */
+export interface StackMaintenance {
+  /** The stack's name. */
+  readonly id: string;
+  readonly meta: Meta;
+  readonly maintenance: Maintenance;
+}
+
+export interface SetMaintenanceRequest {
+  readonly stack: string;
+  /** Unset ends it. */
+  readonly maintenance?: Maintenance;
+}
+
+export interface SetMaintenanceResponse {
+  /** A version of the store that has the change. */
+  readonly versionIndex: number;
+  readonly warnings: readonly string[];
+}
+
+export interface GetMaintenanceRequest {
+  readonly stack: string;
+  /** From SetMaintenanceResponse. */
+  readonly versionIndex: number;
+}
+
+export interface GetMaintenanceResponse {
+  readonly enabled: boolean;
+  /** The proxies that may still serve the routes from before `version_index`, ordered by host name. */
+  readonly unconfirmed: readonly UnconfirmedProxy[];
+}
+
+export interface UnconfirmedProxy {
+  readonly hostname: string;
+  readonly reason: string;
+  /** False if waiting will not help, because the node is down or too old. */
+  readonly expected: boolean;
 }

@@ -481,6 +481,8 @@ export interface ProxyDescription {
    * without this runs no proxy.
    */
   readonly extendedOptions?: boolean;
+  /** Whether the proxy can serve a maintenance page. Otherwise it is sent no tasks for a stack in maintenance. */
+  readonly maintenancePages?: boolean;
 }
 
 /** Why a worker exits. */

@@ -35,8 +35,10 @@ import { inheritedRootAccessOf, rootAccessOf } from './root-access.ts';
 import { nameDenial } from './stack-names.ts';
 import { type EngineVolume, volumeNameDenial, volumeNamesDenial, volumeNamesOf } from './volume-ownership.ts';
 
+/** The kinds whose objects are named after a volume or a stack, and so claim no name of their own. */
+const RECORD_KINDS: readonly string[] = ['pin', 'revision', 'maintenance'];
 /** The kinds that an operator may write. Every other kind needs an admin. */
-const OPERATOR_KINDS: readonly string[] = ['service', 'network', 'secret', 'config', 'volume', 'pin', 'revision'];
+const OPERATOR_KINDS: readonly string[] = ['service', 'network', 'secret', 'config', 'volume', ...RECORD_KINDS];
 
 /** What a decision needs that is not in the store. */
 export interface NodeFacts {
@@ -111,7 +113,7 @@ function actionDenial(question: Question, action: StoreAction): string | undefin
   const denial =
     roleDenial(principal, OPERATOR_KINDS.includes(kind) ? 'operator' : 'admin', `Changing a ${kind}`) ??
     firstOf(versions, (object) => objectDenial(view, principal, { kind, object } as StoredObject));
-  if (denial !== undefined || action.action === 'remove' || kind === 'pin' || kind === 'revision') return denial;
+  if (denial !== undefined || action.action === 'remove' || RECORD_KINDS.includes(kind)) return denial;
   const isNamedAnew = before === undefined || nameOf({ kind, object: before } as StoredObject) !== nameOf(action);
   const taken = isNamedAnew ? nameDenial(view, principal, nameOf(action)) : undefined;
   if (taken !== undefined) return taken;

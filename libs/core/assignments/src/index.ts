@@ -34,6 +34,7 @@ export {
 export { affectedByStandby, standbyNetworkOf } from './standby-network.ts';
 export { omitKnownSpecs, restoreSpecs, type SentTasks } from './spec-sources.ts';
 export { volumeSecrets } from './volume-secrets.ts';
+export { lacksMaintenancePages, maintenanceStackOf } from './maintenance.ts';
 export { isProxyNode, lacksExtendedOptions, proxyProblemOf } from './proxy-nodes.ts';
 export {
   applyCredentialsChange,

@@ -1,6 +1,10 @@
 import type { Node, ProxySettings } from '@skep/contracts';
 import { extendedOptionsOf, extendedSettingsOf, meetsConstraint, parseConstraint, routesOf } from '@skep/objects';
 import type { StoreView } from '@skep/store';
+import { lacksMaintenancePages } from './maintenance.ts';
+
+const NO_MAINTENANCE_PAGE =
+  "The node's worker is too old for maintenance pages, so those stacks answer every client a bare 503. Upgrade it.";
 
 /** Whether the node should run a proxy. No node meets a constraint that cannot be parsed. */
 export function isProxyNode(settings: ProxySettings | undefined, node: Node): boolean {
@@ -27,7 +31,8 @@ export function findExtendedOption(view: StoreView): string | undefined {
 export function proxyProblemOf(view: StoreView, node: Node): string {
   const option = lacksExtendedOptions(node) ? findExtendedOption(view) : undefined;
   if (option !== undefined) return `The node's worker is too old for ${option}, so it runs no proxy. Upgrade it.`;
-  const reported = node.description?.proxy?.problem ?? '';
+  const lacksPage = lacksMaintenancePages(node) && view.count('maintenance') > 0;
+  const reported = node.description?.proxy?.problem || (lacksPage ? NO_MAINTENANCE_PAGE : '');
   if (node.status.proxyBehind !== true) return reported;
   const remedy = reported || "Check that the node's worker runs, and read its log.";
   return `The proxy has not confirmed the current routes, and updates of services with routes wait for it. ${remedy}`;

@@ -14,6 +14,7 @@ import type {
 import { isIpv4, predefinedNetworkOf } from '@skep/objects';
 import { RouteReadiness, type StoreView } from '@skep/store';
 import { computeBalancing } from './balancing.ts';
+import { maintenanceStackOf } from './maintenance.ts';
 import { present } from './network-builders.ts';
 import type { PlacedPort } from './routed-ports.ts';
 import { routableTasks, type ServedRoutes } from './served-routes.ts';
@@ -36,6 +37,16 @@ export function groupIdOf({ service, index }: ServedRoutes): string {
 
 export function serviceOfGroup(groupId: string): string {
   return groupId.split('/', 1)[0] ?? groupId;
+}
+
+export function buildRoutes(view: StoreView, group: ServedRoutes): ServiceRoutes {
+  const { spec } = group.service;
+  return {
+    serviceId: groupIdOf(group),
+    serviceName: spec.annotations.name,
+    routes: group.routes,
+    ...present('maintenanceStack', maintenanceStackOf(view, spec)),
+  };
 }
 
 export function buildBackends(
@@ -69,12 +80,14 @@ export function buildBackends(
 
 export function buildProxyOptions(view: StoreView, cluster: Cluster): ProxyOptions {
   const { trustedProxies = [], accessLog = false, dashboard, proxyProtocolFrom } = cluster.proxy ?? {};
+  const items = view.list('maintenance').map(({ id, maintenance }) => ({ stack: id, maintenance }));
   return {
     trustedProxies,
     accessLog,
     ...present('proxyProtocolFrom', proxyProtocolFrom),
     ...present('acmeThumbprint', cluster.proxyKeys?.acmeThumbprint),
     ...present('dashboard', dashboard && buildDashboard(view, dashboard, cluster)),
+    ...(items.length > 0 && { maintenances: { items } }),
   };
 }
 

@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { STACK_LABEL } from '@skep/objects';
 import { aCluster, anId, aSecret } from '@skep/objects/testing';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
@@ -67,6 +68,32 @@ describe('the routing model', () => {
     world.settings({ proxyProtocolFrom });
     world.update();
     expect(['a', 'b'].map((name) => world.routingOf(name).proxy)).toMatchObject([{ proxyProtocolFrom }, undefined]);
+  });
+
+  it("marks a stack's present and later routes for maintenance, and gives an old proxy none of their tasks", () => {
+    const world = aWorld();
+    const add = (name) => {
+      world.service(name, [aRoute(`${name}.test`)], { [STACK_LABEL]: 'shop' });
+      world.task(name, name, 'a');
+      world.update();
+    };
+    const stacks = () => world.routingOf('a').routes.map(({ maintenanceStack }) => maintenanceStack);
+    const taskCounts = (node) => world.routingOf(node).backends.map(({ tasks }) => tasks.length);
+    const maintenance = { page: 'Soon', allowedAddresses: [] };
+    add('api');
+    world.put({ kind: 'maintenance', object: { id: 'shop', meta: aCluster().meta, maintenance } });
+    expect(world.update()).toEqual(['a', 'b']);
+    add('cart');
+    expect(world.routingOf('a').proxy.maintenances).toEqual({ items: [{ stack: 'shop', maintenance }] });
+    expect(stacks()).toEqual(['shop', 'shop', undefined]);
+    expect({ a: taskCounts('a'), b: taskCounts('b') }).toEqual({ a: [1, 1, 1], b: [0, 0, 1] });
+    const { description } = world.store.get('node', anId('a'));
+    world.node('b', { description: { ...description, hostname: 'b' } });
+    expect(world.update()).toEqual(['b']);
+    expect(taskCounts('b')).toEqual([1, 1, 1]);
+    world.apply({ action: 'remove', kind: 'maintenance', id: 'shop' });
+    expect(world.update()).toEqual(['a', 'b']);
+    expect([world.routingOf('a').proxy.maintenances, ...stacks()].filter(Boolean)).toEqual([]);
   });
 
   it('tells a proxy that it is leaving while its node is drained', () => {

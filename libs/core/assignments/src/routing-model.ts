@@ -9,9 +9,10 @@ import type {
   ServiceBackends,
   ServiceRoutes,
 } from '@skep/contracts';
-import { deepEqual, routesOf } from '@skep/objects';
+import { deepEqual, routesOf, stackOfSpec } from '@skep/objects';
 import { type EventOf, followKinds, type StoreView, waitsForPorts } from '@skep/store';
 import type { Exposures, ExposureStep } from './exposure.ts';
+import { lacksMaintenancePages, withoutTasksInMaintenance } from './maintenance.ts';
 import { reachAt } from './network-builders.ts';
 import { kept } from './network-model.ts';
 import type { NetworkSelection } from './network-state.ts';
@@ -23,6 +24,7 @@ import {
   buildBackends,
   buildPasswordFiles,
   buildProxyOptions,
+  buildRoutes,
   dashboardAddressOf,
   groupIdOf,
   placedPortsOf,
@@ -44,7 +46,7 @@ type ProxyRole = 'none' | 'serving' | 'leaving';
 export class RoutingModel {
   /** Undefined while the proxy is disabled. */
   private settings: ProxySettings | undefined;
-  /** The options depend on the cluster and on the managers. */
+  /** The options depend on the cluster, the managers and the stacks in maintenance. */
   private areOptionsDirty = true;
   private waitsForPorts = false;
   /** Services that share a route. A change of one can move a route to another. */
@@ -57,6 +59,9 @@ export class RoutingModel {
   private readonly dirtyHosts = new Set<string>();
   /** Every node that supports routes. */
   private readonly nodes = new Map<string, ProxyRole>();
+  /** The nodes that cannot serve a maintenance page, and the backends that they are sent. */
+  private readonly pagelessIds = new Set<string>();
+  private pagelessBackends: readonly ServiceBackends[] = [];
   private readonly ports = new RoutedPorts();
   private options: ProxyOptions | undefined;
   private leavingOptions: ProxyOptions | undefined;
@@ -87,6 +92,11 @@ export class RoutingModel {
       },
       node: (event, view) => this.followNode(event, view),
       certificate: ({ object }) => void (this.isEnabled && this.dirtyHosts.add(object.id)),
+      maintenance: ({ object }, view) => {
+        if (!this.isEnabled) return;
+        this.areOptionsDirty = true;
+        for (const { id, spec } of view.list('service')) if (stackOfSpec(spec) === object.id) this.touch(id, view);
+      },
     },
     undefined,
   );
@@ -106,6 +116,9 @@ export class RoutingModel {
     if (this.areOptionsDirty || this.isUseDirty) this.updateUse(view);
     if (this.areOptionsDirty) this.updateOptions(view);
     const affected = new Set([...this.updateNodes(view), ...this.updateServices(view, exposures)]);
+    if (routes !== this.routes || backends !== this.backends) {
+      this.pagelessBackends = withoutTasksInMaintenance(this.backends, this.routes);
+    }
     const mayNameOtherSecrets = options !== this.options || routes !== this.routes;
     this.updateCredentials(view, mayNameOtherSecrets);
     const isChanged = mayNameOtherSecrets || backends !== this.backends || credentials !== this.credentials;
@@ -119,7 +132,8 @@ export class RoutingModel {
     if (role === undefined || proxy === undefined) return {};
     const ports = this.ports.ofNode(nodeId);
     if (role === 'none') return { routing: { ports, ...NOTHING_TO_SERVE } };
-    const { routes, backends, credentials } = this;
+    const { routes, credentials } = this;
+    const backends = this.pagelessIds.has(nodeId) ? this.pagelessBackends : this.backends;
     return { routing: { ports, proxy, routes, backends }, credentials };
   }
 
@@ -185,7 +199,9 @@ export class RoutingModel {
       const node = this.isEnabled ? view.get('node', nodeId) : undefined;
       if (node === undefined || !supportsRoutes(node)) this.nodes.delete(nodeId);
       else this.nodes.set(nodeId, this.roleOf(node));
-      return this.nodes.get(nodeId) !== before;
+      const wasPageless = this.pagelessIds.delete(nodeId);
+      if (node !== undefined && lacksMaintenancePages(node)) this.pagelessIds.add(nodeId);
+      return this.nodes.get(nodeId) !== before || this.pagelessIds.has(nodeId) !== wasPageless;
     });
   }
 
@@ -202,9 +218,7 @@ export class RoutingModel {
     const groups = computeServedRoutes(view, services, exposures).toSorted((a, b) =>
       compareText(groupIdOf(a), groupIdOf(b)),
     );
-    const routes = groups.map((group): ServiceRoutes => {
-      return { serviceId: groupIdOf(group), serviceName: group.service.spec.annotations.name, routes: group.routes };
-    });
+    const routes = groups.map((group) => buildRoutes(view, group));
     const backends = groups.map((group) => buildBackends(view, group, this.ports.find.bind(this.ports)));
     this.routes = replaced(this.routes, routes, ofDirty);
     this.backends = replaced(this.backends, backends, ofDirty);

@@ -42,14 +42,16 @@ export class RoutingWorld {
   node(name: string, overrides: Partial<Node> = {}, state: Node['status']['state'] = 'ready'): void {
     const description = {
       hostname: name,
-      ...(name === 'old' ? {} : { proxy: { problem: '', extendedOptions: name === 'a' } }),
+      ...(name === 'old'
+        ? {}
+        : { proxy: { problem: '', extendedOptions: name === 'a', maintenancePages: name === 'a' } }),
     };
     const node = aNode({ id: anId(name), description, status: { state, address: '192.168.0.1' } });
     this.put({ kind: 'node', object: { ...node, ...overrides } });
   }
 
-  service(name: string, items: readonly Route[]): void {
-    const service = aService({ id: anId(name), spec: { annotations: { name } } });
+  service(name: string, items: readonly Route[], labels: Readonly<Record<string, string>> = {}): void {
+    const service = aService({ id: anId(name), spec: { annotations: { name, labels } } });
     this.put({ kind: 'service', object: { ...service, spec: { ...service.spec, routes: { items } } } });
   }
 

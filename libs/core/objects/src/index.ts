@@ -386,7 +386,7 @@ export {
   meaningsOf,
 } from './images/stack-images.ts';
 export { findRouteObstacle } from './networks/route-obstacle.ts';
-export { validateProxySettings } from './validation/route-check.ts';
+export { MAINTENANCE_PAGE_BYTES_MAX, validateMaintenance, validateProxySettings } from './validation/route-check.ts';
 export { SAVED_VOLUME_LABEL, withKeptSavedMounts, withSavedMounts } from './volumes/saved-mounts.ts';
 export {
   deployedWithOf,

@@ -52,6 +52,7 @@ export const KIND_TRAITS: {
   revision: { ...PLAIN, labelsOf: ({ stack }) => ({ [STACK_LABEL]: stack }), isBookkeeping: true },
   certificate: { ...PLAIN, isBookkeeping: true },
   receiver: { ...PLAIN, isBookkeeping: true },
+  maintenance: { ...PLAIN, labelsOf: ({ id }) => ({ [STACK_LABEL]: id }) },
 };
 
 export const OBJECT_KINDS = Object.keys(KIND_TRAITS) as readonly ObjectKind[];

@@ -10,6 +10,7 @@ import type {
   RouteCertificate,
   Secret,
   Service,
+  StackMaintenance,
   StackRevision,
   StandaloneContainer,
   Task,
@@ -38,6 +39,7 @@ export interface StoredObjects {
   readonly revision: StackRevision;
   readonly certificate: RouteCertificate;
   readonly receiver: Receiver;
+  readonly maintenance: StackMaintenance;
 }
 
 export type ObjectKind = keyof StoredObjects;

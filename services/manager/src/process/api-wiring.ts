@@ -149,6 +149,7 @@ export class ApiWiring {
       engines: new EngineObserver(this.pool),
       pool: this.pool,
       volumeProgress: this.volumeProgress,
+      proxyIndexes: () => this.leading.dispatcher.current()?.proxyIndexes(),
       isNetworkApplied: () => this.leading.dispatcher.current()?.isNetworkApplied ?? true,
       store,
       clock,

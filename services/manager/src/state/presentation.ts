@@ -84,6 +84,7 @@ export function presentObject(stored: StoredObject, store: ReplicatedStore): Any
     case 'revision':
     case 'certificate':
     case 'receiver':
+    case 'maintenance':
       return undefined;
   }
 }

@@ -184,7 +184,8 @@ export class KernelNetworkAgent implements NetworkAgent {
     this.attached = new AttachedContainers({ ...shared, names: this.names }, this.options.ranges.gateway);
     const input = (): RoutingInput | undefined => this.routingInput();
     this.paths = new RoutePaths({ ...shared, input }, this.options.ranges);
-    this.proxy = dependencies.proxy && new ProxyDriver({ ...shared, proxy: dependencies.proxy, input });
+    const saved = (): NetworkState | undefined => this.file.latest?.state;
+    this.proxy = dependencies.proxy && new ProxyDriver({ ...shared, proxy: dependencies.proxy, input, saved });
     const { encryption, filterPlane } = this;
     const containerDoctor = new ContainerDoctor({
       ...shared,

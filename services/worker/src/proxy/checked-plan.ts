@@ -1,10 +1,11 @@
 import { createHash } from 'node:crypto';
 import { isIP } from 'node:net';
 import { compareText } from '@skep/base';
-import type { RouteTls } from '@skep/contracts';
+import type { Maintenance, RouteTls } from '@skep/contracts';
 import {
   type BackendProtocol,
   type IpRange,
+  MAINTENANCE_PAGE_BYTES_MAX,
   parseIpRange,
   parsePasswordFile,
   protocolOf,
@@ -44,11 +45,19 @@ export interface CheckedRoute {
   readonly redirectTo: string | undefined;
   readonly allowed: readonly IpRange[];
   readonly passwords: PasswordList | undefined;
+  readonly maintenance: CheckedMaintenance | undefined;
   readonly responseTimeoutMs: number;
   readonly idleTimeoutMs: number;
   readonly kind: PoolKind;
   /** With weights from 0 to HAProxy's maximum. */
   readonly backends: readonly PlannedBackend[];
+}
+
+interface CheckedMaintenance {
+  /** Empty for the default page. It may appear only in a file of its own. */
+  readonly page: string;
+  readonly pageDigest: string;
+  readonly allowed: readonly IpRange[];
 }
 
 export interface PasswordList {
@@ -144,7 +153,7 @@ export function digestOf(text: string): string {
   return createHash('sha256').update(text).digest('hex').slice(0, 24);
 }
 
-function closedRoute({ route, serviceName }: PlannedRoute): CheckedRoute {
+function closedRoute({ route, serviceName, maintenance }: PlannedRoute): CheckedRoute {
   return {
     name: routeNameOf(route),
     serviceName,
@@ -158,6 +167,7 @@ function closedRoute({ route, serviceName }: PlannedRoute): CheckedRoute {
     redirectTo: undefined,
     allowed: [],
     passwords: undefined,
+    maintenance: maintenance && checkMaintenance(maintenance),
     responseTimeoutMs: ROUTE_DEFAULTS.responseTimeoutMs,
     idleTimeoutMs: ROUTE_DEFAULTS.idleTimeoutMs,
     kind: { protocol: 'http' },
@@ -188,6 +198,12 @@ function checkRoute(planned: PlannedRoute, credentials: ProxyCredentials): Check
     },
     backends: checkBackends(planned.backends),
   };
+}
+
+/** Leaves out what is invalid. A page that is too large would make HAProxy reject the configuration of all routes. */
+function checkMaintenance({ page: given, allowedAddresses }: Maintenance): CheckedMaintenance {
+  const page = Buffer.byteLength(given) > MAINTENANCE_PAGE_BYTES_MAX ? '' : given;
+  return { page, pageDigest: digestOf(page), allowed: allowedAddresses.flatMap((text) => parseIpRange(text) ?? []) };
 }
 
 function invalid(what: string): never {

@@ -32,7 +32,7 @@ export class ProxyFiles {
     this.written = new Map();
   }
 
-  /** Writes the files that have changed, and removes the certificates that are not among them. */
+  /** Writes the files that have changed, and removes the certificates and pages that are not among them. */
   async write(files: ReadonlyMap<string, string>): Promise<void> {
     const { runDirectory } = this.options;
     const before = this.written;
@@ -41,7 +41,7 @@ export class ProxyFiles {
       if (before.get(name) !== content) await writeFile(path.join(runDirectory, name), content, { mode: FILE_MODE });
     }
     for (const name of await readdir(runDirectory)) {
-      if (name.endsWith('.pem') && !files.has(name)) await rm(path.join(runDirectory, name));
+      if (/\.(pem|html)$/.test(name) && !files.has(name)) await rm(path.join(runDirectory, name));
     }
     this.written = new Map(files);
   }

@@ -1,4 +1,4 @@
-import type { Route } from '@skep/contracts';
+import type { Maintenance, Route } from '@skep/contracts';
 
 /** Everything that this node's proxy serves. The network agent computes it, and the proxy carries it out. */
 export interface ProxyPlan {
@@ -25,6 +25,8 @@ export interface PlannedRoute {
   readonly backends: readonly PlannedBackend[];
   /** If set, the backends speak TLS, with a certificate from one of these PEM roots. */
   readonly backendRootsPem?: string;
+  /** Set while the route's stack is in maintenance. */
+  readonly maintenance?: Maintenance;
 }
 
 export interface PlannedBackend {

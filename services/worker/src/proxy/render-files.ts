@@ -5,6 +5,7 @@ import { type Exceptions, findExceptions, renderCertificateFiles } from './rende
 import { CONNECTIONS_MAX, renderFrontends } from './render-frontend.ts';
 import { ASK_FOR_LOGIN, renderLoginProcess } from './render-logins.ts';
 import { MAP_NAMES, type Maps, renderMaps } from './render-maps.ts';
+import { renderPageFiles } from './render-pages.ts';
 import { REPEAT_SERVER, twinLines } from './render-reuse.ts';
 
 export const CONFIG_FILE = 'haproxy.cfg';
@@ -36,6 +37,8 @@ export interface Setup {
   readonly maps: Maps;
   readonly certificates: ReadonlyMap<string, string>;
   readonly exceptions: Exceptions;
+  /** The maintenance pages, by the names that `fixed` has for their files. */
+  readonly pages: ReadonlyMap<string, string>;
 }
 
 export function renderSetup(plan: CheckedPlan, pools: readonly Pool[], machine: Machine): Setup {
@@ -48,17 +51,26 @@ export function renderSetup(plan: CheckedPlan, pools: readonly Pool[], machine: 
     `# The exceptions of wildcard certificates: ${digestOf(hidden.join())}\n\n`,
     renderFrontends(plan, machine.hasIpv6),
   ].join('');
-  return { machine, fixed, pools, maps: renderMaps(plan, pools), certificates, exceptions };
+  return {
+    machine,
+    fixed,
+    pools,
+    maps: renderMaps(plan, pools),
+    certificates,
+    exceptions,
+    pages: renderPageFiles(plan),
+  };
 }
 
 /** The content of each file, by its name in HAProxy's working directory. */
-export function renderFiles({ machine, fixed, pools, maps, certificates, exceptions }: Setup): Map<string, string> {
+export function renderFiles(setup: Setup): Map<string, string> {
+  const { machine, fixed, pools, maps, certificates, exceptions, pages } = setup;
   const files = new Map([[CONFIG_FILE, fixed + pools.map(renderPool).join('')]]);
   for (const name of MAP_NAMES) {
     files.set(`${name}.map`, [...maps[name]].map(([key, value]) => `${key} ${value}\n`).join(''));
   }
   for (const { kind } of pools) if (kind.rootsPem !== undefined) files.set(rootsFileOf(kind.rootsPem), kind.rootsPem);
-  return new Map([...files, ...renderCertificateFiles(certificates, exceptions, machine.fallbackPem)]);
+  return new Map([...files, ...pages, ...renderCertificateFiles(certificates, exceptions, machine.fallbackPem)]);
 }
 
 /** The configuration of the process that checks a list's passwords. */

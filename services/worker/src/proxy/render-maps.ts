@@ -21,6 +21,8 @@ const ROUTE_FIELDS = [
   'passwords',
   'hsts',
   'id',
+  'page',
+  'exempt',
   'extent',
 ] as const;
 
@@ -48,7 +50,7 @@ export const PATH_END = '?';
  * The tables in which HAProxy looks up each request.
  *
  *   settings  "thumbprint" and "log"
- *   ranges    LIST:ADDRESS-PREFIX, for allowlists, trusted proxies and the sources of the PROXY protocol
+ *   ranges    LIST:ADDRESS-PREFIX, for allowlists, exemptions from maintenance, trusted proxies and balancers
  *   sticky    POOL:COOKIE to a slot, and POOL:SLOT to a cookie
  *   turns     NUMBER:POOL to a turn of its tasks, and POOL to the number of turns
  *   ids       a route's ID, which is short enough for a PROXY header, to its key in `routes`
@@ -64,6 +66,11 @@ export function renderMaps(plan: CheckedPlan, pools: readonly Pool[]): Maps {
     ...rangeEntries(TRUSTED_LIST, plan.trustedProxies),
     ...rangeEntries(PROXY_PROTOCOL_LIST, plan.proxyProtocolFrom),
   ]);
+  const addList = (members: readonly IpRange[]): string => {
+    const list = members.length === 0 ? NONE : digestOf(members.flatMap(prefixesOf).join());
+    for (const [key, value] of rangeEntries(list, members)) ranges.set(key, value);
+    return list;
+  };
   const guardedHosts = new Set(plan.routes.filter(isRestricted).map(({ host }) => host));
   const table = (): Map<string, string> => new Map();
   const maps = {
@@ -79,21 +86,21 @@ export function renderMaps(plan: CheckedPlan, pools: readonly Pool[]): Maps {
   for (const { name: pool, route, slots } of pools) {
     if (route === undefined) continue;
     const { name, host, path, isExact } = route;
-    const allowlist = route.allowed.length === 0 ? NONE : digestOf(route.allowed.flatMap(prefixesOf).join());
-    for (const [key, value] of rangeEntries(allowlist, route.allowed)) ranges.set(key, value);
     const id = digestOf(`${name} ${route.serviceName}`);
     const fields: Record<Field, string | number> = {
       pool,
       name,
       prefix: path || '/',
       stripped: strippedSegmentsOf(route),
-      allowlist,
+      allowlist: addList(route.allowed),
       redirect: route.redirectTo ?? NONE,
       passwords: route.passwords?.digest ?? NONE,
       hsts: route.hasHsts ? 'on' : NONE,
       id,
       response_ms: route.responseTimeoutMs,
       idle_ms: route.idleTimeoutMs,
+      page: route.maintenance?.pageDigest ?? NONE,
+      exempt: addList(route.maintenance?.allowed ?? []),
       extent: guardedHosts.has(host) || hasOptions(route) ? 'full' : 'plain',
     };
     const keyOf = (exactPath: string): string => (isExact ? `${host}${exactPath}/${PATH_END}` : `${name}/`);

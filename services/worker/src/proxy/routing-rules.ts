@@ -3,6 +3,7 @@ import { type CheckedPlan, type CheckedRoute, passwordListsOf } from './checked-
 import { READ_HOST } from './render-common.ts';
 import { LOGIN_RULES } from './render-logins.ts';
 import { fieldOf, NONE, PATH_END, readFields, strippedSegmentsOf, TRUSTED_LIST } from './render-maps.ts';
+import { pageRules } from './render-pages.ts';
 
 /** The most trusted proxies in a row behind which the client is found. */
 const TRUSTED_HOPS_MAX = 4;
@@ -28,6 +29,7 @@ export function routingRules(plan: CheckedPlan): string[] {
     ...HOST,
     ...ROUTE,
     ...ALLOWLIST,
+    ...maintenanceRules(plan),
     ...(passwordListsOf(plan).length > 0 ? LOGIN_RULES : []),
     ...headerRules(hasProxies),
     // Every rule costs time, and most requests need no more of them.
@@ -109,13 +111,29 @@ const ROUTE = [
   ...readFields('pool', 'response_ms', 'idle_ms'),
 ];
 
+/** Whether txn.address is in the list that a field of the route names. */
+function isListedIn(field: 'allowlist' | 'exempt'): string {
+  return `{ '${fieldOf(field)},concat(:,txn.address),map_beg(ranges.map)' -m found }`;
+}
+
 const HAS_ALLOWLIST = `!{ '${fieldOf('allowlist')}' -m str -- ${NONE} }`;
 
 const ALLOWLIST = [
   ...addressRules('txn.address', 'var(txn.client)', `if ${HAS_ALLOWLIST}`),
-  `set-var(txn.denied) bool(1) if ${HAS_ALLOWLIST} ` +
-    `!{ '${fieldOf('allowlist')},concat(:,txn.address),map_beg(ranges.map)' -m found }`,
+  `set-var(txn.denied) bool(1) if ${HAS_ALLOWLIST} !${isListedIn('allowlist')}`,
 ];
+
+/** The frontend answers, so that a route's metrics count no errors. A client that the route denies still gets 403. */
+function maintenanceRules(plan: CheckedPlan): string[] {
+  const answers = pageRules(plan);
+  if (answers.length === 0) return [];
+  const ifInMaintenance = `if !{ '${fieldOf('page')}' -m str -- ${NONE} }`;
+  return [
+    ...addressRules('txn.address', 'var(txn.client)', ifInMaintenance),
+    `set-var(txn.page) '${fieldOf('page')}' ${ifInMaintenance} !{ var(txn.denied) -m found } !${isListedIn('exempt')}`,
+    ...answers,
+  ];
+}
 
 function headerRules(hasProxies: boolean): string[] {
   const ifProxies = (...rules: string[]): string[] => (hasProxies ? rules : []);

@@ -158,6 +158,37 @@ describe('a route', () => {
     await swarmctl('stack', 'rm', 'blog');
   });
 
+  it('shows a maintenance page on every node once the command returns, through a deploy and a rollback', async () => {
+    const { client, workers } = fixture.cluster;
+    const [file, page] = [`${client.directory}/shop.json`, `${client.directory}/page.html`];
+    const deploy = (...hosts) => {
+      const routes = hosts.map((host) => `${host}:80,tls=off`);
+      const web = { image: 'skep/web:1', deploy: { update_config: { monitor: '200ms' } }, 'x-routes': routes };
+      writeFileSync(file, JSON.stringify({ services: { web } }));
+      return fixture.cluster.swarmctl(['stack', 'deploy', '--no-resolve-image', '-c', file, 'shop']);
+    };
+    const turn = (...args) => swarmctl('stack', 'maintenance', ...args, 'shop');
+    const expectAll = async (host, answer) =>
+      expect(await Promise.all(workers.map(({ name }) => get(name, host)))).toMatchObject(workers.map(() => answer));
+    const closed = { status: 503, body: '\uFEFFBientôt, 100%' };
+    writeFileSync(page, closed.body);
+    expect(await deploy('shop.test')).toMatchObject({ code: 0 });
+    await mustLoseNothing(async () => {
+      await turn('on', '--page', page);
+      await expectAll('shop.test', closed);
+      const deployed = await deploy('shop.test', 'new.test');
+      expect(deployed).toMatchObject({ code: 0, stderr: expect.stringMatching(/new\.test.*in maintenance/) });
+      await until('the new route has the page', () => expectAll('new.test', closed));
+      await swarmctl('stack', 'rollback', 'shop');
+      await expectAll('shop.test', closed);
+      expect((await fixture.cluster.swarmctl(['status'])).stdout).toContain('In maintenance:\n  shop: ');
+      await turn('off');
+      await expectAll('shop.test', { status: 200 });
+      await turn('on', '--allow', client.address);
+      await expectAll('shop.test', { status: 200 });
+    });
+  });
+
   it('loses no request to rolling updates or a drained node', async () => {
     await mustLoseNothing(async () => {
       await update('--update-order', 'stop-first', '--image', 'skep/web:2', 'web');
@@ -204,8 +235,11 @@ describe('a route', () => {
     const w1 = fixture.cluster.node('w1');
     const options = { ...PACE, headers: { host: 'web.test' } };
     const load = await fixture.cluster.client.probe().startLoad(urlOf('w1', '/health'), options);
-    await fixture.cluster.managers[0].kill();
+    await swarmctl('stack', 'maintenance', 'on', 'shop');
     await w1.kill();
+    const ending = await fixture.cluster.swarmctl(['stack', 'maintenance', 'off', '--timeout', '500ms', 'shop']);
+    expect(ending).toMatchObject({ code: 3, stderr: expect.stringContaining('w1: ') });
+    await fixture.cluster.managers[0].kill();
     await answers('w1', 'web.test', 10);
     expectNoLostRequest(await load.stop({ atLeast: 20 }));
     // As after a reboot, the path must come back from the saved state.
@@ -213,5 +247,6 @@ describe('a route', () => {
     await expect(answers('w1', 'web.test', 1)).rejects.toThrow();
     await w1.start();
     await until('w1 serves again', () => answers('w1', 'web.test', 10));
+    expect((await get('w1', 'shop.test')).body).toContain('Down for maintenance');
   });
 });

@@ -82,6 +82,7 @@ export function createLeader({ process, machineOf, ...parts }: SimLeaderDependen
     engines: new EngineObserver(pool),
     listEngineVolumes: (signal) => listEngineVolumes(pool, signal),
     isNetworkApplied: () => dispatcher().isNetworkApplied,
+    proxyIndexes: () => leading.dispatcher.current()?.proxyIndexes(),
     askNode: (...question) => dispatcher().ask(...question),
     leaderClient: () => undefined,
     productVersion: '0.0.0',

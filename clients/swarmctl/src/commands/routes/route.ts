@@ -42,6 +42,9 @@ function addLs(parent: Command, terminal: Terminal): Command {
       objects: routes,
       ids: routes.map(({ route }) => routeNameOf(route)),
     });
+    for (const stack of new Set(routes.filter(({ maintenance }) => maintenance).map((status) => status.stack))) {
+      warn(terminal, `Stack ${stack} is in maintenance, so its routes answer 503.`);
+    }
     if (!answer.proxyEnabled && routes.length > 0) {
       warn(terminal, 'The proxy is disabled, so no route is served. Run "swarmctl proxy enable".');
     }

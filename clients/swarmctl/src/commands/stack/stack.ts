@@ -9,6 +9,7 @@ const COMMANDS: CommandTable = [
   ['config', async () => (await import('./stack-config.ts')).addStackConfig],
   ['history', async () => (await import('./stack-history.ts')).addStackHistory],
   ['rollback', async () => (await import('./stack-rollback.ts')).addStackRollback],
+  ['maintenance', async () => (await import('./stack-maintenance.ts')).addStackMaintenance],
   ['ls', async () => (await import('./stack-listings.ts')).addStackLs],
   ['services', async () => (await import('./stack-listings.ts')).addStackServices],
   ['ps', async () => (await import('./stack-listings.ts')).addStackPs],

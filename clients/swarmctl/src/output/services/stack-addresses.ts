@@ -33,6 +33,7 @@ function remarkOnRoute(status: RouteStatus, { proxyEnabled, proxyNodes }: StackA
     'no-proxy': 'no proxy node is ready. See "swarmctl proxy status".',
     'no-certificate': `its certificate ${pending}. See "swarmctl route ls".`,
     'certificate-expired': 'its certificate has expired. See "swarmctl route ls".',
+    maintenance: `in maintenance. End it with "swarmctl stack maintenance off ${status.stack}".`,
     'no-task': 'no task is ready.',
   };
   return `not served: ${texts[obstacle]}`;

@@ -1,4 +1,4 @@
-import type { DnsSettings, ProxySettings, Route, ServiceSpec } from '@skep/contracts';
+import type { DnsSettings, Maintenance, ProxySettings, Route, ServiceSpec } from '@skep/contracts';
 import { parseConstraint } from '../services/constraint.ts';
 import { isJob } from '../specs/defaults.ts';
 import { parseIpRange } from '../ip/ip-range.ts';
@@ -141,6 +141,18 @@ function checkTls(list: ProblemList, at: string, route: Route): void {
   if (tls !== 'acme') return;
   const remedy = 'Use tls=internal, tls=off, or your own certificate with cert=SECRET';
   list.check(host.includes('.'), `${at}.host`, host, `a name with a domain, for a certificate from ACME. ${remedy}`);
+}
+
+/** With its headers, a page must fit into the 28 KiB that HAProxy's buffer has for a response. */
+export const MAINTENANCE_PAGE_BYTES_MAX = 24 * 1024;
+
+/** `pageBytes` is the page's size in UTF-8. */
+export function validateMaintenance({ allowedAddresses }: Maintenance, pageBytes: number): readonly SpecProblem[] {
+  const list = new ProblemList();
+  const expected = `at most ${MAINTENANCE_PAGE_BYTES_MAX} bytes`;
+  list.check(pageBytes <= MAINTENANCE_PAGE_BYTES_MAX, 'page', `${pageBytes} bytes`, expected);
+  checkAddresses(list, 'allowedAddresses', allowedAddresses);
+  return list.problems;
 }
 
 function checkAddresses(list: ProblemList, at: string, addresses: readonly string[]): void {

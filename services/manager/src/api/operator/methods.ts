@@ -184,6 +184,8 @@ export const OPERATOR_METHODS: MethodTable = {
     spreadFiles: { ...CHANGE_STACK, ...READ, filter: nothingHidden, quota: 'node-requests' },
     prepareImage: { ...CHANGE_STACK, ...READ, filter: nothingHidden },
     rollBackStack: CHANGE_STACK,
+    setMaintenance: { ...CHANGE_STACK, object: 'maintenance' },
+    getMaintenance: { ...VIEW, ...LEADER_READ, object: 'maintenance', scope: namedStack, filter: messages },
     listRevisions: { ...VIEW, object: 'revision', scope: namedStack, filter: filters.revisionList },
     getRevisionChanges: { ...VIEW, object: 'revision', scope: namedStack, filter: messages },
     getRevisionFile: { ...READ, object: 'revision', role: 'operator', scope: namedStack, filter: nothingHidden },

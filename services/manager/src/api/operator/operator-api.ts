@@ -1,3 +1,4 @@
+import { isInScope } from '@skep/access';
 import { mustExist } from '@skep/base';
 import type { RpcHandlers } from '@skep/ports';
 import { auditHandlers } from './audit/audit-handlers.ts';
@@ -22,6 +23,7 @@ import { withImageLosses } from './images/image-losses.ts';
 import { OPERATOR_METHODS, type OperatorMethod, type OperatorServices } from './methods.ts';
 import { notificationHandlers } from './notifications/notification-handlers.ts';
 import { Pipeline, type PipelineDependencies } from './pipeline/pipeline.ts';
+import { listMaintenances, type MaintenanceDependencies, maintenanceHandlers } from './routes/maintenance-handlers.ts';
 import { type ProxyDependencies, proxyHandlers } from './routes/proxy-handlers.ts';
 import { type SessionDependencies, sessionHandlers } from './sessions/session-handlers.ts';
 import { stackHandlers } from './stacks/stack-handlers.ts';
@@ -45,6 +47,7 @@ export interface OperatorApiDependencies
     UserDependencies,
     SessionDependencies,
     ProxyDependencies,
+    MaintenanceDependencies,
     SuccessorDependencies,
     PipelineDependencies {
   readonly audit: AuditLog;
@@ -68,6 +71,7 @@ export function createOperatorApi(dependencies: OperatorApiDependencies): Operat
     Control: withVolumeWarnings(withBindChecks(withImageLosses(control, dependencies), dependencies), dependencies),
     Stacks: {
       ...stackHandlers(access, { ...dependencies, planChanges: control.planChanges }),
+      ...maintenanceHandlers(access, dependencies),
       spreadFiles: async (request, { signal }) =>
         spreadFiles(dependencies.pool, await takeInventory(dependencies.pool, signal), request, signal),
     },
@@ -80,13 +84,16 @@ export function createOperatorApi(dependencies: OperatorApiDependencies): Operat
     Problems: {
       listProblems: async ({ newerKinds }, context) => {
         const { store, clock, guard } = dependencies;
-        const unscheduledVolumeCount = countUnscheduledVolumes(store.view, guard.principalOf(context));
+        const principal = guard.principalOf(context);
+        const unscheduledVolumeCount = countUnscheduledVolumes(store.view, principal);
         const problems = problemsOf(store, clock.wallTimeMs());
         const items = computeActivities(store.view, problems, clock.wallTimeMs());
+        const maintenances = listMaintenances(store.view).filter(({ stack }) => isInScope(principal, stack));
         return {
           problems: newerKinds === true ? problems : problems.map(withEarlierKind),
           ...(items.length > 0 && { activities: { items } }),
           ...(unscheduledVolumeCount > 0 && { unscheduledVolumeCount }),
+          ...(maintenances.length > 0 && { maintenances: { items: maintenances } }),
         };
       },
     },

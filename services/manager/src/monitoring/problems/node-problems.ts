@@ -105,6 +105,7 @@ function remedyForDown(view: StoreView, node: Node, members: Quorum['members']):
 
 function haveRoutesChanged(view: StoreView, sinceAtMs: number): boolean {
   const isChanged = ({ spec, meta }: Service): boolean => routesOf(spec).length > 0 && meta.updatedAtMs > sinceAtMs;
+  if (view.list('maintenance').some(({ meta }) => meta.updatedAtMs > sinceAtMs)) return true;
   return view.list('task').some(isUnconfirmed) || view.list('service').some(isChanged);
 }
 

@@ -22,7 +22,7 @@ import { graceStartMs } from './heartbeat-period.ts';
 import { NetworkUpdates } from './network-updates.ts';
 import { NodeRequests } from './node-requests.ts';
 import { NodeSession, type SessionTopic } from './node-session.ts';
-import { ProxyTracker } from './proxy-tracker.ts';
+import { type ProxyIndexes, ProxyTracker } from './proxy-tracker.ts';
 import { registrationOf, reportOf } from './registration.ts';
 import { RegistrationPace } from './registration-pace.ts';
 import { StatusCollector } from './status-collector.ts';
@@ -167,6 +167,10 @@ export class Dispatcher implements Runnable {
   /** Whether every node with a session has applied the current network state. */
   get isNetworkApplied(): boolean {
     return !this.network.isStale && [...this.sessions.values()].every(({ session }) => session.isNetworkApplied);
+  }
+
+  proxyIndexes(): ProxyIndexes {
+    return this.network.proxyIndexes();
   }
 
   /** Nodes with a session. */

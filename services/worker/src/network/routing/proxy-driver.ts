@@ -1,6 +1,6 @@
 import type { RoutingCredentials } from '@skep/assignments';
 import { AssertionError, messageOf } from '@skep/base';
-import type { ProxyAcknowledgement, ProxyDescription } from '@skep/contracts';
+import type { NetworkState, ProxyAcknowledgement, ProxyDescription } from '@skep/contracts';
 import { deepEqual } from '@skep/objects';
 import type { Clock, Logger } from '@skep/ports';
 import type { NodeProxy, ProxyCredentials, ProxyPlan } from '../../proxy/proxy-plan.ts';
@@ -13,6 +13,8 @@ import type { RoutingInput } from './routing-input.ts';
 export const DRAIN_CHECK_MS = 100;
 /** How often the proxy is called again after it has thrown. It retries its own failures without that. */
 export const RETRY_MS = 2_000;
+/** How long an acknowledgement waits for the disk. A full disk must not hold up updates. */
+export const SAVE_WAIT_MS = 5_000;
 /** The contract's limit. */
 const DRAINING_TASKS_MAX = 10_000;
 
@@ -20,6 +22,8 @@ export interface ProxyDriverDependencies {
   readonly proxy: NodeProxy;
   /** Undefined until there is a state. */
   readonly input: () => RoutingInput | undefined;
+  /** The state that a restarted worker would begin with. */
+  readonly saved: () => NetworkState | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -37,6 +41,7 @@ export class ProxyDriver {
   private isShuttingDown = false;
   /** Whether a plan has been applied since the draining tasks were last looked up. */
   private mayHaveNewDraining = false;
+  private unsavedSinceMs: number | undefined;
   private acknowledged: ProxyAcknowledgement | undefined;
   private acknowledge: (acknowledgement: ProxyAcknowledgement) => void = () => {};
   private describe: () => void = () => {};
@@ -86,8 +91,8 @@ export class ProxyDriver {
     let input = this.parts.input();
     let plan = this.planOf(input);
     while (!signal.aborted) {
-      const draining = input === undefined ? [] : await this.follow(plan, input.state.version, signal);
-      if (!(await this.changed.wait(draining.length > 0 ? DRAIN_CHECK_MS : RETRY_MS, signal))) continue;
+      const isWaiting = input !== undefined && (await this.follow(plan, input.state, signal));
+      if (!(await this.changed.wait(isWaiting ? DRAIN_CHECK_MS : RETRY_MS, signal))) continue;
       input = this.parts.input();
       const next = this.planOf(input);
       if (!isSamePlan(plan, next)) plan = next;
@@ -106,20 +111,29 @@ export class ProxyDriver {
     return plan !== undefined && this.isShuttingDown ? { ...plan, isLeaving: true } : plan;
   }
 
-  /** Returns the draining tasks. */
-  private async follow(plan: ProxyPlan | undefined, version: number, signal: AbortSignal): Promise<readonly string[]> {
+  /** Returns whether it waits for draining tasks or for the disk. */
+  private async follow(plan: ProxyPlan | undefined, state: NetworkState, signal: AbortSignal): Promise<boolean> {
     if (await this.apply(plan, signal)) this.mayHaveNewDraining = true;
     // An acknowledgement lets the leader stop the tasks that only earlier plans have.
-    if (plan === undefined || signal.aborted || this.failure !== undefined || this.parts.proxy.isBehind) return [];
+    if (plan === undefined || signal.aborted || this.failure !== undefined || this.parts.proxy.isBehind) return false;
+    if (this.awaitsSaving(state)) return true;
     const known = this.acknowledged?.drainingTaskIds ?? [];
     const drainingTaskIds = this.mayHaveNewDraining || known.length > 0 ? await this.findDraining() : known;
     this.mayHaveNewDraining = false;
     // A call that was aborted says nothing about requests.
-    if (signal.aborted) return [];
-    const acknowledgement = { version, drainingTaskIds };
+    if (signal.aborted) return false;
+    const acknowledgement = { version: state.version, drainingTaskIds };
     if (!deepEqual(acknowledgement, this.acknowledged)) this.acknowledge(acknowledgement);
     this.acknowledged = acknowledgement;
-    return drainingTaskIds;
+    return drainingTaskIds.length > 0;
+  }
+
+  /** A change of maintenance is confirmed only once it is saved, so that a restart of the worker does not undo it. */
+  private awaitsSaving({ routing }: NetworkState): boolean {
+    const nowMs = this.parts.clock.monotonicMs();
+    const isSaved = deepEqual(routing?.proxy?.maintenances, this.parts.saved()?.routing?.proxy?.maintenances);
+    this.unsavedSinceMs = isSaved ? undefined : (this.unsavedSinceMs ?? nowMs);
+    return this.unsavedSinceMs !== undefined && nowMs - this.unsavedSinceMs < SAVE_WAIT_MS;
   }
 
   /** Returns false if there was no need to. A failure is kept as the problem. */

@@ -5,7 +5,7 @@ import { VirtualClock } from '@skep/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { findStateProblems } from '../model/network-state-check.ts';
 import { planProxy } from './served-routes.ts';
-import { DRAIN_CHECK_MS, ProxyDriver, RETRY_MS } from './proxy-driver.ts';
+import { DRAIN_CHECK_MS, ProxyDriver, RETRY_MS, SAVE_WAIT_MS } from './proxy-driver.ts';
 import { renderRoutesTable } from './render-routes-table.ts';
 import type { RoutingInput } from './routing-input.ts';
 
@@ -97,7 +97,7 @@ describe('the proxy driver', () => {
       drainingBackends: async () => new Set(world.draining),
     };
     const logger = { warn: () => {}, debug: () => {} };
-    const driver = new ProxyDriver({ proxy, input: () => world.input, clock, logger });
+    const driver = new ProxyDriver({ proxy, input: () => world.input, saved: () => world.saved, clock, logger });
     driver.onAcknowledge((one) => world.acknowledged.push(one));
     const stop = new AbortController();
     const running = driver.run(stop.signal);
@@ -118,6 +118,18 @@ describe('the proxy driver', () => {
     const world = await begin();
     await world.take(anInput({}, 2));
     expect([world.plans.length, world.acknowledged.map(({ version }) => version)]).toEqual([1, [1, 2]]);
+  });
+
+  it('acknowledges a change of maintenance once it is saved, or the disk has had its time', async () => {
+    const world = await begin();
+    const versionAfter = (durationMs) => world.clock.advance(durationMs).then(() => world.acknowledged.at(-1).version);
+    const items = [{ stack: 'shop', maintenance: { page: '', allowedAddresses: [] } }];
+    await world.take(anInput({ proxy: { ...world.input.state.routing.proxy, maintenances: { items } } }, 2));
+    expect(await versionAfter(DRAIN_CHECK_MS)).toBe(1);
+    world.saved = world.input.state;
+    expect(await versionAfter(DRAIN_CHECK_MS)).toBe(2);
+    await world.take(anInput({}, 3));
+    expect([await versionAfter(DRAIN_CHECK_MS), await versionAfter(SAVE_WAIT_MS)]).toEqual([2, 3]);
   });
 
   it('leaves the keys on disk alone until the leader has sent some', async () => {

@@ -25,14 +25,16 @@ export function planProxy(input: RoutingInput, credentials: ProxyCredentials | u
     return [{ id: taskId, address: proxyDialAddress(meshIndex), port: meshPort, weight }];
   };
   const backendsOf = new Map(routing.backends.map((one) => [one.serviceId, one]));
-  const routes = routing.routes.flatMap(({ serviceId, serviceName, routes: ofService }) => {
+  const maintenances = new Map(routing.proxy.maintenances?.items.map((one) => [one.stack, one.maintenance]));
+  const routes = routing.routes.flatMap(({ serviceId, serviceName, routes: ofService, maintenanceStack = '' }) => {
+    const maintenance = maintenances.get(maintenanceStack);
     const { ports = [], tasks = [] } = backendsOf.get(serviceId) ?? {};
     const byPort = new Map(
       ports.map((port, at) => [port, withSomeWeight(tasks.flatMap((one) => toBackend(one, one.meshPorts[at])))]),
     );
     return ofService.map((route): PlannedRoute => {
       const backends = route.redirectTo === undefined ? byPort.get(route.port ?? ROUTE_DEFAULTS.port) : [];
-      return { route, serviceName, backends: backends ?? [] };
+      return { route, serviceName, backends: backends ?? [], ...(maintenance && { maintenance }) };
     });
   });
   const lostBackends = routing.backends

@@ -1,6 +1,6 @@
 // Options of routes and of the proxy that clients, managers and workers of earlier releases do not know.
 import { isProxyNode, lacksExtendedOptions } from '@skep/assignments';
-import type { ProxySettings, Route, ServiceSpec } from '@skep/contracts';
+import type { Node, ProxySettings, Route, ServiceSpec } from '@skep/contracts';
 import {
   deepEqual,
   extendedOptionsOf,
@@ -72,9 +72,19 @@ export function hasIdleHsts(route: Route, settings: ProxySettings | undefined): 
 /** Throws RpcError unless every manager and every live proxy knows these options. `action` completes "Cannot". */
 export function refuseUnsupported(view: StoreView, settings: ProxySettings | undefined, action: string): void {
   refuseBelowLevel(view, LEVEL_OF_EXTENDED_OPTIONS, action);
+  refuseOldProxies(view, settings, lacksExtendedOptions, action);
+}
+
+/** Throws RpcError if a proxy node that is not down is too old. `action` completes "Cannot". */
+export function refuseOldProxies(
+  view: StoreView,
+  settings: ProxySettings | undefined,
+  isOld: (node: Node) => boolean,
+  action: string,
+): void {
   const names = view
     .list('node')
-    .filter((node) => node.status.state !== 'down' && lacksExtendedOptions(node) && isProxyNode(settings, node))
+    .filter((node) => node.status.state !== 'down' && isOld(node) && isProxyNode(settings, node))
     .map(hostnameOf);
   if (names.length === 0) return;
   const more = names.length > NODES_SHOWN_MAX ? ` and ${names.length - NODES_SHOWN_MAX} more nodes` : '';

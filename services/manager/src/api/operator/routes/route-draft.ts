@@ -1,5 +1,5 @@
 // A service's routes, from what a client sent to what is stored.
-import { isProxyNode } from '@skep/assignments';
+import { isProxyNode, maintenanceStackOf } from '@skep/assignments';
 import { type Principal, routesDenial } from '@skep/access';
 import { parseRouteList } from '@skep/compose/values';
 import type { Route, RouteSecret, Secret, Service, ServiceSpec } from '@skep/contracts';
@@ -188,6 +188,8 @@ export function routeWarnings(view: StoreView, spec: ServiceSpec): readonly stri
   const settings = view.cluster()?.proxy;
   const isOff = settings?.enabled !== true;
   const warnings = isOff ? ['Its routes are not served until an admin runs "swarmctl proxy enable".'] : [];
+  const stack = maintenanceStackOf(view, spec);
+  if (stack !== undefined) warnings.push(`Its routes answer 503 until "swarmctl stack maintenance off ${stack}".`);
   for (const node of view.list('node')) {
     const isStale = node.status.state !== 'down' && node.status.proxyBehind === true;
     if (!isStale || !isProxyNode(settings, node)) continue;

@@ -1,4 +1,4 @@
-import { computeServedRoutes, isProxyNode, NO_EXPOSURES, proxyProblemOf } from '@skep/assignments';
+import { computeServedRoutes, isProxyNode, maintenanceStackOf, NO_EXPOSURES, proxyProblemOf } from '@skep/assignments';
 import { compareText } from '@skep/base';
 import type { Node, ProxyNode, ProxySettings, RouteStatus } from '@skep/contracts';
 import { hostnameOf, routeNameOf, STACK_LABEL } from '@skep/objects';
@@ -19,6 +19,7 @@ export function listRouteStatuses(view: StoreView, nowMs: number): readonly Rout
       stack: labels[STACK_LABEL] ?? '',
       healthyBackends: backends.length,
       desiredBackends: taskCounts(view, service).desiredTasks,
+      ...(maintenanceStackOf(view, service.spec) !== undefined && { maintenance: true }),
     };
     return routes.map((route) => ({ route, ...shared, certificate: certificateStatusOf(view, route, nowMs) }));
   });

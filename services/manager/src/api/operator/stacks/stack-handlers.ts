@@ -38,7 +38,7 @@ export interface StackDependencies extends SuccessorDependencies {
 export function stackHandlers(
   access: StoreAccess,
   dependencies: StackDependencies,
-): RpcHandlers<Omit<StacksMethods, 'spreadFiles'>> {
+): RpcHandlers<Omit<StacksMethods, 'spreadFiles' | 'setMaintenance' | 'getMaintenance'>> {
   const { clock } = dependencies;
   const historyIn = (view: StoreView, stack: string): RevisionHistory => {
     refuseBelowLevel(view, LEVEL_OF_REVISIONS, 'keep the history of a stack');

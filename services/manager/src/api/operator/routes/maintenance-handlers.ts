@@ -1,0 +1,114 @@
+import { lacksMaintenancePages } from '@skep/assignments';
+import { mustExist } from '@skep/base';
+import type {
+  Maintenance,
+  MaintenanceSummary,
+  SetMaintenanceRequest,
+  SetMaintenanceResponse,
+  StacksMethods,
+  UnconfirmedProxy,
+} from '@skep/contracts';
+import { deepEqual, EMPTY_META, routesOf, validateMaintenance } from '@skep/objects';
+import { RpcError, type RpcHandlers } from '@skep/ports';
+import { LEVEL_OF_MAINTENANCE, removalOf, type StoreView, writeOf } from '@skep/store';
+import type { ProxyIndexes } from '../../../orchestration/dispatcher/proxy-tracker.ts';
+import { servicesOfStack } from '../../../orchestration/revisions/revision-content.ts';
+import { refuseBelowLevel, refuseProblems } from '../base/errors.ts';
+import type { ReviewedContext, StoreAccess, WritePlan } from '../base/store-access.ts';
+import { refuseOldProxies } from './extended-options.ts';
+import { listProxyNodes } from './route-status.ts';
+
+/** A quarter of gRPC's limit for the one message that takes all pages to a proxy node. */
+const ALL_PAGES_BYTES_MAX = 1024 * 1024;
+
+export interface MaintenanceDependencies {
+  /** Undefined unless this manager's dispatcher runs. */
+  readonly proxyIndexes: () => ProxyIndexes | undefined;
+}
+
+export function maintenanceHandlers(
+  access: StoreAccess,
+  { proxyIndexes }: MaintenanceDependencies,
+): RpcHandlers<Pick<StacksMethods, 'setMaintenance' | 'getMaintenance'>> {
+  return {
+    setMaintenance: (request, context: ReviewedContext) => {
+      context.review?.note(request.maintenance === undefined ? 'off' : 'on');
+      return access.write(context, (view) => planMaintenance(view, request));
+    },
+
+    getMaintenance: async ({ stack, versionIndex }, context) => {
+      const view = await access.read(context);
+      const enabled = view.get('maintenance', stack) !== undefined;
+      return { enabled, unconfirmed: listUnconfirmed(view, proxyIndexes(), { versionIndex, enabled }) };
+    },
+  };
+}
+
+export function listMaintenances(view: StoreView): readonly MaintenanceSummary[] {
+  return view.list('maintenance').map(({ id, meta, maintenance: { allowedAddresses } }) => {
+    return { stack: id, sinceAtMs: meta.createdAtMs, allowedAddresses };
+  });
+}
+
+function planMaintenance(
+  view: StoreView,
+  { stack, maintenance }: SetMaintenanceRequest,
+): WritePlan<SetMaintenanceResponse> {
+  const before = view.get('maintenance', stack);
+  if (before === undefined && (stack === '' || servicesOfStack(view, stack).length === 0)) {
+    throw new RpcError('not-found', `Stack "${stack}" was not found. List stacks with "swarmctl stack ls".`);
+  }
+  if (maintenance !== undefined) refuseUnservable(view, stack, maintenance);
+  const warnings = maintenance === undefined ? [] : warningsOf(view, stack);
+  if (deepEqual(before?.maintenance, maintenance)) {
+    return { kind: 'unchanged', result: { versionIndex: view.versionIndex, warnings } };
+  }
+  const stored = { id: stack, meta: before?.meta ?? EMPTY_META };
+  const change = maintenance ? writeOf('maintenance', { ...stored, maintenance }) : removalOf('maintenance', stored);
+  return { kind: 'change', change, result: ({ versionIndex }) => ({ versionIndex, warnings }) };
+}
+
+function refuseUnservable(view: StoreView, stack: string, maintenance: Maintenance): void {
+  const action = `put stack "${stack}" into maintenance`;
+  const pageBytes = Buffer.byteLength(maintenance.page);
+  refuseProblems(validateMaintenance(maintenance, pageBytes));
+  refuseBelowLevel(view, LEVEL_OF_MAINTENANCE, action);
+  refuseOldProxies(view, view.cluster()?.proxy, lacksMaintenancePages, action);
+  const totalBytes = view
+    .list('maintenance')
+    .filter(({ id }) => id !== stack)
+    .reduce((sum, other) => sum + Buffer.byteLength(other.maintenance.page), pageBytes);
+  if (totalBytes <= ALL_PAGES_BYTES_MAX) return;
+  throw new RpcError(
+    'resource-exhausted',
+    `Cannot ${action}: the pages of all stacks would exceed 1 MiB. Use a smaller page, or the default one.`,
+  );
+}
+
+/** Why visitors may not get the page. */
+function warningsOf(view: StoreView, stack: string): readonly string[] {
+  const services = servicesOfStack(view, stack);
+  const proxies = listProxyNodes(view, view.cluster()?.proxy);
+  return [
+    proxies.every(({ problem }) => problem !== '') && 'No proxy node is ready. See "swarmctl proxy status".',
+    services.every(({ spec }) => routesOf(spec).length === 0) && `Stack ${stack} has no routes to show the page.`,
+    services.some(({ endpoint }) => endpoint.ports.length > 0) && `The published ports of ${stack} stay open.`,
+  ].filter((warning) => warning !== false);
+}
+
+/** A node that is down counts, because its proxy outlives its worker and its connection to the managers. */
+function listUnconfirmed(
+  view: StoreView,
+  indexes: ProxyIndexes | undefined,
+  { versionIndex, enabled }: { readonly versionIndex: number; readonly enabled: boolean },
+): readonly UnconfirmedProxy[] {
+  return listProxyNodes(view, view.cluster()?.proxy).flatMap(({ nodeId, hostname, problem }): UnconfirmedProxy[] => {
+    const node = mustExist(view.get('node', nodeId), 'a proxy node');
+    const unconfirmed = { hostname, reason: problem || 'Its worker has not answered.', expected: false };
+    if (node.status.state === 'down') return [unconfirmed];
+    // A node that a current model leaves out runs no proxy.
+    const index = indexes?.byNode.get(nodeId) ?? indexes?.model ?? -1;
+    if (index < versionIndex) return [{ ...unconfirmed, expected: true }];
+    return enabled && lacksMaintenancePages(node) ? [unconfirmed] : [];
+  });
+}
