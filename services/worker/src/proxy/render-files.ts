@@ -6,7 +6,7 @@ import { CONNECTIONS_MAX, renderFrontends } from './render-frontend.ts';
 import { ASK_FOR_LOGIN, renderLoginProcess } from './render-logins.ts';
 import { MAP_NAMES, type Maps, renderMaps } from './render-maps.ts';
 import { renderPageFiles } from './render-pages.ts';
-import { REPEAT_SERVER, twinLines } from './render-reuse.ts';
+import { IS_STICKY, REPEAT_SERVER, twinLines } from './render-reuse.ts';
 
 export const CONFIG_FILE = 'haproxy.cfg';
 export const ADMIN_SOCKET = 'admin.sock';
@@ -139,14 +139,16 @@ function renderPool({ name, kind, slots }: Pool): string {
     ]),
     ...(kind.stickyCookie === undefined ? [] : stickyRules(name, kind.stickyCookie)),
   ];
+  const choice = kind.stickyCookie === undefined ? [] : [`use-server %[var(txn.sticky)] if ${IS_STICKY}`];
   const options = serverOptionsOf(kind);
   const servers = (more: string): string[] =>
     slots.map((slot, index) => `server ${slotNameOf(index)} ${renderSlot(slot)}${options}${more}`);
   return (
-    section(`backend ${name}`, [...rules, ...servers(kind.protocol === 'h2c' ? ' max-reuse 0' : '')]) +
+    section(`backend ${name}`, [...rules, ...choice, ...servers(kind.protocol === 'h2c' ? ' max-reuse 0' : '')]) +
     section(`backend ${name}${TWIN_SUFFIX}`, [
       ...rules,
       ...twinLines(name, kind.protocol),
+      ...choice,
       ...servers(` tcp-ut ${CONNECT_TIMEOUT}`),
     ])
   );
@@ -160,7 +162,6 @@ function stickyRules(pool: string, cookie: string): string[] {
   return [
     `http-request set-var(txn.cookie) req.cook(${cookie})`,
     `http-request set-var(txn.sticky) str(${pool}),concat(:,txn.cookie),map(sticky.map)`,
-    'use-server %[var(txn.sticky)] if { var(txn.sticky) -m found }',
     'http-response set-var(txn.slot) srv_name',
     `${addCookie}; Secure" if ${isNew} { var(txn.scheme) -m str https }`,
     `${addCookie}" if ${isNew} { var(txn.scheme) -m str http }`,

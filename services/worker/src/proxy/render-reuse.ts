@@ -17,6 +17,7 @@ const TURNS_TABLE = 'turns';
 /** The golden section of TURN_SHARES. Steps of this size reach every share, and are evenly spread at any time. */
 const SHARE_STEP = 40_503;
 
+export const IS_STICKY = '{ var(txn.sticky) -m found }';
 export const IS_REPEATABLE = '{ var(txn.twin) -m found }';
 
 /** HAProxy may not have kept a body for a second attempt, and an upgraded connection cannot be reused. */
@@ -42,13 +43,13 @@ export function twinLines(pool: string, protocol: string): string[] {
     'retry-on conn-failure empty-response',
     'balance first',
     ...requestRules([
-      `track-sc2 be_id table ${TURNS_TABLE}`,
+      `track-sc2 be_id table ${TURNS_TABLE} unless ${IS_STICKY}`,
       `set-var(txn.turns) str(${pool}),map(turns.map)`,
       `set-var(txn.turn) sc2_inc_gpc0,set-var(txn.count),mod(txn.turns),concat(:${pool}),map(turns.map)`,
       `set-var(txn.shares) 'var(txn.turn),field(3,",")' if { var(txn.turn) -m sub , }`,
     ]),
     `use-server '%[var(txn.turn),field(2,",")]' if { var(txn.shares) -m found } { ${share},sub(txn.shares) ge 0 }`,
-    `use-server '%[var(txn.turn),field(1,",")]' if TRUE`,
+    `use-server '%[var(txn.turn),field(1,",")]' if { var(txn.turn) -m found }`,
     `server ${REPEAT_SERVER} unix@/${REPEAT_SOCKET} send-proxy-v2 proxy-v2-options unique-id pool-max-conn 0`,
   ];
 }
