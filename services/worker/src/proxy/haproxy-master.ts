@@ -6,7 +6,7 @@ import { PROXY_HTTP_PORT, PROXY_HTTPS_PORT } from '@skep/objects';
 import { findHaproxy, startHaproxy } from './haproxy-process.ts';
 import { ask } from './haproxy-socket.ts';
 import type { NodeProxyOptions } from './proxy-options.ts';
-import { CONFIG_FILE } from './render-files.ts';
+import { ADMIN_SOCKET, CONFIG_FILE } from './render-files.ts';
 
 const MASTER_SOCKET = 'master.sock';
 /** deploy/stop-proxy.sh reads it too. */
@@ -17,8 +17,6 @@ const MESSAGES_BYTES_MAX = 1024 * 1024;
 const LOAD_TIMEOUT_MS = 60_000;
 const STOP_TIMEOUT_MS = 5_000;
 const POLL_PERIOD_MS = 10;
-/** Version 3.4 can lose a question to a process that is still starting. */
-const FIRST_ANSWER_WAIT_MS = 300;
 
 /** The processes that carry traffic. Old ones only finish what they had at a reload. */
 export interface Processes {
@@ -93,8 +91,8 @@ export class HaproxyMaster {
   }
 
   /** Sends a command to one process, which may be an old one. */
-  async ask(pid: number, line: string, timeoutMs?: number): Promise<string> {
-    return await ask(this.pathOf(MASTER_SOCKET), `@!${pid} ${line}`, timeoutMs);
+  async ask(pid: number, line: string): Promise<string> {
+    return await ask(this.pathOf(MASTER_SOCKET), `@!${pid} ${line}`);
   }
 
   /** HAProxy notes every change of a server. */
@@ -109,11 +107,14 @@ export class HaproxyMaster {
       return now?.reloadCount === before?.reloadCount ? undefined : now;
     }, isAlive);
     if (current === undefined || current === before?.current) throw await this.failure();
-    // The master lists a process before it has confined itself, which can fail.
-    await this.poll(async () => {
-      const answer = await this.ask(current, 'show info', FIRST_ANSWER_WAIT_MS).catch(() => '');
-      return answer.includes(`Pid: ${current}\n`) || undefined;
-    }, isAlive);
+    // The master lists a process before it has confined itself, which can fail, and from version 3.1 while it loads.
+    // Each question that it passes on by then can block one of its ten connections for good, so it is asked second.
+    for (const askInfo of [() => ask(this.pathOf(ADMIN_SOCKET), 'show info'), () => this.ask(current, 'show info')]) {
+      await this.poll(
+        async () => (await askInfo().catch(() => '')).includes(`Pid: ${current}\n`) || undefined,
+        isAlive,
+      );
+    }
     return current;
   }
 

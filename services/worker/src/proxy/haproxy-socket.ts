@@ -6,8 +6,8 @@ import type { RuntimeCommand } from './runtime-commands.ts';
 const ANSWER_TIMEOUT_MS = 10_000;
 
 /** Sends one line to a socket of HAProxy, which answers and closes the connection. */
-export async function ask(socketPath: string, line: string, timeoutMs = ANSWER_TIMEOUT_MS): Promise<string> {
-  const socket = open(socketPath, timeoutMs);
+export async function ask(socketPath: string, line: string): Promise<string> {
+  const socket = open(socketPath);
   socket.end(`${line}\n`);
   return await text(socket);
 }
@@ -23,7 +23,7 @@ export class HaproxySession {
   }
 
   static async use<T>(socketPath: string, act: (session: HaproxySession) => Promise<T>): Promise<T> {
-    const socket = open(socketPath, ANSWER_TIMEOUT_MS);
+    const socket = open(socketPath);
     try {
       await once(socket, 'connect');
       const session = new HaproxySession(socket);
@@ -61,9 +61,9 @@ export class HaproxySession {
   }
 }
 
-function open(socketPath: string, timeoutMs: number): Socket {
-  const socket = connect(socketPath).setTimeout(timeoutMs);
-  socket.on('timeout', () => socket.destroy(new Error(`HAProxy did not answer within ${timeoutMs} ms`)));
+function open(socketPath: string): Socket {
+  const socket = connect(socketPath).setTimeout(ANSWER_TIMEOUT_MS);
+  socket.on('timeout', () => socket.destroy(new Error(`HAProxy did not answer within ${ANSWER_TIMEOUT_MS} ms`)));
   // The next read reports an error that comes between two questions.
   return socket.on('error', () => {});
 }

@@ -6,6 +6,7 @@ import { connect as connectHttp2, constants, createServer as createHttp2Server }
 import { createServer as createHttpsServer } from 'node:https';
 import { createServer as createTcpServer } from 'node:net';
 import { text } from 'node:stream/consumers';
+import { setTimeout as delay } from 'node:timers/promises';
 import { eventually, Lab, mustRunCommand } from '@skep/testing';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { expectNoneLost } from '../losses.ts';
@@ -133,6 +134,7 @@ async function statusOverHttp2(session, headers) {
 const accessLog = () => readFileSync(`${node.directory}/keys/access.log`, 'utf8');
 const loginPidFiles = () => readdirSync(`${node.directory}/run`).filter((name) => /^login-.*pid$/.test(name));
 const masterPid = () => Number(readFileSync(`${node.directory}/run/haproxy.pid`, 'utf8'));
+const childPids = () => readFileSync(`/proc/${masterPid()}/task/${masterPid()}/children`, 'utf8').match(/\d+/g);
 const draining = () => node.ask({ do: 'draining' });
 
 describe("a node's proxy", () => {
@@ -181,7 +183,7 @@ describe("a node's proxy", () => {
 
   it('carries traffic in a process without privileges', async () => {
     await serve([route(APP, ['a'])]);
-    const [child] = readFileSync(`/proc/${masterPid()}/task/${masterPid()}/children`, 'utf8').split(' ');
+    const [child] = childPids();
     const status = readFileSync(`/proc/${child}/status`, 'utf8');
     expect(status).toMatch(/^Uid:\t[1-9]/m);
     expect(status).toMatch(/^CapPrm:\t0+$/m);
@@ -752,6 +754,19 @@ describe("a node's proxy", () => {
     await soon('the end of one', () => others.filter(({ destroyed }) => destroyed).length === 1);
     for (const socket of oldest) expect(await exchange(socket, 'ping')).toBe('ping');
     for (const socket of [...oldest, ...others]) socket.destroy();
+  });
+
+  it('waits for a new process that takes seconds to load', async () => {
+    await serve([route(APP, ['a'])]);
+    const known = childPids();
+    const reloaded = reloadWith([route(APP, ['b'])]);
+    const findNew = () => childPids().find((pid) => !known.includes(pid)) ?? false;
+    const pid = Number(await eventually(findNew, { what: 'the new process', timeoutMs: 60_000, intervalMs: 1 }));
+    process.kill(pid, 'SIGSTOP');
+    await delay(4_000);
+    process.kill(pid, 'SIGCONT');
+    await reloaded;
+    expect(await echo(`https://${APP}/`)).toMatchObject({ id: 'b' });
   });
 
   it('loses no request while it reloads', async () => {
