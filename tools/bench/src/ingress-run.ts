@@ -8,7 +8,7 @@ import { text } from 'node:stream/consumers';
 import { eventually, mustRunCommand } from '@skep/testing';
 import { caddyProxy, type IngressProxy, type Site, skepProxy, traefikProxy } from './ingress-proxies.ts';
 import { usageOfTree } from './process-usage.ts';
-import { processorTimeMs } from './processor-time.ts';
+import { childrenOf, processorTimeMs } from './processor-time.ts';
 import { measureUpload, SINK_PORT, startSlowLink } from './ingress-upload.ts';
 import { errorCount, parseWrkReport, wrkCommand } from './wrk.ts';
 
@@ -57,7 +57,13 @@ async function timeChange(proxy: IngressProxy, sites: readonly Site[], changed: 
   return elapsedMs;
 }
 
+/** After a reload, HAProxy's old process would add its memory, and take its CPU time out of the sum when it exits. */
+async function settle(proxy: IngressProxy): Promise<void> {
+  await eventually(() => childrenOf(proxy.pid()).length <= 1, { what: 'old processes exit', timeoutMs: 60_000 });
+}
+
 async function measureLoad(proxy: IngressProxy, ...wrkFlags: string[]): Promise<string> {
+  await settle(proxy);
   const beforeMs = processorTimeMs([proxy.pid()]);
   const argv = wrkCommand({ url: 'https://localhost', mode: 'keep-alive', seconds: LOAD_SECONDS, connections: 32 });
   const report = parseWrkReport(await mustRunCommand([...argv, ...wrkFlags]));
@@ -95,6 +101,7 @@ async function measure(proxy: IngressProxy, first: Site, many: readonly Site[], 
   await row(`${ROUTE_COUNT} routes: a new sticky route, ms`, (index) =>
     change({ ...(extra[ROUNDS + index] ?? first), stickyCookie: `cookie${index}` }),
   );
+  await settle(proxy);
   console.log(`  memory at the end: ${(usageOfTree(proxy.pid()).pssBytes / 2 ** 20).toFixed(0)} MiB`);
   await proxy.stop();
 }
