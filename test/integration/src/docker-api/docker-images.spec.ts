@@ -120,6 +120,14 @@ describe('images in the pool', needsPrograms({ docker: DOCKER, buildx: BUILDX })
     await must(['service', 'rm', 'app']);
   });
 
+  it('gives a name to a quiet BuildKit build of a client without buildx', async () => {
+    await build('quiet', 'first');
+    const context = execFileSync('tar', ['-cC', contextOf({ Dockerfile: 'FROM scratch\nCOPY Dockerfile /' }), '.']);
+    const { body } = await send('POST', '/build?version=2&q=1&t=quiet', context);
+    expect(body).toContain(await idOf('quiet'));
+    await must(['rmi', 'quiet']);
+  });
+
   it("copies a build to a service's nodes before its update stops a task", async () => {
     const [first, second] = [`${registry.open}/staged:1`, `${registry.open}/staged:2`];
     await build(first, 'first');

@@ -29,6 +29,7 @@ import { whenAllocated } from '../../engine-operations/containers/cluster-networ
 import { findContainer, findExec } from '../../engine-operations/containers/container-locator.ts';
 import { draftContainer } from '../../engine-operations/containers/create-container.ts';
 import { findImageToRemove } from '../../engine-operations/images/removal.ts';
+import { recordUnreportedNames } from '../../engine-operations/images/unreported-names.ts';
 import { scanVolume, type VolumeScan } from '../../engine-operations/volumes/volume-scan.ts';
 import { findContainerDenial } from '../../../engines/pool/engine-access.ts';
 import type { Located } from '../../../engines/pool/engine-pool.ts';
@@ -151,11 +152,19 @@ export const SCOPES = {
   'loaded-names': ({ call, backend }) => {
     if (hasRole(call.principal, 'admin')) return { archive: undefined };
     const chunks = call.request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>;
-    return { archive: checkArchive(chunks, (names) => deny(imageNameDenial(backend.view, call.principal, names))) };
+    return {
+      archive: checkArchive(chunks, (names) =>
+        admitNames(call, names, imageNameDenial(backend.view, call.principal, names)),
+      ),
+    };
   },
   'built-names': ({ call, backend }) => {
     const exportedNames = call.queryList('t').filter(Boolean);
-    deny(buildDenial(backend.view, call.principal, { privileges: [], exportedNames }, call.stack));
+    admitNames(
+      call,
+      exportedNames,
+      buildDenial(backend.view, call.principal, { privileges: [], exportedNames }, call.stack),
+    );
   },
   buildkit: ({ call, backend }) => ({ buildGate: buildGate(backend, call) }),
 } satisfies Record<string, Scope>;
@@ -237,9 +246,16 @@ async function ownCopies({ call, backend }: ScopeRequest, name: string): Promise
   return scan;
 }
 
+/** For the names that a request asks an engine to set. */
+function admitNames(call: DockerCall, names: readonly string[], denial: string | undefined): void {
+  deny(denial);
+  void call.result.then(() => recordUnreportedNames(call, names));
+}
+
 function newImageName({ call, backend }: ScopeRequest): Partial<Targets> {
   const imageName = targetName(call.query);
-  if (imageName !== undefined) deny(imageNameDenial(backend.view, call.principal, [imageName]));
+  if (imageName !== undefined)
+    admitNames(call, [imageName], imageNameDenial(backend.view, call.principal, [imageName]));
   return { imageName };
 }
 

@@ -9,6 +9,7 @@ import { ensureImage } from '../../engine-operations/images/image-locator.ts';
 import { recordNames, refuseForeignImage } from '../../engine-operations/images/image-names.ts';
 import { inspectImage } from '../../../engines/pool/engine-images.ts';
 import type { NodeEngine } from '../../../engines/pool/node-engine.ts';
+import { recordUnreportedNames } from '../../engine-operations/images/unreported-names.ts';
 import { Call, DockerCall } from '../docker-call.ts';
 import { forward, proxy, rawHead, relay } from '../proxy.ts';
 import type { AdmittedBuildCall } from '../targets.ts';
@@ -73,7 +74,10 @@ export class BuildController {
     });
     let imageId: string | undefined;
     await relayProgress(call, engine, response, {
-      onMessage: ({ aux }) => void (imageId = aux?.ID ?? imageId),
+      onMessage: ({ aux, stream = '' }) => {
+        // A quiet build reports nothing but a line with the ID.
+        imageId = (call.flag('q') ? /^sha256:[0-9a-f]{64}/.exec(stream)?.[0] : undefined) ?? aux?.ID ?? imageId;
+      },
       onSuccess: async () => {
         // With `outputs`, BuildKit writes files and makes no image.
         if (imageId === undefined && query.get('version') === '2') return;
@@ -174,7 +178,10 @@ export class BuildController {
     let build: BuildRequest | undefined;
     let hasSucceeded = false;
     return {
-      onClose: () => admitted.end(hasSucceeded),
+      onClose: () => {
+        admitted.end(hasSucceeded);
+        void recordUnreportedNames(call, build?.exportedNames ?? []);
+      },
       onRequest: (message) => {
         build = admitted.readBuild(message);
         const open = this.openBuild(build.ref, call);

@@ -4,6 +4,7 @@ import { fakePool, IMAGE, IMAGE_ID } from '../../../../testing/fake-pool.ts';
 import { BuildNode } from './build-node.ts';
 import { addName, recordNames } from './image-names.ts';
 import { findImageToRemove, removeImage } from './removal.ts';
+import { recordUnreportedNames } from './unreported-names.ts';
 
 function fixture() {
   const world = fakePool();
@@ -32,6 +33,20 @@ it('records a name that an engine has set although the client has gone', async (
   call.leave();
   await recordNames(call, await cluster.pool.anyEngine(call.signal), { names: [IMAGE] });
   expect(names()).toMatchObject([{ id: IMAGE, imageId: IMAGE_ID }]);
+});
+
+it("records a limited user's name that an engine sets after the request has ended", async () => {
+  const { callOf, two, names } = fixture();
+  const call = { ...callOf(), principal: { name: 'ci', role: 'operator', stacks: ['blog'] } };
+  call.leave();
+  const done = recordUnreportedNames(call, ['late:latest', IMAGE]);
+  await expect.poll(names).toHaveLength(1);
+  two.tags.set('late:latest', IMAGE_ID);
+  await done;
+  expect(names().find(({ id }) => id === 'late:latest').owners).toMatchObject({
+    stacks: ['blog'],
+    byLimitedUser: true,
+  });
 });
 
 it('removes an image from every node with its last name', async () => {

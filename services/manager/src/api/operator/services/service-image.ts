@@ -144,8 +144,8 @@ export function authorisePromotion(
 }
 
 /**
- * Throws RpcError if a limited user of another stack has put an image under the name, and the request does not show that
- * it means that image. An update that replaces one of the cluster's own images by name does: that is a promotion.
+ * Throws RpcError if a limited user of another stack has put an image under the name, and the request does not show
+ * that it means that image. An update that replaces one of the cluster's own images by name does: it is a promotion.
  */
 export function refuseUntrustedImage(
   view: StoreView,
@@ -160,7 +160,8 @@ export function refuseUntrustedImage(
   throw new RpcError(
     'failed-precondition',
     `The image name ${image} was last set by a user of the stack ${stack}. To run that user's images, give the ` +
-      `service the label ${IMAGE_FROM_LABEL}=${stack}. Otherwise pull, build or push ${image} again.`,
+      `service the label ${IMAGE_FROM_LABEL}=${stack} (in a file, under deploy.labels). ` +
+      `Otherwise pull, build or push ${image} again.`,
   );
 }
 
