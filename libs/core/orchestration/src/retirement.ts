@@ -20,7 +20,10 @@ export function whyRemovedFirst(leaving: Service, successors: readonly Successor
   return undefined;
 }
 
-/** The successors that take over from services that are removed first, and all that those wait for. */
+/**
+ * The successors that take over from services that are removed first, and all that those wait for. With them come those
+ * whose image changes, because their old tasks may call a removed service by its name.
+ */
 export function urgentSuccessors<T extends Successor>(
   leaving: readonly Service[],
   successors: readonly T[],
@@ -32,7 +35,9 @@ export function urgentSuccessors<T extends Successor>(
     const awaited = resolveDependencies(spec).map(({ service }) => service);
     for (const one of successors) if (awaited.includes(one.spec.annotations.name)) urgent.add(one);
   }
-  return [...urgent];
+  const changesImage = ({ spec, current = spec }: T): boolean =>
+    spec.task.container.image !== current.task.container.image;
+  return urgent.size === 0 ? [] : [...new Set([...urgent, ...successors.filter(changesImage)])];
 }
 
 function contestedClaim(leaving: Service, { spec, current }: Successor): string | undefined {

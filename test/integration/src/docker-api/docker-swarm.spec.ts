@@ -355,6 +355,12 @@ describe("the docker CLI's swarm commands", needsPrograms({ docker: DOCKER }), (
       /cannot get the image.*site_web/,
     );
     await expect(deploy(renamed, { default: { external: true, name: 'absent' } })).rejects.toThrow('absent');
+    const refused = { front: { ...renamed.front, deploy: { labels: { 'com.skep.routes': '*.site.test' } } } };
+    await expect(deploy(refused)).rejects.toThrow('wildcard');
+    const misplaced = {
+      front: { ...renamed.front, deploy: { placement: { constraints: ['node.hostname==absent'] } } },
+    };
+    await expect(deploy(misplaced)).rejects.toThrow('No node');
     await expectOld();
     expect((await pool.cluster.swarmctl(['status'])).stdout).toContain('site still runs pruned services');
     await deploy(renamed);

@@ -1,4 +1,4 @@
-// "docker stack deploy --prune" removes the services that have left its file before it sends their successors. So that a
+// "docker stack deploy --prune" removes the services that left its file before it sends their successors. So that a
 // mistyped image takes no site down, those services only retire, and are removed once the new images are on a node.
 //
 // The Engine API has no stacks, so the command is recognised by its requests on one connection: it reads /info, lists
@@ -20,8 +20,8 @@ const REMOVAL_DEADLINE_MS = 5_000;
 interface Prune {
   phase: 'starting' | 'removing' | 'preparing' | 'writing';
   lastCall: DockerCall;
-  /** The retiring services that are still to be removed. */
-  readonly leaving: Set<Service>;
+  /** The retiring services that are still to be removed. Unset if the command prunes none. */
+  leaving?: Set<Service>;
 }
 
 /** By connection. */
@@ -36,11 +36,11 @@ export async function followPrunes(call: DockerCall): Promise<void> {
   const phase = prune && nextPhase(prune.phase, call);
   if (prune !== undefined && phase !== undefined) {
     Object.assign(prune, { phase, lastCall: call });
-    if (prune.leaving.size > 0) void endWhenIdle(prune, call);
+    if (prune.leaving !== undefined) void endWhenIdle(prune, call);
   } else {
     if (prune !== undefined) end(prune);
     const isStart = call.path === '/info' && call.headers['user-agent']?.startsWith('Docker-Client/') === true;
-    if (isStart) PRUNES.set(socket, { phase: 'starting', lastCall: call, leaving: new Set() });
+    if (isStart) PRUNES.set(socket, { phase: 'starting', lastCall: call });
   }
   await Promise.all(REMOVALS);
 }
@@ -53,13 +53,13 @@ export async function removeOrRetire(call: DockerCall, reference: string): Promi
   const retirement = service && !isJob(service.spec.mode) && { retire: true, withoutRelease: true };
   const { retiring } = await Control.removeService({ reference, ...retirement }, call.context);
   if (prune === undefined || service === undefined || retiring !== true) return;
-  if (prune.leaving.size === 0) call.request.socket.once('close', () => end(prune));
-  prune.leaving.add(service);
+  if (prune.leaving === undefined) call.request.socket.once('close', () => end(prune));
+  (prune.leaving ??= new Set()).add(service);
 }
 
 /**
- * Comes before a write of a service. While pruned services still run, a node must get its image, and then those that
- * cannot run beside it are removed. Throws DockerError or RpcError.
+ * Comes before a write of a service. In a deploy that prunes, a node must get its image. The pruned services that
+ * cannot run beside it are removed once a dry run has accepted the write. Throws DockerError or RpcError.
  */
 export async function makeWayFor(
   call: DockerCall,
@@ -69,16 +69,22 @@ export async function makeWayFor(
   const { spec } = sent;
   const stack = stackOfSpec(spec);
   const leaving = PRUNES.get(call.request.socket)?.leaving;
-  if (leaving === undefined || leaving.size === 0 || stack === undefined) return;
+  if (leaving === undefined || stack === undefined) return;
   const inTheWay = [...leaving].filter((service) => whyRemovedFirst(service, [{ spec, current }]) !== undefined);
   if (inTheWay.length === 0 && current?.task.container.image === spec.task.container.image) return;
   try {
     await call.api.Stacks.prepareImage({ stack, ...sent }, call.context);
   } catch (cause) {
-    if (!hasCode(cause, 'failed-precondition')) throw cause;
+    if (!hasCode(cause, 'failed-precondition') || leaving.size === 0) throw cause;
     const names = [...leaving].map((service) => service.spec.annotations.name).join(', ');
     throw new DockerError(409, `${messageOf(cause)} Until then, these pruned services stay: ${names}.`, { cause });
   }
+  if (inTheWay.length === 0) return;
+  const removals = inTheWay.map(({ id }) => ({ kind: 'service-removal', reference: id }) as const);
+  await call.api.Control.planChanges(
+    { changes: [...removals, { kind: 'service', spec }], validateOnly: true },
+    call.context,
+  );
   for (const service of inTheWay) {
     await removeRetired(call, service, call.context);
     leaving.delete(service);
@@ -104,8 +110,8 @@ async function endWhenIdle(prune: Prune, call: DockerCall): Promise<void> {
 
 function end(prune: Prune): void {
   const { lastCall: call, phase } = prune;
-  const leaving = [...prune.leaving];
-  prune.leaving.clear();
+  const leaving = [...(prune.leaving ?? [])];
+  prune.leaving?.clear();
   if (PRUNES.get(call.request.socket) === prune) PRUNES.delete(call.request.socket);
   // The command stops at its first error. The services of a failed deploy keep running, and "status" names them.
   const { writableEnded, statusCode } = call.response;

@@ -21,6 +21,7 @@ import { inspectCopy, inspectPlatforms } from '../../../engines/pool/engine-imag
 import type { EnginePool } from '../../../engines/pool/engine-pool.ts';
 import type { NodeEngine } from '../../../engines/pool/node-engine.ts';
 import { type RestoreSteps, successorsOf } from '../../../orchestration/revisions/restore-steps.ts';
+import { servicesOfStack } from '../../../orchestration/revisions/revision-content.ts';
 import type { ReviewedContext } from '../base/store-access.ts';
 import { withCheckedImage } from '../services/service-draft.ts';
 import { candidatesFor, findMisfit } from '../services/service-platforms.ts';
@@ -108,6 +109,18 @@ function isOnAnyNode(pool: EnginePool, imageId: string, signal: AbortSignal): Pr
   return Promise.any(pool.engines().map(search)).catch(() => false);
 }
 
+/** Whether the spec claims a port or a volume that another running service of its stack has. */
+function displacesRunning(view: StoreView, spec: ServiceSpec): boolean {
+  const current = view.byName('service', spec.annotations.name)?.spec;
+  return servicesOfStack(view, spec.annotations.labels[STACK_LABEL] ?? '').some(
+    (other) =>
+      urgentSuccessors([other], [{ spec, current }]).length > 0 &&
+      view
+        .tasksOfService(other.id)
+        .some(({ status, nodeId }) => status.state === 'running' && view.get('node', nodeId)?.status.state === 'ready'),
+  );
+}
+
 /** Brings a pinned spec's image to a node that can run it, or says why that fails. */
 async function findImageProblem(
   { pool, images }: SuccessorDependencies,
@@ -125,7 +138,10 @@ async function findImageProblem(
     credentials: given ?? (service && credentialsFor(service, image)),
     tasks: service ? view.tasksOfService(service.id) : [],
   };
-  const nodes = candidatesFor(view, spec).filter(
+  const candidates = candidatesFor(view, spec);
+  if (candidates.length === 0 && displacesRunning(view, spec))
+    return 'No node meets its constraints and has its volumes.';
+  const nodes = candidates.filter(
     (node) => node.description?.opensTunnels && hasAnyPlatform(node, spec.task.placement?.platforms ?? []),
   );
   const identity = imageIdentityOf(spec.task.container);
