@@ -25,7 +25,8 @@ export const DEFAULTS = section('defaults', [
   `timeout connect ${CONNECT_TIMEOUT}`,
   'timeout server 1m',
   'timeout tunnel 1h',
-  'retries 3',
+  // A retry avoids only the task that has just failed, and a lost node may have several.
+  'retries 6',
   'retry-on conn-failure',
   'option redispatch 1',
   // Only twins reuse connections. If a reused one ends without an answer, nobody can tell whether the task

@@ -5,7 +5,7 @@ import { CERTIFICATE_LIST } from './render-certificates.ts';
 import { ARRIVAL_LINES, DIRECT_HOP, HOP_RULES, HOP_SOCKET, IS_HOP, RESUMING_RULES, renderHop } from './render-hops.ts';
 import { renderLoginHops } from './render-logins.ts';
 import { fieldOf, PROXY_PROTOCOL_LIST } from './render-maps.ts';
-import { POOL_CHOICE, REPEATABLE_RULE, renderRepeats, TURNS_SECTION } from './render-reuse.ts';
+import { POOL_CHOICE, REPEAT_SERVER, REPEATABLE_RULE, renderRepeats, TURNS_SECTION } from './render-reuse.ts';
 import { addressRules, IS_GRPC, isInList, routingRules } from './routing-rules.ts';
 
 /** The stick table that counts responses by "POOL:MILLISECONDS". */
@@ -95,7 +95,8 @@ function servingLines(plan: CheckedPlan): string[] {
     ...fromVersion('2.9', [`http-request set-timeout client var(txn.idle_ms) if ${IS_GRPC} !${IS_HOP}`]),
     `use_backend %[var(txn.hop)] if ${IS_HOP}`,
     ...POOL_CHOICE,
-    `http-response allow if ${IS_HOP}`,
+    // Only tasks' responses are timed. The proxy's own error for a failed repeat arrives like one.
+    `http-response allow if ${IS_HOP} || { status 502:504 } { srv_name -m str ${REPEAT_SERVER} }`,
     ...latencyRules(),
     `http-after-response set-header strict-transport-security ${HSTS} ` +
       'if { var(txn.hsts) -m found } !{ res.hdr(strict-transport-security) -m found }',

@@ -20,10 +20,14 @@ const SHARE_STEP = 40_503;
 export const IS_STICKY = '{ var(txn.sticky) -m found }';
 export const IS_REPEATABLE = '{ var(txn.twin) -m found }';
 
-/** HAProxy may not have kept a body for a second attempt, and an upgraded connection cannot be reused. */
+/**
+ * HAProxy may not have kept a body for a second attempt, and an upgraded connection cannot be reused. Windows
+ * authentication logs in the whole connection, so the next client on it would inherit the login.
+ */
 export const REPEATABLE_RULE =
   `set-var(txn.twin) str(${TWIN_SUFFIX}) if { method GET HEAD OPTIONS } !{ req.hdr_val(content-length) gt 0 } ` +
-  '!{ req.fhdr(transfer-encoding) -m found } !{ req.fhdr(upgrade) -m found }';
+  '!{ req.fhdr(transfer-encoding) -m found } !{ req.fhdr(upgrade) -m found } ' +
+  '!{ req.fhdr(authorization) -m beg -i nego ntlm kerberos }';
 
 /** For a frontend, after routing. */
 export const POOL_CHOICE = [

@@ -10,7 +10,7 @@ const REQUESTS = 'skep_route_requests_total';
 const DURATION = 'skep_route_response_duration_seconds';
 
 const CLASSES = ['1xx', '2xx', '3xx', '4xx', '5xx', 'other'] as const;
-const COLUMNS = ['pxname', 'svname', ...CLASSES.map((name) => `hrsp_${name}` as const)] as const;
+const COLUMNS = ['pxname', 'svname', 'eresp', ...CLASSES.map((name) => `hrsp_${name}` as const)] as const;
 type Column = (typeof COLUMNS)[number];
 
 /** Each is a multiple of the step to which HAProxy rounds times of its size. */
@@ -99,7 +99,9 @@ function countRequests(rows: readonly Record<Column, string>[], column: Column):
   const counts = new Map<string, number>();
   for (const row of rows) {
     if (row.svname === 'BACKEND') raise(counts, poolOf(row.pxname), Number(row[column]));
-    if (row.svname === REPEAT_SERVER) raise(counts, poolOf(row.pxname), -Number(row[column]));
+    if (row.svname !== REPEAT_SERVER) continue;
+    // If the twin stops waiting for a repeat, it answers 504 itself, and notes a response error instead of a status.
+    raise(counts, poolOf(row.pxname), -Number(row[column]) - (column === 'hrsp_5xx' ? Number(row.eresp) : 0));
   }
   return counts;
 }

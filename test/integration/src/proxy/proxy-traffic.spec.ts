@@ -368,7 +368,7 @@ describe("a node's proxy", () => {
   });
 
   it.each(['GET', 'POST'])('retries the refused connections of a %s on other tasks', async (method) => {
-    const dead = ['x', 'y', 'z'].map((id) => ({ ...tasks.a, id, port: CLOSED_PORT }));
+    const dead = [...'uvwxyz'].map((id) => ({ ...tasks.a, id, port: CLOSED_PORT }));
     await serve([route(APP, [...dead, 'b'])]);
     expect(await idsOf(`https://${APP}/`, 4, { method })).toEqual(['b', 'b', 'b', 'b']);
   });
@@ -389,6 +389,13 @@ describe("a node's proxy", () => {
       }
       session.close();
     }
+  });
+
+  it.each(['Negotiate', 'ntlm'])('gives no other client a connection that has logged in with %s', async (scheme) => {
+    await serve([route(APP, ['a'])]);
+    const portOf = async (headers) => (await node.get(`https://${APP}/`, { headers })).headers['peer-port'];
+    const loggedIn = await portOf({ authorization: `${scheme} dG9rZW4=` });
+    for (let round = 0; round < 10; round += 1) expect(await portOf({})).not.toBe(loggedIn);
   });
 
   it('repeats a GET unchanged, with one cookie, and for its own route after a reload', async () => {
@@ -821,6 +828,7 @@ describe("a node's proxy", () => {
     await echo(`https://${APP}/counted/unlogged`, { method: 'POST' });
     droppedCount = 0;
     await echo(`https://${APP}/counted/flaky`);
+    expect(await statusOf(`https://${APP}/counted/drop`)).toBe(502);
     await reloadWith(routes);
     await serve(routes, { hasAccessLog: true });
     await statusOf(`http://${APP}/counted`);
@@ -838,6 +846,21 @@ describe("a node's proxy", () => {
         /^127.0.0.1 \[.*\] app.example.test\/counted https .* "GET \/counted\/#22logged#22 HTTP\/1.1" 200 /m,
       );
       expect(log).not.toContain('unlogged');
+    });
+  });
+
+  it('counts a repeat that times out once', async () => {
+    await serve([route(`${APP}/late`, ['a'], { stripPrefix: true, responseTimeoutMs: 2_000 })]);
+    const waiting = statusOf(`https://${APP}/late/silent`);
+    await soon('the request', () => held.length === 1);
+    held.pop().destroy();
+    expect(await waiting).toBe(504);
+    await soon('the end of the repeat', () => held[0].destroyed);
+    await echo(`https://${APP}/late/`);
+    await soon('the counts', async () => {
+      const metrics = await node.ask({ do: 'metrics' });
+      for (const code of ['2xx', '5xx'])
+        expect(metrics).toContain(`/late",service="web",code="${code}",process="worker"} 1\n`);
     });
   });
 
