@@ -47,6 +47,8 @@ describe('stack maintenance', () => {
 
   it.each([
     ['is empty', ''],
+    ['is empty', '\ufeff\r\n'],
+    ['is not UTF-8', Buffer.from('<p>', 'utf16le')],
     ['exceeds 24 KiB', 'x'.repeat(24 * 1024 + 1)],
     ['is not UTF-8', Buffer.from([0xe9])],
   ])('refuses a page that %s', async (reason, content) => {

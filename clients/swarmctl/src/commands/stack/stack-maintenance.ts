@@ -81,9 +81,10 @@ async function readPage(file: string): Promise<string> {
   // `end` is inclusive, so this reads one byte more than a page may have.
   const stream = createReadStream(file, { end: MAINTENANCE_PAGE_BYTES_MAX });
   const bytes = await buffer(stream).catch((error: unknown) => refuse(messageOf(error)));
-  if (bytes.length === 0) refuse('it is empty. Leave out the flag for the default page');
+  if (bytes.toString().trim() === '') refuse('it is empty. Leave out the flag for the default page');
   if (bytes.length > MAINTENANCE_PAGE_BYTES_MAX) refuse(`it exceeds ${PAGE_LIMIT}. Load large parts from another host`);
-  if (!isUtf8(bytes)) refuse('it is not UTF-8. Convert it');
+  // ASCII that was saved as UTF-16 is valid UTF-8, with NUL bytes.
+  if (!isUtf8(bytes) || bytes.includes(0)) refuse('it is not UTF-8. Convert it');
   return bytes.toString();
 }
 

@@ -41,8 +41,10 @@ function findExposure(view: StoreView, { id, spec }: Secret, { dashboard }: Prox
 
 function findFormatProblem({ provider }: DnsSettings, credentials: string): string | undefined {
   if (provider === 'cloudflare')
-    return /^[!-~]{1,1000}$/.test(credentials) ? undefined : 'must hold only an API token.';
-  return /^[^:\n]{1,1000}:.{1,1000}$/.test(credentials) ? undefined : 'must hold one line of the form USER:PASSWORD.';
+    return /^[!-~]{1,1000}$/.test(credentials) ? undefined : 'must hold only an API token, in UTF-8.';
+  return /^[^:\n]{1,1000}:.{1,1000}$/.test(credentials)
+    ? undefined
+    : 'must hold one line of the form USER:PASSWORD, in UTF-8.';
 }
 
 /** Whether the settings have a provider, a secret or a zone that the tested ones lack. */
