@@ -600,6 +600,8 @@ export interface ServiceWanted {
   readonly spec: ServiceSpec;
   /** As in UpdateServiceRequest. */
   readonly retry?: FailureRetry;
+  /** As in UpdateServiceRequest. */
+  readonly restore?: ServiceRestore;
 }
 
 export interface ServiceRemoval {

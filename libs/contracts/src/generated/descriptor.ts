@@ -1585,6 +1585,10 @@ export const descriptor = {
          "options": {
           "proto3_optional": true
          }
+        },
+        "restore": {
+         "type": "ServiceRestore",
+         "id": 1263
         }
        }
       },

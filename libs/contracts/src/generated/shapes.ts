@@ -129,7 +129,7 @@ export const messages: Readonly<Record<string, MessageShape>> = {
   ExplainTaskRequest: {"fields":[{"field":"stale","holder":"one","optional":true}]},
   NodeVerdict: {"fields":[]},
   ExplainTaskResponse: {"fields":[{"field":"task","holder":"one","message":"Task","required":true},{"field":"reasons","holder":"list","message":"PlacementReason","required":false},{"field":"nodes","holder":"list","message":"NodeVerdict","required":false},{"field":"strategy","holder":"one","enum":"PlacementStrategy","required":true},{"field":"staleRead","holder":"one","message":"StaleRead","required":false}]},
-  ServiceWanted: {"fields":[{"field":"spec","holder":"one","message":"ServiceSpec","required":true},{"field":"retry","holder":"one","enum":"FailureRetry","required":false}]},
+  ServiceWanted: {"fields":[{"field":"spec","holder":"one","message":"ServiceSpec","required":true},{"field":"retry","holder":"one","enum":"FailureRetry","required":false},{"field":"restore","holder":"one","message":"ServiceRestore","required":false}]},
   ServiceRemoval: {"fields":[]},
   ServiceScaling: {"fields":[]},
   NodeAvailabilityChange: {"fields":[{"field":"availability","holder":"one","enum":"NodeAvailability","required":true}]},

@@ -1,5 +1,5 @@
 import type { Runnable } from '@skep/ports';
-import { prepareRestoredImages } from '../api/operator/stacks/successor-images.ts';
+import { prepareRestoredImages } from '../orchestration/revisions/successor-images.ts';
 import { createBackupComponents } from '../volumes/backups/backup-components.ts';
 import { RootRotator } from '../cluster/ca/root-rotator.ts';
 import { EncryptionGuard } from '../cluster/encryption-guard.ts';

@@ -27,7 +27,7 @@ import { listMaintenances, type MaintenanceDependencies, maintenanceHandlers } f
 import { type ProxyDependencies, proxyHandlers } from './routes/proxy-handlers.ts';
 import { type SessionDependencies, sessionHandlers } from './sessions/session-handlers.ts';
 import { stackHandlers } from './stacks/stack-handlers.ts';
-import type { SuccessorDependencies } from './stacks/successor-images.ts';
+import type { SuccessorDependencies } from '../../orchestration/revisions/successor-images.ts';
 import { type UserDependencies, userHandlers } from './users/user-handlers.ts';
 import { volumeOperationHandlers } from './local-volumes/operation-handlers.ts';
 import { volumePinHandlers } from './local-volumes/pin-handlers.ts';

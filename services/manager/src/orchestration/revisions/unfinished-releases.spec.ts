@@ -267,6 +267,15 @@ it('removes nothing in a rollback whose successor gets no image', async () => {
   expect(shop.service('shop_site').retiring).toBeUndefined();
 });
 
+it('returns to the routes that an earlier label declared', async () => {
+  const shop = new Shop();
+  for (const host of ['a.test', 'b.test']) {
+    await shop.release({ web: { image: 'web:1', deploy: { labels: { 'com.skep.routes': host } } } });
+  }
+  await shop.rollBack();
+  expect(shop.service('shop_web').spec.routes.items).toMatchObject([{ host: 'a.test' }]);
+});
+
 it('does not return to a count of 0 that a deploy has overridden', async () => {
   const shop = new Shop();
   await shop.release({ web: { image: 'web:1', deploy: { replicas: 1 } } });

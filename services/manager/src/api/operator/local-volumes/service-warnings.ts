@@ -7,7 +7,7 @@ import type { ControlDependencies } from '../base/control-dependencies.ts';
 import type { VolumeDataDependencies } from '../base/volume-data-dependencies.ts';
 import { backupStopWarnings } from '../services/backup-stops.ts';
 import { heldImageWarnings, sharedImageWarnings } from '../services/service-image.ts';
-import { findMisfit } from '../services/service-platforms.ts';
+import { findMisfit } from '../../../engines/images/image-fit.ts';
 import { computeVolumeChangeWarnings, foreignPolicyWarnings, keptPolicyWarnings } from '../services/volume-changes.ts';
 import { findImageVolumeWarnings } from './image-volumes.ts';
 import { computeVolumeWarnings } from './volume-warnings.ts';

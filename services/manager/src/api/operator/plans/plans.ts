@@ -301,13 +301,13 @@ function wantedFile(dryRun: DryRun, kind: FileKind, annotations: Annotations): W
 
 function wantedService(
   dryRun: DryRun,
-  { spec, retry }: ServiceWanted,
+  { spec, retry, restore }: ServiceWanted,
   { nowMs, file, review, specs }: Circumstances,
 ): WritePlan<unknown> {
   const { store } = dryRun;
   const before = store.byName('service', spec.annotations.name);
   const principal = review?.principal();
-  const origin = { principal, ...(specs.length > 0 && deployedWithOf(spec, specs)) };
+  const origin = { principal, restore, ...(specs.length > 0 && deployedWithOf(spec, specs)) };
   if (before === undefined)
     return planCreate(store, { spec, id: dryRun.newId(), registryCredentials: undefined, ...origin }, nowMs, file);
   // An update's errors, and whether it changes anything, tell what the stored spec has.

@@ -20,11 +20,12 @@ import { asService, withPresentPolicies } from '../../../orchestration/revisions
 import { changesOfRevision, changesOfRollback } from '../../../orchestration/revisions/revision-changes.ts';
 import { contentOf, type RecordedService } from '../../../orchestration/revisions/revision-content.ts';
 import { isLeased, LEASE_MS, RevisionHistory, revisionsOf } from '../../../orchestration/revisions/revision-history.ts';
+import { checkRestoredImages, type SuccessorDependencies } from '../../../orchestration/revisions/successor-images.ts';
 import { refuseBelowLevel } from '../base/errors.ts';
 import type { StoreAccess, WritePlan } from '../base/store-access.ts';
 import { callerNameOf } from '../identity.ts';
 import { computeVolumeChangeWarnings, keptPolicyWarnings, toSentences } from '../services/volume-changes.ts';
-import { checkRestoredImages, prepareImage, type SuccessorDependencies } from './successor-images.ts';
+import { prepareImage } from './prepare-image.ts';
 
 const TOKEN_LENGTH_MAX = 100;
 
@@ -51,7 +52,7 @@ export function stackHandlers(
     const { removed, restored } = computeRestoreSteps(view, target, revisionsOf(view, target.stack)[0]);
     const changes = [
       ...removed.map(({ id }) => ({ kind: 'service-removal', reference: id }) as const),
-      ...restored.map(({ spec }) => ({ kind: 'service', spec }) as const),
+      ...restored.map(({ spec, skipRun }) => ({ kind: 'service', spec, restore: { skipRun } }) as const),
     ];
     await dependencies.planChanges({ changes, validateOnly: true }, context).catch((error: unknown) => {
       if (!(error instanceof RpcError) || error.code === 'unavailable') throw error;

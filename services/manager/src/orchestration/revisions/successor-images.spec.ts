@@ -1,6 +1,6 @@
 import { aService } from '@skep/objects/testing';
 import { expect, it } from 'vitest';
-import { fakePool, IMAGE, IMAGE_ID } from '../../../../testing/fake-pool.ts';
+import { fakePool, IMAGE, IMAGE_ID } from '../../../testing/fake-pool.ts';
 import { checkRestoredImages } from './successor-images.ts';
 
 it('refuses a rollback to a build that neither a node nor a backup has', async () => {

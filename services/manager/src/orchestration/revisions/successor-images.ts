@@ -15,47 +15,23 @@ import { urgentSuccessors } from '@skep/orchestration';
 import { RpcError } from '@skep/ports';
 import { hasAnyPlatform } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
-import { type ImageSources, obtainServiceImage } from '../../../engines/images/obtain-service-image.ts';
-import { ownImageIdOf } from '../../../engines/images/running-images.ts';
-import { inspectCopy, inspectPlatforms } from '../../../engines/pool/engine-images.ts';
-import type { EnginePool } from '../../../engines/pool/engine-pool.ts';
-import type { NodeEngine } from '../../../engines/pool/node-engine.ts';
-import { type RestoreSteps, successorsOf } from '../../../orchestration/revisions/restore-steps.ts';
-import { servicesOfStack } from '../../../orchestration/revisions/revision-content.ts';
-import type { ReviewedContext } from '../base/store-access.ts';
-import { withCheckedImage } from '../services/service-draft.ts';
-import { candidatesFor, findMisfit } from '../services/service-platforms.ts';
+import { candidatesFor, findMisfit } from '../../engines/images/image-fit.ts';
+import { type ImageSources, obtainServiceImage } from '../../engines/images/obtain-service-image.ts';
+import { ownImageIdOf } from '../../engines/images/running-images.ts';
+import { inspectCopy, inspectPlatforms } from '../../engines/pool/engine-images.ts';
+import type { EnginePool } from '../../engines/pool/engine-pool.ts';
+import type { NodeEngine } from '../../engines/pool/node-engine.ts';
+import { type RestoreSteps, successorsOf } from './restore-steps.ts';
+import { servicesOfStack } from './revision-content.ts';
 
 const NODES_TRIED_MAX = 3;
 const ROLLBACK_CHECK_MS_MAX = 10_000;
 /** Deploys of the stack wait meanwhile. */
 const ROLLBACK_PULL_MS_MAX = 5 * 60_000;
-const PREPARE_MS_MAX = 30 * 60_000;
 
 export interface SuccessorDependencies {
   readonly pool: EnginePool;
   readonly images: ImageSources;
-}
-
-/** Stacks.PrepareImage. */
-export async function prepareImage(
-  parts: SuccessorDependencies,
-  view: StoreView,
-  request: PrepareImageRequest,
-  { signal, review }: ReviewedContext,
-): Promise<void> {
-  const before = view.byName('service', request.spec.annotations.name);
-  if ([request, before ?? request].some(({ spec }) => spec.annotations.labels[STACK_LABEL] !== request.stack)) {
-    throw new RpcError(
-      'invalid-argument',
-      `spec: this is no service of the stack "${request.stack}". Correct its name or label.`,
-    );
-  }
-  const spec = withCheckedImage(view, request.spec, before, review?.principal());
-  const within = AbortSignal.any([signal, AbortSignal.timeout(PREPARE_MS_MAX)]);
-  const problem = await findImageProblem(parts, view, { ...request, spec }, within);
-  if (problem === undefined) return;
-  throw new RpcError('failed-precondition', `${problem} Correct that, and deploy again.`);
 }
 
 /** Throws RpcError if a rollback needs a lost build, or a successor's image that no node gets. A slow pull passes. */
@@ -122,7 +98,7 @@ function displacesRunning(view: StoreView, spec: ServiceSpec): boolean {
 }
 
 /** Brings a pinned spec's image to a node that can run it, or says why that fails. */
-async function findImageProblem(
+export async function findImageProblem(
   { pool, images }: SuccessorDependencies,
   view: StoreView,
   { spec, registryCredentials }: Omit<PrepareImageRequest, 'stack'>,
