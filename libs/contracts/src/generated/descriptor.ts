@@ -15038,6 +15038,10 @@ export const descriptor = {
          "rule": "repeated",
          "type": "string",
          "id": 2
+        },
+        "scope": {
+         "type": "ImageNameScope",
+         "id": 1264
         }
        }
       },

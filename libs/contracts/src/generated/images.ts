@@ -70,7 +70,7 @@ export interface ResolveImageResponse {
 export interface SetImageNameRequest {
   /** [registry/]name[:tag], without a digest. */
   readonly name: string;
-  /** sha256:… */
+  /** sha256:… With a limited user's scope it may be empty, which claims the name unless it has an image. */
   readonly imageId: string;
   /** The image was pulled or pushed under this name. */
   readonly inRegistry: boolean;
@@ -92,6 +92,8 @@ export interface RemoveImageNameRequest {
   readonly name: string;
   /** Nodes that may still have the name. The leader removes it there when they answer again. */
   readonly staleNodeIds: readonly string[];
+  /** A limited user's removal leaves a claim, because another request of that user may be setting the name. */
+  readonly scope?: ImageNameScope;
 }
 
 export type RemoveImageNameResponse = Readonly<Record<never, never>>;

@@ -422,7 +422,7 @@ export interface ImageName {
   /** Unlike other IDs this is the name itself, as engines list it: `app:latest`. */
   readonly id: string;
   readonly meta: Meta;
-  /** sha256:… Empty when the name was removed and `stale_node_ids` may still have it. */
+  /** sha256:… Empty when the name was removed and `stale_node_ids` may still have it, or for a limited user's claim. */
   readonly imageId: string;
   /** The image was pulled or pushed under this name, so its registry may be asked for the name. */
   readonly inRegistry: boolean;

@@ -645,7 +645,7 @@ export const messages: Readonly<Record<string, MessageShape>> = {
   SetImageNameRequest: {"fields":[{"field":"platforms","holder":"one","message":"ImagePlatforms","required":false},{"field":"scope","holder":"one","message":"ImageNameScope","required":false}]},
   ImageNameScope: {"fields":[]},
   SetImageNameResponse: {"fields":[]},
-  RemoveImageNameRequest: {"fields":[]},
+  RemoveImageNameRequest: {"fields":[{"field":"scope","holder":"one","message":"ImageNameScope","required":false}]},
   RemoveImageNameResponse: {"fields":[]},
   ListImageNamesRequest: {"fields":[]},
   ListImageNamesResponse: {"fields":[{"field":"names","holder":"list","message":"ImageName","required":false}]},

@@ -377,6 +377,8 @@ export {
   toImagePlatforms,
 } from './images/image-platforms.ts';
 export {
+  claimantsOf,
+  describeClaim,
   describeSharedName,
   IMAGE_FROM_LABEL,
   imageNameFor,

@@ -298,6 +298,14 @@ describe('users of the Docker API', needsPrograms({ docker: DOCKER }), () => {
     for (const command of [`build ${home}/based`, 'create runtime:1', 'service create --detach runtime:1']) {
       await fails(docker('admin', command), 'was last set by a user');
     }
+    await succeeds(docker('blog', `tag ${IMAGE} kit:base`));
+    await succeeds(docker('blog', `save -o ${home}/kit.tar kit:base`));
+    await succeeds(docker('admin', 'rmi kit:base'));
+    await succeeds(docker('blog', `load -i ${home}/kit.tar`));
+    await fails(docker('admin', 'create kit:base'), 'was last set by a user');
+    writeFileSync(`${home}/based/Dockerfile`, 'FROM runtime:1\nRUN false\n');
+    await fails(docker('blog', `build -t runtime:2 ${home}/based`), 'false');
+    await fails(docker('admin', 'service create --detach --no-resolve-image runtime:2'), 'may have put an image');
   });
 
   it("serves swarmctl's streams to an operator", async () => {

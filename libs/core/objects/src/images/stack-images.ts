@@ -22,6 +22,16 @@ export function isForeignName(record: ImageName | undefined, stack: string | und
   return record.owners.stacks.length > 0 && !record.owners.images.some((one) => one.stack === stack);
 }
 
+/** If the record is only a claim: the stacks of a limited user whose request may have put an image under the name. */
+export function claimantsOf(record: ImageName | undefined): readonly string[] | undefined {
+  const owners = record?.imageId === '' ? record.owners : undefined;
+  return owners?.byLimitedUser === true && owners.images.length === 0 ? owners.stacks : undefined;
+}
+
+export function describeClaim(name: string): string {
+  return `A user of another stack may have put an image under the name ${name}. Pull, build or push it again.`;
+}
+
 /** A file that says "image: staging-web" asks for the builds of the stack "staging". */
 export function isNamedAfter(name: string, stack: string): boolean {
   return name.startsWith(`${stack.toLowerCase()}-`);

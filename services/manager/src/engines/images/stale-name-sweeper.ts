@@ -1,6 +1,6 @@
 import type { ImageName } from '@skep/contracts';
 import { keptIdsOf } from '@skep/docker-api';
-import { keepNameOf } from '@skep/objects';
+import { claimantsOf, keepNameOf } from '@skep/objects';
 import { type ChangeEvent, removalOf, updateOf } from '@skep/store';
 import { KeyedJobs, type LoopDependencies } from '../../state/reconcile/keyed-jobs.ts';
 import { proposeChanges } from '../../state/reconcile/propose-changes.ts';
@@ -11,12 +11,14 @@ import { imageReferencesOf, neededImageIds } from './image-retention.ts';
 const PERIOD_MS = 2_000;
 const REMOVAL_DEADLINE_MS = 30_000;
 const PARALLEL_NAMES_MAX = 4;
+/** How long an engine may take to set a name after a limited user last claimed it. */
+export const CLAIM_MS = 60 * 60_000;
 
 export interface StaleNameSweeperDependencies extends LoopDependencies {
   readonly pool: Pick<EnginePool, 'engines'>;
 }
 
-/** Runs on the leader. Finishes `docker rmi` on the nodes that missed it, and then forgets the name. */
+/** Runs on the leader. Finishes `docker rmi` on the nodes that missed it, and forgets names without images. */
 export class StaleNameSweeper extends KeyedJobs<StaleNameSweeperDependencies> {
   readonly name = 'stale-name-sweeper';
 
@@ -36,13 +38,31 @@ export class StaleNameSweeper extends KeyedJobs<StaleNameSweeperDependencies> {
     const { store, logger } = this.dependencies;
     const record = store.view.get('image', id);
     if (record?.imageId !== '') return undefined;
+    const isClaim = claimantsOf(record) !== undefined;
+    if (isClaim && record.staleNodeIds.length === 0) return this.expire(record, signal);
     const removals = await Promise.allSettled(
       record.staleNodeIds.map((nodeId) => this.removeOn(nodeId, record, signal)),
     );
     const staleNodeIds = record.staleNodeIds.filter((_, index) => removals[index]?.status === 'rejected');
     const change =
-      staleNodeIds.length === 0 ? removalOf('image', record) : updateOf('image', { ...record, staleNodeIds });
+      staleNodeIds.length === 0 && !isClaim
+        ? removalOf('image', record)
+        : updateOf('image', { ...record, staleNodeIds });
     if (staleNodeIds.length < record.staleNodeIds.length) await proposeChanges(store, [change], logger);
+    return PERIOD_MS;
+  }
+
+  /** A claim stays while an engine has the name, or cannot be asked. Returns the time until the next check. */
+  private async expire(record: ImageName, within: AbortSignal): Promise<number> {
+    const { store, pool, clock, logger } = this.dependencies;
+    const leftMs = record.meta.updatedAtMs + CLAIM_MS - clock.wallTimeMs();
+    if (leftMs > 0) return Math.min(leftMs, CLAIM_MS);
+    const signal = AbortSignal.any([within, AbortSignal.timeout(REMOVAL_DEADLINE_MS)]);
+    const answers = await Promise.allSettled(pool.engines().map((engine) => inspectImage(engine, record.id, signal)));
+    const lackingCount = answers.filter((one) => one.status === 'fulfilled' && one.value === undefined).length;
+    const engineCount = store.view.list('node').filter(({ description }) => description?.opensTunnels).length;
+    if (lackingCount < engineCount) return CLAIM_MS;
+    await proposeChanges(store, [removalOf('image', record)], logger);
     return PERIOD_MS;
   }
 

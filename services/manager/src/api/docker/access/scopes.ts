@@ -28,8 +28,8 @@ import { STACK_LABEL } from '@skep/objects';
 import { whenAllocated } from '../../engine-operations/containers/cluster-networks.ts';
 import { findContainer, findExec } from '../../engine-operations/containers/container-locator.ts';
 import { draftContainer } from '../../engine-operations/containers/create-container.ts';
+import { claimNames } from '../../engine-operations/images/image-names.ts';
 import { findImageToRemove } from '../../engine-operations/images/removal.ts';
-import { recordUnreportedNames } from '../../engine-operations/images/unreported-names.ts';
 import { scanVolume, type VolumeScan } from '../../engine-operations/volumes/volume-scan.ts';
 import { findContainerDenial } from '../../../engines/pool/engine-access.ts';
 import type { Located } from '../../../engines/pool/engine-pool.ts';
@@ -152,19 +152,16 @@ export const SCOPES = {
   'loaded-names': ({ call, backend }) => {
     if (hasRole(call.principal, 'admin')) return { archive: undefined };
     const chunks = call.request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>;
-    return {
-      archive: checkArchive(chunks, (names) =>
-        admitNames(call, names, imageNameDenial(backend.view, call.principal, names)),
-      ),
-    };
+    const archive = checkArchive(chunks, (texts, names) => {
+      deny(imageNameDenial(backend.view, call.principal, texts));
+      return claimNames(call, names);
+    });
+    return { archive };
   },
   'built-names': ({ call, backend }) => {
     const exportedNames = call.queryList('t').filter(Boolean);
-    admitNames(
-      call,
-      exportedNames,
-      buildDenial(backend.view, call.principal, { privileges: [], exportedNames }, call.stack),
-    );
+    deny(buildDenial(backend.view, call.principal, { privileges: [], exportedNames }, call.stack));
+    return claimNames(call, exportedNames);
   },
   buildkit: ({ call, backend }) => ({ buildGate: buildGate(backend, call) }),
 } satisfies Record<string, Scope>;
@@ -246,16 +243,12 @@ async function ownCopies({ call, backend }: ScopeRequest, name: string): Promise
   return scan;
 }
 
-/** For the names that a request asks an engine to set. */
-function admitNames(call: DockerCall, names: readonly string[], denial: string | undefined): void {
-  deny(denial);
-  void call.result.then(() => recordUnreportedNames(call, names));
-}
-
-function newImageName({ call, backend }: ScopeRequest): Partial<Targets> {
+async function newImageName({ call, backend }: ScopeRequest): Promise<Partial<Targets>> {
   const imageName = targetName(call.query);
-  if (imageName !== undefined)
-    admitNames(call, [imageName], imageNameDenial(backend.view, call.principal, [imageName]));
+  if (imageName !== undefined) {
+    deny(imageNameDenial(backend.view, call.principal, [imageName]));
+    await claimNames(call, [imageName]);
+  }
   return { imageName };
 }
 

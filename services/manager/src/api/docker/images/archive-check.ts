@@ -10,6 +10,8 @@ const INDEX_BYTES_MAX = 4 * 1024 * 1024;
 const INDEX_VALUES_MAX = 50_000;
 /** The files from which engines take the names of an archive's images. */
 const INDEX_FILES = ['manifest.json', 'index.json', 'repositories'];
+/** The second often holds only a tag. */
+const NAME_ANNOTATIONS = ['io.containerd.image.name', 'org.opencontainers.image.ref.name'];
 /** Only a layer may be a link, and nothing may be written through one. */
 const LINK_PATH = /^[0-9a-f]{64}\/layer\.tar$/;
 
@@ -20,14 +22,14 @@ interface Entry {
   readonly linkpath?: string | undefined;
 }
 
+/** Gets every text of a file that could be an image name, and those of them that stand where engines look for one. */
+type Check = (texts: readonly string[], names: readonly string[]) => Promise<void> | void;
+
 /**
- * Passes an image archive on, and calls `check` with every text that could be an image name before the engine gets the
- * file that has it. The archive is written again, so that the engine cannot read it differently. Throws DockerError.
+ * Passes an image archive on, and calls `check` before the engine gets a file that can name images. The archive is
+ * written again, so that the engine cannot read it differently. Throws DockerError.
  */
-export async function* checkArchive(
-  archive: AsyncIterable<Buffer>,
-  check: (names: readonly string[]) => void,
-): AsyncGenerator<Uint8Array> {
+export async function* checkArchive(archive: AsyncIterable<Buffer>, check: Check): AsyncGenerator<Uint8Array> {
   let entry: Entry = { path: '', type: '', size: 0 };
   let index: Uint8Array[] | undefined;
   const unread = new Set(INDEX_FILES);
@@ -42,7 +44,7 @@ export async function* checkArchive(
       if (index === undefined) yield event.data;
       else index.push(event.data);
     } else if (event.type === 'entryEnd') {
-      const content = index && checkedIndex(entry.path, Buffer.concat(index), check);
+      const content = index && (await checkedIndex(entry.path, Buffer.concat(index), check));
       const size = content?.length ?? entry.size;
       if (content !== undefined) yield Buffer.concat([headerOf({ ...entry, size }), content]);
       if (size % BLOCK_BYTES > 0) yield Buffer.alloc(BLOCK_BYTES - (size % BLOCK_BYTES));
@@ -92,21 +94,24 @@ function headerOf({ path, type, size, linkpath = '' }: Entry): Buffer {
   return block;
 }
 
-function checkedIndex(path: string, content: Buffer, check: (names: readonly string[]) => void): Buffer {
+async function checkedIndex(path: string, content: Buffer, check: Check): Promise<Buffer> {
+  const texts: string[] = [];
   const names: string[] = [];
   checkJsonLimits(content.toString(), `The file ${path} of the image archive`, INDEX_VALUES_MAX);
   let value: unknown;
   try {
     value = JSON.parse(content.toString(), (key, item: unknown) => {
-      if (typeof item === 'string') names.push(item);
+      if (typeof item === 'string') texts.push(item);
       // This file maps repositories to tags.
       else if (path === 'repositories') names.push(...Object.keys(item ?? {}).map((tag) => `${key}:${tag}`));
+      if (/^RepoTags$/iu.test(key) && Array.isArray(item)) names.push(...item.map(String));
+      if (NAME_ANNOTATIONS.includes(key) && typeof item === 'string' && item.includes(':')) names.push(item);
       return item;
     });
   } catch {
     throw invalid(`${path} is not JSON`);
   }
-  check(names);
+  await check([...new Set([...texts, ...names])], names);
   return Buffer.from(JSON.stringify(value));
 }
 

@@ -6,10 +6,9 @@ import { listedImageName } from '@skep/objects';
 import { askLiveEngines } from '../../engine-operations/ask-engines.ts';
 import { BuildNode } from '../../engine-operations/images/build-node.ts';
 import { ensureImage } from '../../engine-operations/images/image-locator.ts';
-import { recordNames, refuseForeignImage } from '../../engine-operations/images/image-names.ts';
+import { claimNames, recordNames, refuseForeignImage } from '../../engine-operations/images/image-names.ts';
 import { inspectImage } from '../../../engines/pool/engine-images.ts';
 import type { NodeEngine } from '../../../engines/pool/node-engine.ts';
-import { recordUnreportedNames } from '../../engine-operations/images/unreported-names.ts';
 import { Call, DockerCall } from '../docker-call.ts';
 import { forward, proxy, rawHead, relay } from '../proxy.ts';
 import type { AdmittedBuildCall } from '../targets.ts';
@@ -178,15 +177,13 @@ export class BuildController {
     let build: BuildRequest | undefined;
     let hasSucceeded = false;
     return {
-      onClose: () => {
-        admitted.end(hasSucceeded);
-        void recordUnreportedNames(call, build?.exportedNames ?? []);
-      },
+      onClose: () => admitted.end(hasSucceeded),
       onRequest: (message) => {
         build = admitted.readBuild(message);
         const open = this.openBuild(build.ref, call);
         open.sessionId = build.session;
         open.inputs ??= inputsOf(build.options);
+        return claimNames(call, build.exportedNames);
       },
       onResponse: async (response) => {
         const found = decodeResultDigests(response.subarray(5)).map((digest) =>

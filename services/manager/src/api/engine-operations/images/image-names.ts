@@ -1,9 +1,11 @@
 // Makes a name that one engine has set or removed hold for the cluster. Each record is written even if the client has
 // gone, because the engine's part cannot be undone.
+import type { ImageNameScope } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api';
-import { isUntrustedName, listedImageName } from '@skep/objects';
+import { claimantsOf, describeClaim, isUntrustedName, listedImageName } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import { shortId } from '../../../engines/images/image-copier.ts';
+import { CLAIM_MS } from '../../../engines/images/stale-name-sweeper.ts';
 import { inspectImage, inspectPlatforms, tagImage } from '../../../engines/pool/engine-images.ts';
 import type { ImageScan } from '../../../engines/images/image-catalog.ts';
 import type { NodeEngine } from '../../../engines/pool/node-engine.ts';
@@ -25,7 +27,7 @@ export interface NewNames {
 export async function recordNames(call: OperationCall, engine: NodeEngine, given: NewNames): Promise<void> {
   const { Images } = call.cluster.api;
   const { names, inRegistry = false } = given;
-  const scope = { stacks: stacksOf(call), byLimitedUser: call.principal.stacks.length > 0 };
+  const scope = scopeOf(call);
   for (const name of names) {
     await write(call, name, async (signal) => {
       const imageId = given.imageId ?? (await inspectImage(engine, name, signal))?.Id;
@@ -36,6 +38,36 @@ export async function recordNames(call: OperationCall, engine: NodeEngine, given
   }
 }
 
+/**
+ * Comes before an engine is asked to set names. The engine can do so after the client has gone, when nobody reads its
+ * report, and a name without a record counts for all stacks. So a limited user first claims each name. Throws RpcError.
+ */
+export async function claimNames(call: OperationCall, references: readonly string[]): Promise<void> {
+  const scope = scopeOf(call);
+  if (!scope.byLimitedUser) return;
+  const claim = async (): Promise<void> => {
+    for (const name of new Set(references)) {
+      const request = { name, imageId: '', inRegistry: false, scope };
+      await write(call, name, (signal) => call.cluster.api.Images.setImageName(request, asManager(call, signal))).catch(
+        (error: unknown) => {
+          // An older leader knows no claims, and an engine refuses an invalid name itself.
+          if (!(error instanceof RpcError) || error.code !== 'invalid-argument') throw error;
+        },
+      );
+    }
+  };
+  const renew = async (): Promise<void> => {
+    for (;;) {
+      await call.process.clock.sleep(CLAIM_MS / 4, call.signal);
+      if (call.signal.aborted) return;
+      // The next attempt still comes in time.
+      await claim().catch(() => undefined);
+    }
+  };
+  await claim();
+  void renew();
+}
+
 /** Throws DockerError if a user of other stacks has put an image under a name that a build or a container uses. */
 export async function refuseForeignImage(call: OperationCall, reference: string): Promise<void> {
   const record = await call.cluster.images.catalog.recordOf(reference, call.signal);
@@ -43,12 +75,19 @@ export async function refuseForeignImage(call: OperationCall, reference: string)
   const { images } = record.owners;
   const stacks = stacksOf(call);
   if (stacks.length === 0 && !isUntrustedName(record)) return;
+  const claimants = claimantsOf(record);
+  if (claimants?.some((stack) => stacks.includes(stack)) === true) return;
+  if (claimants !== undefined) throw new DockerError(409, describeClaim(record.id));
   if (images.some((one) => stacks.includes(one.stack) && one.imageId === record.imageId)) return;
   throw new DockerError(
     409,
     `The image ${record.id} was last set by a user of another stack. Pull, build or push it again. ` +
       `To accept that user's image, run "docker tag ${shortId(record.imageId)} ${record.id}".`,
   );
+}
+
+function scopeOf(call: OperationCall): ImageNameScope {
+  return { stacks: stacksOf(call), byLimitedUser: call.principal.stacks.length > 0 };
 }
 
 /** The stacks for which the call sets names. Empty: for all. */
@@ -60,7 +99,9 @@ function stacksOf({ stack, principal }: OperationCall): readonly string[] {
 export function forgetName(call: OperationCall, name: string, { silent }: ImageScan): Promise<void> {
   const { Images } = call.cluster.api;
   const staleNodeIds = silent.filter(({ node }) => node.description?.opensTunnels).map(({ node }) => node.id);
-  return write(call, name, (signal) => Images.removeImageName({ name, staleNodeIds }, asManager(call, signal)));
+  return write(call, name, (signal) =>
+    Images.removeImageName({ name, staleNodeIds, scope: scopeOf(call) }, asManager(call, signal)),
+  );
 }
 
 /** `docker tag`. */

@@ -1,10 +1,12 @@
+import { emptyServiceSpec } from '@skep/objects';
 import { anId } from '@skep/objects/testing';
 import { expect, it } from 'vitest';
 import { fakePool, IMAGE, IMAGE_ID } from '../../../../testing/fake-pool.ts';
+import { CLAIM_MS, StaleNameSweeper } from '../../../engines/images/stale-name-sweeper.ts';
+import { withCheckedImage } from '../../operator/services/service-draft.ts';
 import { BuildNode } from './build-node.ts';
-import { addName, recordNames } from './image-names.ts';
+import { addName, claimNames, recordNames, refuseForeignImage } from './image-names.ts';
 import { findImageToRemove, removeImage } from './removal.ts';
-import { recordUnreportedNames } from './unreported-names.ts';
 
 function fixture() {
   const world = fakePool();
@@ -35,18 +37,31 @@ it('records a name that an engine has set although the client has gone', async (
   expect(names()).toMatchObject([{ id: IMAGE, imageId: IMAGE_ID }]);
 });
 
-it("records a limited user's name that an engine sets after the request has ended", async () => {
-  const { callOf, two, names } = fixture();
-  const call = { ...callOf(), principal: { name: 'ci', role: 'operator', stacks: ['blog'] } };
-  call.leave();
-  const done = recordUnreportedNames(call, ['late:latest', IMAGE]);
-  await expect.poll(names).toHaveLength(1);
-  two.tags.set('late:latest', IMAGE_ID);
-  await done;
-  expect(names().find(({ id }) => id === 'late:latest').owners).toMatchObject({
-    stacks: ['blog'],
-    byLimitedUser: true,
-  });
+it('keeps others from a name that a limited user may have set, until it is set again or no engine has it', async () => {
+  const { callOf, cluster, store, names, remove } = fixture();
+  const userOf = (stack) => ({ ...callOf(), principal: { name: 'ci', role: 'operator', stacks: [stack] } });
+  await claimNames(userOf('blog'), [IMAGE, 'absent', 'Not a name']);
+  await expect(refuseForeignImage(userOf('blog'), IMAGE)).resolves.toBeUndefined();
+  await claimNames(userOf('shop'), [IMAGE]);
+  for (const call of [callOf(), userOf('shop')])
+    await expect(refuseForeignImage(call, IMAGE)).rejects.toThrow('may have put');
+  expect(() => withCheckedImage(store.view, emptyServiceSpec('db', IMAGE))).toThrow('may have put');
+
+  const sweep = async (ageMs) => {
+    for (const { id, meta } of names()) {
+      const clock = { wallTimeMs: () => meta.updatedAtMs + ageMs };
+      await new StaleNameSweeper({ store, clock, pool: cluster.pool }).runJob(id, callOf().signal);
+    }
+    return names();
+  };
+  expect(await sweep(CLAIM_MS - 1)).toHaveLength(2);
+  expect(await sweep(CLAIM_MS)).toMatchObject([{ id: IMAGE }]);
+
+  await recordNames(callOf(), await cluster.pool.anyEngine(callOf().signal), { names: [IMAGE] });
+  await claimNames(userOf('blog'), [IMAGE]);
+  await expect(refuseForeignImage(callOf(), IMAGE)).resolves.toBeUndefined();
+  await remove(IMAGE, userOf('blog'));
+  await expect(refuseForeignImage(callOf(), IMAGE)).rejects.toThrow('may have put');
 });
 
 it('removes an image from every node with its last name', async () => {

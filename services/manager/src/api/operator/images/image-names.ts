@@ -1,5 +1,5 @@
-import type { ImageName, ImagesMethods } from '@skep/contracts';
-import { deepEqual, EMPTY_META, listedImageName } from '@skep/objects';
+import type { ImageName, ImageNameScope, ImagesMethods } from '@skep/contracts';
+import { claimantsOf, deepEqual, EMPTY_META, listedImageName } from '@skep/objects';
 import { type Clock, RpcError, type RpcHandlers } from '@skep/ports';
 import {
   featureLevelOf,
@@ -22,8 +22,15 @@ type NameMethod = 'setImageName' | 'removeImageName' | 'listImageNames';
 export function imageNameHandlers(access: StoreAccess, clock: Clock): RpcHandlers<Pick<ImagesMethods, NameMethod>> {
   return {
     setImageName: async (request, context) => {
-      const { name, imageId, inRegistry } = request;
+      const { name, imageId, inRegistry, scope } = request;
       const id = checkedName(name);
+      if (imageId === '' && scope?.byLimitedUser === true) {
+        return access.write(context, (view) => {
+          const known = view.get('image', id);
+          const claim = known?.imageId ? undefined : claimOf(view, id, scope, known?.staleNodeIds ?? []);
+          return claim === undefined ? { kind: 'unchanged', result: {} } : planName(view, id, claim);
+        });
+      }
       if (!/^sha256:[0-9a-f]{64}$/.test(imageId)) {
         throw new RpcError('invalid-argument', `image_id: "${imageId}" is not an image ID. Use sha256:<64 digits>.`);
       }
@@ -40,8 +47,9 @@ export function imageNameHandlers(access: StoreAccess, clock: Clock): RpcHandler
       const id = checkedName(request.name);
       return access.write(context, (view) => {
         const staleNodeIds = [...new Set(request.staleNodeIds)].filter((nodeId) => view.get('node', nodeId));
+        const claim = request.scope && claimOf(view, id, request.scope, staleNodeIds);
         const removed = { imageId: '', inRegistry: false, staleNodeIds };
-        return planName(view, id, staleNodeIds.length === 0 ? undefined : removed);
+        return planName(view, id, claim ?? (staleNodeIds.length === 0 ? undefined : removed));
       });
     },
 
@@ -51,6 +59,19 @@ export function imageNameHandlers(access: StoreAccess, clock: Clock): RpcHandler
       return { names: names.flatMap((name) => view.get('image', listedImageName(name) ?? '') ?? []) };
     },
   };
+}
+
+/** After claims by several users, the name is safe only for the stacks that all of them may change. */
+function claimOf(
+  view: StoreView,
+  id: string,
+  scope: ImageNameScope,
+  staleNodeIds: readonly string[],
+): Meaning | undefined {
+  if (!scope.byLimitedUser || featureLevelOf(view.cluster()) < LEVEL_OF_SAFE_IMAGES) return undefined;
+  const former = claimantsOf(view.get('image', id)) ?? scope.stacks;
+  const stacks = scope.stacks.filter((stack) => former.includes(stack));
+  return { imageId: '', inRegistry: false, staleNodeIds, owners: { stacks, byLimitedUser: true, images: [] } };
 }
 
 function checkedName(name: string): string {
@@ -71,7 +92,8 @@ function planName(view: StoreView, id: string, meaning: Meaning | undefined): Wr
   }
   if (known !== undefined) {
     const object = { id, meta: known.meta, ...meaning };
-    if (deepEqual(object, known)) return { kind: 'unchanged', result: {} };
+    // Writing a claim again renews it.
+    if (deepEqual(object, known) && claimantsOf(known) === undefined) return { kind: 'unchanged', result: {} };
     return change({ action: 'update', kind: 'image', object });
   }
   refuseBelowLevel(view, LEVEL_OF_IMAGE_NAMES, `record the image name ${id}`);

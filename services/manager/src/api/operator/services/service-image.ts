@@ -1,6 +1,8 @@
 import { isInScope, type Principal } from '@skep/access';
 import type { ImageName, Service, ServiceSpec } from '@skep/contracts';
 import {
+  claimantsOf,
+  describeClaim,
   describeSharedName,
   IMAGE_FROM_LABEL,
   imageIdentityOf,
@@ -153,10 +155,14 @@ export function refuseUntrustedImage(
   pinned: ServiceSpec,
   before: Service | undefined,
 ): void {
-  const [stack] = promotedFrom(view, pinned, before);
-  if (stack === undefined || !isUntrustedName(recordOf(view, pinned), pinned)) return;
-  if (before !== undefined && hasOwnImage(before.spec) && !followsName(given, before)) return;
   const { image } = pinned.task.container;
+  const record = recordOf(view, pinned);
+  if (!isUntrustedName(record, pinned)) return;
+  const isClaimedByOthers = claimantsOf(record)?.includes(stackOfSpec(pinned) ?? '') === false;
+  if (isClaimedByOthers && image !== before?.spec.task.container.image)
+    throw new RpcError('failed-precondition', describeClaim(image));
+  const [stack] = promotedFrom(view, pinned, before);
+  if (stack === undefined || (before !== undefined && hasOwnImage(before.spec) && !followsName(given, before))) return;
   throw new RpcError(
     'failed-precondition',
     `The image name ${image} was last set by a user of the stack ${stack}. To run that user's images, give the ` +
