@@ -197,6 +197,9 @@ export const LEVEL_OF_DNS_CHALLENGES = 11;
 /** From this level on a stack can be in maintenance, which an older leader would not tell the proxies. */
 export const LEVEL_OF_MAINTENANCE = 11;
 
+/** From this level on the leader keeps figures of the proxies' traffic, and judges updates by them. */
+export const LEVEL_OF_TRAFFIC = 11;
+
 /** The level assumed for a member that reports none. Managers at level 1 did not report their level. */
 export const FEATURE_LEVEL_UNSAID = 1;
 
