@@ -159,6 +159,10 @@ export function operatorApiOf(
     leaderClient: () => undefined,
     subscribeLogs: async () => undefined,
     watchUsage: async () => undefined,
+    trafficHandlers: {
+      watchTraffic: async () => undefined,
+      listFailedRequests: async () => ({ requests: [], warnings: [] }),
+    },
     repositoryUpkeep: () => undefined,
     dialNode: async () => undefined,
     dialDockerApi: async () => undefined,

@@ -19,6 +19,7 @@ import type {
   RecoveryMethods,
   StacksMethods,
   StaleRead,
+  TrafficMethods,
   UsageMethods,
   UsersMethods,
   VolumeOperationsMethods,
@@ -48,6 +49,7 @@ export interface Connection {
   readonly recovery: RpcClient<RecoveryMethods>;
   readonly images: RpcClient<ImagesMethods>;
   readonly logs: RpcClient<LogsMethods>;
+  readonly traffic: RpcClient<TrafficMethods>;
   readonly usage: RpcClient<UsageMethods>;
   readonly archiveSettings: RpcClient<ArchiveSettingsMethods>;
   readonly volumePins: RpcClient<VolumePinsMethods>;
@@ -169,6 +171,7 @@ async function withChannel<T>(
       recovery: channel.client<RecoveryMethods>('Recovery'),
       images: channel.client<ImagesMethods>('Images'),
       logs: channel.client<LogsMethods>('Logs'),
+      traffic: channel.client<TrafficMethods>('Traffic'),
       usage: channel.client<UsageMethods>('Usage'),
       volumePins: channel.client<VolumePinsMethods>('VolumePins'),
       stacks: channel.client<StacksMethods>('Stacks'),

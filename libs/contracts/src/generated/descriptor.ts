@@ -12943,6 +12943,10 @@ export const descriptor = {
         "machine": {
          "type": "MachineUsage",
          "id": 640
+        },
+        "traffic": {
+         "type": "TrafficReport",
+         "id": 1400
         }
        }
       },
@@ -15471,6 +15475,350 @@ export const descriptor = {
          "rule": "repeated",
          "type": "string",
          "id": 2
+        }
+       }
+      },
+      "Traffic": {
+       "methods": {
+        "WatchTraffic": {
+         "requestType": "WatchTrafficRequest",
+         "responseType": "WatchTrafficResponse",
+         "responseStream": true
+        },
+        "ListFailedRequests": {
+         "requestType": "ListFailedRequestsRequest",
+         "responseType": "ListFailedRequestsResponse"
+        }
+       }
+      },
+      "WatchTrafficRequest": {
+       "oneofs": {
+        "_stack": {
+         "oneof": [
+          "stack"
+         ]
+        }
+       },
+       "fields": {
+        "services": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 1
+        },
+        "stack": {
+         "type": "string",
+         "id": 2,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "WatchTrafficResponse": {
+       "oneofs": {
+        "_continues": {
+         "oneof": [
+          "continues"
+         ]
+        }
+       },
+       "fields": {
+        "atMs": {
+         "type": "int64",
+         "id": 1
+        },
+        "rows": {
+         "rule": "repeated",
+         "type": "TrafficRow",
+         "id": 2
+        },
+        "continues": {
+         "type": "bool",
+         "id": 3,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "warnings": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 4
+        }
+       }
+      },
+      "TrafficRow": {
+       "oneofs": {
+        "_spanMs": {
+         "oneof": [
+          "spanMs"
+         ]
+        },
+        "_requestCount": {
+         "oneof": [
+          "requestCount"
+         ]
+        },
+        "_clientErrorCount": {
+         "oneof": [
+          "clientErrorCount"
+         ]
+        },
+        "_serverErrorCount": {
+         "oneof": [
+          "serverErrorCount"
+         ]
+        },
+        "_medianMs": {
+         "oneof": [
+          "medianMs"
+         ]
+        },
+        "_p95Ms": {
+         "oneof": [
+          "p95Ms"
+         ]
+        }
+       },
+       "fields": {
+        "route": {
+         "type": "string",
+         "id": 1
+        },
+        "serviceId": {
+         "type": "string",
+         "id": 2
+        },
+        "serviceName": {
+         "type": "string",
+         "id": 3
+        },
+        "stack": {
+         "type": "string",
+         "id": 4
+        },
+        "spanMs": {
+         "type": "int64",
+         "id": 5,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "requestCount": {
+         "type": "uint64",
+         "id": 6,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "clientErrorCount": {
+         "type": "uint64",
+         "id": 7,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "serverErrorCount": {
+         "type": "uint64",
+         "id": 8,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "medianMs": {
+         "type": "uint32",
+         "id": 9,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "p95Ms": {
+         "type": "uint32",
+         "id": 10,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "ListFailedRequestsRequest": {
+       "oneofs": {
+        "_stack": {
+         "oneof": [
+          "stack"
+         ]
+        },
+        "_host": {
+         "oneof": [
+          "host"
+         ]
+        }
+       },
+       "fields": {
+        "services": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 1
+        },
+        "stack": {
+         "type": "string",
+         "id": 2,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "host": {
+         "type": "string",
+         "id": 3,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "ListFailedRequestsResponse": {
+       "fields": {
+        "requests": {
+         "rule": "repeated",
+         "type": "FailedRequest",
+         "id": 1
+        },
+        "warnings": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 2
+        }
+       }
+      },
+      "FailedRequest": {
+       "oneofs": {
+        "_revision": {
+         "oneof": [
+          "revision"
+         ]
+        }
+       },
+       "fields": {
+        "atMs": {
+         "type": "int64",
+         "id": 1
+        },
+        "route": {
+         "type": "string",
+         "id": 2
+        },
+        "serviceId": {
+         "type": "string",
+         "id": 3
+        },
+        "serviceName": {
+         "type": "string",
+         "id": 4
+        },
+        "stack": {
+         "type": "string",
+         "id": 5
+        },
+        "method": {
+         "type": "string",
+         "id": 6
+        },
+        "path": {
+         "type": "string",
+         "id": 7
+        },
+        "status": {
+         "type": "uint32",
+         "id": 8
+        },
+        "count": {
+         "type": "uint64",
+         "id": 9
+        },
+        "taskId": {
+         "type": "string",
+         "id": 10
+        },
+        "taskName": {
+         "type": "string",
+         "id": 11
+        },
+        "revision": {
+         "type": "uint64",
+         "id": 12,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
+      },
+      "TrafficReport": {
+       "fields": {
+        "spanMs": {
+         "type": "int64",
+         "id": 1
+        },
+        "samples": {
+         "rule": "repeated",
+         "type": "TrafficSample",
+         "id": 2
+        }
+       }
+      },
+      "TrafficSample": {
+       "fields": {
+        "route": {
+         "type": "string",
+         "id": 1
+        },
+        "serviceName": {
+         "type": "string",
+         "id": 2
+        },
+        "taskId": {
+         "type": "string",
+         "id": 3
+        },
+        "requestCount": {
+         "type": "uint32",
+         "id": 4
+        },
+        "clientErrorCount": {
+         "type": "uint32",
+         "id": 5
+        },
+        "serverErrorCount": {
+         "type": "uint32",
+         "id": 6
+        },
+        "timeCounts": {
+         "rule": "repeated",
+         "type": "uint32",
+         "id": 7
+        },
+        "failures": {
+         "rule": "repeated",
+         "type": "FailureSample",
+         "id": 8
+        }
+       }
+      },
+      "FailureSample": {
+       "fields": {
+        "method": {
+         "type": "string",
+         "id": 1
+        },
+        "path": {
+         "type": "string",
+         "id": 2
+        },
+        "status": {
+         "type": "uint32",
+         "id": 3
+        },
+        "count": {
+         "type": "uint32",
+         "id": 4
         }
        }
       },

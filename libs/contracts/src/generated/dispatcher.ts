@@ -6,6 +6,7 @@ import type { ResolveImageResponse } from './images.ts';
 import type { Task } from './objects.ts';
 import type { OptionalPrograms } from './programs.ts';
 import type { ProxyAcknowledgement, ProxyCredentialsChange, Routing, RoutingChange } from './routing.ts';
+import type { TrafficReport } from './traffic.ts';
 import type { AddressBlock, ContainerAttachment, EndpointMode, ImageCollection, Ipv6Subnet, LogDriver, NetworkFinding, NodeDescription, NodeEncryption, NodeRole, PlannedStop, Platform, PortProtocol, ProxyProtocol, RegistryCredentials, SessionAffinity, SystemSummary, TaskStatus, VolumeOptions } from './types.ts';
 import type { MachineUsage } from './usage.ts';
 import type { NodeVolumes, VolumeOrder, VolumeOrderResult } from './volumes.ts';
@@ -52,6 +53,8 @@ export interface ResourceUsageReport {
   readonly usages: readonly TaskUsage[];
   /** Sent once in each `usage_period_ms`, also by a node without tasks. */
   readonly machine?: MachineUsage;
+  /** Sent by a node whose proxy runs: every second while it has requests, and otherwise every 5 s. */
+  readonly traffic?: TrafficReport;
 }
 
 /** First message of a session. */

@@ -761,6 +761,18 @@ export type {
   WrittenServices,
 } from './stacks.ts';
 export type {
+  FailedRequest,
+  FailureSample,
+  ListFailedRequestsRequest,
+  ListFailedRequestsResponse,
+  TrafficMethods,
+  TrafficReport,
+  TrafficRow,
+  TrafficSample,
+  WatchTrafficRequest,
+  WatchTrafficResponse,
+} from './traffic.ts';
+export type {
   AddressBlock,
   Affinity,
   Annotations,

@@ -50,6 +50,7 @@ import type { RaftNode } from '../cluster/raft/raft-node.ts';
 import { dockerApiDialer, taskApiHandlers } from '../api/tunnels/api-connections.ts';
 import { dialAsCaller, transfersLayers } from '../api/tunnels/tunnel-access.ts';
 import { TunnelBroker } from '../engines/pool/tunnel-broker.ts';
+import type { TrafficMonitor } from '../monitoring/traffic/traffic-monitor.ts';
 import type { UsageMonitor } from '../monitoring/usage/usage-monitor.ts';
 import { ArtifactRestorer } from '../volumes/backups/artifacts/artifact-restorer.ts';
 import type { RepositoryUpkeep } from '../volumes/backups/repository-upkeep.ts';
@@ -81,6 +82,7 @@ export class ApiWiring {
   readonly leading = {
     dispatcher: new WhileLeading<Dispatcher>(),
     logBroker: new WhileLeading<LogBroker>(),
+    trafficMonitor: new WhileLeading<TrafficMonitor>(),
     usageMonitor: new WhileLeading<UsageMonitor>(),
     repositoryUpkeep: new WhileLeading<RepositoryUpkeep>(),
   };
@@ -139,6 +141,7 @@ export class ApiWiring {
       leaderClient: (service) => this.leaderLink.client(service),
       subscribeLogs: logSubscriber(logBroker, store, this.history, clock),
       history: this.history,
+      trafficHandlers: this.trafficHandlers(),
       watchUsage: (...call) => this.watchUsage(...call),
       repositoryUpkeep: this.leading.repositoryUpkeep.current,
       dialNode: tunnels.dialNode,
@@ -198,9 +201,17 @@ export class ApiWiring {
     this.serve<HealthMethods>('Health', health);
   }
 
+  private trafficHandlers(): OperatorApi['Traffic'] {
+    const monitor = (): TrafficMonitor => whenReady(this.leading.trafficMonitor.current());
+    return {
+      watchTraffic: async (request, context, out) =>
+        monitor().watch(request, { principal: this.guard.principalOf(context), signal: context.signal, out }),
+      listFailedRequests: async (request, context) => monitor().listFailures(request, this.guard.principalOf(context)),
+    };
+  }
+
   private async watchUsage(...[request, context, out]: Parameters<OperatorApi['Usage']['watchUsage']>): Promise<void> {
-    const monitor = this.leading.usageMonitor.current();
-    if (monitor === undefined) throw new RpcError('unavailable', 'The leader is not ready yet. Try again.');
+    const monitor = whenReady(this.leading.usageMonitor.current());
     await monitor.watch(request, { principal: this.guard.principalOf(context), signal: context.signal, out });
   }
 
@@ -257,4 +268,9 @@ function createTlsPorts(options: ClusterRuntimeOptions, store: RaftNode): Record
       listen: (address, _clusterId, context) => options.dashboard().listenTls(address, context),
     }),
   };
+}
+
+function whenReady<Component>(component: Component | undefined): Component {
+  if (component === undefined) throw new RpcError('unavailable', 'The leader is not ready yet. Try again.');
+  return component;
 }

@@ -23,6 +23,8 @@ import { TimeRepairer } from '../state/reconcile/future-timestamps.ts';
 import { RevisionController } from '../orchestration/revisions/revision-controller.ts';
 import { CertificateController } from '../routes/certificate-controller.ts';
 import { loadAcme } from '../routes/load-acme.ts';
+import { TrafficBoard } from '../monitoring/traffic/traffic-board.ts';
+import { TrafficMonitor } from '../monitoring/traffic/traffic-monitor.ts';
 import { UsageMonitor } from '../monitoring/usage/usage-monitor.ts';
 import { ControllerFailures } from '../state/reconcile/controller-failures.ts';
 import { createMoveComponents } from '../volumes/local-volumes/move-components.ts';
@@ -52,7 +54,8 @@ export function createLeaderComponents(options: LeaderOptions, wiring: LeaderWir
   const dependencies = { store, clock, random, logger, failures };
   const steady = { ...dependencies, clock: new SteadyClock(dependencies) };
   const usages = new UsageBoard(dependencies);
-  const dispatcher = new Dispatcher({ ...dependencies, usages, ownPorts: wiring.ownPorts });
+  const traffic = new TrafficBoard(dependencies);
+  const dispatcher = new Dispatcher({ ...dependencies, usages, traffic, ownPorts: wiring.ownPorts });
   const volumeData = { ...dependencies, pool, images: wiring.images, progress: wiring.volumeProgress };
   const components = [
     failures,
@@ -62,6 +65,7 @@ export function createLeaderComponents(options: LeaderOptions, wiring: LeaderWir
     new EncryptionGuard({ ...dependencies, control: wiring.api.Control }),
     new Autoscaler({ ...steady, usages, query: queryPrometheus, observer }),
     leading.usageMonitor.hold(new UsageMonitor({ store, clock, usages, selfNodeId: wiring.nodeId })),
+    leading.trafficMonitor.hold(new TrafficMonitor({ store, clock, traffic })),
     new VolumeController({ ...dependencies, ask: async (...question) => dispatcher.ask(...question), observer }),
     new ContainerController({ ...dependencies, engines: new EngineObserver(pool) }),
     ...createMoveComponents(volumeData),

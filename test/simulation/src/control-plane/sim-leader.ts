@@ -63,6 +63,7 @@ export function createLeader({ process, machineOf, ...parts }: SimLeaderDependen
   const leading = {
     dispatcher: new WhileLeading<Dispatcher>(),
     logBroker: new WhileLeading<never>(),
+    trafficMonitor: new WhileLeading<never>(),
     usageMonitor: new WhileLeading<never>(),
     repositoryUpkeep: new WhileLeading<never>(),
   };
@@ -92,6 +93,7 @@ export function createLeader({ process, machineOf, ...parts }: SimLeaderDependen
     raft: { removeMember: unsimulated, giveUpLeadership: unsimulated, captureState: unsimulated },
     ...{ createJoinToken: unsimulated, createRotation: unsimulated, findRedisProblem: unsimulated },
     ...{ openDashboardPort: unsimulated, replaceSession: unsimulated, subscribeLogs: unsimulated },
+    trafficHandlers: { watchTraffic: unsimulated, listFailedRequests: unsimulated },
     ...{ watchUsage: unsimulated, dialNode: unsimulated, dialDockerApi: unsimulated, repositoryUpkeep: unsimulated },
   });
   const all = createLeaderComponents(

@@ -16,6 +16,7 @@ import type {
   RpcShape,
   ServiceSpec,
   StacksMethods,
+  TrafficMethods,
   UsageMethods,
   UserRole,
   UsersMethods,
@@ -52,6 +53,7 @@ export interface OperatorServices {
   readonly Proxy: ProxyMethods;
   readonly Problems: ProblemsMethods;
   readonly Notifications: NotificationsMethods;
+  readonly Traffic: TrafficMethods;
   readonly Usage: UsageMethods;
   readonly ArchiveSettings: ArchiveSettingsMethods;
   readonly Users: UsersMethods;
@@ -271,6 +273,11 @@ export const OPERATOR_METHODS: MethodTable = {
     setImageName: { ...WRITE, ...ADMIN, object: 'image' },
     removeImageName: { ...WRITE, ...ADMIN, object: 'image' },
     listImageNames: { ...VIEW, object: 'image', filter: filters.imageNames },
+  },
+  Traffic: {
+    // The handlers leave other stacks' routes out.
+    watchTraffic: { ...VIEW, ...LEADER_READ, object: 'service', scope: selection, filter: nothingHidden },
+    listFailedRequests: { ...VIEW, ...LEADER_READ, object: 'service', scope: selection, filter: nothingHidden },
   },
   Usage: {
     // The handler leaves other stacks' tasks out before it sums.

@@ -53,6 +53,8 @@ export interface OperatorApiDependencies
   readonly audit: AuditLog;
   /** Serves a log subscription on the leader. */
   readonly subscribeLogs: OperatorApi['Logs']['subscribeLogs'];
+  /** Serves the figures of routes on the leader. */
+  readonly trafficHandlers: OperatorApi['Traffic'];
   /** Serves the usage of tasks on the leader. */
   readonly watchUsage: OperatorApi['Usage']['watchUsage'];
   /** Relays a byte stream to a node. */
@@ -97,6 +99,7 @@ export function createOperatorApi(dependencies: OperatorApiDependencies): Operat
         };
       },
     },
+    Traffic: dependencies.trafficHandlers,
     Usage: { watchUsage: dependencies.watchUsage },
     ArchiveSettings: archiveSettingsHandlers(access, dependencies),
     Users: userHandlers(access, dependencies),

@@ -1,17 +1,16 @@
 import { isInScope, type Principal, stackOf } from '@skep/access';
-import { nextTurn } from '@skep/adapter-system';
 import type { WatchUsageRequest, WatchUsageResponse } from '@skep/contracts';
-import { type Clock, RpcError, type Runnable, type StreamOutput } from '@skep/ports';
+import { type Clock, RpcError, type Runnable } from '@skep/ports';
 import { resolveNode, resolveService } from '../../state/references.ts';
 import { IDLE_PERIOD_MS, LIVE_PERIOD_MS, type UsageBoard } from '../../orchestration/autoscaling/usage-board.ts';
 import { timeSliced } from '../../state/reconcile/time-slice.ts';
 import type { ReplicatedStore } from '../../state/replicated-store.ts';
+import { sendFrame, type Watcher } from './send-frame.ts';
 import { UsageHistory } from './usage-history.ts';
 import { computeUsageFrame, type UsageFrame, type UsageSelection } from './usage-rows.ts';
 
 /** Workers report one second after they are asked to speed up. */
 const FIRST_SAMPLES_MS = 1_400;
-const ROWS_PER_MESSAGE_MAX = 1_000;
 const NO_HISTORY =
   'There is no history for this selection. It is kept for whole services, and for whole nodes, which a user with ' +
   'stacks cannot see.';
@@ -23,12 +22,7 @@ export interface UsageMonitorDependencies {
   readonly selfNodeId: string;
 }
 
-/** One caller of Usage.WatchUsage. */
-export interface UsageWatcher {
-  readonly principal: Principal;
-  readonly signal: AbortSignal;
-  readonly out: StreamOutput<WatchUsageResponse>;
-}
+type UsageWatcher = Watcher<WatchUsageResponse>;
 
 /** Serves the usage of tasks to watchers, and keeps its history. Exists only while this manager leads. */
 export class UsageMonitor implements Runnable {
@@ -73,7 +67,7 @@ export class UsageMonitor implements Runnable {
         const frame = await this.frameOf(selection, signal);
         if (frame === undefined) break;
         const warnings = lacksHistory ? [...frame.warnings, NO_HISTORY] : frame.warnings;
-        await send(watcher.out, { atMs: clock.wallTimeMs(), rows: frame.rows, warnings });
+        await sendFrame(watcher.out, { atMs: clock.wallTimeMs(), rows: frame.rows, warnings });
         await clock.sleep(Math.max(0, dueMs - clock.monotonicMs()), signal);
       }
     } finally {
@@ -105,7 +99,7 @@ export class UsageMonitor implements Runnable {
     const includes = (id: string, stack?: string): boolean => ids?.has(id) !== false && isInScope(principal, stack);
     for (const frame of this.histories[grouping].replay(this.parts.clock.wallTimeMs(), includes)) {
       if (signal.aborted) break;
-      if (frame.rows.length > 0) await send(out, { ...frame, past: true, warnings: [] });
+      if (frame.rows.length > 0) await sendFrame(out, { ...frame, past: true, warnings: [] });
     }
     return true;
   }
@@ -131,15 +125,5 @@ export class UsageMonitor implements Runnable {
     const { view } = this.parts.store;
     const object = view.get('service', id);
     return object && stackOf(view, { kind: 'service', object });
-  }
-}
-
-/** Sends a frame in bounded messages, and lets other work run after each. The last one has the warnings. */
-async function send(out: StreamOutput<WatchUsageResponse>, frame: WatchUsageResponse): Promise<void> {
-  for (let start = 0; start === 0 || start < frame.rows.length; start += ROWS_PER_MESSAGE_MAX) {
-    const end = start + ROWS_PER_MESSAGE_MAX;
-    const part = { ...frame, rows: frame.rows.slice(start, end) };
-    await out.write(end < frame.rows.length ? { ...part, continues: true, warnings: [] } : part);
-    await nextTurn();
   }
 }

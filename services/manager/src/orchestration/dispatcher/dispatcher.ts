@@ -7,6 +7,7 @@ import type {
   SessionRequest,
   SessionResponse,
   VolumeAttachment,
+  TrafficReport,
 } from '@skep/contracts';
 import { type CallContext, type Clock, type Logger, type Random, RpcError, type Runnable } from '@skep/ports';
 import type { Change, ChangeEvent, CommitEvent, EventOf } from '@skep/store';
@@ -69,6 +70,8 @@ export interface DispatcherDependencies {
   readonly ownPorts?: readonly number[];
   /** Receives the containers' resource usage samples. */
   readonly usages: Pick<UsageBoard, 'note' | 'periodMs' | 'onPeriodChange'>;
+  /** Receives what the proxies have answered. */
+  readonly traffic?: { note(nodeId: string, report: TrafficReport): void };
 }
 
 interface LiveSession {
@@ -316,6 +319,7 @@ export class Dispatcher implements Runnable {
       case 'resource-usage':
         checkLimit('measures', request.usages.length, USAGES_MAX);
         this.dependencies.usages.note(session.nodeId, request.usages, request.machine);
+        if (request.traffic !== undefined) this.dependencies.traffic?.note(session.nodeId, request.traffic);
         return;
       case 'register':
         throw new RpcError('invalid-argument', 'Only the first message of a session may be "register".');
