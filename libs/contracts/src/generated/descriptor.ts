@@ -15466,6 +15466,13 @@ export const descriptor = {
        }
       },
       "ProxyAcknowledgement": {
+       "oneofs": {
+        "_maintenanceUnsaved": {
+         "oneof": [
+          "maintenanceUnsaved"
+         ]
+        }
+       },
        "fields": {
         "version": {
          "type": "uint64",
@@ -15475,6 +15482,13 @@ export const descriptor = {
          "rule": "repeated",
          "type": "string",
          "id": 2
+        },
+        "maintenanceUnsaved": {
+         "type": "bool",
+         "id": 1265,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },

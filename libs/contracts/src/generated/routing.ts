@@ -147,4 +147,6 @@ export interface ProxyAcknowledgement {
   readonly version: number;
   /** Tasks that receive no new requests, but have some in flight. At most 10,000. */
   readonly drainingTaskIds: readonly string[];
+  /** The proxy follows a change of maintenance that is not on the node's disk, so a restart of the worker could undo it. */
+  readonly maintenanceUnsaved?: boolean;
 }

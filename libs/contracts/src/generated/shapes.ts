@@ -666,7 +666,7 @@ export const messages: Readonly<Record<string, MessageShape>> = {
   ProxyCredentialsChange: {"fields":[{"field":"updatedCertificates","holder":"list","message":"HostCertificate","required":false},{"field":"updatedPasswordFiles","holder":"list","message":"PasswordFile","required":false}]},
   HostCertificate: {"fields":[]},
   PasswordFile: {"fields":[]},
-  ProxyAcknowledgement: {"fields":[]},
+  ProxyAcknowledgement: {"fields":[{"field":"maintenanceUnsaved","holder":"one","optional":true}]},
   WatchTrafficRequest: {"fields":[{"field":"stack","holder":"one","optional":true}]},
   WatchTrafficResponse: {"fields":[{"field":"rows","holder":"list","message":"TrafficRow","required":false},{"field":"continues","holder":"one","optional":true}]},
   TrafficRow: {"fields":[{"field":"spanMs","holder":"one","optional":true},{"field":"requestCount","holder":"one","optional":true},{"field":"clientErrorCount","holder":"one","optional":true},{"field":"serverErrorCount","holder":"one","optional":true},{"field":"medianMs","holder":"one","optional":true},{"field":"p95Ms","holder":"one","optional":true}]},

@@ -164,7 +164,9 @@ export class NetworkUpdates implements Runnable {
     if (!this.isStale) atOnce(this.refresh());
     const { asOfIndex: model } = this;
     const indexOf = (nodeId: string): number => this.options.sessionOf(nodeId)?.proxyIndex(model) ?? -1;
-    return { model, byNode: new Map(this.liveProxyIds().map((nodeId) => [nodeId, indexOf(nodeId)])) };
+    const nodeIds = this.liveProxyIds();
+    const unsavedNodeIds = nodeIds.filter((nodeId) => this.options.sessionOf(nodeId)?.hasUnsavedMaintenance);
+    return { model, byNode: new Map(nodeIds.map((nodeId) => [nodeId, indexOf(nodeId)])), unsavedNodeIds };
   }
 
   /** A proxy outlives its worker, so one counts until its node is down. */

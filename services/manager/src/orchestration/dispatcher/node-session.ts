@@ -90,6 +90,8 @@ export class NodeSession {
   readonly nodeId: string;
   /** The node's reports that are not written to the store yet. */
   readonly reports = new NodeReports();
+  /** As of the proxy's last acknowledgement. */
+  hasUnsavedMaintenance = false;
   private readonly options: NodeSessionOptions;
   private readonly topics = new DirtyKeys();
   /** The topics to send in the next round. */
@@ -154,7 +156,8 @@ export class NodeSession {
     this.options.onApplied();
   }
 
-  acknowledgeProxy({ version, drainingTaskIds }: ProxyAcknowledgement): void {
+  acknowledgeProxy({ version, drainingTaskIds, maintenanceUnsaved = false }: ProxyAcknowledgement): void {
+    this.hasUnsavedMaintenance = maintenanceUnsaved;
     this.appliedByProxy.noteAcknowledged(version);
     this.indexOfProxy.noteAcknowledged(version);
     this.drainingTaskIds = new Set(drainingTaskIds);

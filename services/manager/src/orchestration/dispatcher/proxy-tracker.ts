@@ -17,6 +17,8 @@ export interface ProxyIndexes {
   readonly model: number;
   /** Every proxy on a node that is not down; -1 if it has confirmed nothing to this leader. */
   readonly byNode: ReadonlyMap<string, number>;
+  /** The nodes that have not saved the last change of maintenance that they confirmed. */
+  readonly unsavedNodeIds: readonly string[];
 }
 
 export interface ProxyTrackerOptions {

@@ -13,8 +13,6 @@ import type { RoutingInput } from './routing-input.ts';
 export const DRAIN_CHECK_MS = 100;
 /** How often the proxy is called again after it has thrown. It retries its own failures without that. */
 export const RETRY_MS = 2_000;
-/** How long an acknowledgement waits for the disk. A full disk must not hold up updates. */
-export const SAVE_WAIT_MS = 5_000;
 /** The contract's limit. */
 const DRAINING_TASKS_MAX = 10_000;
 
@@ -41,7 +39,6 @@ export class ProxyDriver {
   private isShuttingDown = false;
   /** Whether a plan has been applied since the draining tasks were last looked up. */
   private mayHaveNewDraining = false;
-  private unsavedSinceMs: number | undefined;
   private acknowledged: ProxyAcknowledgement | undefined;
   private acknowledge: (acknowledgement: ProxyAcknowledgement) => void = () => {};
   private describe: () => void = () => {};
@@ -116,24 +113,16 @@ export class ProxyDriver {
     if (await this.apply(plan, signal)) this.mayHaveNewDraining = true;
     // An acknowledgement lets the leader stop the tasks that only earlier plans have.
     if (plan === undefined || signal.aborted || this.failure !== undefined || this.parts.proxy.isBehind) return false;
-    if (this.awaitsSaving(state)) return true;
     const known = this.acknowledged?.drainingTaskIds ?? [];
     const drainingTaskIds = this.mayHaveNewDraining || known.length > 0 ? await this.findDraining() : known;
     this.mayHaveNewDraining = false;
     // A call that was aborted says nothing about requests.
     if (signal.aborted) return false;
-    const acknowledgement = { version: state.version, drainingTaskIds };
+    const isSaved = deepEqual(state.routing?.proxy?.maintenances, this.parts.saved()?.routing?.proxy?.maintenances);
+    const acknowledgement = { version: state.version, drainingTaskIds, ...(!isSaved && { maintenanceUnsaved: true }) };
     if (!deepEqual(acknowledgement, this.acknowledged)) this.acknowledge(acknowledgement);
     this.acknowledged = acknowledgement;
-    return drainingTaskIds.length > 0;
-  }
-
-  /** A change of maintenance is confirmed only once it is saved, so that a restart of the worker does not undo it. */
-  private awaitsSaving({ routing }: NetworkState): boolean {
-    const nowMs = this.parts.clock.monotonicMs();
-    const isSaved = deepEqual(routing?.proxy?.maintenances, this.parts.saved()?.routing?.proxy?.maintenances);
-    this.unsavedSinceMs = isSaved ? undefined : (this.unsavedSinceMs ?? nowMs);
-    return this.unsavedSinceMs !== undefined && nowMs - this.unsavedSinceMs < SAVE_WAIT_MS;
+    return drainingTaskIds.length > 0 || !isSaved;
   }
 
   /** Returns false if there was no need to. A failure is kept as the problem. */

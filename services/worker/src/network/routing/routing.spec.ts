@@ -5,7 +5,7 @@ import { VirtualClock } from '@skep/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { findStateProblems } from '../model/network-state-check.ts';
 import { planProxy } from './served-routes.ts';
-import { DRAIN_CHECK_MS, ProxyDriver, RETRY_MS, SAVE_WAIT_MS } from './proxy-driver.ts';
+import { DRAIN_CHECK_MS, ProxyDriver, RETRY_MS } from './proxy-driver.ts';
 import { renderRoutesTable } from './render-routes-table.ts';
 import type { RoutingInput } from './routing-input.ts';
 
@@ -120,16 +120,16 @@ describe('the proxy driver', () => {
     expect([world.plans.length, world.acknowledged.map(({ version }) => version)]).toEqual([1, [1, 2]]);
   });
 
-  it('acknowledges a change of maintenance once it is saved, or the disk has had its time', async () => {
+  it('reports a change of maintenance as unsaved until it is on the disk', async () => {
     const world = await begin();
-    const versionAfter = (durationMs) => world.clock.advance(durationMs).then(() => world.acknowledged.at(-1).version);
+    const after = (durationMs) => world.clock.advance(durationMs).then(() => world.acknowledged.at(-1));
     const items = [{ stack: 'shop', maintenance: { page: '', allowedAddresses: [] } }];
     await world.take(anInput({ proxy: { ...world.input.state.routing.proxy, maintenances: { items } } }, 2));
-    expect(await versionAfter(DRAIN_CHECK_MS)).toBe(1);
+    expect(await after(60_000)).toMatchObject({ version: 2, maintenanceUnsaved: true });
     world.saved = world.input.state;
-    expect(await versionAfter(DRAIN_CHECK_MS)).toBe(2);
+    expect(await after(DRAIN_CHECK_MS)).toEqual({ version: 2, drainingTaskIds: [] });
     await world.take(anInput({}, 3));
-    expect([await versionAfter(DRAIN_CHECK_MS), await versionAfter(SAVE_WAIT_MS)]).toEqual([2, 3]);
+    expect(await after(DRAIN_CHECK_MS)).toMatchObject({ version: 3, maintenanceUnsaved: true });
   });
 
   it('leaves the keys on disk alone until the leader has sent some', async () => {

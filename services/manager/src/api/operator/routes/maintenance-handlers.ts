@@ -20,6 +20,7 @@ import { listProxyNodes } from './route-status.ts';
 
 /** A quarter of gRPC's limit for the one message that takes all pages to a proxy node. */
 const ALL_PAGES_BYTES_MAX = 1024 * 1024;
+const UNSAVED = 'It follows the change but cannot save it, so a restart could undo it. Check its disk.';
 
 export interface MaintenanceDependencies {
   /** Undefined unless this manager's dispatcher runs. */
@@ -109,6 +110,7 @@ function listUnconfirmed(
     // A node that a current model leaves out runs no proxy.
     const index = indexes?.byNode.get(nodeId) ?? indexes?.model ?? -1;
     if (index < versionIndex) return [{ ...unconfirmed, expected: true }];
+    if (indexes?.unsavedNodeIds.includes(nodeId)) return [{ hostname, reason: UNSAVED, expected: true }];
     return enabled && lacksMaintenancePages(node) ? [unconfirmed] : [];
   });
 }

@@ -101,10 +101,12 @@ describe("a stack's maintenance", () => {
     };
     expect(await unconfirmed()).toEqual({ up: true, old: true, down: false });
     const byNode = new Map(Object.entries({ up: versionIndex - 1, old: versionIndex }));
-    leader.indexes = { model: versionIndex, byNode };
+    leader.indexes = { model: versionIndex, byNode, unsavedNodeIds: [] };
     expect(await unconfirmed()).toEqual({ up: true, old: false, down: false });
     byNode.set('up', versionIndex);
     expect(await unconfirmed()).toEqual({ old: false, down: false });
+    leader.indexes.unsavedNodeIds = ['up'];
+    expect(await unconfirmed()).toMatchObject({ up: true });
     expect((await set('shop', undefined)).versionIndex).toBeGreaterThan(versionIndex);
   });
 
