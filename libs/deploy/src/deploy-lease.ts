@@ -20,12 +20,16 @@ const ATTEMPTS_MAX = 4;
 export type Stacks = Pick<RpcClient<StacksMethods>, 'beginDeploy' | 'advanceDeploy' | 'listRevisions' | 'prepareImage'>;
 
 /** How a deploy enters its stack's history. */
-export interface RevisionOptions {
+export interface RevisionOptions extends LeaseOptions {
   readonly stacks: Stacks;
+}
+
+export interface LeaseOptions {
+  readonly stacks: Pick<Stacks, 'beginDeploy' | 'advanceDeploy'>;
   /** Unique to this deploy. */
   readonly token: string;
-  /** The resolved Compose file. The content of secrets is removed from it here. */
-  readonly file: object;
+  /** The resolved Compose file, if there is one. The content of secrets is removed from it here. */
+  readonly file?: object;
   readonly origin?: RevisionOrigin | undefined;
   /** The digests of the deploy's standing warnings. Called once everything is written. */
   readonly warningDigests?: () => readonly string[];
@@ -46,11 +50,11 @@ export class DeployLease {
   /** Whether the leader has recorded the origin. */
   readonly hasOrigin: boolean;
   private readonly stack: string;
-  private readonly options: RevisionOptions;
+  private readonly options: LeaseOptions;
   private readonly ended = new AbortController();
   private loss: Error | undefined;
 
-  private constructor(stack: string, options: RevisionOptions, begun: BeginDeployResponse) {
+  private constructor(stack: string, options: LeaseOptions, begun: BeginDeployResponse) {
     this.stack = stack;
     this.options = options;
     this.fallbackNumber = begun.fallbackNumber;
@@ -59,7 +63,7 @@ export class DeployLease {
   }
 
   /** Waits for the stack's turn. Undefined while a manager is too old to keep a history. */
-  static async take(stack: string, options: RevisionOptions): Promise<DeployLease | undefined> {
+  static async take(stack: string, options: LeaseOptions): Promise<DeployLease | undefined> {
     const { stacks, token, rollbackOnFailure, timeoutMs, origin } = options;
     try {
       for (;;) {
@@ -133,7 +137,8 @@ export async function listRevisions(stacks: Stacks | undefined, stack: string): 
 /** The file must fit in one request. */
 const FILE_LENGTH_MAX = 1024 * 1024;
 
-function recordedFile(file: object): string {
+function recordedFile(file: object | undefined): string {
+  if (file === undefined) return '';
   const { secrets } = file as { readonly secrets?: Readonly<Record<string, object | null>> };
   const withoutContent = Object.entries(secrets ?? {}).map(([name, secret]) => {
     const { content: _, ...rest } = { content: '', ...secret };

@@ -397,8 +397,6 @@ export interface RemoveServiceRequest {
    * being applied, or below feature level 10.
    */
   readonly retire?: boolean;
-  /** With `retire`: keep it although no release is being applied. The caller removes it later. Needs feature level 11. */
-  readonly withoutRelease?: boolean;
 }
 
 export interface RemoveServiceResponse {

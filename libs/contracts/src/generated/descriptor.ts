@@ -1039,11 +1039,6 @@ export const descriptor = {
          "oneof": [
           "retire"
          ]
-        },
-        "_withoutRelease": {
-         "oneof": [
-          "withoutRelease"
-         ]
         }
        },
        "fields": {
@@ -1054,13 +1049,6 @@ export const descriptor = {
         "retire": {
          "type": "bool",
          "id": 720,
-         "options": {
-          "proto3_optional": true
-         }
-        },
-        "withoutRelease": {
-         "type": "bool",
-         "id": 1262,
          "options": {
           "proto3_optional": true
          }

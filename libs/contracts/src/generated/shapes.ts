@@ -100,7 +100,7 @@ export const messages: Readonly<Record<string, MessageShape>> = {
   RollBackServiceResponse: {"fields":[{"field":"service","holder":"one","message":"Service","required":true},{"field":"warnings","holder":"one","message":"ServiceWarnings","required":false}]},
   SteerUpdateRequest: {"fields":[{"field":"steering","holder":"one","enum":"UpdateSteering","required":true}]},
   SteerUpdateResponse: {"fields":[{"field":"service","holder":"one","message":"Service","required":true},{"field":"warnings","holder":"one","message":"ServiceWarnings","required":false}]},
-  RemoveServiceRequest: {"fields":[{"field":"retire","holder":"one","optional":true},{"field":"withoutRelease","holder":"one","optional":true}]},
+  RemoveServiceRequest: {"fields":[{"field":"retire","holder":"one","optional":true}]},
   RemoveServiceResponse: {"fields":[{"field":"retiring","holder":"one","optional":true}]},
   RunOneOffRequest: {"fields":[]},
   RunOneOffResponse: {"fields":[{"field":"service","holder":"one","message":"Service","required":true}]},

@@ -352,7 +352,10 @@ describe("the docker CLI's swarm commands", needsPrograms({ docker: DOCKER }), (
     await eventually(expectOld, { timeoutMs: SETTLE_TIMEOUT_MS, what: 'both run' });
     const renamed = { front: service('skep/web:2', ['8097:80']) };
     await expect(deploy({ front: service('127.0.0.1:1/mistyped', ['8097:80']) })).rejects.toThrow(
-      /cannot get the image.*site_web/,
+      /cannot get the image.*keep running/,
+    );
+    await expect(deploy({ ...renamed, queue: service('127.0.0.1:1/mistyped') })).rejects.toThrow(
+      'cannot get the image',
     );
     await expect(deploy(renamed, { default: { external: true, name: 'absent' } })).rejects.toThrow('absent');
     const refused = { front: { ...renamed.front, deploy: { labels: { 'com.skep.routes': '*.site.test' } } } };

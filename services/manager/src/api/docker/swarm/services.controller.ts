@@ -27,7 +27,7 @@ import { versionsFor } from './file-versions.ts';
 import { Formats } from './formats.ts';
 import { noteServiceList, withinDeploy } from './stack-deploys.ts';
 import { pinStackImage } from './stack-image.ts';
-import { makeWayFor, removeOrRetire } from './stack-prunes.ts';
+import { removeOrRetire, stagedReleaseOf } from './stack-prunes.ts';
 
 const ALLOCATION_WAIT_MS = 2000;
 const ALLOCATION_POLL_MS = 10;
@@ -77,7 +77,12 @@ export class ServicesController {
       randomBytes(4).toString('hex'),
     );
     const sent = { spec, ...credentialsOf(call, spec) };
-    await makeWayFor(call, sent);
+    const release = await stagedReleaseOf(call);
+    if (release !== undefined) {
+      const warnings = await release.stage({ ...sent, current: undefined }, call.context);
+      // The service has no ID yet. The CLI uses this one only to look it up, for which the name serves too.
+      return call.reply(201, { ID: spec.annotations.name, Warnings: [...ignored, ...warnings] });
+    }
     const creation = withinDeploy(call.request.socket, spec, (file) =>
       Control.createService({ ...sent, ...file }, call.context),
     );
@@ -140,7 +145,11 @@ export class ServicesController {
     const warnings = [...ignored];
     const sent = { spec: value, ...credentialsOf(call, value) };
     const spec = isDeploy ? await pinStackImage(call, sent, service, (one) => warnings.push(one)) : value;
-    await makeWayFor(call, { ...sent, spec }, service.spec);
+    const release = await stagedReleaseOf(call);
+    if (release !== undefined) {
+      const staged = { spec, ...credentialsOf(call, spec), current: service.spec };
+      return [...warnings, ...(await release.stage(staged, call.context))];
+    }
     // The CLI takes the outcome of an earlier update for that of this one, and would stop waiting.
     const request = { serviceId, versionIndex: meta.versionIndex, spec, clearFinishedUpdate: true };
     // "docker stack deploy" sends each service of the stack, also if it has not changed.

@@ -37,8 +37,8 @@ import { planCreate as planNetwork, planUpdate as planLabels } from '../networks
 import { planRebalance } from '../cluster/cluster.ts';
 import { withNodeSpec } from '../cluster/nodes.ts';
 import { resolveNode, resolveService, resolveTask } from '../../../state/references.ts';
-import { planCreate, planUpdate } from '../services/services.ts';
-import { computeVolumeChangeWarnings, toSentences } from '../services/volume-changes.ts';
+import { planCreate, planUpdate, warningsOf } from '../services/services.ts';
+import { computeVolumeChangeWarnings, type ServiceWarning, toSentences } from '../services/volume-changes.ts';
 import type { StackFile } from '../services/volume-writers.ts';
 import {
   refuseNewerStore,
@@ -107,6 +107,7 @@ export function planHandlers(
         ...computeVolumeChangeWarnings(before, serviceChangesOf(before, dryRun.store), file),
         ...backupWarnings(before, dryRun.store),
         ...(file ? failoverWarnings(before, dryRun.store) : []),
+        ...(validateOnly && !listRefusals ? specs.flatMap((spec) => writeWarnings(dryRun.store, spec)) : []),
       ];
       // A refused service may be one that the caller cannot see.
       const standing =
@@ -135,6 +136,12 @@ export function planHandlers(
       };
     },
   };
+}
+
+/** What the answer to a write would say, for a caller that must answer its own client before it writes. */
+function writeWarnings(view: StoreView, { annotations: { name } }: ServiceSpec): readonly ServiceWarning[] {
+  const stored = view.byName('service', name);
+  return (stored && warningsOf(view, stored.spec).warnings?.items.map((text) => ({ name, text }))) ?? [];
 }
 
 function* baselineOf(before: StoreView, stack: string, nowMs: number): Steps<Baseline> {

@@ -1,6 +1,6 @@
 import type { RemoveServiceRequest, RemoveServiceResponse, Service } from '@skep/contracts';
 import { STACK_LABEL } from '@skep/objects';
-import { featureLevelOf, LEVEL_OF_SAFE_IMAGES, LEVEL_OF_VERDICTS, type StoreView, updateOf } from '@skep/store';
+import { featureLevelOf, LEVEL_OF_VERDICTS, type StoreView, updateOf } from '@skep/store';
 import { revisionsOf } from '../../../orchestration/revisions/revision-history.ts';
 import { resolveService } from '../../../state/references.ts';
 import type { WritePlan } from '../base/store-access.ts';
@@ -8,11 +8,11 @@ import type { WritePlan } from '../base/store-access.ts';
 /** Removes the service alone. Its tasks are then without one, and the orchestrator stops and removes them. */
 export function planRemoval(
   view: StoreView,
-  { reference, retire, withoutRelease = false }: RemoveServiceRequest,
+  { reference, retire }: RemoveServiceRequest,
 ): WritePlan<RemoveServiceResponse> {
   const service = resolveService(view, reference);
   const { id } = service;
-  if (retire !== true || !mayRetire(view, service, withoutRelease)) {
+  if (retire !== true || !mayRetire(view, service)) {
     const change = { preconditions: [], actions: [{ action: 'remove', kind: 'service', id }] } as const;
     return { kind: 'change', change, result: () => ({ serviceId: id }) };
   }
@@ -24,7 +24,7 @@ export function planRemoval(
 }
 
 /** A service that has never started serves nobody, and must not start now. */
-function mayRetire(view: StoreView, { id, spec }: Service, withoutRelease: boolean): boolean {
+function mayRetire(view: StoreView, { id, spec }: Service): boolean {
   const [newest] = revisionsOf(view, spec.annotations.labels[STACK_LABEL] ?? '');
   const hasStarted = view
     .tasksOfService(id)
@@ -32,9 +32,7 @@ function mayRetire(view: StoreView, { id, spec }: Service, withoutRelease: boole
       ({ status }) =>
         status.runningSinceMs !== undefined || ['starting', 'running', 'failed', 'complete'].includes(status.state),
     );
-  const level = featureLevelOf(view.cluster());
-  if (withoutRelease) return level >= LEVEL_OF_SAFE_IMAGES && hasStarted;
-  return level >= LEVEL_OF_VERDICTS && newest?.state === 'applying' && hasStarted;
+  return featureLevelOf(view.cluster()) >= LEVEL_OF_VERDICTS && newest?.state === 'applying' && hasStarted;
 }
 
 export function withoutRetirement({ retiring: _, ...service }: Service): Service {

@@ -281,7 +281,7 @@ function refuseEarlyRestore(view: StoreView, restore: ServiceRestore | undefined
   if (restore !== undefined) refuseBelowLevel(view, LEVEL_OF_REVISIONS, 'restore a service');
 }
 
-function warningsOf(
+export function warningsOf(
   view: StoreView,
   spec: ServiceSpec,
   cautions: readonly string[] = [],

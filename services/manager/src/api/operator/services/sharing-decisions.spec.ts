@@ -71,7 +71,10 @@ const waitWith = (remedy) => [{ kind: 'volume-wait', reason: expect.stringContai
 describe('a second server of a data directory', () => {
   it('waits for one that a failed prune has left running', async () => {
     const world = await worldAfter([RENAME[0]]);
-    await world.control.removeService({ reference: 'shop_db', retire: true, withoutRelease: true });
+    const lease = { stack: 'shop', token: 'prune' };
+    await world.api.Stacks.beginDeploy({ ...lease, rollbackOnFailure: false, timeoutMs: 0 }, aCall());
+    await world.control.removeService({ reference: 'shop_db', retire: true });
+    await world.api.Stacks.advanceDeploy({ ...lease, step: 'unchanged', file: '', error: '' }, aCall());
     await world.docker(RENAME[1]);
     expect(world.running).toBe('db');
   });
