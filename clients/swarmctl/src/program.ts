@@ -139,7 +139,7 @@ function describeFailure(error: unknown): Failure {
   if (error instanceof CliError) return { exitCode: EXIT_CODES[error.code], message: error.message };
   if (error instanceof CommanderError) return describeUsage(error);
   if (isFailedCall(error)) {
-    const exitCode = error.isUnanswered ? EXIT_CODES.unreachable : EXIT_CODES.failed;
+    const exitCode = EXIT_CODES[error.isUnanswered ? 'unreachable' : error.isUsageError ? 'usage' : 'failed'];
     return { exitCode, message: escapeLine(error.message) };
   }
   return {

@@ -120,9 +120,9 @@ function standInFor({ kind, name }: MissingObject): readonly HypotheticalChange[
 }
 
 function refusalsOf({ refusals }: PlanChangesResponse, changes: readonly HypotheticalChange[]): readonly Problem[] {
-  return (refusals?.items ?? []).map(({ changeIndex, message }) => {
+  return (refusals?.items ?? []).map(({ changeIndex, message, usageError }) => {
     const change = changes[changeIndex];
     if (change === undefined || !('spec' in change)) return refused(message);
-    return refused(`${change.kind} ${nameOf(change)}: ${message}`);
+    return { kind: usageError ? 'invalid' : 'refused', message: `${change.kind} ${nameOf(change)}: ${message}` };
   });
 }

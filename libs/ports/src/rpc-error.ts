@@ -21,6 +21,7 @@ export interface RpcErrorOptions extends ErrorOptions {
   readonly isUnanswered?: boolean;
   readonly isInterrupted?: boolean;
   readonly isNodeRemoved?: boolean;
+  readonly isUsageError?: boolean;
 }
 
 /**
@@ -38,6 +39,8 @@ export class RpcError extends Error {
   readonly isInterrupted: boolean;
   /** The cluster has a record of the calling node's removal. Not set for a node that it merely does not know. */
   readonly isNodeRemoved: boolean;
+  /** A client reports it like input that its own validation has refused, with the same exit code. */
+  readonly isUsageError: boolean;
 
   constructor(code: RpcErrorCode, message: string, options?: RpcErrorOptions) {
     super(message, options);
@@ -46,6 +49,7 @@ export class RpcError extends Error {
     this.isUnanswered = options?.isUnanswered ?? false;
     this.isInterrupted = options?.isInterrupted ?? false;
     this.isNodeRemoved = options?.isNodeRemoved ?? false;
+    this.isUsageError = options?.isUsageError ?? false;
   }
 }
 

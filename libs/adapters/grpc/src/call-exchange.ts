@@ -195,12 +195,13 @@ class CallExchange {
   }
 }
 
-function failed(id: number, { code, message, notLeader, isUnanswered }: RpcError): Answer {
+function failed(id: number, { code, message, notLeader, isUnanswered, isUsageError }: RpcError): Answer {
   const failure = {
     code: statusNumber(code),
     message,
     ...(notLeader && { notLeader }),
     ...(isUnanswered && { unanswered: true }),
+    ...(isUsageError && { usageError: true }),
   };
   return { id, response: new Uint8Array(0), failure };
 }

@@ -171,8 +171,8 @@ class Exchange {
       waiting?.resolve(Buffer.from(response.buffer, response.byteOffset, response.byteLength));
       return;
     }
-    const { code, message: details, notLeader = false, unanswered = false } = failure;
-    const metadata = trailersOf({ notLeader, isUnanswered: unanswered });
+    const { code, message: details, notLeader = false, unanswered = false, usageError = false } = failure;
+    const metadata = trailersOf({ notLeader, isUnanswered: unanswered, isUsageError: usageError });
     waiting?.reject(fromReportedFailure({ code, details, metadata }, this.target.address));
   }
 

@@ -27,13 +27,15 @@ const CODE_BY_STATUS: ReadonlyMap<number, RpcErrorCode> = new Map(
 const NOT_LEADER = 'skep-not-leader';
 const UNANSWERED = 'skep-unanswered';
 const NODE_REMOVED = 'skep-node-removed';
+const USAGE_ERROR = 'skep-usage-error';
 
 /** The trailers of a failed call. */
-export function trailersOf({ notLeader, isUnanswered, isNodeRemoved }: Partial<RpcError>): Metadata {
+export function trailersOf({ notLeader, isUnanswered, isNodeRemoved, isUsageError }: Partial<RpcError>): Metadata {
   const trailers = new Metadata();
   if (notLeader) trailers.set(NOT_LEADER, '1');
   if (isUnanswered) trailers.set(UNANSWERED, '1');
   if (isNodeRemoved) trailers.set(NODE_REMOVED, '1');
+  if (isUsageError) trailers.set(USAGE_ERROR, '1');
   return trailers;
 }
 
@@ -71,6 +73,7 @@ export function fromReportedFailure(failure: unknown, where: string): RpcError {
     isUnanswered: unanswered !== undefined || hasTrailer(UNANSWERED),
     isInterrupted,
     isNodeRemoved: hasTrailer(NODE_REMOVED),
+    isUsageError: hasTrailer(USAGE_ERROR),
   });
 }
 

@@ -240,12 +240,12 @@ export function failureOf(error: unknown, method: Method, environment: CallEnvir
 
 /** Errors quote the request, and one that is too long for the trailers would never reach the caller. */
 function shortened(error: RpcError): RpcError {
-  const { code, message, notLeader, isUnanswered } = error;
+  const { code, message, notLeader, isUnanswered, isUsageError } = error;
   if (message.length <= ERROR_LENGTH_MAX) return error;
   const half = ERROR_LENGTH_MAX / 2;
   // grpc-js percent-encodes the text, which fails on half of a surrogate pair.
   const text = `${message.slice(0, half)}…${message.slice(-half)}`.toWellFormed();
-  return new RpcError(code, text, { cause: error, notLeader, isUnanswered });
+  return new RpcError(code, text, { cause: error, notLeader, isUnanswered, isUsageError });
 }
 
 /** The RpcError a signal was aborted with. */

@@ -50,4 +50,6 @@ export interface CallFailure {
   readonly notLeader?: boolean;
   /** Set if the call was forwarded and the leader did not respond. */
   readonly unanswered?: boolean;
+  /** Set if a client reports it like input that its own validation has refused. */
+  readonly usageError?: boolean;
 }

@@ -800,6 +800,8 @@ export interface PlanRefusal {
   /** The position of the change in the request, from 0. */
   readonly changeIndex: number;
   readonly message: string;
+  /** A client reports it like input that its own validation has refused. */
+  readonly usageError?: boolean;
 }
 
 export interface GetNetworkRequest {

@@ -2008,6 +2008,13 @@ export const descriptor = {
        }
       },
       "PlanRefusal": {
+       "oneofs": {
+        "_usageError": {
+         "oneof": [
+          "usageError"
+         ]
+        }
+       },
        "fields": {
         "changeIndex": {
          "type": "uint32",
@@ -2016,6 +2023,13 @@ export const descriptor = {
         "message": {
          "type": "string",
          "id": 2
+        },
+        "usageError": {
+         "type": "bool",
+         "id": 1266,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -11531,6 +11545,11 @@ export const descriptor = {
          "oneof": [
           "unanswered"
          ]
+        },
+        "_usageError": {
+         "oneof": [
+          "usageError"
+         ]
         }
        },
        "fields": {
@@ -11552,6 +11571,13 @@ export const descriptor = {
         "unanswered": {
          "type": "bool",
          "id": 4,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "usageError": {
+         "type": "bool",
+         "id": 5,
          "options": {
           "proto3_optional": true
          }

@@ -3,6 +3,7 @@ interface FailedCall extends Error {
   readonly name: 'RpcError';
   readonly code: string;
   readonly isUnanswered: boolean;
+  readonly isUsageError: boolean;
 }
 
 export function isFailedCall(error: unknown): error is FailedCall {

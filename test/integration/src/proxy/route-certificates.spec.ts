@@ -84,6 +84,18 @@ it("serves tls=internal and a user's wildcard without contacting the authority",
   expect(pebble.counts()).toEqual({ accounts: 0, orders: 0, certificates: 0 });
 });
 
+it('refuses an ACME wildcard outside the DNS zones with the exit code of invalid input', async () => {
+  const file = `${cluster.client.directory}/wild.yml`;
+  writeFileSync(file, JSON.stringify({ services: { web: { image: 'skep/web:1', 'x-routes': ['*.wild.test:80'] } } }));
+  for (const command of [
+    'service update --route-add *.wild.test web',
+    `stack deploy --no-resolve-image -c ${file} wild`,
+  ]) {
+    const { code, stderr } = await cluster.swarmctl(command.split(' '));
+    expect([code, stderr]).toEqual([2, expect.stringContaining('--dns-zone')]);
+  }
+});
+
 it('serves three nodes with one order, and keeps the certificate for a route that returns', async () => {
   await addRoute('app.test:80');
   const serial = await servedSerial('app.test', pebble.rootFile);

@@ -185,7 +185,7 @@ function* performAll(
       if (!(error instanceof RpcError)) throw error;
       circumstances.review?.noteRefusal(...subjectOf(change), error);
       if (!circumstances.listRefusals) throw error;
-      refusals.push({ changeIndex, message: error.message });
+      refusals.push({ changeIndex, message: error.message, ...(error.isUsageError && { usageError: true }) });
       if (change.kind === 'service') refusedServices.add(change.spec.annotations.name);
     }
     yield;

@@ -5,13 +5,14 @@ import { parseRouteList } from '@skep/compose/values';
 import type { Route, RouteSecret, Secret, Service, ServiceSpec } from '@skep/contracts';
 import {
   deepEqual,
+  describeProblems,
   hasSameTls,
   hostnameOf,
   lacksDnsZone,
   mapRouteSecrets,
   parsePasswordFile,
-  ROUTES_LABEL,
   routeNameOf,
+  ROUTES_LABEL,
   routesOf,
   STACK_LABEL,
   VERSION_OF_LABEL,
@@ -165,12 +166,13 @@ export function refuseWildcardsWithoutZone(view: StoreView, spec: ServiceSpec, s
   const expected =
     'no wildcard outside the zones of "swarmctl proxy enable --dns-zone", because ACME needs DNS-01 for it. ' +
     'Add its zone, or use tls=internal, tls=off, or your own certificate with cert=SECRET';
-  refuseProblems(
-    routesOf(spec).flatMap((route, index) => {
-      const isRefused = lacksZone(route) && !stored.some(({ host }) => host === route.host);
-      return isRefused ? [{ path: `routes.items[${index}].host`, given: route.host, expected }] : [];
-    }),
-  );
+  const problems = routesOf(spec).flatMap((route, index) => {
+    const isRefused = lacksZone(route) && !stored.some(({ host }) => host === route.host);
+    return isRefused ? [{ path: `routes.items[${index}].host`, given: route.host, expected }] : [];
+  });
+  // Scripts expect the exit code of any other invalid route. Clients validate routes, but not the label.
+  const isUsageError = !(ROUTES_LABEL in spec.annotations.labels);
+  if (problems.length > 0) throw new RpcError('invalid-argument', describeProblems(problems), { isUsageError });
 }
 
 /** The service that has taken over one of a retiring service's routes. */
