@@ -96,6 +96,7 @@ export const STATIC_ORIGINS: Readonly<Record<string, DocumentPath>> = {
   update: ['deploy', 'update_config'],
   'update.parallelism': ['deploy', 'update_config', 'parallelism'],
   'update.maxFailureRatio': ['deploy', 'update_config', 'max_failure_ratio'],
+  'update.maxErrorRatio': ['deploy', 'update_config', 'max_error_ratio'],
   rollback: ['deploy', 'rollback_config'],
   'rollback.parallelism': ['deploy', 'rollback_config', 'parallelism'],
   'rollback.maxFailureRatio': ['deploy', 'rollback_config', 'max_failure_ratio'],

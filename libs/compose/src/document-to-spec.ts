@@ -193,6 +193,7 @@ function toChangeConfig(
     ...present('order', given.order),
     ...present('progressDeadlineMs', toDurationMs(given.progress_deadline, [...path, 'progress_deadline'], trace)),
     ...present('canary', given.canary),
+    ...present('maxErrorRatio', given.max_error_ratio),
   };
 }
 

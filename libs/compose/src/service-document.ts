@@ -160,6 +160,8 @@ export interface ChangeConfigDocument {
   readonly progress_deadline?: string;
   /** Not in rollback_config. */
   readonly canary?: number;
+  /** Not in rollback_config. */
+  readonly max_error_ratio?: number;
 }
 
 export interface ScheduleDocument {

@@ -169,6 +169,10 @@ const deploy = mapping({
     'How updates are rolled out',
     changeConfig(['pause', 'continue', 'rollback'], {
       canary: ['Number of canary tasks to update before waiting for promotion (default 0)', integer()],
+      max_error_ratio: [
+        'Share of 5xx answers to tolerate from new tasks; 1 to disable (default 0.5)',
+        { type: 'number', expected: 'a ratio from 0 to 1' },
+      ],
     }),
   ],
   rollback_config: [

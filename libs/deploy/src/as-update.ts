@@ -1,14 +1,24 @@
 import type { ServiceSpec } from '@skep/contracts';
-import { asRoutesUpdate, DEFAULT_ISOLATION, routesOf, withIsolation } from '@skep/objects';
+import {
+  asRoutesUpdate,
+  DEFAULT_ISOLATION,
+  DEFAULT_MAX_ERROR_RATIO,
+  resolveUpdateConfig,
+  routesOf,
+  withIsolation,
+} from '@skep/objects';
 
 /** A file's spec, as the update that makes the stored service match the file. */
 export function asUpdateOf(spec: ServiceSpec, before: ServiceSpec | undefined): ServiceSpec {
   const endsIsolation = before?.task.container.isolation && !spec.task.container.isolation;
   return {
-    // The managers keep backup policies, routes and isolation settings unless an update has them.
+    // The managers keep backup policies, routes, isolation settings and the error ratio unless an update has them.
     ...(before?.backups && { backups: { items: [] } }),
     ...withKeptReplicas(endsIsolation ? withIsolation(spec, DEFAULT_ISOLATION) : spec, before),
     ...(before?.routes && { routes: asRoutesUpdate(routesOf(spec), before.routes) }),
+    ...(before?.update?.maxErrorRatio !== undefined && {
+      update: { maxErrorRatio: DEFAULT_MAX_ERROR_RATIO, ...resolveUpdateConfig(spec.update) },
+    }),
   };
 }
 

@@ -1,5 +1,5 @@
 import type { ExplainTaskResponse, Node, Service, Task } from '@skep/contracts';
-import { compareTaskStates, isJob, isTerminal } from '@skep/objects';
+import { compareTaskStates, isJob, isTerminal, sameTaskSpec } from '@skep/objects';
 import type { Command } from 'commander';
 import { failedWith } from '../cli/cli-error.ts';
 import { type Connection, withConnection } from '../client/connection.ts';
@@ -118,20 +118,35 @@ async function explainService(
     ...(status ?? { serviceId: service.id, runningTasks: 0, desiredTasks: 0 }),
     name: service.spec.annotations.name,
     update: update === undefined || update.state === 'completed' ? '' : `${update.state}: ${update.message}`,
+    failedPaths: update?.failedPaths,
+    failingRoutes: service.failingRoutes,
     waitingCount: unstarted.length,
     waiting,
     exhausted: exhaustedSlots(unresolved),
     lastFailure,
+    lastFailureVersion: lastFailure && (await earlierVersionOf(connection, service, lastFailure)),
     lastLogLines: await readLastLogLines(connection, lastFailure),
     warnings: [...new Set(running.flatMap((task) => task.status.warning ?? []))],
     faults: faultsAffecting({ tasks: wanted, answers: waiting }, nodes, nowMs),
   };
 }
 
+/** Undefined if the task has the service's current spec. A rollback restores that under a new spec version. */
+async function earlierVersionOf({ control }: Connection, service: Service, task: Task): Promise<string | undefined> {
+  if (task.specVersion === service.specVersion) return undefined;
+  if (sameTaskSpec({ ...task.spec, forceUpdate: service.spec.task.forceUpdate }, service.spec.task)) return undefined;
+  const answer = await control.explainTask({ reference: task.id }, READ).catch((error: unknown) => {
+    if (!failedWith(error, 'not-found')) throw error;
+  });
+  if (answer?.revision !== undefined) return `revision ${answer.revision}`;
+  const former = service.history?.former.findLast(({ specVersion }) => specVersion === task.specVersion);
+  return former === undefined ? 'an earlier version' : `version ${former.version}`;
+}
+
 const HELP = `
 The explanation reflects the current cluster state. For a task, it gives a summary, the reasons nodes were rejected, and
 the nodes in order of preference. For a service, it shows how many tasks are running, what the others are waiting for,
-the last failure with the end of its log, and any faults on its nodes.
+the last failure with the end of its log, routes that mostly answer 5xx, and any faults on its nodes.
 
 Examples:
   swarmctl why web.3

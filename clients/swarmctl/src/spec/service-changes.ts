@@ -231,7 +231,7 @@ function changeUpdateConfig(
 ): UpdateConfig | undefined {
   const parts = [
     ...['parallelism', 'delay', 'monitor', 'failure-action', 'max-failure-ratio', 'order', 'progress-deadline'],
-    ...(name === 'update' ? ['canary'] : []),
+    ...(name === 'update' ? ['canary', 'max-error-ratio'] : []),
   ];
   if (!flags.hasAny(parts.map((part) => `${name}-${part}`))) return before;
   const actions = name === 'update' ? (['pause', 'continue', 'rollback'] as const) : (['pause', 'continue'] as const);
@@ -246,6 +246,10 @@ function changeUpdateConfig(
     ...present('order', order),
     ...present('progressDeadlineMs', flags.durationMs(`${name}-progress-deadline`) ?? before?.progressDeadlineMs),
     ...present('canary', (name === 'update' ? flags.integer('update-canary') : undefined) ?? before?.canary),
+    ...present(
+      'maxErrorRatio',
+      (name === 'update' ? flags.ratio('update-max-error-ratio') : undefined) ?? before?.maxErrorRatio,
+    ),
   };
 }
 

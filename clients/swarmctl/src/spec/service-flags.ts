@@ -99,6 +99,7 @@ const GROUPS: Readonly<Record<string, readonly ScalarFlag[]>> = {
     ['--restart-window <duration>', 'Window for counting restarts; 0 to count since the last service update'],
     ...changeFlags('update', 'pause, continue or rollback'),
     ['--update-canary <n>', 'Number of canary tasks to update before waiting for --promote (default 0)'],
+    ['--update-max-error-ratio <ratio>', 'Share of 5xx answers to tolerate from new tasks; 1 to disable (default 0.5)'],
     ...changeFlags('rollback', 'pause or continue'),
   ],
 };

@@ -6,6 +6,7 @@ import { escapeLine } from '../cli/escape.ts';
 import type { Connection } from '../client/connection.ts';
 import { describeLogLines, readLastLogLines, readLogEnd } from '../client/last-log-lines.ts';
 import { READ } from '../client/listing.ts';
+import { failedPathLines } from '../output/services/failed-paths.ts';
 
 /** Failures beyond these are reported without their logs. */
 const LOGS_SHOWN_MAX = 3;
@@ -44,6 +45,7 @@ export async function explainAll(connection: Connection, unsuccessful: readonly 
       .toSorted((a, b) => rank(a) - rank(b))
       .map(async (one, at) => [
         escapeLine([describeFailure(one.service, one.state), ...adviceOn(one)].join(' ')),
+        ...failedPathLines(one.state.failedPaths),
         ...(at < LOGS_SHOWN_MAX ? await describeSuspect(connection, one.state.suspectTaskId) : []),
       ]),
   );

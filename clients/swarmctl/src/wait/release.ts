@@ -5,6 +5,7 @@ import { escapeLine } from '../cli/escape.ts';
 import type { Terminal } from '../cli/terminal.ts';
 import type { Connection } from '../client/connection.ts';
 import { listServices, READ } from '../client/listing.ts';
+import { failedPathLines } from '../output/services/failed-paths.ts';
 import { describeSuspect, NotConverged } from './not-converged.ts';
 import { poll } from './poll.ts';
 import { type Awaited, ServiceWatch } from './service-watch.ts';
@@ -27,7 +28,7 @@ export async function waitForRelease(
   let watch: ServiceWatch | undefined;
   let shown = awaited;
   let { createdAtMs } = meta;
-  const { state, error, suspectTaskId } = await poll(
+  const { state, error, suspectTaskId, failedPaths } = await poll(
     terminal,
     waiting.stallMs && Math.max(waiting.stallMs, SILENCE_MS_MIN),
     async () => {
@@ -51,7 +52,9 @@ export async function waitForRelease(
   if (state === 'superseded') throw superseded(cause, stack, error || 'Another deploy or rollback has followed it.');
   if (state !== 'failed') return;
   throw new NotConverged(
-    [escapeLine(error), ...(await describeSuspect(connection, suspectTaskId))].join('\n'),
+    [escapeLine(error), ...failedPathLines(failedPaths), ...(await describeSuspect(connection, suspectTaskId))].join(
+      '\n',
+    ),
     'failed',
   );
 }

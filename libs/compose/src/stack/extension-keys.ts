@@ -11,7 +11,7 @@ const OWN_KEYS: Readonly<Record<string, readonly string[]>> = {
   ],
   'deploy.placement': ['affinities', 'priority', 'strategy'],
   'deploy.resources.reservations': ['pids'],
-  'deploy.update_config': ['canary', 'progress_deadline'],
+  'deploy.update_config': ['canary', 'max_error_ratio', 'progress_deadline'],
   'deploy.rollback_config': ['progress_deadline'],
   'ports.[]': ['interface', 'proxy_protocol'],
   'volumes.[].tmpfs': ['options'],

@@ -591,6 +591,8 @@ export interface ExplainTaskResponse {
   readonly nodes: readonly NodeVerdict[];
   readonly strategy: PlacementStrategy;
   readonly staleRead?: StaleRead;
+  /** The revision of its stack that the task belongs to. Unset if no kept revision has its spec. */
+  readonly revision?: number;
 }
 
 /** A desired service. It is updated if one has this name, and created otherwise. */

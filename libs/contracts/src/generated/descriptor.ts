@@ -1519,6 +1519,13 @@ export const descriptor = {
        }
       },
       "ExplainTaskResponse": {
+       "oneofs": {
+        "_revision": {
+         "oneof": [
+          "revision"
+         ]
+        }
+       },
        "fields": {
         "task": {
          "type": "Task",
@@ -1550,6 +1557,13 @@ export const descriptor = {
         "staleRead": {
          "type": "StaleRead",
          "id": 7
+        },
+        "revision": {
+         "type": "uint64",
+         "id": 1420,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -4368,6 +4382,10 @@ export const descriptor = {
          "options": {
           "proto3_optional": true
          }
+        },
+        "failingRoutes": {
+         "type": "FailingRoutes",
+         "id": 1420
         }
        },
        "reserved": [
@@ -4380,6 +4398,31 @@ export const descriptor = {
          6
         ]
        ]
+      },
+      "FailingRoutes": {
+       "fields": {
+        "names": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 1
+        },
+        "sinceAtMs": {
+         "type": "int64",
+         "id": 2
+        },
+        "requestCount": {
+         "type": "uint64",
+         "id": 3
+        },
+        "failedCount": {
+         "type": "uint64",
+         "id": 4
+        },
+        "precededBy": {
+         "type": "string",
+         "id": 5
+        }
+       }
       },
       "SharingDecisions": {
        "fields": {
@@ -8500,6 +8543,11 @@ export const descriptor = {
          "oneof": [
           "canary"
          ]
+        },
+        "_maxErrorRatio": {
+         "oneof": [
+          "maxErrorRatio"
+         ]
         }
        },
        "fields": {
@@ -8549,6 +8597,13 @@ export const descriptor = {
         "canary": {
          "type": "uint32",
          "id": 8,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "maxErrorRatio": {
+         "type": "double",
+         "id": 1420,
          "options": {
           "proto3_optional": true
          }
@@ -8666,6 +8721,19 @@ export const descriptor = {
          "options": {
           "proto3_optional": true
          }
+        },
+        "failedPaths": {
+         "type": "FailedPaths",
+         "id": 1420
+        }
+       }
+      },
+      "FailedPaths": {
+       "fields": {
+        "items": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 1
         }
        }
       },
@@ -10783,6 +10851,10 @@ export const descriptor = {
         "transfers": {
          "type": "NodeTransfers",
          "id": 890
+        },
+        "failedPaths": {
+         "type": "FailedPaths",
+         "id": 1420
         }
        }
       },
@@ -18481,6 +18553,10 @@ export const descriptor = {
         "warnings": {
          "type": "WarningDigests",
          "id": 20
+        },
+        "failedPaths": {
+         "type": "FailedPaths",
+         "id": 1420
         }
        }
       },

@@ -262,6 +262,19 @@ export interface Service {
    * Needs feature level 11.
    */
   readonly privateContainerName?: boolean;
+  /** Set while one of its routes mostly answers with 5xx. Needs feature level 11. */
+  readonly failingRoutes?: FailingRoutes;
+}
+
+/** The counts are those of the minute after which the leader made the record. */
+export interface FailingRoutes {
+  /** Hosts with their paths, as in the spec. */
+  readonly names: readonly string[];
+  readonly sinceAtMs: number;
+  readonly requestCount: number;
+  readonly failedCount: number;
+  /** The release or restore that came just before, such as "revision 6 of shop". Empty if none did. */
+  readonly precededBy: string;
 }
 
 export interface SharingDecisions {

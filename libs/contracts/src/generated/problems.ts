@@ -65,7 +65,7 @@ export type ProblemKind =
   | 'certificate'
   /** A receiver of notifications keeps failing. */
   | 'receiver'
-  /** A route has no task or no proxy, or its port is closed. */
+  /** A route has no task or no proxy, its port is closed, or it mostly answers 5xx. */
   | 'route';
 
 export type ProblemSeverity =

@@ -1,6 +1,6 @@
 // Generated from proto/ by `npm run contracts`. Do not edit.
 
-import type { ImageTransfer, TaskState } from './types.ts';
+import type { FailedPaths, ImageTransfer, TaskState } from './types.ts';
 
 export type Verdict =
   | 'progressing'
@@ -75,6 +75,8 @@ export interface ServiceState {
   readonly slots: readonly SlotProgress[];
   /** Only in JudgeServices. Unset if there are none. */
   readonly transfers?: NodeTransfers;
+  /** Set if it has failed because its tasks answered with 5xx. */
+  readonly failedPaths?: FailedPaths;
 }
 
 /** The copies of a service's image that are under way, or have finished since the watched change. */

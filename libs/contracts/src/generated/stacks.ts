@@ -4,7 +4,7 @@ import type { Rpc } from '../rpc.ts';
 import type { PlannedDeed, PlannedField, PlannedFields, ServiceWarnings } from './control.ts';
 import type { Maintenance } from './routes.ts';
 import type { ServiceSpec } from './specs.ts';
-import type { Meta, RegistryCredentials } from './types.ts';
+import type { FailedPaths, Meta, RegistryCredentials } from './types.ts';
 
 export interface StacksMethods {
   /**
@@ -98,6 +98,8 @@ export interface StackRevision {
   readonly origin?: RevisionOrigin;
   /** The standing warnings of its deploy. Absent in every response. Needs feature level 11. */
   readonly warnings?: WarningDigests;
+  /** Set if it failed because new tasks answered with 5xx. Needs feature level 11. */
+  readonly failedPaths?: FailedPaths;
 }
 
 /** Where a revision came from, as its client says. The leader makes one short line of each text. */

@@ -626,6 +626,12 @@ export interface UpdateConfig {
   readonly progressDeadlineMs?: number;
   /** The number of slots to update before waiting for promotion. Unset or 0 means none. Not allowed for a rollback. */
   readonly canary?: number;
+  /**
+   * The update fails if clearly more than this share of the new tasks' answers through the proxy are 5xx, where the old
+   * version had few. From 0 to 1, which turns it off. Default: 0.5, which is stored as unset. If it is unset in an
+   * update, the service keeps its value. Not allowed for a rollback. Needs feature level 11.
+   */
+  readonly maxErrorRatio?: number;
 }
 
 export type UpdateState =
@@ -659,10 +665,20 @@ export interface UpdateStatus {
   /** The failure that paused the update or rolled it back, as in "due to …". Set from feature level 10 on. */
   readonly failureReason?: string;
   /**
-   * What the update waits for, or waited for until it was paused: `dependency: ` or `volume: `, and a sentence. Set
-   * from feature level 10 on.
+   * What the update waits for, or waited for until it was paused: `dependency: `, `volume: ` or `answers: `, and a
+   * sentence. Set from feature level 10 on.
    */
   readonly holdReason?: string;
+  /** Set if the update failed because its tasks answered with 5xx. Needs feature level 11. */
+  readonly failedPaths?: FailedPaths;
+}
+
+/**
+ * A few paths that were answered with 5xx, the most frequent first. Any visitor can choose them, so they are never part
+ * of a message. They are for those who may read the service's logs.
+ */
+export interface FailedPaths {
+  readonly items: readonly string[];
 }
 
 export interface PlacementPreference {

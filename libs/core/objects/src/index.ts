@@ -478,3 +478,5 @@ export {
   stepNameOf,
   toSideTask,
 } from './services/side-task.ts';
+export { DEFAULT_MAX_ERROR_RATIO, withRequestedErrorRatio } from './services/error-ratio.ts';
+export { describeFailingRoutes } from './services/failing-routes.ts';

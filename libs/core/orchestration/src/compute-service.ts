@@ -18,6 +18,7 @@ import {
   stoppedAtMs,
 } from './unknown-outcome.ts';
 import { stepUpdate } from './update.ts';
+import type { AnswerSource } from './verdicts/judge-answers.ts';
 
 /**
  * Computes which tasks of a service to create, start, stop and delete now. If the service was removed, its tasks are
@@ -27,10 +28,16 @@ import { stepUpdate } from './update.ts';
  * harmless. Every change has version preconditions on the objects that it depends on, so a stale plan is rejected and
  * computed again.
  *
- * `newId` must return IDs that no object has ever had.
+ * `newId` must return IDs that no object has ever had. Without `answers`, an update is judged by its tasks alone.
  */
-export function computeService(view: StoreView, serviceId: string, now: number, newId: () => string): ServicePlan {
-  return atOnce(computeServiceInSteps(view, serviceId, now, newId));
+export function computeService(
+  view: StoreView,
+  serviceId: string,
+  now: number,
+  newId: () => string,
+  answers?: AnswerSource,
+): ServicePlan {
+  return atOnce(computeServiceInSteps(view, serviceId, now, newId, answers));
 }
 
 /**
@@ -42,6 +49,7 @@ export function* computeServiceInSteps(
   serviceId: string,
   now: number,
   newId: () => string,
+  answers?: AnswerSource,
 ): Steps<ServicePlan> {
   const service = view.get('service', serviceId);
   if (service === undefined) return yield* computeRemovedService(view, serviceId, now);
@@ -49,17 +57,17 @@ export function* computeServiceInSteps(
   const plan = awaitsReturnedCopy(context)
     ? new PlanBuilder().build()
     : (computeUnknownOutcomes(context) ??
-      (yield* isJob(service.spec.mode) ? computeJob(context) : computeSlots(context)));
+      (yield* isJob(service.spec.mode) ? computeJob(context) : computeSlots(context, answers)));
   const { wakeAtMs } = context;
   if (wakeAtMs === undefined) return plan;
   return { ...plan, requeueAtMs: Math.min(plan.requeueAtMs ?? wakeAtMs, wakeAtMs) };
 }
 
-function* computeSlots(context: ServiceContext): Steps<ServicePlan> {
+function* computeSlots(context: ServiceContext, answers: AnswerSource | undefined): Steps<ServicePlan> {
   const plan = new PlanBuilder();
   const slots = context.service.spec.mode.kind === 'global' ? globalSlots(context) : yield* replicatedSlots(context);
   const conditions = yield* mapInSteps(slots, (slot) => stepSlot(context, slot));
-  const serviceDraft = yield* stepUpdate(context, conditions, plan);
+  const serviceDraft = yield* stepUpdate(context, conditions, plan, answers);
   yield* pauseAfter(slots);
   if (serviceDraft !== undefined) plan.add(serviceDraft);
   if (serviceDraft === undefined) stepMoves(context, conditions, plan);

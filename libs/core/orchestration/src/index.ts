@@ -25,7 +25,7 @@ export { steerUpdate } from './steering.ts';
 export { computeTimeRepairs } from './time-repair/compute-time-repairs.ts';
 export { servicesLosingVolume } from './volumes/lost-volume.ts';
 export { type EngineVolumes, forgetPins, pinsInTheWay, reconcilePins, unpin } from './volumes/pin-upkeep.ts';
-export { servicesOfPin } from './volumes/pinned-volumes.ts';
+export { pinsOf, servicesOfPin } from './volumes/pinned-volumes.ts';
 export {
   computeVolumePlan,
   type VolumePlan,
@@ -62,3 +62,5 @@ export { awaitsSilentNode, isUnresolved, withLateCompletion } from './unknown-ou
 export { computeHostDataRecords, hostDataOf } from './volumes/host-data.ts';
 export { withDueRestart } from './dependency-restarts.ts';
 export { computeDependencyHold } from './dependency.ts';
+export type { AnswerSource } from './verdicts/judge-answers.ts';
+export { type AnswerCounts, sumOf } from './verdicts/compare-answers.ts';

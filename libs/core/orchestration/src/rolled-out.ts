@@ -1,6 +1,7 @@
 import type { Service, Task } from '@skep/contracts';
 import { isJob, isTerminal, PresentSpec, resolveReplicas } from '@skep/objects';
 import type { StoreView } from '@skep/store';
+import { hasHoldCode } from './hold.ts';
 import { isRouted } from './serving.ts';
 import { endedByItself, isUp } from './task-condition.ts';
 
@@ -13,7 +14,7 @@ export function updatedTasks(view: StoreView, service: Service): readonly Task[]
 
 /** Whether every replica serves the current spec and none has failed with it. The monitor period need not be over. */
 export function isRolledOut(view: StoreView, service: Service): boolean {
-  if (isJob(service.spec.mode)) return false;
+  if (isJob(service.spec.mode) || hasHoldCode('answers', service.updateStatus?.holdReason)) return false;
   const tasks = view.tasksOfService(service.id);
   if (tasks.some((task) => task.specVersion === service.specVersion && endedByItself(task))) return false;
   const liveCount = tasks.filter((task) => !isTerminal(task.desiredState) && task.stranded !== true).length;

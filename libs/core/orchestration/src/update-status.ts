@@ -59,10 +59,10 @@ export function failUpdate(
   context: ServiceContext,
   rollsBack: boolean,
   failureReason: string,
-  holdReason?: string,
+  { holdReason, failedPaths }: Omit<UpdateReasons, 'failureReason'> = {},
 ): ChangeDraft {
   const { service, now } = context;
-  const reasons = { failureReason, holdReason };
+  const reasons = { failureReason, failedPaths, holdReason };
   if (service.updateStatus?.state === 'rollback-started') {
     return moveUpdate(context, 'rollback-paused', `rollback paused ${failureReason}`, reasons);
   }
@@ -75,7 +75,7 @@ export function failUpdate(
     withRollback(service, target, { now, message }),
   );
   const status = mustExist(after.updateStatus, 'the status of a rollback that replaces tasks');
-  const updateStatus = explained(context, status, { failureReason });
+  const updateStatus = explained(context, status, { failureReason, failedPaths });
   const draft = new ChangeDraft().updateService(service, { ...after, updateStatus }, message);
   for (const heir of heirs) draft.updateService(heir.before, heir.after, 'it takes over a backup policy');
   return draft;
@@ -84,7 +84,10 @@ export function failUpdate(
 /** A rollback's last status keeps the failure that started it. */
 export function completeRollback(context: ServiceContext, failureReason: string | undefined): ChangeDraft {
   const message = `rollback completed${failureReason === undefined ? '' : `; the update failed ${failureReason}`}`;
-  return moveUpdate(context, 'rollback-completed', message, { failureReason });
+  return moveUpdate(context, 'rollback-completed', message, {
+    failureReason,
+    failedPaths: context.service.updateStatus?.failedPaths,
+  });
 }
 
 /** An older manager would drop the reasons. */

@@ -8,7 +8,7 @@ import type { ChangeDraft, PlanBuilder } from './plan.ts';
 import { needsPrepull, stepPrepull } from './prepull.ts';
 import { Rollout } from './rollout.ts';
 import { rollbackTarget } from './service-versions.ts';
-import { hasUnknownOutcome } from './hold.ts';
+import { hasHoldCode, hasUnknownOutcome, holdReason } from './hold.ts';
 import { isRunning, isUnassigned, type ServiceContext } from './task-condition.ts';
 import { updateFailureOf, updateHoldOf } from './update-reasons.ts';
 import {
@@ -19,11 +19,16 @@ import {
   startPrepull,
   startUpdate,
 } from './update-status.ts';
+import { type AnswerSource, judgeAnswers } from './verdicts/judge-answers.ts';
 import { pinsOf } from './volumes/pinned-volumes.ts';
+
+/** Answers arrive without a change in the store. */
+const ANSWERS_CHECK_MS = 1_000;
+const ANSWERS_HOLD = holdReason('answers', 'new tasks answer with 5xx; checking whether that lasts');
 
 /**
  * One step of a rolling update. All its state is in the store (see Rollout), so it resumes after a leader change. It
- * fails when too many of its tasks fail, or when it misses the progress deadline.
+ * fails when too many of its tasks fail or answer with errors, or when it misses the progress deadline.
  *
  *      (slots out of date)                     all changed, watched for `monitor`
  *   ──► updating ──────────────────────────────────────────────────► completed
@@ -44,6 +49,7 @@ export function* stepUpdate(
   context: ServiceContext,
   conditions: readonly SlotCondition[],
   plan: PlanBuilder,
+  answers: AnswerSource | undefined,
 ): Steps<ChangeDraft | undefined> {
   const { service } = context;
   if (context.isPaused) return undefined;
@@ -58,24 +64,35 @@ export function* stepUpdate(
   const { isRollback } = rollout;
   const failure = rollout.failure();
   if (failure !== undefined) return failUpdate(context, rollsBack(context, rollout), failure);
+  const verdict = answers && judgeAnswers(context.view, service, answers, context.now);
+  if (verdict?.kind === 'failed') {
+    return failUpdate(context, rollsBack(context, rollout), verdict.reason, { failedPaths: { items: verdict.paths } });
+  }
+  if (verdict !== undefined) plan.requeueAt(context.now + ANSWERS_CHECK_MS);
   if (state === 'canary') return undefined;
   if (status.prepulling === true) return stepPrepull(context, rollout, plan);
   if (isRollback && status.prepulledAtMs === undefined && needsPrepull(context, rollout)) return startPrepull(service);
   const stall = rollout.stall();
-  if (stall !== undefined) return failUpdate(context, rollsBack(context, rollout), stall, rollout.stallHold);
+  if (stall !== undefined)
+    return failUpdate(context, rollsBack(context, rollout), stall, { holdReason: rollout.stallHold });
   yield* pauseAfter(filled);
   if (rollout.room > 0) {
     // A rollback does not wait for dependencies, because it returns to a spec that has run before.
     const hold = (isRollback ? undefined : context.dependencyHold) ?? rollout.volumeHold;
     if (hold !== updateHoldOf(status)) {
-      const reasons = { failureReason: updateFailureOf(status), holdReason: hold };
+      const reasons = { failureReason: updateFailureOf(status), failedPaths: status.failedPaths, holdReason: hold };
       return moveUpdate(context, state, hold ?? inProgressMessage(service), reasons);
     }
     if (hold !== undefined) return undefined;
     yield* replaceSome(context, rollout);
     return undefined;
   }
-  if (!rollout.hasMonitorPeriodEnded()) return undefined;
+  const isHeld = hasHoldCode('answers', status.holdReason);
+  if (verdict?.kind === 'suspect') {
+    return isHeld ? undefined : moveUpdate(context, state, ANSWERS_HOLD, { holdReason: ANSWERS_HOLD });
+  }
+  if (!rollout.hasMonitorPeriodEnded())
+    return isHeld ? moveUpdate(context, state, inProgressMessage(service)) : undefined;
   if (rollout.isCanary && rollout.filled.length > 0) {
     return moveUpdate(context, 'canary', 'canary tasks are running; the update is waiting for promotion');
   }

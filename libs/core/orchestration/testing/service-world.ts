@@ -15,6 +15,7 @@ import { computeService } from '../src/compute-service.ts';
 import type { ServicePlan } from '../src/plan.ts';
 import { withRollback, withSpec } from '../src/service-versions.ts';
 import { steerUpdate } from '../src/steering.ts';
+import type { AnswerSource } from '../src/verdicts/judge-answers.ts';
 
 /** An image whose containers fail as soon as they start. */
 export const BROKEN_IMAGE = 'broken:1';
@@ -48,6 +49,7 @@ export class ServiceWorld {
   readonly store = new Store();
   now = 1_000_000;
   hazards: Hazards = { crash: 0, lostChange: 0 };
+  answers: AnswerSource | undefined;
   /** Containers that really run, by task. */
   readonly containers = new Map<string, FakeContainer>();
   /** Partitioned nodes. Their containers keep running, but they report nothing. */
@@ -154,7 +156,7 @@ export class ServiceWorld {
       const serviceIds = new Set(this.store.list('task').map((task) => task.serviceId));
       for (const { id } of this.store.list('service')) serviceIds.add(id);
       for (const id of [...serviceIds].sort(compareText)) {
-        applied += this.carryOut(computeService(this.store, id, this.now, this.newId));
+        applied += this.carryOut(computeService(this.store, id, this.now, this.newId, this.answers));
       }
       applied += this.carryOut(computeOrphans(this.store, this.now));
       if (applied === 0) return;

@@ -1,5 +1,6 @@
 import type { NodeDescription, TaskSpec } from '@skep/contracts';
 import {
+  type AnswerSource,
   computeHostDataRecords,
   computeOrphansInSteps,
   computeServiceInSteps,
@@ -26,6 +27,7 @@ import { dependencyRestarter } from './dependency-restarts.ts';
 
 export interface ControllerDependencies extends LoopDependencies {
   readonly random: Random;
+  readonly answers?: AnswerSource;
 }
 
 /** The one key of decisions that read all objects. */
@@ -35,9 +37,9 @@ const MANAGER_ROLES_PERIOD_MS = 500;
 
 /** Every loop that decides something on the leader, in the order in which a new service passes through them. */
 export function createControllers(dependencies: ControllerDependencies): readonly Runnable[] {
-  const { store, random } = dependencies;
+  const { store, random, answers } = dependencies;
   const decisions = [
-    ...createDecisions(() => random.objectId()),
+    ...createDecisions(() => random.objectId(), answers),
     managerRoles(store),
     featureLevel(store),
     encryptionStage(),
@@ -48,10 +50,10 @@ export function createControllers(dependencies: ControllerDependencies): readonl
 
 /**
  * What follows from the objects in the store alone, and so can be tried out on a copy of it. To be created again for
- * each store: some remember what they have seen of it.
+ * each store: some remember what they have seen of it. Only the real store has `answers`.
  */
-export function createDecisions(newId: () => string): readonly KeyedDecision[] {
-  return [volumePinner(), dependencyRestarter(), orchestrator(newId), orphanReaper(), new SchedulerDecision()];
+export function createDecisions(newId: () => string, answers?: AnswerSource): readonly KeyedDecision[] {
+  return [volumePinner(), dependencyRestarter(), orchestrator(newId, answers), orphanReaper(), new SchedulerDecision()];
 }
 
 function wholeView(
@@ -67,7 +69,7 @@ function wholeView(
   };
 }
 
-function orchestrator(newId: () => string): KeyedDecision {
+function orchestrator(newId: () => string, answers: AnswerSource | undefined): KeyedDecision {
   const dependents = new Dependents();
   const globals = new GlobalServices();
   return {
@@ -84,7 +86,7 @@ function orchestrator(newId: () => string): KeyedDecision {
       globals.fill(view);
       return view.list('service').map((service) => service.id);
     },
-    compute: (view, serviceId, nowMs) => computeServiceInSteps(view, serviceId, nowMs, newId),
+    compute: (view, serviceId, nowMs) => computeServiceInSteps(view, serviceId, nowMs, newId, answers),
   };
 }
 

@@ -18,6 +18,8 @@ import { EngineObserver } from '../engines/pool/engine-observer.ts';
 import { ImageKeeper } from '../engines/images/image-keeper.ts';
 import { ImageReplicator } from '../engines/images/image-replicator.ts';
 import { StaleNameSweeper } from '../engines/images/stale-name-sweeper.ts';
+import { failingRoutesRecorder } from '../monitoring/problems/failing-routes.ts';
+import { KeyedController } from '../state/reconcile/keyed-controller.ts';
 import { SteadyClock } from '../state/reconcile/steady-clock.ts';
 import { TimeRepairer } from '../state/reconcile/future-timestamps.ts';
 import { RevisionController } from '../orchestration/revisions/revision-controller.ts';
@@ -59,7 +61,8 @@ export function createLeaderComponents(options: LeaderOptions, wiring: LeaderWir
   const volumeData = { ...dependencies, pool, images: wiring.images, progress: wiring.volumeProgress };
   const components = [
     failures,
-    ...createControllers(steady),
+    ...createControllers({ ...steady, answers: traffic }),
+    new KeyedController({ ...steady, decision: failingRoutesRecorder(traffic) }),
     new TimeRepairer(steady),
     new RootRotator({ ...dependencies, signer }),
     new EncryptionGuard({ ...dependencies, control: wiring.api.Control }),

@@ -158,6 +158,56 @@ describe('a route', () => {
     await swarmctl('stack', 'rm', 'blog');
   });
 
+  it('rolls back a release that passes its health check and answers 500, within 30 s', async () => {
+    const { client } = fixture.cluster;
+    const file = `${client.directory}/till.json`;
+    const deploy = (status) => {
+      const page = `printf '#!/bin/sh\\necho HTTP/1.0 ${status}; echo\\n' > /www/cgi-bin/pay`;
+      const web = {
+        image: 'skep/web:1',
+        command: ['sh', '-c', `${page}; chmod +x /www/cgi-bin/pay; exec /bin/web`],
+        healthcheck: { test: 'wget -qO- http://127.0.0.1/health', interval: '1s' },
+        deploy: { rollback_config: { monitor: '200ms' } },
+        'x-routes': ['till.test:80,tls=off'],
+      };
+      writeFileSync(file, JSON.stringify({ services: { web } }));
+      return fixture.cluster.swarmctl([
+        'stack',
+        'deploy',
+        '--no-resolve-image',
+        '--rollback-on-failure',
+        '-c',
+        file,
+        'till',
+      ]);
+    };
+    const json = async (...args) => JSON.parse(await swarmctl(...args, '--format', 'json'));
+    expect(await deploy('200 OK')).toMatchObject({ code: 0 });
+    const options = { ...PACE, intervalMs: 100, headers: { host: 'till.test' } };
+    const load = await client.probe().startLoad(urlOf('w1', '/cgi-bin/pay?card=1'), options);
+    try {
+      await until('the leader has counted good answers', async () => {
+        const rows = await json('stats', '--by', 'route', '--no-stream');
+        expect(rows.find(({ route }) => route === 'till.test').requestCount).toBeGreaterThan(30);
+      });
+      const { code, stderr } = await deploy('500 Broken');
+      expect(stderr).toMatch(
+        /5xx answers to (\d+) of \1 requests.*\nFailed paths: "\/cgi-bin\/pay"\n[^]*was rolled back/,
+      );
+      expect(code).toBe(3);
+    } finally {
+      await load.stop();
+    }
+    expect((await get('w1', 'till.test', '/cgi-bin/pay')).status).toBe(200);
+    const tasks = await fixture.tasks('till_web');
+    const [bad, restored] = [2, 3].map((version) => tasks.find(({ specVersion }) => specVersion === version));
+    expect(restored.status.runningSinceMs - bad.status.runningSinceMs).toBeLessThan(30_000);
+    expect(await json('route', 'errors', 'till.test')).toContainEqual(
+      expect.objectContaining({ path: '/cgi-bin/pay', status: 500, taskId: bad.id, revision: 2 }),
+    );
+    await swarmctl('stack', 'rm', '--detach', 'till');
+  });
+
   it('shows a maintenance page on every node once the command returns, through a deploy and a rollback', async () => {
     const { client, workers } = fixture.cluster;
     const [file, page] = [`${client.directory}/shop.json`, `${client.directory}/page.html`];

@@ -189,7 +189,8 @@ function describeUpdateConfig(config: UpdateConfig | undefined): string {
   const canaries = canary === 0 ? '' : `, ${canary} as canary first`;
   const deadline =
     progressDeadlineMs === 0 ? '' : `, fails after ${formatDuration(progressDeadlineMs)} without progress`;
-  return `${batch}, ${formatDuration(delayMs)} apart, ${order}${canaries}, ${rest}${deadline}`;
+  const errors = resolved.maxErrorRatio === undefined ? '' : `, tolerates a 5xx ratio of ${resolved.maxErrorRatio}`;
+  return `${batch}, ${formatDuration(delayMs)} apart, ${order}${canaries}, ${rest}${deadline}${errors}`;
 }
 
 function describeVersion({ history }: Service): string {

@@ -16,6 +16,32 @@ describe('why SERVICE', () => {
   afterEach(() => manager.stop());
   const swarmctl = (...args: string[]) => runCommandLine(args, { environment: { SKEP_HOST: manager.address } });
 
+  it('mentions 5xx answers, escapes their paths, and names the revision of an older crash', async () => {
+    const serviceId = (await swarmctl('service', 'create', '-dq', '--name', 'web', 'shop:6')).out.trim();
+    manager.services.set(serviceId, {
+      ...manager.services.get(serviceId),
+      specVersion: 3,
+      failingRoutes: { names: ['shop.test'], sinceAtMs: 0, requestCount: 177, failedCount: 170, precededBy: '' },
+      updateStatus: { state: 'paused', startedAtMs: 0, message: 'paused', failedPaths: { items: ['/\u001b[2J'] } },
+    });
+    const task = aTask({ serviceId, desiredState: 'shutdown', status: { state: 'failed', error: 'exit' } });
+    manager.tasks.splice(0, Infinity, task);
+    const answer = {
+      task,
+      summary: '',
+      nodeCount: 1,
+      reasons: [],
+      nodes: [],
+      strategy: 'spread',
+      revision: 4,
+    } as const;
+    manager.operations = { explainTask: async () => answer };
+    const { out } = await swarmctl('why', 'web');
+    expect(out).toContain('web mostly answers 5xx on shop.test. 170 of 177 requests failed');
+    expect(out).toContain('Failed paths: "/\\u001b[2J"');
+    expect(out).toContain('Last failure: web.1 (revision 4, not the current one), ');
+  });
+
   it('says what tasks wait for, what failed last, and what is wrong with their nodes', async () => {
     const serviceId = (await swarmctl('service', 'create', '-dq', '--name', 'web', 'nginx')).out.trim();
     const node = aNode({ id: anId('sick'), description: { hostname: 'w7', faults: { items: [network] } } });

@@ -1,10 +1,20 @@
-import type { ExplainTaskResponse, Node, NodeFault, Service, ServiceStatus, Task } from '@skep/contracts';
-import { hostnameOf, sameTaskSpec } from '@skep/objects';
+import type {
+  ExplainTaskResponse,
+  FailedPaths,
+  FailingRoutes,
+  Node,
+  NodeFault,
+  Service,
+  ServiceStatus,
+  Task,
+} from '@skep/contracts';
+import { describeFailingRoutes, hostnameOf, sameTaskSpec } from '@skep/objects';
 import { hasHoldCode } from '@skep/orchestration';
 import { describeLogLines } from '../../client/last-log-lines.ts';
 import { describeAge, describeSpan } from '../formatting/age.ts';
 import { asSentence } from '../formatting/format.ts';
 import { faultsOf } from '../cluster/node-faults.ts';
+import { failedPathLines } from './failed-paths.ts';
 import { taskName } from './task-rows.ts';
 
 /** Further nodes are only counted. */
@@ -21,6 +31,9 @@ export interface ServiceExplanation extends ServiceStatus {
   readonly name: string;
   /** State and message of an update that is under way, has stopped or was rolled back; else empty. */
   readonly update: string;
+  /** If that update failed because its tasks answered with 5xx. */
+  readonly failedPaths?: FailedPaths | undefined;
+  readonly failingRoutes?: FailingRoutes | undefined;
   /** Tasks that should run and do not; `waiting` explains the first few. */
   readonly waitingCount: number;
   readonly waiting: readonly ExplainTaskResponse[];
@@ -28,6 +41,8 @@ export interface ServiceExplanation extends ServiceStatus {
   readonly exhausted: readonly Task[];
   /** See `lastFailureOf`. */
   readonly lastFailure?: Task | undefined;
+  /** Such as "revision 4", if that task had another spec than the service has now. */
+  readonly lastFailureVersion?: string | undefined;
   /** The end of that task's log, if it could be read. */
   readonly lastLogLines: readonly string[];
   readonly warnings: readonly string[];
@@ -131,9 +146,13 @@ export function serviceLines(answer: ServiceExplanation, nodeNameOf: NodeNamer, 
   const { update, waiting, waitingCount, exhausted, lastFailure: failed, warnings, faults } = answer;
   const nameOf = (task: Task): string => taskName(task, { noResolve: false });
   const more = waitingCount - waiting.length;
+  const errors = answer.failingRoutes && describeFailingRoutes(answer.name, answer.failingRoutes);
+  const version = answer.lastFailureVersion && ` (${answer.lastFailureVersion}, not the current one)`;
   return [
     ...stateLines(answer, nowMs),
+    ...(errors === undefined ? [] : [`${errors.title}. ${errors.reason} See "swarmctl route errors".`]),
     ...(update === '' ? [] : [`Update: ${update}`]),
+    ...failedPathLines(answer.failedPaths),
     ...waiting.flatMap(({ task, ...placement }) => [
       `${nameOf(task)} (${task.status.state}): ${asSentence(placement.summary)}`,
       ...countedNodeLines({ task, ...placement }, nodeNameOf).map((line) => `  ${line}`),
@@ -144,7 +163,10 @@ export function serviceLines(answer: ServiceExplanation, nodeNameOf: NodeNamer, 
     ...exhausted.map((task) => `${nameOf(task)} (${task.status.state}): ${task.holdReason}.`),
     ...(failed === undefined
       ? []
-      : [`Last failure: ${nameOf(failed)}, ${describeAge(failed.status.timestampMs, nowMs)}: ${failed.status.error}`]),
+      : [
+          `Last failure: ${nameOf(failed)}${version ?? ''}, ` +
+            `${describeAge(failed.status.timestampMs, nowMs)}: ${failed.status.error}`,
+        ]),
     ...describeLogLines(failed, answer.lastLogLines),
     ...warnings.map((warning) => `Warning: ${warning}`),
     ...faultLines(faults),

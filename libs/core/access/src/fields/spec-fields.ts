@@ -41,7 +41,7 @@ const AMOUNTS = {
 const UPDATE = {
   fields: {
     ...open('parallelism', 'delayMs', 'failureAction', 'monitorMs', 'maxFailureRatio', 'order', 'progressDeadlineMs'),
-    ...open('canary'),
+    ...open('canary', 'maxErrorRatio'),
   },
 };
 

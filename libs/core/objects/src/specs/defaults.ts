@@ -114,6 +114,8 @@ export interface ResolvedUpdateConfig {
   readonly progressDeadlineMs: number;
   /** 0: none. */
   readonly canary: number;
+  /** Its default is not written out, because an older manager would drop it. */
+  readonly maxErrorRatio?: number;
 }
 
 /** For `spec.update` and for `spec.rollback`: their defaults are the same. */
@@ -127,6 +129,7 @@ export function resolveUpdateConfig(config: UpdateConfig | undefined): ResolvedU
     order: config?.order ?? DEFAULT_UPDATE_ORDER,
     progressDeadlineMs: config?.progressDeadlineMs ?? DEFAULT_UPDATE_PROGRESS_DEADLINE_MS,
     canary: config?.canary ?? DEFAULT_UPDATE_CANARY,
+    ...(config?.maxErrorRatio !== undefined && { maxErrorRatio: config.maxErrorRatio }),
   };
 }
 

@@ -47,6 +47,9 @@ export function validateServiceSpec(spec: ServiceSpec): readonly SpecProblem[] {
   }
   const rollbackCanary = spec.rollback?.canary ?? 0;
   list.check(rollbackCanary === 0, 'rollback.canary', rollbackCanary, '0, because a rollback has no canary phase');
+  if (spec.rollback?.maxErrorRatio !== undefined) {
+    list.add('rollback.maxErrorRatio', spec.rollback.maxErrorRatio, 'none, because answers never fail a rollback');
+  }
   checkDependencies(list, spec.annotations.name, spec.dependsOn);
   if (spec.disruption?.maxUnavailable !== undefined) {
     list.integer('disruption.maxUnavailable', spec.disruption.maxUnavailable, { low: 0, high: REPLICAS_MAX });
@@ -92,6 +95,8 @@ function checkUpdateConfig(list: ProblemList, path: string, config: UpdateConfig
   list.durationMs(`${path}.monitorMs`, config.monitorMs);
   list.durationMs(`${path}.progressDeadlineMs`, config.progressDeadlineMs);
   if (config.canary !== undefined) list.integer(`${path}.canary`, config.canary, { low: 0, high: REPLICAS_MAX });
-  const ratio = config.maxFailureRatio;
-  list.check(ratio >= 0 && ratio <= 1, `${path}.maxFailureRatio`, ratio, 'a ratio from 0 to 1');
+  for (const key of ['maxFailureRatio', 'maxErrorRatio'] as const) {
+    const ratio = config[key] ?? 0;
+    list.check(ratio >= 0 && ratio <= 1, `${path}.${key}`, ratio, 'a ratio from 0 to 1');
+  }
 }

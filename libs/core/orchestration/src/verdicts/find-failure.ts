@@ -3,7 +3,7 @@ import { isJob } from '@skep/objects';
 import { STABLE_RUN_MS } from '../back-off.ts';
 import { hasHoldCode, hasUnknownOutcome } from '../hold.ts';
 import { servingSinceMs } from '../serving.ts';
-import { isRunning } from '../task-condition.ts';
+import { compareNewestFirst, isRunning } from '../task-condition.ts';
 import { updateFailureOf } from '../update-reasons.ts';
 import { type Census, changedAtMs, lastOf } from './census.ts';
 import { describeExit, isUpdating } from './find-wait.ts';
@@ -37,7 +37,7 @@ export function findFailure(
     return { failure: 'paused', message: `its ${what} ${reason === undefined ? 'was paused' : `failed ${reason}`}` };
   }
   if (update?.state === 'rollback-completed' && service.specVersion > change.specVersion) {
-    const cause = findSuspect(census, change);
+    const cause = update.failedPaths === undefined ? findSuspect(census, change) : undefined;
     const why = update.message === '' ? '' : `: ${update.message}`;
     const reason = cause === undefined ? why : `: task ${cause.id} failed: ${describeExit(cause)}`;
     return { failure: 'rolled-back', message: `it was rolled back${reason}` };
@@ -81,7 +81,7 @@ export function lastExitOf({ withExits }: Census): Task | undefined {
   return lastOf(withExits.flatMap(({ exits }) => exits));
 }
 
-/** The task whose log best explains a failure: the change's last one that exited, or else one that does not serve. */
+/** The task whose log best explains a failure: the change's last one that exited, or else one that serves badly. */
 export function findSuspect(census: Census, { specVersion, iteration }: WatchedChange): Task | undefined {
   const { view, service } = census.rules.context;
   const own = view
@@ -94,6 +94,10 @@ export function findSuspect(census: Census, { specVersion, iteration }: WatchedC
   const late = census.unsettled.find(
     ({ current, closedPorts }) => closedPorts.length > 0 || current?.status.state === 'starting',
   );
+  if (service.updateStatus?.failedPaths !== undefined) {
+    const served = own.filter(({ status }) => status.runningSinceMs !== undefined);
+    return served.sort(compareNewestFirst).at(-1);
+  }
   return (
     lastOf(own.filter((task) => isExit(census.rules, task))) ??
     (late?.current?.specVersion === specVersion ? late.current : undefined)

@@ -1,4 +1,4 @@
-import type { Release, ReleasedService, Service, ServiceState, Verdict } from '@skep/contracts';
+import type { FailedPaths, Release, ReleasedService, Service, ServiceState, Verdict } from '@skep/contracts';
 import { isJob, resolveReplicas } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { historyOf } from '../service-versions.ts';
@@ -10,6 +10,7 @@ export interface ReleaseVerdict {
   /** Why it has failed or is superseded. Otherwise empty. */
   readonly error: string;
   readonly suspectTaskId?: string | undefined;
+  readonly failedPaths?: FailedPaths | undefined;
 }
 
 export function toReleasedService(service: Service): ReleasedService {
@@ -59,6 +60,7 @@ export function judgeRelease(
     verdict: isOverruled ? 'superseded' : 'failed',
     error: ended.map(({ service, state }) => describeFailure(service, state)).join(' '),
     suspectTaskId: first.state.suspectTaskId,
+    failedPaths: first.state.failedPaths,
   };
 }
 

@@ -17,6 +17,7 @@ import {
 } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { durationText } from '../duration-text.ts';
+import { hasHoldCode } from '../hold.ts';
 import { startingPeersHint } from '../starting-peers.ts';
 import { isUp } from '../task-condition.ts';
 import { silentTasks } from '../unknown-outcome.ts';
@@ -106,6 +107,8 @@ function judge(trial: Trial, service: Service, change: WatchedChange): Judgement
     (wait && findStandstill(trial, wait, progressAtMs));
   const ruling = ending ?? (failure ? toFailed(census, change, failure, wait) : ruleOnProgress(census, change, wait));
   const suspect = ruling.verdict === 'failed' && ruling.failure !== 'blocked' ? findSuspect(census, change) : undefined;
+  const isUpdateFailure = ruling.failure === 'paused' || ruling.failure === 'rolled-back';
+  const failedPaths = isUpdateFailure ? service.updateStatus?.failedPaths : undefined;
   const lastExit = lastExitOf(census);
   const outageSinceAtMs =
     rules.mustComplete || counts.completedCount >= counts.desiredCount ? undefined : census.servedUntilMs;
@@ -119,6 +122,7 @@ function judge(trial: Trial, service: Service, change: WatchedChange): Judgement
     unstable: isUnstable(census, nowMs),
     lastError: lastExit === undefined ? '' : describeExit(lastExit),
     ...(suspect && { suspectTaskId: suspect.id }),
+    ...(failedPaths && { failedPaths }),
     warnings: census.warnings,
     slots: listSlots(census, trial.slotsMax),
     ...(transfers.length > 0 && { transfers: { items: transfers } }),
@@ -172,6 +176,10 @@ function monitorOf(
   const { monitorMs, delayMs } = resolveUpdateConfig(isRollback ? spec.rollback : spec.update);
   if (counts.settledCount < counts.desiredCount || counts.surplusCount > 0) {
     return { endsAtMs: settledAtMs + (isUpdating(update) ? delayMs : 0) };
+  }
+  // This wait has its own deadline. Unlike in a monitor period, the version must not pass for a good one meanwhile.
+  if (update !== undefined && hasHoldCode('answers', update.holdReason)) {
+    return { endsAtMs: nowMs, wait: { cause: 'updating', text: update.message, sinceAtMs } };
   }
   const endsAtMs = Math.max(settledAtMs + monitorMs, unchanged === true ? 0 : sinceAtMs + SETTLE_MS);
   const isCompleted = counts.completedCount > 0 && counts.completedCount === counts.desiredCount;

@@ -1,23 +1,23 @@
 import { isProxyNode } from '@skep/assignments';
 import type { Problem, Service, ServiceState } from '@skep/contracts';
-import { routeNameOf, routesOf, STACK_LABEL } from '@skep/objects';
+import { describeFailingRoutes, routeNameOf, routesOf, STACK_LABEL } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { toProblem } from './problem.ts';
 import { OUTAGE_MS } from './service-problems.ts';
 
-/** Routes that serve nobody although their service is as desired. */
+/** Routes that serve nobody, or mostly errors, although their service is as desired. */
 export function routeProblems(
   view: StoreView,
   service: Service,
   state: ServiceState,
   nowMs: number,
 ): readonly Problem[] {
-  const { id, meta, spec, retiring } = service;
+  const { id, meta, spec, retiring, failingRoutes } = service;
   const { name, labels } = spec.annotations;
   const routes = routesOf(spec);
   if (routes.length === 0 || retiring === true) return [];
+  const about = { subject: 'service', subjectId: id, stack: labels[STACK_LABEL] ?? '' } as const;
   const report = (reason: string, command: string): readonly Problem[] => {
-    const about = { subject: 'service', subjectId: id, stack: labels[STACK_LABEL] ?? '' } as const;
     const title = `Nothing serves ${routes.slice(0, 3).map(routeNameOf).join(', ')}`;
     return [toProblem({ ...about, kind: 'route', severity: 'warning', title, reason, command })];
   };
@@ -25,6 +25,12 @@ export function routeProblems(
   if (proxy?.enabled !== true) return report('The proxy is not enabled.', 'swarmctl proxy enable');
   if (!view.list('node').some((node) => node.status.state !== 'down' && isProxyNode(proxy, node))) {
     return report('No node runs the proxy.', 'swarmctl proxy status');
+  }
+  if (failingRoutes !== undefined && state.servingCount > 0) {
+    const host = routes.find((route) => failingRoutes.names.includes(routeNameOf(route)))?.host ?? '';
+    const command = `swarmctl route errors ${host.includes('*') ? `'${host}'` : host}`;
+    const texts = describeFailingRoutes(name, failingRoutes);
+    return [toProblem({ ...about, ...texts, kind: 'route', key: 'answers', severity: 'error', command })];
   }
   const needsTasks = routes.some(({ redirectTo }) => redirectTo === undefined);
   if (!needsTasks || state.desiredCount > state.completedCount || nowMs - meta.updatedAtMs < OUTAGE_MS) return [];

@@ -215,11 +215,12 @@ export class RevisionHistory {
     return judgeRelease(view, release, services, { nowMs, timeoutMs });
   }
 
-  conclude({ verdict, error, suspectTaskId }: ReleaseVerdict): void {
+  conclude({ verdict, error, suspectTaskId, failedPaths }: ReleaseVerdict): void {
     if (verdict === 'succeeded') this.succeed();
     else if (verdict === 'superseded') this.supersede(error);
     else if (verdict === 'failed') {
       if (suspectTaskId !== undefined && this.newest?.watch?.release) this.change(() => ({ suspectTaskId }));
+      if (failedPaths !== undefined) this.change(() => ({ failedPaths }));
       this.fail(error);
     }
   }

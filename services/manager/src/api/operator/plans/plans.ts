@@ -12,6 +12,7 @@ import type {
   ServiceWanted,
   VolumeSpec,
 } from '@skep/contracts';
+import { stackOfSpec } from '@skep/objects';
 import { deployedWithOf, type FileKind, validateFileAnnotations } from '@skep/objects';
 import { RpcError, type RpcHandlers } from '@skep/ports';
 import { explainTask, PlacementIndex } from '@skep/scheduling';
@@ -32,6 +33,7 @@ import { copyOf, DryRun } from './dry-run.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { deny, refuseProblems } from '../base/errors.ts';
 import { planFileCreate, planFileUpdate } from '../files/file-plans.ts';
+import { revisionFinder } from '../../../monitoring/traffic/task-revisions.ts';
 import { timeSliced } from '../../../state/reconcile/time-slice.ts';
 import { planCreate as planNetwork, planUpdate as planLabels } from '../networks/networks.ts';
 import { planRebalance } from '../cluster/cluster.ts';
@@ -73,7 +75,15 @@ export function planHandlers(
       const limit = { clock, endsAtMs: clock.monotonicMs() + PLAN_MS_MAX, signal: context.signal };
       const index = await timeSliced(PlacementIndex.build(view.list('node'), view.list('task')), limit);
       if (index === undefined) throw tooBusy();
-      return { task, ...explainTask(view, task, clock.wallTimeMs(), index), ...access.mark(request) };
+      const service = view.get('service', task.serviceId);
+      const stack = service && stackOfSpec(service.spec);
+      const revision = stack === undefined ? undefined : revisionFinder(view)(stack, task);
+      return {
+        task,
+        ...explainTask(view, task, clock.wallTimeMs(), index),
+        ...(revision !== undefined && { revision }),
+        ...access.mark(request),
+      };
     },
 
     planChanges: async (request, context: ReviewedContext) => {

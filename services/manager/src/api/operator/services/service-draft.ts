@@ -14,6 +14,7 @@ import {
   validateServiceSpec,
   withDeferredPins,
   withKeptProjectMounts,
+  withRequestedErrorRatio,
   withRequestedIsolation,
   withRequestedPolicies,
   withStoredSpelling,
@@ -27,6 +28,7 @@ import {
   LEVEL_OF_SHARED_ENGINES,
   LEVEL_OF_STARTING_PEERS,
   LEVEL_OF_TASK_PINS,
+  LEVEL_OF_TRAFFIC,
   LEVEL_OF_VERDICTS,
   LEVEL_OF_VOLUME_COPIES,
   type StoreView,
@@ -98,6 +100,7 @@ export function prepareSpec(
   if (spec.task.container.isolation !== undefined || spec.dependsOn?.services.some(({ restart }) => restart)) {
     refuseBelowLevel(view, LEVEL_OF_COMPOSE_KEYS, 'use pid, ipc, runtime or depends_on.restart');
   }
+  if (spec.update?.maxErrorRatio !== undefined) refuseBelowLevel(view, LEVEL_OF_TRAFFIC, 'set max_error_ratio');
   if (takesPorts(spec)) refuseBelowLevel(view, LEVEL_OF_SHARED_ENGINES, 'take ports from other programs');
   if (reachesStarting(spec)) refuseBelowLevel(view, LEVEL_OF_STARTING_PEERS, 'let a name reach starting tasks');
   if (spec.backups !== undefined) refuseBelowLevel(view, LEVEL_OF_TASK_PINS, 'use a backup policy');
@@ -140,7 +143,7 @@ export function withCheckedImage(
 
 /** Adds what the service has, and an older client cannot send. */
 function withKeptFields(view: StoreView, given: ServiceSpec, stored: ServiceSpec | undefined): ServiceSpec {
-  const kept = withKeptSwitches(withRequestedIsolation(given, stored), stored);
+  const kept = withKeptSwitches(withRequestedIsolation(withRequestedErrorRatio(given, stored), stored), stored);
   return withRequestedRoutes(view, withRequestedPolicies(kept, stored), stored);
 }
 

@@ -1,0 +1,16 @@
+import type { FailingRoutes } from '@skep/contracts';
+
+const NAMES_SHOWN_MAX = 3;
+
+/** The title has no full stop, and the reason is whole sentences. */
+export function describeFailingRoutes(
+  serviceName: string,
+  { names, sinceAtMs, requestCount, failedCount, precededBy }: FailingRoutes,
+): { readonly title: string; readonly reason: string } {
+  const minute = new Date(sinceAtMs).toISOString().slice(0, 16).replace('T', ' ');
+  const cause = precededBy === '' ? '' : ` That came just after ${precededBy}.`;
+  return {
+    title: `${serviceName} mostly answers 5xx on ${names.slice(0, NAMES_SHOWN_MAX).join(', ')}`,
+    reason: `${failedCount} of ${requestCount} requests failed in the minute from ${minute} UTC.${cause}`,
+  };
+}

@@ -1,0 +1,299 @@
+import { EMPTY_META, STACK_LABEL } from '@skep/objects';
+import { anId } from '@skep/objects/testing';
+import { LEVEL_OF_TRAFFIC } from '@skep/store';
+import { describe, expect, it } from 'vitest';
+import { ServiceWorld } from '../../testing/service-world.ts';
+import { isRolledOut } from '../rolled-out.ts';
+import { judgeChanges } from './judge-service.ts';
+
+const PATHS = ['/', '/cart', '/search', '/login', '/news'];
+const ROUTE = { host: 'shop.test', path: '', stripPrefix: false, allowedAddresses: [] };
+const withTask = (fields) => (spec) => ({ ...spec, task: { ...spec.task, ...fields } });
+const withImage = (image) => (spec) => withTask({ container: { ...spec.task.container, image } })(spec);
+const isNew = (task) => task.spec.container.image === 'web:2';
+const BROKEN = (task) => Number(isNew(task));
+
+/** A routed service with visitors and a database. `failing` gives the chance that a task fails a request. */
+class Site extends ServiceWorld {
+  samples = [];
+  paths = new Map();
+  failing = () => 0;
+  /** Requests a second for a path that always fails. */
+  hammering = () => 0;
+  answers = {
+    answersOf: () => this.samples,
+    failedPathsOf: (_, version) => [...(this.paths.get(version) ?? [])].map(([path, count]) => ({ path, count })),
+  };
+
+  constructor({ seed = 1, replicas = 1, rate = 10, noise = 0, featureLevel = LEVEL_OF_TRAFFIC, ...update } = {}) {
+    super(seed, 2);
+    Object.assign(this, { rate, noise });
+    this.apply([{ action: 'update', kind: 'cluster', object: { ...this.store.cluster(), featureLevel } }]);
+    const mounts = [{ type: 'volume', source: 'data', target: '/data', readOnly: false }];
+    this.db = this.add('db', 'even', { mounts });
+    this.web = this.add(
+      'web',
+      'odd',
+      {},
+      {
+        mode: { kind: 'replicated', replicas },
+        routes: { items: [ROUTE] },
+        update: { failureAction: 'rollback', ...update },
+      },
+    );
+    this.run(16);
+    this.now += 600_000;
+    for (let second = 0; second < 30; second += 1, this.now += 1_000) this.visit();
+  }
+
+  add(name, zone, container = {}, rest = {}) {
+    const task = {
+      container: { image: `${name}:1`, ...container },
+      networks: [{ target: 'net', aliases: [] }],
+      placement: { constraints: [`node.labels.zone==${zone}`], preferences: [] },
+    };
+    const annotations = { name, labels: { [STACK_LABEL]: 'shop' } };
+    return this.addService({ id: anId(name), spec: { annotations, task, ...rest } });
+  }
+
+  get status() {
+    return this.service(this.web).updateStatus;
+  }
+
+  visit() {
+    const tasks = this.running(this.web);
+    const some = (rate) => Math.floor((2 * this.random.nextFloat() * rate) / tasks.length + this.random.nextFloat());
+    for (const task of tasks) {
+      const { id: taskId, specVersion } = task;
+      const [visits, hits] = [some(this.rate), some(this.hammering(task))];
+      const chance = this.noise + this.failing(task, this.now - task.status.runningSinceMs);
+      const failed = Array(hits).fill('/broken');
+      for (let at = 0; at < visits; at += 1) if (this.random.chance(chance)) failed.push(this.random.pick(PATHS));
+      const paths = this.paths.get(specVersion) ?? new Map();
+      for (const path of failed) paths.set(path, (paths.get(path) ?? 0) + 1);
+      this.paths.set(specVersion, paths);
+      this.samples.push({ atMs: this.now, taskId, specVersion, count: visits + hits, failedCount: failed.length });
+    }
+  }
+
+  pass(seconds) {
+    for (let second = 0; second < seconds; second += 1) {
+      this.run(2);
+      this.visit();
+    }
+  }
+
+  /** Returns the state in which the update ends. `onStart` is called when the first new task runs. */
+  release({ change = withImage('web:2'), onStart, each } = {}) {
+    this.updateService(this.web, change);
+    for (let second = 0; second < 300; second += 1) {
+      this.pass(1);
+      if (this.firstAtMs === undefined && this.running(this.web).some(isNew)) {
+        this.firstAtMs = this.now;
+        onStart?.(this);
+      }
+      each?.();
+      if (this.status.state !== 'updating') break;
+    }
+    return this.status.state;
+  }
+
+  judge(timeoutMs = 0) {
+    const changes = [{ serviceId: this.web, specVersion: 2 }];
+    return judgeChanges(this.store, { changes, sinceAtMs: 0, timeoutMs }, this.now).states[0];
+  }
+
+  create(kind, object) {
+    this.apply([{ action: 'create', kind, object: { meta: EMPTY_META, ...object } }]);
+  }
+}
+
+const broken = (options) => Object.assign(new Site(options), { failing: BROKEN });
+
+describe('a release that answers 5xx', () => {
+  it.each([
+    ['rollback', 'rolled-back'],
+    ['pause', 'paused'],
+  ])('takes the action %s, and reports the counts apart from the paths', (failureAction, failure) => {
+    const site = broken({ failureAction });
+    site.release();
+    expect(site.now - site.firstAtMs).toBeLessThan(15_000);
+    site.pass(30);
+    const state = site.judge();
+    expect(state).toMatchObject({ verdict: 'failed', failure, failedPaths: { items: { length: 3 } } });
+    expect(state.message).toMatch(/^[^/]*5xx answers to (\d+) of \1 requests, against 0 of \d+ for[^/]*$/);
+    expect(isNew(site.store.get('task', state.suspectTaskId))).toBe(true);
+  });
+
+  it('neither succeeds, times out nor becomes a rollback target while it is suspect', () => {
+    const site = broken({ rate: 3 });
+    const seen = new Set();
+    const note = () => seen.add(`${site.judge(1_000).verdict} ${isRolledOut(site.store, site.service(site.web))}`);
+    expect(site.release({ each: () => site.status.holdReason && note() })).toBe('rollback-started');
+    expect([...seen]).toEqual(['progressing false']);
+  });
+
+  it('fails as a canary that waits for promotion, unless the old tasks fail too', () => {
+    for (const [failing, state] of [
+      [BROKEN, 'paused'],
+      [() => 1, 'canary'],
+    ]) {
+      const site = new Site({ replicas: 3, canary: 1, rate: 30, failureAction: 'pause' });
+      expect(site.release()).toBe('canary');
+      site.failing = failing;
+      site.pass(30);
+      expect(site.status.state).toBe(state);
+    }
+  });
+
+  it('fails at a smaller share only with a stricter ratio', () => {
+    const outcome = (maxErrorRatio) =>
+      Object.assign(new Site({ rate: 50, maxErrorRatio }), { failing: (task) => BROKEN(task) / 4 }).release();
+    expect([outcome(undefined), outcome(0.05)]).toEqual(['completed', 'rollback-started']);
+  });
+
+  it('fails again right after its rollback', () => {
+    const site = broken();
+    site.release();
+    site.pass(30);
+    expect(site.release()).toBe('rollback-started');
+  });
+
+  it('fails once a database that the same deploy restarted has had time to recover', () => {
+    const site = broken();
+    site.updateService(site.db, withImage('db:2'));
+    expect(site.release()).toBe('rollback-started');
+    expect(site.now - site.running(site.db)[0].status.runningSinceMs).toBeGreaterThan(30_000);
+  });
+
+  it('fails after its migration has completed', () => {
+    const site = broken();
+    const id = site.add('migrate', 'odd', {}, { mode: { kind: 'replicated-job' } });
+    site.pass(10);
+    expect(site.release({ onStart: () => site.end(site.running(id)[0], 'complete') })).toBe('rollback-started');
+  });
+});
+
+describe('errors fail no update', () => {
+  it.each([
+    { maxErrorRatio: 1 },
+    { failureAction: 'continue' },
+    { featureLevel: LEVEL_OF_TRAFFIC - 1 },
+    { rate: 0 },
+    { rate: 0.7 },
+    { noise: 0.2 },
+  ])('with %j', (options) => {
+    expect(broken(options).release()).toBe('completed');
+  });
+
+  const operate = (site, operation) => site.create('pin', { id: 'data', nodeId: anId('n2'), operation });
+  const lose = (site) => (node) => ({
+    ...node,
+    status: { ...node.status, state: 'disconnected', sinceAtMs: site.now },
+  });
+  it.each([
+    ['the leader changes', (site) => site.samples.splice(0)],
+    ['maintenance begins', (site) => site.create('maintenance', { id: 'shop' })],
+    ['the database keeps crashing', (site) => site.updateService(site.db, withImage('broken:1'))],
+    ["the database's node is lost", (site) => site.setNode(anId('n2'), lose(site))],
+    ['a backup pauses the database', (site) => operate(site, { kind: 'backup', endedAtMs: 0, stoppedAtMs: site.now })],
+    ['the database is restored', (site) => operate(site, { kind: 'restore', endedAtMs: site.now })],
+    ['a migration runs', (site) => site.add('migrate', 'odd', {}, { mode: { kind: 'replicated-job' } })],
+  ])('if %s just as the only new task starts', (_, onStart) => {
+    const site = broken();
+    expect(site.release({ onStart })).toBe('completed');
+    expect(site.now - site.firstAtMs).toBeLessThanOrEqual(21_000);
+  });
+
+  it.each([
+    ['a forced restart', withTask({ forceUpdate: 1 })],
+    ['a move', withTask({ placement: { constraints: ['node.labels.zone==even'], preferences: [] } })],
+  ])('that is only %s', (_, change) => {
+    const site = Object.assign(new Site(), { failing: (task) => task.specVersion - 1 });
+    expect(site.release({ change })).toBe('completed');
+  });
+
+  it('that is a rollback', () => {
+    const site = new Site();
+    site.release();
+    site.failing = (task) => 1 - BROKEN(task);
+    site.rollBack(site.web, 0);
+    site.pass(40);
+    expect(site.status.state).toBe('rollback-completed');
+  });
+
+  it('that tries to fix a paused one', () => {
+    const site = broken({ failureAction: 'pause' });
+    expect(site.release()).toBe('paused');
+    site.failing = () => 1;
+    expect(site.release({ change: withImage('web:3') })).toBe('completed');
+  });
+
+  it('if the only client turns to a path that was broken before', () => {
+    const site = new Site();
+    site.paths.get(1).set('/broken', 1);
+    expect(site.release({ onStart: () => Object.assign(site, { rate: 0, hammering: () => 50 }) })).toBe('completed');
+  });
+});
+
+it('takes no longer over a good release, even with a brief warm-up', () => {
+  const site = new Site({ replicas: 2, noise: 0.02 });
+  site.failing = (_, ageMs) => Number(ageMs < 3_000);
+  site.release();
+  const lastStartMs = Math.max(...site.running(site.web).map(({ status }) => status.runningSinceMs));
+  expect(site.status.completedAtMs).toBe(lastStartMs + 5_000);
+});
+
+describe('under noisy traffic', () => {
+  const variedSite = (seed, rates) =>
+    new Site({
+      seed,
+      replicas: 1 + (seed % 3),
+      order: seed % 2 === 0 ? 'stop-first' : 'start-first',
+      rate: rates[seed % 5],
+      noise: [0, 0, 0.001, 0.005, 0.01, 0.02, 0.04][seed % 7],
+      monitorMs: seed % 11 < 3 ? 20_000 : 5_000,
+    });
+  const outage = (site, fromMs, forMs) => {
+    site.failing = () => Number(site.now >= fromMs && site.now < fromMs + forMs);
+  };
+  const MISHAPS = {
+    'warm-up': (site) => {
+      const forMs = site.random.nextInt(0, 9_000);
+      site.failing = (_, ageMs) => Number(ageMs < forMs);
+    },
+    burst: (site) => outage(site, site.now + site.random.nextInt(0, 20_000), 4_000),
+    hammer: (site) => Object.assign(site, { hammering: (task) => 100 * BROKEN(task) }),
+    'external database': (site) => {
+      outage(site, site.now, Infinity);
+      site.pass(3);
+    },
+    'database restart': (site) => {
+      site.updateService(site.db, withImage('db:2'));
+      site.failing = (task) =>
+        Number(isNew(task) && !(site.now - site.running(site.db)[0]?.status.runningSinceMs > 9_000));
+    },
+    surge: (site) => Object.assign(site, { rate: site.rate * 3, noise: 0.3 }),
+    lull: (site) => Object.assign(site, { rate: site.rate / 5, noise: 0.2 }),
+  };
+
+  it('none of 1,000 good releases is rolled back', { timeout: 120_000 }, () => {
+    const undone = [];
+    for (let seed = 1; seed <= 1_000; seed += 1) {
+      const site = variedSite(seed, [0.5, 2, 5, 20, 100]);
+      const name = site.random.pick(Object.keys(MISHAPS));
+      MISHAPS[name](site);
+      if (site.release() !== 'completed') undone.push(`seed ${seed}, ${name}: ${site.status.message}`);
+    }
+    expect(undone).toEqual([]);
+  });
+
+  it('at least 95 of 100 bad ones are, within 30 s', { timeout: 30_000 }, () => {
+    const missed = [];
+    for (let seed = 1; seed <= 100; seed += 1) {
+      const site = Object.assign(variedSite(seed, [3, 5, 10, 20, 100]), { failing: BROKEN });
+      if (site.release() !== 'rollback-started' || site.now - site.firstAtMs > 30_000) missed.push(seed);
+    }
+    expect(missed.length, `seeds ${missed}`).toBeLessThanOrEqual(5);
+  });
+});

@@ -1,0 +1,157 @@
+// Judges an update by what its tasks answer through the proxy. This file chooses the answers that count, and
+// compareAnswers weighs them. The updater stores the result, from which every other verdict follows.
+import type { Service, Task } from '@skep/contracts';
+import {
+  attemptStartedAtMs,
+  DEFAULT_MAX_ERROR_RATIO,
+  formerVersions,
+  routesOf,
+  sameApartFromPlacement,
+  stackOfSpec,
+} from '@skep/objects';
+import { featureLevelOf, LEVEL_OF_TRAFFIC, type StoreView } from '@skep/store';
+import { rollbackTarget } from '../service-versions.ts';
+import { servingSinceMs } from '../serving.ts';
+import { isUp } from '../task-condition.ts';
+import { latest } from './census.ts';
+import { type AnswerEvidence, type AnswerSample, compareAnswers, sumOf } from './compare-answers.ts';
+import { disturbedUntilMs, WARM_UP_MS } from './disturbances.ts';
+
+/** What the proxies have reported to the leader. */
+export interface AnswerSource {
+  /** Those of the last minutes, in any order. */
+  answersOf(serviceId: string): readonly AnswerSample[];
+  /** Of a flood of failures only some are counted, and stand for the rest. */
+  failedPathsOf(serviceId: string, specVersion: number): readonly PathCount[];
+}
+
+interface PathCount {
+  readonly path: string;
+  readonly count: number;
+}
+
+/** `suspect`: the update must not end yet. `reason` follows "update paused", and never has a path. */
+export type AnswerVerdict =
+  | { readonly kind: 'passing' | 'suspect' }
+  | { readonly kind: 'failed'; readonly reason: string; readonly paths: readonly string[] };
+
+/** How long errors must last after the warm-up. */
+const LASTING_MS = 5_000;
+const PRESENT_MS = 3_000;
+/** How long after the warm-up a suspect update waits for enough answers, and how long with all disturbances. */
+const HOLD_MS = 15_000;
+const HOLD_MS_MAX = 60_000;
+/** The span of the old version's last answers from which the usual rate of requests is taken. */
+const BASELINE_MS = 60_000;
+/** One page with its images is a burst, and no rate. */
+const BASELINE_MS_MIN = 10_000;
+const PATHS_MAX = 3;
+const PATH_LENGTH_MAX = 100;
+
+const PASSING: AnswerVerdict = { kind: 'passing' };
+
+/** For a service whose update is in progress or waits for promotion. Undefined if that update is not judged at all. */
+export function judgeAnswers(
+  view: StoreView,
+  service: Service,
+  source: AnswerSource,
+  nowMs: number,
+): AnswerVerdict | undefined {
+  const oldVersions = isJudged(view, service) ? oldVersionsOf(service) : [];
+  if (oldVersions.length === 0) return undefined;
+  const samples = source.answersOf(service.id).toSorted((a, b) => a.atMs - b.atMs);
+  const old = samples.filter(({ specVersion, count }) => count > 0 && oldVersions.includes(specVersion));
+  const lastOldMs = old.at(-1)?.atMs ?? -Infinity;
+  const startedAtMs = service.updateStatus?.startedAtMs ?? nowMs;
+  const isInMaintenance = view.get('maintenance', stackOfSpec(service.spec) ?? '') !== undefined;
+  if (lastOldMs < startedAtMs - BASELINE_MS || isInMaintenance) return PASSING;
+
+  const running = view.tasksOfService(service.id).filter((task) => isUp(view, task));
+  const tasks = running.filter(({ specVersion }) => specVersion === service.specVersion);
+  const taskRate = goodAnswersPerMs(samples, lastOldMs) / Math.max(1, running.length);
+  const paths = failedPathsOf(service, source, samples);
+  const known = new Set(oldVersions.flatMap((one) => source.failedPathsOf(service.id, one)).map(({ path }) => path));
+  const knownFailureCounts = paths.filter(({ path }) => known.has(path)).map(({ count }) => count);
+  const maxErrorRatio = service.spec.update?.maxErrorRatio ?? DEFAULT_MAX_ERROR_RATIO;
+  const earliestMs = Math.max(attemptStartedAtMs(service.updateStatus), samples[0]?.atMs ?? 0);
+  const evidenceFrom = (startOf: (task: Task) => number): AnswerEvidence => {
+    const starts = new Map(tasks.map((task) => [task.id, Math.max(earliestMs, startOf(task))]));
+    const fresh = samples.filter(({ taskId, atMs }) => atMs > (starts.get(taskId) ?? Infinity));
+    const endMs = fresh.at(-1)?.atMs ?? 0;
+    const servedMs = [...starts.values()].reduce((sum, startMs) => sum + Math.max(0, endMs - startMs), 0);
+    return { old, fresh, expectedCount: taskRate * servedMs, knownFailureCounts, maxErrorRatio };
+  };
+
+  const whole = evidenceFrom(servingSinceMs);
+  if (!whole.fresh.some(({ atMs, failedCount }) => failedCount > 0 && nowMs - atMs <= LASTING_MS)) return PASSING;
+  const calmAtMs = disturbedUntilMs(view, service, Math.min(startedAtMs, lastOldMs) - BASELINE_MS);
+  const counted = evidenceFrom((task) => Math.max(servingSinceMs(task) + WARM_UP_MS, calmAtMs));
+  // Good answers that have just come back end a long warm-up, even if one client's failures outnumber them.
+  const present = {
+    ...evidenceFrom((task) => Math.max(servingSinceMs(task), nowMs - PRESENT_MS)),
+    knownFailureCounts: [],
+  };
+  const isWorse = compareAnswers(counted) === 'worse' && compareAnswers(present) !== 'no-worse';
+  if (isWorse && haveLasted(view, counted.fresh)) return toFailed(counted, paths);
+
+  const lastStartMs = latest(tasks, servingSinceMs);
+  const countsFromMs = Math.max(lastStartMs + WARM_UP_MS, calmAtMs === Infinity ? 0 : calmAtMs);
+  const mayWait = nowMs < Math.min(countsFromMs + HOLD_MS, lastStartMs + HOLD_MS_MAX);
+  return mayWait && compareAnswers(whole) !== 'no-worse' ? { kind: 'suspect' } : PASSING;
+}
+
+function isJudged(view: StoreView, { spec, history, updateStatus }: Service): boolean {
+  if (routesOf(spec).length === 0 || featureLevelOf(view.cluster()) < LEVEL_OF_TRAFFIC) return false;
+  if (updateStatus?.state === 'rollback-started' || history?.rolledBackTo !== undefined) return false;
+  return spec.update?.failureAction !== 'continue' && spec.update?.maxErrorRatio !== 1;
+}
+
+/**
+ * The spec versions that the update replaces: the last good one, under all its numbers, and the unfinished ones since.
+ * None if the update only restarts or moves that version, or returns to it.
+ */
+function oldVersionsOf(service: Service): readonly number[] {
+  const target = rollbackTarget(service, { replacesTasks: true });
+  if (target === undefined) return [];
+  const { task } = target.spec;
+  const isSameCode = ({ spec }: Pick<Service, 'spec'>): boolean =>
+    sameApartFromPlacement({ ...spec.task, forceUpdate: task.forceUpdate }, task);
+  if (isSameCode(service)) return [];
+  return formerVersions(service)
+    .filter((one) => one.specVersion !== service.specVersion && (one.version >= target.version || isSameCode(one)))
+    .map(({ specVersion }) => specVersion);
+}
+
+/** The current version's, most frequent first, with counts that add up to its failures in `samples`. */
+function failedPathsOf(
+  { id, specVersion }: Service,
+  source: AnswerSource,
+  samples: readonly AnswerSample[],
+): readonly PathCount[] {
+  const paths = source.failedPathsOf(id, specVersion).toSorted((a, b) => b.count - a.count);
+  const { failedCount } = sumOf(samples.filter((one) => one.specVersion === specVersion));
+  const namedCount = paths.reduce((sum, { count }) => sum + count, 0);
+  return paths.map(({ path, count }) => ({ path, count: (count * failedCount) / namedCount }));
+}
+
+function goodAnswersPerMs(samples: readonly AnswerSample[], untilMs: number): number {
+  const sinceMs = Math.max(untilMs - BASELINE_MS, samples[0]?.atMs ?? 0);
+  const { count, failedCount } = sumOf(samples.filter(({ atMs }) => atMs >= sinceMs && atMs <= untilMs));
+  return (count - failedCount) / Math.max(BASELINE_MS_MIN, untilMs - sinceMs);
+}
+
+/** Errors must also outlast the time in which a database's lost node still counts as ready. */
+function haveLasted(view: StoreView, samples: readonly AnswerSample[]): boolean {
+  const failing = samples.filter(({ failedCount }) => failedCount > 0);
+  const spanMs = (failing.at(-1)?.atMs ?? 0) - (failing[0]?.atMs ?? 0);
+  return spanMs >= Math.max(LASTING_MS, view.cluster()?.spec.nodeDownGraceMs ?? 0);
+}
+
+function toFailed({ old, fresh }: AnswerEvidence, paths: readonly PathCount[]): AnswerVerdict {
+  const [before, after] = [sumOf(old), sumOf(fresh)];
+  const reason =
+    `due to 5xx answers to ${after.failedCount} of ${after.count} requests, ` +
+    `against ${before.failedCount} of ${before.count} for the previous version`;
+  const shown = paths.slice(0, PATHS_MAX).map(({ path }) => path.slice(0, PATH_LENGTH_MAX));
+  return { kind: 'failed', reason, paths: shown };
+}

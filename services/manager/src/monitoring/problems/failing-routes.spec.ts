@@ -1,0 +1,90 @@
+import { EMPTY_META, STACK_LABEL } from '@skep/objects';
+import { aCluster, aNode, aService, aTask } from '@skep/objects/testing';
+import { LEVEL_OF_TRAFFIC, Store } from '@skep/store';
+import { expect, it } from 'vitest';
+import { failingRoutesRecorder } from './failing-routes.ts';
+import { computeProblems } from './problems.ts';
+
+const FAILING = { requestCount: 2, serverErrorCount: 2 };
+const GOOD = { requestCount: 2 };
+
+function aSite(featureLevel = LEVEL_OF_TRAFFIC) {
+  const store = new Store();
+  let [nowMs, index, seconds, recorder] = [0, 0, [], undefined];
+  const apply = (change) => store.apply((index += 1), { preconditions: [], ...change, atMs: nowMs });
+  const create = (kind, object) =>
+    apply({ actions: [{ action: 'create', kind, object: { meta: EMPTY_META, ...object } }] });
+  const annotations = { name: 'shop_web', labels: { [STACK_LABEL]: 'shop' } };
+  const service = aService({ spec: { annotations, routes: { items: [{ host: 'shop.test', path: '', port: 80 }] } } });
+  const node = aNode();
+  create('cluster', { ...aCluster(), featureLevel, proxy: { enabled: true, constraints: [] } });
+  create('node', node);
+  create('service', service);
+  create(
+    'task',
+    aTask({ serviceId: service.id, nodeId: node.id, spec: service.spec.task, status: { state: 'running' } }),
+  );
+  nowMs = 3_600_000;
+  const routeCounts = (_, windowMs) => {
+    const sum = (key) => [key, seconds.slice(-windowMs / 1_000).reduce((all, one) => all + (one[key] ?? 0), 0)];
+    return Object.fromEntries(['requestCount', 'serverErrorCount', 'deflectedCount'].map(sum));
+  };
+  const elect = () => {
+    [seconds, recorder] = [[], failingRoutesRecorder({ routeCounts })];
+  };
+  elect();
+  /** Returns the routes' problems after that many seconds of these answers. */
+  const pass = (count, answers = {}) => {
+    for (let second = 0; second < count; second += 1) {
+      nowMs += 1_000;
+      seconds.push(answers);
+      recorder.compute(store, service.id, nowMs).changes.forEach(apply);
+    }
+    return computeProblems(store, { hasLeader: true, members: [] }, nowMs).filter(({ kind }) => kind === 'route');
+  };
+  return { create, elect, pass, writeCount: () => index };
+}
+
+it('reports a minute of errors with one write, names the release before, and ends with them', () => {
+  const { create, pass, writeCount } = aSite();
+  create('revision', { id: 'shop/6', stack: 'shop', number: 6, cause: 'deploy', state: 'succeeded', fileIds: [] });
+  const before = writeCount();
+  expect(pass(59, FAILING)).toEqual([]);
+  expect(pass(200, FAILING)).toMatchObject([
+    {
+      title: 'shop_web mostly answers 5xx on shop.test',
+      reason: expect.stringMatching(/^120 of 120 requests failed .* just after revision 6 of shop\.$/),
+      command: 'swarmctl route errors shop.test',
+    },
+  ]);
+  expect(writeCount()).toBe(before + 1);
+  expect(pass(15, GOOD)).toEqual([]);
+});
+
+it.each([
+  [3_500_000, /just after the restore of volume shop_data\.$/],
+  [1_000_000, /UTC\.$/],
+])('names a restore at %d only if it is recent, and counts no redirects', (startedAtMs, reason) => {
+  const { create, pass } = aSite();
+  const items = [{ kind: 'restore', error: '', startedAtMs, volumes: [], parameters: {} }];
+  create('pin', { id: 'shop_data', stack: 'shop', nodeId: '', history: { items } });
+  expect(pass(65, { ...FAILING, requestCount: 4, deflectedCount: 2 })[0].reason).toMatch(reason);
+});
+
+it('outlasts a change of leader, but not three minutes of silence', () => {
+  const { elect, pass } = aSite();
+  pass(65, FAILING);
+  elect();
+  expect(pass(170)).toHaveLength(1);
+  expect(pass(15)).toEqual([]);
+});
+
+it('ignores a burst, a minority of errors, maintenance and an older cluster', () => {
+  const { create, pass } = aSite();
+  const some = { requestCount: 3, serverErrorCount: 1 };
+  expect(pass(90, some)).toEqual([]);
+  expect(pass(10, { requestCount: 500, serverErrorCount: 500 })).toEqual([]);
+  create('maintenance', { id: 'shop' });
+  expect(pass(90, FAILING)).toEqual([]);
+  expect(aSite(LEVEL_OF_TRAFFIC - 1).pass(90, FAILING)).toEqual([]);
+});

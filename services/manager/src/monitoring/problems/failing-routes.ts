@@ -1,0 +1,124 @@
+// Records on a service that its routes mostly answer 5xx. Only the leader has the figures, but every manager lists
+// problems. The record is written when the routes begin or cease to fail, and not for each count.
+import type { FailingRoutes, Service } from '@skep/contracts';
+import { deepEqual, routeNameOf, routesOf, stackOfSpec } from '@skep/objects';
+import { type AnswerCounts, historyOf, isUp, pinsOf, sumOf } from '@skep/orchestration';
+import { featureLevelOf, LEVEL_OF_TRAFFIC, type StoreView, updateOf } from '@skep/store';
+import { revisionsOf } from '../../orchestration/revisions/revision-history.ts';
+import type { KeyedDecision } from '../../state/reconcile/keyed-controller.ts';
+import type { TrafficBoard } from '../traffic/traffic-board.ts';
+
+const CHECK_PERIOD_MS = 5_000;
+const MINUTE_MS = 60_000;
+/** Fewer failures in a minute may be one visitor who reloads a page. */
+const FAILURES_MIN = 10;
+/** This many answers within this time, and no failure, end the problem. */
+const RECOVERY = { count: 5, windowMs: 15_000 };
+/** So does this long without requests or figures. */
+const SILENCE_MS = 180_000;
+/** How long before the errors a release or restore is worth naming. */
+const JUST_BEFORE_MS = 15 * 60_000;
+
+type Traffic = Pick<TrafficBoard, 'routeCounts'>;
+/** A route's answers in the latest window, without the proxy's own redirects and refusals. */
+type Counter = (windowMs: number) => AnswerCounts;
+
+export function failingRoutesRecorder(traffic: Traffic): KeyedDecision {
+  let startedAtMs: number | undefined;
+  return {
+    name: 'failing-routes',
+    hasIndependentKeys: true,
+    keysOf: ({ kind, object }) => (kind === 'service' ? [object.id] : []),
+    allKeys: (view) => view.list('service').map(({ id }) => id),
+    compute: (view, serviceId, nowMs) => {
+      startedAtMs = Math.min(nowMs, startedAtMs ?? nowMs);
+      const service = view.get('service', serviceId);
+      if (service === undefined) return { changes: [] };
+      const { failingRoutes: before, ...rest } = service;
+      const failingRoutes = computeFailingRoutes(view, service, traffic, { nowMs, watchedMs: nowMs - startedAtMs });
+      const after = { ...rest, ...(failingRoutes && { failingRoutes }) };
+      return {
+        changes: failingRoutes === before ? [] : [updateOf('service', after)],
+        ...(routesOf(service.spec).length > 0 && { requeueAtMs: nowMs + CHECK_PERIOD_MS }),
+      };
+    },
+  };
+}
+
+/** Returns the stored record itself while that holds. */
+function computeFailingRoutes(
+  view: StoreView,
+  service: Service,
+  traffic: Traffic,
+  { nowMs, watchedMs }: { readonly nowMs: number; readonly watchedMs: number },
+): FailingRoutes | undefined {
+  const { id: serviceId, spec, failingRoutes: stored } = service;
+  if (featureLevelOf(view.cluster()) < LEVEL_OF_TRAFFIC) return undefined;
+  if (view.get('maintenance', stackOfSpec(spec) ?? '') !== undefined) return undefined;
+  const countOf = (route: string, windowMs: number): AnswerCounts => {
+    const counts = traffic.routeCounts({ route, serviceId }, windowMs);
+    const { requestCount = 0, deflectedCount = 0, serverErrorCount = 0 } = counts ?? {};
+    return { count: requestCount - deflectedCount, failedCount: serverErrorCount };
+  };
+  // An outage is a problem already, and the proxy's 503s during it must not start another one when it ends.
+  const hasServed = (): boolean =>
+    view
+      .tasksOfService(serviceId)
+      .some((task) => isUp(view, task) && nowMs - (task.status.runningSinceMs ?? 0) >= MINUTE_MS / 2);
+  const names = routesOf(spec)
+    .map(routeNameOf)
+    .filter((name) => {
+      const count: Counter = (windowMs) => countOf(name, windowMs);
+      const hasFailed = stored?.names.includes(name) === true || (hasFailedForAMinute(count) && hasServed());
+      return hasFailed && !hasRecovered(count, watchedMs);
+    });
+  if (names.length === 0) return undefined;
+  if (deepEqual(names, stored?.names)) return stored;
+  const { count: requestCount, failedCount } = sumOf(names.map((name) => countOf(name, MINUTE_MS)));
+  const sinceAtMs = nowMs - MINUTE_MS;
+  // The errors may have begun as late as the middle of the minute's first half.
+  const precededBy = stored?.precededBy ?? findPrecedingChange(view, service, sinceAtMs + MINUTE_MS / 4);
+  return { names, sinceAtMs, requestCount, failedCount, precededBy };
+}
+
+/** Each half of the minute counts by itself, so that one burst is not enough. */
+function hasFailedForAMinute(count: Counter): boolean {
+  const minute = count(MINUTE_MS);
+  if (minute.failedCount < FAILURES_MIN) return false;
+  const late = count(MINUTE_MS / 2);
+  const early = { count: minute.count - late.count, failedCount: minute.failedCount - late.failedCount };
+  return mostlyFail(early) && mostlyFail(late) && count(1.5 * MINUTE_MS).failedCount > minute.failedCount;
+}
+
+/** A new leader has no figures at first, which is no recovery. */
+function hasRecovered(count: Counter, watchedMs: number): boolean {
+  const [latest, minute] = [count(RECOVERY.windowMs), count(MINUTE_MS)];
+  if (latest.count >= RECOVERY.count && latest.failedCount === 0) return true;
+  if (minute.count > 0) return watchedMs >= MINUTE_MS && !mostlyFail(minute);
+  return watchedMs >= SILENCE_MS && count(SILENCE_MS).failedCount === 0;
+}
+
+function mostlyFail({ count, failedCount }: AnswerCounts): boolean {
+  return failedCount > count / 2;
+}
+
+function findPrecedingChange(view: StoreView, service: Service, errorsAtMs: number): string {
+  const stack = stackOfSpec(service.spec);
+  const revisions = revisionsOf(view, stack ?? '').filter(({ cause }) => cause !== 'found');
+  const { version, sinceAtMs } = historyOf(service);
+  const isReleased = revisions.some(({ meta }) => meta.createdAtMs <= sinceAtMs && sinceAtMs <= meta.updatedAtMs);
+  const own = new Set(view.tasksOfService(service.id).flatMap((task) => pinsOf(view, task)));
+  const pins = view.list('pin').filter((pin) => own.has(pin) || (stack !== undefined && pin.stack === stack));
+  const changes = [
+    ...revisions.map(({ number, meta }) => ({ atMs: meta.createdAtMs, text: `revision ${number} of ${stack}` })),
+    ...(isReleased ? [] : [{ atMs: sinceAtMs, text: `version ${version} of the service` }]),
+    ...pins.flatMap(({ id, operation, history }) =>
+      [operation ?? [], history?.items ?? []]
+        .flat()
+        .filter(({ kind, error }) => kind === 'restore' && error === '')
+        .map(({ startedAtMs, stoppedAtMs: atMs = startedAtMs }) => ({ atMs, text: `the restore of volume ${id}` })),
+    ),
+  ];
+  const before = changes.filter(({ atMs }) => atMs <= errorsAtMs && errorsAtMs - atMs <= JUST_BEFORE_MS);
+  return before.sort((a, b) => b.atMs - a.atMs)[0]?.text ?? '';
+}
