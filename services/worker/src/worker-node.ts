@@ -176,7 +176,8 @@ export class WorkerNode implements Runnable {
     const place = { nodeAddress: address.local, translatedAddress, nodeId, ranges };
     const descriptionChanged = new WakeSignal(clock);
     const onProblemChange = (): void => descriptionChanged.raise();
-    const proxy = createProxy(this.parts, { registry: metrics.registry, onProblemChange, signal });
+    const onTraffic: NodeProxyOptions['onTraffic'] = (report) => agent.usage.noteTraffic(report);
+    const proxy = createProxy(this.parts, { registry: metrics.registry, onProblemChange, onTraffic, signal });
     const network = createNetworkAgent({ ...this.parts, proxy }, place, this.names, this.commands);
     network.encryption.onDescription(() => descriptionChanged.raise());
     network.onEncryptionProgress(() => descriptionChanged.raise());
@@ -547,7 +548,7 @@ function machineDescriber(parts: {
 /** The node's HAProxy. Its run directory is named after the worker's socket: by default /run/skep/worker-proxy. */
 export function createProxy(
   { settings, state, clock, logger }: Pick<WorkerNodeDependencies, 'settings' | 'state' | 'clock' | 'logger'>,
-  options: Pick<NodeProxyOptions, 'registry' | 'onProblemChange' | 'signal'>,
+  options: Pick<NodeProxyOptions, 'registry' | 'onProblemChange' | 'onTraffic' | 'signal'>,
 ): NodeProxy {
   const commands = new ProcessCommandRunner();
   return createNodeProxy({

@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import type { UsageGrouping, UsageRow, WatchUsageRequest } from '@skep/contracts';
+import type { TrafficRow, UsageRow, WatchUsageRequest } from '@skep/contracts';
 import { READ, readPages } from '@skep/deploy/control';
 import type { Command } from 'commander';
 import { CliError, failedWith } from '../cli/cli-error.ts';
@@ -9,6 +9,7 @@ import { type Connection, withConnection } from '../client/connection.ts';
 import { addHostFlag, addressFor } from '../client/host-flag.ts';
 import { resolveServices } from '../client/service-reference.ts';
 import { checkListFormat, LIST_FORMATS, type Listing, printListing, truncate } from '../output/formatting/format.ts';
+import { trafficListing } from '../output/services/traffic-listing.ts';
 import { usageListing } from '../output/services/usage-listing.ts';
 import { repeatable } from '../spec/service-flags.ts';
 
@@ -24,16 +25,23 @@ interface Frame {
   readonly warnings: readonly string[];
 }
 
-const GROUPINGS: readonly UsageGrouping[] = ['service', 'task', 'node'];
+interface FrameSource {
+  readonly read: () => AsyncGenerator<Frame>;
+  readonly empty: Listing;
+}
+
+const GROUPINGS = ['service', 'task', 'node', 'route'] as const;
 const RECONNECT_PERIOD_MS = 1_000;
 const DEFAULT_TERMINAL_ROWS = 24;
 
 const HELP = `
 A CPU usage of 100% is one core. A dash means that a figure is unknown. A node's row is the sum of its tasks.
+A route's row covers the last minute on all nodes. Its times end at the headers of a task's response.
 
 Examples:
   swarmctl stats                             all services, until Ctrl-C
   swarmctl stats --by task web               each task of one service
+  swarmctl stats --by route                  requests, errors and response times
   swarmctl stats --node w1                   the services on one node
   swarmctl stats --by node --no-stream --format json`;
 
@@ -41,9 +49,9 @@ Examples:
 export function addStats(program: Command, terminal: Terminal): void {
   const command = program
     .command('stats')
-    .description('Show live CPU, memory and network usage')
+    .description('Show live CPU, memory and network usage, or the traffic of routes')
     .argument('[service...]', 'Only count the tasks of these services')
-    .option('--by <grouping>', 'One row for each service (default), task or node')
+    .option('--by <grouping>', 'One row for each service (default), task, node or route')
     .addOption(repeatable('--node <node>', 'Only count the tasks on this node'))
     .option('--no-stream', 'Print the usage once and exit')
     .option('--format <format>', LIST_FORMATS)
@@ -53,7 +61,11 @@ export function addStats(program: Command, terminal: Terminal): void {
     checkListFormat(flags);
     const grouping = GROUPINGS.find((known) => known === (flags.by ?? 'service'));
     if (grouping === undefined) {
-      throw new CliError('usage', `Invalid value "${flags.by}" for --by. Expected service, task or node.`);
+      throw new CliError('usage', `Invalid value "${flags.by}" for --by. Expected service, task, node or route.`);
+    }
+    const nodes = flags.node ?? [];
+    if (grouping === 'route' && nodes.length > 0) {
+      throw new CliError('usage', 'The figures of a route are for all nodes together. Leave out --node.');
     }
     const endpoint = addressFor(command, terminal);
     if (endpoint.onStaleRead !== undefined) {
@@ -63,9 +75,15 @@ export function addStats(program: Command, terminal: Terminal): void {
     await withConnection(endpoint, (connection) =>
       terminal.interruptible(async (signal) => {
         const services = await resolveServices(connection.control, given, terminal);
-        const request = { grouping, services, nodes: flags.node ?? [] };
+        const source: FrameSource =
+          grouping === 'route'
+            ? { read: () => readTraffic(connection, services, signal), empty: trafficListing([]) }
+            : {
+                read: () => readUsage(connection, { grouping, services, nodes }, signal),
+                empty: usageListing([], grouping, new Map()),
+              };
         const print = framePrinter(terminal, flags);
-        for await (const frame of followFrames(connection, request, signal)) {
+        for await (const frame of followFrames(source, signal)) {
           print(frame);
           if (!flags.stream) return;
         }
@@ -75,15 +93,11 @@ export function addStats(program: Command, terminal: Terminal): void {
 }
 
 /** Until the signal aborts. Once it has begun, it reconnects when the leader is lost, and says so in an empty frame. */
-async function* followFrames(
-  connection: Connection,
-  request: WatchUsageRequest,
-  signal: AbortSignal,
-): AsyncGenerator<Frame> {
+async function* followFrames({ read, empty }: FrameSource, signal: AbortSignal): AsyncGenerator<Frame> {
   let state: 'new' | 'live' | 'lost' = 'new';
   while (!signal.aborted) {
     try {
-      for await (const frame of readFrames(connection, request, signal)) {
+      for await (const frame of read()) {
         state = 'live';
         yield frame;
       }
@@ -91,14 +105,26 @@ async function* followFrames(
       if (signal.aborted) return;
       if (state === 'new' || !(failedWith(error, 'unavailable') || failedWith(error, 'deadline-exceeded'))) throw error;
       const warnings = ['The connection to the leader was lost. Reconnecting.'];
-      if (state === 'live') yield { listing: usageListing([], request.grouping, new Map()), warnings };
+      if (state === 'live') yield { listing: empty, warnings };
       state = 'lost';
     }
     await delay(RECONNECT_PERIOD_MS, undefined, { signal }).catch(() => undefined);
   }
 }
 
-async function* readFrames(
+async function* readTraffic(
+  { traffic }: Connection,
+  services: readonly string[],
+  signal: AbortSignal,
+): AsyncGenerator<Frame> {
+  const rows: TrafficRow[] = [];
+  for await (const { rows: part, continues, warnings } of traffic.watchTraffic({ services }, { signal })) {
+    rows.push(...part);
+    if (continues !== true) yield { listing: trafficListing(rows.splice(0)), warnings };
+  }
+}
+
+async function* readUsage(
   { usage, control }: Connection,
   request: WatchUsageRequest,
   signal: AbortSignal,

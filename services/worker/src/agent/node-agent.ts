@@ -69,7 +69,7 @@ export interface NodeAgentDependencies
 /** The parts of a worker that obey the managers, ready to run. They stand and fall together. */
 export interface NodeAgent {
   readonly tasks: TaskExecutor;
-  readonly usage: Pick<UsageMeter, 'measureAll'>;
+  readonly usage: Pick<UsageMeter, 'measureAll' | 'noteTraffic'>;
   readonly runnables: readonly Runnable[];
   readonly stops: Pick<StopAnnouncer, 'announce'>;
   readonly hasSession: () => boolean;

@@ -61,14 +61,23 @@ export class HaproxyDriver implements NodeProxy {
 
   private async supervise(): Promise<void> {
     const { clock, logger, signal } = this.options;
-    const repair = async (): Promise<void> => {
+    const check = async (): Promise<void> => {
       if (this.failures > 0 || (this.plan !== undefined && (await this.instance.needsRepair()))) await this.reconcile();
+      await this.reportTraffic();
     };
     while (!signal.aborted) {
       await clock.sleep(backOffMs(this.failures + 1, CHECK_PERIOD_MS, RETRY_PERIOD_MAX_MS), signal);
-      await this.turn.hold(signal, repair).catch((error: unknown) => {
+      await this.turn.hold(signal, check).catch((error: unknown) => {
         if (!signal.aborted) logger.warn('proxy.check-failed', { error: messageOf(error) });
       });
+    }
+  }
+
+  private async reportTraffic(): Promise<void> {
+    try {
+      for (const report of await this.instance.measureTraffic()) this.options.onTraffic?.(report);
+    } catch (error) {
+      this.options.logger.debug('proxy.sample-failed', { error: messageOf(error) });
     }
   }
 

@@ -2,8 +2,10 @@ import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { createSelfSigned } from '@skep/adapter-x509';
 import { messageOf } from '@skep/base';
+import type { TrafficReport } from '@skep/contracts';
 import { HAPROXY_REMEDY } from '@skep/objects';
 import { AccessLog } from './access-log.ts';
+import { AnswerReader, type AnswerSink } from './answer-reader.ts';
 import type { CheckedPlan } from './checked-plan.ts';
 import { findUser, HaproxyMaster } from './haproxy-master.ts';
 import { isOutdated } from './haproxy-process.ts';
@@ -19,9 +21,17 @@ import { ADMIN_SOCKET, type Machine, renderFiles, renderSetup, type Setup } from
 import type { CountedProcess, RouteMetrics } from './route-metrics.ts';
 import { computeCommands } from './runtime-commands.ts';
 import { SlotOwners } from './slot-owners.ts';
+import { TrafficTally } from './traffic-tally.ts';
 
 /** Beyond this many old processes, the one with the fewest requests is ended with its connections. */
 const OLD_PROCESSES_MAX = 16;
+
+/** One measurement in so many reads all counters, and asks the old processes, which have few answers left to give. */
+const FULL_READ_INTERVAL = 60;
+
+interface Counted extends CountedProcess {
+  readonly answers: AnswerReader;
+}
 
 interface Running {
   readonly pid: number;
@@ -37,7 +47,9 @@ export class HaproxyInstance {
   private readonly accessLog: AccessLog;
   private readonly owners: SlotOwners;
   private readonly logins: LoginProcesses;
-  private readonly counted = new Map<number, CountedProcess>();
+  private readonly counted = new Map<number, Counted>();
+  private readonly tally: TrafficTally;
+  private measurementCount = 0;
   /** Undefined while it is unknown what HAProxy serves: in a new worker, and after a failure. */
   private running: Running | undefined;
   /** The certificates that HAProxy has loaded, and those that it has refused, by host. */
@@ -49,6 +61,7 @@ export class HaproxyInstance {
     this.options = options;
     this.files = files;
     this.metrics = metrics;
+    this.tally = new TrafficTally(options.clock);
     this.master = new HaproxyMaster(options);
     this.accessLog = new AccessLog(options);
     this.owners = new SlotOwners(options.runDirectory);
@@ -68,9 +81,9 @@ export class HaproxyInstance {
     this.running = undefined;
     const running = (before && (await this.change(before, plan))) ?? (await this.load(plan));
     this.accepted = running.setup.certificates;
-    const counters = this.counted.get(running.pid)?.counters ?? new Map<string, number>();
-    this.counted.set(running.pid, { pools: running.setup.pools, counters });
-    await this.owners.record(running.pid, running.setup.pools);
+    const { pools } = running.setup;
+    this.counted.set(running.pid, { ...(this.counted.get(running.pid) ?? this.startCounting(pools)), pools });
+    await this.owners.record(running.pid, pools);
     await this.endRequestsTo(plan.lostEndpoints);
     const loginProblems = await this.logins.start(plan, running.setup.machine);
     await this.logins.stopUnwanted();
@@ -106,7 +119,42 @@ export class HaproxyInstance {
     if (this.counted.size === 0) return;
     const { current = 0, old } = await this.master.processes();
     this.keepOnly([current, ...old]);
-    for (const [pid, process] of this.counted) await this.metrics.sample(process, (line) => this.master.ask(pid, line));
+    for (const [pid, process] of this.counted) await this.sample(process, (line) => this.master.ask(pid, line));
+  }
+
+  /** The reports that are due to the leader. There are none while it is unknown what HAProxy answers. */
+  async measureTraffic(): Promise<readonly TrafficReport[]> {
+    if (this.counted.size === 0) return [];
+    const pid = this.running?.pid ?? (await this.master.processes()).current;
+    const current = this.counted.get(pid ?? 0);
+    if (current === undefined) return [];
+    this.measurementCount += 1;
+    const extent = this.measurementCount % FULL_READ_INTERVAL === 0 ? 'all' : 'recent';
+    await HaproxySession.use(this.adminSocket, (session) => current.answers.read((line) => session.ask(line), extent));
+    for (const old of extent === 'all' ? (await this.master.processes()).old : []) {
+      await this.counted.get(old)?.answers.read((line) => this.master.ask(old, line), 'recent');
+    }
+    return this.tally.take();
+  }
+
+  private startCounting(pools: readonly Pool[]): Counted {
+    const { tally, metrics } = this;
+    const sink: AnswerSink = {
+      addAnswers: (source, statusClass, count) => tally.addAnswers(source, statusClass, count),
+      addFailure: (source, failure) => tally.addFailure(source, failure),
+      addTimes: (source, ms, count) => {
+        tally.addTimes(source, ms, count);
+        metrics.addTimes(source.route, ms, count);
+      },
+    };
+    const answers = new AnswerReader(sink, this.options.clock);
+    answers.follow(pools);
+    return { pools, counters: new Map(), answers };
+  }
+
+  private async sample(process: Counted, ask: (line: string) => Promise<string>): Promise<void> {
+    await process.answers.read(ask, 'recent');
+    await this.metrics.sample(process, ask);
   }
 
   /** Undefined if it takes a reload. */
@@ -119,6 +167,8 @@ export class HaproxyInstance {
         if (setup?.fixed !== before.fixed) return undefined;
         const counted = this.counted.get(running.pid);
         const isGivenUp = ({ route }: Pool, index: number): boolean => !!route && !setup.pools[index]?.route;
+        await counted?.answers.read((line) => session.ask(line), 'recent');
+        counted?.answers.follow(setup.pools);
         await session.run(computeCommands(before, setup));
         // So that a pool's next route does not inherit its counts.
         if (counted && before.pools.some(isGivenUp)) await this.metrics.sample(counted, (line) => session.ask(line));
@@ -182,7 +232,7 @@ export class HaproxyInstance {
     if (counted === undefined) return await this.master.reload();
     return await HaproxySession.use(this.adminSocket, async (session) => {
       const pid = await this.master.reload();
-      await this.metrics.sample(counted, (line) => session.ask(line)).catch(() => {});
+      await this.sample(counted, (line) => session.ask(line)).catch(() => {});
       return pid;
     });
   }

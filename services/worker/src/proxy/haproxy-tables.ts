@@ -1,4 +1,5 @@
 import { poolOf, sectionsOf } from './pools.ts';
+import { REPEAT_SERVER } from './render-common.ts';
 
 /** Reads the answer to "show stat": one record for each row, with the named columns. */
 export function parseStatistics<Column extends string>(
@@ -35,13 +36,53 @@ export async function askBusySlots(
   return busy;
 }
 
-/** Reads the answer to "show table" for the table of response times. */
-export function parseLatencies(answer: string): { pool: string; ms: number; count: number }[] {
-  return [...answer.matchAll(/ key=(\w+):(-?\d+) .* http_req_cnt=(\d+)/g)].map(([, pool = '', ms, count]) => ({
-    pool,
-    ms: Number(ms),
-    count: Number(count),
-  }));
+/** Reads "show table" for ANSWERS_TABLE: the listed counts by key, and how many entries the whole table has. */
+export function parseAnswerCounts(answer: string): { counts: [string, number][]; entryCount: number } {
+  const entryCount = /^# table: .* used:(\d+)/.exec(answer)?.[1];
+  if (entryCount === undefined) throw new Error(`HAProxy listed no counts: ${answer.slice(0, 200).trim()}`);
+  return { counts: countsIn(answer, / key=(\S+) .* http_req_cnt=(\d+)/g), entryCount: Number(entryCount) };
+}
+
+/** Reads "show table" for POOLS_TABLE. */
+export function parseUnansweredCounts(answer: string): Map<string, number> {
+  return new Map(countsIn(answer, / key=(\S+) .* gpc1=(\d+)/g));
+}
+
+function countsIn(answer: string, entry: RegExp): [string, number][] {
+  return Array.from(answer.matchAll(entry), (match) => [match[1] ?? '', Number(match[2])]);
+}
+
+export interface FailureLine {
+  readonly pool: string;
+  readonly slot: string;
+  /** If so, the path is the one that the task got. */
+  readonly isRepeat: boolean;
+  readonly status: number;
+  /** The pool's count of unanswered requests, with this one. 0 if the task has answered. */
+  readonly unansweredCount: number;
+  readonly method: string;
+  /** One character for each byte. */
+  readonly path: string;
+}
+
+/** Six fields of the syslog header, and then FAILURE_FORMAT. */
+const FAILURE = /^(?:\S+ ){6}failed \d+ (\w+) (\w+) (\S+) (5\d\d) (\S+) (-|\d+) ((?:[0-9A-F]{2})+) (\S+)/;
+
+/** Reads lines of FAILURES_RING. It also has requests that were not counted as 5xx, which are left out. */
+export function parseFailures(lines: readonly string[]): FailureLine[] {
+  return lines.flatMap((line) => {
+    const [, frontend, section = '', slot = '', status, answer, count, hex = '', method] = FAILURE.exec(line) ?? [];
+    if (method === undefined || slot === REPEAT_SERVER || (answer === '-' && count === '-')) return [];
+    return {
+      pool: poolOf(section),
+      slot,
+      isRepeat: frontend === 'repeat',
+      status: Number(status),
+      unansweredCount: Number(count) || 0,
+      method,
+      path: Buffer.from(hex, 'hex').toString('latin1'),
+    };
+  });
 }
 
 /** Reads the answer to "show sess": the "POOL/SLOT" of each request. Some versions hide an old process's statistics. */

@@ -1,5 +1,6 @@
 import type { IprouteHost } from '@skep/adapter-iproute';
 import type { Registry } from '@skep/adapter-prometheus';
+import type { TrafficReport } from '@skep/contracts';
 import type { Clock, CommandRunner, Logger } from '@skep/ports';
 
 export interface NodeProxyOptions {
@@ -15,6 +16,8 @@ export interface NodeProxyOptions {
   readonly logger: Logger;
   /** Receives the metrics of routes. */
   readonly registry?: Registry | undefined;
+  /** Receives what HAProxy has answered, for the leader. */
+  readonly onTraffic?: ((report: TrafficReport) => void) | undefined;
   /** Called when `problem` changes, also between calls of `apply`. */
   readonly onProblemChange?: (() => void) | undefined;
   /** Ends the supervision of HAProxy, which keeps running. */

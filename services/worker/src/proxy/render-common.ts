@@ -1,6 +1,9 @@
 /** The empty directory to which the processes that carry traffic are confined. It has the sockets between them. */
 export const JAIL = 'jail';
 
+/** The first server of each twin, which leads to the frontend "repeat" of the current process. */
+export const REPEAT_SERVER = 'repeat';
+
 export function section(head: string, lines: readonly string[]): string {
   return `${head}\n${lines.map((line) => `  ${line}\n`).join('')}\n`;
 }

@@ -1,12 +1,13 @@
 import { type CheckedPlan, digestOf, type PasswordList, type PoolKind } from './checked-plan.ts';
-import { CONNECT_TIMEOUT, DEFAULTS, fromVersion, JAIL, requestRules, section } from './render-common.ts';
+import { CONNECT_TIMEOUT, DEFAULTS, fromVersion, JAIL, REPEAT_SERVER, requestRules, section } from './render-common.ts';
+import { poolCountRule } from './render-counters.ts';
 import { type Pool, type Slot, slotNameOf, TWIN_SUFFIX } from './pools.ts';
 import { type Exceptions, findExceptions, renderCertificateFiles } from './render-certificates.ts';
 import { CONNECTIONS_MAX, renderFrontends } from './render-frontend.ts';
-import { ASK_FOR_LOGIN, renderLoginProcess } from './render-logins.ts';
+import { LACKS_LOGIN, renderLoginProcess } from './render-logins.ts';
 import { MAP_NAMES, type Maps, renderMaps } from './render-maps.ts';
 import { renderPageFiles } from './render-pages.ts';
-import { IS_STICKY, REPEAT_SERVER, twinLines } from './render-reuse.ts';
+import { IS_STICKY, twinLines } from './render-reuse.ts';
 
 export const CONFIG_FILE = 'haproxy.cfg';
 export const ADMIN_SOCKET = 'admin.sock';
@@ -132,8 +133,9 @@ function renderPool({ name, kind, slots }: Pool): string {
     ...(kind.protocol === 'h2c' ? GRPC_LINES : []),
     ...requestRules([
       'deny if { var(txn.denied) -m found }',
-      ASK_FOR_LOGIN,
+      `auth realm Restricted if ${LACKS_LOGIN}`,
       'redirect location %[var(txn.location)] code 308 if { var(txn.location) -m found }',
+      poolCountRule(name),
       'set-timeout server var(txn.response_ms)',
       'set-timeout tunnel var(txn.idle_ms)',
     ]),
@@ -147,7 +149,7 @@ function renderPool({ name, kind, slots }: Pool): string {
     section(`backend ${name}`, [...rules, ...choice, ...servers(kind.protocol === 'h2c' ? ' max-reuse 0' : '')]) +
     section(`backend ${name}${TWIN_SUFFIX}`, [
       ...rules,
-      ...twinLines(name, kind.protocol),
+      ...twinLines(name, kind),
       ...choice,
       ...servers(` tcp-ut ${CONNECT_TIMEOUT}`),
     ])

@@ -1,23 +1,13 @@
 import { PROXY_HTTP_PORT, PROXY_HTTPS_PORT, ROUTE_DEFAULTS } from '@skep/objects';
 import { type CheckedPlan, passwordListsOf } from './checked-plan.ts';
-import { DEFAULTS, fromVersion, JAIL, requestRules, section } from './render-common.ts';
+import { DEFAULTS, fromVersion, JAIL, REPEAT_SERVER, requestRules, section } from './render-common.ts';
+import { COUNTER_SECTIONS, countingLines, TIMING_LINES } from './render-counters.ts';
 import { CERTIFICATE_LIST } from './render-certificates.ts';
 import { ARRIVAL_LINES, DIRECT_HOP, HOP_RULES, HOP_SOCKET, IS_HOP, RESUMING_RULES, renderHop } from './render-hops.ts';
 import { renderLoginHops } from './render-logins.ts';
 import { fieldOf, PROXY_PROTOCOL_LIST } from './render-maps.ts';
-import { POOL_CHOICE, REPEAT_SERVER, REPEATABLE_RULE, renderRepeats, TURNS_SECTION } from './render-reuse.ts';
+import { POOL_CHOICE, REPEATABLE_RULE, renderRepeats } from './render-reuse.ts';
 import { addressRules, IS_GRPC, isInList, routingRules } from './routing-rules.ts';
-
-/** The stick table that counts responses by "POOL:MILLISECONDS". */
-export const LATENCY_TABLE = 'latency';
-
-/** Up to each limit, a response's time is rounded up to a multiple of the step, which keeps the table small. */
-export const LATENCY_STEPS = [
-  { aboveMs: 10, stepMs: 5 },
-  { aboveMs: 100, stepMs: 50 },
-  { aboveMs: 1_000, stepMs: 500 },
-  { aboveMs: 10_000, stepMs: 10_000 },
-] as const;
 
 const LOG_FORMAT = [
   `%[var(txn.client)] [%tr] %[${fieldOf('name')}] %[var(txn.scheme)] %[var(txn.host),json(utf8s)]`,
@@ -44,6 +34,7 @@ export function renderFrontends(plan: CheckedPlan, hasIpv6: boolean): string {
     bind(PROXY_HTTPS_PORT, ` ssl crt-list ${CERTIFICATE_LIST} alpn ${protocols}`);
   const serving = servingLines(plan);
   return [
+    COUNTER_SECTIONS,
     // For the pools with this option, the frontend must notice that a hop has closed. Only defaults can tell it to.
     section('defaults', ['mode http', 'option abortonclose']),
     section('frontend local', [
@@ -69,8 +60,6 @@ export function renderFrontends(plan: CheckedPlan, hasIpv6: boolean): string {
     ]),
     renderHop(DIRECT_HOP, HOP_SOCKET),
     renderLoginHops(passwordListsOf(plan)),
-    TURNS_SECTION,
-    section(`backend ${LATENCY_TABLE}`, ['stick-table type string len 24 size 200k store http_req_cnt']),
   ].join('');
 }
 
@@ -87,9 +76,6 @@ function servingLines(plan: CheckedPlan): string[] {
     'timeout http-request 30s',
     'timeout http-keep-alive 2m',
     'option idle-close-on-response',
-    'option dontlognull',
-    'log stdout len 4096 format raw local0',
-    `log-format '${LOG_FORMAT}'`,
     ...requestRules([...HOP_RULES, 'set-var(txn.start) date(0,ms)', ...routingRules(plan)]),
     // From version 2.8, only the client's timeout applies until a request has ended.
     ...fromVersion('2.9', [`http-request set-timeout client var(txn.idle_ms) if ${IS_GRPC} !${IS_HOP}`]),
@@ -97,7 +83,8 @@ function servingLines(plan: CheckedPlan): string[] {
     ...POOL_CHOICE,
     // Only tasks' responses are timed. The proxy's own error for a failed repeat arrives like one.
     `http-response allow if ${IS_HOP} || { status 502:504 } { srv_name -m str ${REPEAT_SERVER} }`,
-    ...latencyRules(),
+    ...TIMING_LINES,
+    ...countingLines(plan.hasAccessLog ? LOG_FORMAT : undefined),
     `http-after-response set-header strict-transport-security ${HSTS} ` +
       'if { var(txn.hsts) -m found } !{ res.hdr(strict-transport-security) -m found }',
   ];
@@ -124,16 +111,4 @@ function renderGate(port: number, addresses: readonly string[]): string {
     `server announced unix@/port${port}.sock weight 0`,
     `server direct unix@/port${port}.sock send-proxy-v2`,
   ]);
-}
-
-function latencyRules(): string[] {
-  return [
-    'set-var(txn.ms) date(0,ms),sub(txn.start)',
-    ...LATENCY_STEPS.map(
-      ({ aboveMs, stepMs }) =>
-        `set-var(txn.ms) var(txn.ms),add(${stepMs - 1}),div(${stepMs}),mul(${stepMs}) ` +
-        `if { var(txn.ms) -m int gt ${aboveMs} }`,
-    ),
-    `track-sc0 var(txn.pool),concat(:,txn.ms) table ${LATENCY_TABLE}`,
-  ].map((rule) => `http-response ${rule}`);
 }

@@ -35,7 +35,7 @@ export const RESUMING_RULES = [
 export const HOP_RULES = [
   ...['scheme', 'checked', 'passed'].map((name) => `del-header skep-${name}`),
   `set-var(txn.hop) str(${DIRECT_HOP}) if { stopping }`,
-  `set-log-level silent if ${IS_HOP} || !{ str(log),map(settings.map) -m found }`,
+  `set-log-level silent if ${IS_HOP}`,
   `allow if ${IS_HOP}`,
 ];
 

@@ -27,8 +27,8 @@ export const LOGIN_RULES = [
   `unset-var(txn.locked) if ${HAS_LOGIN}`,
 ];
 
-/** For a pool. No password is asked for over plain HTTP if the route has HTTPS. */
-export const ASK_FOR_LOGIN = `auth realm Restricted if ${IS_LOCKED} !{ var(txn.insecure) -m found }`;
+/** No password is asked for over plain HTTP if the route has HTTPS. */
+export const LACKS_LOGIN = `${IS_LOCKED} !{ var(txn.insecure) -m found }`;
 
 /** Names the backend of a list's hop, and the files of its process. */
 export function loginNameOf({ digest }: PasswordList): string {

@@ -49,7 +49,7 @@ export const PATH_END = '?';
 /**
  * The tables in which HAProxy looks up each request.
  *
- *   settings  "thumbprint" and "log"
+ *   settings  "thumbprint"
  *   ranges    LIST:ADDRESS-PREFIX, for allowlists, exemptions from maintenance, trusted proxies and balancers
  *   sticky    POOL:COOKIE to a slot, and POOL:SLOT to a cookie
  *   turns     NUMBER:POOL to a turn of its tasks, and POOL to the number of turns
@@ -61,7 +61,6 @@ export const PATH_END = '?';
 export function renderMaps(plan: CheckedPlan, pools: readonly Pool[]): Maps {
   const settings = new Map<string, string>();
   if (plan.acmeThumbprint !== undefined) settings.set('thumbprint', plan.acmeThumbprint);
-  if (plan.hasAccessLog) settings.set('log', 'on');
   const ranges = new Map([
     ...rangeEntries(TRUSTED_LIST, plan.trustedProxies),
     ...rangeEntries(PROXY_PROTOCOL_LIST, plan.proxyProtocolFrom),

@@ -1,18 +1,14 @@
 // A request that may be repeated goes to its pool's twin, which has the same slots and reuses connections. If that one
 // attempt fails, the frontend "repeat" passes the request to the pool itself, which opens a new connection and repeats
 // nothing. Decision 35 says why HAProxy's plain retries are not enough.
+import type { PoolKind } from './checked-plan.ts';
 import { TWIN_SUFFIX } from './pools.ts';
-import { JAIL, READ_HOST, requestRules, section } from './render-common.ts';
+import { JAIL, READ_HOST, REPEAT_SERVER, requestRules, section } from './render-common.ts';
+import { countingLines } from './render-counters.ts';
 import { fieldOf, readFields } from './render-maps.ts';
 import { TURN_SHARES } from './turns.ts';
 
-/** The first server of each twin, which leads to the frontend "repeat" of the current process. */
-export const REPEAT_SERVER = 'repeat';
-
 const REPEAT_SOCKET = 'repeat.sock';
-
-/** The stick table that counts each twin's requests. */
-const TURNS_TABLE = 'turns';
 
 /** The golden section of TURN_SHARES. Steps of this size reach every share, and are evenly spread at any time. */
 const SHARE_STEP = 40_503;
@@ -37,7 +33,7 @@ export const POOL_CHOICE = [
 ];
 
 /** Rules choose the task, because a retry ignores them and asks the balancer, which always takes the first server. */
-export function twinLines(pool: string, protocol: string): string[] {
+export function twinLines(pool: string, { protocol, stickyCookie }: PoolKind): string[] {
   const share = `var(txn.count),div(txn.turns),mul(${SHARE_STEP}),mod(${TURN_SHARES})`;
   return [
     'option http-keep-alive',
@@ -47,9 +43,9 @@ export function twinLines(pool: string, protocol: string): string[] {
     'retry-on conn-failure empty-response',
     'balance first',
     ...requestRules([
-      `track-sc2 be_id table ${TURNS_TABLE} unless ${IS_STICKY}`,
       `set-var(txn.turns) str(${pool}),map(turns.map)`,
-      `set-var(txn.turn) sc2_inc_gpc0,set-var(txn.count),mod(txn.turns),concat(:${pool}),map(turns.map)`,
+      `set-var(txn.turn) sc2_inc_gpc0,set-var(txn.count),mod(txn.turns),concat(:${pool}),map(turns.map)` +
+        (stickyCookie === undefined ? '' : ` unless ${IS_STICKY}`),
       `set-var(txn.shares) 'var(txn.turn),field(3,",")' if { var(txn.turn) -m sub , }`,
     ]),
     `use-server '%[var(txn.turn),field(2,",")]' if { var(txn.shares) -m found } { ${share},sub(txn.shares) ge 0 }`,
@@ -58,7 +54,10 @@ export function twinLines(pool: string, protocol: string): string[] {
   ];
 }
 
-/** A repeat has passed its route's restrictions and has been rewritten. The first frontend logs and times it. */
+/**
+ * A repeat has passed its route's restrictions and has been rewritten. The first frontend logs and times it. This one
+ * knows its task, and counts it.
+ */
 export function renderRepeats(connectionsMax: number): string {
   return section('frontend repeat', [
     `bind unix@${JAIL}/${REPEAT_SOCKET} mode 666 accept-proxy`,
@@ -68,10 +67,10 @@ export function renderRepeats(connectionsMax: number): string {
       'set-var(txn.route) fc_pp_unique_id,map(ids.map),map_beg(routes.map)',
       'set-var(txn.scheme) req.hdr(x-forwarded-proto)',
       READ_HOST,
+      'set-var(txn.path) path',
       ...readFields('pool', 'prefix', 'response_ms', 'idle_ms'),
     ]),
     'use_backend %[var(txn.pool)]',
+    ...countingLines(),
   ]);
 }
-
-export const TURNS_SECTION = section(`backend ${TURNS_TABLE}`, ['stick-table type integer size 100k store gpc0']);

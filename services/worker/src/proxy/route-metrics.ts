@@ -1,10 +1,10 @@
 import type { Registry } from '@skep/adapter-prometheus';
 import { raise } from '@skep/base';
 import type { CheckedRoute } from './checked-plan.ts';
-import { parseLatencies, parseStatistics } from './haproxy-tables.ts';
+import { parseStatistics } from './haproxy-tables.ts';
 import { type Pool, poolOf } from './pools.ts';
-import { LATENCY_STEPS, LATENCY_TABLE } from './render-frontend.ts';
-import { REPEAT_SERVER } from './render-reuse.ts';
+import { LATENCY_STEPS } from './render-counters.ts';
+import { REPEAT_SERVER } from './render-common.ts';
 
 const REQUESTS = 'skep_route_requests_total';
 const DURATION = 'skep_route_response_duration_seconds';
@@ -65,29 +65,25 @@ export class RouteMetrics {
     );
   }
 
-  /** Adds what the process has counted since its last sample. */
+  /** Adds the requests that the process has counted since its last sample. */
   async sample({ pools, counters }: CountedProcess, ask: (line: string) => Promise<string>): Promise<void> {
     const totals = new Map(pools.map(({ name, route }) => [name, route && this.totals.get(keyOf(route))]));
-    const increase = (key: string, count: number): number => {
-      const before = counters.get(key) ?? 0;
-      counters.set(key, count);
-      return count >= before ? count - before : count;
-    };
     // The sections, and the first server of each.
     const rows = parseStatistics(await ask('show stat -1 6 1'), COLUMNS);
     for (const name of CLASSES) {
       for (const [pool, count] of countRequests(rows, `hrsp_${name}`)) {
         const key = `${pool} ${name}`;
-        const added = increase(key, Math.max(count, counters.get(key) ?? 0));
+        const added = Math.max(0, count - (counters.get(key) ?? 0));
+        raise(counters, key, added);
         const requests = totals.get(pool)?.requests;
         if (requests !== undefined) raise(requests, name, added);
       }
     }
-    for (const { pool, ms, count } of parseLatencies(await ask(`show table ${LATENCY_TABLE}`))) {
-      const added = increase(`${pool} ${ms}`, count);
-      const responses = totals.get(pool)?.responses;
-      if (responses !== undefined) raise(responses, Math.max(ms, 0), added);
-    }
+  }
+
+  addTimes(route: CheckedRoute, ms: number, count: number): void {
+    const responses = this.totals.get(keyOf(route))?.responses;
+    if (responses !== undefined) raise(responses, ms, count);
   }
 }
 

@@ -1,7 +1,8 @@
 import { PROXY_HTTPS_PORT } from '@skep/objects';
 import { type CheckedPlan, type CheckedRoute, passwordListsOf } from './checked-plan.ts';
 import { READ_HOST } from './render-common.ts';
-import { LOGIN_RULES } from './render-logins.ts';
+import { deflectionRules } from './render-counters.ts';
+import { LACKS_LOGIN, LOGIN_RULES } from './render-logins.ts';
 import { fieldOf, NONE, PATH_END, readFields, strippedSegmentsOf, TRUSTED_LIST } from './render-maps.ts';
 import { pageRules } from './render-pages.ts';
 
@@ -36,6 +37,7 @@ export function routingRules(plan: CheckedPlan): string[] {
     `allow if { var(txn.route) -m end ,plain } { var(txn.scheme) -m str https } !${IS_GRPC}`,
     ...GUARD,
     ...OPTIONS,
+    ...deflectionRules('{ var(txn.location) -m found }', `{ var(txn.denied) -m found } || ${LACKS_LOGIN}`),
     ...stripRules(plan.routes),
   ];
 }

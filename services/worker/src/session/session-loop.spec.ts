@@ -101,6 +101,7 @@ async function begin(addresses = ['a:1', 'b:1']) {
     containers: { attachments: undefined, onChange: () => {} },
     usage: {
       takeUnsent: () => usages.splice(0),
+      takeUnsentTraffic: () => [],
       takeUnsentMachine: () => undefined,
       forgetUnsent: () => {},
       onReport: (call) => (reportUsage = call),

@@ -13,6 +13,7 @@ import type {
   SessionResponse,
   Task,
   TaskUsage,
+  TrafficReport,
 } from '@skep/contracts';
 
 /** One open stream to a manager. Every failure shows as a rejection of `write` or of the iteration. */
@@ -70,11 +71,12 @@ export interface ContainerSource {
   onChange(listener: () => void): void;
 }
 
-/** What the node's containers use. */
+/** What the node's containers use, and what its proxy answers. */
 export interface UsageSource {
   /** At most one report's; they count as sent. */
   takeUnsent(): readonly TaskUsage[];
   takeUnsentMachine(): MachineUsage | undefined;
+  takeUnsentTraffic(): readonly TrafficReport[];
   /** A new session begins. */
   forgetUnsent(): void;
   /** Called whenever there is something to send. There is one listener: the session of the moment. */

@@ -371,6 +371,9 @@ export class Session {
     }
     const machine = this.parts.usage.takeUnsentMachine();
     if (machine !== undefined) await this.stream.write({ kind: 'resource-usage', usages: [], machine });
+    for (const traffic of this.parts.usage.takeUnsentTraffic()) {
+      await this.stream.write({ kind: 'resource-usage', usages: [], traffic });
+    }
     for (const answer of this.answers.splice(0)) await this.stream.write({ kind: 'node-answer', ...answer });
     if (this.description.isUnsent) {
       const description = this.description.value;

@@ -1,4 +1,4 @@
-import type { MachineUsage, MeasuredService, Task, TaskUsage } from '@skep/contracts';
+import type { MachineUsage, MeasuredService, Task, TaskUsage, TrafficReport } from '@skep/contracts';
 import type { Clock, ContainerEngine, ContainerUsage, Logger, Runnable } from '@skep/ports';
 import { WakeSignal } from '../wake-signal.ts';
 import type { MachineMeter } from './machine-meter.ts';
@@ -17,6 +17,8 @@ const RATE_WINDOW_MIN_MS = 500;
 const SCRAPE_WAIT_MS = 2_000;
 /** A scrape leaves out a task whose last sample is older. */
 const SCRAPE_AGE_MAX_MS = 60_000;
+/** While no session takes them, the oldest are dropped. */
+const UNSENT_TRAFFIC_MAX = 16;
 const MS_PER_SECOND = 1_000;
 
 /** A running task and its container. */
@@ -68,6 +70,7 @@ export class UsageMeter implements Runnable {
   private readonly samples = new Map<string, { latest: Sample } & Partial<Record<Purpose, Sample>>>();
   private unsent = new Map<string, TaskUsage>();
   private unsentMachine: MachineUsage | undefined;
+  private unsentTraffic: TrafficReport[] = [];
   private listener: () => void = () => {};
   private scrape: Promise<void> | undefined;
   private signal = AbortSignal.abort();
@@ -111,9 +114,20 @@ export class UsageMeter implements Runnable {
     return machine;
   }
 
+  /** Queues a report of the node's proxy. */
+  noteTraffic(report: TrafficReport): void {
+    this.unsentTraffic = [...this.unsentTraffic, report].slice(-UNSENT_TRAFFIC_MAX);
+    this.listener();
+  }
+
+  takeUnsentTraffic(): readonly TrafficReport[] {
+    return this.unsentTraffic.splice(0);
+  }
+
   /** Samples from before a session are of no use to the next one's manager. */
   forgetUnsent(): void {
     this.unsent = new Map();
+    this.unsentTraffic = [];
     this.unsentMachine = undefined;
   }
 

@@ -10,13 +10,14 @@ export type Plan = Parameters<ReturnType<typeof createNodeProxy>['apply']>[0];
 
 export type AgentRequest =
   | { readonly do: 'apply'; readonly plan: Plan }
-  | { readonly do: 'draining' | 'problem' | 'metrics' }
+  | { readonly do: 'draining' | 'problem' | 'metrics' | 'traffic' }
   | { readonly do: 'listen'; readonly host: string; readonly port: number }
   | { readonly do: 'connect'; readonly host: string; readonly port: number; readonly from?: string | undefined };
 
 const [directory] = process.argv.slice(2);
 const commands = new ProcessCommandRunner();
 const registry = createMetricsRegistry('worker');
+const samples: unknown[] = [];
 const proxy = createNodeProxy({
   stateDirectory: `${directory}/keys`,
   runDirectory: `${directory}/run`,
@@ -25,6 +26,7 @@ const proxy = createNodeProxy({
   clock: new SystemClock(),
   logger: new PinoLogger({ level: 'debug', fields: {} }),
   registry,
+  onTraffic: (report) => samples.push(...report.samples),
   signal: new AbortController().signal,
 });
 
@@ -39,6 +41,8 @@ async function answer(request: AgentRequest): Promise<{ value?: unknown; handle?
       return { value: [...(await proxy.drainingBackends())] };
     case 'metrics':
       return { value: await registry.metrics() };
+    case 'traffic':
+      return { value: samples };
     case 'listen': {
       const handle = createServer().listen(request.port, request.host);
       await once(handle, 'listening');

@@ -42,6 +42,7 @@ function answerAs(id) {
     if (request.url === '/close') return void response.end('{}', () => request.socket.destroy());
     if (request.url === '/hints') return void request.socket.end('HTTP/1.1 103 Early Hints\r\n\r\n');
     if (request.url === '/flaky' && (droppedCount += 1) % 2 === 1) return void dropConnection(request);
+    if (request.url.startsWith('/status/')) response.statusCode = Number(request.url.slice(8, 11));
     response.setHeader('peer-port', request.socket.remotePort);
     response.end(JSON.stringify({ id, url: request.url, headers: request.headers }));
   };
@@ -136,6 +137,21 @@ const loginPidFiles = () => readdirSync(`${node.directory}/run`).filter((name) =
 const masterPid = () => Number(readFileSync(`${node.directory}/run/haproxy.pid`, 'utf8'));
 const childPids = () => readFileSync(`/proc/${masterPid()}/task/${masterPid()}/children`, 'utf8').match(/\d+/g);
 const draining = () => node.ask({ do: 'draining' });
+
+/** What the agent has reported of a route: by task its requests, 4xx and 5xx, the timed responses, and the failures. */
+async function trafficOf(name) {
+  const traffic = { counts: {}, timedCount: 0, failures: [] };
+  for (const { route, taskId, ...sample } of await node.ask({ do: 'traffic' })) {
+    if (route !== name) continue;
+    const added = [sample.requestCount, sample.clientErrorCount, sample.serverErrorCount];
+    if (added[0] > 0) traffic.counts[taskId] = added.map((count, at) => count + (traffic.counts[taskId]?.[at] ?? 0));
+    for (const count of sample.timeCounts) traffic.timedCount += count;
+    for (const { status, method, path } of sample.failures)
+      traffic.failures.push(`${taskId} ${status} ${method} ${path}`);
+  }
+  traffic.failures.sort();
+  return traffic;
+}
 
 describe("a node's proxy", () => {
   beforeAll(async () => {
@@ -861,6 +877,53 @@ describe("a node's proxy", () => {
       const metrics = await node.ask({ do: 'metrics' });
       for (const code of ['2xx', '5xx'])
         expect(metrics).toContain(`/late",service="web",code="${code}",process="worker"} 1\n`);
+      expect((await trafficOf(`${APP}/late`)).counts).toEqual({ a: [2, 0, 1] });
+    });
+  });
+
+  it('reports each answer once, for the task that gave it or failed to', async () => {
+    const name = `${APP}/seen`;
+    const routesTo = (ids, options) => [route(name, ids, { stripPrefix: true, ...options })];
+    const ask = (path, options) => statusOf(`https://${name}${path}`, options);
+    await serve(routesTo(['a']));
+    const socket = await node.connect(`https://${APP}`);
+    droppedCount = 0;
+    for (const path of ['/flaky', '/status/404', '/status/500/"a"?secret']) await ask(path, { socket });
+    await ask('/drop', { socket, method: 'POST' });
+    await ask('/drop');
+    await statusOf(`http://${name}`);
+    const impatient = await node.connect(`https://${APP}`);
+    ask('/silent', { socket: impatient }).catch(() => {});
+    await soon('the request', () => held.length === 1);
+    impatient.destroy();
+    await serve(routesTo([]));
+    expect(await ask('/nobody')).toBe(503);
+    await serve(routesTo(['b']));
+    await ask('/status/503');
+    await serve(routesTo([]));
+    // It takes the slot of b.
+    await serve(routesTo(['c']));
+    const old = await node.connect(`https://${APP}`);
+    await ask('/', { socket: old });
+    await serve(routesTo(['c'], AUTH), { hasAccessLog: true });
+    expect([await ask('/'), await ask('/status/500', { socket: old, headers: LOGIN })]).toEqual([401, 500]);
+    await serve([{ ...routesTo(['c'])[0], maintenance: { page: '', allowedAddresses: [] } }]);
+    expect(await ask('/maintenance')).toBe(503);
+    await serve(routesTo(['c']));
+    await ask('/');
+    await soon('the reports', async () => {
+      expect(await trafficOf(name)).toEqual({
+        counts: { '': [3, 1, 1], a: [5, 1, 3], b: [1, 0, 1], c: [3, 0, 1] },
+        timedCount: 7,
+        failures: [
+          ' 503 GET /seen/nobody',
+          'a 500 GET /seen/status/500/"a"',
+          'a 502 GET /seen/drop',
+          'a 502 POST /seen/drop',
+          'b 503 GET /seen/status/503',
+          'c 500 GET /seen/status/500',
+        ],
+      });
     });
   });
 

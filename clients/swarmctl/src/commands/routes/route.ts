@@ -7,8 +7,9 @@ import { warn } from '../../cli/warning.ts';
 import { withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { describeAge, describeComing } from '../../output/formatting/age.ts';
-import { checkListFormat, type ListFlags, printListing } from '../../output/formatting/format.ts';
+import { checkListFormat, LIST_FORMATS, type ListFlags, printListing } from '../../output/formatting/format.ts';
 import { addListFlags, beginsWith, readFilters } from '../../output/formatting/selection.ts';
+import { failureListing } from '../../output/services/traffic-listing.ts';
 
 const FILTERS = {
   host: ({ route }: RouteStatus, given: string): boolean => beginsWith(route.host, given),
@@ -16,10 +17,16 @@ const FILTERS = {
   stack: ({ stack }: RouteStatus, given: string): boolean => stack === given,
 };
 
+const ERRORS_HELP = `
+Requests with the same method, path, status and task share a row. In a flood of errors, COUNT covers only some.
+The leader keeps them in memory for up to a day, so a new leader starts with none.`;
+
 /** `swarmctl route …` */
 export function addRoute(program: Command, terminal: Terminal): void {
-  const parent = program.command('route').description("Show services' domain names, and retry their certificates");
-  for (const add of [addLs, addRetry]) addHostFlag(add(parent, terminal));
+  const parent = program
+    .command('route')
+    .description("Show services' domain names and failed requests, and retry certificates");
+  for (const add of [addLs, addErrors, addRetry]) addHostFlag(add(parent, terminal));
 }
 
 function addLs(parent: Command, terminal: Terminal): Command {
@@ -48,6 +55,23 @@ function addLs(parent: Command, terminal: Terminal): Command {
     if (!answer.proxyEnabled && routes.length > 0) {
       warn(terminal, 'The proxy is disabled, so no route is served. Run "swarmctl proxy enable".');
     }
+  });
+}
+
+function addErrors(parent: Command, terminal: Terminal): Command {
+  const command = parent
+    .command('errors')
+    .description('List the latest requests that were answered with 5xx')
+    .argument('[host]', 'Only the requests for this host')
+    .option('--format <format>', LIST_FORMATS)
+    .addHelpText('after', ERRORS_HELP);
+  return command.action(async (host: string | undefined, flags: ListFlags) => {
+    checkListFormat(flags);
+    const { requests, warnings } = await withConnection(addressFor(command, terminal), ({ traffic }) =>
+      traffic.listFailedRequests({ services: [], ...(host !== undefined && { host }) }, READ),
+    );
+    printListing(terminal.out, flags, failureListing(requests, terminal.now()));
+    for (const warning of warnings) warn(terminal, warning);
   });
 }
 
