@@ -18461,6 +18461,11 @@ export const descriptor = {
          "oneof": [
           "suspectTaskId"
          ]
+        },
+        "_incomplete": {
+         "oneof": [
+          "incomplete"
+         ]
         }
        },
        "fields": {
@@ -18553,6 +18558,13 @@ export const descriptor = {
         "warnings": {
          "type": "WarningDigests",
          "id": 20
+        },
+        "incomplete": {
+         "type": "bool",
+         "id": 21,
+         "options": {
+          "proto3_optional": true
+         }
         },
         "failedPaths": {
          "type": "FailedPaths",

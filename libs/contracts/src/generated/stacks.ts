@@ -98,6 +98,8 @@ export interface StackRevision {
   readonly origin?: RevisionOrigin;
   /** The standing warnings of its deploy. Absent in every response. Needs feature level 11. */
   readonly warnings?: WarningDigests;
+  /** It failed before all of its services were written. Needs feature level 11. */
+  readonly incomplete?: boolean;
   /** Set if it failed because new tasks answered with 5xx. Needs feature level 11. */
   readonly failedPaths?: FailedPaths;
 }

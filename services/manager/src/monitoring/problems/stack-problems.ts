@@ -1,6 +1,6 @@
 import type { Problem, Service, StackRevision, Task } from '@skep/contracts';
 import { authorOf, describeOrigin, sameTaskSpec, stackOfSpec } from '@skep/objects';
-import { judgeService } from '@skep/orchestration';
+import { historyOf, judgeService } from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
 import { stayingServices } from '../../orchestration/revisions/revision-content.ts';
 import { revisionsOf } from '../../orchestration/revisions/revision-history.ts';
@@ -10,10 +10,15 @@ import { ROLLBACK_SHOWN_MS } from './service-problems.ts';
 /** How releases have ended, because nobody may have been watching. `known` are the problems of services. */
 export function stackProblems(view: StoreView, known: readonly Problem[], nowMs: number): readonly Problem[] {
   const newest = newestRevisions(view);
-  const ofReleases = newest.flatMap(({ stack, number, cause, state, user, meta, watch, origin }) => {
+  const ofReleases = newest.flatMap(({ stack, number, cause, state, user, meta, watch, origin, incomplete }) => {
     const report = (title: string, reason: string): Problem => stackProblem(stack, title, reason);
     const isUnsettled = (): boolean =>
       stayingServices(view, stack).some((one) => waitsSince(view, one, meta.updatedAtMs, nowMs));
+    const isUntouched = (service: Service): boolean => historyOf(service).sinceAtMs <= meta.updatedAtMs;
+    if (incomplete === true && stayingServices(view, stack).every(isUntouched)) {
+      const reason = `Revision ${number} may lack some of its services. Deploy again with swarmctl, or roll back.`;
+      return report(`The deploy of ${stack} stopped halfway`, reason);
+    }
     if (state === 'failed' && !known.some((problem) => problem.stack === stack) && isUnsettled()) {
       return report(
         `The ${cause} of ${stack} failed`,

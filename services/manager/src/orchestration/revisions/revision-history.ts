@@ -273,6 +273,7 @@ export class RevisionHistory {
       const before = this.revisions[1] && contentOf(this.revisions[1]);
       if (newest.cause === 'deploy' && areSameServices(before?.services ?? [], this.services)) return this.dropNewest();
       this.markApplied(file);
+      if (newest.cause === 'deploy' && this.recordsOrigins) this.change(() => ({ incomplete: true }));
     }
     this.end({ state: 'failed', error: shortened(error) });
     const target = newest?.watch?.rollbackOnFailure === true ? this.lastGood() : undefined;

@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { aCall } from '../../../../testing/control-fixture.ts';
 import { silentLogger } from '../../../../testing/silent-logger.ts';
 import { server, StackWorld } from '../../../../testing/stack-world.ts';
+import { stackProblems } from '../../../monitoring/problems/stack-problems.ts';
 import { StagedRelease } from './staged-release.ts';
 
 /** Retries are immediate, and deadlines never pass. */
@@ -58,6 +59,17 @@ describe('a staged release', () => {
     await world.pass(30);
     await world.rollBack();
     expect([stored(), world.peak]).toEqual([['shop_db pg:16'], 1]);
+  });
+
+  it('is a problem if a write fails after the command has ended, until the stack is deployed again', async () => {
+    const { world, api, release, stage } = await pruning('db', SHOP);
+    const problems = () => stackProblems(world.store.view, [], world.fixture.clock.nowMs).map(({ title }) => title);
+    api.Control.createService = () => Promise.reject(new RpcError('failed-precondition', 'The port is taken.'));
+    await stage({ postgres: server() });
+    await release.commit();
+    expect(problems()).toEqual(['The deploy of shop stopped halfway']);
+    await world.release(SHOP);
+    expect(problems()).toEqual([]);
   });
 
   it('keeps the former service of a route until the release has succeeded', async () => {
