@@ -31,3 +31,4 @@ export {
   toServiceSummary,
   toTaskRow,
 } from './summaries.ts';
+export { changeVariables, maskField, maskVariable, nameOfVariable } from './variables.ts';

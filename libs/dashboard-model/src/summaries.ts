@@ -1,5 +1,6 @@
 import type {
   JobRun,
+  JobSchedule,
   Node,
   NodeAvailability,
   NodeRole,
@@ -50,6 +51,9 @@ export interface ServiceSummary {
   readonly versionIndex: number;
   readonly update: UpdateStatus | undefined;
   readonly lastRun: JobRun | undefined;
+  readonly schedule: JobSchedule | undefined;
+  /** Whether its spec has one. An image's own is not known to the managers. */
+  readonly hasHealthCheck: boolean;
   readonly ports: readonly PortConfig[];
   /** The secrets and configs that it uses. */
   readonly fileIds: readonly string[];
@@ -105,6 +109,8 @@ export function toServiceSummary(service: Service): ServiceSummary {
     versionIndex: meta.versionIndex,
     update: updateStatus,
     lastRun: jobStatus?.runs.find(({ iteration }) => iteration === jobStatus.iteration),
+    schedule: spec.schedule,
+    hasHealthCheck: (spec.task.container.health?.test[0] ?? 'NONE') !== 'NONE',
     ports: endpoint.ports,
     fileIds: serviceFilesOf(spec).map((file) => file.id),
   };

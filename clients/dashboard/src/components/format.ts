@@ -1,4 +1,4 @@
-import type { PortConfig } from '@skep/contracts';
+import type { BackupSchedule, PortConfig } from '@skep/contracts';
 import { formatBytes as formatKnownBytes } from '@skep/objects';
 
 const UNKNOWN = '–';
@@ -38,10 +38,16 @@ export function formatTime(atMs: number): string {
 
 export function formatPorts(ports: readonly PortConfig[]): string {
   return ports
-    .map(({ publishedPort, targetPort, protocol = 'tcp', publishMode }) => {
-      return `${publishedPort || '*'} → ${targetPort}/${protocol}${publishMode === 'host' ? ' (host)' : ''}`;
+    .map(({ publishedPort, targetPort, protocol = 'tcp', publishMode, hostAddress, hostInterface }) => {
+      const place = hostAddress?.includes(':') ? `[${hostAddress}]` : (hostAddress ?? hostInterface);
+      const published = `${place === undefined ? '' : `${place}:`}${publishedPort || '*'}`;
+      return `${published} → ${targetPort}/${protocol}${publishMode === 'host' ? ' (host)' : ''}`;
     })
     .join(', ');
+}
+
+export function describeSchedule(schedule: BackupSchedule | undefined): string {
+  return schedule === undefined ? 'none' : `${schedule.cron} (${schedule.timeZone || 'UTC'})`;
 }
 
 export function countOf(count: number, noun: string): string {

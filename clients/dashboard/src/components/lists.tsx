@@ -3,7 +3,7 @@ import { isTerminal } from '@skep/objects';
 import type { VNode } from 'preact';
 import { Link } from 'wouter-preact';
 import { cluster, countsOf } from '../session/cluster.ts';
-import { byName, formatPorts, formatTime } from './format.ts';
+import { byName, describeSchedule, formatPorts, formatTime } from './format.ts';
 import { Empty } from './layout.tsx';
 import { NodeLink, ServiceBadge, TaskBadge } from './status.tsx';
 import { idOf, Table } from './table.tsx';
@@ -32,9 +32,12 @@ export function ServiceTable({
 }
 
 export function describeCounts(service: ServiceSummary): string {
-  const { lastRun, mode } = service;
-  if (mode.endsWith('job'))
-    return lastRun ? `${lastRun.completedTasks} of ${lastRun.desiredTasks} completed` : 'not run yet';
+  const { lastRun, mode, schedule } = service;
+  if (mode.endsWith('job')) {
+    const run = lastRun ? `${lastRun.completedTasks} of ${lastRun.desiredTasks} completed` : 'not run yet';
+    if (schedule === undefined) return run;
+    return `${run}; schedule ${describeSchedule(schedule)}${schedule.suspend ? ', suspended' : ''}`;
+  }
   const { running, desired, completed } = countsOf(service);
   if (completed > 0 && desired === 0) return `${completed} of ${completed} completed`;
   return `${running} of ${desired}${mode === 'global' ? ' (global)' : ''}`;

@@ -11,6 +11,8 @@ const DRAWN_LINES_ABOVE = 20;
 const STEP_LINES = 20;
 const LINE_HEIGHT = 20;
 const COLOUR_CODES = /\u001b\[[\d;]*[a-zA-Z]/g;
+/** The stream says nothing about a line: many servers write all of their log to stderr. */
+const ERROR_LEVEL = /\b(ERROR|FATAL|CRITICAL|PANIC)\b|\[(error|crit|emerg)\]|\blevel"?[=:] ?"?(error|fatal)\b/;
 
 interface LogLinesProps {
   readonly lines: readonly TextLine[];
@@ -76,11 +78,12 @@ export function LogLines({ lines, empty, isFollowing, onScrollBack }: LogLinesPr
 }
 
 export function LogLine({ line }: { readonly line: TextLine }): VNode {
+  const text = line.text.replace(COLOUR_CODES, '').trimEnd();
   return (
-    <div class={line.stream}>
+    <div class={ERROR_LEVEL.test(text) ? 'error' : undefined}>
       <time>{formatTime(line.timestampMs)}</time>
       <b>{sourceOf(line)}</b>
-      <span>{line.text.replace(COLOUR_CODES, '').trimEnd()}</span>
+      <span>{text}</span>
     </div>
   );
 }

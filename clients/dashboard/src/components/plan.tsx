@@ -1,21 +1,26 @@
 import type { PlanChangesResponse, PlannedDeed, PlannedField, PlannedTask } from '@skep/contracts';
+import { maskField } from '@skep/dashboard-model';
 import type { VNode } from 'preact';
 import { cluster } from '../session/cluster.ts';
 import { countOf } from './format.ts';
 import { Empty, Notice } from './layout.tsx';
+import { useReveal } from './reveal.tsx';
 import { Badge, type Tone } from './status.tsx';
 
 const TASKS_LISTED_MAX = 12;
 const TONES: Partial<Record<PlannedDeed, Tone>> = { create: 'good', update: 'busy', remove: 'bad' };
 
 export function Diff({ fields }: { readonly fields: readonly PlannedField[] }): VNode {
+  const { isRevealed, button } = useReveal();
+  const masked = fields.map(maskField);
   return (
     <ul class="diff">
-      {fields.map(({ path, before, after }) => (
+      {(isRevealed ? fields : masked).map(({ path, before, after }) => (
         <li key={path}>
           <span>{path}</span> {before !== '' && <del>{before}</del>} {after !== '' && <ins>{after}</ins>}
         </li>
       ))}
+      {masked.some((field, at) => field !== fields[at]) && <li>{button}</li>}
     </ul>
   );
 }

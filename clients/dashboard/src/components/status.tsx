@@ -72,7 +72,7 @@ export function ServiceBadge({ service }: { readonly service: ServiceSummary }):
   return state.completedCount === state.desiredCount ? (
     <Badge tone="idle">completed</Badge>
   ) : (
-    <Badge tone="good">healthy</Badge>
+    <Badge tone="good">{service.hasHealthCheck ? 'healthy' : 'running'}</Badge>
   );
 }
 

@@ -6,6 +6,7 @@ import { YamlEditor } from '../components/editor/yaml-editor.tsx';
 import { useParameter } from '../components/filter.tsx';
 import { Empty, Loaded, Notice, Page, Section, Spinner, Warnings } from '../components/layout.tsx';
 import { Plan } from '../components/plan.tsx';
+import { useReveal } from '../components/reveal.tsx';
 import { hasRole } from '../session/cluster.ts';
 import { useLoad } from '../session/hooks.ts';
 import { loadRecordedFile, type RecordedFile } from '../session/recorded-file.ts';
@@ -32,7 +33,14 @@ function RecordedEditor({ stack }: { readonly stack: string }): VNode {
   // The first answer stays, so that a reconnection does not replace what the user has typed.
   const first = useRef<RecordedFile>();
   const loading = useLoad(async () => (first.current ??= await loadRecordedFile(stack)), stack);
-  return <Loaded from={loading}>{(recorded) => <Editor stack={stack} recorded={recorded} />}</Loaded>;
+  const { isRevealed, button } = useReveal();
+  // A variable can have been filled in anywhere in the file, so all of it is hidden.
+  const cover = <Empty title="The file shows the values of its variables. Reveal them to edit it.">{button}</Empty>;
+  return (
+    <Loaded from={loading}>
+      {(recorded) => (isRevealed || recorded.text === '' ? <Editor stack={stack} recorded={recorded} /> : cover)}
+    </Loaded>
+  );
 }
 
 function Editor({ stack, recorded }: { readonly stack: string; readonly recorded?: RecordedFile }): VNode {

@@ -11,10 +11,7 @@ import { countsOf } from '../session/cluster.ts';
 import { useCall, useLoad } from '../session/hooks.ts';
 import { listClusterVolumes, useTick } from '../session/polling.ts';
 import { Origin, RevisionFacts, useRevisions } from './revisions.tsx';
-import { ClusterVolumes, LocalVolumes } from './volume/volumes.tsx';
-
-/** Each listing asks the engine of every node, and this page tends to stay open. */
-const VOLUMES_PERIOD_MS = 15_000;
+import { ClusterVolumes, LocalVolumes, SLOW_LISTING_PERIOD_MS } from './volume/volumes.tsx';
 
 interface Props {
   readonly name: string;
@@ -67,7 +64,7 @@ function CurrentRevision({ revisions }: { readonly revisions: readonly StackRevi
 /** Its own volumes, and external ones that its services mount. */
 function StackVolumes({ name, services }: Props): VNode {
   // A volume is created when its first task starts.
-  const moment = `${useTick(VOLUMES_PERIOD_MS)} ${services.filter((one) => countsOf(one).running > 0).length}`;
+  const moment = `${useTick(SLOW_LISTING_PERIOD_MS)} ${services.filter((one) => countsOf(one).running > 0).length}`;
   const local = useCall('listLocalVolumes', { names: [], withSizes: false, stale: true }, moment);
   const provisioned = useLoad(listClusterVolumes, '', moment);
   const names = new Set(services.map((service) => service.name));

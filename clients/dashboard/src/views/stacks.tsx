@@ -69,9 +69,9 @@ export function StackPage({ name, tab }: { readonly name: string; readonly tab: 
   );
 }
 
-function StackBadge({ services }: { readonly services: readonly ServiceSummary[] }): VNode {
+export function StackBadge({ services }: { readonly services: readonly ServiceSummary[] }): VNode {
   const problems = problemsAbout('stack', services[0]?.stack ?? '');
-  if (problems.length === 0) return <Badge tone="good">healthy</Badge>;
+  if (problems.length === 0) return <Badge tone="good">no problems</Badge>;
   return (
     <Badge tone={problems.some(({ severity }) => severity === 'error') ? 'bad' : 'warn'}>
       {countOf(problems.length, 'problem')}

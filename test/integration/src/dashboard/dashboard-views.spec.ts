@@ -52,6 +52,12 @@ describe("the dashboard's views, through its route", () => {
     return (await engine.exec(containerOf(task), ['sh', '-c', script])).output;
   }
 
+  async function reveal(scope = page.getByRole('main')) {
+    await button('Reveal values', scope).waitFor();
+    expect(await scope.innerHTML()).not.toContain('hunter');
+    await button('Reveal values', scope).click();
+  }
+
   /** The view must fit a phone. */
   async function look(name) {
     await snapshot(name);
@@ -107,6 +113,7 @@ describe("the dashboard's views, through its route", () => {
     expect(before).toContain('PRICE=$5 or ${MORE}');
     await visit('/stacks/shop');
     await link('Edit').click();
+    await reveal();
     await see('the file of revision 1');
     await page.getByLabel('Pin images').uncheck();
     await button('Show plan').click();
@@ -117,14 +124,17 @@ describe("the dashboard's views, through its route", () => {
     await page.keyboard.press('Backspace');
     await page.keyboard.type('3');
     await button('Show plan').click();
+    await reveal(page.getByRole('region', { name: 'Plan' }));
     await see('environment.PASSWORD hunter2 hunter3', page.getByRole('region', { name: 'Plan' }));
     await look('stack-edit');
     await button('Deploy').click();
     await link('Revisions').click();
     await see('succeeded', revision(2));
+    await reveal(revision(2));
     await see('environment.PASSWORD hunter2 hunter3', revision(2));
     expect(await envOfWeb()).toEqual(before.map((pair) => pair.replace('hunter2', 'hunter3')));
     await button('Roll back to revision 1', revision(1)).click();
+    await reveal(page.getByRole('dialog'));
     await see('environment.PASSWORD hunter3 hunter2', page.getByRole('dialog'));
     await snapshot('stack-rollback');
     await confirm('Roll back to revision 1');

@@ -14,7 +14,7 @@ const STACK = `services:
     command: [sh, -c, "echo '${MARKUP}'; i=0; while sleep 1; do i=$$((i+1)); echo tick $$i; done"]
     stop_grace_period: 0s
     environment: { PASSWORD: hunter2 }
-    ports: ["8080:80"]
+    ports: ["8080:80", "127.0.0.1:5432:5432"]
     secrets: [key]
     deploy:
       replicas: 2
@@ -85,6 +85,8 @@ describe('the dashboard', () => {
     await button('Deploy').click();
     await see('2 of 2');
     await see('8080 → 80/tcp');
+    await see('127.0.0.1:5432 → 5432/tcp');
+    await see(/^running$/, page.getByRole('row', { name: 'shop_web' }));
     await see('tick 2');
     await snapshot('stack');
     await link('Stacks').click();
@@ -144,8 +146,11 @@ describe('the dashboard', () => {
     await eventually(async () => expect((await service()).updateStatus.state).toBe('completed'), within('the restart'));
     await snapshot('service');
     await link('Settings').click();
-    await see('PASSWORD=hunter2');
+    await see('PASSWORD=••••••');
+    expect(await page.content()).not.toContain('hunter2');
     await snapshot('settings');
+    await button('Reveal values').click();
+    await see('PASSWORD=hunter2');
     await link('Services').click();
     await link('shop_report').waitFor();
     await snapshot('services');
@@ -165,7 +170,7 @@ describe('the dashboard', () => {
     await link('Versions').click();
     const before = (await service()).history.version;
     await canary();
-    await button('Roll back to version 1', page.getByRole('listitem', { name: 'Version 1' })).waitFor();
+    await button('Roll back only this service', page.getByRole('listitem', { name: 'Version 1' })).waitFor();
     await snapshot('versions');
     await act(`Abort and return to version ${before}`);
     await settled('rollback-completed', 'skep/web:1');
@@ -173,7 +178,7 @@ describe('the dashboard', () => {
     await act(`Promote version ${before + 3}`);
     await settled('completed', 'skep/web:2');
     expect(await page.locator('.diff li').first().innerText()).toMatch(/image "?skep\/web:1"? "?skep\/web:2/);
-    await act(`Roll back to version ${before + 2}`);
+    await act('Roll back only this service');
     await settled('rollback-completed', 'skep/web:1');
   });
 
@@ -242,6 +247,16 @@ describe('the dashboard', () => {
     await link('db runs 0 of 1 tasks').click();
     await see(reason, page.getByRole('table'));
     await snapshot('volume-wait');
+    await link('Settings').click();
+    await button('Change variables').click();
+    await page.getByLabel('NAME=VALUE').fill('MODE=a=b');
+    await snapshot('variables');
+    await confirm('Change variables');
+    await button('Reveal values').click();
+    await see('MODE=a=b');
+    await link('Nodes').click();
+    await link('w2').click();
+    await link('rows', page.getByRole('region', { name: 'Pinned volumes' })).waitFor();
     await root('service', 'rm', 'db');
     await root('node', 'update', '--availability=active', 'w2');
   });
@@ -337,7 +352,7 @@ describe('the dashboard', () => {
     await see('Quorum', phone);
     const [task] = await fixture.running('shop_web', 3);
     const views = { '/': 'Quorum', '/nodes': 'drain', '/deploy': 'needs the operator', '/audit': 'needs the admin' };
-    Object.assign(views, { '/services/shop_web': 'shop_web.1', '/services/shop_web/settings': 'PASSWORD=<redacted>' });
+    Object.assign(views, { '/services/shop_web': 'shop_web.1', '/services/shop_web/settings': 'PASSWORD=••••••' });
     for (const [path, text] of Object.entries({ ...views, [`/tasks/${task.id}/logs`]: 'tick' })) {
       await visit(path, phone);
       await see(text, phone.getByRole('main'));

@@ -3,14 +3,16 @@ import type { NodeSummary } from '@skep/dashboard-model';
 import type { VNode } from 'preact';
 import { Action } from '../../components/action.tsx';
 import { formatBytes, formatCores } from '../../components/format.ts';
-import { Facts, Loaded, NotFound, Page, Section } from '../../components/layout.tsx';
+import { Facts, Loaded, NotFound, Page, Section, Warnings } from '../../components/layout.tsx';
 import { TaskTable } from '../../components/lists.tsx';
 import { Plan } from '../../components/plan.tsx';
 import { NodeBadge, Problems } from '../../components/status.tsx';
 import { UsageCharts } from '../../components/usage.tsx';
 import { cluster, hasRole, problemsAbout } from '../../session/cluster.ts';
 import { useCall } from '../../session/hooks.ts';
+import { useTick } from '../../session/polling.ts';
 import { call, withFreshRead } from '../../session/socket.ts';
+import { LocalVolumes, SLOW_LISTING_PERIOD_MS } from '../volume/volumes.tsx';
 import { Doctor } from './doctor.tsx';
 import { labelsOf, versionOf } from './nodes.tsx';
 
@@ -41,6 +43,7 @@ export function NodePage({ id }: { readonly id: string }): VNode {
       {node.hasWorker && (
         <>
           <UsageCharts id={id} request={{ grouping: 'node', services: [], nodes: [id], history: true }} />
+          <PinnedVolumes id={id} />
           <Doctor nodeIds={[id]} />
           <Section title="Tasks">
             <TaskTable tasks={picture.tasksOnNode(id)} />
@@ -48,6 +51,24 @@ export function NodePage({ id }: { readonly id: string }): VNode {
         </>
       )}
     </Page>
+  );
+}
+
+function PinnedVolumes({ id }: { readonly id: string }): VNode {
+  const tick = useTick(SLOW_LISTING_PERIOD_MS);
+  const local = useCall('listLocalVolumes', { names: [], withSizes: false, stale: true }, tick);
+  return (
+    <Section title="Pinned volumes">
+      <Warnings texts={local.value?.warnings} />
+      <Loaded from={local}>
+        {({ volumes }) => (
+          <LocalVolumes
+            volumes={volumes.filter(({ nodeId }) => nodeId === id)}
+            empty={<p class="muted">No volume is pinned to this node.</p>}
+          />
+        )}
+      </Loaded>
+    </Section>
   );
 }
 

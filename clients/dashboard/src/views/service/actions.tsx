@@ -54,7 +54,8 @@ export interface ServiceDetails {
   readonly details: GetServiceResponse | undefined;
 }
 
-export function ServiceActions({ service: { id, name, mode, replicas }, details }: ServiceDetails): VNode {
+/** A service of a stack is normally rolled back with that stack, so it has no button for that here. */
+export function ServiceActions({ service: { id, name, mode, replicas, stack }, details }: ServiceDetails): VNode {
   const scale = (form: FormData): Promise<void> =>
     changeSpec(id, (spec) => ({ ...spec, mode: { kind: 'replicated', replicas: Number(form.get('replicas')) } }));
   const restart = (): Promise<void> =>
@@ -72,7 +73,7 @@ export function ServiceActions({ service: { id, name, mode, replicas }, details 
       <Action label="Restart" title={`Restart ${name}?`} run={restart}>
         <p>Every task is replaced, following the service's update policy.</p>
       </Action>
-      {details !== undefined && !hasFailed(details) && <RollBack details={details} />}
+      {stack === '' && details !== undefined && !hasFailed(details) && <RollBack details={details} />}
     </>
   );
 }
@@ -142,7 +143,7 @@ export function RolloutActions({ details }: { readonly details: GetServiceRespon
   );
 }
 
-function changeSpec(serviceId: string, change: (spec: ServiceSpec) => ServiceSpec): Promise<void> {
+export function changeSpec(serviceId: string, change: (spec: ServiceSpec) => ServiceSpec): Promise<void> {
   return withFreshRead(async () => {
     const { meta, spec } = (await call('getService', { reference: serviceId })).service;
     await call('updateService', { serviceId, versionIndex: meta.versionIndex, spec: change(spec) });

@@ -15,6 +15,7 @@ import { cluster, hasRole, problemsAbout } from '../../session/cluster.ts';
 import { useCall } from '../../session/hooks.ts';
 import { ServiceActions } from './actions.tsx';
 import { Rollout } from './rollout.tsx';
+import { Variables } from './variables.tsx';
 import { Versions } from './versions.tsx';
 
 interface ServiceProps {
@@ -93,7 +94,8 @@ function ServiceUrls({ id }: { readonly id: string }): VNode {
   return <RouteLinks routing={useRouting()} where={({ serviceId }) => serviceId === id} />;
 }
 
-function Settings({ service: { spec, endpoint } }: GetServiceResponse): VNode {
+function Settings({ service }: GetServiceResponse): VNode {
+  const { spec, endpoint } = service;
   const { container, resources, placement } = spec.task;
   const lines = (texts: readonly string[]): VNode | string => (texts.length === 0 ? '' : <pre>{texts.join('\n')}</pre>);
   const amounts = ({ nanoCpus = 0, memoryBytes = 0 } = {}): string =>
@@ -105,7 +107,7 @@ function Settings({ service: { spec, endpoint } }: GetServiceResponse): VNode {
       facts={[
         ['Image', lines([container.image])],
         ['Command', lines([[...container.command, ...container.args].join(' ')].filter(Boolean))],
-        ['Environment', lines(container.env)],
+        ['Environment', <Variables key={service.id} service={service} />],
         ['Mounts', lines(container.mounts.map(({ type, source, target }) => `${source || type} → ${target}`))],
         ['Secrets and configs', lines(files.map(({ name, target }) => `${name} → ${target}`))],
         ['Virtual IPs', lines(endpoint.virtualIps.map(({ address }) => address))],

@@ -1,6 +1,7 @@
 import type { Service } from '@skep/contracts';
-import { changedFields, formerVersions } from '@skep/objects';
+import { changedFields, formerVersions, STACK_LABEL } from '@skep/objects';
 import type { VNode } from 'preact';
+import { Link } from 'wouter-preact';
 import { Action } from '../../components/action.tsx';
 import { formatTime } from '../../components/format.ts';
 import { Diff } from '../../components/plan.tsx';
@@ -13,8 +14,18 @@ export function Versions({ service }: { readonly service: Service }): VNode {
   const { id, spec, history, meta } = service;
   const former = formerVersions(service);
   const current = { version: 1, sinceAtMs: meta.createdAtMs, ...history, spec };
+  const stack = spec.annotations.labels[STACK_LABEL];
   return (
     <ul class="card entries">
+      {stack !== undefined && (
+        <li>
+          <p class="muted">
+            These are the changes to this service alone. To undo a release,{' '}
+            <Link href={`/stacks/${encodeURIComponent(stack)}/revisions`}>roll back the stack {stack}</Link>, which
+            keeps its services in step.
+          </p>
+        </li>
+      )}
       {[current, ...former].map(({ version, sinceAtMs, rolledBackTo, spec: own }, index) => {
         const older = former[index];
         const fields = older === undefined ? [] : changedFields(older.spec, own);
@@ -30,7 +41,7 @@ export function Versions({ service }: { readonly service: Service }): VNode {
               </span>
               {index > 0 && hasRole('operator') && (
                 <Action
-                  label={`Roll back to version ${version}`}
+                  label={stack === undefined ? `Roll back to version ${version}` : 'Roll back only this service'}
                   title={`Roll ${spec.annotations.name} back to version ${version}?`}
                   run={() => call('rollBackService', { reference: id, toVersion: version })}
                 >

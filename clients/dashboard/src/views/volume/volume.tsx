@@ -1,7 +1,7 @@
 import type { LocalVolume } from '@skep/contracts';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { formatBytes, formatTime } from '../../components/format.ts';
+import { describeSchedule, formatBytes, formatTime } from '../../components/format.ts';
 import { Empty, Facts, Loaded, Notice, Page, Section, Warnings } from '../../components/layout.tsx';
 import { StackLink } from '../../components/service-links.tsx';
 import { Badge, Problems } from '../../components/status.tsx';
@@ -14,7 +14,6 @@ import { Copies } from './copies.tsx';
 import { nounOf, Operation, readOperation } from './operation.tsx';
 import {
   describeLastBackup,
-  describeSchedule,
   describeVerifiedBackup,
   LISTING_PERIOD_MS,
   VolumeBadge,

@@ -1,8 +1,8 @@
-import type { BackupSchedule, LocalVolume, LocalVolumeState, Volume } from '@skep/contracts';
+import type { LocalVolume, LocalVolumeState, Volume } from '@skep/contracts';
 import type { VNode } from 'preact';
 import { Link } from 'wouter-preact';
 import { useFilter } from '../../components/filter.tsx';
-import { countOf, formatBytes, formatTime } from '../../components/format.ts';
+import { countOf, describeSchedule, formatBytes, formatTime } from '../../components/format.ts';
 import { Empty, Loaded, Page, Section, Warnings } from '../../components/layout.tsx';
 import { ServiceLinks } from '../../components/service-links.tsx';
 import { Badge, NodeLink, type Tone } from '../../components/status.tsx';
@@ -13,6 +13,8 @@ import { listClusterVolumes, useTick } from '../../session/polling.ts';
 
 /** Each listing asks the engine of every node. */
 export const LISTING_PERIOD_MS = 5_000;
+/** For pages that tend to stay open, and are not mainly about volumes. */
+export const SLOW_LISTING_PERIOD_MS = 15_000;
 
 const TONES: Record<LocalVolumeState, Tone> = {
   pinned: 'good',
@@ -133,10 +135,6 @@ export function VolumeUsers({ volume: { services, containers } }: { readonly vol
 
 export function describeLastBackup({ backedUpAtMs }: LocalVolume): string {
   return backedUpAtMs === undefined ? 'never' : formatTime(backedUpAtMs);
-}
-
-export function describeSchedule(schedule: BackupSchedule | undefined): string {
-  return schedule === undefined ? 'none' : `${schedule.cron} (${schedule.timeZone || 'UTC'})`;
 }
 
 /** When the backup was taken, and how much its verification proved. */

@@ -33,8 +33,7 @@ import { policyOf } from './volume-policies.ts';
 /** While an older manager could take an untagged snapshot for an unfinished one, a backup must tag its own. */
 const TAG_WAIT_MS_MAX = 10 * 60_000;
 const TAG_RETRY_MS = 5_000;
-const UNTAGGED =
-  'The repository could not be tidied yet, so this backup may be listed under another ID. Both IDs work.';
+const UNTAGGED = 'The backup is complete. It may be listed under a new ID later. Both IDs work.';
 
 /** One volume of a backup. */
 interface Part {
