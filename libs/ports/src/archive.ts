@@ -1,6 +1,7 @@
 /**
  * An entry's place in its stream: two safe integers, compared in order, and never [0, 0]. The first is the store's
- * version for events and audit records, and the time in milliseconds for log lines. Every manager computes the same.
+ * version for events and audit records, and the time in milliseconds for log lines and series. Every manager has the
+ * same.
  */
 export type ArchivePosition = readonly [major: number, minor: number];
 
@@ -24,10 +25,11 @@ export interface ArchivedTask {
   readonly stack: string;
 }
 
-/** There is one stream of events, one of audit records, and one for each task's output. */
+/** There is one stream of events, one of audit records, one for each task's output, and one for each span of series. */
 export type ArchiveStream =
   | { readonly kind: 'events' }
   | { readonly kind: 'audit' }
+  | { readonly kind: `series-${'hour' | 'day' | 'week'}` }
   | { readonly kind: 'logs'; readonly task: ArchivedTask };
 
 export interface ArchiveBatch {
@@ -56,8 +58,9 @@ export type ArchivedTaskQuery =
   | { readonly taskIdPrefix: string };
 
 /**
- * History that outlives the store's objects: events, audit records and task output. An archive is bounded by size and
- * age, and drops its oldest entries first. A call rejects when the archive is unavailable or the signal aborts.
+ * History that outlives the store's objects: events, audit records, task output, and series of traffic and usage. An
+ * archive is bounded by size and age, and drops its oldest entries first. Series never displace anything else. A call
+ * rejects when the archive is unavailable or the signal aborts.
  */
 export interface Archive {
   /** True: it takes all output of running tasks. False: only the last output of ended tasks. */

@@ -133,6 +133,10 @@ function prefixOf(clusterId: string): string {
   return `skep:{${clusterId}}:`;
 }
 
+function poolOf({ kind }: ArchiveStream): string {
+  return kind.startsWith('series-') ? 'series' : kind;
+}
+
 function nameOf(stream: ArchiveStream): string {
   return stream.kind === 'logs' ? `logs:${stream.task.taskId}` : stream.kind;
 }
@@ -153,7 +157,7 @@ function* toCommands(batches: readonly ArchiveBatch[]): Generator<readonly Argum
     let countAt: number | undefined;
     for (const { position, atMs, data } of entries) {
       const { args } = command;
-      countAt ??= args.push(stream.kind, nameOf(stream), 'task' in stream ? JSON.stringify(stream.task) : '', 0) - 1;
+      countAt ??= args.push(poolOf(stream), nameOf(stream), 'task' in stream ? JSON.stringify(stream.task) : '', 0) - 1;
       args.push(position.join('-'), atMs, Buffer.from(data.buffer, data.byteOffset, data.byteLength));
       args[countAt] = Number(args[countAt]) + 1;
       command.entries += 1;

@@ -17,6 +17,18 @@ local RUN_MS, RUN_LENGTH = 10000, 32
 
 local function sizeOf(field) return tonumber(redis.call('HGET', sizes, field) or 0) end
 
+-- Series come last: they get the room that the other pools leave, up to as much as events.
+local pools = { 'events', 'audit', 'logs', 'series' }
+local function excessOf(pool)
+  local room = sizeMax[pool]
+  if not room then
+    room = 0
+    for other, limit in pairs(sizeMax) do room = room + math.max(0, limit - sizeOf('pool:' .. other)) end
+    room = math.min(room, sizeMax.events)
+  end
+  return sizeOf('pool:' .. pool) - room
+end
+
 local function grow(pool, name, bytes)
   if bytes == 0 then return end
   redis.call('HINCRBY', sizes, name, bytes)
@@ -45,7 +57,7 @@ local function trim(pool, steps)
   local oldest = prefix .. 'oldest:' .. pool
   for _ = 1, steps do
     local heads = redis.call('ZRANGE', oldest, 0, 1, 'WITHSCORES')
-    local name, excess = heads[1], sizeOf('pool:' .. pool) - sizeMax[pool]
+    local name, excess = heads[1], excessOf(pool)
     if not name or (excess <= 0 and tonumber(heads[2]) >= now - ageMax) then return end
     local runEnd = heads[4] and tonumber(heads[4]) + RUN_MS or math.huge
     local entries = redis.call('XRANGE', prefix .. name, '-', '+', 'COUNT', RUN_LENGTH + 1)
@@ -99,7 +111,7 @@ local function append(pool, name, json, first, last)
 end
 
 -- Before any write, so that a Redis that is out of memory refuses the whole script, unless trimming has made room.
-for pool in pairs(sizeMax) do trim(pool, 16) end
+for _, pool in ipairs(pools) do trim(pool, 16) end
 redis.call('HSETNX', sizes, 'pool:logs', 0)
 
 local i = 6
@@ -110,10 +122,10 @@ while i <= #ARGV do
 end
 
 local isOver = 0
-for pool in pairs(sizeMax) do
+for _, pool in ipairs(pools) do
   trim(pool, 256)
   redis.call('PEXPIRE', prefix .. 'oldest:' .. pool, ARGV[2])
-  if sizeOf('pool:' .. pool) > sizeMax[pool] and redis.call('EXISTS', prefix .. 'oldest:' .. pool) == 1 then
+  if excessOf(pool) > 0 and redis.call('EXISTS', prefix .. 'oldest:' .. pool) == 1 then
     isOver = 1
   end
 end

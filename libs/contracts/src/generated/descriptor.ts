@@ -16277,6 +16277,11 @@ export const descriptor = {
         "GetOutput": {
          "requestType": "GetOutputRequest",
          "responseType": "GetOutputResponse"
+        },
+        "WatchSeriesEntries": {
+         "requestType": "WatchSeriesEntriesRequest",
+         "responseType": "WatchSeriesEntriesResponse",
+         "responseStream": true
         }
        }
       },
@@ -16413,6 +16418,34 @@ export const descriptor = {
          "rule": "repeated",
          "type": "OutputLine",
          "id": 6
+        }
+       }
+      },
+      "WatchSeriesEntriesRequest": {
+       "fields": {
+        "span": {
+         "type": "SeriesSpan",
+         "id": 1
+        },
+        "afterPosition": {
+         "type": "int64",
+         "id": 2
+        }
+       }
+      },
+      "WatchSeriesEntriesResponse": {
+       "fields": {
+        "position": {
+         "type": "int64",
+         "id": 1
+        },
+        "atMs": {
+         "type": "int64",
+         "id": 2
+        },
+        "data": {
+         "type": "bytes",
+         "id": 3
         }
        }
       },
@@ -16799,6 +16832,152 @@ export const descriptor = {
       },
       "PublishLogsResponse": {
        "fields": {}
+      },
+      "Series": {
+       "methods": {
+        "GetSeries": {
+         "requestType": "GetSeriesRequest",
+         "responseType": "GetSeriesResponse"
+        }
+       }
+      },
+      "SeriesSpan": {
+       "values": {
+        "SERIES_SPAN_UNSPECIFIED": 0,
+        "SERIES_SPAN_HOUR": 1,
+        "SERIES_SPAN_DAY": 2,
+        "SERIES_SPAN_WEEK": 3
+       }
+      },
+      "SeriesKind": {
+       "values": {
+        "SERIES_KIND_UNSPECIFIED": 0,
+        "SERIES_KIND_STACK_TRAFFIC": 1,
+        "SERIES_KIND_SERVICE_TRAFFIC": 2,
+        "SERIES_KIND_SERVICE_USAGE": 3,
+        "SERIES_KIND_NODE_USAGE": 4
+       }
+      },
+      "SeriesSubject": {
+       "fields": {
+        "kind": {
+         "type": "SeriesKind",
+         "id": 1
+        },
+        "id": {
+         "type": "string",
+         "id": 2
+        }
+       }
+      },
+      "GetSeriesRequest": {
+       "fields": {
+        "span": {
+         "type": "SeriesSpan",
+         "id": 1
+        },
+        "subjects": {
+         "rule": "repeated",
+         "type": "SeriesSubject",
+         "id": 2
+        },
+        "afterAtMs": {
+         "type": "int64",
+         "id": 3
+        }
+       }
+      },
+      "GetSeriesResponse": {
+       "fields": {
+        "series": {
+         "rule": "repeated",
+         "type": "SeriesPoints",
+         "id": 1
+        },
+        "stepMs": {
+         "type": "int64",
+         "id": 2
+        },
+        "startAtMs": {
+         "type": "int64",
+         "id": 3
+        },
+        "endAtMs": {
+         "type": "int64",
+         "id": 4
+        },
+        "warning": {
+         "type": "string",
+         "id": 5
+        }
+       }
+      },
+      "SeriesPoints": {
+       "fields": {
+        "points": {
+         "rule": "repeated",
+         "type": "SeriesPoint",
+         "id": 1
+        }
+       }
+      },
+      "SeriesPoint": {
+       "fields": {
+        "atMs": {
+         "type": "int64",
+         "id": 1
+        },
+        "usage": {
+         "type": "UsageRow",
+         "id": 2
+        },
+        "traffic": {
+         "type": "SeriesTraffic",
+         "id": 3
+        }
+       }
+      },
+      "SeriesTraffic": {
+       "oneofs": {
+        "_medianMs": {
+         "oneof": [
+          "medianMs"
+         ]
+        },
+        "_p95Ms": {
+         "oneof": [
+          "p95Ms"
+         ]
+        }
+       },
+       "fields": {
+        "requestsPerSecond": {
+         "type": "double",
+         "id": 1
+        },
+        "clientErrorsPerSecond": {
+         "type": "double",
+         "id": 2
+        },
+        "serverErrorsPerSecond": {
+         "type": "double",
+         "id": 3
+        },
+        "medianMs": {
+         "type": "double",
+         "id": 4,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "p95Ms": {
+         "type": "double",
+         "id": 5,
+         "options": {
+          "proto3_optional": true
+         }
+        }
+       }
       },
       "LocalNode": {
        "methods": {

@@ -2,6 +2,7 @@
 
 import type { Rpc } from '../rpc.ts';
 import type { LogStream } from './logs.ts';
+import type { SeriesSpan } from './series.ts';
 
 /**
  * Takes output from nodes. Only the leader serves it; other managers return UNAVAILABLE.
@@ -18,7 +19,7 @@ export interface TaskOutputMethods {
 }
 
 /**
- * Copies the last output of ended tasks between the managers' embedded archives.
+ * Copies the last output of ended tasks, and the series of traffic and usage, between the managers' embedded archives.
  *
  * Callers: managers.
  */
@@ -27,6 +28,8 @@ export interface OutputCopiesMethods {
   readonly watchOutputs: Rpc<'one-stream', WatchOutputsRequest, WatchOutputsResponse>;
   /** NOT_FOUND if the output has expired. */
   readonly getOutput: Rpc<'one-one', GetOutputRequest, GetOutputResponse>;
+  /** Streams this manager's entries of one span, and then each new one. */
+  readonly watchSeriesEntries: Rpc<'one-stream', WatchSeriesEntriesRequest, WatchSeriesEntriesResponse>;
 }
 
 export interface OutputLine {
@@ -90,4 +93,17 @@ export interface GetOutputResponse {
   /** Empty for none. */
   readonly stack: string;
   readonly lines: readonly OutputLine[];
+}
+
+export interface WatchSeriesEntriesRequest {
+  readonly span: SeriesSpan;
+  /** The position of the caller's newest entry; 0 if it has none. */
+  readonly afterPosition: number;
+}
+
+/** An entry as the archive has it. */
+export interface WatchSeriesEntriesResponse {
+  readonly position: number;
+  readonly atMs: number;
+  readonly data: Uint8Array;
 }

@@ -457,6 +457,8 @@ export type {
   WatchArchiveModeResponse,
   WatchOutputsRequest,
   WatchOutputsResponse,
+  WatchSeriesEntriesRequest,
+  WatchSeriesEntriesResponse,
 } from './history.ts';
 export type {
   FetchFilesRequest,
@@ -679,6 +681,17 @@ export type {
   ServiceBackends,
   ServiceRoutes,
 } from './routing.ts';
+export type {
+  GetSeriesRequest,
+  GetSeriesResponse,
+  SeriesKind,
+  SeriesMethods,
+  SeriesPoint,
+  SeriesPoints,
+  SeriesSpan,
+  SeriesSubject,
+  SeriesTraffic,
+} from './series.ts';
 export type {
   JudgeServicesRequest,
   JudgeServicesResponse,

@@ -20,7 +20,7 @@ export interface WatchUsageRequest {
   /** Count only tasks on these nodes, by name or ID. Empty means all. */
   readonly nodes: readonly string[];
   /**
-   * First replay the past frames, oldest first: up to an hour at 15-second steps, since the leader was elected. Only for
+   * First replay the past frames, oldest first: up to an hour at 15-second steps. Only for
    * services without `nodes`, and for nodes without `services`. A user with stacks gets no past frames of nodes.
    */
   readonly history?: boolean;

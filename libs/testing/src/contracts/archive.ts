@@ -32,6 +32,7 @@ export const archiveContract: readonly ArchiveContractCase[] = [
   { title: 'rejects a call whose signal has aborted', run: (given) => using(given, rejectsAborted) },
   { title: 'drops entries that are too old', run: (given) => using(given, dropsOld) },
   { title: 'drops the oldest entries when it is full', run: dropsOldest },
+  { title: 'drops nothing else to make room for series', run: keepsSeriesApart },
   { title: 'keeps its content when it is opened again', run: survivesReopening },
 ];
 
@@ -163,6 +164,22 @@ async function dropsOldest(given: ArchiveUnderTest): Promise<void> {
     }, TRIMMED);
   };
   await using(given, fill, { ...LIMITS, sizeBytesMax: 256 * 1024 });
+}
+
+async function keepsSeriesApart(given: ArchiveUnderTest): Promise<void> {
+  const stream: ArchiveStream = { kind: 'series-week' };
+  const others = [EVENTS, AUDIT, logsOf('t1')];
+  const flood = async (archive: Archive): Promise<void> => {
+    for (const other of others) await archive.append([{ stream: other, entries: [entry(1)] }], signal);
+    for (let major = 1; major <= 40; major += 1) {
+      const entries = [entry(major, 0, crypto.getRandomValues(new Uint8Array(16 * 1024)))];
+      await archive.append([{ stream, entries }], signal);
+    }
+    const kept = await positions(archive, stream);
+    ok(kept.length <= 16 && kept.at(-1) === '40-0', `${kept.join()} are kept`);
+    for (const other of others) deepEqual(await positions(archive, other), ['1-0']);
+  };
+  await using(given, flood, { ...LIMITS, sizeBytesMax: 256 * 1024 });
 }
 
 async function survivesReopening(given: ArchiveUnderTest): Promise<void> {

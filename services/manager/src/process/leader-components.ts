@@ -27,7 +27,7 @@ import { CertificateController } from '../routes/certificate-controller.ts';
 import { loadAcme } from '../routes/load-acme.ts';
 import { TrafficBoard } from '../monitoring/traffic/traffic-board.ts';
 import { TrafficMonitor } from '../monitoring/traffic/traffic-monitor.ts';
-import { UsageMonitor } from '../monitoring/usage/usage-monitor.ts';
+import { UsageMonitor, type UsageMonitorDependencies } from '../monitoring/usage/usage-monitor.ts';
 import { ControllerFailures } from '../state/reconcile/controller-failures.ts';
 import { createMoveComponents } from '../volumes/local-volumes/move-components.ts';
 import type { ReplicatedStore } from '../state/replicated-store.ts';
@@ -45,6 +45,7 @@ interface LeaderOptions extends Pick<ClusterRuntimeOptions, 'clock' | 'random' |
 
 interface LeaderWiring extends Pick<ApiWiring, 'api' | 'pool' | 'leading' | 'nodeId' | 'ownPorts' | 'volumeProgress'> {
   readonly store: ReplicatedStore & Pick<ApiWiring['store'], 'captureState'>;
+  readonly history: Pick<UsageMonitorDependencies, 'series'>;
   readonly images: Pick<ApiWiring['images'], 'ensure' | 'copyPinned' | 'copyPrecedent'>;
 }
 
@@ -52,6 +53,7 @@ interface LeaderWiring extends Pick<ApiWiring, 'api' | 'pool' | 'leading' | 'nod
 export function createLeaderComponents(options: LeaderOptions, wiring: LeaderWiring): readonly Runnable[] {
   const { clock, random, logger, signer, metrics: observer } = options;
   const { store, pool, leading } = wiring;
+  const { series } = wiring.history;
   const failures = new ControllerFailures({ store, clock, logger, observer });
   const dependencies = { store, clock, random, logger, failures };
   const steady = { ...dependencies, clock: new SteadyClock(dependencies) };
@@ -67,7 +69,7 @@ export function createLeaderComponents(options: LeaderOptions, wiring: LeaderWir
     new RootRotator({ ...dependencies, signer }),
     new EncryptionGuard({ ...dependencies, control: wiring.api.Control }),
     new Autoscaler({ ...steady, usages, query: queryPrometheus, observer }),
-    leading.usageMonitor.hold(new UsageMonitor({ store, clock, usages, selfNodeId: wiring.nodeId })),
+    leading.usageMonitor.hold(new UsageMonitor({ store, clock, usages, traffic, series, selfNodeId: wiring.nodeId })),
     leading.trafficMonitor.hold(new TrafficMonitor({ store, clock, traffic })),
     new VolumeController({ ...dependencies, ask: async (...question) => dispatcher.ask(...question), observer }),
     new ContainerController({ ...dependencies, engines: new EngineObserver(pool) }),

@@ -96,9 +96,10 @@ export function createLeader({ process, machineOf, ...parts }: SimLeaderDependen
     trafficHandlers: { watchTraffic: unsimulated, listFailedRequests: unsimulated },
     ...{ watchUsage: unsimulated, dialNode: unsimulated, dialDockerApi: unsimulated, repositoryUpkeep: unsimulated },
   });
+  const series = { record: async (): Promise<void> => undefined, lastHour: unsimulated };
   const all = createLeaderComponents(
     { ...parts, signer, metrics: METRICS },
-    { ...shared, api, leading, nodeId: NODE_ID, images: IMAGES },
+    { ...shared, api, leading, nodeId: NODE_ID, images: IMAGES, history: { series } },
   );
   const leftOut = all.map(({ name }) => name).filter((name) => name in NOT_SIMULATED);
   return { process, store, api, dispatcher, leftOut, components: all.filter(({ name }) => !leftOut.includes(name)) };

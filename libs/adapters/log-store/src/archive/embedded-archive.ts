@@ -22,6 +22,8 @@ const KEYS_FILE = 'keys.json';
 export interface EmbeddedArchiveOptions extends SegmentSetOptions {
   /** The manager's current data keys. They encrypt the archive's own keys. */
   readonly dataKeys: () => Promise<KeyRing>;
+  /** For the kinds of stream that expire before `ageMsMax`. */
+  readonly shorterAgesMs?: Readonly<Partial<Record<ArchiveStream['kind'], number>>>;
   readonly logger: Pick<Logger, 'warn'>;
 }
 
@@ -120,14 +122,25 @@ export class EmbeddedArchive implements Archive {
   }
 
   private async load(): Promise<Contents> {
-    const { fileSystem, directory, logger } = this.options;
+    const { fileSystem, directory, logger, ageMsMax, shorterAgesMs } = this.options;
     await fileSystem.makeDirectory(directory);
     const names = await fileSystem.list(directory);
     for (const name of names) if (name.endsWith(UNFINISHED_ENDING)) await fileSystem.remove(join(directory, name));
     const saved = await this.readKeys();
     const keys = saved?.keys ?? KeyRing.of(randomBytes(DATA_KEY_BYTES));
-    const setOf = (kind: ArchiveStream['kind']): SegmentSet => new SegmentSet(kind, this.options);
-    const contents = { keys, sets: { events: setOf('events'), audit: setOf('audit'), logs: setOf('logs') } };
+    const setOf = (kind: ArchiveStream['kind']): SegmentSet =>
+      new SegmentSet(kind, { ...this.options, ageMsMax: shorterAgesMs?.[kind] ?? ageMsMax });
+    const contents = {
+      keys,
+      sets: {
+        events: setOf('events'),
+        audit: setOf('audit'),
+        logs: setOf('logs'),
+        'series-hour': setOf('series-hour'),
+        'series-day': setOf('series-day'),
+        'series-week': setOf('series-week'),
+      },
+    };
     for (const set of Object.values(contents.sets)) {
       const files = await set.load(names, keys);
       if (files.length > 0) logger.warn('archive-files-unreadable', { directory, files });

@@ -30,7 +30,7 @@ export const ACCESS_RULES: Readonly<Record<string, Readonly<Record<string, Acces
   Dispatcher: { session: 'node' },
   LogBroker: { listenSubscriptions: 'node', publishLogs: 'node' },
   TaskOutput: { watchArchiveMode: 'node', getOutputPosition: 'node', appendOutput: 'node' },
-  OutputCopies: { watchOutputs: 'raft-peer', getOutput: 'raft-peer' },
+  OutputCopies: { watchOutputs: 'raft-peer', getOutput: 'raft-peer', watchSeriesEntries: 'raft-peer' },
   Tunnels: { attachTunnel: 'node' },
   TaskApi: { dialTaskApi: 'node' },
   ImageCopies: { fetchImage: 'node', fetchFiles: 'node' },

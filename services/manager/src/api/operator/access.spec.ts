@@ -139,6 +139,7 @@ const OF_OPERATORS = [
   'Engines',
   'Images',
   'Logs',
+  'Series',
   'Traffic',
   'Usage',
   'Users',

@@ -16,6 +16,7 @@ import type {
   RpcShape,
   ServiceSpec,
   StacksMethods,
+  SeriesMethods,
   TrafficMethods,
   UsageMethods,
   UserRole,
@@ -53,6 +54,7 @@ export interface OperatorServices {
   readonly Proxy: ProxyMethods;
   readonly Problems: ProblemsMethods;
   readonly Notifications: NotificationsMethods;
+  readonly Series: SeriesMethods;
   readonly Traffic: TrafficMethods;
   readonly Usage: UsageMethods;
   readonly ArchiveSettings: ArchiveSettingsMethods;
@@ -273,6 +275,10 @@ export const OPERATOR_METHODS: MethodTable = {
     setImageName: { ...WRITE, ...ADMIN, object: 'image' },
     removeImageName: { ...WRITE, ...ADMIN, object: 'image' },
     listImageNames: { ...VIEW, object: 'image', filter: filters.imageNames },
+  },
+  Series: {
+    // The handler leaves out other stacks, because only the archive knows the stack of a removed service.
+    getSeries: { ...VIEW, object: 'service', filter: nothingHidden },
   },
   Traffic: {
     // The handlers leave other stacks' routes out.

@@ -6,6 +6,7 @@ import type { AuditLog } from '../audit/audit-log.ts';
 import { computeActivities } from '../../monitoring/problems/activities.ts';
 import { withEarlierKind } from '../../monitoring/problems/problem.ts';
 import { problemsOf } from '../../monitoring/problems/problems.ts';
+import { readSeries } from '../../monitoring/series/read-series.ts';
 import { countUnscheduledVolumes } from '../../monitoring/problems/unscheduled-volumes.ts';
 import type { ArtifactBackupDependencies } from './backups/artifact-backup.ts';
 import { backupHandlers } from './backups/backup-handlers.ts';
@@ -97,6 +98,13 @@ export function createOperatorApi(dependencies: OperatorApiDependencies): Operat
           ...(unscheduledVolumeCount > 0 && { unscheduledVolumeCount }),
           ...(maintenances.length > 0 && { maintenances: { items: maintenances } }),
         };
+      },
+    },
+    Series: {
+      getSeries: (request, context) => {
+        const { history, guard, clock } = dependencies;
+        const principal = guard.principalOf(context);
+        return readSeries(request, { history, principal, nowMs: clock.wallTimeMs(), signal: context.signal });
       },
     },
     Traffic: dependencies.trafficHandlers,

@@ -5,6 +5,8 @@ import type { StateDirectory } from '@skep/adapter-state-dir';
 import type { Archive, Runnable } from '@skep/ports';
 import type { RaftNode } from '../../cluster/raft/raft-node.ts';
 import { openSealedDirectory } from '../../cluster/raft/sealed-log-store.ts';
+import { SeriesArchive } from '../series/series-archive.ts';
+import { SPANS } from '../series/series-frames.ts';
 import { ArchiveFeeds, type ArchiveFeedsDependencies } from './archive-feeds.ts';
 import type { HistorySources } from './history-reader.ts';
 import { OutputCopies } from './output-copies.ts';
@@ -12,7 +14,7 @@ import { OutputIntake } from './output-intake.ts';
 import { TaskDirectory } from './task-directory.ts';
 
 const EMBEDDED_AGE_MS_MAX = 7 * 24 * 60 * 60_000;
-/** For each of events, audit records and logs, after compression. */
+/** For each kind of stream, after compression. */
 const EMBEDDED_SIZE_BYTES_MAX = 64 * 1024 * 1024;
 
 export interface HistoryOptions extends Omit<ArchiveFeedsDependencies, 'embedded'> {
@@ -28,6 +30,7 @@ export class History implements Runnable, HistorySources {
   readonly embedded: EmbeddedArchive;
   readonly intake: OutputIntake;
   readonly copies: OutputCopies;
+  readonly series: SeriesArchive;
   private readonly options: HistoryOptions;
   private readonly feeds: ArchiveFeeds;
   private readonly tasks: TaskDirectory;
@@ -41,6 +44,7 @@ export class History implements Runnable, HistorySources {
       directory: join(raftPath, 'archive'),
       dataKeys: async () => (await openSealedDirectory(raftPath, { lock })).keys,
       ageMsMax: EMBEDDED_AGE_MS_MAX,
+      shorterAgesMs: { 'series-hour': SPANS.hour.lengthMs, 'series-day': SPANS.day.lengthMs },
       sizeBytesMax: EMBEDDED_SIZE_BYTES_MAX,
       clock: options.clock,
       logger: options.logger,
@@ -48,7 +52,8 @@ export class History implements Runnable, HistorySources {
     this.tasks = new TaskDirectory(options.store);
     const parts = { ...options, embedded: this.embedded };
     this.feeds = new ArchiveFeeds(parts);
-    this.copies = new OutputCopies(parts);
+    this.series = new SeriesArchive(parts);
+    this.copies = new OutputCopies({ ...parts, series: this.series });
     this.intake = new OutputIntake({ ...parts, tasks: this.tasks, onStored: () => this.copies.announce() });
   }
 

@@ -4,6 +4,7 @@ import type { OutputCopiesMethods } from '@skep/contracts';
 import { type Clock, type Logger, type RpcClient, RpcError, type RpcHandlers } from '@skep/ports';
 import { DirtyKeys } from '../../state/reconcile/dirty-keys.ts';
 import type { ReplicatedStore } from '../../state/replicated-store.ts';
+import type { SeriesArchive } from '../series/series-archive.ts';
 import { encodeLine, parseLine } from './entry-codecs.ts';
 
 const OUTPUTS_PER_MESSAGE = 1_000;
@@ -13,6 +14,7 @@ const GET_DEADLINE_MS = 10_000;
 export interface OutputCopiesDependencies {
   readonly store: ReplicatedStore;
   readonly embedded: EmbeddedArchive;
+  readonly series: SeriesArchive;
   readonly credentials: NodeCredentials;
   readonly selfNodeId: string;
   readonly clock: Clock;
@@ -21,7 +23,7 @@ export interface OutputCopiesDependencies {
 
 /**
  * Gives every manager the last output of every task. Each one watches what the others have and fetches what it lacks,
- * so a new manager, or one that was down, catches up in the same way.
+ * so a new manager, or one that was down, catches up in the same way. The series are copied over the same connections.
  */
 export class OutputCopies {
   private readonly parts: OutputCopiesDependencies;
@@ -37,8 +39,9 @@ export class OutputCopies {
   }
 
   handlers(): RpcHandlers<OutputCopiesMethods> {
-    const { embedded } = this.parts;
+    const { embedded, series } = this.parts;
     return {
+      watchSeriesEntries: series.watchEntries,
       watchOutputs: async (_request, { signal }, out) => {
         const stored = new DirtyKeys();
         this.watchers.add(stored);
@@ -93,20 +96,29 @@ export class OutputCopies {
   }
 
   private async follow(address: string, signal: AbortSignal): Promise<void> {
-    const { embedded, credentials, clock, logger } = this.parts;
+    const { series, credentials, clock, logger } = this.parts;
     while (!signal.aborted) {
       const channel = new RpcChannel({ address, credentials, keepConnected: false });
+      const ended = new AbortController();
+      const attempt = AbortSignal.any([signal, ended.signal]);
       try {
         const peer = channel.client<OutputCopiesMethods>('OutputCopies');
-        for await (const { outputs } of peer.watchOutputs({}, { signal })) {
-          for (const { taskId } of await embedded.findMissing(outputs, signal)) await this.fetch(peer, taskId, signal);
-        }
+        const outputs = this.copyOutputs(peer, attempt);
+        await Promise.race([outputs, series.copyFrom(peer, attempt).then(() => outputs)]);
       } catch (error) {
         if (!signal.aborted) logger.debug('outputs-not-copied', { manager: address, error });
       } finally {
+        ended.abort();
         channel.close();
       }
       await clock.sleep(RETRY_MS, signal);
+    }
+  }
+
+  private async copyOutputs(peer: RpcClient<OutputCopiesMethods>, signal: AbortSignal): Promise<void> {
+    const { embedded } = this.parts;
+    for await (const { outputs } of peer.watchOutputs({}, { signal })) {
+      for (const { taskId } of await embedded.findMissing(outputs, signal)) await this.fetch(peer, taskId, signal);
     }
   }
 

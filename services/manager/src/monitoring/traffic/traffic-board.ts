@@ -70,6 +70,7 @@ export class TrafficBoard {
   private readonly routes = new Map<string, { readonly recent: RecentCounts; untaken: number[] }>();
   /** By service ID and task ID. A record outlasts its task. */
   private readonly tasks = new Map<string, Map<string, TaskRecord>>();
+  private untakenMs = 0;
   private taskCount = 0;
   private readonly failures = new RecentGroups<Failure>(FAILURE_LIMITS);
   private readonly paths = new RecentGroups<FailedPath>(PATH_LIMITS);
@@ -90,6 +91,7 @@ export class TrafficBoard {
     if (node === undefined || !isProxyNode(view.cluster()?.proxy, node) || !isValidReport(report)) return;
     const nowMs = this.clock.monotonicMs();
     const fromMs = this.isMeasuring ? this.measured.fromMs : nowMs - Math.min(report.spanMs, SILENCE_MS);
+    this.untakenMs += nowMs - Math.max(fromMs, this.measured.toMs);
     this.measured = { fromMs, toMs: nowMs };
     this.heardMs.set(nodeId, nowMs);
     for (const sample of report.samples) {
@@ -135,6 +137,13 @@ export class TrafficBoard {
       const row = this.routes.get(textOf(route))?.untaken.splice(0) ?? [];
       return this.isMeasuring || row.length > 0 ? [{ ...route, ...toRouteCounts(row) }] : [];
     });
+  }
+
+  /** The time that reports have covered since the previous call. */
+  takeMeasuredMs(): number {
+    const { untakenMs } = this;
+    this.untakenMs = 0;
+    return untakenMs;
   }
 
   /** The last 5 minutes of a service's tasks, including those that are gone. */

@@ -3,9 +3,11 @@ import type { WatchUsageRequest, WatchUsageResponse } from '@skep/contracts';
 import { STACK_LABEL } from '@skep/objects';
 import { anId, aNode, aService, aTask, VirtualClock } from '@skep/testing';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { memoryArchive } from '../../../testing/memory-archive.ts';
 import { MemoryReplicatedStore } from '../../../testing/memory-replicated-store.ts';
 import { UsageBoard } from '../../orchestration/autoscaling/usage-board.ts';
-import { HISTORY_FRAMES_MAX, UsageHistory } from './usage-history.ts';
+import { SeriesArchive } from '../series/series-archive.ts';
+import { TrafficBoard } from '../traffic/traffic-board.ts';
 import { UsageMonitor } from './usage-monitor.ts';
 
 const [N1, N2, SHOP, BANK] = [anId('none'), anId('ntwo'), anId('shop'), anId('bank')];
@@ -31,7 +33,9 @@ function aWorld() {
     { taskId: anId('ta'), nanoCpus: 10, memoryBytes: 100, sentBytesPerSecond: 7, forStats: true },
     { taskId: anId('tb'), nanoCpus: 20, memoryBytes: 200, forStats: true },
   ]);
-  const monitor = new UsageMonitor({ store, clock, usages, selfNodeId: N1 });
+  const series = new SeriesArchive({ embedded: memoryArchive(), archives: {}, clock });
+  const traffic = new TrafficBoard({ store, clock });
+  const monitor = new UsageMonitor({ store, clock, usages, traffic, series, selfNodeId: N1 });
   const leading = new AbortController();
   onTestFinished(() => leading.abort());
   void monitor.run(leading.signal);
@@ -133,12 +137,5 @@ describe('watching usage', () => {
     const watching = watch({});
     leading.abort();
     await expect(watching).rejects.toMatchObject({ code: 'unavailable' });
-  });
-
-  it('keeps a bounded history', () => {
-    const history = new UsageHistory('node');
-    for (let atMs = 0; atMs <= HISTORY_FRAMES_MAX; atMs += 1) history.record(atMs, [], () => undefined);
-    expect([...history.replay(0, () => true)]).toHaveLength(HISTORY_FRAMES_MAX);
-    expect([...history.replay(2 * 3_600_000, () => true)]).toEqual([]);
   });
 });

@@ -5,8 +5,12 @@ import { resolveNode, resolveService } from '../../state/references.ts';
 import { IDLE_PERIOD_MS, LIVE_PERIOD_MS, type UsageBoard } from '../../orchestration/autoscaling/usage-board.ts';
 import { timeSliced } from '../../state/reconcile/time-slice.ts';
 import type { ReplicatedStore } from '../../state/replicated-store.ts';
+import type { SeriesArchive } from '../series/series-archive.ts';
+import type { SeriesRow } from '../series/series-frames.ts';
+import { toTrafficRows } from '../series/traffic-history.ts';
+import type { TrafficBoard } from '../traffic/traffic-board.ts';
 import { sendFrame, type Watcher } from './send-frame.ts';
-import { UsageHistory } from './usage-history.ts';
+import { fromUsageValues, toUsageValues } from './usage-history.ts';
 import { computeUsageFrame, type UsageFrame, type UsageSelection } from './usage-rows.ts';
 
 /** Workers report one second after they are asked to speed up. */
@@ -19,16 +23,17 @@ export interface UsageMonitorDependencies {
   readonly store: Pick<ReplicatedStore, 'view'>;
   readonly clock: Clock;
   readonly usages: UsageBoard;
+  readonly traffic: Pick<TrafficBoard, 'takeIncrements' | 'takeMeasuredMs'>;
+  readonly series: Pick<SeriesArchive, 'record' | 'lastHour'>;
   readonly selfNodeId: string;
 }
 
 type UsageWatcher = Watcher<WatchUsageResponse>;
 
-/** Serves the usage of tasks to watchers, and keeps its history. Exists only while this manager leads. */
+/** Serves the usage of tasks to watchers, and archives it with the traffic. Exists only while this manager leads. */
 export class UsageMonitor implements Runnable {
   readonly name = 'usage-monitor';
   private readonly parts: UsageMonitorDependencies;
-  private readonly histories = { service: new UsageHistory('service'), node: new UsageHistory('node') };
   private readonly ended = new AbortController();
   private watcherCount = 0;
 
@@ -44,7 +49,7 @@ export class UsageMonitor implements Runnable {
         // Not when the last watcher leaves: a page that reloads would send new directives to every node twice.
         if (this.watcherCount === 0) usages.setPeriod(IDLE_PERIOD_MS);
         usages.dropStale();
-        if (usages.hasLatest) await this.record(signal);
+        await this.record(signal);
         await clock.sleep(IDLE_PERIOD_MS, signal);
       }
     } finally {
@@ -70,6 +75,9 @@ export class UsageMonitor implements Runnable {
         await sendFrame(watcher.out, { atMs: clock.wallTimeMs(), rows: frame.rows, warnings });
         await clock.sleep(Math.max(0, dueMs - clock.monotonicMs()), signal);
       }
+    } catch (error) {
+      // A read of the archive rejects when it is aborted.
+      if (!signal.aborted) throw error;
     } finally {
       this.watcherCount -= 1;
     }
@@ -96,24 +104,33 @@ export class UsageMonitor implements Runnable {
     const [ids, otherIds] = grouping === 'service' ? [serviceIds, nodeIds] : [nodeIds, serviceIds];
     if (grouping === 'task' || otherIds !== undefined) return false;
     if (grouping === 'node' && principal.stacks.length > 0) return false;
-    const includes = (id: string, stack?: string): boolean => ids?.has(id) !== false && isInScope(principal, stack);
-    for (const frame of this.histories[grouping].replay(this.parts.clock.wallTimeMs(), includes)) {
+    for await (const frame of this.parts.series.lastHour(signal)) {
       if (signal.aborted) break;
-      if (frame.rows.length > 0) await sendFrame(out, { ...frame, past: true, warnings: [] });
+      const rows = frame[grouping]
+        .filter(([id, stack]) => ids?.has(id) !== false && isInScope(principal, stack || undefined))
+        .map(([id, , values]) => fromUsageValues(grouping, id, values));
+      if (rows.length > 0) await sendFrame(out, { atMs: frame.atMs, rows, past: true, warnings: [] });
     }
     return true;
   }
 
   private async record(signal: AbortSignal): Promise<void> {
-    const atMs = this.parts.clock.wallTimeMs();
-    const everything: Omit<UsageSelection, 'grouping'> = {
-      isVisible: () => true,
-      machineOf: (id) => this.parts.usages.machineOf(id),
+    const { clock, traffic, series } = this.parts;
+    const frame = {
+      atMs: clock.wallTimeMs(),
+      traffic: toTrafficRows(traffic.takeIncrements(), traffic.takeMeasuredMs()),
+      service: await this.rowsToRecord('service', signal),
+      node: await this.rowsToRecord('node', signal),
     };
-    for (const grouping of ['service', 'node'] as const) {
-      const frame = await this.frameOf({ grouping, ...everything }, signal);
-      if (frame !== undefined) this.histories[grouping].record(atMs, frame.rows, (id) => this.stackOfService(id));
-    }
+    if (frame.traffic.length + frame.node.length > 0) await series.record(frame, signal);
+  }
+
+  private async rowsToRecord(grouping: 'service' | 'node', signal: AbortSignal): Promise<readonly SeriesRow[]> {
+    const { usages } = this.parts;
+    if (!usages.hasLatest) return [];
+    const everything: UsageSelection = { grouping, isVisible: () => true, machineOf: (id) => usages.machineOf(id) };
+    const frame = await this.frameOf(everything, signal);
+    return frame?.rows.map((row) => [row.id, this.stackOfService(row.id) ?? '', toUsageValues(row)]) ?? [];
   }
 
   private frameOf(selection: UsageSelection, signal: AbortSignal): Promise<UsageFrame | undefined> {

@@ -4,7 +4,7 @@ import { hostnameOf, taskName } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 
 /** The figures that are summed over tasks. */
-export const FIGURES = ['nanoCpus', 'memoryBytes', 'receivedBytesPerSecond', 'sentBytesPerSecond'] as const;
+const FIGURES = ['nanoCpus', 'memoryBytes', 'receivedBytesPerSecond', 'sentBytesPerSecond'] as const;
 
 const NODES_NAMED_MAX = 5;
 
