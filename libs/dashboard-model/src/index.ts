@@ -3,6 +3,7 @@ export { toEditableFile } from './editable-file.ts';
 export { EventSummaries } from './events.ts';
 export { type LineNote, lineNotesOf } from './line-notes.ts';
 export { linkOfRoute, troubleOfRoute } from './routes.ts';
+export { extendSeries, presentPoint, settledAtMs, splitAtGaps } from './series.ts';
 export {
   BASE_PATH,
   type Calls,

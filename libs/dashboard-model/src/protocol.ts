@@ -10,8 +10,10 @@ import type {
   Problem,
   ServiceState,
   ProxyMethods,
+  SeriesMethods,
   StacksMethods,
   SubscribeLogsRequest,
+  TrafficMethods,
   UsageMethods,
   UsersMethods,
   VolumeOperationsMethods,
@@ -66,6 +68,8 @@ export const FORWARDED_METHODS = {
   listUsers: 'Users',
   getCaller: 'Users',
   watchUsage: 'Usage',
+  getSeries: 'Series',
+  listFailedRequests: 'Traffic',
 } as const;
 
 /** `reset` starts a full listing, which is complete at the next frame with `synced`. */
@@ -147,6 +151,8 @@ export type Calls = OwnCalls &
       AuditMethods &
       UsersMethods &
       UsageMethods &
+      SeriesMethods &
+      TrafficMethods &
       VolumePinsMethods &
       VolumeOperationsMethods &
       BackupsMethods &

@@ -49,6 +49,8 @@ export interface ServiceSummary {
   readonly mode: ServiceMode['kind'];
   readonly replicas: number | undefined;
   readonly versionIndex: number;
+  /** When it got its present version. */
+  readonly releasedAtMs: number;
   readonly update: UpdateStatus | undefined;
   readonly lastRun: JobRun | undefined;
   readonly schedule: JobSchedule | undefined;
@@ -107,6 +109,7 @@ export function toServiceSummary(service: Service): ServiceSummary {
     mode: spec.mode.kind,
     replicas: resolveReplicas(spec.mode),
     versionIndex: meta.versionIndex,
+    releasedAtMs: service.history?.sinceAtMs ?? meta.createdAtMs,
     update: updateStatus,
     lastRun: jobStatus?.runs.find(({ iteration }) => iteration === jobStatus.iteration),
     schedule: spec.schedule,

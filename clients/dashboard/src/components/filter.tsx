@@ -1,3 +1,4 @@
+import type { SeriesSpan } from '@skep/contracts';
 import type { VNode } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { useSearchParams } from 'wouter-preact';
@@ -54,4 +55,22 @@ export function usePeriod(): { readonly field: VNode; readonly sinceAtMs: number
     </select>
   );
   return { field, sinceAtMs: useMemo(() => Date.now() - spanMs, [spanMs]) };
+}
+
+const SPANS: Readonly<Record<SeriesSpan, string>> = { hour: 'Last hour', day: 'Last 24 hours', week: 'Last 7 days' };
+
+/** A choice of how far back the page's charts reach. */
+export function useSpan(): { readonly field: VNode; readonly span: SeriesSpan } {
+  const [chosen, choose] = useParameter('span', 'hour');
+  const span = Object.hasOwn(SPANS, chosen) ? (chosen as SeriesSpan) : 'hour';
+  const field = (
+    <select aria-label="Period of the charts" value={span} onChange={(event) => choose(event.currentTarget.value)}>
+      {Object.entries(SPANS).map(([name, label]) => (
+        <option key={name} value={name}>
+          {label}
+        </option>
+      ))}
+    </select>
+  );
+  return { field, span };
 }

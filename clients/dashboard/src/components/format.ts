@@ -28,6 +28,24 @@ export function toCores(nanoCpus: number): number {
   return Number((nanoCpus / 1e9).toFixed(2));
 }
 
+export function formatPerSecond(rate: number | undefined): string {
+  return rate === undefined ? UNKNOWN : `${rounded(rate)}/s`;
+}
+
+export function formatShare(share: number | undefined): string {
+  return share === undefined ? UNKNOWN : `${rounded(100 * share)}%`;
+}
+
+export function formatDuration(durationMs: number | undefined): string {
+  if (durationMs === undefined) return UNKNOWN;
+  return durationMs < 1_000 ? `${rounded(durationMs)} ms` : `${rounded(durationMs / 1_000)} s`;
+}
+
+/** Never turns a small figure into zero. */
+function rounded(value: number): number {
+  return value >= 10 ? Math.round(value) : Number(value.toPrecision(2));
+}
+
 /** The time alone for today. */
 export function formatTime(atMs: number): string {
   if (atMs === 0) return UNKNOWN;

@@ -1,12 +1,16 @@
+import type { MachineUsage } from '@skep/contracts';
 import type { NodeSummary } from '@skep/dashboard-model';
 import { isTerminal } from '@skep/objects';
 import type { ComponentChildren, VNode } from 'preact';
 import { Link } from 'wouter-preact';
 import { useFilter } from '../components/filter.tsx';
-import { byName, countOf } from '../components/format.ts';
-import { Empty, Notice, Page, Section, useFirst } from '../components/layout.tsx';
-import { NodeBadge, Problems, toneOfTask } from '../components/status.tsx';
+import { byName, countOf, formatBytes, formatCores } from '../components/format.ts';
+import { Empty, Page, Section, useFirst } from '../components/layout.tsx';
+import { Badge, NodeBadge, Problems, toneOfTask } from '../components/status.tsx';
+import { useUsage } from '../components/usage.tsx';
 import { cluster, countsOf, managerStatus, problems, problemsAbout } from '../session/cluster.ts';
+import { Applications } from './applications.tsx';
+import { Share } from './node/nodes.tsx';
 
 const NODES_AT_ONCE = 48;
 /** Up to this many tasks of a node are shown by name, and more as squares. */
@@ -22,24 +26,17 @@ const LEGEND = [
 ] as const;
 
 export function Overview(): VNode {
+  const isWell = problems.value.length === 0;
   return (
-    <Page title="Overview">
-      <ClusterProblems />
-      <div class="tiles">
-        <Quorum />
-        <Totals />
-      </div>
+    <Page title="Overview" status={isWell && <Badge tone="good">No problems</Badge>}>
+      {!isWell && (
+        <Section title="Problems">
+          <Problems problems={problems.value} />
+        </Section>
+      )}
+      <Applications />
       <NodeMap />
     </Page>
-  );
-}
-
-function ClusterProblems(): VNode {
-  if (problems.value.length === 0) return <Notice tone="good">No problems.</Notice>;
-  return (
-    <Section title="Problems">
-      <Problems problems={problems.value} />
-    </Section>
   );
 }
 
@@ -93,6 +90,7 @@ function Totals(): VNode {
 
 function NodeMap(): VNode {
   const picture = cluster();
+  const usage = useUsage('node');
   const { field, matches } = useFilter('Filter by node or service');
   const servicesOn = (id: string): string[] =>
     picture.tasksOnNode(id).map(({ serviceId }) => picture.services.get(serviceId)?.name ?? '');
@@ -115,10 +113,14 @@ function NodeMap(): VNode {
   );
   return (
     <Section title="Nodes" actions={legend}>
+      <div class="tiles">
+        <Quorum />
+        <Totals />
+      </div>
       {nodes.length === 0 && <Empty title="No node matches the filter" />}
       <div class="map">
         {shown.map((node) => (
-          <NodeCard key={node.id} node={node} />
+          <NodeCard key={node.id} node={node} machine={usage?.get(node.id)?.machine} />
         ))}
       </div>
       {more}
@@ -126,7 +128,7 @@ function NodeMap(): VNode {
   );
 }
 
-function NodeCard({ node }: { readonly node: NodeSummary }): VNode {
+function NodeCard({ node, machine }: { node: NodeSummary; machine: MachineUsage | undefined }): VNode {
   const picture = cluster();
   const tasks = picture
     .tasksOnNode(node.id)
@@ -143,6 +145,7 @@ function NodeCard({ node }: { readonly node: NodeSummary }): VNode {
         <span class="muted">{node.role}</span>
         <NodeBadge node={node} />
       </div>
+      {machine !== undefined && <Machine {...machine} />}
       <div class={isNamed ? 'chips' : 'squares'}>
         {tasks.slice(0, SQUARES_MAX).map((task) => {
           const label = `${task.name}: ${task.state}`;
@@ -164,5 +167,22 @@ function NodeCard({ node }: { readonly node: NodeSummary }): VNode {
         {tasks.length === 0 && <span class="muted">No tasks</span>}
       </div>
     </article>
+  );
+}
+
+function Machine(machine: MachineUsage): VNode {
+  const figures = [
+    ['CPU', machine.nanoCpus, machine.totalNanoCpus, formatCores],
+    ['Memory', machine.memoryBytes, machine.totalMemoryBytes, formatBytes],
+    ['Disk', machine.diskBytes, machine.totalDiskBytes, formatBytes],
+  ] as const;
+  return (
+    <div class="machine">
+      {figures.map(([name, used, total, format]) => (
+        <Share key={name} used={used} total={total} label={`${name} ${Math.round((100 * used) / total)}%`}>
+          {total === 0 ? `${name} unknown` : `of ${format(total)}`}
+        </Share>
+      ))}
+    </div>
   );
 }

@@ -97,12 +97,16 @@ function Revision({ revision, isNewest }: { readonly revision: StackRevision; re
   );
 }
 
+export function RevisionBadge({ revision: { state } }: { readonly revision: StackRevision }): VNode {
+  return <Badge tone={TONES[state]}>{state}</Badge>;
+}
+
 /** How it ended, when it was made, and by whom. */
 export function RevisionFacts({ revision }: { readonly revision: StackRevision }): VNode {
-  const { state, rolledBack, meta } = revision;
+  const { rolledBack, meta } = revision;
   return (
     <>
-      <Badge tone={TONES[state]}>{state}</Badge>
+      <RevisionBadge revision={revision} />
       {rolledBack && <Badge tone="idle">rolled back</Badge>}
       <span class="muted">
         {formatTime(meta.createdAtMs)}, {describeCause(revision)}

@@ -7,6 +7,7 @@ import { Empty, Facts, Loaded, Notice, Section, Warnings } from '../components/l
 import { ServiceTable } from '../components/lists.tsx';
 import { Logs } from '../components/logs.tsx';
 import { ProxyNotice, RouteLinks, useRouting } from '../components/route-links.tsx';
+import { Traffic } from '../components/traffic.tsx';
 import { countsOf } from '../session/cluster.ts';
 import { useCall, useLoad } from '../session/hooks.ts';
 import { listClusterVolumes, useTick } from '../session/polling.ts';
@@ -24,6 +25,10 @@ export function StackHome({ name, services }: Props): VNode {
   const revisions = useRevisions(name);
   const isOwn = ({ stack }: { readonly stack: string }): boolean => stack === name;
   const current = revisions.value && <CurrentRevision revisions={revisions.value.revisions} />;
+  // A revision that only records what a deploy found has changed nothing at its time.
+  const releases = (revisions.value?.revisions ?? [])
+    .filter(({ cause }) => cause !== 'found')
+    .map(({ number, meta }) => ({ atMs: meta.createdAtMs, label: `#${number}` }));
   return (
     <>
       {routing.value?.routes.some(isOwn) && <ProxyNotice proxy={routing.value.proxy} />}
@@ -34,6 +39,9 @@ export function StackHome({ name, services }: Props): VNode {
           ['Current revision', current ?? <span class="muted">{revisions.error ?? '…'}</span>],
         ]}
       />
+      {routing.value?.routes.some(isOwn) && (
+        <Traffic subject={{ kind: 'stack-traffic', id: name }} releases={releases} />
+      )}
       <Section title="Services">
         <ServiceTable services={services} empty={<Empty title="No services" />} />
       </Section>

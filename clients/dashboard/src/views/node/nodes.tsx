@@ -103,11 +103,11 @@ interface ShareProps {
   readonly used: number;
   readonly total: number;
   readonly label: string;
-  /** What the tasks use. */
+  /** A note below the bar, or in its place. */
   readonly children?: string | false;
 }
 
-function Share({ used, total, label, children }: ShareProps): VNode {
+export function Share({ used, total, label, children }: ShareProps): VNode {
   if (total === 0) return <>{children || '–'}</>;
   return (
     <span class={used / total >= NEARLY_FULL ? 'share full' : 'share'}>

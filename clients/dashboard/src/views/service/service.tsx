@@ -1,6 +1,6 @@
 import type { GetServiceResponse } from '@skep/contracts';
 import type { ServiceSummary } from '@skep/dashboard-model';
-import { routesOf } from '@skep/objects';
+import { formerVersions, routesOf } from '@skep/objects';
 import type { VNode } from 'preact';
 import { Link } from 'wouter-preact';
 import { formatBytes, formatCpu, formatPorts } from '../../components/format.ts';
@@ -10,6 +10,7 @@ import { describeCounts, TaskTable } from '../../components/lists.tsx';
 import { Logs } from '../../components/logs.tsx';
 import { RouteLinks, useRouting } from '../../components/route-links.tsx';
 import { Problems, ServiceBadge } from '../../components/status.tsx';
+import { Traffic } from '../../components/traffic.tsx';
 import { UsageCharts } from '../../components/usage.tsx';
 import { cluster, hasRole, problemsAbout } from '../../session/cluster.ts';
 import { useCall } from '../../session/hooks.ts';
@@ -74,6 +75,7 @@ function Service({ service, id, tab }: ServiceProps & { readonly service: Servic
               ],
             ]}
           />
+          {hasRoutes && <ServiceTraffic {...details.value} />}
           <UsageCharts
             id={service.id}
             request={{ grouping: 'service', services: [service.id], nodes: [], history: true }}
@@ -92,6 +94,15 @@ function Service({ service, id, tab }: ServiceProps & { readonly service: Servic
 
 function ServiceUrls({ id }: { readonly id: string }): VNode {
   return <RouteLinks routing={useRouting()} where={({ serviceId }) => serviceId === id} />;
+}
+
+function ServiceTraffic({ service }: GetServiceResponse): VNode {
+  const current = { version: 1, sinceAtMs: service.meta.createdAtMs, ...service.history };
+  const releases = [current, ...formerVersions(service)].map((one) => ({
+    atMs: one.sinceAtMs,
+    label: `v${one.version}`,
+  }));
+  return <Traffic subject={{ kind: 'service-traffic', id: service.id }} releases={releases} />;
 }
 
 function Settings({ service }: GetServiceResponse): VNode {

@@ -1,0 +1,115 @@
+import type { FailedRequest, SeriesPoint, SeriesSubject } from '@skep/contracts';
+import type { VNode } from 'preact';
+import { Link } from 'wouter-preact';
+import { useCall } from '../session/hooks.ts';
+import { useTick } from '../session/polling.ts';
+import { useSeries } from '../session/series.ts';
+import { Chart, type Mark, type Timeline } from './chart.tsx';
+import { useSpan } from './filter.tsx';
+import { formatDuration, formatPerSecond, formatTime } from './format.ts';
+import { Empty, Loaded, Section, useFirst, Warnings } from './layout.tsx';
+import { Badge } from './status.tsx';
+import { Table } from './table.tsx';
+
+const FAILURES_AT_ONCE = 5;
+
+interface TrafficProps {
+  readonly subject: SeriesSubject;
+  /** The newest first. */
+  readonly releases: readonly Mark[];
+}
+
+/** What the visitors of a stack or a service got. */
+export function Traffic({ subject, releases }: TrafficProps): VNode {
+  const { field, span } = useSpan();
+  const isStack = subject.kind === 'stack-traffic';
+  const selection = isStack ? { services: [], stack: subject.id } : { services: [subject.id] };
+  const failures = useCall('listFailedRequests', selection, useTick());
+  const actions = (
+    <div class="toolbar">
+      <span class="muted">Dashed lines mark {isStack ? 'revisions' : 'versions'}.</span>
+      {field}
+    </div>
+  );
+  return (
+    <>
+      <Section title="Traffic" actions={actions}>
+        <Warnings texts={failures.value?.warnings} />
+        <Loaded from={useSeries(span, [subject])}>
+          {({ series, warning, ...times }) => (
+            <>
+              <Warnings texts={[warning].filter(Boolean)} />
+              <Charts timeline={{ ...times, points: series[0]?.points ?? [], marks: releases }} />
+            </>
+          )}
+        </Loaded>
+      </Section>
+      <Section title="Failed requests">
+        <Loaded from={failures}>{({ requests }) => <FailedRequests requests={requests} />}</Loaded>
+      </Section>
+    </>
+  );
+}
+
+function Charts({ timeline }: { readonly timeline: Timeline<SeriesPoint> }): VNode {
+  if (timeline.points.length === 0) {
+    return <Empty title="No figures in this period">They are recorded every 15 seconds while the proxy runs.</Empty>;
+  }
+  return (
+    <div class="charts">
+      <Chart
+        title="Requests"
+        timeline={timeline}
+        lines={[['All', 'blue', ({ traffic }) => traffic?.requestsPerSecond]]}
+        format={formatPerSecond}
+        floor={0.1}
+      />
+      <Chart
+        title="Errors"
+        timeline={timeline}
+        lines={[
+          ['4xx', 'amber', ({ traffic }) => traffic?.clientErrorsPerSecond],
+          ['5xx', 'red', ({ traffic }) => traffic?.serverErrorsPerSecond],
+        ]}
+        format={formatPerSecond}
+        floor={0.1}
+      />
+      <Chart
+        title="Response time"
+        timeline={timeline}
+        lines={[
+          ['Median', 'blue', ({ traffic }) => traffic?.medianMs],
+          ['p95', 'amber', ({ traffic }) => traffic?.p95Ms],
+        ]}
+        format={formatDuration}
+        floor={20}
+      />
+    </div>
+  );
+}
+
+/** A visitor chose the method and the path, so they are never a link. */
+function FailedRequests({ requests }: { readonly requests: readonly FailedRequest[] }): VNode {
+  const { shown, more } = useFirst(requests, FAILURES_AT_ONCE, 'on-click');
+  return (
+    <>
+      <Table
+        rows={shown}
+        empty={<p class="muted">The present leader knows of no recent answer with 5xx.</p>}
+        columns={[
+          ['Latest', ({ atMs }) => <time>{formatTime(atMs)}</time>],
+          ['Status', ({ status }) => <Badge tone="bad">{status}</Badge>],
+          ['Count', ({ count }) => count.toLocaleString()],
+          [
+            'Task',
+            ({ taskId, taskName }) => (taskId ? <Link href={`/tasks/${taskId}/logs`}>{taskName}</Link> : 'none'),
+          ],
+          ['Revision', ({ revision }) => revision ?? '–'],
+          ['Route', ({ route }) => route],
+          ['Request', ({ method, path }) => <code>{`${method} ${path}`}</code>],
+        ]}
+      />
+      {more}
+    </>
+  );
+}
