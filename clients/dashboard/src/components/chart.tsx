@@ -1,7 +1,8 @@
 import { presentPoint, splitAtGaps } from '@skep/dashboard-model';
 import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import type uPlot from 'uplot';
+// Not loaded on demand: by then, the manager that served the page may be down.
+import uPlot from 'uplot';
 import { formatTime } from './format.ts';
 
 /** A chart with a few points still spans this long. */
@@ -55,15 +56,12 @@ export function Chart<T extends Timed>(props: ChartProps<T>): VNode {
     const element = holder.current as HTMLDivElement;
     const size = (): { width: number; height: number } => ({ width: element.clientWidth, height: CHART_HEIGHT });
     const observer = new ResizeObserver(() => chart.current?.setSize(size()));
-    void import('uplot').then(({ default: Plot }) => {
-      if (!element.isConnected) return;
-      const hooks: uPlot.Hooks.Arrays = {
-        draw: [(plot) => drawMarks(plot, latest.current.timeline.marks ?? [])],
-        setCursor: [({ data, cursor }) => setPointedAtS(data[0][cursor.idx ?? -1])],
-      };
-      chart.current = new Plot({ ...size(), ...optionsOf(latest), hooks }, dataOf(latest.current), element);
-      observer.observe(element);
-    });
+    const hooks: uPlot.Hooks.Arrays = {
+      draw: [(plot) => drawMarks(plot, latest.current.timeline.marks ?? [])],
+      setCursor: [({ data, cursor }) => setPointedAtS(data[0][cursor.idx ?? -1])],
+    };
+    chart.current = new uPlot({ ...size(), ...optionsOf(latest), hooks }, dataOf(props), element);
+    observer.observe(element);
     return () => {
       observer.disconnect();
       chart.current?.destroy();

@@ -21,6 +21,7 @@ interface DashboardBrowser {
   readonly see: (text: string | RegExp, on?: Scope) => Promise<void>;
   readonly link: (name: string, on?: Scope) => Locator;
   readonly button: (name: string, on?: Scope) => Locator;
+  /** Goes there as a link does, which is much faster than loading the page again. */
   readonly visit: (path: string, on?: Page) => Promise<unknown>;
   /** Presses a button of the open dialog, and waits until that has closed. */
   readonly confirm: (name: string, on?: Page) => Promise<void>;
@@ -70,7 +71,8 @@ export function browserForFile(main: () => Page): DashboardBrowser {
     },
     see: (text, on = main()) => on.getByText(text).first().waitFor(),
     link: (name, on = main()) => on.getByRole('link', { name, exact: true }).first(),
-    visit: (path, on = main()) => on.goto(new URL(`/dashboard${path}`, on.url()).href),
+    visit: (path, on = main()) =>
+      on.evaluate((url) => globalThis.history.pushState(null, '', url), `/dashboard${path}`),
     editor: (on = main()) => on.locator('.cm-editor').getByRole('textbox', { name: 'Compose file' }),
     act: async (name) => {
       await button(name).click();

@@ -239,6 +239,8 @@ describe("the dashboard's views, through its route", () => {
       await link('shop').click();
       await see('(no check)', row('shop_rows'));
       await look('stack-home');
+      await link('Overview').click();
+      await row('shop.test').locator('[data-title="Verified backup"] time').waitFor();
     },
   );
 
@@ -251,6 +253,8 @@ describe("the dashboard's views, through its route", () => {
     const viewer = await open((await swarmctl('--context', 'support', 'dashboard')).stdout, { viewport: PHONE });
     const frames = [];
     viewer.on('websocket', (socket) => socket.on('framereceived', ({ payload }) => frames.push(payload)));
+    await see('Quorum', viewer);
+    await viewer.reload();
     await see('Quorum', viewer);
     const views = {
       '/volumes/shop_rows': RCLONE === undefined ? 'stale' : 'Taken',
@@ -285,6 +289,25 @@ describe("the dashboard's views, through its route", () => {
     for (const [method, request] of Object.entries(attempts)) {
       expect(await rawCall(viewer, method, request), method).toBe('permission-denied');
     }
+  });
+
+  it("charts an application's traffic, and lists a failed request as text", async () => {
+    await root('service', 'scale', '--detach', 'shop_web=0');
+    await link('Overview').click();
+    await link('Revision 5', row('shop.test')).waitFor();
+    await see(/\d\/s/, row('shop.test'));
+    await see(/Disk \d+%/, page.getByRole('article', { name: 'w1' }));
+    await look('overview-applications');
+    const path = '/<img/src=x/onerror=alert(1)>';
+    const { address } = fixture.cluster.node('w1').host;
+    await until('the request fails', async () => {
+      const curl = ['curl', '-ski', '-m', '5', '--resolve', `shop.test:443:${address}`, `https://shop.test${path}`];
+      expect((await fixture.cluster.client.exec(curl)).stdout).toMatch(/^\S+ 503/);
+    });
+    await link('shop').click();
+    await page.getByRole('figure', { name: 'Errors' }).locator('canvas').waitFor();
+    await see(`GET ${path}`, page.getByRole('region', { name: 'Failed requests' }));
+    await look('stack-traffic');
   });
 
   it('says beside a URL that the proxy is disabled', async () => {
