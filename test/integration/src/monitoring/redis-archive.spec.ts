@@ -131,6 +131,18 @@ describe('the Redis archive', needsPrograms({ redis: REDIS_SERVER }), () => {
     expect(await majors(reader)).toEqual([1]);
   });
 
+  it('takes room from series when the others need it', async () => {
+    const archive = open(`redis://127.0.0.1:${(await startRedis([])).port}`, { sizeBytesMax: 800_000 });
+    const series = { kind: 'series-week' };
+    const fill = (stream, length) =>
+      archive.append([{ stream, entries: Array.from({ length }, (_, at) => entry(at + 1, 10_000)) }], signal);
+    await fill(series, 9);
+    expect(await majors(archive, series)).toHaveLength(9);
+    await Promise.all([fill(EVENTS, 9), fill({ kind: 'audit' }, 9), fill(logsOf('t1'), 59)]);
+    expect(await majors(archive, logsOf('t1'))).toHaveLength(59);
+    expect(await majors(archive, series)).toEqual([8, 9]);
+  });
+
   it('pages through more tasks and entries than one command returns', async () => {
     const archive = open(`redis://127.0.0.1:${(await startRedis([])).port}`);
     const numbers = Array.from({ length: 1100 }, (_, index) => index + 1);
