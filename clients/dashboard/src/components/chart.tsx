@@ -103,7 +103,8 @@ function optionsOf<T extends Timed>(props: {
   const { lines, format, floor, isBytes } = props.current;
   const timeRange = (): uPlot.Range.MinMax => {
     const { points, stepMs, endAtMs } = props.current.timeline;
-    return [Math.min((points[0]?.atMs ?? endAtMs) - stepMs, endAtMs - SPAN_MS_MIN) / 1_000, endAtMs / 1_000];
+    // With room for the mark of the release that came just before the first step.
+    return [Math.min((points[0]?.atMs ?? endAtMs) - 2 * stepMs, endAtMs - SPAN_MS_MIN) / 1_000, endAtMs / 1_000];
   };
   return {
     cursor: { y: false, points: { show: false }, drag: { x: false } },

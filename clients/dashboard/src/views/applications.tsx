@@ -44,13 +44,14 @@ export function Applications(): VNode {
   const releases = useLoad(() => loadReleases(stacks), stacks.join(), useTick());
   const volumesTick = useTick(SLOW_LISTING_PERIOD_MS);
   const volumes = useCall('listLocalVolumes', { names: [], withSizes: false, stale: true }, volumesTick);
-  const minutes = traffic.value && measuredMinutes(traffic.value);
+  const spanMs = traffic.value === undefined ? 0 : measuredMs(traffic.value);
+  const minutes = Math.round(spanMs / MINUTE_MS);
   const chartOf = ({ subject }: Application): VNode =>
     once(traffic, ({ series, stepMs, endAtMs }) => (
       <Sparkline
         points={series[subjects.indexOf(subject)]?.points ?? []}
         stepMs={stepMs}
-        startAtMs={endAtMs - (minutes || 1) * MINUTE_MS}
+        startAtMs={endAtMs - spanMs}
         endAtMs={endAtMs}
       />
     ));
@@ -130,9 +131,9 @@ async function loadReleases(stacks: readonly string[]): Promise<ReadonlyMap<stri
 }
 
 /** Since the first point of any series, so that all charts share a scale. */
-function measuredMinutes({ series, stepMs, startAtMs, endAtMs }: GetSeriesResponse): number {
+function measuredMs({ series, stepMs, startAtMs, endAtMs }: GetSeriesResponse): number {
   const firstAtMs = Math.min(endAtMs, ...series.map(({ points }) => (points[0]?.atMs ?? Infinity) - stepMs));
-  return Math.ceil((endAtMs - Math.max(firstAtMs, startAtMs)) / MINUTE_MS);
+  return endAtMs - Math.max(firstAtMs, startAtMs);
 }
 
 /** A cell's content once its value has loaded. */
@@ -169,6 +170,9 @@ function VerifiedBackup({ services, volumes }: Application & { readonly volumes:
       {times.length > 0 && <time>{formatTime(Math.min(...times))}</time>}{' '}
       {times.length < own.length && <Badge tone="warn">none for {countOf(own.length - times.length, 'volume')}</Badge>}{' '}
       {own.some(({ verificationFailed }) => verificationFailed) && <Badge tone="bad">last try failed</Badge>}
+      {own.some(({ verified }) => verified && !verified.passedHealthCheck && !verified.passedCheckCommand) && (
+        <p class="muted">without a check</p>
+      )}
     </>
   );
 }

@@ -6,7 +6,7 @@ import { Empty, NotFound, Page, Tabs } from '../components/layout.tsx';
 import { RouteLinks, useRouting } from '../components/route-links.tsx';
 import { Badge, Problems } from '../components/status.tsx';
 import { Table } from '../components/table.tsx';
-import { cluster, hasRole, problemsAbout } from '../session/cluster.ts';
+import { cluster, countsOf, hasRole, problemsAbout } from '../session/cluster.ts';
 import { Revisions } from './revisions.tsx';
 import { StackHome } from './stack-home.tsx';
 
@@ -71,7 +71,15 @@ export function StackPage({ name, tab }: { readonly name: string; readonly tab: 
 
 export function StackBadge({ services }: { readonly services: readonly ServiceSummary[] }): VNode {
   const problems = problemsAbout('stack', services[0]?.stack ?? '');
-  if (problems.length === 0) return <Badge tone="good">no problems</Badge>;
+  if (problems.length === 0) {
+    const counts = services.map(countsOf);
+    if (counts.some(({ running, desired }) => running < desired)) return <Badge tone="busy">starting</Badge>;
+    return counts.some(({ running }) => running > 0) ? (
+      <Badge tone="good">running</Badge>
+    ) : (
+      <Badge tone="idle">idle</Badge>
+    );
+  }
   return (
     <Badge tone={problems.some(({ severity }) => severity === 'error') ? 'bad' : 'warn'}>
       {countOf(problems.length, 'problem')}
