@@ -16,10 +16,13 @@ const IF_HEALTH_CHECK = 'if { path /.well-known/skep/health }';
 
 const IS_PROXIED = '{ var(txn.proxied) -m found }';
 export const IS_GRPC = '{ req.hdr(content-type) -m beg application/grpc }';
+const IS_PLAIN = `{ var(txn.route) -m end ,plain } !${IS_GRPC}`;
 
 /** The "http-request" rules that find a request's route in the maps, and set the variables that its pool reads. */
 export function routingRules(plan: CheckedPlan): string[] {
   const hasProxies = plan.trustedProxies.length > 0;
+  // These need the allowlist's verdict. Without them it can come later, because a plain route has no allowlist.
+  const barriers = [...maintenanceRules(plan), ...(passwordListsOf(plan).length > 0 ? LOGIN_RULES : [])];
   return [
     'set-var(txn.client) src',
     ...(hasProxies ? proxyRules() : []),
@@ -29,12 +32,11 @@ export function routingRules(plan: CheckedPlan): string[] {
       : answer(200, 'OK', IF_HEALTH_CHECK),
     ...HOST,
     ...ROUTE,
-    ...ALLOWLIST,
-    ...maintenanceRules(plan),
-    ...(passwordListsOf(plan).length > 0 ? LOGIN_RULES : []),
+    ...(barriers.length > 0 ? [...ALLOWLIST, ...barriers] : []),
     ...headerRules(hasProxies),
     // Every rule costs time, and most requests need no more of them.
-    `allow if { var(txn.route) -m end ,plain } { var(txn.scheme) -m str https } !${IS_GRPC}`,
+    `allow if ${IS_PLAIN} { var(txn.scheme) -m str https } || ${IS_PLAIN} { var(txn.site) -m sub ,off, }`,
+    ...(barriers.length > 0 ? [] : ALLOWLIST),
     ...GUARD,
     ...OPTIONS,
     ...deflectionRules('{ var(txn.location) -m found }', `{ var(txn.denied) -m found } || ${LACKS_LOGIN}`),
