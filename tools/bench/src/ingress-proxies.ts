@@ -17,6 +17,8 @@ export interface Site {
 /** A proxy on port 443. Each is configured in its fastest way, and starts at the first call of `serve`. */
 export interface IngressProxy {
   readonly name: string;
+  /** Whether a part of it runs in this process, as Skep's worker does. */
+  readonly isPartlyHere?: boolean;
   serve(sites: readonly Site[]): Promise<void> | void;
   pid(): number;
   stop(): Promise<void>;
@@ -36,6 +38,7 @@ export function skepProxy(directory: string): IngressProxy {
   });
   return {
     name: 'Skep',
+    isPartlyHere: true,
     async serve(sites) {
       const routes = sites.map(({ host, ports, stickyCookie }) => ({
         route: { host, path: '', stripPrefix: false, allowedAddresses: [], ...(stickyCookie && { stickyCookie }) },

@@ -24,6 +24,17 @@ function init() get, post = wrk.format(), wrk.format("POST", nil, { Host = "loca
 function request() count = count + 1; return count % 10 == 0 and post or get end
 `;
 
+/** For wrk: each request goes to the next route. */
+const SPREAD_SCRIPT = `
+local count, requests = 0, {}
+function init()
+  for index = 1, ${ROUTE_COUNT - 1} do
+    requests[index] = wrk.format(nil, nil, { Host = "site" .. (index + ${2 * ROUNDS - 1}) .. ".example.test" })
+  end
+end
+function request() count = count + 1; return requests[count % #requests + 1] end
+`;
+
 const [directory = '', traefik = '', caddy = ''] = process.argv.slice(2);
 
 /** nginx answers with 1 KiB that starts with the port. */
@@ -62,13 +73,21 @@ async function settle(proxy: IngressProxy): Promise<void> {
   await eventually(() => childrenOf(proxy.pid()).length <= 1, { what: 'old processes exit', timeoutMs: 60_000 });
 }
 
+/** Requests per CPU second, and for Skep the worker's share of that time. */
 async function measureLoad(proxy: IngressProxy, ...wrkFlags: string[]): Promise<string> {
   await settle(proxy);
   const beforeMs = processorTimeMs([proxy.pid()]);
   const argv = wrkCommand({ url: 'https://localhost', mode: 'keep-alive', seconds: LOAD_SECONDS, connections: 32 });
-  const report = parseWrkReport(await mustRunCommand([...argv, ...wrkFlags]));
+  const output = mustRunCommand([...argv, ...wrkFlags]);
+  // After the start of wrk, which is not the worker's work.
+  const ownBefore = process.cpuUsage();
+  const report = parseWrkReport(await output);
+  const { user, system } = process.cpuUsage(ownBefore);
   if (errorCount(report) > 0) throw new Error(`${proxy.name} failed requests: ${JSON.stringify(report.errors)}`);
-  return (report.requests / ((processorTimeMs([proxy.pid()]) - beforeMs) / 1000)).toFixed(0);
+  const workerMs = proxy.isPartlyHere === true ? (user + system) / 1000 : 0;
+  const totalMs = processorTimeMs([proxy.pid()]) - beforeMs + workerMs;
+  const share = workerMs === 0 ? '' : ` (${((100 * workerMs) / totalMs).toFixed(1)}%)`;
+  return `${(report.requests / (totalMs / 1000)).toFixed(0)}${share}`;
 }
 
 async function measure(proxy: IngressProxy, first: Site, many: readonly Site[], extra: readonly Site[]): Promise<void> {
@@ -80,11 +99,11 @@ async function measure(proxy: IngressProxy, first: Site, many: readonly Site[], 
   const row = async (label: string, round: (index: number) => Promise<string>): Promise<void> => {
     const figures: string[] = [];
     for (let index = 0; index < ROUNDS; index += 1) figures.push(await round(index));
-    console.log(`  ${label.padEnd(48)}${figures.map((figure) => figure.padStart(8)).join('')}`);
+    console.log(`  ${label.padEnd(48)}${figures.map((figure) => figure.padStart(15)).join('')}`);
   };
   const addReplica = (site: Site, index: number): Promise<string> =>
     change({ ...site, ports: Array.from({ length: index + 2 }, (_, offset) => FIRST_PORT + offset) });
-  console.log(proxy.name);
+  console.log(proxy.isPartlyHere === true ? `${proxy.name} (the worker's share)` : proxy.name);
   await change(first);
   await measureLoad(proxy);
   await row('1 route: requests per CPU second', () => measureLoad(proxy));
@@ -96,6 +115,9 @@ async function measure(proxy: IngressProxy, first: Site, many: readonly Site[], 
   sites = many;
   await change(first);
   await row(`${ROUTE_COUNT} routes: requests per CPU second`, () => measureLoad(proxy));
+  await row(`${ROUTE_COUNT} routes: the same, spread over all`, () =>
+    measureLoad(proxy, '--script', `${directory}/spread.lua`),
+  );
   await row(`${ROUTE_COUNT} routes: a new replica, ms`, (index) => addReplica(first, index));
   await row(`${ROUTE_COUNT} routes: a new route, ms`, (index) => change(extra[index] ?? first));
   await row(`${ROUTE_COUNT} routes: a new sticky route, ms`, (index) =>
@@ -107,6 +129,7 @@ async function measure(proxy: IngressProxy, first: Site, many: readonly Site[], 
 }
 
 writeFileSync(`${directory}/mixed.lua`, MIXED_SCRIPT);
+writeFileSync(`${directory}/spread.lua`, SPREAD_SCRIPT);
 startReplicas();
 startSlowLink(directory);
 const others: Site[] = [];
