@@ -32,8 +32,7 @@ export class RecentCounts {
   /** The steps that begin at or after a time and have counts, oldest first. */
   since(fromMs: number): { startMs: number; counts: Uint32Array }[] {
     const steps = [];
-    const first = Math.max(Math.ceil(fromMs / this.stepMs), this.newest - this.length + 1, 0);
-    for (let step = first; step <= this.newest; step += 1) {
+    for (let step = this.firstSince(fromMs); step <= this.newest; step += 1) {
       const counts = this.cells.subarray(this.startOf(step), this.startOf(step) + this.width);
       if (counts.some((count) => count > 0)) steps.push({ startMs: step * this.stepMs, counts });
     }
@@ -42,15 +41,18 @@ export class RecentCounts {
 
   sumSince(fromMs: number): number[] {
     const sums = new Array<number>(this.width).fill(0);
-    for (const { counts } of this.since(fromMs)) addCounts(sums, counts);
+    for (let step = this.firstSince(fromMs); step <= this.newest; step += 1) {
+      const start = this.startOf(step);
+      for (let at = 0; at < this.width; at += 1) sums[at] = (sums[at] ?? 0) + (this.cells[start + at] ?? 0);
+    }
     return sums;
+  }
+
+  private firstSince(fromMs: number): number {
+    return Math.max(Math.ceil(fromMs / this.stepMs), this.newest - this.length + 1, 0);
   }
 
   private startOf(step: number): number {
     return (step % this.length) * this.width;
   }
-}
-
-export function addCounts(sums: number[], counts: ArrayLike<number>): void {
-  for (let index = 0; index < counts.length; index += 1) sums[index] = (sums[index] ?? 0) + (counts[index] ?? 0);
 }
