@@ -56,3 +56,7 @@ export class RecentCounts {
     return (step % this.length) * this.width;
   }
 }
+
+export function addCounts(sums: number[], counts: ArrayLike<number>): void {
+  for (let index = 0; index < counts.length; index += 1) sums[index] = (sums[index] ?? 0) + (counts[index] ?? 0);
+}

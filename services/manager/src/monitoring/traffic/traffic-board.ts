@@ -4,7 +4,7 @@ import { TIME_BUCKETS_MS } from '@skep/objects';
 import type { Clock } from '@skep/ports';
 import type { ReplicatedStore } from '../../state/replicated-store.ts';
 import { type CountedRoute, findRouteKey, listCountedRoutes, type RouteKey } from './counted-routes.ts';
-import { RecentCounts } from './recent-counts.ts';
+import { addCounts, RecentCounts } from './recent-counts.ts';
 import { RecentGroups } from './recent-groups.ts';
 import { isValidReport } from './report-check.ts';
 
@@ -195,7 +195,7 @@ export class TrafficBoard {
     const deflectedCount = taskId === '' ? requestCount - serverErrorCount : 0;
     const row = [requestCount, clientErrorCount, serverErrorCount, deflectedCount, ...timeCounts];
     record.recent.add(nowMs, row);
-    for (const [at, count] of row.entries()) record.untaken[at] = (record.untaken[at] ?? 0) + count;
+    addCounts(record.untaken, row);
   }
 
   /** Returns the sample's task, if that belongs to the route's service. */
