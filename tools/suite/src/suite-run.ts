@@ -19,6 +19,7 @@ const vitest =
 
 /** Unit tests that inject a fault at every step, use large inputs, or run Vitest or the linter. */
 const LONG_UNIT_TESTS = [
+  'libs/core/orchestration/src/verdicts/judge-answers.spec.ts',
   'services/manager/src/orchestration/dispatcher/dispatcher-storm.spec.ts',
   'services/manager/src/volumes/backups/runners.spec.ts',
   'services/manager/src/volumes/local-volumes/moves/move-runner.spec.ts',

@@ -62,5 +62,5 @@ export { awaitsSilentNode, isUnresolved, withLateCompletion } from './unknown-ou
 export { computeHostDataRecords, hostDataOf } from './volumes/host-data.ts';
 export { withDueRestart } from './dependency-restarts.ts';
 export { computeDependencyHold } from './dependency.ts';
-export type { AnswerSource } from './verdicts/judge-answers.ts';
+export { ANSWERS_HOLD_MS_MAX, type AnswerSource } from './verdicts/judge-answers.ts';
 export { type AnswerCounts, sumOf } from './verdicts/compare-answers.ts';

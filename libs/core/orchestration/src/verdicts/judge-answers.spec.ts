@@ -294,6 +294,6 @@ describe('under noisy traffic', () => {
       const site = Object.assign(variedSite(seed, [3, 5, 10, 20, 100]), { failing: BROKEN });
       if (site.release() !== 'rollback-started' || site.now - site.firstAtMs > 30_000) missed.push(seed);
     }
-    expect(missed.length, `seeds ${missed}`).toBeLessThanOrEqual(5);
+    expect(missed.length, `seeds ${missed.join()}`).toBeLessThanOrEqual(5);
   });
 });

@@ -40,7 +40,7 @@ const LASTING_MS = 5_000;
 const PRESENT_MS = 3_000;
 /** How long after the warm-up a suspect update waits for enough answers, and how long with all disturbances. */
 const HOLD_MS = 15_000;
-const HOLD_MS_MAX = 60_000;
+export const ANSWERS_HOLD_MS_MAX = 60_000;
 /** The span of the old version's last answers from which the usual rate of requests is taken. */
 const BASELINE_MS = 60_000;
 /** One page with its images is a burst, and no rate. */
@@ -96,7 +96,7 @@ export function judgeAnswers(
 
   const lastStartMs = latest(tasks, servingSinceMs);
   const countsFromMs = Math.max(lastStartMs + WARM_UP_MS, calmAtMs === Infinity ? 0 : calmAtMs);
-  const mayWait = nowMs < Math.min(countsFromMs + HOLD_MS, lastStartMs + HOLD_MS_MAX);
+  const mayWait = nowMs < Math.min(countsFromMs + HOLD_MS, lastStartMs + ANSWERS_HOLD_MS_MAX);
   return mayWait && compareAnswers(whole) !== 'no-worse' ? { kind: 'suspect' } : PASSING;
 }
 

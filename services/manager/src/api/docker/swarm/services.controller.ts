@@ -28,6 +28,7 @@ import { Formats } from './formats.ts';
 import { noteServiceList, withinDeploy } from './stack-deploys.ts';
 import { pinStackImage } from './stack-image.ts';
 import { removeOrRetire, stagedReleaseOf } from './stack-prunes.ts';
+import { withShownMonitor, withStoredMonitor } from './shown-monitor.ts';
 
 const ALLOCATION_WAIT_MS = 2000;
 const ALLOCATION_POLL_MS = 10;
@@ -65,7 +66,7 @@ export class ServicesController {
   @Get(':reference')
   async inspect(@Call() call: DockerCall, @Param('reference') reference: string): Promise<void> {
     const service = await this.get(call, reference);
-    call.reply(200, formatService(service, (await this.formats.current(call)).networks));
+    call.reply(200, formatService(withShownMonitor(service), (await this.formats.current(call)).networks));
   }
 
   @Post('create')
@@ -141,7 +142,8 @@ export class ServicesController {
       apiMinor: call.apiMinor,
       versions: await versionsFor(call, parseServiceSpec(body).value),
     };
-    const { value, isDeploy, warnings: ignored } = parseServiceUpdate(body, service.spec, context);
+    const { value: parsed, isDeploy, warnings: ignored } = parseServiceUpdate(body, service.spec, context);
+    const value = isDeploy ? parsed : withStoredMonitor(parsed, service);
     const warnings = [...ignored];
     const sent = { spec: value, ...credentialsOf(call, value) };
     const spec = isDeploy ? await pinStackImage(call, sent, service, (one) => warnings.push(one)) : value;
