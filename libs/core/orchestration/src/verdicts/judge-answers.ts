@@ -59,6 +59,8 @@ export function judgeAnswers(
 ): AnswerVerdict | undefined {
   const oldVersions = isJudged(view, service) ? oldVersionsOf(service) : [];
   if (oldVersions.length === 0) return undefined;
+  // This runs at every step of an update, and a large service has many samples.
+  if (source.failedPathsOf(service.id, service.specVersion).length === 0) return PASSING;
   const samples = source.answersOf(service.id).toSorted((a, b) => a.atMs - b.atMs);
   const old = samples.filter(({ specVersion, count }) => count > 0 && oldVersions.includes(specVersion));
   const lastOldMs = old.at(-1)?.atMs ?? -Infinity;

@@ -26,7 +26,7 @@ function aSite(featureLevel = LEVEL_OF_TRAFFIC) {
   );
   nowMs = 3_600_000;
   const routeCounts = (_, windowMs) => {
-    const sum = (key) => [key, seconds.slice(-windowMs / 1_000).reduce((n: number, one) => n + (one[key] ?? 0), 0)];
+    const sum = (key) => [key, seconds.slice(-windowMs / 1_000).reduce((all, one) => all + Number(one[key] ?? 0), 0)];
     return Object.fromEntries(['requestCount', 'serverErrorCount', 'deflectedCount'].map(sum));
   };
   const elect = () => {
