@@ -19,7 +19,9 @@ function aProxy() {
   reader.follow([{ name: 'p0', route, slots: slotsOf(['a', 'b']) }]);
   /** The new samples by task, given what HAProxy has. */
   const read = async ({ answers = {}, unanswered = 0, ring = [] }) => {
-    const entries = Object.entries(answers).map(([key, count]) => `0x1: key=${key} use=0 http_req_cnt=${count}`);
+    const entries = Object.entries<number>(answers).map(
+      ([key, count]) => `0x1: key=${key} use=0 http_req_cnt=${count}`,
+    );
     await reader.read(async (question) => {
       if (question.includes('events')) return ring.join('\n');
       if (question.includes('pools')) return `0x1: key=p0 use=0 gpc0=9 gpc1=${unanswered}`;
