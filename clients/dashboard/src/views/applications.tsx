@@ -165,10 +165,11 @@ function VerifiedBackup({ services, volumes }: Application & { readonly volumes:
   const own = volumes.filter((volume) => services.some(({ name }) => volume.services.includes(name)));
   if (own.length === 0) return <span class="muted">no local volumes</span>;
   const times = own.flatMap(({ verified }) => verified?.takenAtMs ?? []);
+  const lacking = own.length - times.length;
   return (
     <>
       {times.length > 0 && <time>{formatTime(Math.min(...times))}</time>}{' '}
-      {times.length < own.length && <Badge tone="warn">none for {countOf(own.length - times.length, 'volume')}</Badge>}{' '}
+      {lacking > 0 && <Badge tone="warn">none for {countOf(lacking, 'volume')}</Badge>}{' '}
       {own.some(({ verificationFailed }) => verificationFailed) && <Badge tone="bad">last try failed</Badge>}
       {own.some(({ verified }) => verified && !verified.passedHealthCheck && !verified.passedCheckCommand) && (
         <p class="muted">without a check</p>

@@ -209,7 +209,9 @@ describe('the dashboard', () => {
     await link('Terminal').click();
     await button('Connect').click();
     await see('/ #');
-    await page.keyboard.type('cat /run/secrets/key; echo; stty size\n');
+    // The size travels on another connection than the keys, and can arrive after them.
+    await page.keyboard.insertText('cat /run/secrets/key; echo; until stty size | grep " 1..$"; do sleep 1; done');
+    await page.keyboard.press('Enter');
     await see('open sesame');
     await see(/^\d\d 1\d\d\s*$/);
     await snapshot('terminal');

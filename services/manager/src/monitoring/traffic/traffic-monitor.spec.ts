@@ -72,6 +72,15 @@ describe('the figures of a route', () => {
     expect(traffic.takeIncrements()).toEqual([]);
   });
 
+  it('count the measured time once for all nodes, and leave out a silence', async () => {
+    const { clock, traffic, report } = aWorld();
+    for (const pauseMs of [5_000, 60_000, 0]) {
+      for (const node of ['na', 'nb']) report(node);
+      await clock.advance(pauseMs);
+    }
+    expect([traffic.takeMeasuredMs(), traffic.takeMeasuredMs()]).toEqual([7_000, 0]);
+  });
+
   it('cover the last minute, and reach the history once', async () => {
     const { clock, traffic, report, frame } = aWorld();
     for (let second = 0; second < 400; second += 1) {
