@@ -36,6 +36,7 @@ import type { Cluster } from '@skep/contracts';
  *    There are one-off runs of services, container names, host namespaces, runtimes and restarts after dependencies.
  *    Revisions record their origin and their warnings. Images have owners, platforms, second copies and backups.
  *    Certificates can be ordered with DNS-01, and a stack can be in maintenance.
+ *    Answers with 5xx can fail an update, and a service records its failing routes.
  */
 export const FEATURE_LEVEL_SUPPORTED = 11;
 
@@ -197,7 +198,7 @@ export const LEVEL_OF_DNS_CHALLENGES = 11;
 /** From this level on a stack can be in maintenance, which an older leader would not tell the proxies. */
 export const LEVEL_OF_MAINTENANCE = 11;
 
-/** From this level on the leader keeps figures of the proxies' traffic, and judges updates by them. */
+/** From this level on the leader judges updates and routes by their answers, and stores what it finds. */
 export const LEVEL_OF_TRAFFIC = 11;
 
 /** The level assumed for a member that reports none. Managers at level 1 did not report their level. */
