@@ -369,7 +369,7 @@ export {
   targetPortOf,
   tlsOf,
 } from './networks/routes.ts';
-export { TIME_BUCKETS_MS, timeQuantileMs, TRAFFIC_LIMITS } from './networks/traffic.ts';
+export { PROXY_SILENCE_MS, TIME_BUCKETS_MS, timeQuantileMs, TRAFFIC_LIMITS } from './networks/traffic.ts';
 export {
   ANY_PLATFORM_LABEL,
   describeMisfit,

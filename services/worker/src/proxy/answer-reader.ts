@@ -41,7 +41,7 @@ export class AnswerReader {
     this.clock = clock;
   }
 
-  /** What is read from now on belongs to these routes and tasks. So read before a slot or a pool is reused. */
+  /** What is read from now on belongs to these routes and tasks. */
   follow(pools: readonly Pool[]): void {
     for (const { name, route, slots } of pools) {
       if (route === undefined) continue;
@@ -51,6 +51,13 @@ export class AnswerReader {
         this.sources.set(`${name}/${slotNameOf(index)}`, { route, taskId: slot.backend.id });
       }
     }
+  }
+
+  /** Reads first, so that the next owner of a slot or a pool gets neither the counts nor the paths of the last one. */
+  async handOver(ask: Ask, pools: readonly Pool[]): Promise<void> {
+    this.awaitsLines = true;
+    await this.read(ask, 'recent');
+    this.follow(pools);
   }
 
   /** Reading the recent entries is cheaper. It can miss some if the clock is set back, which a later read makes up. */

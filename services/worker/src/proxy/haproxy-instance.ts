@@ -167,8 +167,7 @@ export class HaproxyInstance {
         if (setup?.fixed !== before.fixed) return undefined;
         const counted = this.counted.get(running.pid);
         const isGivenUp = ({ route }: Pool, index: number): boolean => !!route && !setup.pools[index]?.route;
-        await counted?.answers.read((line) => session.ask(line), 'recent');
-        counted?.answers.follow(setup.pools);
+        await counted?.answers.handOver((line) => session.ask(line), setup.pools);
         await session.run(computeCommands(before, setup));
         // So that a pool's next route does not inherit its counts.
         if (counted && before.pools.some(isGivenUp)) await this.metrics.sample(counted, (line) => session.ask(line));

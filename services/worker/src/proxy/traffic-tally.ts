@@ -1,12 +1,10 @@
 import type { FailureSample, TrafficReport, TrafficSample } from '@skep/contracts';
-import { TIME_BUCKETS_MS, TRAFFIC_LIMITS } from '@skep/objects';
+import { PROXY_SILENCE_MS, TIME_BUCKETS_MS, TRAFFIC_LIMITS } from '@skep/objects';
 import type { Clock } from '@skep/ports';
 import type { AnswerSink, Source } from './answer-reader.ts';
 
 /** An empty report tells the leader that there were no requests, which is not the same as unknown. */
 const IDLE_PERIOD_MS = 5_000;
-/** The leader takes a report for the present, so the counts of a worker that was suspended for longer are dropped. */
-const SPAN_MAX_MS = 30_000;
 /** Different failures of one task and route in a report. */
 const SAMPLE_FAILURES_MAX = 20;
 
@@ -60,7 +58,9 @@ export class TrafficTally implements AnswerSink {
     const sums = [...this.sums.values()];
     this.sums.clear();
     this.sinceMs = nowMs;
-    if (spanMs > SPAN_MAX_MS || (sums.length === 0 && nowMs - this.reportedMs < IDLE_PERIOD_MS)) return [];
+    // The leader has already recorded that time as unknown, and would take these counts for the present.
+    if (spanMs > PROXY_SILENCE_MS) return [];
+    if (sums.length === 0 && nowMs - this.reportedMs < IDLE_PERIOD_MS) return [];
     this.reportedMs = nowMs;
     return inBatches(sums).map((samples) => ({ spanMs, samples }));
   }

@@ -18,15 +18,16 @@ function aProxy() {
   const reader = new AnswerReader(tally, clock);
   reader.follow([{ name: 'p0', route, slots: slotsOf(['a', 'b']) }]);
   /** The new samples by task, given what HAProxy has. */
-  const read = async ({ answers = {}, unanswered = 0, ring = [] }) => {
+  const read = async ({ answers = {}, unanswered = 0, ring = [] }, nextPools?) => {
     const entries = Object.entries<number>(answers).map(
       ([key, count]) => `0x1: key=${key} use=0 http_req_cnt=${count}`,
     );
-    await reader.read(async (question) => {
+    const ask = async (question) => {
       if (question.includes('events')) return ring.join('\n');
       if (question.includes('pools')) return `0x1: key=p0 use=0 gpc0=9 gpc1=${unanswered}`;
       return ['# table: answers, used:9', ...entries].join('\n');
-    }, 'recent');
+    };
+    await (nextPools ? reader.handOver(ask, nextPools) : reader.read(ask, 'recent'));
     return Object.fromEntries(tally.take().flatMap(({ samples }) => samples.map((one) => [one.taskId, one])));
   };
   return { clock, tally, reader, read };
@@ -64,6 +65,16 @@ describe("a proxy's reports", () => {
     expect(a).toMatchObject({ requestCount: 0, failures: [{ path: '/%1B[2J%0A%20%C3%A9'.padEnd(200, 'x') }] });
   });
 
+  it("never give the path of a slow response to the pool's next route", async () => {
+    const { read } = aProxy();
+    await read({ answers: { 's0:5:p0:1': 1 } });
+    await read({});
+    const ring = [line(1, 's0', { path: '/private', isAnswered: true })];
+    const next = [{ name: 'p0', route: { name: 'b.test', serviceName: 'other' }, slots: slotsOf(['c']) }];
+    expect(await read({ ring }, next)).toMatchObject({ a: { failures: [{ path: '/private' }] } });
+    expect((await read({ answers: { 's0:5:p0:1': 2 }, ring })).c.failures).toEqual([]);
+  });
+
   it('keep to their limits', () => {
     const { tally } = aProxy();
     for (let task = 0; task < 1_100; task += 1) {
@@ -82,7 +93,7 @@ describe("a proxy's reports", () => {
     const countAfter = (ms) => clock.advance(ms).then(() => tally.take().length);
     expect([await countAfter(1_000), await countAfter(4_000), await countAfter(1_000)]).toEqual([1, 0, 1]);
     tally.addAnswers({ route, taskId: 'a' }, 5, 100);
-    expect(await countAfter(60_000)).toBe(0);
+    expect(await countAfter(13_000)).toBe(0);
   });
 
   it('are not made of an answer that is no table', async () => {

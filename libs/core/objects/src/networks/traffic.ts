@@ -1,6 +1,9 @@
 /** The bounds of a TrafficReport. */
 export const TRAFFIC_LIMITS = { samples: 1_000, failures: 500, methodLength: 16, pathLength: 200 } as const;
 
+/** A proxy reports every second while it has requests, and every 5 s otherwise. After this long, it is silent. */
+export const PROXY_SILENCE_MS = 12_000;
+
 /** The upper ends of the buckets of response times. Workers and stored history rely on them, so they cannot change. */
 export const TIME_BUCKETS_MS: readonly number[] = [
   ...[1, 2, 3, 5, 7, 10, 15, 20, 30, 50, 75, 100, 150, 200, 300, 500, 750],
