@@ -17,9 +17,12 @@ const BINARY_STEPS = Array.from({ length: 50 }, (_, power) => 2 ** power);
 
 interface Timed {
   readonly atMs: number;
+  /** The step that ends here was measured on only some nodes. */
+  readonly partial?: boolean;
 }
 
-export interface Mark extends Timed {
+export interface Mark {
+  readonly atMs: number;
   readonly label: string;
 }
 
@@ -57,6 +60,7 @@ export function Chart<T extends Timed>(props: ChartProps<T>): VNode {
     const size = (): { width: number; height: number } => ({ width: element.clientWidth, height: CHART_HEIGHT });
     const observer = new ResizeObserver(() => chart.current?.setSize(size()));
     const hooks: uPlot.Hooks.Arrays = {
+      drawAxes: [(plot) => shadePartial(plot, latest.current.timeline)],
       draw: [(plot) => drawMarks(plot, latest.current.timeline.marks ?? [])],
       setCursor: [({ data, cursor }) => setPointedAtS(data[0][cursor.idx ?? -1])],
     };
@@ -79,6 +83,7 @@ export function Chart<T extends Timed>(props: ChartProps<T>): VNode {
             {label} <b>{format(shown && figure(shown))}</b>
           </span>
         ))}
+        {shown?.partial && <em class="muted">partial</em>}
       </figcaption>
       <div ref={holder} />
       {pointedAtS !== undefined && <time>{formatTime(pointedAtS * 1_000)}</time>}
@@ -136,6 +141,19 @@ function optionsOf<T extends Timed>(props: {
 function lonePoints({ data }: uPlot, line: number): number[] {
   const isKnown = (at: number): boolean => typeof data[line]?.[at] === 'number';
   return [...data[0].keys()].filter((at) => isKnown(at) && !isKnown(at - 1) && !isKnown(at + 1));
+}
+
+function shadePartial(plot: uPlot, { points, stepMs }: Timeline<Timed>): void {
+  const { ctx: canvas, bbox: box } = plot;
+  const xOf = (atMs: number): number => plot.valToPos(atMs / 1_000, 'x', true);
+  const steps = new Path2D();
+  for (const { atMs, partial } of points) {
+    if (partial) steps.rect(xOf(atMs), box.top, xOf(atMs - stepMs) - xOf(atMs), box.height);
+  }
+  canvas.save();
+  canvas.fillStyle = AXIS.grid.stroke;
+  canvas.fill(steps);
+  canvas.restore();
 }
 
 /** Takes the newest first. Where labels would overlap, only the newer is written. */

@@ -30,10 +30,12 @@ export function Sparkline({
     return paths;
   };
   const requests = pathsOf('requestsPerSecond');
-  const now = presentPoint(points, endAtMs)?.traffic;
+  const shade = points.map((one) => (one.partial ? `M${xOf(one.atMs - stepMs)} 0v${HEIGHT}H${xOf(one.atMs)}V0Z` : ''));
+  const { traffic: now, partial } = presentPoint(points, endAtMs) ?? {};
   return (
     <span class="sparkline">
       <svg viewBox={`0 0 ${WIDTH} ${HEIGHT}`} width={WIDTH} role="img" aria-label="Requests and errors">
+        <path class="partial area" d={shade.join('')} />
         <path class="blue area" d={requests.area} />
         <path class="red" d={pathsOf('serverErrorsPerSecond').area} />
         <path class="blue line" d={requests.line} />
@@ -43,6 +45,7 @@ export function Sparkline({
         {now !== undefined && now.serverErrorsPerSecond > 0 && (
           <b> {formatShare(now.serverErrorsPerSecond / now.requestsPerSecond)} 5xx</b>
         )}
+        {partial && ', partial'}
       </span>
     </span>
   );

@@ -40,6 +40,9 @@ export function Traffic({ subject, releases }: TrafficProps): VNode {
             <>
               <Warnings texts={[warning].filter(Boolean)} />
               <Charts timeline={{ ...times, points: series[0]?.points ?? [], marks: releases }} />
+              {series[0]?.points.some(({ partial }) => partial) && (
+                <p class="muted">Shaded times are partial: they lack any requests to a node that did not report.</p>
+              )}
             </>
           )}
         </Loaded>
@@ -53,7 +56,9 @@ export function Traffic({ subject, releases }: TrafficProps): VNode {
 
 function Charts({ timeline }: { readonly timeline: Timeline<SeriesPoint> }): VNode {
   if (timeline.points.length === 0) {
-    return <Empty title="No figures in this period">They are recorded every 15 seconds while the proxy runs.</Empty>;
+    return (
+      <Empty title="No figures in this period">They are recorded every 15 seconds while the proxies report.</Empty>
+    );
   }
   return (
     <div class="charts">

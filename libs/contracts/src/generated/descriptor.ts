@@ -16922,6 +16922,13 @@ export const descriptor = {
        }
       },
       "SeriesPoint": {
+       "oneofs": {
+        "_partial": {
+         "oneof": [
+          "partial"
+         ]
+        }
+       },
        "fields": {
         "atMs": {
          "type": "int64",
@@ -16934,6 +16941,13 @@ export const descriptor = {
         "traffic": {
          "type": "SeriesTraffic",
          "id": 3
+        },
+        "partial": {
+         "type": "bool",
+         "id": 4,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },

@@ -63,6 +63,11 @@ export interface SeriesPoint {
   readonly usage?: UsageRow;
   /** For traffic. */
   readonly traffic?: SeriesTraffic;
+  /**
+   * A proxy did not report during some of the step, so the traffic may have been higher. If that lasted for the whole
+   * step and the others had no requests, there is no point.
+   */
+  readonly partial?: boolean;
 }
 
 /** Over all of the subject's routes, on all nodes. */

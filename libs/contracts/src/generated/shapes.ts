@@ -722,7 +722,7 @@ export const messages: Readonly<Record<string, MessageShape>> = {
   GetSeriesRequest: {"fields":[{"field":"span","holder":"one","enum":"SeriesSpan","required":true},{"field":"subjects","holder":"list","message":"SeriesSubject","required":false}]},
   GetSeriesResponse: {"fields":[{"field":"series","holder":"list","message":"SeriesPoints","required":false}]},
   SeriesPoints: {"fields":[{"field":"points","holder":"list","message":"SeriesPoint","required":false}]},
-  SeriesPoint: {"fields":[{"field":"usage","holder":"one","message":"UsageRow","required":false},{"field":"traffic","holder":"one","message":"SeriesTraffic","required":false}]},
+  SeriesPoint: {"fields":[{"field":"usage","holder":"one","message":"UsageRow","required":false},{"field":"traffic","holder":"one","message":"SeriesTraffic","required":false},{"field":"partial","holder":"one","optional":true}]},
   SeriesTraffic: {"fields":[{"field":"medianMs","holder":"one","optional":true},{"field":"p95Ms","holder":"one","optional":true}]},
   InitRequest: {"fields":[{"field":"reservedRange","holder":"one","optional":true}]},
   InitResponse: {"fields":[]},

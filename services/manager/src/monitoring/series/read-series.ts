@@ -5,7 +5,7 @@ import { HistoryReader, type HistorySources } from '../history/history-reader.ts
 import { fromUsageValues } from '../usage/usage-history.ts';
 import { pastFrames } from './past-frames.ts';
 import { type SeriesFrame, type SeriesRow, SPANS } from './series-frames.ts';
-import { toSeriesTraffic } from './traffic-history.ts';
+import { toTrafficPoint } from './traffic-history.ts';
 
 /** Keeps an answer near 1 MB. */
 const SUBJECTS_MAX = 24;
@@ -45,10 +45,7 @@ function pointOf(frame: SeriesFrame, { kind, id }: SeriesSubject, principal: Pri
   // A node has no stack, so a user with stacks sees none.
   const counts = ([rowId, stack]: SeriesRow): boolean =>
     (kind === 'stack-traffic' ? stack : rowId) === id && isInScope(principal, stack || undefined);
-  if (kind === 'stack-traffic' || kind === 'service-traffic') {
-    const rows = frame.traffic.filter(counts);
-    return rows.length === 0 ? undefined : { atMs, traffic: toSeriesTraffic(rows) };
-  }
+  if (kind === 'stack-traffic' || kind === 'service-traffic') return toTrafficPoint(atMs, frame.traffic.filter(counts));
   const grouping = kind === 'node-usage' ? 'node' : 'service';
   const row = frame[grouping].findLast(counts);
   return row && { atMs, usage: fromUsageValues(grouping, id, row[2]) };

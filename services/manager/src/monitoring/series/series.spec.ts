@@ -20,7 +20,7 @@ const aRoute = (requestCount, rest = {}) => ({
   ...{ serviceId: 'web', stack: 'shop', requestCount, clientErrorCount: 0, serverErrorCount: 0, timeCounts: [] },
   ...rest,
 });
-const served = (...routes) => ({ traffic: toTrafficRows(routes, 15_000) });
+const served = (...routes) => ({ traffic: toTrafficRows({ routes, spanMs: 15_000 }) });
 const atRate = (perSecond) => served(aRoute(15 * perSecond));
 
 /** Times are minutes after START_MS. */
@@ -68,6 +68,20 @@ describe('series', () => {
     expect(await rates('day', 32)).toEqual(['5: 3', '15: 0', '32: 8']);
     expect(await rates('week', 32)).toEqual(['30: 2', '32: 8']);
     expect(await rates('week', 7 * 24 * 60 + 45)).toEqual(['60: 8']);
+  });
+
+  it('mark what lacks a proxy, and do not call it zero', async () => {
+    const { record, read, rates } = aManager();
+    const partly = (count) => ({
+      traffic: toTrafficRows({ routes: [aRoute(count)], spanMs: 15_000, isPartial: true }),
+    });
+    await record(1, partly(30));
+    await record(2, partly(0));
+    await record(6, partly(0));
+    await record(11, atRate(0));
+    expect(await rates('hour', 15)).toEqual(['1: 2', '11: 0']);
+    expect(await rates('day', 15)).toEqual(['5: 1', '15: 0']);
+    expect((await read('day', 15, [SHOP])).series[0].points.map(({ partial }) => partial)).toEqual([true, undefined]);
   });
 
   it("take percentiles from all of a stack's responses", async () => {

@@ -1,15 +1,12 @@
 import { isProxyNode } from '@skep/assignments';
 import type { FailureSample, Node, Task, TrafficReport, TrafficSample } from '@skep/contracts';
-import { TIME_BUCKETS_MS } from '@skep/objects';
+import { PROXY_SILENCE_MS, TIME_BUCKETS_MS } from '@skep/objects';
 import type { Clock } from '@skep/ports';
 import type { ReplicatedStore } from '../../state/replicated-store.ts';
 import { type CountedRoute, findRouteKey, listCountedRoutes, type RouteKey } from './counted-routes.ts';
 import { addCounts, RecentCounts } from './recent-counts.ts';
 import { RecentGroups } from './recent-groups.ts';
 import { isValidReport } from './report-check.ts';
-
-/** A proxy reports every second while it has requests, and every 5 s otherwise. */
-const SILENCE_MS = 12_000;
 
 /** 4.7 KB for each route that has had requests. */
 const ROUTE_STEPS = { stepMs: 5_000, keptMs: 180_000, width: 4 + TIME_BUCKETS_MS.length };
@@ -30,6 +27,14 @@ export interface RouteCounts {
   readonly deflectedCount: number;
   /** By TIME_BUCKETS_MS. */
   readonly timeCounts: readonly number[];
+}
+
+export interface Increments {
+  readonly routes: readonly (CountedRoute & RouteCounts)[];
+  /** The time that reports have covered. If it is 0, the counts are unknown. */
+  readonly spanMs: number;
+  /** Whether a proxy was silent for some of that time. */
+  readonly isPartial: boolean;
 }
 
 /** What a task has answered in one second, on all routes and proxies. */
@@ -70,7 +75,7 @@ export class TrafficBoard {
   private readonly routes = new Map<string, { readonly recent: RecentCounts; untaken: number[] }>();
   /** By service ID and task ID. A record outlasts its task. */
   private readonly tasks = new Map<string, Map<string, TaskRecord>>();
-  private untakenMs = 0;
+  private untaken = { spanMs: 0, isPartial: false };
   private taskCount = 0;
   private readonly failures = new RecentGroups<Failure>(FAILURE_LIMITS);
   private readonly paths = new RecentGroups<FailedPath>(PATH_LIMITS);
@@ -90,8 +95,10 @@ export class TrafficBoard {
     const node = view.get('node', nodeId);
     if (node === undefined || !isProxyNode(view.cluster()?.proxy, node) || !isValidReport(report)) return;
     const nowMs = this.clock.monotonicMs();
-    const fromMs = this.isMeasuring ? this.measured.fromMs : nowMs - Math.min(report.spanMs, SILENCE_MS);
-    this.untakenMs += nowMs - Math.max(fromMs, this.measured.toMs);
+    const fromMs = this.isMeasuring ? this.measured.fromMs : nowMs - Math.min(report.spanMs, PROXY_SILENCE_MS);
+    this.untaken.spanMs += nowMs - Math.max(fromMs, this.measured.toMs);
+    // This node was missing while others reported.
+    this.untaken.isPartial ||= this.isMeasuring && this.isSilent(nodeId);
     this.measured = { fromMs, toMs: nowMs };
     this.heardMs.set(nodeId, nowMs);
     for (const sample of report.samples) {
@@ -104,17 +111,16 @@ export class TrafficBoard {
   }
 
   /** Whether any proxy reports. If none does, every figure is unknown. */
-  get isMeasuring(): boolean {
-    return this.clock.monotonicMs() - this.measured.toMs <= SILENCE_MS;
+  private get isMeasuring(): boolean {
+    return this.clock.monotonicMs() - this.measured.toMs <= PROXY_SILENCE_MS;
   }
 
   /** The proxy nodes whose requests are missing from the figures. A manager without a worker runs no proxy. */
   silentNodes(): Node[] {
     const { view } = this.store;
-    const sinceMs = this.clock.monotonicMs() - SILENCE_MS;
     return view
       .list('node')
-      .filter(({ id, status }) => status.address !== '' && (this.heardMs.get(id) ?? -Infinity) < sinceMs)
+      .filter(({ id, status }) => status.address !== '' && this.isSilent(id))
       .filter((node) => isProxyNode(view.cluster()?.proxy, node));
   }
 
@@ -131,19 +137,15 @@ export class TrafficBoard {
     return { ...counts, spanMs: Math.max(1, Math.round(toMs - Math.max(fromMs, startMs))) };
   }
 
-  /** Every route's counts since the previous call, or nothing if they are unknown. Only the history calls it. */
-  takeIncrements(): (CountedRoute & RouteCounts)[] {
-    return listCountedRoutes(this.store.view).flatMap((route) => {
-      const row = this.routes.get(textOf(route))?.untaken.splice(0) ?? [];
-      return this.isMeasuring || row.length > 0 ? [{ ...route, ...toRouteCounts(row) }] : [];
-    });
-  }
-
-  /** The time that reports have covered since the previous call. */
-  takeMeasuredMs(): number {
-    const { untakenMs } = this;
-    this.untakenMs = 0;
-    return untakenMs;
+  /** What has been counted since the previous call. Only the history calls it. */
+  takeIncrements(): Increments {
+    const { spanMs, isPartial } = this.untaken;
+    this.untaken = { spanMs: 0, isPartial: false };
+    const routes = listCountedRoutes(this.store.view).map((route) => ({
+      ...route,
+      ...toRouteCounts(this.routes.get(textOf(route))?.untaken.splice(0)),
+    }));
+    return { routes, spanMs: Math.round(spanMs), isPartial: isPartial || this.silentNodes().length > 0 };
   }
 
   /** The last 5 minutes of a service's tasks, including those that are gone. */
@@ -175,7 +177,7 @@ export class TrafficBoard {
     const nowMs = this.clock.monotonicMs();
     const existing = new Set(listCountedRoutes(this.store.view).map(textOf));
     for (const key of this.routes.keys()) if (!existing.has(key)) this.routes.delete(key);
-    for (const [id, heardMs] of this.heardMs) if (nowMs - heardMs > SILENCE_MS) this.heardMs.delete(id);
+    for (const id of this.heardMs.keys()) if (this.isSilent(id)) this.heardMs.delete(id);
     this.taskCount = 0;
     for (const [serviceId, records] of this.tasks) {
       for (const [id, { lastMs }] of records) if (nowMs - lastMs > TASK_STEPS.keptMs) records.delete(id);
@@ -185,6 +187,10 @@ export class TrafficBoard {
     const sinceMs = this.clock.wallTimeMs() - FAILURES_KEPT_MS;
     this.failures.keepOnly(({ atMs }) => atMs >= sinceMs);
     this.paths.keepOnly(({ lastAtMs }) => lastAtMs >= sinceMs);
+  }
+
+  private isSilent(nodeId: string): boolean {
+    return this.clock.monotonicMs() - (this.heardMs.get(nodeId) ?? -Infinity) > PROXY_SILENCE_MS;
   }
 
   private noteRoute(key: RouteKey, sample: TrafficSample, nowMs: number): void {

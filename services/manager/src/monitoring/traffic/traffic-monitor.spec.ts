@@ -69,7 +69,23 @@ describe('the figures of a route', () => {
     });
     await clock.advance(13_000);
     expect((await frame()).rows[0]).not.toHaveProperty('requestCount');
-    expect(traffic.takeIncrements()).toEqual([]);
+    expect(traffic.takeIncrements()).toMatchObject({ spanMs: 1_000, isPartial: true });
+  });
+
+  it('are partial in each step in which a node was silent, also if it is back at the end', async () => {
+    const { clock, traffic, report } = aWorld();
+    const isPartialAfter = async (...reports) => {
+      for (const nodes of reports) {
+        await clock.advance(5_000);
+        for (const node of nodes) report(node);
+      }
+      return traffic.takeIncrements().isPartial;
+    };
+    const [one, both] = [['na'], ['na', 'nb']];
+    await isPartialAfter(both);
+    expect(await isPartialAfter(one, one, one)).toBe(true);
+    expect(await isPartialAfter(one, one, both)).toBe(true);
+    expect(await isPartialAfter(both, one, both)).toBe(false);
   });
 
   it('count the measured time once for all nodes, and leave out a silence', async () => {
@@ -78,7 +94,7 @@ describe('the figures of a route', () => {
       for (const node of ['na', 'nb']) report(node);
       await clock.advance(pauseMs);
     }
-    expect([traffic.takeMeasuredMs(), traffic.takeMeasuredMs()]).toEqual([7_000, 0]);
+    expect([traffic.takeIncrements().spanMs, traffic.takeIncrements().spanMs]).toEqual([7_000, 0]);
   });
 
   it('cover the last minute, and reach the history once', async () => {
@@ -89,7 +105,7 @@ describe('the figures of a route', () => {
     }
     const [{ requestCount, spanMs }] = (await frame()).rows;
     expect((requestCount * 1000) / spanMs).toBeCloseTo(10, 0);
-    const take = () => traffic.takeIncrements().find(({ serviceId }) => serviceId === SHOP).requestCount;
+    const take = () => traffic.takeIncrements().routes.find(({ serviceId }) => serviceId === SHOP).requestCount;
     expect([take(), take()]).toEqual([1_030, 0]);
   });
 
@@ -106,7 +122,7 @@ describe('the figures of a route', () => {
   ])('ignore a report with %s', (_, node, samples) => {
     const { traffic, report } = aWorld();
     report(node, ...samples);
-    expect(traffic.takeIncrements().filter(({ requestCount }) => requestCount > 0)).toEqual([]);
+    expect(traffic.takeIncrements().routes.filter(({ requestCount }) => requestCount > 0)).toEqual([]);
     expect(traffic.answersOf(SHOP)).toEqual([]);
   });
 });

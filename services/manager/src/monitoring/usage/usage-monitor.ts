@@ -23,7 +23,7 @@ export interface UsageMonitorDependencies {
   readonly store: Pick<ReplicatedStore, 'view'>;
   readonly clock: Clock;
   readonly usages: UsageBoard;
-  readonly traffic: Pick<TrafficBoard, 'takeIncrements' | 'takeMeasuredMs'>;
+  readonly traffic: Pick<TrafficBoard, 'takeIncrements'>;
   readonly series: Pick<SeriesArchive, 'record' | 'lastHour'>;
   readonly selfNodeId: string;
 }
@@ -118,7 +118,7 @@ export class UsageMonitor implements Runnable {
     const { clock, traffic, series } = this.parts;
     const frame = {
       atMs: clock.wallTimeMs(),
-      traffic: toTrafficRows(traffic.takeIncrements(), traffic.takeMeasuredMs()),
+      traffic: toTrafficRows(traffic.takeIncrements()),
       service: await this.rowsToRecord('service', signal),
       node: await this.rowsToRecord('node', signal),
     };
