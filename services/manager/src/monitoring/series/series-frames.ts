@@ -28,7 +28,7 @@ export type Values = readonly (number | null)[];
 export type SeriesRow = readonly [id: string, stack: string, values: Values];
 
 const TABLES = ['service', 'node', 'traffic'] as const;
-export type SeriesTable = (typeof TABLES)[number];
+type SeriesTable = (typeof TABLES)[number];
 
 /** One step: the usage of services and of nodes, and the traffic of services. What was not measured has no row. */
 export interface SeriesFrame extends Readonly<Record<SeriesTable, readonly SeriesRow[]>> {
