@@ -27,7 +27,7 @@ import { versionsFor } from './file-versions.ts';
 import { Formats } from './formats.ts';
 import { noteServiceList, withinDeploy } from './stack-deploys.ts';
 import { pinStackImage } from './stack-image.ts';
-import { removeOrRetire, stagedReleaseOf } from './stack-prunes.ts';
+import { notePruneList, removeOrRetire, stagedReleaseOf } from './stack-prunes.ts';
 import { withShownMonitor, withStoredMonitor } from './shown-monitor.ts';
 
 const ALLOCATION_WAIT_MS = 2000;
@@ -50,6 +50,7 @@ export class ServicesController {
     const { services: all, statuses } = await listServices(call, { withStatuses });
     const { networks, ...writers } = await this.formats.current(call);
     const services = filters.size === 0 ? all : await filterInSlices(all, matches);
+    notePruneList(call, services);
     if (!withStatuses) return writers.services.reply(call, services, (one) => formatService(one, networks));
     const statusOf = new Map(all.map((service, index) => [service, statuses[index]]));
     await writers.servicesWithStatus.reply(
@@ -78,7 +79,7 @@ export class ServicesController {
       randomBytes(4).toString('hex'),
     );
     const sent = { spec, ...credentialsOf(call, spec) };
-    const release = await stagedReleaseOf(call);
+    const release = await stagedReleaseOf(call, spec);
     if (release !== undefined) {
       const warnings = await release.stage({ ...sent, current: undefined }, call.context);
       // The service has no ID yet. The CLI uses this one only to look it up, for which the name serves too.
@@ -147,7 +148,7 @@ export class ServicesController {
     const warnings = [...ignored];
     const sent = { spec: value, ...credentialsOf(call, value) };
     const spec = isDeploy ? await pinStackImage(call, sent, service, (one) => warnings.push(one)) : value;
-    const release = await stagedReleaseOf(call);
+    const release = await stagedReleaseOf(call, spec);
     if (release !== undefined) {
       const staged = { spec, ...credentialsOf(call, spec), current: service.spec };
       return [...warnings, ...(await release.stage(staged, call.context))];

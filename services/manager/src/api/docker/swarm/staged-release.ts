@@ -29,11 +29,14 @@ type Caller = Pick<DockerCall, 'api' | 'context' | 'process'>;
 
 /** One "docker stack deploy" that prunes services. It holds the stack's lease until `commit` or `discard`. */
 export class StagedRelease {
+  readonly stack: string;
   private readonly caller: Caller;
-  private readonly stack: string;
   private readonly lease: DeployLease;
-  private readonly leaving: Service[] = [];
+  private leaving: readonly Service[] = [];
   private readonly writes: StagedWrite[] = [];
+  /** The results of the first of `writes`. */
+  private readonly written: Service[] = [];
+  private failure: string | undefined;
 
   private constructor(caller: Caller, stack: string, lease: DeployLease) {
     this.caller = caller;
@@ -67,12 +70,13 @@ export class StagedRelease {
   /** Marks a pruned service, which keeps running. One that has never started is removed. */
   async retire(service: Service, context: CallContext): Promise<void> {
     const removal = this.caller.api.Control.removeService({ reference: service.id, retire: true }, context);
-    if ((await removal.catch(unlessMissing))?.retiring === true) this.leaving.push(service);
+    if ((await removal.catch(unlessMissing))?.retiring === true) this.leaving = [...this.leaving, service];
   }
 
   /** Has a node get the image, and checks the write in a dry run. Returns warnings. Throws DockerError or RpcError. */
   async stage(write: StagedWrite, context: CallContext): Promise<readonly string[]> {
     const { api } = this.caller;
+    if (this.failure !== undefined) throw new DockerError(409, this.failure);
     const { current, ...sent } = write;
     const changes: readonly HypotheticalChange[] = [
       ...this.leaving.map(({ id }) => ({ kind: 'service-removal', reference: id }) as const),
@@ -81,7 +85,10 @@ export class StagedRelease {
     if (current?.task.container.image !== sent.spec.task.container.image || this.displacedBy(write).length > 0) {
       await api.Stacks.prepareImage({ stack: this.stack, ...sent }, context).catch((cause: unknown) => {
         if (!hasCode(cause, 'failed-precondition')) throw cause;
-        const outcome = 'No service was created or updated, and the pruned ones keep running.';
+        const outcome =
+          this.written.length === 0
+            ? 'No service was created or updated, and the pruned ones, except jobs, keep running.'
+            : 'Some services were already changed. "swarmctl stack rollback" undoes that.';
         throw new DockerError(409, `${messageOf(cause)} ${outcome}`, { cause });
       });
     }
@@ -93,27 +100,41 @@ export class StagedRelease {
 
   /** The pruned services keep their mark, so "status" names them. */
   discard(): Promise<void> {
-    return this.lease.end('unchanged');
+    return this.written.length === 0 ? this.lease.end('unchanged') : this.lease.end('failed', 'The command failed.');
   }
 
-  /** Never throws: the client may have gone, so a failure is recorded as that of the release. */
-  async commit(): Promise<void> {
-    try {
-      const written: Service[] = [];
-      for (const write of this.writes) {
+  /** Writes the services that are staged so far. */
+  flush(): Promise<void> {
+    return this.recordingFailure(async () => {
+      for (const write of this.writes.slice(this.written.length)) {
         this.lease.mustHold();
         for (const service of this.displacedBy(write)) await this.remove(service);
-        written.push(await this.repeated((context) => this.write(write, context)));
+        this.written.push(await this.repeated((context) => this.write(write, context)));
       }
+    });
+  }
+
+  async commit(): Promise<void> {
+    await this.flush();
+    await this.recordingFailure(async () => {
+      const { written } = this;
       const served = new Set(written.flatMap(({ spec }) => routesOf(spec).map(routeNameOf)));
       const handsOver = this.leaving.some(({ spec }) => routesOf(spec).some((route) => served.has(routeNameOf(route))));
       // Otherwise they serve until the release has succeeded, and the leader removes them.
       if (!handsOver) for (const service of this.leaving) await this.remove(service);
       await this.lease.markApplied({ items: written.map(toReleasedService), prunes: true });
       await this.lease.end('detached');
+    });
+  }
+
+  /** Never throws: the client may have gone, so a failure is recorded as that of the release. */
+  private async recordingFailure(work: () => Promise<void>): Promise<void> {
+    try {
+      if (this.failure === undefined) await work();
     } catch (error) {
-      this.caller.process.logger.warn('staged-release-failed', { stack: this.stack, error: messageOf(error) });
-      await this.lease.end('failed', messageOf(error));
+      this.failure = messageOf(error);
+      this.caller.process.logger.warn('staged-release-failed', { stack: this.stack, error: this.failure });
+      await this.lease.end('failed', this.failure);
     }
   }
 
@@ -139,6 +160,7 @@ export class StagedRelease {
       const { service } = await Control.getService({ reference }, context);
       if (service.retiring === true) await Control.removeService({ reference }, context);
     }).catch(unlessMissing);
+    this.leaving = this.leaving.filter(({ id }) => id !== reference);
   }
 
   /** Repeats a step after an election or a conflict. Each step reads before it writes, so that is safe. */
