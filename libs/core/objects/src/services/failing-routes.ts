@@ -11,6 +11,6 @@ export function describeFailingRoutes(
   const cause = precededBy === '' ? '' : ` That came just after ${precededBy}.`;
   return {
     title: `${serviceName} mostly answers 5xx on ${names.slice(0, NAMES_SHOWN_MAX).join(', ')}`,
-    reason: `${failedCount} of ${requestCount} requests failed in the minute from ${minute} UTC.${cause}`,
+    reason: `${failedCount} of ${requestCount} requests failed in the first minute, from ${minute} UTC.${cause}`,
   };
 }

@@ -79,6 +79,14 @@ it('outlasts a change of leader, but not three minutes of silence', () => {
   expect(pass(15)).toEqual([]);
 });
 
+it('ignores a burst between silences, even after an earlier error', () => {
+  const { pass } = aSite();
+  pass(1, FAILING);
+  pass(25);
+  expect(pass(26, FAILING)).toEqual([]);
+  expect(pass(60)).toEqual([]);
+});
+
 it('ignores a burst, a minority of errors, maintenance and an older cluster', () => {
   const { create, pass } = aSite();
   const some = { requestCount: 3, serverErrorCount: 1 };

@@ -76,18 +76,21 @@ function computeFailingRoutes(
   if (deepEqual(names, stored?.names)) return stored;
   const { count: requestCount, failedCount } = sumOf(names.map((name) => countOf(name, MINUTE_MS)));
   const sinceAtMs = nowMs - MINUTE_MS;
-  // The errors may have begun as late as the middle of the minute's first half.
+  // The errors may have begun in earnest only during the minute's first third.
   const precededBy = stored?.precededBy ?? findPrecedingChange(view, service, sinceAtMs + MINUTE_MS / 4);
   return { names, sinceAtMs, requestCount, failedCount, precededBy };
 }
 
-/** Each half of the minute counts by itself, so that one burst is not enough. */
+/** The errors began before the minute, prevail in each third of it and still go on, so a burst is not enough. */
 function hasFailedForAMinute(count: Counter): boolean {
-  const minute = count(MINUTE_MS);
-  if (minute.failedCount < FAILURES_MIN) return false;
-  const late = count(MINUTE_MS / 2);
-  const early = { count: minute.count - late.count, failedCount: minute.failedCount - late.failedCount };
-  return mostlyFail(early) && mostlyFail(late) && count(1.5 * MINUTE_MS).failedCount > minute.failedCount;
+  if (count(MINUTE_MS).failedCount < FAILURES_MIN || count(CHECK_PERIOD_MS).failedCount === 0) return false;
+  const third = (age: number): AnswerCounts => {
+    const since = count(((age + 1) * MINUTE_MS) / 3);
+    if (age === 0) return since;
+    const later = count((age * MINUTE_MS) / 3);
+    return { count: since.count - later.count, failedCount: since.failedCount - later.failedCount };
+  };
+  return [0, 1, 2].map(third).every(mostlyFail) && third(3).failedCount > 0;
 }
 
 /** A new leader has no figures at first, which is no recovery. */
