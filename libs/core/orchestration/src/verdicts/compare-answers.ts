@@ -48,12 +48,15 @@ export function compareAnswers(evidence: AnswerEvidence): Comparison {
   // A client that hammers a broken path adds failures, but only a broken release takes good answers away.
   const lostCount = expectedCount - (all.count - all.failedCount);
   const hasLostMost = lostCount >= expectedCount / 2;
+  const isSurge = all.count > SURGE_FACTOR * expectedCount;
   // The loss of a smaller share cannot be told from a lull, so a strict ratio needs only the usual number of requests.
-  const isUsual = maxErrorRatio < DEFAULT_MAX_ERROR_RATIO && all.count <= SURGE_FACTOR * expectedCount;
+  const isUsual = maxErrorRatio < DEFAULT_MAX_ERROR_RATIO && !isSurge;
   if (!hasLostMost && !isUsual) return 'no-worse';
 
-  // On a busy site every popular path has failed at some time, which must not excuse the loss of them all.
-  const excusedCount = knownFailureCounts.slice(0, hasLostMost ? 1 : Infinity).reduce((a, b) => a + b, 0);
+  // Every popular path has failed at some time, which must not excuse the loss of the good answers. Only a surge
+  // suggests that one client hammers such a path.
+  const excused = hasLostMost ? knownFailureCounts.slice(0, isSurge ? 1 : 0) : knownFailureCounts;
+  const excusedCount = excused.reduce((a, b) => a + b, 0);
   if (excusedCount >= all.failedCount) return 'no-worse';
   const counted = fresh.map((sample) => withoutFailures(sample, excusedCount / all.failedCount));
   const after = sumOf(counted);
@@ -71,6 +74,13 @@ export function compareAnswers(evidence: AnswerEvidence): Comparison {
     boundOf(after, -DEVIATIONS) > Math.max(maxErrorRatio, boundOf(before, DEVIATIONS)) &&
     (isUsual || lostCount > DEVIATIONS * Math.sqrt(expectedCount));
   return isClear ? 'worse' : 'suspect';
+}
+
+/** The latest time since which these samples are enough to show a working version. 0 if its last answers show none. */
+export function provenSinceMs(samples: readonly AnswerSample[]): number {
+  if (shareOf(latestOf(samples, OLD_ANSWERS_MIN)) > OLD_SHARE_MAX) return 0;
+  let count = 0;
+  return samples.findLast((sample) => (count += sample.count) >= OLD_ANSWERS_MIN)?.atMs ?? 0;
 }
 
 export function sumOf(samples: readonly AnswerCounts[]): AnswerCounts {

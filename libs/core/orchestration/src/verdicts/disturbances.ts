@@ -15,21 +15,26 @@ export const WARM_UP_MS = 5_000;
 /** The same for one with data: a database without a health check counts as running while it replays its log. */
 const RECOVERY_MS = 30_000;
 
-/**
- * Until when something other than the service's version may explain its errors. Infinity while that lasts. What has
- * not changed since `sinceMs`, when the old version answered well, explains nothing.
- */
-export function disturbedUntilMs(view: StoreView, service: Service, sinceMs: number): number {
+interface Horizons {
+  /** The old version has answered well since then, so an earlier loss or restore explains nothing. */
+  readonly survivedMs: number;
+  /** A migration or a neighbour's new spec since then counts all the same, as only the new version may need it. */
+  readonly recentMs: number;
+}
+
+/** Until when something other than the service's version may explain its errors. Infinity while that lasts. */
+export function disturbedUntilMs(view: StoreView, service: Service, horizons: Horizons): number {
+  const { survivedMs } = horizons;
   const others = neighboursOf(view, service);
   const tasks = [service, ...others].flatMap(({ id }) => view.tasksOfService(id));
   const pins = [...new Set(tasks.flatMap((task) => pinsOf(view, task)))];
   const operations = pins.flatMap(({ operation, history }) => [operation ?? [], history?.items ?? []].flat());
   const nodes = tasks.flatMap(({ status, nodeId }) => (status.state === 'running' && view.get('node', nodeId)) || []);
   return Math.max(
-    latest(others, (other) => absentUntilMs(view, other, hasOwnData(other, service), sinceMs)),
-    latest(operations, (operation) => heldUntilMs(operation, sinceMs)),
+    latest(others, (other) => absentUntilMs(view, other, hasOwnData(other, service), horizons)),
+    latest(operations, (operation) => heldUntilMs(operation, survivedMs)),
     latest(nodes, ({ status: { state, sinceAtMs = 0 } }) =>
-      state !== 'ready' && sinceAtMs >= sinceMs ? Infinity : sinceAtMs + WARM_UP_MS,
+      state !== 'ready' && sinceAtMs >= survivedMs ? Infinity : sinceAtMs + WARM_UP_MS,
     ),
   );
 }
@@ -50,7 +55,7 @@ function hasOwnData(other: Service, { spec }: Service): boolean {
   );
 }
 
-function absentUntilMs(view: StoreView, other: Service, hasData: boolean, sinceMs: number): number {
+function absentUntilMs(view: StoreView, other: Service, hasData: boolean, { survivedMs, recentMs }: Horizons): number {
   const tasks = view.tasksOfService(other.id);
   const lastChangeMs = latest(tasks, changedAtMs);
   if (hasCompleted(view, other)) return lastChangeMs + WARM_UP_MS;
@@ -59,7 +64,7 @@ function absentUntilMs(view: StoreView, other: Service, hasData: boolean, sinceM
   // Any replica of a database may be its primary. Of another service, one is enough.
   const isShort = hasData && tasks.some((task) => !isRunning(task) && !isOrderedToStop(task));
   if (isMigrating || isShort || running.length === 0) {
-    return Math.max(lastChangeMs, other.meta.updatedAtMs) >= sinceMs ? Infinity : 0;
+    return lastChangeMs >= (isMigrating ? recentMs : survivedMs) || other.meta.updatedAtMs >= recentMs ? Infinity : 0;
   }
   if (!hasData) return running.reduce((a, b) => Math.min(a, b)) + WARM_UP_MS;
   return latest(running, (startMs) => startMs + RECOVERY_MS);

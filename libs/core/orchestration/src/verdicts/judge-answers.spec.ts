@@ -108,6 +108,10 @@ class Site extends ServiceWorld {
   }
 }
 
+const lose = (site) => (node) => ({
+  ...node,
+  status: { ...node.status, state: 'disconnected', sinceAtMs: site.now },
+});
 const broken = (options) => Object.assign(new Site(options), { failing: BROKEN });
 
 describe('a release that answers 5xx', () => {
@@ -152,6 +156,28 @@ describe('a release that answers 5xx', () => {
     expect([outcome(undefined), outcome(0.05)]).toEqual(['completed', 'rollback-started']);
   });
 
+  it("fails although the site's only path has failed before", () => {
+    const site = broken();
+    site.answers.failedPathsOf = () => [{ path: '/', count: 2 }];
+    expect(site.release()).toBe('rollback-started');
+  });
+
+  it('fails although a node was lost just before, if the old version has answered well since', () => {
+    const site = broken();
+    site.setNode(anId('n2'), lose(site));
+    site.pass(8);
+    expect(site.release()).toBe('rollback-started');
+  });
+
+  it('fails although the only old task took long to exit', () => {
+    const site = broken({ order: 'stop-first' });
+    site.updateService(site.web, withImage('web:2'));
+    while (site.store.tasksOfService(site.web).every((task) => !isNew(task))) site.pass(1);
+    site.now += 10_000;
+    site.pass(40);
+    expect(site.status.state).toBe('rollback-completed');
+  });
+
   it('fails again right after its rollback', () => {
     const site = broken();
     site.release();
@@ -187,10 +213,6 @@ describe('errors fail no update', () => {
   });
 
   const operate = (site, operation) => site.create('pin', { id: 'data', nodeId: anId('n2'), operation });
-  const lose = (site) => (node) => ({
-    ...node,
-    status: { ...node.status, state: 'disconnected', sinceAtMs: site.now },
-  });
   it.each([
     ['the leader changes', (site) => site.samples.splice(0)],
     ['maintenance begins', (site) => site.create('maintenance', { id: 'shop' })],
@@ -227,6 +249,22 @@ describe('errors fail no update', () => {
     expect(site.release()).toBe('paused');
     site.failing = () => 1;
     expect(site.release({ change: withImage('web:3') })).toBe('completed');
+  });
+
+  it.each(['stop-first', 'start-first'])(
+    'if the visitors left before a %s, and another finds a broken path',
+    (order) => {
+      const site = Object.assign(new Site({ rate: 3, order }), { rate: 0, hammering: (task) => 5 * BROKEN(task) });
+      site.pass(2);
+      expect(site.release()).toBe('completed');
+    },
+  );
+
+  it('if a migration that only the new version needs began before', () => {
+    const site = broken();
+    site.add('migrate', 'odd', {}, { mode: { kind: 'replicated-job' } });
+    site.pass(20);
+    expect(site.release()).toBe('completed');
   });
 
   it('if the only client turns to a path that was broken before', () => {

@@ -13,8 +13,8 @@ import { featureLevelOf, LEVEL_OF_TRAFFIC, type StoreView } from '@skep/store';
 import { rollbackTarget } from '../service-versions.ts';
 import { servingSinceMs } from '../serving.ts';
 import { isUp } from '../task-condition.ts';
-import { latest } from './census.ts';
-import { type AnswerEvidence, type AnswerSample, compareAnswers, sumOf } from './compare-answers.ts';
+import { changedAtMs, latest } from './census.ts';
+import { type AnswerEvidence, type AnswerSample, compareAnswers, provenSinceMs, sumOf } from './compare-answers.ts';
 import { disturbedUntilMs, WARM_UP_MS } from './disturbances.ts';
 
 /** What the proxies have reported to the leader. */
@@ -45,6 +45,10 @@ export const ANSWERS_HOLD_MS_MAX = 60_000;
 const BASELINE_MS = 60_000;
 /** One page with its images is a burst, and no rate. */
 const BASELINE_MS_MIN = 10_000;
+/** How far a sample's time may be from that of its answers. */
+const REPORT_MS = 1_000;
+/** A silence in which more answers were due is no chance. */
+const MISSED_ANSWERS_MAX = 3;
 const PATHS_MAX = 3;
 const PATH_LENGTH_MAX = 100;
 
@@ -70,6 +74,8 @@ export function judgeAnswers(
 
   const running = view.tasksOfService(service.id).filter((task) => isUp(view, task));
   const tasks = running.filter(({ specVersion }) => specVersion === service.specVersion);
+  const [first] = tasks.toSorted((a, b) => a.meta.createdAtMs - b.meta.createdAtMs);
+  if (first === undefined || haveVisitorsLeft(old, replacedAtMs(view, first))) return PASSING;
   const taskRate = goodAnswersPerMs(samples, lastOldMs) / Math.max(1, running.length);
   const paths = failedPathsOf(service, source, samples);
   const known = new Set(oldVersions.flatMap((one) => source.failedPathsOf(service.id, one)).map(({ path }) => path));
@@ -86,7 +92,9 @@ export function judgeAnswers(
 
   const whole = evidenceFrom(servingSinceMs);
   if (!whole.fresh.some(({ atMs, failedCount }) => failedCount > 0 && nowMs - atMs <= LASTING_MS)) return PASSING;
-  const calmAtMs = disturbedUntilMs(view, service, Math.min(startedAtMs, lastOldMs) - BASELINE_MS);
+  const recentMs = Math.min(startedAtMs, lastOldMs) - BASELINE_MS;
+  const survivedMs = Math.max(recentMs, Math.min(startedAtMs, provenSinceMs(old) - REPORT_MS));
+  const calmAtMs = disturbedUntilMs(view, service, { recentMs, survivedMs });
   const counted = evidenceFrom((task) => Math.max(servingSinceMs(task) + WARM_UP_MS, calmAtMs));
   // Good answers that have just come back end a long warm-up, even if one client's failures outnumber them.
   const present = {
@@ -94,7 +102,7 @@ export function judgeAnswers(
     knownFailureCounts: [],
   };
   const isWorse = compareAnswers(counted) === 'worse' && compareAnswers(present) !== 'no-worse';
-  if (isWorse && haveLasted(view, counted.fresh)) return toFailed(counted, paths);
+  if (isWorse && haveLasted(view, counted)) return toFailed(counted, paths);
 
   const lastStartMs = latest(tasks, servingSinceMs);
   const countsFromMs = Math.max(lastStartMs + WARM_UP_MS, calmAtMs === Infinity ? 0 : calmAtMs);
@@ -142,11 +150,38 @@ function goodAnswersPerMs(samples: readonly AnswerSample[], untilMs: number): nu
   return (count - failedCount) / Math.max(BASELINE_MS_MIN, untilMs - sinceMs);
 }
 
-/** Errors must also outlast the time in which a database's lost node still counts as ready. */
-function haveLasted(view: StoreView, samples: readonly AnswerSample[]): boolean {
-  const failing = samples.filter(({ failedCount }) => failedCount > 0);
-  const spanMs = (failing.at(-1)?.atMs ?? 0) - (failing[0]?.atMs ?? 0);
-  return spanMs >= Math.max(LASTING_MS, view.cluster()?.spec.nodeDownGraceMs ?? 0);
+/** Until when the task that `task` replaces is known to have got requests. It may take much longer to exit. */
+function replacedAtMs(view: StoreView, task: Task): number {
+  const former = view
+    .tasksOfService(task.serviceId)
+    .filter(({ specVersion }) => specVersion !== task.specVersion)
+    .filter(({ slot, nodeId }) => (task.slot ? slot === task.slot : nodeId === task.nodeId));
+  const endMs = latest(former, (one) => (isUp(view, one) ? Infinity : changedAtMs(one)));
+  if (endMs > servingSinceMs(task)) return servingSinceMs(task);
+  return endMs >= task.meta.createdAtMs ? task.meta.createdAtMs : 0;
+}
+
+/** Whether the good answers had stopped by `untilMs`, for longer than chance or their usual pauses explain. */
+function haveVisitorsLeft(old: readonly AnswerSample[], untilMs: number): boolean {
+  const times = old.filter(({ count, failedCount }) => count > failedCount).map(({ atMs }) => atMs);
+  const lastMs = times.at(-1) ?? 0;
+  const recent = [...new Set(times)].filter((atMs) => atMs >= lastMs - BASELINE_MS);
+  const pauses = recent.map((atMs, index) => atMs - (recent[index - 1] ?? atMs)).sort((a, b) => a - b);
+  const usualPauseMs = pauses[Math.floor(pauses.length * 0.75)] ?? 0;
+  const silenceMs = untilMs - lastMs - REPORT_MS;
+  return silenceMs > usualPauseMs && silenceMs * goodAnswersPerMs(old, lastMs) > MISSED_ANSWERS_MAX;
+}
+
+/**
+ * Errors must last on one task, because the warm-ups of successive tasks add up to any length. They must also outlast
+ * the time in which a database's lost node still counts as ready.
+ */
+function haveLasted(view: StoreView, { fresh, maxErrorRatio }: AnswerEvidence): boolean {
+  const lastingMs = Math.max(LASTING_MS, view.cluster()?.spec.nodeDownGraceMs ?? 0);
+  const firstFailures = new Map<string, number>();
+  for (const { taskId, atMs, failedCount } of fresh.toReversed()) if (failedCount > 0) firstFailures.set(taskId, atMs);
+  const late = sumOf(fresh.filter(({ taskId, atMs }) => atMs - (firstFailures.get(taskId) ?? atMs) >= lastingMs));
+  return late.failedCount > maxErrorRatio * late.count;
 }
 
 function toFailed({ old, fresh }: AnswerEvidence, paths: readonly PathCount[]): AnswerVerdict {
