@@ -30,7 +30,7 @@ const LISTED_COMMANDS = {
   ],
   'Resource commands:': [
     ['network', 'Manage networks'],
-    ['route', "Show services' domain names, and retry their certificates"],
+    ['route', "Show services' domain names and failed requests, and retry certificates"],
     ['proxy', 'Manage the HTTPS proxy that serves routes'],
     ['secret', 'Manage secrets'],
     ['config', 'Manage configs'],
@@ -44,7 +44,7 @@ const LISTED_COMMANDS = {
     ['notify', 'Manage notifications about problems'],
     ['info [options]', 'Show information about this node and its cluster'],
     ['events [options]', 'Stream cluster events'],
-    ['stats [options] [service...]', 'Show live CPU, memory and network usage'],
+    ['stats [options] [service...]', 'Show live CPU, memory and network usage, or the traffic of routes'],
     ['doctor', 'Diagnose node and network problems'],
   ],
   'Access commands:': [
