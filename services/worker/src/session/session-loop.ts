@@ -92,9 +92,9 @@ export class SessionLoop implements Runnable {
       const version = this.versions.acknowledged(own);
       if (version !== undefined) this.session?.acknowledge(version);
     });
-    parts.proxy?.onAcknowledge(({ version: own, drainingTaskIds }) => {
+    parts.proxy?.onAcknowledge(({ version: own, ...details }) => {
       const version = this.versions.sentAs(own);
-      if (version !== undefined) this.session?.acknowledgeProxy({ version, drainingTaskIds });
+      if (version !== undefined) this.session?.acknowledgeProxy({ ...details, version });
     });
   }
 

@@ -1,4 +1,4 @@
-import { writeFileSync } from 'node:fs';
+import { mkdirSync, rmdirSync, writeFileSync } from 'node:fs';
 import { eventually, type Load } from '@skep/testing';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { clusterForFile, containerOf, SETTLE_TIMEOUT_MS } from '../cluster-fixture.ts';
@@ -232,6 +232,12 @@ describe('a route', () => {
       await swarmctl('stack', 'rollback', 'shop');
       await expectAll('shop.test', closed);
       expect((await fixture.cluster.swarmctl(['status'])).stdout).toContain('In maintenance:\n  shop: ');
+      const obstacle = `${workers[0].stateDirectory}/worker/network-state.json.new`;
+      await until('w1 cannot save its state', async () => mkdirSync(obstacle));
+      await until('the command reports it', () =>
+        expect(turn('off', '--timeout', '2s')).rejects.toThrow(/w1: .*cannot save it/),
+      );
+      rmdirSync(obstacle);
       await turn('off');
       await expectAll('shop.test', { status: 200 });
       await turn('on', '--allow', client.address);
