@@ -102,7 +102,7 @@ export const PLANE_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'gives up a restore in the middle of its swap',
-    foundBy: { checker: 'volumes', seed: 2, text: /the restore of \S+ has failed/ },
+    foundBy: { checker: 'volumes', seed: 6, text: /the restore of \S+ has failed/ },
     scenario: 'stacks',
     install: () =>
       replaceMethod(OperationRun.prototype, 'findAbsentNode', (find) => {
@@ -117,7 +117,7 @@ export const PLANE_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'takes a restore back without looking for new writes',
-    foundBy: { checker: 'volumes', seed: 2, text: /a failed restore of volume \S+ drops the rows/ },
+    foundBy: { checker: 'volumes', seed: 3, text: /a failed restore of volume \S+ drops the rows/ },
     scenario: 'restores',
     install: () =>
       replaceMethod(OperationRun.prototype, 'runHelper', (run) => {
@@ -142,7 +142,7 @@ export const PLANE_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'forgets a rejection when another backup passes',
-    foundBy: { checker: 'volume-operations', seed: 21, text: /installs a backup that was rejected/ },
+    foundBy: { checker: 'volume-operations', seed: 16, text: /installs a backup that was rejected/ },
     scenario: 'restores',
     install: () => {
       const restorePins = spoilPins('verified', (pin) => ({ ...pin, backup: { ...pin.backup, verification: {} } }));
@@ -177,7 +177,7 @@ export const PLANE_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'takes a superseded deploy for a failed one',
-    foundBy: { checker: 'releases', seed: 2, text: /the rollback of \S+ undoes/ },
+    foundBy: { checker: 'releases', seed: 3, text: /the rollback of \S+ undoes/ },
     scenario: 'stacks',
     install: () =>
       replaceMethod(RevisionHistory.prototype, 'conclude', (conclude) => {
