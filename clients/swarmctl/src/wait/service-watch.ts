@@ -88,10 +88,15 @@ function printerOf(
   const { name } = spec.annotations;
   const warnings = new TaskWarnings(name, printedWarnings(terminal));
   let announced = '';
+  let hasWarnedOfAnswers = false;
   return (state) => {
     const { verdict, wait, message, completedCount, desiredCount } = state;
     if (verdict === 'superseded') return;
     for (const warning of warnings.newIn(state.warnings)) display.note(`${name}: warning: ${warning}`);
+    if (state.answersWarning !== undefined && !hasWarnedOfAnswers) {
+      display.note(`${name}: warning: ${state.answersWarning}; see "swarmctl route errors"`);
+      hasWarnedOfAnswers = true;
+    }
     const { notes, moving } = transfers.take(state.transfers?.items ?? []);
     for (const line of notes) display.note(line);
     const isSettled = verdict === 'succeeded' || (verdict === 'progressing' && wait?.cause === 'monitoring');

@@ -10770,6 +10770,11 @@ export const descriptor = {
          "oneof": [
           "suspectTaskId"
          ]
+        },
+        "_answersWarning": {
+         "oneof": [
+          "answersWarning"
+         ]
         }
        },
        "fields": {
@@ -10855,6 +10860,13 @@ export const descriptor = {
         "failedPaths": {
          "type": "FailedPaths",
          "id": 1420
+        },
+        "answersWarning": {
+         "type": "string",
+         "id": 1421,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },

@@ -77,6 +77,8 @@ export interface ServiceState {
   readonly transfers?: NodeTransfers;
   /** Set if it has failed because its tasks answered with 5xx. */
   readonly failedPaths?: FailedPaths;
+  /** Only in JudgeServices. Set if it has succeeded although its current tasks mostly answer with 5xx. */
+  readonly answersWarning?: string;
 }
 
 /** The copies of a service's image that are under way, or have finished since the watched change. */

@@ -142,6 +142,7 @@ export class ApiWiring {
       subscribeLogs: logSubscriber(logBroker, store, this.history, clock),
       history: this.history,
       trafficHandlers: this.trafficHandlers(),
+      withAnswersWarning: (state) => this.leading.trafficMonitor.current()?.withAnswersWarning(state) ?? state,
       watchUsage: (...call) => this.watchUsage(...call),
       repositoryUpkeep: this.leading.repositoryUpkeep.current,
       dialNode: tunnels.dialNode,

@@ -45,8 +45,20 @@ function aWorld() {
   };
   const paths = (principal, request) =>
     monitor.listFailures({ services: [], ...request }, principal).requests.map(({ path }) => path);
-  return { clock, store, traffic, report, frame, paths };
+  return { clock, store, traffic, monitor, report, frame, paths };
 }
+
+it('warns of a success while the current version mostly answers 5xx', async () => {
+  const { clock, store, monitor, report } = aWorld();
+  const warning = (verdict = 'succeeded') => monitor.withAnswersWarning({ serviceId: SHOP, verdict }).answersWarning;
+  report('na', { requestCount: 9, serverErrorCount: 8, ...failing('/') });
+  expect(warning()).toBeUndefined();
+  store.seed({ action: 'update', kind: 'service', object: { ...store.view.get('service', SHOP), specVersion: 3 } });
+  expect([warning(), warning('progressing')]).toEqual([expect.stringContaining('8 of the last 9'), undefined]);
+  await clock.advance(1_000);
+  report('na', { requestCount: 2 });
+  expect(warning()).toBeUndefined();
+});
 
 describe('the figures of a route', () => {
   it('have the percentiles of all nodes together', async () => {

@@ -4,11 +4,13 @@ import type {
   FailedRequest,
   ListFailedRequestsRequest,
   ListFailedRequestsResponse,
+  ServiceState,
   TrafficRow,
   WatchTrafficRequest,
   WatchTrafficResponse,
 } from '@skep/contracts';
 import { hostnameOf, taskName, timeQuantileMs, wildcardOf } from '@skep/objects';
+import { sumOf } from '@skep/orchestration';
 import { type Clock, RpcError, type Runnable } from '@skep/ports';
 import { LIVE_PERIOD_MS } from '../../orchestration/autoscaling/usage-board.ts';
 import { resolveService } from '../../state/references.ts';
@@ -22,6 +24,7 @@ const WINDOW_MS = 60_000;
 const TIDY_PERIOD_MS = 15_000;
 const FAILURES_LISTED_MAX = 100;
 const NODES_NAMED_MAX = 5;
+const WARNING = { windowMs: 15_000, failuresMin: 3 };
 
 interface TrafficMonitorDependencies {
   readonly store: Pick<ReplicatedStore, 'view'>;
@@ -48,6 +51,23 @@ export class TrafficMonitor implements Runnable {
     } finally {
       this.ended.abort();
     }
+  }
+
+  /** Adds a warning to a success whose tasks mostly answer 5xx. Unlike a failure, it needs no proof of the cause. */
+  withAnswersWarning(state: ServiceState): ServiceState {
+    const { store, clock, traffic } = this.parts;
+    const service = store.view.get('service', state.serviceId);
+    if (state.verdict !== 'succeeded' || service === undefined) return state;
+    const sinceMs = clock.wallTimeMs() - WARNING.windowMs;
+    if (!traffic.failedPathsOf(service.id, service.specVersion).some((one) => one.lastAtMs >= sinceMs)) return state;
+    const answers = traffic
+      .answersOf(service.id)
+      .filter(({ specVersion, atMs, count }) => specVersion === service.specVersion && atMs >= sinceMs && count > 0)
+      .sort((a, b) => b.atMs - a.atMs);
+    const { count, failedCount } = sumOf(answers);
+    const hasRecovered = sumOf(answers.filter(({ atMs }) => atMs === answers[0]?.atMs)).failedCount === 0;
+    if (failedCount < WARNING.failuresMin || failedCount <= count / 2 || hasRecovered) return state;
+    return { ...state, answersWarning: `its tasks answered ${failedCount} of the last ${count} requests with 5xx` };
   }
 
   /** Sends frames until the watcher leaves. Throws unavailable when this manager stops leading. */

@@ -1,4 +1,4 @@
-import type { Cluster, NodeAnswer, NodeInquiry, RootRotation } from '@skep/contracts';
+import type { Cluster, NodeAnswer, NodeInquiry, RootRotation, ServiceState } from '@skep/contracts';
 import type { CapturedState } from '@skep/adapter-manager-state';
 import type { Clock, Random } from '@skep/ports';
 import type { SnapshotMeta } from '@skep/raft';
@@ -37,4 +37,6 @@ export interface ControlDependencies {
     deadlineMs: number,
     signal: AbortSignal,
   ) => Promise<NodeAnswer>;
+  /** Adds what the leader's traffic figures say about a verdict. */
+  readonly withAnswersWarning?: (state: ServiceState) => ServiceState;
 }

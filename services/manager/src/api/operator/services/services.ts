@@ -85,7 +85,7 @@ const JUDGED_CHANGES_MAX = 10_000;
 /** Services: what users ask for. Tasks follow from them, made by the orchestrator. */
 export function serviceHandlers(
   access: StoreAccess,
-  { random, clock }: ControlDependencies,
+  { random, clock, withAnswersWarning }: ControlDependencies,
 ): RpcHandlers<Pick<ControlMethods, ServiceMethod>> {
   return {
     createService: ({ spec, registryCredentials, checkIndex, restore, deployedWith }, context: ReviewedContext) => {
@@ -140,7 +140,8 @@ export function serviceHandlers(
         const wanted = `at most ${JUDGED_CHANGES_MAX} changes, one for each service, and a timeout of 0 or more`;
         throw new RpcError('invalid-argument', `A verdict needs ${wanted}.`);
       }
-      return judgeChanges(await access.read(context), request, clock.wallTimeMs());
+      const judged = judgeChanges(await access.read(context), request, clock.wallTimeMs());
+      return { ...judged, states: judged.states.map((state) => withAnswersWarning?.(state) ?? state) };
     },
   };
 }
