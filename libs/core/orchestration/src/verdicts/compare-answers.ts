@@ -20,6 +20,8 @@ export interface AnswerEvidence {
   readonly fresh: readonly AnswerSample[];
   /** How many good answers `fresh` would have at the service's earlier rate. */
   readonly expectedCount: number;
+  /** The same for all answers, including those that an earlier release failed. */
+  readonly usualCount: number;
   /** How often the new version has failed each path that the old one failed too, highest first. */
   readonly knownFailureCounts: readonly number[];
   readonly maxErrorRatio: number;
@@ -48,7 +50,7 @@ export function compareAnswers(evidence: AnswerEvidence): Comparison {
   // A client that hammers a broken path adds failures, but only a broken release takes good answers away.
   const lostCount = expectedCount - (all.count - all.failedCount);
   const hasLostMost = lostCount >= expectedCount / 2;
-  const isSurge = all.count > SURGE_FACTOR * expectedCount;
+  const isSurge = all.count > SURGE_FACTOR * evidence.usualCount;
   // The loss of a smaller share cannot be told from a lull, so a strict ratio needs only the usual number of requests.
   const isUsual = maxErrorRatio < DEFAULT_MAX_ERROR_RATIO && !isSurge;
   if (!hasLostMost && !isUsual) return 'no-worse';

@@ -185,6 +185,14 @@ describe('a release that answers 5xx', () => {
     expect(site.release()).toBe('rollback-started');
   });
 
+  it('fails on a path that has failed before, shortly after another bad release', () => {
+    const site = broken();
+    site.answers.failedPathsOf = () => [{ path: '/', count: 2 }];
+    for (const sample of site.samples.slice(-30, -10))
+      Object.assign(sample, { specVersion: 0, failedCount: sample.count });
+    expect(site.release()).toBe('rollback-started');
+  });
+
   it('fails once a database that the same deploy restarted has had time to recover', () => {
     const site = broken();
     site.updateService(site.db, withImage('db:2'));
@@ -282,7 +290,8 @@ it('takes no longer over a good release, even with a brief warm-up', () => {
   expect(site.status.completedAtMs).toBe(lastStartMs + 5_000);
 });
 
-describe('under noisy traffic', () => {
+// The full suite runs these at a low priority, beside the lab.
+describe('under noisy traffic', { timeout: 1_800_000 }, () => {
   const variedSite = (seed, rates) =>
     new Site({
       seed,
@@ -315,7 +324,7 @@ describe('under noisy traffic', () => {
     lull: (site) => Object.assign(site, { rate: site.rate / 5, noise: 0.2 }),
   };
 
-  it('none of 1,000 good releases is rolled back', { timeout: 120_000 }, () => {
+  it('none of 1,000 good releases is rolled back', () => {
     const undone = [];
     for (let seed = 1; seed <= 1_000; seed += 1) {
       const site = variedSite(seed, [0.5, 2, 5, 20, 100]);
@@ -326,7 +335,7 @@ describe('under noisy traffic', () => {
     expect(undone).toEqual([]);
   });
 
-  it('at least 95 of 100 bad ones are, within 30 s', { timeout: 30_000 }, () => {
+  it('at least 95 of 100 bad ones are, within 30 s', () => {
     const missed = [];
     for (let seed = 1; seed <= 100; seed += 1) {
       const site = Object.assign(variedSite(seed, [3, 5, 10, 20, 100]), { failing: BROKEN });

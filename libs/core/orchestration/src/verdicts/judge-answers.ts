@@ -76,7 +76,7 @@ export function judgeAnswers(
   const tasks = running.filter(({ specVersion }) => specVersion === service.specVersion);
   const [first] = tasks.toSorted((a, b) => a.meta.createdAtMs - b.meta.createdAtMs);
   if (first === undefined || haveVisitorsLeft(old, replacedAtMs(view, first))) return PASSING;
-  const taskRate = goodAnswersPerMs(samples, lastOldMs) / Math.max(1, running.length);
+  const rates = answersPerMs(samples, lastOldMs);
   const paths = failedPathsOf(service, source, samples);
   const known = new Set(oldVersions.flatMap((one) => source.failedPathsOf(service.id, one)).map(({ path }) => path));
   const knownFailureCounts = paths.filter(({ path }) => known.has(path)).map(({ count }) => count);
@@ -87,7 +87,9 @@ export function judgeAnswers(
     const fresh = samples.filter(({ taskId, atMs }) => atMs > (starts.get(taskId) ?? Infinity));
     const endMs = fresh.at(-1)?.atMs ?? 0;
     const servedMs = [...starts.values()].reduce((sum, startMs) => sum + Math.max(0, endMs - startMs), 0);
-    return { old, fresh, expectedCount: taskRate * servedMs, knownFailureCounts, maxErrorRatio };
+    const sharedMs = servedMs / Math.max(1, running.length);
+    const counts = { expectedCount: rates.good * sharedMs, usualCount: rates.all * sharedMs };
+    return { old, fresh, ...counts, knownFailureCounts, maxErrorRatio };
   };
 
   const whole = evidenceFrom(servingSinceMs);
@@ -144,10 +146,11 @@ function failedPathsOf(
   return paths.map(({ path, count }) => ({ path, count: (count * failedCount) / namedCount }));
 }
 
-function goodAnswersPerMs(samples: readonly AnswerSample[], untilMs: number): number {
+function answersPerMs(samples: readonly AnswerSample[], untilMs: number): Record<'all' | 'good', number> {
   const sinceMs = Math.max(untilMs - BASELINE_MS, samples[0]?.atMs ?? 0);
   const { count, failedCount } = sumOf(samples.filter(({ atMs }) => atMs >= sinceMs && atMs <= untilMs));
-  return (count - failedCount) / Math.max(BASELINE_MS_MIN, untilMs - sinceMs);
+  const spanMs = Math.max(BASELINE_MS_MIN, untilMs - sinceMs);
+  return { all: count / spanMs, good: (count - failedCount) / spanMs };
 }
 
 /** Until when the task that `task` replaces is known to have got requests. It may take much longer to exit. */
@@ -169,7 +172,7 @@ function haveVisitorsLeft(old: readonly AnswerSample[], untilMs: number): boolea
   const pauses = recent.map((atMs, index) => atMs - (recent[index - 1] ?? atMs)).sort((a, b) => a - b);
   const usualPauseMs = pauses[Math.floor(pauses.length * 0.75)] ?? 0;
   const silenceMs = untilMs - lastMs - REPORT_MS;
-  return silenceMs > usualPauseMs && silenceMs * goodAnswersPerMs(old, lastMs) > MISSED_ANSWERS_MAX;
+  return silenceMs > usualPauseMs && silenceMs * answersPerMs(old, lastMs).good > MISSED_ANSWERS_MAX;
 }
 
 /**
