@@ -60,7 +60,7 @@ describe('the usage of tasks', () => {
     );
     expect(await stats('--by', 'node', '--format', '{{.Tasks}}', 'load', 'sink')).toBe('2\n');
     await expect(stats('nothing')).rejects.toThrow('There is no service "nothing"');
-    await expect(stats('--by', 'stack')).rejects.toThrow('Expected service, task or node');
+    await expect(stats('--by', 'stack')).rejects.toThrow('Expected service, task, node or route');
   });
 
   it('exports series for as long as a task runs', async () => {
