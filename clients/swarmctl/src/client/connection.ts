@@ -29,6 +29,7 @@ import type { RpcClient } from '@skep/ports';
 import { CliError, failedWith } from '../cli/cli-error.ts';
 import type { ChosenContext } from '../context/context-store.ts';
 import { parseSshUrl } from '../ssh/address.ts';
+import type { KeptLogins } from '../ssh/kept-logins.ts';
 import { withStaleReads } from './stale-reads.ts';
 
 export const MANAGER_SOCKET = '/run/skep/manager.sock';
@@ -72,6 +73,10 @@ export interface ManagerEndpoint {
   readonly context?: ChosenContext;
   /** Present when stale answers will do: told of each that came. */
   readonly onStaleRead?: (read: StaleRead) => void;
+  /** Told why connecting takes long. */
+  readonly onWait?: (line: string) => void;
+  /** Present for a command that connects many times. */
+  readonly kept?: KeptLogins;
 }
 
 /** The socket of the other process on the machine, where both have their usual names in one directory. */
@@ -122,7 +127,7 @@ async function withSsh<T>(endpoint: ManagerEndpoint, use: (connection: Connectio
     throw new CliError('usage', `Invalid value "${endpoint.address}" for --host. ${expected}`);
   }
   const { openTunnel } = await import('../ssh/tunnel.ts');
-  const tunnel = await openTunnel({ socketPath: MANAGER_SOCKET, ...there });
+  const tunnel = await openTunnel({ socketPath: MANAGER_SOCKET, ...there }, endpoint);
   return withSocket(tunnel.socketPath, endpoint, use).finally(() => tunnel.close());
 }
 

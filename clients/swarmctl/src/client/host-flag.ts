@@ -30,17 +30,18 @@ function givenHost(command: Command): string | undefined {
 }
 
 /** Flags come before the environment, and an address before a context. Undefined for the local socket. */
-export function chosenEndpoint(command: Command, { environment }: Terminal): ManagerEndpoint | undefined {
+export function chosenEndpoint(command: Command, { environment, err }: Terminal): ManagerEndpoint | undefined {
   const host = givenHost(command);
   const { context: flag } = command.optsWithGlobals<{ readonly context?: string }>();
   if (host !== undefined && flag !== undefined) {
     throw new CliError('usage', '--host and --context both choose a manager. Specify only one of them.');
   }
   const address = flag === undefined ? (host ?? environment['SKEP_HOST']) : undefined;
-  if (address !== undefined) return { address };
+  const onWait = (line: string): void => printLine(err, line);
+  if (address !== undefined) return { address, onWait };
   const store = new ContextStore(environment);
   const name = flag ?? (environment['SKEP_CONTEXT'] || store.current());
-  return name === DEFAULT_CONTEXT ? undefined : { address: `context://${name}`, context: { name, store } };
+  return name === DEFAULT_CONTEXT ? undefined : { address: `context://${name}`, context: { name, store }, onWait };
 }
 
 /** Commands that have received a stale answer. */

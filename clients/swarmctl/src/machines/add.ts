@@ -6,7 +6,8 @@ import { type ManagerEndpoint, withConnection } from '../client/connection.ts';
 import { listNodes, READ } from '../client/listing.ts';
 import { rememberManagers } from '../context/context-channel.ts';
 import type { ChosenContext } from '../context/context-store.ts';
-import { quote, SshError } from '../ssh/root-shell.ts';
+import { SshError } from '../ssh/root-process.ts';
+import { quote } from '../ssh/root-shell.ts';
 import { mustBeAdmin } from './admin.ts';
 import { type AddOptions, admit } from './admit.ts';
 import { installPackage, installWireguard, packageFor, runsPackage, stagePackage, untilAptIsFree } from './install.ts';
@@ -52,7 +53,8 @@ export async function createCluster(machine: Machine, chosen: ChosenContext, opt
   if (!store.has(name) || store.read(name).clusterId === '') store.write(name, { ...claim, clusterId });
   store.use(name);
   options.progress.note(`Saved the cluster as the context "${name}", which is now current.`);
-  await withConnection(address, (connection) => admit(connection, machine, facts, options));
+  const onWait = (line: string): void => options.progress.note(line);
+  await withConnection({ address, onWait }, (connection) => admit(connection, machine, facts, options));
 }
 
 /** Throws CliError unless an existing context is that of this machine's cluster, or of the one that it is to create. */

@@ -1,7 +1,8 @@
 import { createReadStream } from 'node:fs';
 import { formatBytes } from '@skep/objects';
 import { CliError } from '../cli/cli-error.ts';
-import { quote, SshError } from '../ssh/root-shell.ts';
+import { SshError } from '../ssh/root-process.ts';
+import { quote } from '../ssh/root-shell.ts';
 import type { Machine } from './machine.ts';
 import { CACHE, INSTALL_UNIT, type MachineFacts } from './machine-facts.ts';
 import { type DebianPackage, findDowngrade, type Packages } from './packages.ts';

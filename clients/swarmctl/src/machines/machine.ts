@@ -1,6 +1,7 @@
 import type { Node } from '@skep/contracts';
 import { CliError } from '../cli/cli-error.ts';
 import { formatSshAddress, type SshAddress } from '../ssh/address.ts';
+import type { LoginOptions } from '../ssh/login.ts';
 import { quote, RootShell, type ScriptOptions, type ScriptResult } from '../ssh/root-shell.ts';
 import { FACTS_SCRIPT, type MachineFacts, parseFacts } from './machine-facts.ts';
 
@@ -20,12 +21,14 @@ export interface Target {
 /** A machine that is reached as root over SSH. It logs in when it is first used, and again after a lost connection. */
 export class Machine {
   readonly address: SshAddress;
+  readonly #onWait: LoginOptions['onWait'];
+  readonly #closed = new AbortController();
   #shell: RootShell | undefined;
   #turn: Promise<unknown> = Promise.resolve();
-  #isClosed = false;
 
-  constructor(address: SshAddress) {
+  constructor(address: SshAddress, onWait: LoginOptions['onWait']) {
     this.address = address;
+    this.#onWait = onWait;
   }
 
   get name(): string {
@@ -36,11 +39,13 @@ export class Machine {
     return this.#shell?.isOpen === true;
   }
 
-  /** Scripts run in the order of these calls. */
-  attempt(script: string, options?: ScriptOptions): Promise<ScriptResult> {
+  /** Scripts run in the order of these calls. With `mayBeDown`, a refused login fails at once. */
+  attempt(script: string, options?: ScriptOptions & { readonly mayBeDown?: boolean }): Promise<ScriptResult> {
     const result = this.#turn.then(async () => {
-      if (this.#isClosed) throw new CliError('failed', `The work on ${this.name} has ended.`);
-      if (this.#shell?.isOpen !== true) this.#shell = await RootShell.open(this.address);
+      const { signal } = this.#closed;
+      const onWait = options?.mayBeDown === true ? undefined : this.#onWait;
+      if (signal.aborted) throw new CliError('failed', `The work on ${this.name} has ended.`);
+      if (this.#shell?.isOpen !== true) this.#shell = await RootShell.open(this.address, { signal, onWait });
       return this.#shell.run(script, options);
     });
     this.#turn = result.catch(() => undefined);
@@ -66,13 +71,13 @@ export class Machine {
     });
   }
 
-  /** The next script logs in again. */
+  /** The next script gets a new shell. */
   hangUp(): void {
     this.#shell?.close();
   }
 
   close(): void {
-    this.#isClosed = true;
+    this.#closed.abort();
     this.hangUp();
   }
 }

@@ -5,7 +5,8 @@ import { CliError } from '../cli/cli-error.ts';
 import { type Connection, withConnection } from '../client/connection.ts';
 import { listServices, listTasks } from '../client/listing.ts';
 import { describeFinding, findNetworkErrors } from '../client/network-errors.ts';
-import { quote, SshError } from '../ssh/root-shell.ts';
+import { SshError } from '../ssh/root-process.ts';
+import { quote } from '../ssh/root-shell.ts';
 import { findClusterObstacles, readHealth } from './cluster-health.ts';
 import { endEvacuation, evacuate, outagesOf } from './evacuate.ts';
 import { untilAptIsFree } from './install.ts';
@@ -14,8 +15,8 @@ import { CACHE, REBOOT_NOTE } from './machine-facts.ts';
 import type { Operation, RollingOptions, Survey } from './rolling.ts';
 import { waitUntil } from './steps.ts';
 
-/** ufw's "limit" refuses more than six logins in 30 s. */
-const LOGIN_PERIOD_MS = 6_000;
+/** "ufw limit" refuses the sixth connection in 30 s, and counts a refused one twice. At this pace a block ends. */
+const LOGIN_PERIOD_MS = 11_000;
 /** Far less than an evacuation lasts once its tasks have moved. */
 const LAST_CHECK_MS = 60_000;
 const LIST_OWN_CONTAINERS = `timeout 10 docker ps --format '{{.Label "com.docker.swarm.task.id"}}/{{.Names}}' |
@@ -152,7 +153,8 @@ async function rebootMachine({ node, name, machine, facts }: Target, options: Re
     pollMs: LOGIN_PERIOD_MS,
     look: async () => {
       machine.hangUp();
-      const now = await machine.attempt('cat /proc/sys/kernel/random/boot_id').catch((error: unknown) => {
+      const script = 'cat /proc/sys/kernel/random/boot_id';
+      const now = await machine.attempt(script, { mayBeDown: true }).catch((error: unknown) => {
         if (!(error instanceof SshError)) throw error;
       });
       if (now === undefined || now.code !== 0) return ['It does not answer over SSH.'];

@@ -4,6 +4,7 @@ import { CliError, isFailedCall } from '../cli/cli-error.ts';
 import { type Connection, withConnection } from '../client/connection.ts';
 import { sortByName } from '../output/formatting/selection.ts';
 import { parseSshUrl } from '../ssh/address.ts';
+import { KeptLogins } from '../ssh/kept-logins.ts';
 import { mustBeAdmin } from './admin.ts';
 import { type ClusterHealth, findObstacles, isSwitchedOff, readHealth } from './cluster-health.ts';
 import { type GateOptions, HealthGate, type Settled } from './health-gate.ts';
@@ -47,13 +48,18 @@ export interface Operation extends Settled {
  * The loop of `cluster upgrade` and `cluster reboot`: check the cluster, act on one machine, and wait until all is
  * healthy again. It reads what is left to do from the machines, so running it again continues.
  */
-export async function roll(options: RollingOptions, plan: (survey: Survey) => Operation): Promise<void> {
+export async function roll<O extends RollingOptions>(
+  given: O,
+  plan: (survey: Survey, options: O) => Operation,
+): Promise<void> {
+  const kept = new KeptLogins();
+  const options = { ...given, endpoint: { ...given.endpoint, kept } };
   const { endpoint, progress, ignored } = options;
   const machines: Machine[] = [];
   const lease = new Lease();
   try {
     const survey = await surveyCluster(options, machines, lease);
-    const operation = plan(survey);
+    const operation = plan(survey, options);
     await withConnection(endpoint, (connection) => announce(connection, survey, operation, options));
     if (options.isDryRun) return;
     const gate = new HealthGate(survey.targets, options);
@@ -72,6 +78,7 @@ export async function roll(options: RollingOptions, plan: (survey: Survey) => Op
     for (const node of health.nodes.filter(isSwitchedOff)) progress.note(describeSkipped(node));
   } finally {
     lease.end();
+    kept.close();
     for (const machine of machines) machine.close();
   }
 }
@@ -105,7 +112,7 @@ async function surveyCluster(options: RollingOptions, machines: Machine[], lease
   const fallbackUser = parseSshUrl(reachedAt)?.address.user ?? '';
   const targets: Target[] = [];
   for (const node of health.nodes.filter((one) => !isSwitchedOff(one))) {
-    const machine = new Machine(sshAddressOf(node, sshUser, fallbackUser));
+    const machine = new Machine(sshAddressOf(node, sshUser, fallbackUser), (line) => options.progress.note(line));
     machines.push(machine);
     targets.push({ node, name: hostnameOf(node), machine, facts: await readFactsOf(node, machine) });
   }

@@ -5,12 +5,17 @@ import type { Duplex } from 'node:stream';
 /** Connects to the remote socket. The connection has something to read when it is returned. */
 export type Dial = () => Promise<Duplex>;
 
-/** A local socket or named pipe, each of whose connections goes through an `ssh` of its own. */
+/** A local socket or named pipe, whose connections lead to another machine. */
 export class Relay {
   readonly #dial: Dial;
-  readonly #server = createServer((socket) => void this.#relay(socket));
+  readonly #server = createServer((socket) => {
+    this.#track(socket);
+    this.#turn = this.#turn.then(() => this.#relay(socket));
+  });
   readonly #open = new Set<Duplex>();
-  /** Has already reached the manager, and serves the first connection, so that ssh asks for a password only once. */
+  /** One dial at a time: gRPC tries again every few seconds, and a firewall may count each login. */
+  #turn = Promise.resolve();
+  /** Has already reached the manager, and serves the next connection, so that no login is wasted. */
   #spare: Duplex | undefined;
 
   private constructor(dial: Dial, spare: Duplex) {
@@ -41,15 +46,13 @@ export class Relay {
   }
 
   async #relay(socket: Socket): Promise<void> {
-    this.#track(socket);
-    const spare = this.#spare;
-    this.#spare = undefined;
-    const remote = spare ?? (await this.#dial().then(this.#track.bind(this), () => undefined));
-    if (remote === undefined || remote.destroyed || socket.destroyed) {
-      remote?.destroy();
-      socket.destroy();
-      return;
+    if (this.#open.has(socket) && this.#spare?.destroyed !== false) {
+      this.#spare = await this.#dial().then(this.#track.bind(this), () => undefined);
     }
+    const remote = this.#spare;
+    if (!this.#server.listening) remote?.destroy();
+    if (remote === undefined || remote.destroyed || socket.destroyed) return void socket.destroy();
+    this.#spare = undefined;
     socket.once('close', () => remote.destroy());
     remote.once('close', () => socket.destroy());
     remote.pipe(socket).pipe(remote);
@@ -59,6 +62,7 @@ export class Relay {
 /** Whether the other end sends something before it closes. A manager does, as every HTTP/2 server speaks first. */
 export function speaksFirst(stream: Duplex, timeoutMs: number): Promise<boolean> {
   return new Promise((resolve) => {
+    if (stream.destroyed) return resolve(false);
     const finish = (): void => {
       clearTimeout(timer);
       stream.off('readable', finish).off('close', finish);

@@ -1,5 +1,4 @@
 import { createHash, randomBytes } from 'node:crypto';
-import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -20,8 +19,9 @@ afterEach(async () => {
 });
 
 /** `ssh` is this script. By default it is a local shell behind a banner. */
-async function open(ssh = 'echo banner >&2; printf welcome; exec sh') {
-  await writeFile(`${directory}/ssh`, `#!/bin/sh\n${ssh}\n`, { mode: 0o755 });
+async function open(ssh = 'echo banner >&2; printf welcome; for last; do :; done; exec sh -c "$last"') {
+  await writeFile(`${directory}/ssh`, `#!/bin/sh\n[ "$1" != -G ] || exit\n${ssh}\n`, { mode: 0o755 });
+  await writeFile(`${directory}/id`, '#!/bin/sh\necho 0\n', { mode: 0o755 });
   const shell = await RootShell.open({ user: 'admin', host: 'm1', port: '' });
   onTestFinished(() => shell.close());
   return shell;
@@ -49,13 +49,6 @@ describe('a root shell', () => {
     const { stdout } = await shell.run(`head -c ${bytes.length} | sha256sum`, { input: Readable.from([bytes]) });
     expect(stdout).toContain(createHash('sha256').update(bytes).digest('hex'));
     expect((await shell.run('echo on')).stdout).toBe('on\n');
-  });
-
-  it('hands its streams to a program', async () => {
-    const stream = await (await open()).exec('cat');
-    stream.write('echo');
-    expect(String((await once(stream, 'data'))[0])).toBe('echo');
-    stream.on('error', () => undefined).destroy();
   });
 
   it('reports a lost connection, and one that is silent', async () => {

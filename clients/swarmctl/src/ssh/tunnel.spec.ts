@@ -12,6 +12,7 @@ import { dialForwarded } from './tunnel.ts';
 const FAKE_SSH = `#!/usr/bin/env node
 const { connect, createServer } = require('node:net');
 const args = process.argv.slice(2);
+if (args[0] === '-G') return;
 require('node:fs').writeFileSync(__dirname + '/asked', args.join(' '));
 if (args.includes('root@down')) {
   console.error('ssh: connect to host down port 22: No route to host');

@@ -1,26 +1,33 @@
-import { spawn } from 'node:child_process';
+import { type ChildProcessByStdio, spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtempSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
 import { connect } from 'node:net';
-import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { Duplex } from 'node:stream';
+import { addAbortSignal, Duplex, type Readable, type Writable } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
 import { CliError } from '../cli/cli-error.ts';
 import { formatSshAddress, type SshAddress, sshTarget } from './address.ts';
+import type { KeptLogins } from './kept-logins.ts';
+import { type LoginOptions, startAsRoot } from './login.ts';
 import { Relay, speaksFirst } from './relay.ts';
-import { LOGIN_TIMEOUT_MS, quote, RootShell, SshError } from './root-shell.ts';
+import { LOGIN_TIMEOUT_MS, nodeProgram, SshError } from './root-process.ts';
+import { readSettings } from './settings.ts';
+import { control, findSharing, socketParents } from './sharing.ts';
 
 const LOOK_PERIOD_MS = 20;
 /** A manager that takes longer than this to greet has stalled. */
 const GREETING_TIMEOUT_MS = 15_000;
-const NODE = '/usr/lib/skep/bin/node';
-/** Connects its input and output to a socket, once it has read one byte. */
-const RELAY_PROGRAM = `process.stdin.once('data', () => {
-  const socket = require('net').connect(process.argv[1]);
-  socket.on('error', () => {}).on('close', () => process.stdin.destroy());
-  process.stdin.on('end', () => process.exit()).pipe(socket).pipe(process.stdout);
-})`;
+/** Connects its input and output to a socket. */
+const RELAY_PROGRAM = `const socket = require("net").connect(process.argv[1]);
+  socket.on("error", () => {}).on("close", () => process.stdin.destroy());
+  process.stdin.on("end", () => process.exit()).pipe(socket).pipe(process.stdout)`;
+
+interface TunnelOptions extends LoginOptions {
+  readonly kept?: KeptLogins | undefined;
+}
+
+type DialOptions = TunnelOptions & { readonly signal: AbortSignal };
 
 /** A local socket that leads to a remote one. */
 export interface Tunnel {
@@ -42,69 +49,107 @@ interface FarEnd {
  * which needs no port forwarding. An account that cannot do that, or a machine without Skep's package, gets forwarding.
  * Throws CliError `unreachable` if it cannot connect.
  */
-export async function openTunnel(there: FarEnd): Promise<Tunnel> {
+export async function openTunnel(there: FarEnd, options: TunnelOptions = {}): Promise<Tunnel> {
+  const closed = new AbortController();
+  const { signal } = closed;
+  const abort = (): void => closed.abort();
+  options.signal?.throwIfAborted();
   // On Windows neither ssh nor Node.js has unix sockets, and a forwarded TCP port would be open to every local user.
-  const directory = process.platform === 'win32' ? undefined : await mkdtemp(path.join(tmpdir(), 'swarmctl-'));
+  const directory = process.platform === 'win32' ? undefined : makeSocketDirectory();
   const socketPath = directory ? path.join(directory, 'manager.sock') : `//./pipe/swarmctl-${randomUUID()}`;
   const remove = async (): Promise<void> => void (directory && (await rm(directory, { recursive: true, force: true })));
+  options.signal?.addEventListener('abort', abort);
   try {
-    const opened: Closable = await Relay.open(socketPath, () => dialAsRoot(there)).catch((error: unknown) => {
+    let dialing: DialOptions = { ...options, signal };
+    const dial = (): Promise<Duplex> => dialAsRoot(there, dialing);
+    const opened: Closable = await Relay.open(socketPath, dial).catch((error: unknown) => {
       if (!(error instanceof SshError) || error.stage === 'login') throw error;
-      const forwarded = directory ? forward(socketPath, there) : Relay.open(socketPath, () => dialForwarded(there));
+      const forwarded = directory
+        ? forward(socketPath, there, dialing)
+        : Relay.open(socketPath, () => dialForwarded(there, dialing));
       return forwarded.catch((cause: Error) => {
         throw new CliError('unreachable', `${cause.message}\n${error.message}`, { cause });
       });
     });
-    return { socketPath, close: () => (opened.close(), remove()) };
+    dialing = { kept: options.kept, onWait: options.onWait, signal };
+    return { socketPath, close: () => (opened.close(), abort(), remove()) };
   } catch (error) {
     await remove();
     throw error;
+  } finally {
+    options.signal?.removeEventListener('abort', abort);
   }
 }
 
-async function dialAsRoot(there: FarEnd): Promise<Duplex> {
-  const shell = await RootShell.open(there.address);
-  if ((await shell.run(`test -x ${NODE}`)).code !== 0) {
-    shell.close();
-    throw new SshError('root', `Skep's package is not installed on ${formatSshAddress(there.address)}.`);
+function makeSocketDirectory(): string {
+  for (const parent of socketParents()) {
+    try {
+      return mkdtempSync(path.join(parent, 'swarmctl-'));
+    } catch {
+      // After "su", the variables may name another user's directories.
+    }
   }
-  const stream = await shell.exec(`${NODE} -e ${quote(RELAY_PROGRAM)} ${quote(there.socketPath)}`);
-  stream.write('\n');
-  if (await speaksFirst(stream, GREETING_TIMEOUT_MS)) return stream;
+  throw new CliError('failed', 'Cannot create a socket in /tmp. Set TMPDIR to a writable directory with a short path.');
+}
+
+async function dialAsRoot(there: FarEnd, options: DialOptions): Promise<Duplex> {
+  const { address, socketPath } = there;
+  const stream =
+    (await options.kept?.dial(address, { path: socketPath }, options)) ??
+    (await startAsRoot(address, nodeProgram(RELAY_PROGRAM, socketPath), options)).toStream();
+  if (await speaksFirst(addAbortSignal(options.signal, stream), GREETING_TIMEOUT_MS)) return stream;
   throw unreachable(there, `no manager answers on ${there.socketPath}. Name a manager, or check its skep-manager`);
 }
 
 /** Through "ssh -W", which reaches a socket from OpenSSH 9.4 on. */
-export async function dialForwarded(there: FarEnd): Promise<Duplex> {
-  const ssh = spawn('ssh', ['-W', there.socketPath, ...sshTarget(there.address)], {
-    stdio: ['pipe', 'pipe', 'inherit'],
-  });
+export async function dialForwarded(there: FarEnd, options: LoginOptions = {}): Promise<Duplex> {
+  const ssh = spawnForwarder(['-W', there.socketPath], there, options);
   const stream = Duplex.from({ readable: ssh.stdout, writable: ssh.stdin }).once('close', () => ssh.kill());
   ssh.on('error', () => stream.destroy());
   if (await speaksFirst(stream, LOGIN_TIMEOUT_MS)) return stream;
   throw unreachable(there, 'forwarding to its socket failed. That needs OpenSSH 9.4 or newer on this machine');
 }
 
-async function forward(localPath: string, there: FarEnd): Promise<Closable> {
-  const options = ['-o', 'ExitOnForwardFailure=yes', '-L', `${localPath}:${there.socketPath}`];
-  const ssh = spawn('ssh', ['-N', ...options, ...sshTarget(there.address)], { stdio: ['ignore', 'ignore', 'inherit'] });
+async function forward(localPath: string, there: FarEnd, options: DialOptions): Promise<Closable> {
+  const { signal } = options;
+  const forwarding = ['-L', `${localPath}:${there.socketPath}`];
+  const sharing = await findSharing(there.address, await readSettings(there.address));
   let end = '';
-  ssh.once('error', (error) => (end = `ssh did not start (${error.message})`));
-  ssh.once('exit', (code) => (end ||= `ssh exited with code ${code}`));
+  let close: () => void;
+  if (sharing !== undefined && (await control(sharing, 'forward', ...forwarding))) {
+    close = () => void control(sharing, 'cancel', ...forwarding);
+  } else {
+    const ssh = spawnForwarder(['-N', '-o', 'ExitOnForwardFailure=yes', ...forwarding], there, options);
+    ssh.once('error', (error) => (end = `ssh did not start (${error.message})`));
+    ssh.once('exit', (code) => (end ||= `ssh exited with code ${code}`));
+    close = () => void ssh.kill();
+  }
   const triedUntil = performance.now() + LOGIN_TIMEOUT_MS;
-  while (end === '') {
+  while (end === '' && !signal.aborted) {
     // ssh takes connections at its end of the tunnel whatever is at the other.
     let isOpen = false;
-    const socket = connect(localPath, () => (isOpen = true));
+    const socket = addAbortSignal(
+      signal,
+      connect(localPath, () => (isOpen = true)),
+    );
     const isAnswered = await speaksFirst(socket, LOGIN_TIMEOUT_MS);
     socket.destroy();
-    if (isAnswered) return { close: () => void ssh.kill() };
+    if (isAnswered) return { close };
     if (isOpen) end = 'the remote socket is not listening, or this user cannot open it';
     else if (performance.now() > triedUntil) end = 'ssh did not connect in time';
     else await delay(LOOK_PERIOD_MS);
   }
-  ssh.kill();
+  close();
   throw unreachable(there, end);
+}
+
+function spawnForwarder(
+  flags: readonly string[],
+  { address }: FarEnd,
+  { signal, isUnattended = false }: LoginOptions,
+): ChildProcessByStdio<Writable, Readable, null> {
+  const args = [...flags, ...(isUnattended ? ['-o', 'BatchMode=yes'] : []), ...sshTarget(address)];
+  return spawn('ssh', args, { stdio: ['pipe', 'pipe', isUnattended ? 'ignore' : 'inherit'], signal });
 }
 
 function unreachable({ address }: FarEnd, reason: string): CliError {

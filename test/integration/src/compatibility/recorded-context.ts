@@ -20,13 +20,14 @@ export function createLaptop({ manager }: RecordedCluster, config: string): Reco
   symlinkSync(manager.release, `${root}/usr/lib/skep`);
   const ssh = `#!/bin/sh
 case "$*" in *' ${SSH_ACCOUNT} '*) ;; *) exit 255 ;; esac
+for command; do :; done
 exec ${manager.host.enterCommand.join(' ')} unshare --mount --propagation private sh -ec '
   for folder in /etc /usr/lib; do mount -n -t overlay -o lowerdir=${root}$folder:$folder installed $folder; done
   mount -n --bind ${path.dirname(manager.socketPath)} ${root}/sockets
   mount -n -t tmpfs run /run
   mkdir /run/skep
   ln -s ${root}/sockets/${path.basename(manager.socketPath)} /run/skep/manager.sock
-  exec sh'
+  exec sh -c "$0"' "$command"
 `;
   writeFileSync(`${root}/ssh`, ssh, { mode: 0o755 });
   return { SKEP_CONFIG: config, PATH: `${root}:${process.env['PATH']}` };

@@ -55,7 +55,7 @@ Examples:
       backupFile: path.join(flags.backupDir, `skep-${time}.backup`),
       readPassphrase: () => readPassphrase(flags, terminal, 'new'),
     };
-    await roll(options, (survey) => planUpgrade(survey, options));
+    await roll(options, planUpgrade);
   });
 }
 
@@ -82,7 +82,7 @@ Examples:
       import('../../machines/reboot.ts'),
     ]);
     const options = { ...readRollingFlags(command, flags, terminal), isOnlyIfRequired: flags.ifRequired === true };
-    await roll(options, (survey) => planReboot(survey, options));
+    await roll(options, planReboot);
   });
 }
 

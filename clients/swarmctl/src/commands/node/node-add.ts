@@ -65,7 +65,7 @@ export function addNodeAdd(parent: Command, terminal: Terminal): void {
     };
     const store = new ContextStore(terminal.environment);
     const endpoint = existingCluster(command, flags, store, terminal);
-    const machine = new Machine(address);
+    const machine = new Machine(address, (line) => options.progress.note(line));
     try {
       if (endpoint !== undefined) return await joinCluster(machine, endpoint, options);
       await createCluster(machine, { name: flags.newCluster ?? FIRST_CONTEXT, store }, options);
