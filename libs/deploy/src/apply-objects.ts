@@ -2,7 +2,9 @@ import type { Annotations, NetworkSpec, VolumeSpec } from '@skep/contracts';
 import { withFreshRead } from './control/conflict.ts';
 import { type Control, READ } from './control/control.ts';
 import { listNetworks, listVolumes } from './control/listing.ts';
-import type { Action, OnStep } from './steps.ts';
+import { keyOf } from './members.ts';
+import type { Action } from './steps.ts';
+import type { Write } from './writes.ts';
 
 interface Spec {
   readonly annotations: Annotations;
@@ -20,18 +22,19 @@ interface Methods<S extends Spec> {
   update(id: string, versionIndex: number, spec: S): Promise<Stored>;
 }
 
-/** Creates missing objects and updates existing ones. The manager rejects changes to immutable fields. */
-export async function applyObjects<S extends Spec>(
+/** Writes that create missing objects and update existing ones. The manager rejects changes to immutable fields. */
+export function objectWrites<S extends Spec>(
   kind: 'network' | 'volume' | 'secret' | 'config',
   desired: readonly S[],
   methods: Methods<S>,
-  { onStep, retries }: { readonly onStep: OnStep; readonly retries: boolean },
-): Promise<void> {
-  let present: ReadonlyMap<string, Stored> | undefined;
-  for (const spec of desired) {
+  { listed, retries }: { readonly listed: readonly Stored[] | undefined; readonly retries: boolean },
+): readonly Write[] {
+  const byKey = (all: readonly Stored[]): ReadonlyMap<string, Stored> => new Map(all.map((one) => [keyOf(one), one]));
+  let present = listed && byKey(listed);
+  return desired.map((spec) => {
     const { name } = spec.annotations;
     const apply = async (): Promise<Action> => {
-      present ??= new Map((await methods.list()).map((object) => [object.spec.annotations.name.toLowerCase(), object]));
+      present ??= byKey(await methods.list());
       try {
         return await applyObject(methods, spec, present.get(name.toLowerCase()));
       } catch (error) {
@@ -40,8 +43,8 @@ export async function applyObjects<S extends Spec>(
         throw error;
       }
     };
-    onStep({ kind, name, action: await (retries ? withFreshRead(apply) : apply()) });
-  }
+    return { kind, spec, send: async () => [{ kind, name, action: await (retries ? withFreshRead(apply) : apply()) }] };
+  });
 }
 
 async function applyObject<S extends Spec>(methods: Methods<S>, spec: S, before: Stored | undefined): Promise<Action> {

@@ -1,6 +1,6 @@
-import type { CreateServiceRequest, Service } from '@skep/contracts';
+import type { CreateServiceRequest, PlanChangesResponse, Service } from '@skep/contracts';
 import { deployedWithOf } from '@skep/objects';
-import { applyObjects, networkMethods, volumeMethods } from './apply-objects.ts';
+import { networkMethods, objectWrites, volumeMethods } from './apply-objects.ts';
 import { findModeChanges } from './checks.ts';
 import { withFreshRead } from './control/conflict.ts';
 import { type Control, READ } from './control/control.ts';
@@ -8,9 +8,11 @@ import { fileMethods } from './control/file-objects.ts';
 import { serviceWarningsOf } from './control/service-warnings.ts';
 import type { DesiredService, DesiredState, ImageResolver } from './desired-state.ts';
 import { asUpdateOf } from './as-update.ts';
+import { FILE_KINDS, type Inventory } from './inventory.ts';
 import { keyOf, nameOf, servicesByKey } from './members.ts';
 import { DeployError } from './problems.ts';
-import type { Action, OnStep } from './steps.ts';
+import type { Action, OnStep, Step } from './steps.ts';
+import { sendWrites, type Write } from './writes.ts';
 
 export interface AppliedService {
   readonly service: Service;
@@ -28,6 +30,10 @@ export interface ApplyOptions {
   readonly resolveImage?: ImageResolver;
   /** Applies only if the store is unchanged since this index. */
   readonly checkIndex?: number | undefined;
+  /** The cluster's objects, if the caller has just read them. */
+  readonly inventory?: Inventory;
+  /** Of the desired state. The objects that it leaves unchanged share a round trip. */
+  readonly dryRun?: PlanChangesResponse;
 }
 
 /** Creates or updates each object, and does not wait for tasks. Throws DeployError if a service's mode would change. */
@@ -36,44 +42,64 @@ export async function applyDesiredState(
   desired: DesiredState,
   options: ApplyOptions,
 ): Promise<readonly AppliedService[]> {
-  const { onStep, checkIndex } = options;
+  const { onStep, checkIndex, inventory, dryRun } = options;
   const retries = checkIndex === undefined;
-  const current = await servicesByKey(control);
+  const current = inventory?.services ?? (await servicesByKey(control));
   const modeChanges = findModeChanges(desired.services, current);
   if (modeChanges.length > 0) throw new DeployError(modeChanges);
   // These requests take no index, so it is checked before them.
   const hasResources = desired.networks.length + desired.volumes.length + desired.files.length > 0;
   if (checkIndex !== undefined && hasResources) await control.planChanges({ changes: [], checkIndex }, READ);
-  await applyObjects('network', desired.networks, networkMethods(control), { onStep, retries });
-  for (const kind of ['secret', 'config'] as const) {
-    const specs = desired.files.filter((file) => file.kind === kind).map(({ spec }) => spec);
-    await applyObjects(kind, specs, fileMethods(control, kind), { onStep, retries });
-  }
-  // Volumes may refer to secrets.
-  await applyObjects('volume', desired.volumes, volumeMethods(control), { onStep, retries });
-  if (hasResources && desired.services.length === 0) return [];
 
   const counts: Record<Action, number> = { created: 0, updated: 0, unchanged: 0 };
   const applied: AppliedService[] = [];
   const specs = desired.services.map(({ spec }) => spec);
+  let needsSummary = !hasResources;
+  const send = async (service: DesiredService, at: number): Promise<readonly Step[]> => {
+    needsSummary = true;
+    const listed = current.get(keyOf(service));
+    const resolved = (await options.resolveImage?.(service, listed)) ?? service;
+    // The first write advances the index. Later writes rely on the listed versions.
+    const isFirst = !hasResources && counts.created + counts.updated === 0;
+    const guard = checkIndex !== undefined && isFirst ? { checkIndex } : {};
+    const fields = { ...guard, ...deployedWithOf(service.spec, specs) };
+    const { warnings, ...done } = await applyService(control, resolved, listed, { fields, retries });
+    counts[done.action] += 1;
+    applied[at] = done;
+    return [
+      { kind: 'service', name: nameOf(service), action: done.action },
+      ...warnings.map((message) => ({ kind: 'warning', message }) as const),
+    ];
+  };
+  const writes = [
+    ...resourceWrites(control, desired, inventory, retries),
+    ...desired.services.map((one, at): Write => ({ kind: 'service', spec: one.spec, send: () => send(one, at) })),
+  ];
+  const isUnchanged = (write: Write): boolean =>
+    dryRun?.[`${write.kind}s`].some(({ name }) => name.toLowerCase() === keyOf(write)) === false;
   try {
-    for (const service of desired.services) {
-      const listed = current.get(keyOf(service));
-      const resolved = (await options.resolveImage?.(service, listed)) ?? service;
-      // The first write advances the index. Later writes rely on the listed versions.
-      const isFirst = !hasResources && counts.created + counts.updated === 0;
-      const guard = checkIndex !== undefined && isFirst ? { checkIndex } : {};
-      const fields = { ...guard, ...deployedWithOf(service.spec, specs) };
-      const { warnings, ...done } = await applyService(control, resolved, listed, { fields, retries });
-      onStep({ kind: 'service', name: nameOf(service), action: done.action });
-      for (const message of warnings) onStep({ kind: 'warning', message });
-      counts[done.action] += 1;
-      applied.push(done);
-    }
+    await sendWrites(writes, isUnchanged, onStep);
   } finally {
-    onStep({ kind: 'summary', counts });
+    if (needsSummary) onStep({ kind: 'summary', counts });
   }
   return applied;
+}
+
+function resourceWrites(
+  control: Control,
+  { networks, files, volumes }: DesiredState,
+  inventory: Inventory | undefined,
+  retries: boolean,
+): readonly Write[] {
+  return [
+    ...objectWrites('network', networks, networkMethods(control), { listed: inventory?.network, retries }),
+    ...FILE_KINDS.flatMap((kind) => {
+      const specs = files.filter((file) => file.kind === kind).map(({ spec }) => spec);
+      return objectWrites(kind, specs, fileMethods(control, kind), { listed: inventory?.[kind], retries });
+    }),
+    // Volumes may refer to secrets.
+    ...objectWrites('volume', volumes, volumeMethods(control), { listed: inventory?.volume, retries }),
+  ];
 }
 
 async function applyService(

@@ -9,6 +9,7 @@ import {
   VERSION_OF_LABEL,
   withRouteSecrets,
 } from '@skep/objects';
+import { mapInBatches } from './control/batches.ts';
 import { withFreshRead } from './control/conflict.ts';
 import { type Control, READ } from './control/control.ts';
 import { failedWith } from './control/failed-call.ts';
@@ -38,13 +39,31 @@ export function versionOf({ spec }: Named): string | undefined {
   return spec.annotations.labels[VERSION_OF_LABEL];
 }
 
-/** For each secret and config, chooses the stored version that has its content, or else names a new one. */
-export async function chooseVersions(
+type Matches = ReadonlyMap<DesiredFile, FileObject | undefined>;
+
+/** For each secret and config, the stored version that has its content. */
+export async function findMatches(
   control: Control,
+  stack: string,
+  files: readonly DesiredFile[],
+  inventory: Inventory,
+): Promise<Matches> {
+  const families = { secret: familiesOf(stack, inventory.secret), config: familiesOf(stack, inventory.config) };
+  const matches = await mapInBatches(
+    files,
+    (file) => findByContent(control, file, families[file.kind].get(keyOf(file)) ?? []),
+    ({ spec }) => spec.data.length,
+  );
+  return new Map(files.map((file, at) => [file, matches[at]]));
+}
+
+/** For each secret and config, chooses its match, or else names a new version. */
+export function chooseVersions(
   stack: string,
   desired: DesiredState,
   inventory: Inventory,
-): Promise<VersionedState> {
+  matches: Matches,
+): VersionedState {
   const files: DesiredFile[] = [];
   const superseded: StoredVersion[] = [];
   const names = { secret: new Map<string, string>(), config: new Map<string, string>() };
@@ -58,7 +77,7 @@ export async function chooseVersions(
     for (const file of defined) {
       const versions = families.get(keyOf(file)) ?? [];
       families.delete(keyOf(file));
-      const match = await findByContent(control, file, versions);
+      const match = matches.get(file);
       const isFirst = versions.length === 0 && !inventory[kind].some((stored) => keyOf(stored) === keyOf(file));
       const name = match === undefined ? (isFirst ? nameOf(file) : nextName(file, versions, taken)) : nameOf(match);
       taken.add(name.toLowerCase());

@@ -7,11 +7,12 @@ import {
   findTemplateProblems,
   type MissingObject,
 } from './checks.ts';
+import { mapInBatches } from './control/batches.ts';
 import { type Control, PLAN_DEADLINE_MS } from './control/control.ts';
 import { failedWith, isFailedCall } from './control/failed-call.ts';
 import type { DesiredService, DesiredState, ImageResolver } from './desired-state.ts';
 import { withDottedNetworks } from './dotted-networks.ts';
-import { chooseVersions, type VersionedState } from './file-versions.ts';
+import { chooseVersions, findMatches, type VersionedState } from './file-versions.ts';
 import { type Inventory, readInventory } from './inventory.ts';
 import { asUpdateOf } from './as-update.ts';
 import { keyOf, nameOf, stackOf } from './members.ts';
@@ -58,18 +59,13 @@ export async function checkStack(
     ...missing.map(({ problem }) => problem),
     ...findTemplateProblems(desired.files),
   ];
-  const resolve = async (service: DesiredService): Promise<DesiredService> => {
-    const resolved = await request
-      .resolveImage?.(service, inventory.services.get(keyOf(service)))
-      .catch((error: unknown) => {
-        if (isFailedCall(error) && error.isUnanswered) throw error;
-        problems.push(refused(`service ${nameOf(service)}: ${(error as Error).message}`));
-      });
-    return resolved ?? service;
-  };
-  const services: DesiredService[] = [];
-  for (const service of fitted.services) services.push(...(await withPreStartSteps(await resolve(service), resolve)));
-  const versioned = await chooseVersions(control, stack, { ...desired, services }, inventory);
+  const [resolved, matches] = await Promise.all([
+    mapInBatches(fitted.services, (service) => resolveImages(service, request, inventory)),
+    findMatches(control, stack, desired.files, inventory),
+  ]);
+  problems.push(...resolved.flatMap((one) => one.problems));
+  const services = resolved.flatMap((one) => one.services);
+  const versioned = chooseVersions(stack, { ...desired, services }, inventory, matches);
   const kept = new Set(services.map(keyOf));
   const pruned = [...inventory.services.values()]
     .filter((service) => stackOf(service) === stack && !kept.has(keyOf(service)) && !isOneOff(service))
@@ -93,6 +89,23 @@ export async function checkStack(
   problems.push(...refusalsOf(dryRun, changes));
   if (problems.length > 0) throw new DeployError(problems);
   return { ...versioned, inventory, pruned, dryRun, warnings: fitted.warnings };
+}
+
+/** The service after its pre_start steps, each with its image resolved. */
+async function resolveImages(
+  given: DesiredService,
+  { resolveImage }: StackRequest,
+  inventory: Inventory,
+): Promise<{ readonly services: readonly DesiredService[]; readonly problems: readonly Problem[] }> {
+  const problems: Problem[] = [];
+  const resolve = async (service: DesiredService): Promise<DesiredService> => {
+    const resolved = await resolveImage?.(service, inventory.services.get(keyOf(service))).catch((error: unknown) => {
+      if (isFailedCall(error) && error.isUnanswered) throw error;
+      problems.push(refused(`service ${nameOf(service)}: ${(error as Error).message}`));
+    });
+    return resolved ?? service;
+  };
+  return { services: await withPreStartSteps(await resolve(given), resolve), problems };
 }
 
 /** In the order in which they are applied. The content of secrets and configs is not sent. */

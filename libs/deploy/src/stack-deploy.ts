@@ -96,7 +96,10 @@ export async function deployStack(control: Control, request: StackRequest, optio
     }
     for (const message of checked.dryRun.volumeWarnings?.items ?? []) onStep({ kind: 'warning', message });
     const retiring = await prune(control, checked, onStep);
-    const applied = await applyDesiredState(control, checked.desired, { onStep });
+    // Sending files, or pulling images before a removal, can take minutes.
+    const isFresh = request.prepare === undefined && checked.pruned.length === 0;
+    const inventory = isFresh ? checked.inventory : await readInventory(control);
+    const applied = await applyDesiredState(control, checked.desired, { onStep, inventory, dryRun: checked.dryRun });
     const cleanUp = (): Promise<void> =>
       withoutRetained(checked.superseded, revision?.stacks, request.stack)
         .then((versions) => removeUnused(control, versions, options.onStep))

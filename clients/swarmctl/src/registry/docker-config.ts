@@ -60,7 +60,7 @@ export async function readRegistryLogin(
   const keys = registry === 'docker.io' ? [HUB_KEY, 'docker.io'] : [registry, `https://${registry}`];
   const helper = keys.map((key) => config.credHelpers?.[key]).find(Boolean) ?? config.credsStore;
   for (const key of keys) {
-    const auth = helper ? await askHelper(helper, key, environment) : storedAuth(config, key);
+    const auth = helper ? await askHelperInTurn(helper, key, environment) : storedAuth(config, key);
     const login = auth ? toLogin(auth, key) : undefined;
     if (login !== undefined) return login;
   }
@@ -123,6 +123,21 @@ function toLogin(auth: DockerAuth, serveraddress: string): RegistryLogin | undef
 function toHeader(auth: object): string {
   const text = Buffer.from(JSON.stringify(auth)).toString('base64url');
   return text.padEnd(Math.ceil(text.length / 4) * 4, '=');
+}
+
+/** The answers that helpers have yet to give, by helper and server. */
+const pendingAnswers = new Map<string, Promise<DockerAuth | undefined>>();
+
+/** A deploy resolves its images together, and a helper may prompt. So one runs at a time, for all who ask the same. */
+function askHelperInTurn(helper: string, server: string, environment: Environment): Promise<DockerAuth | undefined> {
+  const key = `${helper} ${server}`;
+  const answer =
+    pendingAnswers.get(key) ??
+    Promise.allSettled(pendingAnswers.values())
+      .then(() => askHelper(helper, server, environment))
+      .finally(() => pendingAnswers.delete(key));
+  pendingAnswers.set(key, answer);
+  return answer;
 }
 
 /** docker-credential-HELPER get, as Docker asks it. Undefined when it knows nothing of this registry. */

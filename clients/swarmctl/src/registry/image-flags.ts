@@ -1,6 +1,6 @@
 import type { Environment } from '@skep/compose/values';
 import type { RegistryCredentials, ResolveImageResponse, Service, ServiceSpec } from '@skep/contracts';
-import { pinImage } from '@skep/deploy/control';
+import { pinImage, RegistryLookups } from '@skep/deploy/control';
 import { registryOf, stackOfSpec } from '@skep/objects';
 import type { Command } from 'commander';
 import { failedWith } from '../cli/cli-error.ts';
@@ -55,6 +55,8 @@ async function credentialsToSend(
 interface Resolvers {
   readonly terminal: Terminal;
   readonly connection: Pick<Connection, 'images'>;
+  /** Shared by the services of a deploy. */
+  readonly lookups?: RegistryLookups;
 }
 
 /** What a deploy knows beyond the spec. */
@@ -70,15 +72,16 @@ export function resolveSpecImage(
   resolvers: Resolvers,
   { before, keepsDigest }: Deployed = {},
 ): Promise<ServiceSpec> {
-  const { terminal, connection } = resolvers;
+  const { terminal, connection, lookups = new RegistryLookups() } = resolvers;
+  const images = lookups.clientFor(connection.images, spec, before);
   const { image } = spec.task.container;
   const findTag = async (tagged: string, isQuiet = false): Promise<ResolveImageResponse | undefined> => {
     if (flags.resolveImage === false) return undefined;
     const reasons: string[] = [];
     const noted = (error: unknown): undefined => void reasons.push(reasonOf(error));
     const found =
-      (await askEngine(tagged, terminal.environment).catch(noted)) ??
-      (await askCluster({ image: tagged, serviceName: spec.annotations.name }, flags, resolvers).catch(noted));
+      (await lookups.once(tagged, () => askEngine(tagged, terminal.environment)).catch(noted)) ??
+      (await askCluster({ image: tagged, serviceName: spec.annotations.name }, flags, terminal, images).catch(noted));
     if (found !== undefined || reasons.length === 0 || isQuiet) return found;
     const effect = before?.spec.task.container.image.startsWith(`${tagged}@`)
       ? 'The service keeps its digest.'
@@ -87,7 +90,7 @@ export function resolveSpecImage(
     return undefined;
   };
   return pinImage(spec, before, {
-    images: connection.images,
+    images,
     findTag,
     keepsDigest,
     readCredentials: () => credentialsToSend(image, flags, terminal),
@@ -104,10 +107,11 @@ function reasonOf(error: unknown): string {
 async function askCluster(
   wanted: { readonly image: string; readonly serviceName: string },
   flags: ImageFlags,
-  { terminal, connection }: Resolvers,
+  terminal: Terminal,
+  images: Pick<Connection['images'], 'resolveImage'>,
 ): Promise<ResolveImageResponse | undefined> {
   const credentials = await credentialsToSend(wanted.image, flags, terminal);
-  const found = await connection.images.resolveImage({ ...wanted, ...(credentials && { credentials }) }, READ);
+  const found = await images.resolveImage({ ...wanted, ...(credentials && { credentials }) }, READ);
   return found.digest === '' ? undefined : found;
 }
 

@@ -1,3 +1,4 @@
+export { mapInBatches } from './batches.ts';
 export { withFreshRead } from './conflict.ts';
 export { type Control, PLAN_DEADLINE_MS, READ } from './control.ts';
 export { failedWith, isFailedCall } from './failed-call.ts';
@@ -12,4 +13,5 @@ export {
   readPages,
 } from './listing.ts';
 export { pinImage } from './image-pin.ts';
+export { RegistryLookups } from './registry-lookups.ts';
 export { serviceWarningsOf } from './service-warnings.ts';

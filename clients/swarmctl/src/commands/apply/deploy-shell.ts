@@ -1,6 +1,7 @@
 import { present } from '@skep/compose/values';
 import type { StackRevision } from '@skep/contracts';
 import { type AppliedService, DeployError, type ImageResolver, type Step } from '@skep/deploy';
+import { RegistryLookups } from '@skep/deploy/control';
 import { CliError } from '../../cli/cli-error.ts';
 import { escapeLine } from '../../cli/escape.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
@@ -26,12 +27,13 @@ export function printStep(terminal: Terminal): (step: Step) => void {
 }
 
 export function imageResolver(connection: Connection, flags: ImageFlags, terminal: Terminal): ImageResolver {
+  const lookups = new RegistryLookups();
   return async (service, before) => ({
     ...service,
     spec: await resolveSpecImage(
       service.spec,
       flags,
-      { terminal, connection },
+      { terminal, connection, lookups },
       { before, keepsDigest: service.keepsDigest },
     ),
     ...present('registryCredentials', await readImageCredentials(service.spec.task.container.image, flags, terminal)),

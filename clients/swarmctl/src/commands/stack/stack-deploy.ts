@@ -95,9 +95,12 @@ async function deploy(
   { input, flags, waiting, warnings }: Deploy,
   terminal: Terminal,
 ): Promise<void> {
-  warnings.printAllBut(await readKnownWarnings(connection, input.stack));
   const sources = { address: connection.address, folder: input.folders.project, message: flags.message };
-  const origin = await readOrigin(sources, terminal);
+  const [known, origin] = await Promise.all([
+    readKnownWarnings(connection, input.stack),
+    readOrigin(sources, terminal),
+  ]);
+  warnings.printAllBut(known);
   const request = await toStackRequest(connection, input, flags, terminal);
   const outcome: Outcome = {};
   const wait: DeployOptions['wait'] = (applied, release) =>

@@ -1,6 +1,7 @@
 import type { StackBuild } from '@skep/compose';
 import type { ImageName } from '@skep/contracts';
 import { findIgnoredPlatforms, type Problem } from '@skep/deploy';
+import { mapInBatches } from '@skep/deploy/control';
 import { buildTagOf, describeSharedName, imageNameFor, isForeignName } from '@skep/objects';
 import { CliError, failedWith } from '../../cli/cli-error.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
@@ -96,30 +97,26 @@ export async function findBuiltImages(
   terminal: Terminal,
 ): Promise<BuiltImages> {
   const images = new Map<string, string>();
-  const problems: Problem[] = [];
-  for (const build of builds) {
+  const problems = await mapInBatches(builds, async (build): Promise<readonly Problem[]> => {
     const latest = await recordOf(connection, build.image);
     const isForeign = isForeignName(latest, stack);
     const imageId = isForeign ? '' : (imageNameFor(latest, stack)?.imageId ?? '');
     const { repo, tag } = pinnedName(build.image, imageId);
-    const isDefaultName =
-      build.image.toLowerCase() === `${stack}-${build.service.slice(stack.length + 1)}`.toLowerCase();
     if (imageId !== '' && (await recordOf(connection, `${repo}:${tag}`))?.imageId === imageId) {
       if (imageId !== latest?.imageId)
         warn(terminal, `service ${build.service}: ${describeSharedName(build.image, build.service)}`);
       images.set(build.service, `${repo}:${tag}`);
-    } else if (isDefaultName) {
-      // A registry's image of this name would be somebody else's.
-      images.set(build.service, build.image);
-      if (imageId !== '' || (!isForeign && (await isOnAnyNode(connection, build.image)))) continue;
-      const problem = `the image ${build.image} has not been built${isForeign ? ' by this stack' : ''}`;
-      problems.push({
-        kind: 'refused',
-        message: `service ${build.service}: ${problem}. Deploy with --build, or set "image".`,
-      });
+      return [];
     }
-  }
-  return { images, problems };
+    const defaultName = `${stack}-${build.service.slice(stack.length + 1)}`;
+    if (build.image.toLowerCase() !== defaultName.toLowerCase()) return [];
+    // A registry's image of this name would be somebody else's.
+    images.set(build.service, build.image);
+    if (imageId !== '' || (!isForeign && (await isOnAnyNode(connection, build.image)))) return [];
+    const problem = `the image ${build.image} has not been built${isForeign ? ' by this stack' : ''}`;
+    return [{ kind: 'refused', message: `service ${build.service}: ${problem}. Deploy with --build, or set "image".` }];
+  });
+  return { images, problems: problems.flat() };
 }
 
 async function isOnAnyNode(connection: Connection, image: string): Promise<boolean> {

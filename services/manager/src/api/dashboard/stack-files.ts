@@ -10,7 +10,7 @@ import {
   type StackRequest,
   type Stacks,
 } from '@skep/deploy';
-import { type Control, pinImage } from '@skep/deploy/control';
+import { type Control, pinImage, READ, RegistryLookups } from '@skep/deploy/control';
 import { isBuildName } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import type { AnyHandler } from '../operator/forwarding.ts';
@@ -92,25 +92,21 @@ function checkRequest({ stack, text, attachments }: Partial<Record<keyof StackFi
 function imageResolver({ pinImages }: StackFileRequest, call: StackCall, warnings: string[]): ImageResolver {
   const warn = (message: string): undefined => void warnings.push(message);
   const remedy = 'set "pull_policy: missing" for it, or turn off "Pin images to their current digests"';
+  const lookups = new RegistryLookups();
   return async (service, current) => {
     const { spec, keepsDigest } = service;
     // An image that the cluster has built is in no registry.
     if (isBuildName(spec.task.container.image)) return service;
+    const images = lookups.clientFor(clientOf(call, 'Images'), spec, current);
     const findTag = async (image: string, isQuiet = false): Promise<ResolveImageResponse | undefined> => {
       if (!pinImages) return undefined;
       const request = { image, serviceName: spec.annotations.name };
-      return call.api.Images.resolveImage(request, call.context).catch((error: unknown) => {
+      return images.resolveImage(request, READ).catch((error: unknown) => {
         if (!(error instanceof RpcError) || error.code !== 'failed-precondition') throw error;
         return isQuiet ? undefined : warn(`Cannot pin ${image} to a digest: ${error.message}`);
       });
     };
-    const pinned = await pinImage(spec, current, {
-      images: clientOf(call, 'Images'),
-      findTag,
-      keepsDigest,
-      remedy,
-      warn,
-    });
+    const pinned = await pinImage(spec, current, { images, findTag, keepsDigest, remedy, warn });
     return { ...service, spec: pinned };
   };
 }

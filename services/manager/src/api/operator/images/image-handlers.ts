@@ -1,3 +1,4 @@
+import { Permits } from '@skep/adapter-system';
 import type { ImageComparison, ImagesMethods, Node, ResolveImageRequest, ResolveImageResponse } from '@skep/contracts';
 import {
   credentialsFor,
@@ -19,6 +20,8 @@ import { imageNameHandlers } from './image-names.ts';
 const RESOLVE_DEADLINE_MS = 10_000;
 /** One node may lack a route or a certificate for the registry. */
 const NODES_ASKED_MAX = 3;
+/** A node takes 16 requests at a time, and tunnels need some of them. Further lookups wait. */
+const LOOKUPS_RUNNING_MAX = 10;
 
 export interface ImageHandlersOptions {
   readonly store: ReplicatedStore;
@@ -28,6 +31,7 @@ export interface ImageHandlersOptions {
 
 /** The leader resolves tags, because the nodes' sessions are with it. */
 export function createImageHandlers(options: ImageHandlersOptions): RpcHandlers<ImagesMethods> {
+  const lookups = new Permits(LOOKUPS_RUNNING_MAX);
   return {
     ...imageNameHandlers(new StoreAccess(options.store, options.clock), options.clock),
     resolveImage: async (request, context) => {
@@ -43,7 +47,7 @@ export function createImageHandlers(options: ImageHandlersOptions): RpcHandlers<
       if (isOwnName(known) && !(request.serviceName !== '' && isForeignName(known, stack))) {
         throw new RpcError('failed-precondition', `${known.id} was built or loaded in the cluster, and has no digest`);
       }
-      return resolveOnNodes(request, context, options);
+      return lookups.hold(context.signal, () => resolveOnNodes(request, context, options));
     },
   };
 }
