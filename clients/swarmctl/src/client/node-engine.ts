@@ -20,12 +20,15 @@ export async function dialNode(connection: Connection, target: TunnelTarget): Pr
   return ByteStream.connect(call);
 }
 
+/** A connection that has `accepted` is used before the manager has accepted it. */
+type Connect = () => Promise<Duplex & { readonly accepted?: Promise<void> }>;
+
 /** One Docker Engine at its newest API version, with a connection for each request. Its errors are CliErrors. */
 export class RemoteEngine extends EngineClient {
-  private readonly connect: () => Promise<Duplex>;
+  private readonly connect: Connect;
   private readonly headers: Readonly<Record<string, string>>;
 
-  constructor(connect: () => Promise<Duplex>, headers: Readonly<Record<string, string>> = {}) {
+  constructor(connect: Connect, headers: Readonly<Record<string, string>> = {}) {
     super();
     this.connect = connect;
     this.headers = headers;
@@ -33,9 +36,9 @@ export class RemoteEngine extends EngineClient {
 
   /** The cluster's Docker API, with the caller's rights. `nodeId` spares the manager a search of all nodes. */
   static ofCluster(connection: Connection, nodeId?: string): RemoteEngine {
-    const dial = async (): Promise<Duplex> => {
+    const dial: Connect = async () => {
       const { ByteStream } = await import('@skep/adapter-grpc');
-      return ByteStream.connect(connection.dockerApi.dialDockerApi({}));
+      return ByteStream.open(connection.dockerApi.dialDockerApi({}));
     };
     return new RemoteEngine(dial, nodeId === undefined ? {} : { 'x-skep-node': nodeId });
   }
@@ -49,9 +52,11 @@ export class RemoteEngine extends EngineClient {
     const socket = await this.connect();
     const { archive } = request;
     const headers = { ...this.headers, ...request.headers };
-    return exchange({ createConnection: () => socket }, { ...request, headers }).catch((cause: Error) => {
+    return exchange({ createConnection: () => socket }, { ...request, headers }).catch(async (cause: Error) => {
       const isOfSource = archive instanceof Readable && archive.errored === cause;
-      throw isOfSource ? new CliError('failed', `Cannot read the source: ${cause.message}`, { cause }) : lost(cause);
+      if (isOfSource) throw new CliError('failed', `Cannot read the source: ${cause.message}`, { cause });
+      await socket.accepted;
+      throw lost(cause);
     });
   }
 

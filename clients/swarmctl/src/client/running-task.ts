@@ -13,7 +13,10 @@ export interface TaskContainer {
 export const TASK_REFERENCE_HELP = 'Service (its first running task), SERVICE.SLOT, or task ID';
 
 /** The container that a reference stands for. A task that is named by its ID need not be running. */
-export async function findTaskContainer({ control }: Connection, reference: string): Promise<TaskContainer> {
+export async function findTaskContainer(
+  { control }: Pick<Connection, 'control'>,
+  reference: string,
+): Promise<TaskContainer> {
   const tasksOf = (service: string): Promise<readonly Task[] | undefined> =>
     unlessMissing(listTasks(control, { services: [service] }));
   const ofService = await tasksOf(reference);

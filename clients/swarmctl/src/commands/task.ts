@@ -44,7 +44,7 @@ function addTaskLs(parent: Command, terminal: Terminal): void {
   command.action(async (flags: TaskLsFlags) => {
     checkTaskListFlags(flags);
     await withConnection(addressFor(command, terminal), async (connection) => {
-      const tasks = await listTasks(connection.control, {
+      const tasks = listTasks(connection.control, {
         services: await resolveServices(connection.control, flags.service ?? [], terminal),
         nodes: flags.node ?? [],
         desiredStates: flags.all === true ? [] : WANTED_STATES,

@@ -32,14 +32,26 @@ export class ByteStream extends Duplex {
 
   /** Over the caller's side of a call, after the server's first, empty response. Rejects when the server refuses. */
   static async connect(call: DuplexStream<ByteChunk, ByteChunk>): Promise<ByteStream> {
+    const stream = ByteStream.open(call);
+    await stream.accepted;
+    return stream;
+  }
+
+  /** As `connect`, but the caller can write at once, which saves a round trip. `accepted` rejects with a refusal. */
+  static open(call: DuplexStream<ByteChunk, ByteChunk>): ByteStream & { readonly accepted: Promise<void> } {
     const input = call.responses[Symbol.asyncIterator]();
-    if ((await input.next()).done === true) throw interrupted();
-    return new ByteStream({
-      input,
+    const accepted = input.next().then(({ done }) => {
+      if (done === true) throw interrupted();
+    });
+    const stream = new ByteStream({
+      input: { next: () => accepted.then(() => input.next()) },
       write: (chunk) => call.write(chunk),
       // Cancelling a complete stream would drop what is still buffered.
       close: (isComplete) => (isComplete ? call.end() : call.cancel()),
     });
+    // A reader gets the refusal too.
+    accepted.catch(() => undefined);
+    return Object.assign(stream, { accepted });
   }
 
   override _read(): void {

@@ -95,7 +95,7 @@ function addNodePs(parent: Command, terminal: Terminal): void {
     checkTaskListFlags(flags);
     const nodes = references.length === 0 ? ['self'] : references;
     await withConnection(addressFor(command, terminal), async (connection) => {
-      await printTasks(connection, await listTasks(connection.control, { nodes }), flags, terminal);
+      await printTasks(connection, listTasks(connection.control, { nodes }), flags, terminal);
     });
   });
 }

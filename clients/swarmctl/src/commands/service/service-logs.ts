@@ -6,6 +6,7 @@ import { type Connection, withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { READ } from '../../client/listing.ts';
 import { didYouMean, lookUpService } from '../../client/service-reference.ts';
+import { withSharedReads } from '../../client/shared-reads.ts';
 import { addLogFlags, type LogFlags, readLogRange, showLogs } from '../log-streams.ts';
 
 const EXAMPLES = `
@@ -27,9 +28,10 @@ export function addServiceLogs(parent: Command, terminal: Terminal): void {
   command.action(async (given: readonly string[], flags: LogFlags) => {
     const range = readLogRange(flags, terminal);
     await withConnection(addressFor(command, terminal), async (connection) => {
-      const lookups = await Promise.all(given.map((one) => lookUpService(connection.control, one, terminal)));
+      const control = withSharedReads(connection.control);
+      const lookups = await Promise.all(given.map((one) => lookUpService(control, one, terminal)));
       const references = lookups.map(({ reference }) => reference);
-      const { services, taskIds, unknown } = await resolve(connection.control, references);
+      const { services, taskIds, unknown } = await resolve(control, references);
       const request = { ...range, services: [...services.map(({ id }) => id), ...unknown], tasks: taskIds };
       try {
         await showLogs(connection, { flags, services }, terminal, (stream) => stream(request));

@@ -3,6 +3,7 @@ import { withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { listTasks, READ } from '../../client/listing.ts';
 import { resolveServices } from '../../client/service-reference.ts';
+import { withSharedReads, withTasksReadAhead } from '../../client/shared-reads.ts';
 import {
   addTaskListFlags,
   checkTaskListFlags,
@@ -22,10 +23,12 @@ export function addServicePs(parent: Command, terminal: Terminal): void {
   command.action(async (given: readonly string[], flags: TaskListFlags) => {
     checkTaskListFlags(flags);
     await withConnection(addressFor(command, terminal), async (connection) => {
-      const { control } = connection;
-      const references = await resolveServices(control, given, terminal);
-      const found = await Promise.all(references.map((reference) => control.getService({ reference }, READ)));
-      const tasks = await listTasks(control, { services: found.map(({ service }) => service.id) });
+      const control = withTasksReadAhead(withSharedReads(connection.control), given);
+      const tasks = resolveServices(control, given, terminal).then(async (services) => {
+        // A listing leaves out the tasks that the user may not see, but reading their service is denied.
+        const reads = services.map((reference) => control.getService({ reference }, READ));
+        return (await Promise.all([Promise.all(reads), listTasks(control, { services })]))[1];
+      });
       await printTasks(connection, tasks, flags, terminal);
     });
   });

@@ -78,8 +78,10 @@ export function addStackPs(parent: Command, terminal: Terminal): void {
     checkTaskListFlags(flags);
     const stack = await resolveStackName(given, terminal);
     await withConnection(addressFor(command, terminal), async (connection) => {
-      const services = (await servicesOfStack(connection, stack)).map(({ service }) => service.id);
-      await printTasks(connection, await listTasks(connection.control, { services }), flags, terminal);
+      const tasks = servicesOfStack(connection, stack).then((listed) =>
+        listTasks(connection.control, { services: listed.map(({ service }) => service.id) }),
+      );
+      await printTasks(connection, tasks, flags, terminal);
     });
   });
 }

@@ -7,6 +7,7 @@ import { checkTerminal, followSize, relayStreams } from '../../client/interactiv
 import { RemoteEngine } from '../../client/node-engine.ts';
 import { findTaskContainer, TASK_REFERENCE_HELP } from '../../client/running-task.ts';
 import { resolveService } from '../../client/service-reference.ts';
+import { withTasksReadAhead } from '../../client/shared-reads.ts';
 import { findTaskEnd } from '../../client/stopped-task.ts';
 import { warn } from '../../cli/warning.ts';
 import { addProcessFlags, type ProcessFlags, withValue } from '../process-flags.ts';
@@ -52,8 +53,9 @@ export function addExec(program: Command, terminal: Terminal): void {
       ...(Tty && rows !== undefined ? { ConsoleSize: [rows, columns] } : {}),
     };
     await withConnection(addressFor(command, terminal), async (connection) => {
-      const task = await resolveService(connection.control, reference, terminal, 'task');
-      const { taskId, nodeId, containerId } = await findTaskContainer(connection, task);
+      const control = withTasksReadAhead(connection.control, [reference]);
+      const task = await resolveService(control, reference, terminal, 'task');
+      const { taskId, nodeId, containerId } = await findTaskContainer({ control }, task);
       const engine = RemoteEngine.ofCluster(connection, nodeId);
       const create = { method: 'POST', path: `/containers/${containerId}/exec`, json: spec };
       const path = `/exec/${(await engine.json<{ readonly Id: string }>(create)).Id}`;

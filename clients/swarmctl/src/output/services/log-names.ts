@@ -2,7 +2,7 @@ import type { LogLine, Service, Task } from '@skep/contracts';
 import { hostnameOf, resolveReplicas, resolveReplicatedJob } from '@skep/objects';
 import { failedWith } from '../../cli/cli-error.ts';
 import type { Connection } from '../../client/connection.ts';
-import { listNodes, READ } from '../../client/listing.ts';
+import { listNodes, listTasks, READ } from '../../client/listing.ts';
 import { shortId } from '../formatting/format.ts';
 import { taskName } from './task-rows.ts';
 
@@ -17,7 +17,7 @@ export interface LogNameOptions {
 /** Tasks whose names are kept; a service that is followed for months has had more than anyone wants to remember. */
 const PREFIXES_MAX = 10_000;
 
-/** The prefix of each task's log lines, fetched from the manager when its first line arrives. */
+/** The prefix of each task's log lines, from a listing at the start, or else fetched with its first line. */
 export class LogNames {
   private readonly control: Connection['control'];
   private readonly options: LogNameOptions;
@@ -25,11 +25,15 @@ export class LogNames {
   private readonly slotWidths: ReadonlyMap<string, number>;
   private readonly prefixes = new Map<string, string>();
   private readonly nodeNames = new Map<string, string>();
+  private readonly listedTasks = new Map<string, Task>();
+  private readonly listing: Promise<unknown>;
 
   constructor(control: Connection['control'], options: LogNameOptions, services: readonly Service[]) {
     this.control = control;
     this.options = options;
     this.slotWidths = new Map(services.map((service) => [service.id, slotWidthOf(service)]));
+    // What a failed listing lacks is fetched when a line needs it.
+    this.listing = Promise.allSettled(options.raw ? [] : [this.readTasks(services), this.readNodes()]);
   }
 
   /** "web.1.ID@node    | ", or nothing for raw lines. */
@@ -44,7 +48,8 @@ export class LogNames {
   }
 
   private async originOf(line: LogLine): Promise<string> {
-    const task = await this.find(line.taskId);
+    await this.listing;
+    const task = this.listedTasks.get(line.taskId) ?? (await this.find(line.taskId));
     const id = this.options.noTrunc ? line.taskId : shortId(line.taskId);
     const node = await this.nodeNameOf(line.nodeId);
     if (task === undefined) {
@@ -69,10 +74,19 @@ export class LogNames {
 
   private async nodeNameOf(nodeId: string): Promise<string> {
     if (this.options.noResolve) return nodeId;
-    if (!this.nodeNames.has(nodeId)) {
-      for (const node of (await listNodes(this.control)).nodes) this.nodeNames.set(node.id, hostnameOf(node));
-    }
+    if (!this.nodeNames.has(nodeId)) await this.readNodes();
     return this.nodeNames.get(nodeId) ?? nodeId;
+  }
+
+  private async readTasks(services: readonly Service[]): Promise<void> {
+    if (services.length === 0) return;
+    const tasks = await listTasks(this.control, { services: services.map(({ id }) => id) });
+    for (const task of tasks) this.listedTasks.set(task.id, task);
+  }
+
+  private async readNodes(): Promise<void> {
+    if (this.options.noResolve) return;
+    for (const node of (await listNodes(this.control)).nodes) this.nodeNames.set(node.id, hostnameOf(node));
   }
 }
 

@@ -37,16 +37,17 @@ export function checkTaskListFlags(flags: TaskListFlags): void {
   readFilters(flags, FILTERS);
 }
 
-/** Prints tasks by service and slot, with the names of their nodes. */
+/** Prints tasks by service and slot, with the names of their nodes, which it reads while the tasks are listed. */
 export async function printTasks(
   connection: Connection,
-  tasks: readonly Task[],
+  listing: Promise<readonly Task[]>,
   flags: TaskListFlags,
   terminal: Terminal,
 ): Promise<void> {
   const isForPeople = flags.resolve && flags.format !== 'json' && flags.quiet !== true;
-  const needsNames = tasks.length > 0 && (isForPeople || flags.filter !== undefined);
-  const nodeNameOf = nodeNamer(needsNames ? (await listNodes(connection.control)).nodes : []);
+  const needsNames = isForPeople || flags.filter !== undefined;
+  const [tasks, named] = await Promise.all([listing, needsNames ? listNodes(connection.control) : undefined]);
+  const nodeNameOf = nodeNamer(named?.nodes ?? []);
   const isSelected = readFilters(flags, FILTERS);
   const sorted = sortTasks(tasks.filter((task) => isSelected({ task, nodeName: nodeNameOf(task.nodeId) })));
   const rows = taskRows(sorted, {
