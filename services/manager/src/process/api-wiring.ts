@@ -139,6 +139,7 @@ export class ApiWiring {
       audit: this.audit,
       signer,
       leaderClient: (service) => this.leaderLink.client(service),
+      connectToLeader: (signal) => this.leaderLink.whenConnected(signal),
       subscribeLogs: logSubscriber(logBroker, store, this.history, clock),
       history: this.history,
       trafficHandlers: this.trafficHandlers(),

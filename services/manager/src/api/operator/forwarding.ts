@@ -10,6 +10,8 @@ export interface ForwardingOptions {
   readonly clock: Clock;
   /** A client of one of the leader's services; undefined when the leader's address is not known. */
   readonly leaderClient: (service: string) => object | undefined;
+  /** Waits for a connection to the leader. Rejects with `notLeader` if it is replaced first. */
+  readonly connectToLeader?: (signal: AbortSignal) => Promise<void>;
 }
 
 /** A method of the operator API, with its row. */
@@ -67,6 +69,7 @@ export class LeaderRouter {
   stream(method: NamedMethod, run: AnyHandler): AnyHandler {
     return async (request, context, out) => {
       if (context.forwardedBy !== undefined) this.mustLead();
+      if (this.options.store.leadership().role !== 'leader') await this.connectForStream(context);
       if (this.options.store.leadership().role === 'leader') return run(request, context, out);
       const responses = this.callOf(method)(request, { signal: context.signal, forward: context });
       try {
@@ -79,6 +82,19 @@ export class LeaderRouter {
     };
   }
 
+  /** If the leader is lost before anything was sent, the stream goes to its successor. */
+  private async connectForStream(context: CallContext): Promise<void> {
+    try {
+      await this.options.connectToLeader?.(context.signal);
+    } catch (error) {
+      if (!isNotLeader(error)) throw error;
+      await this.waiting.untilKnown(context);
+      await this.options.connectToLeader?.(context.signal);
+    }
+    // Handlers listen for the abort event, and would miss one that came during the wait.
+    context.signal.throwIfAborted();
+  }
+
   /** The manager that forwarded a call waits for the new leader itself. */
   private mustLead(): void {
     if (this.options.store.leadership().role === 'leader') return;
@@ -86,6 +102,7 @@ export class LeaderRouter {
   }
 
   private async forward(method: NamedMethod, request: unknown, context: CallContext): Promise<unknown> {
+    await this.options.connectToLeader?.(context.signal);
     const call = this.callOf(method);
     const deadlineMs = this.access.deadlineMs(context);
     try {
