@@ -1,5 +1,6 @@
 #!/usr/bin/env node
+import { exitWhenWritten } from './cli/exit.ts';
 import { processTerminal } from './cli/process-terminal.ts';
 import { run } from './program.ts';
 
-process.exitCode = await run(process.argv.slice(2), processTerminal());
+exitWhenWritten(await run(process.argv.slice(2), processTerminal()));

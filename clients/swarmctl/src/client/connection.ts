@@ -28,8 +28,8 @@ import type {
 import type { RpcClient } from '@skep/ports';
 import { CliError, failedWith } from '../cli/cli-error.ts';
 import type { ChosenContext } from '../context/context-store.ts';
-import { parseSshUrl } from '../ssh/address.ts';
 import type { KeptLogins } from '../ssh/kept-logins.ts';
+import type { SshChannel } from './ssh-channel.ts';
 import { withStaleReads } from './stale-reads.ts';
 
 export const MANAGER_SOCKET = '/run/skep/manager.sock';
@@ -91,24 +91,22 @@ export async function withConnection<T>(
   use: (connection: Connection) => Promise<T>,
 ): Promise<T> {
   const endpoint: ManagerEndpoint = typeof to === 'string' ? { address: to } : to;
-  const { address, context } = endpoint;
+  const { address, context, kept, onWait } = endpoint;
+  const ssh = { socketPath: MANAGER_SOCKET, kept, onWait };
   if (context !== undefined) {
     const stored = context.store.read(context.name);
     const isStale = endpoint.onStaleRead !== undefined;
     if ('transport' in stored) {
-      const { throughSshContext } = await import('../context/ssh-context.ts');
-      return throughSshContext(
-        context,
-        stored,
-        isStale,
-        (one, run) => withSsh({ ...endpoint, address: one }, run),
-        use,
-      );
+      const { reachSshContext } = await import('../context/ssh-context.ts');
+      return withSsh(await reachSshContext(context, stored, isStale, ssh), endpoint, use);
     }
     const { openContextChannel } = await import('../context/context-channel.ts');
-    return withChannel(await openContextChannel(context, stored, isStale), endpoint, use);
+    return withChannel(await openContextChannel(context, stored, isStale, onWait), endpoint, use);
   }
-  if (address.startsWith('ssh:')) return withSsh(endpoint, use);
+  if (address.startsWith('ssh:')) {
+    const { reachSshHost } = await import('./ssh-channel.ts');
+    return withSsh(await reachSshHost(address, ssh), endpoint, use);
+  }
   const socketPath = socketPathOf(address);
   const refusal = await connectRefusal(socketPath);
   if (refusal === undefined) return withSocket(socketPath, endpoint, use);
@@ -120,15 +118,12 @@ export async function withConnection<T>(
   throw new CliError('unreachable', advice ?? `Cannot reach ${address}: ${refusal}`);
 }
 
-async function withSsh<T>(endpoint: ManagerEndpoint, use: (connection: Connection) => Promise<T>): Promise<T> {
-  const there = parseSshUrl(endpoint.address);
-  if (there === undefined) {
-    const expected = 'Expected ssh://[user@]host[:port][/path].';
-    throw new CliError('usage', `Invalid value "${endpoint.address}" for --host. ${expected}`);
-  }
-  const { openTunnel } = await import('../ssh/tunnel.ts');
-  const tunnel = await openTunnel({ socketPath: MANAGER_SOCKET, ...there }, endpoint);
-  return withSocket(tunnel.socketPath, endpoint, use).finally(() => tunnel.close());
+function withSsh<T>(
+  ssh: SshChannel,
+  endpoint: ManagerEndpoint,
+  use: (connection: Connection) => Promise<T>,
+): Promise<T> {
+  return withChannel(ssh.channel, { ...endpoint, address: ssh.address }, use).finally(() => ssh.close());
 }
 
 /** What to do instead when this node is a worker; undefined when it is not, or does not say. */

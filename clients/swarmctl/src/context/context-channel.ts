@@ -1,11 +1,16 @@
 import { isIP } from 'node:net';
-import { RpcChannel } from '@skep/adapter-grpc';
+import type { RpcChannel } from '@skep/adapter-grpc';
 import type { UsersMethods } from '@skep/contracts';
 import { CliError, isFailedCall } from '../cli/cli-error.ts';
+import { type AttemptOptions, type Candidate, raceManagers } from '../client/manager-race.ts';
 import type { ChosenContext, Context, SshContext } from './context-store.ts';
 
 /** Longer than an election, so that a change of leader is not taken for a manager without a quorum. */
 export const PROBE_DEADLINE_MS = 4_000;
+
+interface Probed extends Candidate {
+  readonly channel: RpcChannel;
+}
 
 /**
  * A channel to the first manager that has a quorum, or else to one that answers at all. It moves to the next manager
@@ -15,37 +20,33 @@ export async function openContextChannel(
   { name, store }: ChosenContext,
   context: Context,
   isStale: boolean,
+  onWait: ((line: string) => void) | undefined,
 ): Promise<RpcChannel> {
-  const { managerAddresses } = context;
-  let answering: string | undefined;
-  let lastFailure = '';
-  for (const address of managerAddresses) {
-    const channel = channelTo(address, context);
+  const grpc = await import('@skep/adapter-grpc');
+  const { managerAddresses: addresses } = context;
+  const credentials = { kind: 'user', ...context } as const;
+  const attempt = async (address: string, { signal }: AttemptOptions): Promise<Probed> => {
+    const fallbackAddresses = addresses.filter((other) => isFallbackFor(address, other));
+    const channel = new grpc.RpcChannel({ address, fallbackAddresses, credentials, keepConnected: false, isFar: true });
+    const close = (): void => channel.close();
     try {
       const users = channel.client<UsersMethods>('Users');
-      const caller = await users.getCaller({ stale: isStale }, { deadlineMs: PROBE_DEADLINE_MS });
+      const caller = await users.getCaller({ stale: isStale }, { deadlineMs: PROBE_DEADLINE_MS, signal });
       rememberManagers({ name, store }, context, caller.managerAddresses);
-      return channel;
+      return { channel, close, hasQuorum: true };
     } catch (error) {
-      const isConnected = channel.state === 'ready';
-      channel.close();
-      if (!isFailedCall(error) || error.code === 'permission-denied') throw error;
-      lastFailure = error.message;
-      // Without a connection, the channel has tried all of its addresses.
-      if (isConnected) answering ??= address;
-      else if (managerAddresses.every((other) => other === address || isFallbackFor(address, other))) break;
+      const answers = channel.state === 'ready' && isFailedCall(error) && error.code !== 'permission-denied';
+      if (answers) return { channel, close, hasQuorum: false };
+      close();
+      throw error;
     }
-  }
-  if (answering !== undefined) return channelTo(answering, context);
-  const remedy = 'Check that a manager runs, is unlocked and can be reached, or import a newer bundle.';
-  const problem = `Cannot reach a manager of context ${name} (${managerAddresses.join(', ')}).`;
-  throw new CliError('unreachable', `${problem} ${lastFailure} ${remedy}`);
-}
-
-function channelTo(address: string, context: Context): RpcChannel {
-  const fallbackAddresses = context.managerAddresses.filter((other) => isFallbackFor(address, other));
-  const credentials = { kind: 'user', ...context } as const;
-  return new RpcChannel({ address, fallbackAddresses, credentials, keepConnected: false });
+  };
+  const toError = ([first]: readonly Error[]): CliError => {
+    const remedy = 'Check that a manager runs, is unlocked and can be reached, or import a newer bundle.';
+    const problem = `Cannot reach a manager of context ${name} (${addresses.join(', ')}).`;
+    return new CliError('unreachable', `${problem} ${first?.message ?? ''} ${remedy}`);
+  };
+  return (await raceManagers({ addresses, attempt, onWait, toError })).channel;
 }
 
 function isFallbackFor(address: string, other: string): boolean {

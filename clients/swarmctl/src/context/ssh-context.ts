@@ -1,49 +1,50 @@
 import type { LocalNodeMethods, UsersMethods } from '@skep/contracts';
-import type { RpcClient } from '@skep/ports';
-import { CliError, isFailedCall } from '../cli/cli-error.ts';
+import { CliError } from '../cli/cli-error.ts';
+import { type AttemptOptions, NOTICE_AFTER_MS, raceManagers } from '../client/manager-race.ts';
+import { openSshChannel, type SshChannel, type SshChannelOptions } from '../client/ssh-channel.ts';
 import { PROBE_DEADLINE_MS, rememberManagers } from './context-channel.ts';
 import type { ChosenContext, SshContext } from './context-store.ts';
 
-/** The parts of a connection that tell whether it leads to the right manager. */
-interface Probed {
-  readonly localNode: RpcClient<LocalNodeMethods>;
-  readonly users: RpcClient<UsersMethods>;
-}
+/** How `ssh` fails where it may not ask for a password or about a host key. */
+const NEEDS_PROMPT = /Permission denied|Host key verification failed|Too many authentication failures/;
 
 /**
- * Runs `use` on the first of a context's machines whose manager has a quorum, or else on one whose manager answers at
- * all. Throws CliError `unreachable` if none does.
+ * A channel to the first of a context's machines whose manager has a quorum, or else to one whose manager answers at
+ * all. The next command starts with that machine. Throws CliError `unreachable` if none answers.
  */
-export async function throughSshContext<C extends Probed, T>(
+export async function reachSshContext(
   chosen: ChosenContext,
   context: SshContext,
   isStale: boolean,
-  connect: (address: string, use: (connection: C) => Promise<T>) => Promise<T>,
-  use: (connection: C) => Promise<T>,
-): Promise<T> {
+  options: SshChannelOptions,
+): Promise<SshChannel> {
   const { clusterId, managerAddresses } = context;
-  const failures: string[] = [];
-  let answering: string | undefined;
-  for (const address of managerAddresses) {
-    const attempt = { hasBegun: false };
-    try {
-      return await connect(address, async (connection) => {
-        const options = { deadlineMs: PROBE_DEADLINE_MS };
-        const status = await connection.localNode.getLocalStatus({}, options);
-        if (status.clusterId !== clusterId || status.role !== 'manager') {
-          throw new CliError('unreachable', `${address} is not a manager of cluster ${clusterId}.`);
-        }
-        answering ??= address;
-        if (managerAddresses.length > 1) await connection.users.getCaller({ stale: isStale }, options);
-        rememberManagers(chosen, context, [address, ...managerAddresses.filter((other) => other !== address)]);
-        attempt.hasBegun = true;
-        return use(connection);
-      });
-    } catch (error) {
-      if (attempt.hasBegun || !(error instanceof CliError || isFailedCall(error))) throw error;
-      failures.push(error.message);
+  const attempt = async (address: string, own: AttemptOptions): Promise<SshChannel> => {
+    const opened = await openSshChannel(address, { ...options, ...own });
+    const call = { deadlineMs: PROBE_DEADLINE_MS, signal: own.signal };
+    const [status, quorum] = await Promise.allSettled([
+      opened.channel.client<LocalNodeMethods>('LocalNode').getLocalStatus({}, call),
+      managerAddresses.length > 1
+        ? opened.channel.client<UsersMethods>('Users').getCaller({ stale: isStale }, call)
+        : undefined,
+    ]);
+    if (status.status === 'fulfilled' && status.value.clusterId === clusterId && status.value.role === 'manager') {
+      return { ...opened, hasQuorum: quorum.status === 'fulfilled' };
     }
-  }
-  if (answering !== undefined) return connect(answering, use);
-  throw new CliError('unreachable', [`Cannot reach a manager of context ${chosen.name}.`, ...failures].join('\n'));
+    await opened.close();
+    if (status.status === 'rejected') throw status.reason;
+    throw new CliError('unreachable', `${address} is not a manager of cluster ${clusterId}.`);
+  };
+  const problem = `Cannot reach a manager of context ${chosen.name}.`;
+  const reached = await raceManagers({
+    addresses: managerAddresses,
+    // Firewalls count logins, so there is no second one while the first may only be slow.
+    headStartMs: NOTICE_AFTER_MS,
+    attempt,
+    needsPrompt: ({ message }) => NEEDS_PROMPT.test(message),
+    onWait: options.onWait,
+    toError: (failures) => new CliError('unreachable', [problem, ...failures.map(({ message }) => message)].join('\n')),
+  });
+  rememberManagers(chosen, context, [...new Set([reached.address, ...managerAddresses])]);
+  return reached;
 }

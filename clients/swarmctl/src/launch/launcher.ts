@@ -5,6 +5,7 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { Script } from 'node:vm';
+import { exitWhenWritten } from '../cli/exit.ts';
 import type * as Bundle from './bundle.ts';
 import { privateCacheDirectory } from './cache-directory.ts';
 import { CodeCacheFile } from './code-cache-file.ts';
@@ -31,6 +32,4 @@ async function launch(filename: string): Promise<number> {
   return exitCode;
 }
 
-void launch(path.join(import.meta.dirname, 'bundle.js')).then((exitCode) => {
-  process.exitCode = exitCode;
-});
+void launch(path.join(import.meta.dirname, 'bundle.js')).then(exitWhenWritten);

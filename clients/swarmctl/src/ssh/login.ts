@@ -18,6 +18,8 @@ export interface LoginOptions {
   readonly signal?: AbortSignal | undefined;
   /** Told why a login pauses. Without it, a refused login fails at once. */
   readonly onWait?: ((line: string) => void) | undefined;
+  /** Called when `ssh` has been started. */
+  readonly onSpawn?: (() => void) | undefined;
   /** Called when sshd has answered a new login, after which `ssh` may prompt the user. */
   readonly onContact?: (() => void) | undefined;
   /** Never prompts, prints or pauses. */
@@ -31,13 +33,20 @@ export interface LoginOptions {
 export async function startAsRoot(
   address: SshAddress,
   program: readonly string[],
-  { signal, onWait, onContact, isUnattended = false }: LoginOptions,
+  { signal, onWait, onSpawn, onContact, isUnattended = false }: LoginOptions,
 ): Promise<RootProcess> {
   const settings = await readSettings(address);
   const sharing = await findSharing(address, settings);
   const common = [...timeoutOptions(settings), ...(isUnattended ? ['BatchMode=yes'] : [])];
   const start = (options: readonly string[], silenceMs?: number): Promise<RootProcess> =>
-    RootProcess.start(address, program, { options: [...common, ...options], silenceMs, signal, onContact });
+    RootProcess.start(address, program, {
+      options: [...common, ...options],
+      silenceMs,
+      signal,
+      onSpawn,
+      onContact,
+      isUnattended,
+    });
   const logIn = async (): Promise<RootProcess> => {
     if (sharing === undefined) return start([]);
     const isReused = existsSync(sharing.controlPath);

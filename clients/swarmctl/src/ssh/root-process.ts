@@ -50,6 +50,8 @@ interface StartOptions {
   /** Gives up early if nothing at all has been printed by then. */
   readonly silenceMs: number | undefined;
   readonly signal: AbortSignal | undefined;
+  readonly isUnattended: boolean;
+  readonly onSpawn: (() => void) | undefined;
   readonly onContact: (() => void) | undefined;
 }
 
@@ -76,11 +78,18 @@ export class RootProcess {
   #hasEnded = false;
   #onOutput: () => void = () => undefined;
 
-  private constructor(address: SshAddress, program: readonly string[], options: readonly string[]) {
+  private constructor(
+    address: SshAddress,
+    program: readonly string[],
+    options: readonly string[],
+    isUnattended: boolean,
+  ) {
     this.#address = address;
     const flags = [...OPTIONS, ...options].flatMap((option) => ['-o', option]);
     const command = [...AS_ROOT, ...AFTER_MARK, this.mark, ...program].map(shellQuote).join(' ');
-    const ssh = (this.#ssh = spawn('ssh', [...flags, ...sshTarget(address), command]));
+    // BatchMode does not reach the ssh of a jump host, but without a terminal that cannot prompt either.
+    const muted = { detached: process.platform !== 'win32', env: { ...process.env, SSH_ASKPASS_REQUIRE: 'never' } };
+    const ssh = (this.#ssh = spawn('ssh', [...flags, ...sshTarget(address), command], isUnattended ? muted : {}));
     ssh.stdout.on('data', this.#take);
     ssh.stderr.on('data', (chunk: Buffer) => (this.#errors = (this.#errors + String(chunk)).slice(-OUTPUT_LENGTH_MAX)));
     ssh.stdin.on('error', () => undefined);
@@ -100,10 +109,11 @@ export class RootProcess {
   static async start(
     address: SshAddress,
     program: readonly string[],
-    { options, silenceMs, signal, onContact }: StartOptions,
+    { options, silenceMs, signal, isUnattended, onSpawn, onContact }: StartOptions,
   ): Promise<RootProcess> {
     signal?.throwIfAborted();
-    const started = new RootProcess(address, program, options);
+    const started = new RootProcess(address, program, options, isUnattended);
+    onSpawn?.();
     const { stderr } = started.#ssh;
     stderr.on('data', function look() {
       if (!started.#errors.includes(CONTACT)) return;

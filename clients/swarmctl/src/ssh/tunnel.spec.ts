@@ -64,7 +64,7 @@ describe('a manager on another machine', () => {
   it('that does not answer is told apart from one that does', async () => {
     const { code, err } = await runCommandLine(['--host', 'ssh://root@m1/nowhere/manager.sock', 'node', 'ls']);
     expect(code).toBe(4);
-    expect(err).toMatch(/^Cannot reach ssh:\/\/root@m1: the remote socket is not listening.*\nCannot become root/);
+    expect(err).toMatch(/^Cannot reach ssh:\/\/root@m1: the remote socket is not listening.*\nCannot become root/m);
   });
 
   it('is not where a machine joins or leaves', async () => {

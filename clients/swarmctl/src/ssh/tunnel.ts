@@ -23,8 +23,10 @@ const RELAY_PROGRAM = `const socket = require("net").connect(process.argv[1]);
   socket.on("error", () => {}).on("close", () => process.stdin.destroy());
   process.stdin.on("end", () => process.exit()).pipe(socket).pipe(process.stdout)`;
 
-interface TunnelOptions extends LoginOptions {
+export interface TunnelOptions extends LoginOptions {
   readonly kept?: KeptLogins | undefined;
+  /** Called when no prompt can follow any more, before the wait for the manager's greeting. */
+  readonly onLogin?: () => void;
 }
 
 type DialOptions = TunnelOptions & { readonly signal: AbortSignal };
@@ -97,6 +99,7 @@ async function dialAsRoot(there: FarEnd, options: DialOptions): Promise<Duplex> 
   const stream =
     (await options.kept?.dial(address, { path: socketPath }, options)) ??
     (await startAsRoot(address, nodeProgram(RELAY_PROGRAM, socketPath), options)).toStream();
+  options.onLogin?.();
   if (await speaksFirst(addAbortSignal(options.signal, stream), GREETING_TIMEOUT_MS)) return stream;
   throw unreachable(there, `no manager answers on ${there.socketPath}. Name a manager, or check its skep-manager`);
 }

@@ -14,6 +14,7 @@ import { buildClient } from './client.ts';
 import { type ChannelCredentials, channelCredentials, MANAGER_SERVER_NAME, NodeCredentials } from './credentials.ts';
 import {
   CONNECT_TIMEOUT_MS,
+  FAR_WINDOW_BYTES,
   FAST_KEEPALIVE_TIMEOUT_MS,
   KEEPALIVE_PERIOD_MS,
   KEEPALIVE_TIMEOUT_MS,
@@ -52,6 +53,8 @@ export interface RpcChannelOptions {
   readonly pipelined?: boolean;
   /** Default false. True: a peer that stalls for two seconds loses the connection, with all calls on it. */
   readonly failsFast?: boolean;
+  /** Default false. True: round trips are long, so the peer may send more before it must wait for one. */
+  readonly isFar?: boolean;
 }
 
 /** One connection to one address, made again when it is lost. Calls of all services share it. */
@@ -340,6 +343,7 @@ function linkOptions(options: RpcChannelOptions): ChannelOptions {
     // hide a slow receiver from the sender.
     'grpc.enable_retries': 0,
     'grpc.per_rpc_retry_buffer_size': 0,
+    ...(options.isFar === true && { 'grpc-node.flow_control_window': FAR_WINDOW_BYTES }),
     ...(options.credentials === undefined ? {} : { 'grpc.ssl_target_name_override': MANAGER_SERVER_NAME }),
   };
 }

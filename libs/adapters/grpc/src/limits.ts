@@ -19,6 +19,9 @@ export const LOCAL_KEEPALIVE_TIMEOUT_MS = 120_000;
 /** Between managers, where a failover waits for a dead connection to be replaced. */
 export const FAST_KEEPALIVE_TIMEOUT_MS = 2_000;
 
+/** With HTTP/2's default of 64 KiB, a long listing takes several round trips. Pings wait behind this much data. */
+export const FAR_WINDOW_BYTES = 512 * 1024;
+
 export const RECONNECT_BACKOFF_MS_MIN = 100;
 /** Short, because a manager that restarts must be found again within an election. */
 export const RECONNECT_BACKOFF_MS_MAX = 1_000;

@@ -86,7 +86,7 @@ describe('node add, from a laptop', () => {
 
   it('creates no second cluster while the first is out of reach', async () => {
     await one.run('systemctl stop ssh');
-    await fails(`${ADD} admin@10.77.0.2`, 4, /^Cannot reach a manager of context skep/);
+    await fails(`${ADD} admin@10.77.0.2`, 4, /^Cannot reach a manager of context skep/m);
     await one.run('systemctl start ssh');
     await succeeds('context use default');
     await fails(`${ADD} admin@10.77.0.2`, 2, /--context \(skep\)/);
