@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import { withFreshRead } from '@skep/deploy/control';
 import { type Connection, withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
-import { READ } from '../../client/listing.ts';
+import { listNodes, READ } from '../../client/listing.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { describeHostData, forWarning, listPinnedVolumes, warnOfStrandedVolumes } from './node-volumes.ts';
 import { warn } from '../../cli/warning.ts';
@@ -20,18 +20,24 @@ export function addNodeRoles(node: Command, terminal: Terminal): void {
     // A leader that is demoted hands over first, and says so: the next one is asked.
     act: ({ control }, reference) => withFreshRead(() => control.demoteNode({ reference }, READ)),
   });
-  const remove = addNodeCommand(node, terminal, {
+  const remove: Command = addNodeCommand(node, terminal, {
     name: 'rm',
     description: 'Remove nodes that are down, reschedule their tasks and revoke their certificates',
     act: async (connection, reference, { force }) => {
       const before = await listPinnedVolumes(connection);
-      const stranded = await forWarning(
-        connection.control.getNode({ reference }, READ).then((found) => describeHostData(connection, found.node)),
-      );
+      const [removed] = await forWarning(connection.control.getNode({ reference }, READ).then((found) => [found.node]));
+      const stranded = removed === undefined ? [] : await forWarning(describeHostData(connection, removed));
+      const { context } = addressFor(remove, terminal);
+      // Read now: a manager that has been removed answers no more.
+      const nodes = context === undefined ? [] : (await listNodes(connection.control)).nodes;
       const { imageLosses } = await withFreshRead(() =>
         connection.control.removeNode({ reference, force: force === true }, READ),
       );
       warn(terminal, ...stranded, ...(imageLosses?.items.map(({ message }) => message) ?? []));
+      if (context !== undefined && removed !== undefined) {
+        const { forgetNode } = await import('../../context/removed-node.ts');
+        warn(terminal, ...forgetNode(context, removed, nodes, connection.address));
+      }
       if (before.length > 0) warnOfStrandedVolumes(terminal, before, await listPinnedVolumes(connection));
     },
   });
