@@ -8,12 +8,14 @@ const ANSWER_TIMEOUT_MS = 15_000;
 /** As large as that of an SSH channel, so that it does not slow a download. */
 const WINDOW_BYTES = 2 << 20;
 /** Serves HTTP/2 on its input and output, and connects each stream to the destination in its header "to". */
-const PROGRAM = `const { Duplex, pipeline } = require("stream");
+const PROGRAM = `const { Duplex } = require("stream");
   process.stdin.on("end", () => process.exit());
   require("http2").createServer().on("stream", (stream, { to }) => {
     stream.respond();
     const socket = require("net").connect(JSON.parse(decodeURI(to)));
-    pipeline(stream, socket, stream, () => socket.destroy());
+    stream.on("error", () => {}).on("close", () => socket.destroy());
+    socket.on("error", () => stream.end());
+    stream.pipe(socket).pipe(stream);
   }).emit("connection", Duplex.from({ readable: process.stdin, writable: process.stdout }))`;
 
 export type Destination = { readonly path: string } | { readonly host: string; readonly port: number };
