@@ -71,6 +71,22 @@ it.each([
   expect(pass(65, { ...FAILING, requestCount: 4, deflectedCount: 2 })[0].reason).toMatch(reason);
 });
 
+it('names the release with which the errors began, and not the next attempt', () => {
+  const { create, pass } = aSite();
+  for (const [number, answers] of [GOOD, FAILING, FAILING].entries()) {
+    create('revision', {
+      id: `shop/${number}`,
+      stack: 'shop',
+      number,
+      cause: 'deploy',
+      state: 'succeeded',
+      fileIds: [],
+    });
+    pass(8, answers);
+  }
+  expect(pass(60, FAILING)[0].reason).toContain('just after revision 1 of shop');
+});
+
 it('outlasts a change of leader, but not three minutes of silence', () => {
   const { elect, pass } = aSite();
   pass(65, FAILING);

@@ -76,21 +76,36 @@ function computeFailingRoutes(
   if (deepEqual(names, stored?.names)) return stored;
   const { count: requestCount, failedCount } = sumOf(names.map((name) => countOf(name, MINUTE_MS)));
   const sinceAtMs = nowMs - MINUTE_MS;
-  // The errors may have begun in earnest only during the minute's first third.
-  const precededBy = stored?.precededBy ?? findPrecedingChange(view, service, sinceAtMs + MINUTE_MS / 4);
+  const ageMs = Math.max(...names.map((name) => ageOfErrorsMs((windowMs) => countOf(name, windowMs))));
+  const precededBy = stored?.precededBy ?? findPrecedingChange(view, service, nowMs - ageMs);
   return { names, sinceAtMs, requestCount, failedCount, precededBy };
 }
 
 /** The errors began before the minute, prevail in each third of it and still go on, so a burst is not enough. */
 function hasFailedForAMinute(count: Counter): boolean {
   if (count(MINUTE_MS).failedCount < FAILURES_MIN || count(CHECK_PERIOD_MS).failedCount === 0) return false;
-  const third = (age: number): AnswerCounts => {
-    const since = count(((age + 1) * MINUTE_MS) / 3);
-    if (age === 0) return since;
-    const later = count((age * MINUTE_MS) / 3);
-    return { count: since.count - later.count, failedCount: since.failedCount - later.failedCount };
-  };
+  const third = (age: number): AnswerCounts => stepOf(count, (age * MINUTE_MS) / 3, MINUTE_MS / 3);
   return [0, 1, 2].map(third).every(mostlyFail) && third(3).failedCount > 0;
+}
+
+/** How long ago the first step of the minute's errors ended. Steps without requests do not interrupt them. */
+function ageOfErrorsMs(count: Counter): number {
+  // The errors may have begun in earnest only during the minute's first third.
+  let foundMs = (2 * MINUTE_MS) / 3;
+  for (let ageMs = foundMs; ageMs < 2 * MINUTE_MS; ageMs += CHECK_PERIOD_MS) {
+    const step = stepOf(count, ageMs, CHECK_PERIOD_MS);
+    if (mostlyFail(step)) foundMs = ageMs;
+    else if (step.count > 0) break;
+  }
+  return foundMs;
+}
+
+/** The answers in the `lengthMs` that ended `ageMs` ago. */
+function stepOf(count: Counter, ageMs: number, lengthMs: number): AnswerCounts {
+  const since = count(ageMs + lengthMs);
+  if (ageMs === 0) return since;
+  const later = count(ageMs);
+  return { count: since.count - later.count, failedCount: since.failedCount - later.failedCount };
 }
 
 /** A new leader has no figures at first, which is no recovery. */
