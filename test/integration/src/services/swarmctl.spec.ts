@@ -224,6 +224,7 @@ describe('swarmctl', () => {
 
     const { stdout } = await swarmctl('service', 'history', 'shop');
     expect(stdout).toMatch(/4 \* .*rollback-completed +rolled back to 2: command -false/);
+    expect(stdout).not.toContain('updating');
     expect(stdout).toMatch(/\n2 .*completed +image skep\/web:1 -> skep\/web:2/);
     const back = await swarmctl('service', 'rollback', '--to', '1', 'shop');
     expect(back).toMatchObject({ code: 0, stdout: 'shop: rolling back to version 1\n' });

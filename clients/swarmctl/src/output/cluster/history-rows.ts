@@ -49,10 +49,16 @@ export function historyRows(
     return [
       `${version.version}${version.isPresent ? ' *' : ''}`,
       describeAge(version.sinceAtMs, options.nowMs),
-      version.updateStatus?.state ?? '',
+      describeUpdate(version),
       options.noTrunc ? changed : truncate(changed, CHANGES_LENGTH_MAX),
     ];
   });
+}
+
+/** A former version keeps the state that its update had when it was replaced. */
+function describeUpdate({ isPresent, updateStatus }: ListedVersion): string {
+  const state = updateStatus?.state ?? '';
+  return !isPresent && (state === 'updating' || state === 'rollback-started') ? 'unfinished' : state;
 }
 
 function describeChange({ version, rolledBackTo, changes }: ListedVersion): string {
