@@ -15873,6 +15873,10 @@ export const descriptor = {
          "rule": "repeated",
          "type": "TrafficSample",
          "id": 2
+        },
+        "sequence": {
+         "type": "uint32",
+         "id": 1460
         }
        }
       },
@@ -15915,6 +15919,13 @@ export const descriptor = {
        }
       },
       "FailureSample": {
+       "oneofs": {
+        "_workedAgoMs": {
+         "oneof": [
+          "workedAgoMs"
+         ]
+        }
+       },
        "fields": {
         "method": {
          "type": "string",
@@ -15931,6 +15942,13 @@ export const descriptor = {
         "count": {
          "type": "uint32",
          "id": 4
+        },
+        "workedAgoMs": {
+         "type": "int64",
+         "id": 1461,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },

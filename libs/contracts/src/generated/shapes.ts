@@ -679,7 +679,7 @@ export const messages: Readonly<Record<string, MessageShape>> = {
   FailedRequest: {"fields":[{"field":"revision","holder":"one","optional":true}]},
   TrafficReport: {"fields":[{"field":"samples","holder":"list","message":"TrafficSample","required":false}]},
   TrafficSample: {"fields":[{"field":"failures","holder":"list","message":"FailureSample","required":false}]},
-  FailureSample: {"fields":[]},
+  FailureSample: {"fields":[{"field":"workedAgoMs","holder":"one","optional":true}]},
   WatchUsageRequest: {"fields":[{"field":"grouping","holder":"one","enum":"UsageGrouping","required":true},{"field":"history","holder":"one","optional":true}]},
   WatchUsageResponse: {"fields":[{"field":"rows","holder":"list","message":"UsageRow","required":false},{"field":"continues","holder":"one","optional":true},{"field":"past","holder":"one","optional":true}]},
   UsageRow: {"fields":[{"field":"nanoCpus","holder":"one","optional":true},{"field":"memoryBytes","holder":"one","optional":true},{"field":"memoryLimitBytes","holder":"one","optional":true},{"field":"receivedBytesPerSecond","holder":"one","optional":true},{"field":"sentBytesPerSecond","holder":"one","optional":true},{"field":"machine","holder":"one","message":"MachineUsage","required":false}]},

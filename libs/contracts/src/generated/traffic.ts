@@ -94,6 +94,8 @@ export interface TrafficReport {
   readonly spanMs: number;
   /** At most 1,000, with at most 500 failures in all. More go into further reports. */
   readonly samples: readonly TrafficSample[];
+  /** Counts a worker's reports from 1. Any other step than 1 means that answers were not reported. */
+  readonly sequence: number;
 }
 
 /** The answers of one task to the requests of one route. */
@@ -123,4 +125,9 @@ export interface FailureSample {
   readonly path: string;
   readonly status: number;
   readonly count: number;
+  /**
+   * How long ago a task of the route last answered this method and path below 500, to within a second. Unset if this
+   * proxy remembers no such answer.
+   */
+  readonly workedAgoMs?: number;
 }

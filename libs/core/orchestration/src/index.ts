@@ -64,3 +64,4 @@ export { withDueRestart } from './dependency-restarts.ts';
 export { computeDependencyHold } from './dependency.ts';
 export { ANSWERS_HOLD_MS_MAX, type AnswerSource } from './verdicts/judge-answers.ts';
 export { type AnswerCounts, sumOf } from './verdicts/compare-answers.ts';
+export type { FailedPath } from './verdicts/failure-shares.ts';

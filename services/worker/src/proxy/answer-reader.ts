@@ -1,3 +1,4 @@
+import type { FailureSample } from '@skep/contracts';
 import type { Clock } from '@skep/ports';
 import type { CheckedRoute } from './checked-plan.ts';
 import { type FailureLine, parseAnswerCounts, parseFailures, parseUnansweredCounts } from './haproxy-tables.ts';
@@ -18,7 +19,7 @@ export interface AnswerSink {
   /** The class is the first digit of the status. */
   addAnswers(source: Source, statusClass: number, count: number): void;
   addTimes(source: Source, ms: number, count: number): void;
-  addFailure(source: Source, failure: Pick<FailureLine, 'method' | 'path' | 'status'>): void;
+  addFailure(source: Source, failure: Omit<FailureSample, 'count'>): void;
 }
 
 type Ask = (line: string) => Promise<string>;
@@ -71,7 +72,8 @@ export class AnswerReader {
     for (const line of lines) {
       const source = this.sourceOf(line.pool, line.slot);
       const prefix = line.isRepeat && source?.route.stripsPrefix === true ? source.route.path : '';
-      if (source !== undefined) this.sink.addFailure(source, { ...line, path: prefix + line.path });
+      const age = line.workedAtMs > 0 && { workedAgoMs: Math.max(0, Math.round(this.readAtMs - line.workedAtMs)) };
+      if (source !== undefined) this.sink.addFailure(source, { ...line, ...age, path: prefix + line.path });
     }
     const byPool = Map.groupBy(lines, ({ pool }) => pool);
     for (const pool of new Set([...unanswered.keys(), ...byPool.keys()])) {

@@ -225,13 +225,14 @@ export class HaproxyInstance {
 
   /** Holds a session with the old process meanwhile, so that it does not exit before its last counts are read. */
   private async reload(): Promise<number> {
-    await this.sampleMetrics().catch(() => {});
+    const warn = (error: unknown): void => this.options.logger.warn('proxy.sample-failed', { error: messageOf(error) });
+    await this.sampleMetrics().catch(warn);
     const { current = 0 } = await this.master.processes().catch(() => ({ current: undefined }));
     const counted = this.counted.get(current);
     if (counted === undefined) return await this.master.reload();
     return await HaproxySession.use(this.adminSocket, async (session) => {
       const pid = await this.master.reload();
-      await this.sample(counted, (line) => session.ask(line)).catch(() => {});
+      await this.sample(counted, (line) => session.ask(line)).catch(warn);
       return pid;
     });
   }

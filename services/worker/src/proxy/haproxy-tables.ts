@@ -60,18 +60,21 @@ export interface FailureLine {
   readonly status: number;
   /** The pool's count of unanswered requests, with this one. 0 if the task has answered. */
   readonly unansweredCount: number;
+  /** The start of the second in which this method and path were last answered below 500. 0 if that is unknown. */
+  readonly workedAtMs: number;
   readonly method: string;
   /** One character for each byte. */
   readonly path: string;
 }
 
 /** Six fields of the syslog header, and then FAILURE_FORMAT. */
-const FAILURE = /^(?:\S+ ){6}failed \d+ (\w+) (\w+) (\S+) (5\d\d) (\S+) (-|\d+) ((?:[0-9A-F]{2})+) (\S+)/;
+const FAILURE = /^(?:\S+ ){6}failed \d+ (\w+) (\w+) (\S+) (5\d\d) (\S+) (-|\d+) (-|\d+) ((?:[0-9A-F]{2})+) (\S+)/;
 
 /** Reads lines of FAILURES_RING. It also has requests that were not counted as 5xx, which are left out. */
 export function parseFailures(lines: readonly string[]): FailureLine[] {
   return lines.flatMap((line) => {
-    const [, frontend, section = '', slot = '', status, answer, count, hex = '', method] = FAILURE.exec(line) ?? [];
+    const [, frontend, section = '', slot = '', status, answer, count, worked, hex = '', method] =
+      FAILURE.exec(line) ?? [];
     if (method === undefined || slot === REPEAT_SERVER || (answer === '-' && count === '-')) return [];
     return {
       pool: poolOf(section),
@@ -79,6 +82,7 @@ export function parseFailures(lines: readonly string[]): FailureLine[] {
       isRepeat: frontend === 'repeat',
       status: Number(status),
       unansweredCount: Number(count) || 0,
+      workedAtMs: (Number(worked) || 0) * 1000,
       method,
       path: Buffer.from(hex, 'hex').toString('latin1'),
     };

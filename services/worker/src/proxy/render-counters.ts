@@ -12,6 +12,13 @@ export const ANSWERS_TABLE = 'counters/answers';
 /** By pool. gpc0 counts the turns of its twin, and gpc1 the 5xx that HAProxy gave for want of a task's response. */
 export const POOLS_TABLE = 'counters/pools';
 
+/**
+ * By a hash of method, pool and path: the second of the latest answer below 500, in gpt0. The worker never lists it.
+ * Each failure's line has its entry, which tells a path that has stopped working from one that never worked.
+ */
+const PATHS_TABLE = 'counters/paths';
+const PATH_KEY = 'capture.req.method,concat(,txn.pool),concat(,txn.path),xxh32';
+
 export const FAILURES_RING = 'failures';
 /** Enough for FAILURE_FORMAT with the longest path. */
 const LINE_BYTES_MAX = 640;
@@ -30,6 +37,7 @@ export const COUNTER_SECTIONS = [
     'disabled',
     'table answers type string len 32 size 200k store gpt0,http_req_cnt',
     'table pools type string len 8 size 100k store gpc0,gpc1',
+    'table paths type integer size 50k expire 1h store gpt0',
   ]),
   // About 800 lines. The newest overwrite the oldest.
   section(`ring ${FAILURES_RING}`, ['format rfc5424', `maxlen ${LINE_BYTES_MAX}`, 'size 131072']),
@@ -52,6 +60,8 @@ const COUNT_RULES = [
   'set-var(txn.answer) status,div(100),concat(:,txn.pool),concat(:,txn.ms)',
   `track-sc0 srv_name,concat(:,txn.answer) table ${ANSWERS_TABLE}`,
   'sc-set-gpt0(0) date',
+  `track-sc1 ${PATH_KEY} table ${PATHS_TABLE} if { status lt 500 }`,
+  'sc-set-gpt0(1) date',
 ];
 
 /** For a frontend that has set txn.start, before its `countingLines`. */
@@ -67,6 +77,7 @@ export const TIMING_LINES = [
 /** `parseFailures` reads it. The method comes last, because it can be of any length. */
 const FAILURE_FORMAT = [
   'failed %rt %f %b %s %ST %[var(txn.answer)] %[var(txn.unanswered)]',
+  `%[${PATH_KEY},table_gpt0(${PATHS_TABLE})]`,
   `%[var(txn.path),bytes(0,${TRAFFIC_LIMITS.pathLength}),hex] %HM`,
 ].join(' ');
 

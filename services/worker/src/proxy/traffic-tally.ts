@@ -20,6 +20,7 @@ interface Sum extends Pick<TrafficSample, 'route' | 'serviceName' | 'taskId'> {
 export class TrafficTally implements AnswerSink {
   private readonly clock: Pick<Clock, 'monotonicMs'>;
   private readonly sums = new Map<Source, Sum>();
+  private sequence = 0;
   private sinceMs: number;
   private reportedMs = Number.NEGATIVE_INFINITY;
 
@@ -42,13 +43,15 @@ export class TrafficTally implements AnswerSink {
     timeCounts[bucket] = (timeCounts[bucket] ?? 0) + count;
   }
 
-  addFailure(source: Source, { status, ...texts }: Omit<FailureSample, 'count'>): void {
+  addFailure(source: Source, { status, workedAgoMs, ...texts }: Omit<FailureSample, 'count'>): void {
     const { failures } = this.sumOf(source);
     const method = toVisible(texts.method, TRAFFIC_LIMITS.methodLength);
     const path = toVisible(texts.path, TRAFFIC_LIMITS.pathLength);
     const found = failures.findIndex((one) => one.path === path && one.method === method && one.status === status);
     const at = found === -1 ? failures.length : found;
-    if (at < SAMPLE_FAILURES_MAX) failures[at] = { method, path, status, count: (failures[at]?.count ?? 0) + 1 };
+    if (at >= SAMPLE_FAILURES_MAX) return;
+    const count = (failures[at]?.count ?? 0) + 1;
+    failures[at] = { method, path, status, count, ...(workedAgoMs !== undefined && { workedAgoMs }) };
   }
 
   /** The reports that are due. Call it only after a successful read. */
@@ -59,10 +62,13 @@ export class TrafficTally implements AnswerSink {
     this.sums.clear();
     this.sinceMs = nowMs;
     // The leader has already recorded that time as unknown, and would take these counts for the present.
-    if (spanMs > PROXY_SILENCE_MS) return [];
+    if (spanMs > PROXY_SILENCE_MS) {
+      this.sequence += 1;
+      return [];
+    }
     if (sums.length === 0 && nowMs - this.reportedMs < IDLE_PERIOD_MS) return [];
     this.reportedMs = nowMs;
-    return inBatches(sums).map((samples) => ({ spanMs, samples }));
+    return inBatches(sums).map((samples) => ({ spanMs, samples, sequence: (this.sequence += 1) }));
   }
 
   private sumOf(source: Source): Sum {

@@ -43,6 +43,7 @@ function answerAs(id) {
     if (request.url === '/hints') return void request.socket.end('HTTP/1.1 103 Early Hints\r\n\r\n');
     if (request.url === '/flaky' && (droppedCount += 1) % 2 === 1) return void dropConnection(request);
     if (request.url.startsWith('/status/')) response.statusCode = Number(request.url.slice(8, 11));
+    if (request.url.endsWith('?fail')) response.statusCode = 500;
     response.setHeader('peer-port', request.socket.remotePort);
     response.end(JSON.stringify({ id, url: request.url, headers: request.headers }));
   };
@@ -924,6 +925,21 @@ describe("a node's proxy", () => {
           'c 500 GET /seen/status/500',
         ],
       });
+    });
+  });
+
+  it('reports with a failure whether its route, method and path have worked', async () => {
+    const [name, other] = ['one.wild.test', 'two.wild.test'];
+    await serve([route(name, ['a']), route(other, ['a'])]);
+    for (const url of [`${name}/cart`, `${other}/export`]) await echo(`https://${url}`);
+    await echo(`https://${name}/order`, { method: 'POST' });
+    for (const path of ['/cart', '/export', '/order']) {
+      for (const method of ['GET', 'GET', 'POST']) await node.get(`https://${name}${path}?fail`, { method });
+    }
+    await soon('the reports', async () => {
+      const failures = (await node.ask({ do: 'traffic' })).flatMap((one) => (one.route === name ? one.failures : []));
+      const worked = failures.filter((one) => one.workedAgoMs < 60_000).map((one) => `${one.method} ${one.path}`);
+      expect(new Set(worked)).toEqual(new Set(['GET /cart', 'POST /order']));
     });
   });
 

@@ -1,5 +1,6 @@
 // Whether a new version answers clearly worse than the old one. Every doubt counts for the new version.
 import { DEFAULT_MAX_ERROR_RATIO } from '@skep/objects';
+import type { FailureShares } from './failure-shares.ts';
 
 export interface AnswerCounts {
   readonly count: number;
@@ -22,8 +23,7 @@ export interface AnswerEvidence {
   readonly expectedCount: number;
   /** The same for all answers, including those that an earlier release failed. */
   readonly usualCount: number;
-  /** How often the new version has failed each path that the old one failed too, highest first. */
-  readonly knownFailureCounts: readonly number[];
+  readonly failureShares: FailureShares;
   readonly maxErrorRatio: number;
 }
 
@@ -43,7 +43,7 @@ const DEVIATIONS = 3;
 const SURGE_FACTOR = 1.5;
 
 export function compareAnswers(evidence: AnswerEvidence): Comparison {
-  const { old, fresh, expectedCount, knownFailureCounts, maxErrorRatio } = evidence;
+  const { old, fresh, expectedCount, failureShares, maxErrorRatio } = evidence;
   const [before, all] = [sumOf(old), sumOf(fresh)];
   if (before.count < OLD_ANSWERS_MIN || shareOf(before) > OLD_SHARE_MAX) return 'no-worse';
 
@@ -55,12 +55,11 @@ export function compareAnswers(evidence: AnswerEvidence): Comparison {
   const isUsual = maxErrorRatio < DEFAULT_MAX_ERROR_RATIO && !isSurge;
   if (!hasLostMost && !isUsual) return 'no-worse';
 
-  // Every popular path has failed at some time, which must not excuse the loss of the good answers. Only a surge
-  // suggests that one client hammers such a path.
-  const excused = hasLostMost ? knownFailureCounts.slice(0, isSurge ? 1 : 0) : knownFailureCounts;
-  const excusedCount = excused.reduce((a, b) => a + b, 0);
-  if (excusedCount >= all.failedCount) return 'no-worse';
-  const counted = fresh.map((sample) => withoutFailures(sample, excusedCount / all.failedCount));
+  // Every popular path has failed at some time, which must not excuse the loss of the good answers. A surge of paths
+  // that nobody has requested before is a crawler.
+  const { regressed = 0, flaky = 0, unique = 0 } = failureShares;
+  const countedShare = regressed + (hasLostMost ? flaky : 0) + (isSurge ? 0 : unique);
+  const counted = fresh.map((sample) => withoutFailures(sample, 1 - countedShare));
   const after = sumOf(counted);
   if (after.failedCount < SUSPECT_FAILURES_MIN || shareOf(after) <= maxErrorRatio) return 'no-worse';
 

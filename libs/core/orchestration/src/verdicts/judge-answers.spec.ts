@@ -17,12 +17,16 @@ const BROKEN = (task) => Number(isNew(task));
 class Site extends ServiceWorld {
   samples = [];
   paths = new Map();
+  workedAtMs = new Map();
+  failureStatus = 500;
+  nextPath = () => this.random.pick(PATHS);
+  hammeredPath = () => '/broken';
   failing = () => 0;
   /** Requests a second for a path that always fails. */
   hammering = () => 0;
   answers = {
     answersOf: () => this.samples,
-    failedPathsOf: (_, version) => [...(this.paths.get(version) ?? [])].map(([path, count]) => ({ path, count })),
+    failedPathsOf: (_, version) => [...(this.paths.get(version)?.values() ?? [])],
   };
 
   constructor({ seed = 1, replicas = 1, rate = 10, noise = 0, featureLevel = LEVEL_OF_TRAFFIC, ...update } = {}) {
@@ -67,13 +71,21 @@ class Site extends ServiceWorld {
       const { id: taskId, specVersion } = task;
       const [visits, hits] = [some(this.rate), some(this.hammering(task))];
       const chance = this.noise + this.failing(task, this.now - task.status.runningSinceMs);
-      const failed = Array(hits).fill('/broken');
-      for (let at = 0; at < visits; at += 1) if (this.random.chance(chance)) failed.push(this.random.pick(PATHS));
-      const paths = this.paths.get(specVersion) ?? new Map();
-      for (const path of failed) paths.set(path, (paths.get(path) ?? 0) + 1);
-      this.paths.set(specVersion, paths);
+      const failed = Array.from({ length: hits }, this.hammeredPath);
+      for (const path of Array.from({ length: visits }, this.nextPath)) {
+        if (this.random.chance(chance)) failed.push(path);
+        else this.workedAtMs.set(path, this.now);
+      }
+      for (const path of failed) this.fail(specVersion, path);
       this.samples.push({ atMs: this.now, taskId, specVersion, count: visits + hits, failedCount: failed.length });
     }
+  }
+
+  fail(specVersion, path) {
+    const paths = this.paths.get(specVersion) ?? new Map();
+    const [count, workedAtMs] = [(paths.get(path)?.count ?? 0) + 1, this.workedAtMs.get(path) ?? 0];
+    paths.set(path, { method: 'GET', path, status: this.failureStatus, count, lastAtMs: this.now, workedAtMs });
+    this.paths.set(specVersion, paths);
   }
 
   pass(seconds) {
@@ -150,16 +162,32 @@ describe('a release that answers 5xx', () => {
     }
   });
 
+  // This seed has no chance surge of requests, which would excuse the failures.
   it('fails at a smaller share only with a stricter ratio', () => {
     const outcome = (maxErrorRatio) =>
-      Object.assign(new Site({ rate: 50, maxErrorRatio }), { failing: (task) => BROKEN(task) / 4 }).release();
+      Object.assign(new Site({ seed: 2, rate: 50, maxErrorRatio }), { failing: (task) => BROKEN(task) / 4 }).release();
     expect([outcome(undefined), outcome(0.05)]).toEqual(['completed', 'rollback-started']);
   });
 
-  it("fails although the site's only path has failed before", () => {
-    const site = broken();
-    site.answers.failedPathsOf = () => [{ path: '/', count: 2 }];
+  it.each([10, 100])("fails although the site's only path has failed before, at %d requests a second", (rate) => {
+    const site = Object.assign(broken(), { nextPath: () => '/' });
+    site.fail(1, '/');
+    expect(site.release({ onStart: () => Object.assign(site, { rate }) })).toBe('rollback-started');
+  });
+
+  it('fails on paths that are each requested once', () => {
+    const site = Object.assign(broken(), { nextPath: () => `/orders/${site.random.nextFloat()}` });
     expect(site.release()).toBe('rollback-started');
+  });
+
+  it('fails for 502s only if a health check has passed, or the tasks have had two minutes to start', () => {
+    const outcome = (options, health) => {
+      const change = (spec) => withTask({ container: { ...spec.task.container, image: 'web:2', health } })(spec);
+      return Object.assign(broken(options), { failureStatus: 502 }).release({ change });
+    };
+    expect(outcome({ monitorMs: 100_000 })).toBe('completed');
+    expect(outcome({ monitorMs: 130_000 })).toBe('rollback-started');
+    expect(outcome({}, { test: ['CMD', 'true'] })).toBe('rollback-started');
   });
 
   it('fails although a node was lost just before, if the old version has answered well since', () => {
@@ -187,7 +215,8 @@ describe('a release that answers 5xx', () => {
 
   it('fails on a path that has failed before, shortly after another bad release', () => {
     const site = broken();
-    site.answers.failedPathsOf = () => [{ path: '/', count: 2 }];
+    site.nextPath = () => '/';
+    site.fail(1, '/');
     for (const sample of site.samples.slice(-30, -10))
       Object.assign(sample, { specVersion: 0, failedCount: sample.count });
     expect(site.release()).toBe('rollback-started');
@@ -275,10 +304,22 @@ describe('errors fail no update', () => {
     expect(site.release()).toBe('completed');
   });
 
-  it('if the only client turns to a path that was broken before', () => {
+  it.each([
+    ['a broken path that nobody has requested', 10, () => {}],
+    ['a path that worked long ago', 10, (site) => site.workedAtMs.set('/broken', site.now - 400_000)],
+    [
+      'a path that broke under the old version',
+      10,
+      (site) => {
+        site.workedAtMs.set('/broken', site.now - 20_000);
+        site.fail(1, '/broken');
+      },
+    ],
+    ['crawling broken paths', 50, (site) => Object.assign(site, { hammeredPath: () => `/${site.random.nextFloat()}` })],
+  ])('if the only client turns to %s', (_, rate, prepare) => {
     const site = new Site();
-    site.paths.get(1).set('/broken', 1);
-    expect(site.release({ onStart: () => Object.assign(site, { rate: 0, hammering: () => 50 }) })).toBe('completed');
+    prepare(site);
+    expect(site.release({ onStart: () => Object.assign(site, { rate: 0, hammering: () => rate }) })).toBe('completed');
   });
 });
 
@@ -321,6 +362,11 @@ describe('under noisy traffic', { timeout: 1_800_000 }, () => {
         Number(isNew(task) && !(site.now - site.running(site.db)[0]?.status.runningSinceMs > 9_000));
     },
     surge: (site) => Object.assign(site, { rate: site.rate * 3, noise: 0.3 }),
+    'visitors give way to a hammer': (site) => {
+      const { rate } = site;
+      site.hammering = (task) => rate * BROKEN(task);
+      site.failing = (task) => (isNew(task) ? (site.rate = 0) : 0);
+    },
     lull: (site) => Object.assign(site, { rate: site.rate / 5, noise: 0.2 }),
   };
 

@@ -16,18 +16,13 @@ import { isUp } from '../task-condition.ts';
 import { changedAtMs, latest } from './census.ts';
 import { type AnswerEvidence, type AnswerSample, compareAnswers, provenSinceMs, sumOf } from './compare-answers.ts';
 import { disturbedUntilMs, WARM_UP_MS } from './disturbances.ts';
+import { computeFailureShares, type FailedPath } from './failure-shares.ts';
 
 /** What the proxies have reported to the leader. */
 export interface AnswerSource {
   /** Those of the last minutes, in any order. */
   answersOf(serviceId: string): readonly AnswerSample[];
-  /** Of a flood of failures only some are counted, and stand for the rest. */
-  failedPathsOf(serviceId: string, specVersion: number): readonly PathCount[];
-}
-
-interface PathCount {
-  readonly path: string;
-  readonly count: number;
+  failedPathsOf(serviceId: string, specVersion: number): readonly FailedPath[];
 }
 
 /** `suspect`: the update must not end yet. `reason` follows "update paused", and never has a path. */
@@ -37,6 +32,7 @@ export type AnswerVerdict =
 
 /** How long errors must last after the warm-up. */
 const LASTING_MS = 5_000;
+const UNCHECKED_START_MS = 120_000;
 const PRESENT_MS = 3_000;
 /** How long after the warm-up a suspect update waits for enough answers, and how long with all disturbances. */
 const HOLD_MS = 15_000;
@@ -63,8 +59,9 @@ export function judgeAnswers(
 ): AnswerVerdict | undefined {
   const oldVersions = isJudged(view, service) ? oldVersionsOf(service) : [];
   if (oldVersions.length === 0) return undefined;
+  const paths = source.failedPathsOf(service.id, service.specVersion);
   // This runs at every step of an update, and a large service has many samples.
-  if (source.failedPathsOf(service.id, service.specVersion).length === 0) return PASSING;
+  if (paths.length === 0) return PASSING;
   const samples = source.answersOf(service.id).toSorted((a, b) => a.atMs - b.atMs);
   const old = samples.filter(({ specVersion, count }) => count > 0 && oldVersions.includes(specVersion));
   const lastOldMs = old.at(-1)?.atMs ?? -Infinity;
@@ -77,9 +74,11 @@ export function judgeAnswers(
   const [first] = tasks.toSorted((a, b) => a.meta.createdAtMs - b.meta.createdAtMs);
   if (first === undefined || haveVisitorsLeft(old, replacedAtMs(view, first))) return PASSING;
   const rates = answersPerMs(samples, lastOldMs);
-  const paths = failedPathsOf(service, source, samples);
-  const known = new Set(oldVersions.flatMap((one) => source.failedPathsOf(service.id, one)).map(({ path }) => path));
-  const knownFailureCounts = paths.filter(({ path }) => known.has(path)).map(({ count }) => count);
+  const failureShares = computeFailureShares(paths, {
+    oldFailures: oldVersions.flatMap((one) => source.failedPathsOf(service.id, one)),
+    oldSinceMs: (old[0]?.atMs ?? 0) - 2 * REPORT_MS,
+    mayBeStarting: tasks.some((task) => mayBeStarting(task, nowMs)),
+  });
   const maxErrorRatio = service.spec.update?.maxErrorRatio ?? DEFAULT_MAX_ERROR_RATIO;
   const earliestMs = Math.max(attemptStartedAtMs(service.updateStatus), samples[0]?.atMs ?? 0);
   const evidenceFrom = (startOf: (task: Task) => number): AnswerEvidence => {
@@ -89,7 +88,7 @@ export function judgeAnswers(
     const servedMs = [...starts.values()].reduce((sum, startMs) => sum + Math.max(0, endMs - startMs), 0);
     const sharedMs = servedMs / Math.max(1, running.length);
     const counts = { expectedCount: rates.good * sharedMs, usualCount: rates.all * sharedMs };
-    return { old, fresh, ...counts, knownFailureCounts, maxErrorRatio };
+    return { old, fresh, ...counts, failureShares, maxErrorRatio };
   };
 
   const whole = evidenceFrom(servingSinceMs);
@@ -101,7 +100,7 @@ export function judgeAnswers(
   // Good answers that have just come back end a long warm-up, even if one client's failures outnumber them.
   const present = {
     ...evidenceFrom((task) => Math.max(servingSinceMs(task), nowMs - PRESENT_MS)),
-    knownFailureCounts: [],
+    failureShares: { regressed: 1 },
   };
   const isWorse = compareAnswers(counted) === 'worse' && compareAnswers(present) !== 'no-worse';
   if (isWorse && haveLasted(view, counted)) return toFailed(counted, paths);
@@ -134,16 +133,10 @@ function oldVersionsOf(service: Service): readonly number[] {
     .map(({ specVersion }) => specVersion);
 }
 
-/** The current version's, most frequent first, with counts that add up to its failures in `samples`. */
-function failedPathsOf(
-  { id, specVersion }: Service,
-  source: AnswerSource,
-  samples: readonly AnswerSample[],
-): readonly PathCount[] {
-  const paths = source.failedPathsOf(id, specVersion).toSorted((a, b) => b.count - a.count);
-  const { failedCount } = sumOf(samples.filter((one) => one.specVersion === specVersion));
-  const namedCount = paths.reduce((sum, { count }) => sum + count, 0);
-  return paths.map(({ path, count }) => ({ path, count: (count * failedCount) / namedCount }));
+/** Without a health check, an open port is all that is known of a task, and a server may open it before it is ready. */
+function mayBeStarting(task: Task, nowMs: number): boolean {
+  const [test = 'NONE'] = task.spec.container.health?.test ?? [];
+  return test === 'NONE' && nowMs - servingSinceMs(task) < UNCHECKED_START_MS;
 }
 
 function answersPerMs(samples: readonly AnswerSample[], untilMs: number): Record<'all' | 'good', number> {
@@ -181,17 +174,30 @@ function haveVisitorsLeft(old: readonly AnswerSample[], untilMs: number): boolea
  */
 function haveLasted(view: StoreView, { fresh, maxErrorRatio }: AnswerEvidence): boolean {
   const lastingMs = Math.max(LASTING_MS, view.cluster()?.spec.nodeDownGraceMs ?? 0);
-  const firstFailures = new Map<string, number>();
-  for (const { taskId, atMs, failedCount } of fresh.toReversed()) if (failedCount > 0) firstFailures.set(taskId, atMs);
-  const late = sumOf(fresh.filter(({ taskId, atMs }) => atMs - (firstFailures.get(taskId) ?? atMs) >= lastingMs));
+  const late = sumOf(
+    [...Map.groupBy(fresh, ({ taskId }) => taskId).values()].flatMap((samples) => {
+      const sinceMs = failingSinceMs(samples, maxErrorRatio);
+      return samples.filter(({ atMs }) => atMs - sinceMs >= lastingMs);
+    }),
+  );
   return late.failedCount > maxErrorRatio * late.count;
 }
 
-function toFailed({ old, fresh }: AnswerEvidence, paths: readonly PathCount[]): AnswerVerdict {
+/** When a task's present run of errors began. A stray failure that good answers have outweighed is no part of it. */
+function failingSinceMs(samples: readonly AnswerSample[], maxErrorRatio: number): number {
+  let [sinceMs, excessCount] = [Infinity, 0];
+  for (const { atMs, count, failedCount } of samples) {
+    excessCount = Math.max(0, excessCount + failedCount - maxErrorRatio * count);
+    sinceMs = excessCount === 0 ? Infinity : Math.min(sinceMs, atMs);
+  }
+  return sinceMs;
+}
+
+function toFailed({ old, fresh }: AnswerEvidence, paths: readonly FailedPath[]): AnswerVerdict {
   const [before, after] = [sumOf(old), sumOf(fresh)];
   const reason =
     `due to 5xx answers to ${after.failedCount} of ${after.count} requests, ` +
     `against ${before.failedCount} of ${before.count} for the previous version`;
-  const shown = paths.slice(0, PATHS_MAX).map(({ path }) => path.slice(0, PATH_LENGTH_MAX));
-  return { kind: 'failed', reason, paths: shown };
+  const shown = paths.toSorted((a, b) => b.count - a.count).map(({ path }) => path.slice(0, PATH_LENGTH_MAX));
+  return { kind: 'failed', reason, paths: [...new Set(shown)].slice(0, PATHS_MAX) };
 }

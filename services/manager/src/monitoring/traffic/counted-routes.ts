@@ -1,5 +1,5 @@
 import type { Route, Service } from '@skep/contracts';
-import { routeNameOf, routesOf, STACK_LABEL } from '@skep/objects';
+import { routeNameOf, routesOf, stackOfSpec } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 
 /** What figures are kept by. A route that moves to another service starts afresh. */
@@ -21,7 +21,7 @@ export function listCountedRoutes(view: StoreView): CountedRoute[] {
       route: routeNameOf(route),
       serviceId: service?.id ?? '',
       serviceName: service?.spec.annotations.name ?? '',
-      stack: service?.spec.annotations.labels[STACK_LABEL] ?? '',
+      stack: (service && stackOfSpec(service.spec)) ?? '',
     })),
   );
 }

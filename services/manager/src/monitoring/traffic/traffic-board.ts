@@ -1,6 +1,7 @@
 import { isProxyNode } from '@skep/assignments';
 import type { FailureSample, Node, Task, TrafficReport, TrafficSample } from '@skep/contracts';
 import { PROXY_SILENCE_MS, TIME_BUCKETS_MS } from '@skep/objects';
+import type { FailedPath } from '@skep/orchestration';
 import type { Clock } from '@skep/ports';
 import type { ReplicatedStore } from '../../state/replicated-store.ts';
 import { type CountedRoute, findRouteKey, listCountedRoutes, type RouteKey } from './counted-routes.ts';
@@ -47,14 +48,6 @@ export interface TaskAnswers {
   readonly failedCount: number;
 }
 
-export interface FailedPath {
-  readonly path: string;
-  /** Proxies report only some of a flood of failures. */
-  readonly count: number;
-  readonly firstAtMs: number;
-  readonly lastAtMs: number;
-}
-
 export interface Failure extends FailureSample {
   readonly atMs: number;
   readonly task: Task | undefined;
@@ -79,8 +72,8 @@ export class TrafficBoard {
   private taskCount = 0;
   private readonly failures = new RecentGroups<Failure>(FAILURE_LIMITS);
   private readonly paths = new RecentGroups<FailedPath>(PATH_LIMITS);
-  /** When each node last reported. */
-  private readonly heardMs = new Map<string, number>();
+  /** Each node's latest report, and when one last showed that earlier ones were lost. */
+  private readonly heard = new Map<string, { atMs: number; sequence: number; gapAtMs: number }>();
   /** The latest stretch of time in which reports have kept coming. */
   private measured = { fromMs: 0, toMs: Number.NEGATIVE_INFINITY };
 
@@ -97,10 +90,13 @@ export class TrafficBoard {
     const nowMs = this.clock.monotonicMs();
     const fromMs = this.isMeasuring ? this.measured.fromMs : nowMs - Math.min(report.spanMs, PROXY_SILENCE_MS);
     this.untaken.spanMs += nowMs - Math.max(fromMs, this.measured.toMs);
+    const last = this.heard.get(nodeId);
+    const hasGap = this.isMeasuring && last !== undefined && report.sequence !== last.sequence + 1;
     // This node was missing while others reported.
-    this.untaken.isPartial ||= this.isMeasuring && this.isSilent(nodeId);
+    this.untaken.isPartial ||= hasGap || (this.isMeasuring && this.isSilent(nodeId));
     this.measured = { fromMs, toMs: nowMs };
-    this.heardMs.set(nodeId, nowMs);
+    const gapAtMs = hasGap ? nowMs : (last?.gapAtMs ?? -Infinity);
+    this.heard.set(nodeId, { atMs: nowMs, sequence: report.sequence, gapAtMs });
     for (const sample of report.samples) {
       const key = findRouteKey(view, sample.serviceName, sample.route);
       if (key === undefined) continue;
@@ -115,12 +111,14 @@ export class TrafficBoard {
     return this.clock.monotonicMs() - this.measured.toMs <= PROXY_SILENCE_MS;
   }
 
-  /** The proxy nodes whose requests are missing from the figures. A manager without a worker runs no proxy. */
-  silentNodes(): Node[] {
+  /** The proxy nodes that are silent, or lost reports in the window. A manager without a worker runs no proxy. */
+  missingNodes(windowMs: number): Node[] {
     const { view } = this.store;
+    const sinceMs = this.clock.monotonicMs() - windowMs;
+    const hasGap = (id: string): boolean => (this.heard.get(id)?.gapAtMs ?? -Infinity) > sinceMs;
     return view
       .list('node')
-      .filter(({ id, status }) => status.address !== '' && this.isSilent(id))
+      .filter(({ id, status }) => status.address !== '' && (this.isSilent(id) || hasGap(id)))
       .filter((node) => isProxyNode(view.cluster()?.proxy, node));
   }
 
@@ -145,7 +143,7 @@ export class TrafficBoard {
       ...route,
       ...toRouteCounts(this.routes.get(textOf(route))?.untaken.splice(0)),
     }));
-    return { routes, spanMs: Math.round(spanMs), isPartial: isPartial || this.silentNodes().length > 0 };
+    return { routes, spanMs: Math.round(spanMs), isPartial: isPartial || this.missingNodes(0).length > 0 };
   }
 
   /** The last 5 minutes of a service's tasks, including those that are gone. */
@@ -177,7 +175,7 @@ export class TrafficBoard {
     const nowMs = this.clock.monotonicMs();
     const existing = new Set(listCountedRoutes(this.store.view).map(textOf));
     for (const key of this.routes.keys()) if (!existing.has(key)) this.routes.delete(key);
-    for (const id of this.heardMs.keys()) if (this.isSilent(id)) this.heardMs.delete(id);
+    for (const id of this.heard.keys()) if (this.store.view.get('node', id) === undefined) this.heard.delete(id);
     this.taskCount = 0;
     for (const [serviceId, records] of this.tasks) {
       for (const [id, { lastMs }] of records) if (nowMs - lastMs > TASK_STEPS.keptMs) records.delete(id);
@@ -190,7 +188,7 @@ export class TrafficBoard {
   }
 
   private isSilent(nodeId: string): boolean {
-    return this.clock.monotonicMs() - (this.heardMs.get(nodeId) ?? -Infinity) > PROXY_SILENCE_MS;
+    return this.clock.monotonicMs() - (this.heard.get(nodeId)?.atMs ?? -Infinity) > PROXY_SILENCE_MS;
   }
 
   private noteRoute(key: RouteKey, sample: TrafficSample, nowMs: number): void {
@@ -220,16 +218,19 @@ export class TrafficBoard {
     return record.task;
   }
 
-  private noteFailure(key: RouteKey, task: Task | undefined, { method, path, status, count }: FailureSample): void {
+  private noteFailure(key: RouteKey, task: Task | undefined, failure: FailureSample): void {
+    const { method, path, status, count, workedAgoMs } = failure;
     const atMs = this.clock.wallTimeMs();
     const sum = (before?: { count: number }): number => Math.min(count + (before?.count ?? 0), Number.MAX_SAFE_INTEGER);
     const kind = [method, path, status, task?.id].join(' ');
     this.failures.update(textOf(key), kind, (before) => ({ method, path, status, task, atMs, count: sum(before) }));
     if (task === undefined) return;
-    this.paths.update(`${task.serviceId} ${task.specVersion}`, path, (before) => ({
+    this.paths.update(`${task.serviceId} ${task.specVersion}`, `${method} ${path} ${status}`, (before) => ({
+      method,
       path,
+      status,
       count: sum(before),
-      firstAtMs: before?.firstAtMs ?? atMs,
+      workedAtMs: Math.max(before?.workedAtMs ?? 0, workedAgoMs === undefined ? 0 : atMs - workedAgoMs),
       lastAtMs: atMs,
     }));
   }

@@ -31,10 +31,15 @@ function aWorld() {
   }
   const traffic = new TrafficBoard({ store, clock });
   const monitor = new TrafficMonitor({ store, clock, traffic });
+  const sequences = { na: 0, nb: 0, nc: 0 };
   const report = (node, ...samples) => {
     const source = { route: 'shop.test', serviceName: 'shop', taskId: anId('tshop') };
     const counts = { requestCount: 1, clientErrorCount: 0, serverErrorCount: 0, timeCounts: [], failures: [] };
-    traffic.note(anId(node), { spanMs: 1_000, samples: samples.map((one) => ({ ...source, ...counts, ...one })) });
+    traffic.note(anId(node), {
+      spanMs: 1_000,
+      sequence: (sequences[node] += 1),
+      samples: samples.map((one) => ({ ...source, ...counts, ...one })),
+    });
   };
   const frame = async () => {
     const stop = new AbortController();
@@ -45,7 +50,7 @@ function aWorld() {
   };
   const paths = (principal, request) =>
     monitor.listFailures({ services: [], ...request }, principal).requests.map(({ path }) => path);
-  return { clock, store, traffic, monitor, report, frame, paths };
+  return { clock, store, traffic, monitor, report, frame, paths, sequences };
 }
 
 it('warns of a success while the current version mostly answers 5xx', async () => {
@@ -98,6 +103,21 @@ describe('the figures of a route', () => {
     expect(await isPartialAfter(one, one, one)).toBe(true);
     expect(await isPartialAfter(one, one, both)).toBe(true);
     expect(await isPartialAfter(both, one, both)).toBe(false);
+  });
+
+  it('name a node for a minute after one of its reports was lost', async () => {
+    const { clock, traffic, report, frame, sequences } = aWorld();
+    const pass = async (seconds) => {
+      for (let second = 0; second < seconds; second += 1) {
+        for (const node of ['na', 'nb']) report(node);
+        await clock.advance(1_000);
+      }
+      return [traffic.takeIncrements().isPartial, ...(await frame()).warnings];
+    };
+    await pass(1);
+    sequences.nb += 1;
+    expect(await pass(55)).toEqual([true, expect.stringContaining('at nb are missing')]);
+    expect(await pass(10)).toEqual([false]);
   });
 
   it('count the measured time once for all nodes, and leave out a silence', async () => {
@@ -171,6 +191,13 @@ describe('failed requests', () => {
     expect(paths(viewerOf('shop')).sort()).toEqual(['/often', '/rare']);
     expect(traffic.failedPathsOf(SHOP, 3).map(({ count }) => count)).toEqual([1, 300]);
     expect(traffic.failuresOf({ route: OF_BANK.route, serviceId: anId('bank') })).toHaveLength(100);
+  });
+
+  it('keep the latest time at which any proxy saw their method and path work', () => {
+    const { clock, traffic, report } = aWorld();
+    report('na', failing('/', { workedAgoMs: 3_000 }));
+    report('nb', failing('/'), failing('/', { method: 'POST' }));
+    expect(traffic.failedPathsOf(SHOP, 3).map((one) => one.workedAtMs)).toEqual([clock.wallTimeMs() - 3_000, 0]);
   });
 
   it('share their total limit', () => {

@@ -125,11 +125,11 @@ export class TrafficMonitor implements Runnable {
     if (this.parts.store.view.cluster()?.proxy?.enabled !== true) {
       return ['The proxy is disabled, so no route is served. Run "swarmctl proxy enable".'];
     }
-    const names = this.parts.traffic.silentNodes().map(hostnameOf);
+    const names = this.parts.traffic.missingNodes(WINDOW_MS).map(hostnameOf);
     if (names.length === 0) return [];
     return [
-      `Requests that arrive at ${nameSome(names, NODES_NAMED_MAX)} are unknown and left out: ` +
-        'the proxy or the leader has just started, or the worker is unreachable or needs an upgrade.',
+      `Requests that arrive at ${nameSome(names, NODES_NAMED_MAX)} are missing, wholly or in part: ` +
+        'the proxy or the leader has just started, or the worker has been unreachable or needs an upgrade.',
     ];
   }
 }
