@@ -37,6 +37,7 @@ done
 
 library=$root/usr/lib/skep
 units=$root/usr/lib/systemd/system
+needrestart=$root/etc/needrestart/conf.d/skep.conf
 programs='swarmctl skep-inspect skep-manager skep-worker'
 
 if [ "$start" = yes ] && { [ -n "$root" ] || [ "$uninstall" = yes ]; }; then
@@ -62,7 +63,7 @@ if [ "$uninstall" = yes ]; then
     "$deploy/stop-proxy.sh" || true
   fi
   rm -rf "$library"
-  rm -f "$units/skep-manager.service" "$units/skep-worker.service"
+  rm -f "$units/skep-manager.service" "$units/skep-worker.service" "$needrestart"
   for program in $programs; do rm -f "$root/usr/bin/$program"; done
   tell_systemd
   echo "Skep was removed. Its state is still in $root/var/lib/skep."
@@ -90,6 +91,7 @@ if [ -e "$library" ]; then mv "$library" "$library.old"; fi
 mv "$library.new" "$library"
 rm -rf "$library.old"
 install -m 644 "$deploy/systemd/skep-manager.service" "$deploy/systemd/skep-worker.service" "$units/"
+[ -e "$needrestart" ] || install -D -m 644 "$deploy/needrestart.conf" "$needrestart"
 for program in $programs; do ln -sfn "../lib/skep/bin/$program" "$root/usr/bin/$program"; done
 tell_systemd
 
@@ -101,4 +103,6 @@ elif [ "$mode" = upgrade ]; then
 else
   echo 'To start it, run "systemctl enable --now skep-worker".'
 fi
-if [ "$mode" = install ]; then echo 'Next, run "swarmctl init" to create a cluster, or "swarmctl join" to join one.'; fi
+if [ ! -e "$root/var/lib/skep/node.json" ] && [ ! -e "$root/var/lib/skep/raft/log" ]; then
+  echo 'Next, run "swarmctl init" to create a cluster, or "swarmctl join" to join one.'
+fi

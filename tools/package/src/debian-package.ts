@@ -8,6 +8,7 @@ import { run } from './programs.ts';
 import { filesBelow, normalizeModes, stageRelease } from './staging.ts';
 
 const SOURCES = path.join(DEPLOY, 'debian');
+const NEEDRESTART_SETTINGS = '/etc/needrestart/conf.d/skep.conf';
 const MAINTAINER_SCRIPTS = ['preinst', 'postinst', 'prerm', 'postrm'];
 
 /** In Debian's order of versions a tilde marks a pre-release. */
@@ -24,6 +25,7 @@ export function buildDebianPackage(file: string, stage: string, architecture: Ar
   for (const script of ['start-units.sh', 'stop-proxy.sh'])
     cpSync(path.join(DEPLOY, script), path.join(library, script));
   cpSync(path.join(DEPLOY, 'systemd'), path.join(stage, 'usr/lib/systemd/system'), { recursive: true });
+  cpSync(path.join(DEPLOY, 'needrestart.conf'), path.join(stage, NEEDRESTART_SETTINGS));
   cpSync(path.join(SOURCES, 'copyright'), path.join(stage, 'usr/share/doc/skep/copyright'));
   for (const folder of ['usr/bin', 'etc/skep']) mkdirSync(path.join(stage, folder), { recursive: true });
   for (const name of Object.keys(MANIFEST.bin))
@@ -49,6 +51,7 @@ function addControlFiles(stage: string, architecture: Architecture): void {
   const folder = path.join(stage, 'DEBIAN');
   mkdirSync(folder);
   writeFileSync(path.join(folder, 'control'), control);
+  writeFileSync(path.join(folder, 'conffiles'), `${NEEDRESTART_SETTINGS}\n`);
   writeFileSync(path.join(folder, 'md5sums'), files.map((file) => `${md5(file)}  ${file}\n`).join(''));
   for (const script of MAINTAINER_SCRIPTS) cpSync(path.join(SOURCES, script), path.join(folder, script));
 }

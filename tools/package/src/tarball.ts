@@ -14,7 +14,7 @@ export function buildTarball(file: string, stage: string, node: string): void {
   const name = path.basename(file, '.tar.gz');
   const folder = path.join(stage, name);
   stageRelease(path.join(folder, 'release'), node);
-  for (const part of ['install.sh', 'start-units.sh', 'stop-proxy.sh', 'systemd']) {
+  for (const part of ['install.sh', 'needrestart.conf', 'start-units.sh', 'stop-proxy.sh', 'systemd']) {
     cpSync(path.join(DEPLOY, part), path.join(folder, part), { recursive: true });
   }
   cpSync(path.join(ROOT, 'docs', 'guides', 'install.md'), path.join(folder, 'INSTALL.md'));

@@ -141,6 +141,7 @@ describe("two machines with Debian's newest suite and the .deb", await needsPack
     joinCommand = /swarmctl join --token .*/.exec(stdout)?.[0] ?? '';
     expect(joinCommand).toMatch(/ 10\.77\.0\.1:2377$/);
     await untilNodes(LEADER);
+    expect(await one.run('cat /etc/needrestart/conf.d/skep.conf')).toContain('skep-manager');
   });
 
   it('add a worker with "apt install" and the printed command', async () => {
