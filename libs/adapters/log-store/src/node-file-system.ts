@@ -22,8 +22,28 @@ const LOCK_CONFLICT_STATUS = 75;
 /** From macOS's <sys/fcntl.h>. Node.js passes it on to open(2), but has no name for it. */
 const DARWIN_O_EXLOCK = 0x20;
 
+/** Told of a failed write. Resolves with true if it has freed space, so that the write is worth repeating. */
+type MakeRoom = (error: unknown) => Promise<boolean>;
+
+/** Never for a sync: after a failed one, the kernel may have dropped the data and still report success. */
+async function withRoom<T>(makeRoom: MakeRoom, write: () => Promise<T>): Promise<T> {
+  for (;;) {
+    try {
+      return await write();
+    } catch (error) {
+      if (!(await makeRoom(error))) throw error;
+    }
+  }
+}
+
 /** The machine's files. */
 export class NodeFileSystem implements FileSystem {
+  private readonly makeRoom: MakeRoom;
+
+  constructor(makeRoom: MakeRoom = () => Promise.resolve(false)) {
+    this.makeRoom = makeRoom;
+  }
+
   async makeDirectory(path: string): Promise<void> {
     const firstMade = await mkdir(path, { recursive: true, mode: DIRECTORY_MODE });
     if (firstMade === undefined) return;
@@ -37,15 +57,16 @@ export class NodeFileSystem implements FileSystem {
   }
 
   async create(path: string): Promise<OpenFile> {
-    return new NodeFile(await open(path, constants.O_RDWR | constants.O_CREAT | constants.O_EXCL, FILE_MODE));
+    const flags = constants.O_RDWR | constants.O_CREAT | constants.O_EXCL;
+    return new NodeFile(await withRoom(this.makeRoom, () => open(path, flags, FILE_MODE)), this.makeRoom);
   }
 
   async openForRead(path: string): Promise<OpenFile> {
-    return new NodeFile(await open(path, constants.O_RDONLY));
+    return new NodeFile(await open(path, constants.O_RDONLY), this.makeRoom);
   }
 
   async openForWrite(path: string): Promise<OpenFile> {
-    return new NodeFile(await open(path, constants.O_RDWR));
+    return new NodeFile(await open(path, constants.O_RDWR), this.makeRoom);
   }
 
   rename(from: string, to: string): Promise<void> {
@@ -122,9 +143,11 @@ function cannotLock(cause: NodeJS.ErrnoException): LogStoreError {
 
 class NodeFile implements OpenFile {
   private readonly handle: FileHandle;
+  private readonly makeRoom: MakeRoom;
 
-  constructor(handle: FileHandle) {
+  constructor(handle: FileHandle, makeRoom: MakeRoom) {
     this.handle = handle;
+    this.makeRoom = makeRoom;
   }
 
   async sizeBytes(): Promise<number> {
@@ -142,7 +165,11 @@ class NodeFile implements OpenFile {
     return buffer.subarray(0, filled);
   }
 
-  async write(position: number, data: Uint8Array): Promise<void> {
+  write(position: number, data: Uint8Array): Promise<void> {
+    return withRoom(this.makeRoom, () => this.writeOnce(position, data));
+  }
+
+  private async writeOnce(position: number, data: Uint8Array): Promise<void> {
     let written =
       data.length <= WRITE_AT_ONCE_BYTES_MAX ? writeSync(this.handle.fd, data, 0, data.length, position) : 0;
     while (written < data.length) {

@@ -13,3 +13,4 @@ export { setAddress } from './set-address.ts';
 export { type FormerNode, type NodeState, StateDirectory } from './state-directory.ts';
 export { DiskLock, LOCKED_MESSAGE, type LockChange } from './disk-lock.ts';
 export { formatUnlockKey, UNLOCK_KEY_BYTES } from './unlock-key.ts';
+export { isDiskFull } from './disk-reserve.ts';

@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import { existsSync } from 'node:fs';
 import { chmod, link, mkdir, readdir, rename, rm, statfs } from 'node:fs/promises';
 import path from 'node:path';
 import { messageOf } from '@skep/base';
@@ -13,6 +14,7 @@ import {
 } from './atomic-file.ts';
 import { CertificateFiles, type NodeCertificates } from './certificate-files.ts';
 import { DiskLock } from './disk-lock.ts';
+import { DiskReserve } from './disk-reserve.ts';
 import { isEnvelope } from './key-envelope.ts';
 import { type AddressChoice, computeSuccessor, type InterfaceAddress, withAddress } from './node-address.ts';
 import { isNodeSettings, type NodeSettings } from './node-settings.ts';
@@ -42,7 +44,7 @@ const FORMER_NODE_FILE = 'former-node.json';
  * machine. Only root can read it: directories 0700, secrets 0600. Each file is replaced as a whole; when both processes
  * change node.json in the same instant, the later one wins.
  *
- *   certificates/{root.crt, node.crt, node.key}   node.json   lock.json   raft/   worker/
+ *   certificates/{root.crt, node.crt, node.key}   node.json   lock.json   raft/   reserve/   worker/
  */
 export class StateDirectory {
   readonly path: string;
@@ -53,6 +55,7 @@ export class StateDirectory {
   /** Of the worker: what it knows of its tasks. */
   readonly workerPath: string;
   readonly lock: DiskLock;
+  readonly reserve: DiskReserve;
   private readonly certificateFiles: CertificateFiles;
   private readonly settingsFile: string;
   private readonly joinKeyFile: string;
@@ -66,6 +69,7 @@ export class StateDirectory {
     this.settingsFile = path.join(directory, 'node.json');
     this.joinKeyFile = path.join(directory, 'join.key');
     this.lock = new DiskLock(directory);
+    this.reserve = new DiskReserve(path.join(directory, 'reserve'), () => this.space());
     this.certificateFiles = new CertificateFiles(path.join(directory, 'certificates'), this.lock);
   }
 
@@ -101,6 +105,18 @@ export class StateDirectory {
       'corrupt',
       `${this.path} belongs to node ${settings.nodeId} but contains no certificates. ` +
         'Restore them from a backup, or remove the directory and join again.',
+    );
+  }
+
+  /** For a process that serves no cluster: what to say instead of suggesting a new one. Undefined without state. */
+  describeUnusedState(): string | undefined {
+    if (existsSync(this.settingsFile)) {
+      return 'This machine belongs to a cluster, but does not act as a manager now. Use another manager, or try again.';
+    }
+    if (!existsSync(path.join(this.raftPath, 'log'))) return undefined;
+    return (
+      `${this.raftPath} holds a cluster's state, but ${this.settingsFile} is missing. Restore that file, and restart ` +
+      'skep-manager and skep-worker. Creating or joining a cluster here would delete the state.'
     );
   }
 
@@ -172,6 +188,7 @@ export class StateDirectory {
     // node.json first: without it the rest counts for nothing.
     await rm(this.settingsFile, { force: true });
     await syncDirectory(this.path);
+    await this.reserve.remove();
     await this.lock.remove();
     await rm(this.newRaftPath, { recursive: true, force: true });
     for (const name of ['certificates', 'raft']) {
@@ -230,6 +247,7 @@ export class StateDirectory {
     await mkdir(this.raftPath, { mode: DIRECTORY_MODE });
     await syncDirectory(this.path);
     await rm(removed, { recursive: true, force: true });
+    await this.reserve.remove();
     const nodeKey = await readIfPresent(this.certificateFiles.keyFile);
     if (!isEnvelope(Buffer.from(nodeKey ?? ''))) await this.lock.remove();
   }

@@ -1,4 +1,6 @@
 import { type NodeCredentials, RpcChannel } from '@skep/adapter-grpc';
+import { NodeFileSystem } from '@skep/adapter-log-store';
+import { isDiskFull } from '@skep/adapter-state-dir';
 import { RunnableGroup, until } from '@skep/adapter-system';
 import { mustExist } from '@skep/base';
 import type { CaMethods, RaftMembershipMethods } from '@skep/contracts';
@@ -81,6 +83,11 @@ export class ClusterRuntime implements Runnable {
     const store = await open({
       stateDirectory: stateDirectory.path,
       lock: stateDirectory.lock,
+      fileSystem: new NodeFileSystem(async (error) => {
+        const isReleased = isDiskFull(error) && (await stateDirectory.reserve.release());
+        if (isReleased) logger.warn('disk-reserve-used');
+        return isReleased;
+      }),
       self: { nodeId: state.settings.nodeId, address: state.settings.advertiseAddress },
       createTransport: (events: RaftTransportEvents, directory: MemberDirectory) => {
         transport = new GrpcRaftTransport({ events, directory, credentials, logger });
@@ -128,6 +135,10 @@ export class ClusterRuntime implements Runnable {
     });
     const autolock = new LockFollower({ store: this.store, lock: this.options.stateDirectory.lock, clock, logger });
     const redis = new RedisFollower(this.store, wiring.archives);
+    const reserve: Runnable = {
+      name: 'disk-reserve',
+      run: (within) => this.options.stateDirectory.reserve.maintain(this.options, within),
+    };
     try {
       const parts = [
         this.store,
@@ -136,6 +147,7 @@ export class ClusterRuntime implements Runnable {
         wiring.history,
         autolock,
         certificate,
+        reserve,
         ...Object.values(wiring.ports),
       ];
       await new RunnableGroup('cluster', parts, logger).run(signal);

@@ -65,7 +65,8 @@ async function recordState(cluster: RecordedCluster): Promise<void> {
   writeFileSync(`${RECORDED}/expected.json`, `${JSON.stringify(expected, undefined, 2)}\n`);
   for (const node of [manager, worker]) {
     await node.stop();
-    await mustRunCommand(['tar', '-czf', `${RECORDED}/${node.kind}-state.tar.gz`, '-C', node.stateDirectory, '.']);
+    const archive = `${RECORDED}/${node.kind}-state.tar.gz`;
+    await mustRunCommand(['tar', '-czf', archive, '--exclude=./reserve', '-C', node.stateDirectory, '.']);
   }
   if (hasStack) await mustRunCommand(['tar', '-czf', `${RECORDED}/repository.tar.gz`, '-C', REPOSITORY, '.']);
 }
