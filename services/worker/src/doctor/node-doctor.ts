@@ -1,4 +1,5 @@
 import type { NetworkProbeReport, ProbeNetwork } from '@skep/contracts';
+import { findBuildFirewall } from '../health/build-firewall.ts';
 import { BoundedChecks, reportLimitMs } from '../network/doctor/bounded-checks.ts';
 import type { NetworkDoctor } from '../network/doctor/network-doctor.ts';
 import { findOptionalPrograms } from './optional-programs.ts';
@@ -18,16 +19,19 @@ export async function diagnoseNode(
   if (request.systemChecks !== true) return await network.probe(request, signal);
   const heardAtMs = Math.round(clock.wallTimeMs());
   const checks = new BoundedChecks(clock, reportLimitMs(request), signal);
-  const [report, facts, optionalPrograms] = await Promise.all([
+  const [report, facts, optionalPrograms, firewall] = await Promise.all([
     network.probe(request, signal),
     clock.sleep(SYSTEM_CHECKS_DELAY_MS, signal).then(() => readSystemFacts(dependencies, checks)),
     clock.sleep(SYSTEM_CHECKS_DELAY_MS, signal).then(() => findOptionalPrograms(dependencies.commands, checks)),
+    clock
+      .sleep(SYSTEM_CHECKS_DELAY_MS, signal)
+      .then(() => checks.run('the firewall', (within) => findBuildFirewall(dependencies.commands, within))),
   ]);
   return {
     ...report,
     heardAtMs,
     answeredAtMs: Math.round(clock.wallTimeMs()),
-    findings: [...systemFindings(facts), ...report.findings, ...checks.findings],
+    findings: [...systemFindings(facts), ...report.findings, ...(firewall ? [firewall] : []), ...checks.findings],
     system: summariseSystem(facts),
     optionalPrograms,
   };
