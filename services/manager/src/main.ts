@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-import { taskSocketBeside } from '@skep/adapter-grpc';
+import { isServed, taskSocketBeside } from '@skep/adapter-grpc';
 import { startHttpServer } from '@skep/adapter-http';
 import { createMetricsRegistry } from '@skep/adapter-prometheus';
 import { StateDirectory } from '@skep/adapter-state-dir';
@@ -7,7 +7,8 @@ import { countBuffersAsHeap, PinoLogger, SettingsError, SystemClock, SystemRando
 import { X509Signer } from '@skep/adapter-x509';
 import { messageOf } from '@skep/base';
 import { ManagerProcess } from './process/manager-process.ts';
-import { MANAGER_HELP, type ManagerSettings, parseSettings } from './settings.ts';
+import { describeFailure, writeProblem } from './process/problem-file.ts';
+import { MANAGER_HELP, type ManagerSettings, parseSettings, socketOfEnvironment } from './settings.ts';
 import { watchLock } from './monitoring/metrics/locked-gauge.ts';
 import { ManagerMetrics } from './monitoring/metrics/manager-metrics.ts';
 import { watchOwnCertificate } from './monitoring/metrics/own-certificate.ts';
@@ -24,6 +25,7 @@ async function run(settings: ManagerSettings): Promise<void> {
   const clock = new SystemClock();
   const registry = createMetricsRegistry('manager');
   const stateDirectory = await StateDirectory.open(settings.stateDirectory);
+  if (await stateDirectory.reserve.releaseIfFull()) logger.warn('disk-reserve-used');
   const metrics = new ManagerMetrics(registry, clock);
   metrics.followDisk(() => stateDirectory.space());
   const manager = new ManagerProcess({
@@ -80,12 +82,21 @@ async function run(settings: ManagerSettings): Promise<void> {
   }
 }
 
+const args = process.argv.slice(2);
+// The unit passes no arguments. Whoever mistypes one sees the error, and may mean another socket.
+let socketPath = args.length === 0 ? socketOfEnvironment(process.env) : undefined;
 try {
-  const settings = parseSettings(process.argv.slice(2), process.env);
+  const settings = parseSettings(args, process.env);
   if (settings === 'help') process.stdout.write(MANAGER_HELP);
-  else await run(settings);
+  else {
+    socketPath = settings.socketPath;
+    await run(settings);
+    writeProblem(socketPath, '');
+  }
   process.exit(0);
 } catch (error) {
   process.stderr.write(`${messageOf(error)}\n`);
+  // A second process that was started by mistake must not speak for the one that runs.
+  if (socketPath !== undefined && !(await isServed(socketPath))) writeProblem(socketPath, describeFailure(error));
   process.exit(error instanceof SettingsError ? 2 : 1);
 }

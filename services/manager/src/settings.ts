@@ -103,6 +103,11 @@ Options (each can also be set by its environment variable):
   -h, --help               show this help and exit
 `;
 
+/** The socket that the environment names, for a process whose settings cannot be parsed. */
+export function socketOfEnvironment(environment: Readonly<Record<string, string | undefined>>): string {
+  return environment[OPTIONS.socket.variable] ?? OPTIONS.socket.fallback;
+}
+
 /**
  * Settings from arguments, else the environment, else defaults; 'help' when that was asked for. Throws SettingsError.
  */

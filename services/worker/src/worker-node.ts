@@ -14,6 +14,7 @@ import type { Clock, ContainerEngine, EngineDiagnostics, Logger, Random, Runnabl
 import { createNodeAgent, type NodeAgent, type NodeAgentDependencies } from './agent/node-agent.ts';
 import { diagnoseNode } from './doctor/node-doctor.ts';
 import { ContactFile } from './fencing/contact-file.ts';
+import { BUILDS_BLOCKED, findBuildFirewall, watchBuildFirewall } from './health/build-firewall.ts';
 import { tryWriting, watchSpace } from './health/disk-faults.ts';
 import { NodeHealth } from './health/node-health.ts';
 import { ipv6AddressBeside, lookUpIpv4, sourceAddressTowards } from './identity/advertise-address.ts';
@@ -171,7 +172,7 @@ export class WorkerNode implements Runnable {
       () => this.problems.length,
     );
     // Without an address, other nodes pass no connections to this one.
-    const advertiseAddress = address.problem === undefined ? address.advertised : '';
+    const advertiseAddress = address.problem === undefined || address.runsAlone ? address.advertised : '';
     const translatedAddress = address.advertised === address.local ? undefined : address.advertised;
     const place = { nodeAddress: address.local, translatedAddress, nodeId, ranges };
     const descriptionChanged = new WakeSignal(clock);
@@ -263,6 +264,8 @@ export class WorkerNode implements Runnable {
         ...(health.faults.length === 0 ? {} : { faults: { items: health.faults } }),
         ...(paths.silent.length === 0 ? {} : { silentPaths: { items: paths.silent } }),
         ...(await projects.describe()),
+        ...(await new LocalManager(settings.managerSocketPath).describe()),
+        knownManagers: { addresses: managers.all },
         certificateExpiresAtMs: certificate().untilMs,
         rootDigest: renewal.rootDigest,
         ...(reservedRange === undefined ? {} : { reservedRange }),
@@ -337,6 +340,7 @@ export class WorkerNode implements Runnable {
         async (signal) => (await stateSpace(signal)) ?? (await tryWriting(state.path)),
         node.agent.checkEngine,
         watchSpace("the engine's images and containers", (signal) => diagnostics.freeSpace(signal), IMAGE_DISK_REMEDY),
+        watchBuildFirewall((signal) => findBuildFirewall(this.commands, signal), clock),
       ],
       certificate: node.certificate,
       renewalRefusal: () => node.renewal.refusal,
@@ -348,7 +352,8 @@ export class WorkerNode implements Runnable {
     });
     this.findProblems = () => {
       const engineProblem = node.agent.engineProblem();
-      const messages = health.faults.map(({ message }) => message);
+      // A load balancer that asks /healthz must not drop a node that serves.
+      const messages = health.faults.filter(({ kind }) => kind !== BUILDS_BLOCKED).map(({ message }) => message);
       return engineProblem === undefined ? messages : [`The engine is down: ${engineProblem}.`, ...messages];
     };
     return health;

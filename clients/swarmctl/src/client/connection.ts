@@ -10,6 +10,7 @@ import type {
   DashboardMethods,
   DockerApiMethods,
   EnginesMethods,
+  GetLocalStatusResponse,
   ImagesMethods,
   LocalNodeMethods,
   LogsMethods,
@@ -30,6 +31,7 @@ import { CliError, failedWith } from '../cli/cli-error.ts';
 import type { ChosenContext } from '../context/context-store.ts';
 import type { KeptLogins } from '../ssh/kept-logins.ts';
 import type { SshChannel } from './ssh-channel.ts';
+import { adviceWithoutManager } from './absent-manager.ts';
 import { withStaleReads } from './stale-reads.ts';
 
 export const MANAGER_SOCKET = '/run/skep/manager.sock';
@@ -111,11 +113,12 @@ export async function withConnection<T>(
   const refusal = await connectRefusal(socketPath);
   if (refusal === undefined) return withSocket(socketPath, endpoint, use);
   const worker = siblingSocket(address, 'worker');
-  const advice =
+  const status =
     worker !== undefined && (await isListening(worker))
-      ? await withSocket(socketPathOf(worker), { address: worker }, ({ localNode }) => adviceOnWorker(localNode))
+      ? await withSocket(socketPathOf(worker), { address: worker }, ({ localNode }) => localStatus(localNode))
       : undefined;
-  throw new CliError('unreachable', advice ?? `Cannot reach ${address}: ${refusal}`);
+  const advice = refusal === DENIED ? SUDO_HINT : await adviceWithoutManager(socketPath, status);
+  throw new CliError('unreachable', adviceOnWorker(status) ?? `Cannot reach ${address}: ${refusal}. ${advice}`);
 }
 
 function withSsh<T>(
@@ -126,9 +129,12 @@ function withSsh<T>(
   return withChannel(ssh.channel, { ...endpoint, address: ssh.address }, use).finally(() => ssh.close());
 }
 
+function localStatus(localNode: Connection['localNode']): Promise<GetLocalStatusResponse | undefined> {
+  return localNode.getLocalStatus({}, { deadlineMs: ROLE_DEADLINE_MS }).catch(() => undefined);
+}
+
 /** What to do instead when this node is a worker; undefined when it is not, or does not say. */
-async function adviceOnWorker(localNode: Connection['localNode']): Promise<string | undefined> {
-  const status = await localNode.getLocalStatus({}, { deadlineMs: ROLE_DEADLINE_MS }).catch(() => undefined);
+function adviceOnWorker(status: GetLocalStatusResponse | undefined): string | undefined {
   if (status?.role !== 'worker') return undefined;
   const host = status.managerAddress?.replace(/:\d+$/, '') || undefined;
   const where = host === undefined ? 'a manager' : `a manager, such as ${host}`;
@@ -189,7 +195,7 @@ async function withChannel<T>(
     });
   } catch (error) {
     const isRefused = usage.needsManager && NOT_SERVED.some((code) => failedWith(error, code));
-    const advice = isRefused && context === undefined ? await adviceOnWorker(localNode) : undefined;
+    const advice = isRefused && context === undefined ? adviceOnWorker(await localStatus(localNode)) : undefined;
     throw advice === undefined ? error : new CliError('failed', advice, { cause: error });
   } finally {
     channel.close();
@@ -210,8 +216,8 @@ export async function isListening(address: string): Promise<boolean> {
   return (await connectRefusal(socketPathOf(address))) === undefined;
 }
 
-const START_HINT =
-  'Start the manager, create a cluster with "swarmctl init", or select a manager with --host or SKEP_HOST.';
+const DENIED = 'permission denied';
+const SUDO_HINT = 'Only root can use this socket, so run swarmctl with sudo.';
 
 /**
  * Why nobody can be reached at a socket; undefined when somebody listens. Asked beforehand because gRPC would try again
@@ -234,13 +240,13 @@ function connectRefusal(socketPath: string): Promise<string | undefined> {
 function describeRefusal(error: NodeJS.ErrnoException): string {
   switch (error.code ?? '') {
     case 'ENOENT':
-      return `the socket does not exist. ${START_HINT}`;
+      return 'the socket does not exist';
     case 'ECONNREFUSED':
-      return `nothing is listening on the socket. ${START_HINT}`;
+      return 'nothing is listening on the socket';
     case 'EACCES':
     case 'EPERM':
-      return 'permission denied. Only root can use this socket, so run swarmctl with sudo.';
+      return DENIED;
     default:
-      return `${error.message}; ${START_HINT}`;
+      return error.message;
   }
 }

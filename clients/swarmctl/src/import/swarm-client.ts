@@ -65,7 +65,7 @@ export class SwarmClient {
       throw new CliError(
         'failed',
         'No engine of this cluster is an unlocked Swarm manager. ' +
-          'Run "swarmctl init" or "swarmctl join" on every machine of the Swarm.',
+          'Run "swarmctl join" on every machine of the Swarm that is not in this cluster yet.',
       );
     }
     if (managers.some(({ Cluster }) => Cluster?.ID !== manager.Cluster?.ID)) {

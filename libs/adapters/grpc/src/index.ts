@@ -21,6 +21,6 @@ export {
   RECONNECT_BACKOFF_MS_MAX,
 } from './limits.ts';
 export { type RpcListener, RpcServer, type RpcServerOptions } from './server.ts';
-export { prepareSocket, taskSocketBeside } from './unix-socket.ts';
+export { prepareSocket, isServed, taskSocketBeside } from './unix-socket.ts';
 export { userOfCertificate } from './caller.ts';
 export { createRenewalProof, isProofOf } from './renewal-proof.ts';

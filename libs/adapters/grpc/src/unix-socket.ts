@@ -73,7 +73,7 @@ async function lstatIfPresent(file: string) {
 }
 
 /** A stale socket refuses connections: its process is gone. */
-function isServed(socketPath: string): Promise<boolean> {
+export function isServed(socketPath: string): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect(socketPath);
     socket.once('connect', () => {

@@ -7624,6 +7624,22 @@ export const descriptor = {
          "options": {
           "proto3_optional": true
          }
+        },
+        "refusal": {
+         "type": "NodeRefusal",
+         "id": 1500
+        }
+       }
+      },
+      "NodeRefusal": {
+       "fields": {
+        "reason": {
+         "type": "string",
+         "id": 1
+        },
+        "command": {
+         "type": "string",
+         "id": 2
         }
        }
       },
@@ -8011,6 +8027,11 @@ export const descriptor = {
          "oneof": [
           "rebootRequired"
          ]
+        },
+        "_managerProblem": {
+         "oneof": [
+          "managerProblem"
+         ]
         }
        },
        "fields": {
@@ -8193,6 +8214,26 @@ export const descriptor = {
         "encryptionProgress": {
          "type": "EncryptionProgress",
          "id": 900
+        },
+        "managerProblem": {
+         "type": "string",
+         "id": 1501,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "knownManagers": {
+         "type": "KnownManagers",
+         "id": 1502
+        }
+       }
+      },
+      "KnownManagers": {
+       "fields": {
+        "addresses": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 1
         }
        }
       },
@@ -17319,6 +17360,11 @@ export const descriptor = {
          "oneof": [
           "encryptionProblem"
          ]
+        },
+        "_unusedState": {
+         "oneof": [
+          "unusedState"
+         ]
         }
        },
        "fields": {
@@ -17369,6 +17415,13 @@ export const descriptor = {
         "encryptionProblem": {
          "type": "string",
          "id": 900,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "unusedState": {
+         "type": "string",
+         "id": 1500,
          "options": {
           "proto3_optional": true
          }

@@ -166,6 +166,8 @@ export interface GetLocalStatusResponse {
   readonly machineProblems?: string;
   /** With `check_machine`: why the machine cannot use WireGuard. Unset if it can. */
   readonly encryptionProblem?: string;
+  /** Set if `node_id` is empty although the machine holds a cluster's state: what to do instead of creating a cluster. */
+  readonly unusedState?: string;
 }
 
 export type StartManagerRequest = Readonly<Record<never, never>>;

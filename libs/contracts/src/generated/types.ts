@@ -238,6 +238,15 @@ export interface NodeStatus {
   readonly evictionDelayMs?: number;
   /** The node's proxy has not confirmed the current routes for 10 s. Needs feature level 10. */
   readonly proxyBehind?: boolean;
+  /** Why the leader last turned the node away. Unset once it has registered. Needs feature level 11. */
+  readonly refusal?: NodeRefusal;
+}
+
+export interface NodeRefusal {
+  /** The cause and the remedy. */
+  readonly reason: string;
+  /** The command to run next. */
+  readonly command: string;
 }
 
 export interface Platform {
@@ -439,6 +448,15 @@ export interface NodeDescription {
   readonly rebootRequired?: boolean;
   /** Unset if the worker is too old for ClusterEncryption. */
   readonly encryptionProgress?: EncryptionProgress;
+  /** Why the manager process on its machine does not serve, with the remedy. Unset if it has left no reason. */
+  readonly managerProblem?: string;
+  /** Where its worker looks for the managers. Unset if the worker is too old to report it. */
+  readonly knownManagers?: KnownManagers;
+}
+
+export interface KnownManagers {
+  /** host:port. */
+  readonly addresses: readonly string[];
 }
 
 /** How far a node has followed ClusterEncryption. */

@@ -5,6 +5,7 @@ export { messageOf } from './error-message.ts';
 export { evictOldest } from './evict-oldest.ts';
 export { LineSplitter } from './line-splitter.ts';
 export { nameSome } from './name-some.ts';
+export { problemFileBeside } from './problem-file.ts';
 export { SeededRandom } from './seeded-random.ts';
 export { atOnce, inSteps, mapInSteps, pauseAfter, type Steps } from './steps.ts';
 export { compareText } from './text-order.ts';

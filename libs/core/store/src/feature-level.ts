@@ -195,6 +195,9 @@ export const LEVEL_OF_SAFE_IMAGES = 11;
 /** From this level on certificates can be ordered with DNS-01. An older leader would leave their DNS records behind. */
 export const LEVEL_OF_DNS_CHALLENGES = 11;
 
+/** From this level on the leader records why it turns a node away. */
+export const LEVEL_OF_NODE_REFUSALS = 11;
+
 /** From this level on a stack can be in maintenance, which an older leader would not tell the proxies. */
 export const LEVEL_OF_MAINTENANCE = 11;
 

@@ -15,6 +15,11 @@ import type { ClusterRuntimeOptions } from './runtime-options.ts';
 /** What an operator does about a manager that takes no part. */
 const REJOIN_HINT = 'Run "swarmctl cluster rejoin" on this machine to get the log from the other managers.';
 
+interface MembershipOptions extends Omit<ClusterRuntimeOptions, 'state' | 'credentials'> {
+  /** Called whenever `refusal` is set. */
+  readonly onRefusal: (refusal: string) => void;
+}
+
 /** The machine's files, or its cluster, are of a later program than this one. */
 function isTooNew(error: unknown): error is Error {
   if (error instanceof FeatureLevelError || error instanceof SnapshotFormatError) return true;
@@ -28,7 +33,7 @@ function isTooNew(error: unknown): error is Error {
  * it begin. In these cases the process stays, so that the operator is told why and can act.
  */
 export class ClusterMembership {
-  private readonly options: Omit<ClusterRuntimeOptions, 'state' | 'credentials'>;
+  private readonly options: MembershipOptions;
   private readonly stop: AbortSignal;
   private present:
     | {
@@ -42,7 +47,7 @@ export class ClusterMembership {
   private readonly failed = Promise.withResolvers<void>();
   private why = '';
 
-  constructor(options: Omit<ClusterRuntimeOptions, 'state' | 'credentials'>, stop: AbortSignal) {
+  constructor(options: MembershipOptions, stop: AbortSignal) {
     this.options = options;
     this.stop = stop;
     // Looked at by `ended` alone.
@@ -114,7 +119,9 @@ export class ClusterMembership {
       if (signal.aborted && !this.stop.aborted) return;
       const isDamaged = error instanceof LogStoreError && error.code === 'corrupt';
       if (!isDamaged && !isMemberRefusal(error) && !isTooNew(error)) throw error;
-      this.why = isDamaged ? `This manager's Raft log is damaged: ${error.message}. ${REJOIN_HINT}` : error.message;
+      this.setRefusal(
+        isDamaged ? `This manager's Raft log is damaged: ${error.message}. ${REJOIN_HINT}` : error.message,
+      );
       this.options.logger.error('not-taking-part', { error });
     }
   }
@@ -138,7 +145,7 @@ export class ClusterMembership {
   async halt(why: string): Promise<void> {
     this.resuming?.end.abort();
     await this.resuming?.done.catch(() => undefined);
-    this.why = why;
+    this.setRefusal(why);
     const halted = this.present;
     this.present = undefined;
     halted?.end.abort();
@@ -150,8 +157,13 @@ export class ClusterMembership {
     await this.present?.running;
   }
 
+  private setRefusal(why: string): void {
+    this.why = why;
+    this.options.onRefusal(why);
+  }
+
   private start(runtime: ClusterRuntime, state: NodeState): void {
-    this.why = '';
+    this.setRefusal('');
     const end = new AbortController();
     const signal = AbortSignal.any([this.stop, end.signal]);
     const running = runtime.run(signal);

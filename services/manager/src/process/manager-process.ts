@@ -2,7 +2,7 @@ import { RpcServer } from '@skep/adapter-grpc';
 import { LOCKED_MESSAGE, type NodeState, type StateDirectory } from '@skep/adapter-state-dir';
 import { systemAddresses, systemNetworks } from '@skep/adapter-system';
 import type { HealthMethods, LocalNodeMethods, RecoveryMethods } from '@skep/contracts';
-import type { Clock, Logger, Random, RpcHandlers, Signer } from '@skep/ports';
+import { type Clock, type Logger, type Random, RpcError, type RpcHandlers, type Signer } from '@skep/ports';
 import { authoriseWithoutStore } from '../api/operator/access.ts';
 import { withAudit } from '../api/audit/audited-handlers.ts';
 import { OPERATOR_METHODS, type OperatorServices } from '../api/operator/methods.ts';
@@ -21,9 +21,12 @@ import type { ManagerMetrics } from '../monitoring/metrics/manager-metrics.ts';
 import { ClusterMembership } from './cluster-membership.ts';
 import { createHealthHandlers, managerHealth } from './health.ts';
 import { whenInCluster } from './in-cluster.ts';
+import { readProblem, writeProblem } from './problem-file.ts';
 
 /** Calls on the local socket that are under way when the process stops. */
 const STOP_GRACE_MS = 1_000;
+const NO_CLUSTER =
+  'This node is not part of a cluster. Run "swarmctl init" to create one, or "swarmctl join" to join one.';
 
 export interface ManagerProcessOptions {
   readonly socketPath: string;
@@ -71,6 +74,7 @@ export class ManagerProcess {
         ...options,
         dockerApi: () => this.dockerApi,
         dashboard: () => this.dashboard,
+        onRefusal: (refusal) => writeProblem(options.socketPath, refusal),
         onHealthChange: (isServing) => this.setServing?.(isServing),
       },
       this.stop.signal,
@@ -100,13 +104,11 @@ export class ManagerProcess {
       authoriseWithoutStore('LocalNode'),
     );
     const refusal = (): string => membership.refusal;
-    const isStarting = (): boolean => this.isStarting;
     for (const service of Object.keys(OPERATOR_METHODS) as (keyof OperatorServices)[]) {
       const handlers = whenInCluster<unknown>(
         service,
         () => membership.runtime?.wiring.api[service],
-        refusal,
-        isStarting,
+        () => this.notServing(),
       );
       this.local.addService<unknown>(service, handlers, authoriseWithoutStore(service));
     }
@@ -123,6 +125,7 @@ export class ManagerProcess {
       ...options,
       active: () => membership.runtime?.wiring,
       refusal,
+      describeUnusedState: () => options.stateDirectory.describeUnusedState(),
       isLocked: () => membership.isLocked,
       localNode,
       recovery,
@@ -175,6 +178,7 @@ export class ManagerProcess {
       const state = isLocked ? undefined : await stateDirectory.loadIdentity();
       if (state?.settings.role === 'manager') await this.resume(state);
       this.isStarting = false;
+      writeProblem(socketPath, this.membership.refusal);
       await this.ended.promise;
       await this.membership.ended();
     } finally {
@@ -183,6 +187,17 @@ export class ManagerProcess {
       await this.membership.ended().catch(() => undefined);
       await this.local.stop(STOP_GRACE_MS);
     }
+  }
+
+  /** While the manager starts, the error is one that waiting clients retry. */
+  private notServing(): RpcError {
+    const { socketPath, stateDirectory } = this.options;
+    if (this.isStarting) {
+      const earlier = readProblem(socketPath);
+      return new RpcError('unavailable', `This manager is starting. Try again.${earlier && ` Last time: ${earlier}`}`);
+    }
+    const reason = this.membership.refusal || (stateDirectory.describeUnusedState() ?? NO_CLUSTER);
+    return new RpcError('failed-precondition', reason);
   }
 
   private async guardAddress(): Promise<void> {

@@ -2,9 +2,9 @@ import type { NodeFault, NodeRoute } from '@skep/contracts';
 import { findReservedOverlap, RESERVED_OVERLAP_REMEDY, type ReservedRanges } from '@skep/objects';
 import type { NodeAddress } from './address-guard.ts';
 
-/** A node that others cannot reach must get no tasks. */
-export function addressFault({ problem }: NodeAddress): NodeFault | undefined {
-  return problem === undefined ? undefined : { kind: 'address fault', message: problem, blocksTasks: true };
+/** A node that others cannot reach must get no tasks, unless no other can get them. */
+export function addressFault({ problem, runsAlone }: NodeAddress): NodeFault | undefined {
+  return problem === undefined ? undefined : { kind: 'address fault', message: problem, blocksTasks: !runsAlone };
 }
 
 /** It blocks no tasks: only the machines in the overlap are out of reach. */

@@ -55,6 +55,16 @@ describe("the worker's address", () => {
     expect(fault).toMatchObject({ blocksTasks: true, message: expect.stringContaining(remedy) });
   });
 
+  it.each([
+    [['10.0.0.9:2377'], false],
+    [['10.0.0.9:2377', '10.0.0.1:2377'], true],
+  ])('that a manager among %j has lost blocks tasks: %s', async (managerAddresses, blocksTasks) => {
+    const { guard } = aNode({ role: 'manager', advertiseAddress: '10.0.0.9:2377', managerAddresses });
+    const address = await guard.locate(signal);
+    expect(addressFault(address)).toMatchObject({ blocksTasks });
+    expect(toDialAddress('10.0.0.9:2377', guard.settings, address)).toBe('127.0.0.1:2377');
+  });
+
   it('changes with the stored one', async () => {
     const { clock, machine, watch } = aNode();
     const seen = await watch();

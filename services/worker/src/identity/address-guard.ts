@@ -5,6 +5,7 @@ import type { Clock, Logger } from '@skep/ports';
 import { hostOf, portOf } from './advertise-address.ts';
 
 const CHECK_PERIOD_MS = 2_000;
+const LOOPBACK = '127.0.0.1';
 const SET_ADDRESS = '"swarmctl set-address ADDRESS" on the node';
 
 /** Where a node is on the network. */
@@ -15,6 +16,8 @@ export interface NodeAddress {
   readonly local: string;
   /** Why other nodes cannot reach it, with the remedy. */
   readonly problem?: string;
+  /** It runs tasks despite the problem. Its tunnels start at the loopback address, so they reach no other network. */
+  readonly runsAlone?: true;
 }
 
 export interface AddressGuardDependencies {
@@ -75,7 +78,7 @@ export class AddressGuard {
 
   private async find(signal: AbortSignal): Promise<NodeAddress> {
     const { fixedAddress, localAddresses, isConfigured, sourceTowards, lookUp } = this.parts;
-    const { advertiseAddress, managerAddresses, isAddressTranslated = false } = this.settings;
+    const { role, advertiseAddress, managerAddresses, isAddressTranslated = false } = this.settings;
     const manager = managerAddresses.find((address) => address !== advertiseAddress) ?? advertiseAddress;
     const host = fixedAddress || hostOf(advertiseAddress) || (await sourceTowards(manager));
     const isName = !isIPv4(host);
@@ -91,15 +94,22 @@ export class AddressGuard {
     if (await isConfigured(advertised, signal)) return direct;
     const flag = fixedAddress === '' ? '' : "change the worker's --advertise-address, or remove it and ";
     const remedy = `Restore the address, or ${flag}run ${SET_ADDRESS}.`;
-    return unreachable(advertised, `No interface of this node has its advertised address, ${advertised}. ${remedy}`);
+    const problem = `No interface of this node has its advertised address, ${advertised}. ${remedy}`;
+    // No other node can reach the only manager now, so tasks run here or nowhere.
+    const isOnlyManager = role === 'manager' && manager === advertiseAddress;
+    return isOnlyManager ? { advertised, local: LOOPBACK, problem, runsAlone: true } : unreachable(advertised, problem);
   }
 }
 
-/** Where to dial a manager. Many NATs do not lead a machine back to itself, so its own manager is dialled directly. */
+/**
+ * Where to dial a manager. The node's own is dialled directly if the node has lost its address, or is behind a NAT,
+ * many of which do not lead a machine back to itself.
+ */
 export function toDialAddress(managerAddress: string, settings: NodeSettings, node: NodeAddress): string {
-  if (managerAddress !== settings.advertiseAddress || node.local === node.advertised) return managerAddress;
+  const local = node.problem === undefined ? node.local : LOOPBACK;
+  if (managerAddress !== settings.advertiseAddress || local === node.advertised) return managerAddress;
   const listenHost = hostOf(settings.listenAddress);
-  const host = ['', '0.0.0.0', '[::]'].includes(listenHost) ? node.local : listenHost;
+  const host = ['', '0.0.0.0', '[::]'].includes(listenHost) ? local : listenHost;
   return `${host}:${portOf(settings.listenAddress)}`;
 }
 

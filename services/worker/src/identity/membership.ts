@@ -96,6 +96,11 @@ export class Membership {
     }
   }
 
+  /** See StateDirectory. */
+  describeUnusedState(): string | undefined {
+    return this.parts.state.describeUnusedState();
+  }
+
   /**
    * Makes the node a member, or takes up the identity that another process of this machine has got meanwhile: that
    * needs no token. Rejects with JoinError, or RpcError when the node belongs to a cluster already.

@@ -64,6 +64,7 @@ export function createLocalNodeHandlers(membership: Membership, setup: MachineSe
       const problems = checkMachine === true ? await findMachineProblems(signal) : [];
       const encryptionProblem = checkMachine === true ? await findEncryptionProblem(signal) : undefined;
       const settings = membership.current?.settings ?? membership.locked;
+      const unusedState = settings === undefined ? membership.describeUnusedState() : undefined;
       return {
         process: 'worker',
         nodeId: settings?.nodeId ?? '',
@@ -71,6 +72,7 @@ export function createLocalNodeHandlers(membership: Membership, setup: MachineSe
         version: VERSION,
         ...(problems.length === 0 ? {} : { machineProblems: problems.join('\n') }),
         ...(encryptionProblem === undefined ? {} : { encryptionProblem }),
+        ...(unusedState === undefined ? {} : { unusedState }),
         ...(membership.locked && { locked: true }),
         ...(settings === undefined ? {} : { role: settings.role, managerAddress: settings.managerAddresses[0] ?? '' }),
       };

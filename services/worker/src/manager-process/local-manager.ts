@@ -1,5 +1,7 @@
+import { readFile } from 'node:fs/promises';
 import { RpcChannel } from '@skep/adapter-grpc';
-import type { LocalNodeMethods } from '@skep/contracts';
+import { problemFileBeside } from '@skep/base';
+import type { LocalNodeMethods, NodeDescription } from '@skep/contracts';
 import type { Clock, RpcClient } from '@skep/ports';
 
 /** One that listens answers this at once. */
@@ -41,6 +43,12 @@ export class LocalManager {
     } catch {
       return false;
     }
+  }
+
+  /** Why it does not serve, if it has left a reason. */
+  async describe(): Promise<Pick<NodeDescription, 'managerProblem'>> {
+    const managerProblem = await readFile(problemFileBeside(this.socketPath), 'utf8').catch(() => '');
+    return managerProblem === '' ? {} : { managerProblem };
   }
 
   /** Has it work as the manager that the machine's identity says it is. One that does so already goes on. */

@@ -155,10 +155,16 @@ describe('the certificates of a cluster', () => {
     await Promise.all([...cluster.workers, ...cluster.managers].map((node) => node.stop()));
     await Promise.all([...cluster.managers, w2].map((node) => node.start(later)));
     await until('w2 names the fault', async () => expect(await healthOf(w2)).toMatch(/expired at .*grace period/));
+    await until('status names it', async () =>
+      expect((await cluster.swarmctl(['status'])).stdout).toMatch(/w2 is refused.*\n.*expired certificate/),
+    );
 
     await cluster.mustSwarmctl(['cluster', 'update', '--certificate-grace', '48h']);
     await w2.stop();
     await w2.start(later);
     await until('w2 is back', () => isConnected(w2));
+    await until('status agrees', async () =>
+      expect((await cluster.swarmctl(['status'])).stdout).not.toContain('refused'),
+    );
   });
 });

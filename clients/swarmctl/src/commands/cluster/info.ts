@@ -41,7 +41,7 @@ function describeNode(status: GetLocalStatusResponse): string {
   if (nodeId === '') {
     return renderPairs([
       ['Version', version],
-      ['Cluster', 'none; run "swarmctl init" or "swarmctl join"'],
+      ['Cluster', status.unusedState ?? 'none; run "swarmctl init" or "swarmctl join"'],
     ]);
   }
   return renderPairs([

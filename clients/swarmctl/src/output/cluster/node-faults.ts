@@ -8,10 +8,16 @@ export function faultsOf({ status, description }: Node, nowMs: number): readonly
     return [...(problem === undefined ? [] : [engine]), ...(description?.faults?.items ?? [])];
   }
   const untilMs = description?.certificateExpiresAtMs;
-  if (untilMs === undefined || nowMs < untilMs) return [];
+  const isExpired = untilMs !== undefined && nowMs >= untilMs;
+  if (status.refusal !== undefined) {
+    return [
+      { kind: isExpired ? 'certificate expired' : 'refused', message: status.refusal.reason, blocksTasks: false },
+    ];
+  }
+  if (!isExpired) return [];
   const message =
     `The node's last reported certificate expired at ${new Date(untilMs).toISOString()}. ` +
     'It renews the certificate if it returns within the grace period. ' +
-    'Otherwise run "swarmctl leave" on it and join again.';
+    'Otherwise extend that with "swarmctl cluster update --certificate-grace".';
   return [{ kind: 'certificate expired', message, blocksTasks: false }];
 }

@@ -32,6 +32,7 @@ export interface BackendDependencies {
   readonly productVersion: string;
   readonly hostname: string;
   readonly clock: Clock;
+  readonly describeUnusedState: () => string | undefined;
   readonly logger: Logger;
 }
 
@@ -50,6 +51,7 @@ export class Backend {
     if (this.process.isLocked()) throw swarmLocked();
     const remedy =
       this.process.refusal() ||
+      this.process.describeUnusedState() ||
       'Use "docker swarm init" or "docker swarm join" to connect this node to swarm and try again.';
     throw new DockerError(503, `This node is not a swarm manager. ${remedy}`);
   }

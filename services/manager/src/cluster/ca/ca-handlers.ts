@@ -20,6 +20,7 @@ import {
 } from '@skep/ports';
 import { type Change, updateOf, versionOf } from '@skep/store';
 import { Admission } from '../../orchestration/dispatcher/admission.ts';
+import { NodeRefusals } from '../../state/node-refusals.ts';
 import type { ReplicatedStore } from '../../state/replicated-store.ts';
 import { newNode } from './bootstrap.ts';
 import { certify } from './certify.ts';
@@ -74,10 +75,12 @@ export async function recordSwitch(store: ReplicatedStore, nodeId: string, diges
 
 class CertificateAuthority {
   private readonly dependencies: CaDependencies;
+  private readonly refusals: NodeRefusals;
   private readonly admission = new Admission(ADMISSIONS_IN_FLIGHT_MAX);
 
   constructor(dependencies: CaDependencies) {
     this.dependencies = dependencies;
+    this.refusals = new NodeRefusals(dependencies);
   }
 
   cluster(): Cluster {
@@ -100,7 +103,8 @@ class CertificateAuthority {
     const { proof, certificateRequest: requestPem } = request;
     if (proof !== undefined) {
       const nowMs = this.dependencies.clock.wallTimeMs();
-      return this.renew(request, provenNode(this.cluster(), { proof, requestPem, nowMs }), context);
+      const node = await this.refusals.recording(() => provenNode(this.cluster(), { proof, requestPem, nowMs }));
+      return this.renew(request, node, context);
     }
     throw new RpcError(
       'invalid-argument',

@@ -14,12 +14,14 @@ import { isIssuedBy, parseJoinToken, rootDigest, X509Signer } from '@skep/adapte
 import { mustExist } from '@skep/base';
 import type { CaMethods, Cluster, DispatcherMethods, RootCa } from '@skep/contracts';
 import { finishRotation } from '@skep/objects';
+import { aNode } from '@skep/objects/testing';
 import type { Caller } from '@skep/ports';
 import { eventually, SimRandom, VirtualClock } from '@skep/testing';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { MemoryReplicatedStore } from '../../../testing/memory-replicated-store.ts';
 import { NO_FAILURES } from '../../../testing/no-failures.ts';
 import { silentLogger } from '../../../testing/silent-logger.ts';
+import { NodeRefusals } from '../../state/node-refusals.ts';
 import { redactCluster } from '../../state/presentation.ts';
 import { createClusterObjects } from './bootstrap.ts';
 import { createCaHandlers } from './ca-handlers.ts';
@@ -251,8 +253,38 @@ describe('a node whose certificate has expired', () => {
       graceMs === undefined ? usual : { ...usual, spec: { ...usual.spec, nodeCertificateGraceMs: graceMs } };
     const prove = await ask(cluster, await identityIn(cluster, 'worker', Date.now() - (90 + days) * DAY_MS));
     if (mayRenew) expect(prove().nodeId).toBe('worker');
-    else expect(prove).toThrow(/grace period .* is over.*swarmctl leave/);
+    else expect(prove).toThrow(/grace period .* is over.*--certificate-grace \d+h/);
   });
+
+  async function aRefusingLeader({ featureLevel = 11, ...parts } = {}) {
+    const world = await aCluster();
+    const { store, cluster } = world;
+    store.seed(
+      { action: 'update', kind: 'cluster', object: { ...cluster(), featureLevel } },
+      { action: 'create', kind: 'node', object: aNode({ id: 'worker', status: { state: 'down' }, ...parts }) },
+    );
+    const refusals = new NodeRefusals(world);
+    const refuse = async (ageDays, issuer = cluster()) => {
+      const prove = await ask(cluster(), await identityIn(issuer, 'worker', Date.now() - ageDays * DAY_MS));
+      await expect(refusals.recording(prove)).rejects.toMatchObject({ code: 'permission-denied' });
+      return store.view.get('node', 'worker').status.refusal?.command;
+    };
+    return { ...world, refuse };
+  }
+
+  it('is recorded as refused, at most once a minute, and never for a foreign certificate', async () => {
+    const { refuse, clock, cluster } = await aRefusingLeader();
+    expect(await refuse(200, { ...(await aCluster()).cluster(), id: cluster().id })).toBeUndefined();
+    expect(await refuse(182.5)).toContain('--certificate-grace 2400h');
+    expect(await refuse(282.5)).toContain('2400h');
+    await clock.advance(60_000);
+    expect(await refuse(282.5)).toContain('4800h');
+  });
+
+  it.each([{ featureLevel: 10 }, { status: { state: 'ready' } }, { description: { certificateExpiresAtMs: 2 ** 50 } }])(
+    'is not recorded with %j',
+    async (parts) => expect(await (await aRefusingLeader(parts)).refuse(200)).toBeUndefined(),
+  );
 
   it('is refused under a retired or foreign root, without its key, and with a replayed proof', async () => {
     const cluster = (await aCluster()).cluster();

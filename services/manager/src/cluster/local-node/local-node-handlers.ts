@@ -81,11 +81,13 @@ export function createLocalNodeHandlers(dependencies: LocalNodeDependencies): Rp
     ...createUnlockHandlers(dependencies),
     getLocalStatus: async () => {
       const settings = await dependencies.stateDirectory.loadSettings();
+      const unusedState = settings === undefined ? dependencies.stateDirectory.describeUnusedState() : undefined;
       return {
         process: 'manager',
         nodeId: settings?.nodeId ?? '',
         clusterId: settings?.clusterId ?? '',
         version: dependencies.productVersion,
+        ...(unusedState === undefined ? {} : { unusedState }),
         ...(dependencies.isLocked() && { locked: true }),
         ...(settings === undefined ? {} : { role: settings.role, managerAddress: settings.managerAddresses[0] ?? '' }),
       };

@@ -6,6 +6,11 @@ import { isUnconfirmed, type StoreView } from '@skep/store';
 import type { ManagerMember } from '../../state/replicated-store.ts';
 import { nodeDownId, toProblem } from './problem.ts';
 
+const FAULT_COMMANDS = new Map([
+  ['disk', 'docker system df'],
+  ['address fault', 'swarmctl set-address --help'],
+]);
+
 /** What one manager knows about the others. */
 export interface Quorum {
   readonly hasLeader: boolean;
@@ -27,7 +32,7 @@ export function quorumProblems(view: StoreView, { hasLeader, members }: Quorum):
         subject: 'node',
         subjectId: nodeId,
         title: `Manager ${hostnameIn(view, nodeId)} is unreachable`,
-        reason: `No connection to ${address}. ${tally}${risk}`,
+        reason: `No connection to ${address}. ${tally}${risk}${managerProblemOf(view.get('node', nodeId))}`,
         command: 'swarmctl --stale node ls',
         causeId: nodeDownId(nodeId),
       }),
@@ -46,6 +51,12 @@ export function quorumProblems(view: StoreView, { hasLeader, members }: Quorum):
   return [leaderless, ...missing];
 }
 
+/** What a node without a session last said may be out of date. */
+function managerProblemOf(node: Node | undefined): string {
+  const problem = node?.status.state === 'ready' ? node.description?.managerProblem : undefined;
+  return problem === undefined ? '' : ` It last reported: ${problem}`;
+}
+
 export function nodeProblems(view: StoreView, node: Node, members: Quorum['members'] = []): readonly Problem[] {
   const { id, spec, status, description, manager } = node;
   const name = hostnameOf(node);
@@ -54,8 +65,12 @@ export function nodeProblems(view: StoreView, node: Node, members: Quorum['membe
     subjectId: id,
     command: `swarmctl node inspect --pretty ${id.slice(0, 12)}`,
   } as const;
+  if (status.refusal !== undefined) {
+    const title = `Node ${name} is refused by the managers`;
+    return [toProblem({ ...about, ...status.refusal, kind: 'node-down', severity: 'error', title })];
+  }
   // A manager that has never run a worker is neither ready nor down.
-  if (status.address === '' && manager !== undefined) return [];
+  if (status.address === '' && manager !== undefined && status.state !== 'ready') return [];
   if (status.state === 'down' || status.state === 'disconnected') {
     const isDown = status.state === 'down';
     const isMaintenance = spec.availability === 'drain' || (!isDown && description?.plannedStop !== undefined);
@@ -85,7 +100,7 @@ export function nodeProblems(view: StoreView, node: Node, members: Quorum['membe
       severity: worst?.blocksTasks === true ? 'error' : 'warning',
       title: `Node ${name}: ${worst?.kind}`,
       reason: same.map(({ message }) => message).join(' '),
-      command: key === 'disk' ? 'docker system df' : 'swarmctl doctor',
+      command: FAULT_COMMANDS.get(key) ?? 'swarmctl doctor',
     });
   });
   return [...problems, ...proxyProblems(view, node)];
@@ -95,12 +110,36 @@ function remedyForDown(view: StoreView, node: Node, members: Quorum['members']):
   if (members.some(({ nodeId, reachable }) => reachable && nodeId === node.id)) {
     return 'Its manager answers, so check that its worker is running.';
   }
+  const remedies = [remedyForMovedManagers(view, node, members), remedyForVolumes(view, node)];
+  return remedies.filter((remedy) => remedy !== undefined).join(' ') || undefined;
+}
+
+function remedyForVolumes(view: StoreView, node: Node): string | undefined {
   const pins = view.list('pin').filter(({ nodeId }) => nodeId === node.id);
   if (pins.length === 0) return undefined;
   if (pins.every(isBeingRestoredElsewhere)) return 'Its volumes are being restored.';
   const hasNamesake = view.list('node').some((one) => one.id !== node.id && hostnameOf(one) === hostnameOf(node));
   const reference = hasNamesake ? node.id : hostnameOf(node);
   return `If the machine is lost for good, run "swarmctl volume restore --lost-node ${reference}".`;
+}
+
+/** For a worker that cannot find any manager, even if it runs. */
+function remedyForMovedManagers(view: StoreView, node: Node, members: Quorum['members']): string | undefined {
+  const manager = members.find(({ reachable }) => reachable);
+  if (manager === undefined || node.role === 'manager') return undefined;
+  const faults = view.get('node', manager.nodeId)?.description?.faults?.items ?? [];
+  if (members.length === 1 && faults.some(({ kind }) => kind === 'address fault')) {
+    return (
+      `The only manager has lost its address, ${manager.address}. Restore that, or set the new one there and run ` +
+      `"swarmctl rejoin NEW-ADDRESS" on ${hostnameOf(node)}.`
+    );
+  }
+  const known = node.description?.knownManagers?.addresses;
+  if (known === undefined || members.some(({ address }) => known.includes(address))) return undefined;
+  return (
+    `It last knew the managers at ${known.join(', ')}, where none is now. ` +
+    `Run "swarmctl rejoin ${manager.address}" on ${hostnameOf(node)}.`
+  );
 }
 
 function haveRoutesChanged(view: StoreView, sinceAtMs: number): boolean {

@@ -85,6 +85,35 @@ describe('a node', () => {
     expect(linesOf([node(parts)])).toEqual(expected);
   });
 
+  it('that is refused says why, even if it is drained', () => {
+    const refusal = { reason: 'Expired.', command: 'extend' };
+    const refused = node({ status: { state: 'down', refusal }, spec: { availability: 'drain' } });
+    expect(problemsIn([refused])).toMatchObject([{ kind: 'node-down', ...refusal }]);
+  });
+
+  it('that manages shows the loss of its address, and what the workers need', () => {
+    const lost = node({ id: 'm', manager: {}, status: { address: '' }, ...faults({ kind: 'address fault' }) });
+    const quorum = { hasLeader: true, members: [{ nodeId: 'm', address: 'old:1', reachable: true }] };
+    const lines = linesOf([lost, down()], { quorum }).join();
+    expect(lines).toMatch(/lost its address, old:1.*swarmctl rejoin.*address fault/);
+  });
+
+  it.each([
+    [['old:1'], true],
+    [['old:1', 'new:1'], false],
+  ])('that is down and knows the managers %j must rejoin: %s', (addresses, must) => {
+    const quorum = { hasLeader: true, members: [{ nodeId: 'm', address: 'new:1', reachable: true }] };
+    const [line] = linesOf([down({ description: { knownManagers: { addresses } } })], { quorum });
+    expect(line.includes('"swarmctl rejoin new:1" on alpha')).toBe(must);
+  });
+
+  it('says why its manager is unreachable, while it has a session', () => {
+    const quorum = { hasLeader: true, members: [{ nodeId: 'n1', address: 'a:1', reachable: false }] };
+    const parts = { description: { managerProblem: 'It is locked.' } };
+    expect(linesOf([node(parts)], { quorum }).join()).toContain('It is locked.');
+    expect(linesOf([down(parts)], { quorum }).join()).not.toContain('It is locked.');
+  });
+
   it('that is down explains what was on it', () => {
     const error = `volume "rows" is on node alpha, which is down. ${volumeRemedy('rows', 'unreachable')}`;
     const db = web({ id: 's2', spec: { annotations: { name: 'db' }, mode: { kind: 'replicated', replicas: 1 } } });

@@ -15,6 +15,7 @@ import { removalError } from '../../cluster/recovery/removed-nodes.ts';
 import type { UsageBoard } from '../autoscaling/usage-board.ts';
 import { timeSliced } from '../../state/reconcile/time-slice.ts';
 import { PROPOSAL_DEADLINE_MS, proposeChanges } from '../../state/reconcile/propose-changes.ts';
+import { NodeRefusals } from '../../state/node-refusals.ts';
 import type { ReplicatedStore } from '../../state/replicated-store.ts';
 import { Admission } from './admission.ts';
 import { ExposureTracker } from './exposure-tracker.ts';
@@ -92,6 +93,7 @@ export class Dispatcher implements Runnable {
   private readonly questions: NodeRequests;
   private readonly network: NetworkUpdates;
   private readonly proxies: ProxyTracker;
+  private readonly refusals: NodeRefusals;
   private readonly admission = new Admission(NODE_CHANGES_IN_FLIGHT_MAX);
   private readonly pace: RegistrationPace;
   private readonly waiting: WaitingNodes;
@@ -106,6 +108,7 @@ export class Dispatcher implements Runnable {
 
   constructor(dependencies: DispatcherDependencies) {
     this.dependencies = dependencies;
+    this.refusals = new NodeRefusals(dependencies);
     this.statuses = new StatusCollector(dependencies);
     this.pace = new RegistrationPace(dependencies.clock);
     this.waiting = new WaitingNodes(dependencies.clock);
@@ -229,7 +232,7 @@ export class Dispatcher implements Runnable {
     const { store, clock } = this.dependencies;
     await this.pace.turn(nodeId, signal);
     const compute = (): Change => registrationOf(store.view, nodeId, register, clock.wallTimeMs());
-    if (!(await this.updateNode(nodeId, compute, signal))) return undefined;
+    if (!(await this.refusals.recording(() => this.updateNode(nodeId, compute, signal)))) return undefined;
     if (!this.running) throw new RpcError('unavailable', 'This manager is no longer the leader. Try again.');
     return this.open(nodeId, register);
   }

@@ -2,6 +2,7 @@ import type { ContainerAttachmentReport, DescriptionChanged, Node, NodeDescripti
 import { deepEqual, toReservedRanges } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import { type Change, type StoreView, updateOf } from '@skep/store';
+import { NodeRefusedError } from '../../state/node-refusals.ts';
 import { recordStall } from './down-nodes.ts';
 import { endEvacuationAfterReboot } from './evacuation-end.ts';
 import type { NodeReport } from './node-reports.ts';
@@ -14,15 +15,15 @@ export function registrationOf(view: StoreView, nodeId: string, register: Regist
   }
   const reservedRange = view.cluster()?.reservedRange;
   if (register.description.reservedRange !== reservedRange) {
-    throw new RpcError(
-      'permission-denied',
+    throw tooOld(
+      nodeId,
       `Cannot register node ${nodeId}: its worker does not use the cluster's reserved range, ` +
         `${toReservedRanges(reservedRange).whole}. Upgrade Skep on that node.`,
     );
   }
   if (view.cluster()?.encryption?.enabled === true && register.description.encryptionProgress === undefined) {
-    throw new RpcError(
-      'permission-denied',
+    throw tooOld(
+      nodeId,
       `Cannot register node ${register.description.hostname} (${nodeId}): the cluster encrypts all traffic between ` +
         'nodes, and its worker is too old for that. Upgrade Skep on that node.',
     );
@@ -39,6 +40,10 @@ export function registrationOf(view: StoreView, nodeId: string, register: Regist
   const description = withKnownKeys(register.description, node);
   const object = endEvacuationAfterReboot({ ...node, ...comeback, description, status });
   return updateOf('node', object);
+}
+
+function tooOld(nodeId: string, reason: string): NodeRefusedError {
+  return new NodeRefusedError(reason, { nodeId, reason, command: `swarmctl node inspect --pretty ${nodeId}` });
 }
 
 /** The change that stores a node's report, keeping its state and addresses. Undefined if nothing is new. */
