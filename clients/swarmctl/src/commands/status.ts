@@ -131,7 +131,9 @@ export function summarise(
 ): Summary {
   const leaderId = members.find(({ raftId }) => raftId === leaderRaftId)?.nodeId;
   const leader = nodes.find(({ id }) => id === leaderId);
-  const workers = nodes.filter(({ status, manager }) => status.address !== '' || manager === undefined);
+  const workers = nodes.filter(
+    ({ status, manager }) => status.address !== '' || status.state === 'ready' || manager === undefined,
+  );
   const lasting = statuses.filter(({ completedTasks }) => completedTasks === undefined);
   const byVersion = Map.groupBy(nodes.filter(runsWorker), ({ description }) => description?.skepVersion ?? '');
   const namesOf = (some: readonly Node[]): readonly string[] => some.map(hostnameOf).sort(compareText);

@@ -6,7 +6,9 @@ import { connect } from 'node:net';
 import path from 'node:path';
 import { addAbortSignal, Duplex, type Readable, type Writable } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
+import { problemFileBeside } from '@skep/base';
 import { CliError } from '../cli/cli-error.ts';
+import { describeLastProblem } from '../client/absent-manager.ts';
 import { formatSshAddress, type SshAddress, sshTarget } from './address.ts';
 import type { KeptLogins } from './kept-logins.ts';
 import { type LoginOptions, startAsRoot } from './login.ts';
@@ -18,9 +20,13 @@ import { control, findSharing, socketParents } from './sharing.ts';
 const LOOK_PERIOD_MS = 20;
 /** A manager that takes longer than this to greet has stalled. */
 const GREETING_TIMEOUT_MS = 15_000;
-/** Connects its input and output to a socket. */
+/** No manager's greeting begins with this byte, since HTTP/2 begins with the length of a short frame. */
+const PROBLEM_MARK = 1;
+/** Connects its input and output to a socket. If nobody listens, it prints the mark and the manager's problem file. */
 const RELAY_PROGRAM = `const socket = require("net").connect(process.argv[1]);
-  socket.on("error", () => {}).on("close", () => process.stdin.destroy());
+  socket.on("error", (error) => error.syscall === "connect" && require("fs").readFile(process.argv[2], (_, text) =>
+    text && process.stdout.write(String.fromCharCode(${PROBLEM_MARK}) + text)));
+  socket.on("close", () => process.stdin.destroy());
   process.stdin.on("end", () => process.exit()).pipe(socket).pipe(process.stdout)`;
 
 export interface TunnelOptions extends LoginOptions {
@@ -96,12 +102,21 @@ function makeSocketDirectory(): string {
 
 async function dialAsRoot(there: FarEnd, options: DialOptions): Promise<Duplex> {
   const { address, socketPath } = there;
+  const relay = nodeProgram(RELAY_PROGRAM, socketPath, problemFileBeside(socketPath));
   const stream =
     (await options.kept?.dial(address, { path: socketPath }, options)) ??
-    (await startAsRoot(address, nodeProgram(RELAY_PROGRAM, socketPath), options)).toStream();
+    (await startAsRoot(address, relay, options)).toStream();
   options.onLogin?.();
-  if (await speaksFirst(addAbortSignal(options.signal, stream), GREETING_TIMEOUT_MS)) return stream;
-  throw unreachable(there, `no manager answers on ${there.socketPath}. Name a manager, or check its skep-manager`);
+  if (!(await speaksFirst(addAbortSignal(options.signal, stream), GREETING_TIMEOUT_MS))) {
+    throw unreachable(there, `no manager answers on ${there.socketPath}. Name a manager, or check its skep-manager`);
+  }
+  const greeting = stream.read() as Buffer;
+  if (greeting[0] === PROBLEM_MARK) {
+    stream.destroy();
+    throw unreachable(there, describeLastProblem(greeting.subarray(1).toString().replace(/\.$/, '')));
+  }
+  stream.unshift(greeting);
+  return stream;
 }
 
 /** Through "ssh -W", which reaches a socket from OpenSSH 9.4 on. */

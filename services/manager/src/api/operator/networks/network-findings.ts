@@ -178,17 +178,18 @@ function nodeFindings(answer: NodeAnswered): NetworkFinding[] {
     : [...findings, ...faultFindings(node, report)];
 }
 
-/** A node that gets no tasks is an error, also when none of its own checks has found the cause. */
+/** A node that gets no tasks or has lost its address is an error, even if its own checks find no cause. */
 function faultFindings(node: Node, report: NetworkProbeReport): NetworkFinding[] {
   if (report.system === undefined) return [];
-  const blocking = node.description?.faults?.items.filter(({ blocksTasks }) => blocksTasks) ?? [];
-  return blocking.map(({ message }) => ({
+  const faults = node.description?.faults?.items ?? [];
+  const errors = faults.filter(({ kind, blocksTasks }) => blocksTasks || kind === 'address fault');
+  return errors.map(({ message, blocksTasks }) => ({
     code: 'node-fault',
     severity: 'error',
     nodeId: node.id,
     peerNodeId: '',
-    message: `Node ${hostnameOf(node)} cannot run tasks: ${message}`,
-    remedy: 'Fix the cause. The node takes tasks again a few seconds later.',
+    message: `Node ${hostnameOf(node)} cannot ${blocksTasks ? 'run tasks' : 'be reached'}: ${message}`,
+    remedy: 'Fix the cause. The fault clears a few seconds later.',
   }));
 }
 
