@@ -67,7 +67,8 @@ export function nodeProblems(view: StoreView, node: Node, members: Quorum['membe
   } as const;
   if (status.refusal !== undefined) {
     const title = `Node ${name} is refused by the managers`;
-    return [toProblem({ ...about, ...status.refusal, kind: 'node-down', severity: 'error', title })];
+    const severity = spec.availability === 'drain' ? 'warning' : 'error';
+    return [toProblem({ ...about, ...status.refusal, kind: 'node-down', severity, title })];
   }
   // A manager that has never run a worker is neither ready nor down.
   if (status.address === '' && manager !== undefined && status.state !== 'ready') return [];

@@ -88,7 +88,7 @@ describe('a node', () => {
   it('that is refused says why, even if it is drained', () => {
     const refusal = { reason: 'Expired.', command: 'extend' };
     const refused = node({ status: { state: 'down', refusal }, spec: { availability: 'drain' } });
-    expect(problemsIn([refused])).toMatchObject([{ kind: 'node-down', ...refusal }]);
+    expect(problemsIn([refused])).toMatchObject([{ kind: 'node-down', severity: 'warning', ...refusal }]);
   });
 
   it('that manages shows the loss of its address, and what the workers need', () => {
