@@ -2,13 +2,13 @@ import { type DocumentPath, formatPath, type PathProblem } from './document-path
 import { type FileDocument, fileSchema } from './file-document.ts';
 import { type NetworkDocument, networkSchema } from './network-document.ts';
 import { nearestWord } from './nearest-word.ts';
-import type { Schema } from './schema.ts';
+import { propertiesOf, type Schema } from './schema.ts';
 import { coerce, type Dialect } from './schema-coercion.ts';
 import type { SourceNode } from './source/source-node.ts';
 import { serviceSchema } from './service-schema.ts';
 import type { ServiceDocument } from './service-document.ts';
 import { type VolumeDocument, volumeSchema } from './volume-document.ts';
-import { Ajv, type ErrorObject, type ValidateFunction } from 'ajv';
+import { Ajv, type ErrorObject } from 'ajv';
 
 /** A schema violation. `part` is `key` if the key at the path is wrong rather than its value. */
 export interface ShapeProblem {
@@ -27,6 +27,10 @@ const ajv = new Ajv({
   verbose: true,
   allowUnionTypes: true,
   strictRequired: false,
+  // Each command compiles the schemas anew, and these steps cost more than the check itself.
+  meta: false,
+  validateSchema: false,
+  code: { optimize: false },
   keywords: ['expected', 'support', 'isFileMode', 'hasExtensions', 'holdsAnchors'],
 });
 
@@ -43,18 +47,33 @@ export const checkFileShape = shapeCheck<FileDocument>(fileSchema, 'apply');
 
 /** A function that converts YAML to the types of the schema and validates the result. */
 export function shapeCheck<T>(schema: Schema, dialect: Dialect): (node: SourceNode) => CheckedShape<T> {
-  let validate: ValidateFunction<T> | undefined;
+  // Compiling is slow, and a file uses few keys. So each key's schema is compiled when a document first has it.
+  const properties = Object.entries(propertiesOf(schema));
+  const outline = { ...schema, properties: Object.fromEntries(properties.map(([key]) => [key, true])) };
   return (node) => {
-    validate ??= ajv.compile<T>(schema);
     const { value, warnings, refusals } = coerce(node, schema, dialect);
-    if (validate(value) && refusals.length === 0) return { document: value, warnings };
+    const given = new Map(typeof value === 'object' ? Object.entries(value ?? {}) : []);
+    const errors = [
+      ...errorsOf(outline, value, ''),
+      ...properties.flatMap(([key, own]) =>
+        given.get(key) === undefined ? [] : errorsOf(own, given.get(key), `/${key}`),
+      ),
+    ];
+    if (errors.length + refusals.length === 0) return { document: value as T, warnings };
     return {
       problems: [
         ...refusals.map(({ path, text }): ShapeProblem => ({ path, part: 'key', text: `${formatPath(path)} ${text}` })),
-        ...(validate.errors ?? []).map((error) => describe(error, value)),
+        ...errors.map((error) => describe(error, value)),
       ],
     };
   };
+}
+
+/** `pointer` is the value's place in its document. Ajv keeps what it has compiled, by the schema's identity. */
+function errorsOf(schema: Schema, value: unknown, pointer: string): readonly ErrorObject[] {
+  const validate = ajv.compile(schema);
+  if (validate(value)) return [];
+  return (validate.errors ?? []).map((error) => ({ ...error, instancePath: pointer + error.instancePath }));
 }
 
 function describe(error: ErrorObject, document: unknown): ShapeProblem {
