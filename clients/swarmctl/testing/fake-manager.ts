@@ -88,6 +88,8 @@ export class FakeManager {
   tasks: Task[] = [];
   readonly joins: JoinRequest[] = [];
   isInCluster = true;
+  /** One by default, so that readers have to turn pages. */
+  servicesPerPage = 1;
   /** What a test needs of the local node's methods. */
   localNode: Partial<Pick<RpcHandlers<LocalNodeMethods>, 'init' | 'join' | 'getLocalStatus'>> = {};
   /** What a test needs of the rarer methods. */
@@ -237,11 +239,10 @@ export class FakeManager {
         return { service, status: statusOf(service) };
       },
       listServices: async ({ pageToken }) => {
-        // One service on each page, so that readers have to turn them.
         const all = [...this.services.values()];
         const index = Number(pageToken || '0');
-        const page = all.slice(index, index + 1);
-        const nextPageToken = index + 1 < all.length ? String(index + 1) : '';
+        const page = all.slice(index, index + this.servicesPerPage);
+        const nextPageToken = index + page.length < all.length ? String(index + page.length) : '';
         const statuses = page.map((one) => ({ ...statusOf(one), ...this.extraStatus }));
         return { services: page, statuses, nextPageToken };
       },

@@ -1,5 +1,5 @@
 /** Calls that are sent together share a round trip, but also a deadline, which a slow link must be able to meet. */
-const BATCH_LENGTH_MAX = 256;
+const BATCH_LENGTH_MAX = 512;
 const BATCH_BYTES_MAX = 512 * 1024;
 
 /** Splits items into consecutive batches. An item above the limit of bytes is alone in its batch. */

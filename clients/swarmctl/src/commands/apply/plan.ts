@@ -153,7 +153,7 @@ export async function printPlan(
   terminal: Terminal,
   style: PlanStyle = {},
 ): Promise<void> {
-  const { nodes } = await listNodes(control);
+  const nodes = plan.services.some(({ tasks }) => tasks.length > 0) ? (await listNodes(control)).nodes : [];
   terminal.out.write(describePlan(plan, nodeNamer(nodes), style));
 }
 

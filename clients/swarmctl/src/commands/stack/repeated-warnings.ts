@@ -42,7 +42,7 @@ export class RepeatedWarnings {
   /** Prints one line in place of the held warnings. */
   printCount(): void {
     const { size } = this.held;
-    if (size === 0) return;
+    if (size === 0 || this.known === undefined) return;
     this.held.clear();
     const [count, them] =
       size === 1 ? ['1 earlier warning still applies', 'it'] : [`${size} earlier warnings still apply`, 'them'];

@@ -96,11 +96,9 @@ async function deploy(
   terminal: Terminal,
 ): Promise<void> {
   const sources = { address: connection.address, folder: input.folders.project, message: flags.message };
-  const [known, origin] = await Promise.all([
-    readKnownWarnings(connection, input.stack),
-    readOrigin(sources, terminal),
-  ]);
-  warnings.printAllBut(known);
+  const origin = await readOrigin(sources, terminal);
+  // Standing warnings are held until the answer comes, so nothing needs to wait for it.
+  void readKnownWarnings(connection, input.stack).then((digests) => warnings.printAllBut(digests));
   const request = await toStackRequest(connection, input, flags, terminal);
   const outcome: Outcome = {};
   const wait: DeployOptions['wait'] = (applied, release) =>
@@ -140,11 +138,9 @@ async function deploy(
   await printUrls(connection, input.stack, waiting, terminal);
 }
 
-/** Empty if the manager has no history or refuses to show it. The deploy's own calls report what matters of that. */
+/** Empty if the manager has no history or does not show it. The deploy's own calls report what matters of that. */
 async function readKnownWarnings({ stacks }: Connection, stack: string): Promise<readonly string[]> {
-  const listed = await stacks.listRevisions({ stack, withWarnings: true }, READ).catch((error: unknown) => {
-    if (!isFailedCall(error) || error.isUnanswered) throw error;
-  });
+  const listed = await stacks.listRevisions({ stack, withWarnings: true }, READ).catch(() => undefined);
   return listed?.warnings?.items ?? [];
 }
 
