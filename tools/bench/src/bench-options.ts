@@ -2,7 +2,7 @@ import { parseArgs } from 'node:util';
 
 /** How much of a benchmark of the network is run. Each takes those numbers that it has a use for. */
 export interface BenchOptions {
-  /** Rounds of `network`. */
+  /** Rounds of `network` and `laptop`. */
   readonly rounds: number;
   /** Length of one measurement of `network`. */
   readonly seconds: number;

@@ -1,14 +1,14 @@
 // Uploads to a proxy on this host, over a link with a round trip of 50 ms.
 import { writeFileSync } from 'node:fs';
 import { createServer as createHttpServer } from 'node:http';
-import { connect, createServer, type Socket } from 'node:net';
 import { mustRunCommand } from '@skep/testing';
+import { createSlowLink } from './slow-link.ts';
 
 /** A replica that answers with its port once it has read the whole request. */
 export const SINK_PORT = 8_100;
 
 const LINK_PORT = 8_443;
-const ONE_WAY_MS = 25;
+const ROUND_TRIP_MS = 50;
 const UPLOAD_BYTES = 64_000_000;
 
 /** The link is a relay, so TCP's own window does not limit it. */
@@ -17,13 +17,7 @@ export function startSlowLink(directory: string): void {
   createHttpServer((request, response) => request.resume().on('end', () => response.end(String(SINK_PORT))))
     .listen(SINK_PORT, '127.0.0.1')
     .unref();
-  createServer((client) => {
-    const proxy = connect(443, '127.0.0.1');
-    relayLate(client, proxy);
-    relayLate(proxy, client);
-  })
-    .listen(LINK_PORT, '127.0.0.1')
-    .unref();
+  createSlowLink(443, ROUND_TRIP_MS).listen(LINK_PORT, '127.0.0.1').unref();
 }
 
 /** In MB/s. `version` is curl's flag for the highest version of HTTP to offer. */
@@ -31,11 +25,4 @@ export async function measureUpload(directory: string, version: string): Promise
   const curl = ['curl', '-skf', '--noproxy', '*', '--connect-to', `::127.0.0.1:${LINK_PORT}`, version];
   const upload = ['-o', '/dev/null', '-w', '%{speed_upload}', '-T', `${directory}/upload`, 'https://localhost/file'];
   return (Number(await mustRunCommand([...curl, ...upload], { timeoutMs: 300_000 })) / 1e6).toFixed(0);
-}
-
-function relayLate(from: Socket, to: Socket): void {
-  from.setNoDelay();
-  from.on('data', (data) => setTimeout(() => to.write(data), ONE_WAY_MS));
-  from.on('close', () => setTimeout(() => to.end(), ONE_WAY_MS));
-  from.on('error', () => {});
 }

@@ -12,6 +12,7 @@ import { benchFailover } from './failover.ts';
 import { benchIdle } from './idle.ts';
 import { benchImageCopies } from './image-copies.ts';
 import { benchIngress } from './ingress.ts';
+import { benchLaptop } from './laptop.ts';
 import { benchLogWrites } from './log-writes.ts';
 import { benchLostNode } from './lost-node.ts';
 import { benchStalls } from './stalls.ts';
@@ -40,6 +41,7 @@ const BENCHMARKS: Readonly<Record<string, () => Promise<void>>> = {
   stalls: benchStalls,
   attachments: benchAttachments,
   cli: benchCli,
+  laptop: () => benchLaptop(parseBenchOptions(options)),
   idle: benchIdle,
   placements: benchPlacements,
   scale: () => benchScale(options),
