@@ -27,8 +27,8 @@ interface Prune {
 const PRUNES = new WeakMap<object, Prune | undefined>();
 /** The commands whose connection has closed within RECONNECT_MS, oldest first. */
 const DISCONNECTED = new Set<Prune>();
-/** The writes of releases that are under way. They run one after another. */
-let writing: Promise<unknown> = Promise.resolve();
+/** By user: the writes of releases that are under way. They run one after another. */
+const WRITES = new Map<string, Promise<void>>();
 
 /** Sees every request before its route does. The user's next command waits here until the release is written. */
 export async function followPrunes(call: DockerCall): Promise<void> {
@@ -47,7 +47,7 @@ export async function followPrunes(call: DockerCall): Promise<void> {
     const isStart = call.path === '/info' && call.headers['user-agent']?.startsWith('Docker-Client/') === true;
     if (isStart) PRUNES.set(socket, { phase: 'starting', lastCall: call });
   }
-  await writing;
+  await WRITES.get(userOf(call));
 }
 
 /** Sees the answer to each list of services. The CLI leaves a service alone that lacks its stack's prefix. */
@@ -122,8 +122,12 @@ function reconnect(call: DockerCall): Prune | undefined {
   return continued;
 }
 
-function clientOf({ context: { caller }, headers }: DockerCall): string {
-  return JSON.stringify([caller.kind, caller.kind === 'user' && caller.userId, headers['user-agent']]);
+function userOf({ context: { caller } }: DockerCall): string {
+  return caller.kind === 'user' ? caller.userId : caller.kind;
+}
+
+function clientOf(call: DockerCall): string {
+  return `${userOf(call)} ${call.headers['user-agent']}`;
 }
 
 /** The command stops at its first error, and looks up an image only if a write follows. */
@@ -141,7 +145,12 @@ function end(prune: Prune): void {
   enqueue(prune, (release) => (isComplete ? release.commit() : release.discard()));
 }
 
-function enqueue({ release }: Prune, step: (release: StagedRelease) => Promise<void>): void {
+function enqueue({ release, lastCall }: Prune, step: (release: StagedRelease) => Promise<void>): void {
   if (release === undefined) return;
-  writing = Promise.all([release.catch(() => undefined), writing]).then(([staged]) => staged && step(staged));
+  const user = userOf(lastCall);
+  const ready = Promise.all([release.catch(() => undefined), WRITES.get(user)]);
+  WRITES.set(
+    user,
+    ready.then(([staged]) => staged && step(staged)),
+  );
 }
