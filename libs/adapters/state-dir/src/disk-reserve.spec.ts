@@ -1,4 +1,4 @@
-import { mkdir, mkdtemp, readdir, rm } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { DiskReserve } from './disk-reserve.ts';
@@ -34,7 +34,9 @@ it('is released a piece at a time, and not while the disk takes writes', async (
 it.each(['removeLog', 'leaveCluster'])('goes with the log, in %s', async (method) => {
   const state = await StateDirectory.open(folder);
   for (const name of ['reserve', 'raft/log']) await mkdir(`${folder}/${name}`);
-  expect(state.describeUnusedState()).toContain('node.json is missing');
+  expect(state.describeUnusedState()).toBeUndefined();
+  await writeFile(`${folder}/certificates/node.key`, '');
+  expect(() => state.refuseUnusedState()).toThrow('node.json is missing');
   await state[method]();
   expect(await readdir(folder)).not.toContain('reserve');
   expect(state.describeUnusedState()).toBeUndefined();

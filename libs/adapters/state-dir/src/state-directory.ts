@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { chmod, link, mkdir, readdir, rename, rm, statfs } from 'node:fs/promises';
 import path from 'node:path';
 import { messageOf } from '@skep/base';
+import { RpcError } from '@skep/ports';
 import {
   readIfPresent,
   readJson,
@@ -113,11 +114,18 @@ export class StateDirectory {
     if (existsSync(this.settingsFile)) {
       return 'This machine belongs to a cluster, but does not act as a manager now. Use another manager, or try again.';
     }
-    if (!existsSync(path.join(this.raftPath, 'log'))) return undefined;
+    // An interrupted init, restore or leave can leave a log behind, but without the node's key.
+    if (![path.join(this.raftPath, 'log'), this.certificateFiles.keyFile].every(existsSync)) return undefined;
     return (
       `${this.raftPath} holds a cluster's state, but ${this.settingsFile} is missing. Restore that file, and restart ` +
-      'skep-manager and skep-worker. Creating or joining a cluster here would delete the state.'
+      `skep-manager and skep-worker. To start afresh instead, move ${this.raftPath} elsewhere.`
     );
+  }
+
+  /** Before the machine gets a new identity, which replaces its log. Throws RpcError `failed-precondition`. */
+  refuseUnusedState(): void {
+    const problem = this.describeUnusedState();
+    if (problem !== undefined) throw new RpcError('failed-precondition', problem);
   }
 
   /** Makes the node a member of a cluster, or replaces what it is. node.json comes last: it is what counts. */

@@ -133,6 +133,7 @@ export class Membership {
       await this.clear();
       if (await this.resume()) return this.mustBeMember();
       if (this.lockedNode !== undefined) throw new RpcError('failed-precondition', LOCKED_MESSAGE);
+      this.parts.state.refuseUnusedState();
       return await this.joinWithToken(request, deadlineMs, signal);
     });
   }

@@ -117,6 +117,7 @@ class NodeSetup {
     const { stateDirectory, signer, clock, random, logger } = this.dependencies;
     const present = await stateDirectory.loadIdentity();
     if (present !== undefined) throw alreadyMember(present.settings);
+    stateDirectory.refuseUnusedState();
     const localAddresses = this.dependencies.localAddresses();
     const wanted = resolveAddressSettings(request, localAddresses);
     // An attempt that failed before it saved the identity still holds the port.
@@ -163,6 +164,7 @@ class NodeSetup {
   async join(request: JoinRequest, signal: AbortSignal): Promise<JoinResponse> {
     const present = await this.dependencies.stateDirectory.loadIdentity();
     if (present !== undefined) return this.takeUp(present, request);
+    this.dependencies.stateDirectory.refuseUnusedState();
     const addresses = resolveAddressSettings(request, this.dependencies.localAddresses());
     const managerAddresses = request.managerAddresses.map(resolveManagerAddress);
     const { signer, stateDirectory, logger } = this.dependencies;

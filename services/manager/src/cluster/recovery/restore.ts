@@ -39,6 +39,7 @@ export async function restoreCluster(
         'Restore the backup on a machine that is not in a cluster.',
     );
   }
+  stateDirectory.refuseUnusedState();
   const { header, store } = await receive(requests);
   const addresses = resolveAddressSettings(header, localAddresses());
   const cluster = clusterOf(store);
