@@ -35,7 +35,7 @@ while :; do
   systemd-nspawn --directory=root --boot --register=no --keep-unit --link-journal=no --resolv-conf=off \\
     --machine="$name" --network-bridge=switch --capability=all '--system-call-filter=add_key keyctl bpf' \\
     --bind="$directory/docker:/var/lib/docker" --bind="$directory/containerd:/var/lib/containerd" \\
-    --bind-ro="$shared:/mnt" --console=read-only < /dev/null || status=$?
+    --bind-ro="$shared:/mnt" --timezone=off --console=read-only < /dev/null || status=$?
   [ "$status" = 133 ] || break
   find /sys/fs/cgroup/payload -depth -type d -exec rmdir {} + || true
 done &

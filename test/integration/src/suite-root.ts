@@ -29,7 +29,7 @@ const BOOTSTRAP_TIMEOUT_MS = 15 * 60_000;
  * downloaded but not installed, so apt can install them on a machine that has no route to a mirror.
  */
 export async function suiteRoot(deb: string): Promise<string> {
-  const fields = '--showformat=${Depends}, ${Recommends}, ca-certificates, git, xz-utils, wireguard-go';
+  const fields = '--showformat=${Depends}, ${Recommends}, ca-certificates, git, xz-utils, wireguard-go, ufw';
   const depends = await mustRunCommand(['dpkg-deb', fields, '--show', deb]);
   const key = createHash('sha256').update(`${BASE_PACKAGES.join()} ${depends}`).digest('hex').slice(0, 12);
   const root = `${LAB_CACHE}/root-${NEWEST_SUITE}-${key}`;

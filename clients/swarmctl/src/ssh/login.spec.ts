@@ -24,7 +24,7 @@ afterEach(() => {
   rmSync(directory, { recursive: true });
 });
 
-/** The real `ssh` reads the configuration. In place of a login, `script` runs, and then the command, on this machine. */
+/** The real `ssh` reads the configuration. In place of a login, `script` and then the command run locally. */
 function installSsh(config = '', script = '') {
   const ssh = `#!/bin/sh
 cd ${directory}

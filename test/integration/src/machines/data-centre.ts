@@ -16,7 +16,10 @@ const SWARMCTL_TIMEOUT_MS = 900_000;
 
 export const IMAGE = 'skep/web:1';
 
-/** As a cloud image has it: a user with sudo, no login for root, no forwarding, and output before every command. */
+/**
+ * As a cloud image has it: a user with sudo, no login for root, no forwarding, output before every command, and a
+ * firewall that limits logins.
+ */
 const SERVER = `
 useradd --create-home --shell /bin/bash admin
 install -d -o admin /home/admin/.ssh
@@ -26,7 +29,12 @@ echo 'admin ALL=(ALL) NOPASSWD: ALL' > /etc/sudoers.d/admin
 echo "127.0.1.1 $(uname -n)" >> /etc/hosts
 echo 'Authorised use only' > /etc/issue.net
 printf 'DisableForwarding yes\\nPermitRootLogin no\\nBanner /etc/issue.net\\n' > /etc/ssh/sshd_config.d/cloud.conf
-systemctl restart ssh`;
+systemctl restart ssh
+apt-get install --yes --no-install-recommends ufw
+ufw limit ssh
+ufw allow from 10.77.0.0/25
+ufw allow 80,443,8080,8081/tcp
+ufw --force enable`;
 
 const LAPTOP = `
 install -D -m 600 /mnt/key /root/.ssh/id_ed25519
@@ -79,9 +87,13 @@ export class DataCentre {
     return this.#boot(name, number, SERVER);
   }
 
-  /** Runs swarmctl on the laptop. */
-  swarmctl(words: string): Promise<CommandResult> {
-    return this.laptop.attempt(`cd; SKEP_BACKUP_PASSPHRASE=secret swarmctl ${words}`, SWARMCTL_TIMEOUT_MS);
+  /** Runs swarmctl on the laptop. Notices of slow managers are dropped, because they depend on this machine's load. */
+  async swarmctl(words: string): Promise<CommandResult> {
+    const result = await this.laptop.attempt(
+      `cd; SKEP_BACKUP_PASSPHRASE=secret swarmctl ${words}`,
+      SWARMCTL_TIMEOUT_MS,
+    );
+    return { ...result, stderr: result.stderr.replace(/^Waiting for an answer .*\n/gm, '') };
   }
 
   /** Packages an earlier release with its own scripts and units, into /mnt/NAME of every machine. */
@@ -115,6 +127,13 @@ export class DataCentre {
     await machine.run(setUp);
     return machine;
   }
+}
+
+/** The SSH connections that a server's firewall has accepted and refused since its boot. */
+export async function countLogins(server: SuiteMachine): Promise<{ accepted: number; refused: number }> {
+  const count = async (chain: string): Promise<number> =>
+    Number.parseInt(await server.run(`iptables --list ${chain} --numeric --verbose --exact | tail -n 1`));
+  return { accepted: await count('ufw-user-limit-accept'), refused: await count('ufw-user-limit') };
 }
 
 async function buildDeb(checkout: string, output: string): Promise<string> {

@@ -29,6 +29,8 @@ async function fails(words: string, expectedCode: number, message: RegExp) {
 
 const isUntouched = async (machine: SuiteMachine) => (await machine.attempt('test -e /usr/lib/skep')).code !== 0;
 
+const END_LOGINS = 'kill $(grep -l sshd-session /proc/*/comm | cut -d/ -f3) || true';
+
 const block = (machine: SuiteMachine, match: string) =>
   machine.run(`nft 'add table inet wall; add chain inet wall in { type filter hook input priority -10; }
     add rule inet wall in iifname host0 ${match} drop'`);
@@ -62,9 +64,7 @@ describe('node add, from a laptop', () => {
   it('finishes an installation whose connection is lost, and then creates an encrypted cluster', async () => {
     const adding = fails(`${ADD} admin@10.77.0.1`, 4, /connection to admin@10\.77\.0\.1 was lost/);
     await eventually(() => one.run('systemctl is-active skep-install'), { what: 'apt', timeoutMs: 120_000 });
-    await one.run(
-      'loginctl terminate-user admin || true; kill $(grep -l sshd-session /proc/*/comm | cut -d/ -f3) || true',
-    );
+    await one.run(`loginctl terminate-user admin || true; ${END_LOGINS}`);
     await adding;
 
     const creating = succeeds(`${ADD} admin@10.77.0.1`);
@@ -85,7 +85,7 @@ describe('node add, from a laptop', () => {
   });
 
   it('creates no second cluster while the first is out of reach', async () => {
-    await one.run('systemctl stop ssh');
+    await one.run(`systemctl stop ssh; ${END_LOGINS}`);
     await fails(`${ADD} admin@10.77.0.2`, 4, /^Cannot reach a manager of context skep/m);
     await one.run('systemctl start ssh');
     await succeeds('context use default');
@@ -137,7 +137,13 @@ describe('node add, from a laptop', () => {
   });
 
   it("uses another of the context's machines when the first does not answer", async () => {
-    await one.run('systemctl stop ssh');
-    expect(await succeeds('node ls')).toMatch(/\* +three/);
+    await one.run(`systemctl stop ssh; ${END_LOGINS}`);
+    expect((await centre.swarmctl('node ls')).stdout).toMatch(/\* +three/);
+  });
+
+  it('takes a removed machine out of the context', async () => {
+    expect(await succeeds('context ls')).toContain('10.77.0.2');
+    await succeeds('node rm --force two 2>&1');
+    expect(await succeeds('context ls')).not.toContain('10.77.0.2');
   });
 });

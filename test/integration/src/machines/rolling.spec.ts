@@ -2,7 +2,7 @@ import { eventually } from '@skep/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { RELEASES } from '../compatibility/releases.ts';
 import type { SuiteMachine } from '../suite-machine.ts';
-import { DataCentre, IMAGE } from './data-centre.ts';
+import { countLogins, DataCentre, IMAGE } from './data-centre.ts';
 
 const OLD = RELEASES.find(({ name }) => name === 'cf003ee5');
 const UPGRADE = 'cluster upgrade --package /mnt/dist';
@@ -113,6 +113,7 @@ describe(`a cluster of ${OLD.name} with autolock, from a laptop`, () => {
       expect(await succeeds(UPGRADE)).toMatch(/one: healthy\nUpgraded [12] of 3 machines/);
     });
     expect(failed).toEqual([]);
+    for (const server of servers) expect(await countLogins(server)).toMatchObject({ refused: 0 });
     expect(await containers()).toEqual(containersBefore);
     expect(changed(buildsBefore, await builds())).toEqual(['one', 'two', 'three']);
     expect(await succeeds('cluster inspect --format {{.featureLevel}}')).not.toBe(`${OLD.featureLevel}\n`);
