@@ -153,7 +153,7 @@ export class EnginePool {
   }
 
   /** A manager without a worker has no engine, and is not missed. */
-  private workers(): readonly Node[] {
+  workers(): readonly Node[] {
     return this.dependencies.nodes().filter(({ description }) => (description?.engine.version ?? '') !== '');
   }
 

@@ -1,6 +1,6 @@
 import { emptyServiceSpec } from '@skep/objects';
-import { anId } from '@skep/objects/testing';
-import { expect, it } from 'vitest';
+import { anId, aNode } from '@skep/objects/testing';
+import { expect, it, vi } from 'vitest';
 import { fakePool, IMAGE, IMAGE_ID } from '../../../../testing/fake-pool.ts';
 import { CLAIM_MS, StaleNameSweeper } from '../../../engines/images/stale-name-sweeper.ts';
 import { withCheckedImage } from '../../operator/services/service-draft.ts';
@@ -105,4 +105,24 @@ it('builds on another node if its own does not answer in time, and stays there w
   first.leave();
   second.leave();
   expect((await builder.engineFor(callOf())).name).toBe('one');
+});
+
+it.each([
+  ['an older manager', {}, 'two'],
+  ['a younger manager', { createdAtMs: 3 }, 'one'],
+  ['an older worker', { role: 'worker' }, 'one'],
+  ['an older manager of another architecture', { architecture: 'arm64' }, 'one'],
+  ['an older manager that does not answer', { isDown: true }, 'one'],
+])("chooses the node for a stack's build when the other node is %s", async (_, other, expected) => {
+  const { callOf, cluster, two } = fixture();
+  const nodeOf = (hostname, { role = 'manager', architecture = 'amd64', createdAtMs = 1 }) => {
+    const description = { hostname, opensTunnels: true, platform: { os: 'linux', architecture } };
+    const node = aNode({ id: anId(hostname), spec: { role }, description });
+    return { ...node, meta: { ...node.meta, createdAtMs } };
+  };
+  vi.spyOn(cluster.pool, 'workers').mockReturnValue([nodeOf('one', { createdAtMs: 2 }), nodeOf('two', other)]);
+  two.isDown = 'isDown' in other;
+  const builder = new BuildNode();
+  expect((await builder.engineFor(callOf())).name).toBe('one');
+  expect((await builder.engineFor({ ...callOf(), stack: 'shop' })).name).toBe(expected);
 });
