@@ -19,7 +19,8 @@ export interface Verification {
 
 const REFUSED =
   'On restart, the manager rejects this log and stays out of Raft. ' +
-  'Run "swarmctl cluster rejoin" to fetch the log from the other managers.';
+  'If the cluster has other managers, run "swarmctl cluster rejoin" on this one to fetch the log from them. ' +
+  "Otherwise restore a backup of the cluster's state: see docs/runbooks/lost-managers.md.";
 
 /** Checks everything: each record, both snapshots down to their objects, each entry, and that they fit together. */
 export async function verify(files: StateFiles): Promise<Verification> {

@@ -12,8 +12,14 @@ import { RaftNode } from '../cluster/raft/raft-node.ts';
 import { ClusterRuntime } from './cluster-runtime.ts';
 import type { ClusterRuntimeOptions } from './runtime-options.ts';
 
-/** What an operator does about a manager that takes no part. */
-const REJOIN_HINT = 'Run "swarmctl cluster rejoin" on this machine to get the log from the other managers.';
+/** Gives both remedies, because the list of members is in the log that cannot be read. */
+function describeDamage(damage: Error, hostname: string): string {
+  return (
+    `This manager's Raft log is damaged: ${damage.message}. ` +
+    `If the cluster has other managers, run "swarmctl cluster rejoin" on ${hostname} to get the log from them. ` +
+    `If ${hostname} is the only manager, restore a backup of the cluster's state: see docs/runbooks/lost-managers.md.`
+  );
+}
 
 interface MembershipOptions extends Omit<ClusterRuntimeOptions, 'state' | 'credentials'> {
   /** Called whenever `refusal` is set. */
@@ -119,9 +125,7 @@ export class ClusterMembership {
       if (signal.aborted && !this.stop.aborted) return;
       const isDamaged = error instanceof LogStoreError && error.code === 'corrupt';
       if (!isDamaged && !isMemberRefusal(error) && !isTooNew(error)) throw error;
-      this.setRefusal(
-        isDamaged ? `This manager's Raft log is damaged: ${error.message}. ${REJOIN_HINT}` : error.message,
-      );
+      this.setRefusal(isDamaged ? describeDamage(error, this.options.hostname) : error.message);
       this.options.logger.error('not-taking-part', { error });
     }
   }

@@ -135,7 +135,7 @@ describe('a manager with a damaged log', () => {
       expect(outcome.stderr).toMatch(where);
       return outcome;
     });
-    expect(refused.stderr).toContain('swarmctl cluster rejoin');
+    expect(refused.stderr).toMatch(/"swarmctl cluster rejoin" on m3 .* only manager, restore a backup/);
 
     const rejoined = await must(damaged, 'cluster', 'rejoin', '--yes');
     expect(rejoined).toContain('set-aside');
