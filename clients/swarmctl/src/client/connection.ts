@@ -30,7 +30,7 @@ import type { RpcClient } from '@skep/ports';
 import { CliError, failedWith } from '../cli/cli-error.ts';
 import type { ChosenContext } from '../context/context-store.ts';
 import type { KeptLogins } from '../ssh/kept-logins.ts';
-import type { SshChannel } from './ssh-channel.ts';
+import type { Failover } from './failover.ts';
 import { adviceWithoutManager } from './absent-manager.ts';
 import { withStaleReads } from './stale-reads.ts';
 
@@ -98,16 +98,21 @@ export async function withConnection<T>(
   if (context !== undefined) {
     const stored = context.store.read(context.name);
     const isStale = endpoint.onStaleRead !== undefined;
-    if ('transport' in stored) {
-      const { reachSshContext } = await import('../context/ssh-context.ts');
-      return withSsh(await reachSshContext(context, stored, isStale, ssh), endpoint, use);
-    }
-    const { openContextChannel } = await import('../context/context-channel.ts');
-    return withChannel(await openContextChannel(context, stored, isStale, onWait), endpoint, use);
+    const isSsh = 'transport' in stored;
+    const { Failover } = await import('./failover.ts');
+    const reached = isSsh
+      ? await (await import('../context/ssh-context.ts')).reachSshContext(context, stored, isStale, ssh)
+      : await (await import('../context/context-channel.ts')).reachTlsContext(context, stored, isStale, onWait);
+    const failover = new Failover(reached, onWait);
+    // Stale reads are of one manager's state. A command with kept logins restarts managers, and connects anew itself.
+    if (isStale || kept !== undefined) failover.pin();
+    const named = isSsh ? { ...endpoint, address: reached.first.address } : endpoint;
+    return withChannel(reached.first.channel, named, use, failover).finally(() => failover.close());
   }
   if (address.startsWith('ssh:')) {
     const { reachSshHost } = await import('./ssh-channel.ts');
-    return withSsh(await reachSshHost(address, ssh), endpoint, use);
+    const host = await reachSshHost(address, ssh);
+    return withChannel(host.channel, endpoint, use).finally(() => host.close());
   }
   const socketPath = socketPathOf(address);
   const refusal = await connectRefusal(socketPath);
@@ -119,14 +124,6 @@ export async function withConnection<T>(
       : undefined;
   const advice = refusal === DENIED ? SUDO_HINT : await adviceWithoutManager(socketPath, status);
   throw new CliError('unreachable', adviceOnWorker(status) ?? `Cannot reach ${address}: ${refusal}. ${advice}`);
-}
-
-function withSsh<T>(
-  ssh: SshChannel,
-  endpoint: ManagerEndpoint,
-  use: (connection: Connection) => Promise<T>,
-): Promise<T> {
-  return withChannel(ssh.channel, { ...endpoint, address: ssh.address }, use).finally(() => ssh.close());
 }
 
 function localStatus(localNode: Connection['localNode']): Promise<GetLocalStatusResponse | undefined> {
@@ -162,36 +159,45 @@ async function withChannel<T>(
   channel: RpcChannel,
   { address, context, onStaleRead }: ManagerEndpoint,
   use: (connection: Connection) => Promise<T>,
+  failover?: Failover,
 ): Promise<T> {
+  const cluster = failover ?? channel;
   const localNode = channel.client<LocalNodeMethods>('LocalNode');
   const usage = { needsManager: false };
   try {
-    const control = channel.client<ControlMethods>('Control');
+    const control = cluster.client<ControlMethods>('Control');
     return await use({
       address,
       get control() {
         usage.needsManager = true;
         return onStaleRead === undefined ? control : withStaleReads(control, onStaleRead);
       },
-      localNode,
-      recovery: channel.client<RecoveryMethods>('Recovery'),
-      images: channel.client<ImagesMethods>('Images'),
-      logs: channel.client<LogsMethods>('Logs'),
-      traffic: channel.client<TrafficMethods>('Traffic'),
-      usage: channel.client<UsageMethods>('Usage'),
-      volumePins: channel.client<VolumePinsMethods>('VolumePins'),
-      stacks: channel.client<StacksMethods>('Stacks'),
-      volumeOperations: channel.client<VolumeOperationsMethods>('VolumeOperations'),
-      backups: channel.client<BackupsMethods>('Backups'),
-      problems: channel.client<ProblemsMethods>('Problems'),
-      notifications: channel.client<NotificationsMethods>('Notifications'),
-      proxy: channel.client<ProxyMethods>('Proxy'),
-      archiveSettings: channel.client<ArchiveSettingsMethods>('ArchiveSettings'),
-      users: channel.client<UsersMethods>('Users'),
-      dashboard: channel.client<DashboardMethods>('Dashboard'),
-      audit: channel.client<AuditMethods>('Audit'),
-      engines: channel.client<EnginesMethods>('Engines'),
-      dockerApi: channel.client<DockerApiMethods>('DockerApi'),
+      // These two address one machine.
+      get localNode() {
+        failover?.pin();
+        return localNode;
+      },
+      get recovery() {
+        failover?.pin();
+        return channel.client<RecoveryMethods>('Recovery');
+      },
+      images: cluster.client<ImagesMethods>('Images'),
+      logs: cluster.client<LogsMethods>('Logs'),
+      traffic: cluster.client<TrafficMethods>('Traffic'),
+      usage: cluster.client<UsageMethods>('Usage'),
+      volumePins: cluster.client<VolumePinsMethods>('VolumePins'),
+      stacks: cluster.client<StacksMethods>('Stacks'),
+      volumeOperations: cluster.client<VolumeOperationsMethods>('VolumeOperations'),
+      backups: cluster.client<BackupsMethods>('Backups'),
+      problems: cluster.client<ProblemsMethods>('Problems'),
+      notifications: cluster.client<NotificationsMethods>('Notifications'),
+      proxy: cluster.client<ProxyMethods>('Proxy'),
+      archiveSettings: cluster.client<ArchiveSettingsMethods>('ArchiveSettings'),
+      users: cluster.client<UsersMethods>('Users'),
+      dashboard: cluster.client<DashboardMethods>('Dashboard'),
+      audit: cluster.client<AuditMethods>('Audit'),
+      engines: cluster.client<EnginesMethods>('Engines'),
+      dockerApi: cluster.client<DockerApiMethods>('DockerApi'),
     });
   } catch (error) {
     const isRefused = usage.needsManager && NOT_SERVED.some((code) => failedWith(error, code));

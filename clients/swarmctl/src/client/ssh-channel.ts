@@ -1,14 +1,9 @@
-import type { RpcChannel } from '@skep/adapter-grpc';
 import { mustExist } from '@skep/base';
 import { CliError } from '../cli/cli-error.ts';
 import { parseSshUrl } from '../ssh/address.ts';
 import { openTunnel, type TunnelOptions } from '../ssh/tunnel.ts';
-import { type Candidate, raceManagers } from './manager-race.ts';
-
-export interface SshChannel extends Candidate {
-  readonly address: string;
-  readonly channel: RpcChannel;
-}
+import type { ReachedManager } from './failover.ts';
+import { raceManagers } from './manager-race.ts';
 
 export interface SshChannelOptions extends TunnelOptions {
   /** For an address without a path. */
@@ -16,7 +11,7 @@ export interface SshChannelOptions extends TunnelOptions {
 }
 
 /** A channel to the manager at ssh://…, which has greeted but has not been asked about its quorum. */
-export async function openSshChannel(address: string, options: SshChannelOptions): Promise<SshChannel> {
+export async function openSshChannel(address: string, options: SshChannelOptions): Promise<ReachedManager> {
   const there = parseSshUrl(address);
   if (there === undefined) {
     throw new CliError('usage', `Invalid value "${address}" for --host. Expected ssh://[user@]host[:port][/path].`);
@@ -25,12 +20,17 @@ export async function openSshChannel(address: string, options: SshChannelOptions
   const onSpawn = (): void => void import('@skep/adapter-grpc');
   const tunnel = await openTunnel({ socketPath: options.socketPath, ...there }, { ...options, onSpawn });
   const grpc = await import('@skep/adapter-grpc');
-  const channel = new grpc.RpcChannel({ address: `unix://${tunnel.socketPath}`, keepConnected: false, isFar: true });
+  const channel = new grpc.RpcChannel({
+    address: `unix://${tunnel.socketPath}`,
+    name: address,
+    keepConnected: false,
+    isFar: true,
+  });
   return { address, channel, hasQuorum: true, close: () => (channel.close(), tunnel.close()) };
 }
 
 /** The same for a lone address, with a notice if it is silent. */
-export function reachSshHost(address: string, options: SshChannelOptions): Promise<SshChannel> {
+export function reachSshHost(address: string, options: SshChannelOptions): Promise<ReachedManager> {
   return raceManagers({
     addresses: [address],
     attempt: (_, attempt) => openSshChannel(address, { ...options, ...attempt }),

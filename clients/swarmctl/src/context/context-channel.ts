@@ -1,42 +1,39 @@
 import { isIP } from 'node:net';
-import type { RpcChannel } from '@skep/adapter-grpc';
 import type { UsersMethods } from '@skep/contracts';
 import { CliError, isFailedCall } from '../cli/cli-error.ts';
-import { type AttemptOptions, type Candidate, raceManagers } from '../client/manager-race.ts';
+import type { ReachedContext, ReachedManager } from '../client/failover.ts';
+import { type AttemptOptions, raceManagers } from '../client/manager-race.ts';
 import type { ChosenContext, Context, SshContext } from './context-store.ts';
 
 /** Longer than an election, so that a change of leader is not taken for a manager without a quorum. */
 export const PROBE_DEADLINE_MS = 4_000;
 
-interface Probed extends Candidate {
-  readonly channel: RpcChannel;
-}
-
 /**
  * A channel to the first manager that has a quorum, or else to one that answers at all. It moves to the next manager
  * when its connection is lost. Throws CliError `unreachable` if no manager answers, and the refusal if one refuses.
  */
-export async function openContextChannel(
+export async function reachTlsContext(
   { name, store }: ChosenContext,
   context: Context,
   isStale: boolean,
   onWait: ((line: string) => void) | undefined,
-): Promise<RpcChannel> {
+): Promise<ReachedContext> {
   const grpc = await import('@skep/adapter-grpc');
   const { managerAddresses: addresses } = context;
   const credentials = { kind: 'user', ...context } as const;
-  const attempt = async (address: string, { signal }: AttemptOptions): Promise<Probed> => {
+  let reported: readonly string[] = [];
+  const attempt = async (address: string, { signal }: AttemptOptions): Promise<ReachedManager> => {
     const fallbackAddresses = addresses.filter((other) => isFallbackFor(address, other));
     const channel = new grpc.RpcChannel({ address, fallbackAddresses, credentials, keepConnected: false, isFar: true });
     const close = (): void => channel.close();
     try {
       const users = channel.client<UsersMethods>('Users');
       const caller = await users.getCaller({ stale: isStale }, { deadlineMs: PROBE_DEADLINE_MS, signal });
-      rememberManagers({ name, store }, context, caller.managerAddresses);
-      return { channel, close, hasQuorum: true };
+      reported = caller.managerAddresses;
+      return { address, channel, close, hasQuorum: true };
     } catch (error) {
       const answers = channel.state === 'ready' && isFailedCall(error) && error.code !== 'permission-denied';
-      if (answers) return { channel, close, hasQuorum: false };
+      if (answers) return { address, channel, close, hasQuorum: false };
       close();
       throw error;
     }
@@ -46,7 +43,9 @@ export async function openContextChannel(
     const problem = `Cannot reach a manager of context ${name} (${addresses.join(', ')}).`;
     return new CliError('unreachable', `${problem} ${first?.message ?? ''} ${remedy}`);
   };
-  return (await raceManagers({ addresses, attempt, onWait, toError })).channel;
+  const first = await raceManagers({ addresses, attempt, onWait, toError });
+  rememberManagers({ name, store }, context, reported);
+  return { first, addresses: [...reported, ...addresses], attempt };
 }
 
 function isFallbackFor(address: string, other: string): boolean {

@@ -1,7 +1,8 @@
 import type { LocalNodeMethods, UsersMethods } from '@skep/contracts';
 import { CliError } from '../cli/cli-error.ts';
+import type { ReachedContext, ReachedManager } from '../client/failover.ts';
 import { type AttemptOptions, NOTICE_AFTER_MS, raceManagers } from '../client/manager-race.ts';
-import { openSshChannel, type SshChannel, type SshChannelOptions } from '../client/ssh-channel.ts';
+import { openSshChannel, type SshChannelOptions } from '../client/ssh-channel.ts';
 import { PROBE_DEADLINE_MS, rememberManagers } from './context-channel.ts';
 import type { ChosenContext, SshContext } from './context-store.ts';
 
@@ -17,9 +18,9 @@ export async function reachSshContext(
   context: SshContext,
   isStale: boolean,
   options: SshChannelOptions,
-): Promise<SshChannel> {
+): Promise<ReachedContext> {
   const { clusterId, managerAddresses } = context;
-  const attempt = async (address: string, own: AttemptOptions): Promise<SshChannel> => {
+  const attempt = async (address: string, own: AttemptOptions): Promise<ReachedManager> => {
     const opened = await openSshChannel(address, { ...options, ...own });
     const call = { deadlineMs: PROBE_DEADLINE_MS, signal: own.signal };
     const [status, quorum] = await Promise.allSettled([
@@ -36,15 +37,18 @@ export async function reachSshContext(
     throw new CliError('unreachable', `${address} is not a manager of cluster ${clusterId}.`);
   };
   const problem = `Cannot reach a manager of context ${chosen.name}.`;
-  const reached = await raceManagers({
+  const managers = {
     addresses: managerAddresses,
     // Firewalls count logins, so there is no second one while the first may only be slow.
     headStartMs: NOTICE_AFTER_MS,
     attempt,
+  };
+  const first = await raceManagers({
+    ...managers,
     needsPrompt: ({ message }) => NEEDS_PROMPT.test(message),
     onWait: options.onWait,
     toError: (failures) => new CliError('unreachable', [problem, ...failures.map(({ message }) => message)].join('\n')),
   });
-  rememberManagers(chosen, context, [...new Set([reached.address, ...managerAddresses])]);
-  return reached;
+  rememberManagers(chosen, context, [...new Set([first.address, ...managerAddresses])]);
+  return { ...managers, first };
 }

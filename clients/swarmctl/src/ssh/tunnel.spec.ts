@@ -1,12 +1,15 @@
+import { once } from 'node:events';
+import { existsSync } from 'node:fs';
 import { chmod, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { runCommandLine } from '../../testing/captured-terminal.ts';
 import { FakeManager } from '../../testing/fake-manager.ts';
+import { withConnection } from '../client/connection.ts';
 import { ContextStore } from '../context/context-store.ts';
 import { Relay } from './relay.ts';
-import { dialForwarded } from './tunnel.ts';
+import { dialForwarded, openTunnel } from './tunnel.ts';
 
 /** Stands for ssh to an account that may only forward. It keeps what it was asked for. */
 const FAKE_SSH = `#!/usr/bin/env node
@@ -65,6 +68,21 @@ describe('a manager on another machine', () => {
     const { code, err } = await runCommandLine(['--host', 'ssh://root@m1/nowhere/manager.sock', 'node', 'ls']);
     expect(code).toBe(4);
     expect(err).toMatch(/^Cannot reach ssh:\/\/root@m1: the remote socket is not listening.*\nCannot become root/m);
+  });
+
+  it('is named by its SSH address when a call fails', async () => {
+    const host = `ssh://root@m1${socketPath()}`;
+    manager.localNode.getLocalStatus = (_, { signal }) => once(signal, 'abort');
+    const call = withConnection(host, ({ localNode }) => localNode.getLocalStatus({}, { deadlineMs: 1 }));
+    await expect(call).rejects.toThrow(`${host} did not answer`);
+  });
+
+  it('leaves no socket directory if the process exits during a command', async () => {
+    const before = process.listeners('exit');
+    const tunnel = await openTunnel({ address: { user: 'root', host: 'm1', port: '' }, socketPath: socketPath() });
+    onTestFinished(() => tunnel.close());
+    for (const listener of process.listeners('exit')) if (!before.includes(listener)) listener(0);
+    expect(existsSync(path.dirname(tunnel.socketPath))).toBe(false);
   });
 
   it('is not where a machine joins or leaves', async () => {

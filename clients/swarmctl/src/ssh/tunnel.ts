@@ -1,7 +1,6 @@
 import { type ChildProcessByStdio, spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
-import { mkdtempSync } from 'node:fs';
-import { rm } from 'node:fs/promises';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { connect } from 'node:net';
 import path from 'node:path';
 import { addAbortSignal, Duplex, type Readable, type Writable } from 'node:stream';
@@ -40,7 +39,7 @@ type DialOptions = TunnelOptions & { readonly signal: AbortSignal };
 /** A local socket that leads to a remote one. */
 export interface Tunnel {
   readonly socketPath: string;
-  close(): Promise<void>;
+  close(): void;
 }
 
 interface Closable {
@@ -65,7 +64,12 @@ export async function openTunnel(there: FarEnd, options: TunnelOptions = {}): Pr
   // On Windows neither ssh nor Node.js has unix sockets, and a forwarded TCP port would be open to every local user.
   const directory = process.platform === 'win32' ? undefined : makeSocketDirectory();
   const socketPath = directory ? path.join(directory, 'manager.sock') : `//./pipe/swarmctl-${randomUUID()}`;
-  const remove = async (): Promise<void> => void (directory && (await rm(directory, { recursive: true, force: true })));
+  const remove = (): void => {
+    process.off('exit', remove);
+    if (directory) rmSync(directory, { recursive: true, force: true });
+  };
+  // A broken pipe ends the process without closing the tunnel.
+  process.once('exit', remove);
   options.signal?.addEventListener('abort', abort);
   try {
     let dialing: DialOptions = { ...options, signal };
@@ -82,7 +86,7 @@ export async function openTunnel(there: FarEnd, options: TunnelOptions = {}): Pr
     dialing = { kept: options.kept, onWait: options.onWait, signal };
     return { socketPath, close: () => (opened.close(), abort(), remove()) };
   } catch (error) {
-    await remove();
+    remove();
     throw error;
   } finally {
     options.signal?.removeEventListener('abort', abort);

@@ -38,6 +38,8 @@ export type ChannelState = 'idle' | 'connecting' | 'ready' | 'failed' | 'closed'
 export interface RpcChannelOptions {
   /** host:port, or unix:///path. */
   readonly address: string;
+  /** What the errors of calls name the peer, if `address` is only a tunnel to it. */
+  readonly name?: string;
   /** IP addresses of the same family with ports, tried in order whenever `address` cannot be reached. */
   readonly fallbackAddresses?: readonly string[];
   /** Needed for host:port; none for a unix socket, where the file's mode decides. */
@@ -158,12 +160,12 @@ export class RpcChannel {
   }
 
   private target(): CallTarget {
-    return { address: this.address, current: () => this.mustBeOpen() };
+    return { address: this.options.name ?? this.address, current: () => this.mustBeOpen() };
   }
 
   private mustBeOpen(): Client {
     if (this.currentState !== 'closed') return this.link.client;
-    throw new RpcError('cancelled', `The channel to ${this.address} is closed.`);
+    throw new RpcError('cancelled', `The channel to ${this.target().address} is closed.`);
   }
 
   private openLink(): Link {
