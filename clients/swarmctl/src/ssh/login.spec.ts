@@ -118,6 +118,16 @@ describe('a login', { tags: 'ssh', timeout: 30_000 }, () => {
     expect(loginCount()).toBe(2);
   });
 
+  it('is repeated once for all the commands that a full connection refuses', async () => {
+    installSsh(
+      '',
+      '[ ! -s "$socket" ] || case "$*" in *ProxyCommand=false*) exit 255 ;; *) echo login >> logins ;; esac',
+    );
+    writeFileSync((await sharing()).controlPath, 'full');
+    await Promise.all([greet(), greet(), greet()]);
+    expect(loginCount()).toBe(1);
+  });
+
   it('goes on unshared where ssh cannot create its socket', async () => {
     installSsh('', '[ "$socket" = none ] || { echo "unix_listener: cannot bind" >&2; exit 255; }');
     await greet();

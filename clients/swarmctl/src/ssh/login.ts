@@ -1,9 +1,8 @@
-import { existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { formatSshAddress, type SshAddress } from './address.ts';
 import { RootProcess } from './root-process.ts';
 import { readSettings, timeoutOptions } from './settings.ts';
-import { findSharing, inTurn, retire } from './sharing.ts';
+import { findSharing, identifySocket, inTurn, retire } from './sharing.ts';
 
 /** A shared connection that is silent for this long has probably not survived a suspend or a change of network. */
 const SHARED_SILENCE_MS = 3_000;
@@ -49,19 +48,23 @@ export async function startAsRoot(
     });
   const logIn = async (): Promise<RootProcess> => {
     if (sharing === undefined) return start([]);
-    const isReused = existsSync(sharing.controlPath);
-    const first = await start(sharing.options, isReused ? SHARED_SILENCE_MS : undefined);
-    if (first.hasStarted) return first;
-    const isStale = isReused && first.isSilent;
-    if (isStale && sharing.isOurs) return retire(sharing).then(() => start(sharing.options));
-    return isStale || CANNOT_SHARE.test(first.errors) ? start(['ControlPath=none']) : first;
+    const socket = identifySocket(sharing);
+    if (socket !== undefined) {
+      // If sshd allows no more sessions, each ssh would log in by itself. This option makes it fail instead.
+      const reused = await start(sharing.isOurs ? [...sharing.options, 'ProxyCommand=false'] : [], SHARED_SILENCE_MS);
+      if (reused.hasLoggedIn) return reused;
+      if (!sharing.isOurs) return reused.isSilent ? start(['ControlPath=none']) : reused;
+      await retire(sharing, socket);
+    }
+    const fresh = await inTurn(sharing, () => start(sharing.options), signal);
+    return !fresh.hasStarted && CANNOT_SHARE.test(fresh.errors) ? start(['ControlPath=none']) : fresh;
   };
-  let started = await inTurn(sharing, logIn, signal);
+  let started = await logIn();
   if (!started.hasStarted && !isUnattended && onWait !== undefined && REFUSED.test(started.errors)) {
     const problem = `${formatSshAddress(address)} refused the SSH connection.`;
     onWait(`${problem} Trying again in ${RATE_LIMIT_S} s, in case a firewall limits logins, as "ufw limit" does.`);
     await sleep(RATE_LIMIT_S * 1_000, undefined, { signal });
-    started = await inTurn(sharing, logIn, signal);
+    started = await logIn();
   }
   if (started.hasStarted) return started;
   throw started.failure();

@@ -20,6 +20,8 @@ const NODE = '/usr/lib/skep/bin/node';
 /** These undo settings that are meant for interactive use. Only the debug log tells when sshd has answered. */
 const OPTIONS = ['RequestTTY=no', 'RemoteCommand=none', 'ClearAllForwardings=yes', 'LogLevel=DEBUG1'];
 const CONTACT = 'debug1: Remote protocol version';
+/** sshd has answered on a shared connection, although a busy machine may take long to start the shell. */
+const SHARED_CONTACT = 'master session id';
 const LOG_LINE = /^(debug\d|Authenticated |Transferred: |Bytes per second: ).*\r?\n?/gm;
 
 /** Runs its arguments as root. The empty line shows that the connection is alive, however long sudo takes. */
@@ -140,7 +142,14 @@ export class RootProcess {
   }
 
   get isSilent(): boolean {
-    return this.#output === '' && this.errors === '' && !this.#errors.includes(CONTACT);
+    const hasAnswered = [CONTACT, SHARED_CONTACT].some((line) => this.#errors.includes(line));
+    return this.#output === '' && this.errors === '' && !hasAnswered;
+  }
+
+  /** Whether the account's shell has run, even if the program has not. */
+  get hasLoggedIn(): boolean {
+    const { exitCode, killed } = this.#ssh;
+    return this.#hasStarted || this.#output !== '' || (!killed && exitCode !== null && exitCode !== SSH_FAILED);
   }
 
   get isOpen(): boolean {

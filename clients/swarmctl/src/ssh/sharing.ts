@@ -77,12 +77,8 @@ function makePrivateDirectory(directory: string): boolean {
 }
 
 /** Of commands that start together, lets one log in first, so that the others find its connection. */
-export async function inTurn<T>(
-  sharing: Sharing | undefined,
-  logIn: () => Promise<T>,
-  signal?: AbortSignal,
-): Promise<T> {
-  if (sharing?.isOurs !== true) return logIn();
+export async function inTurn<T>(sharing: Sharing, logIn: () => Promise<T>, signal?: AbortSignal): Promise<T> {
+  if (!sharing.isOurs) return logIn();
   const lock = `${sharing.controlPath}.lock`;
   const endMs = performance.now() + TURN_MS;
   while (!existsSync(sharing.controlPath) && isTaken(lock) && performance.now() < endMs) {
@@ -109,7 +105,13 @@ export function control({ controlPath }: Sharing, ...request: readonly string[])
   });
 }
 
-/** Makes way for a new login. The connection may only be slow, so the commands that use it keep it. */
-export async function retire(sharing: Sharing): Promise<void> {
-  if (!(await control(sharing, 'stop'))) rmSync(sharing.controlPath, { force: true });
+/** Tells a login's socket from that of its successor. Undefined if there is none. */
+export function identifySocket({ controlPath }: Sharing): number | undefined {
+  return lstatSync(controlPath, { throwIfNoEntry: false })?.mtimeMs;
+}
+
+/** Makes way for a new login, unless another command has. The commands that use the connection keep it. */
+export async function retire(sharing: Sharing, socket: number): Promise<void> {
+  if (identifySocket(sharing) === socket) await control(sharing, 'stop');
+  if (identifySocket(sharing) === socket) rmSync(sharing.controlPath, { force: true });
 }
