@@ -150,10 +150,18 @@ export function isSnapshot(
   return wanted !== undefined && (id === wanted || formerId === wanted);
 }
 
-/** The snapshot and those that were taken in the same stop. */
+/**
+ * The snapshot and those that were taken in the same stop. A backup that was interrupted and started over can have
+ * several stops with one set ID. They are counted from the newest, because retention removes the oldest first.
+ */
 export function setOf(snapshots: readonly VolumeSnapshot[], snapshot: VolumeSnapshot): readonly VolumeSnapshot[] {
-  const { setId } = snapshot;
-  return [snapshot, ...snapshots.filter((one) => setId !== undefined && one.setId === setId && one.id !== snapshot.id)];
+  const members = snapshots.filter(({ setId }) => setId !== undefined && setId === snapshot.setId);
+  const laterStopsOf = ({ volume, takenAtMs }: VolumeSnapshot): number =>
+    new Set(members.flatMap((one) => (one.volume === volume && one.takenAtMs > takenAtMs ? one.takenAtMs : []))).size;
+  const others = members.filter(
+    (one) => one.volume !== snapshot.volume && laterStopsOf(one) === laterStopsOf(snapshot),
+  );
+  return [snapshot, ...new Map(others.map((one) => [one.volume, one])).values()];
 }
 
 /** Whether a snapshot was taken of the same volume, and not of another with its name. */
