@@ -1,8 +1,8 @@
 import type { Finding } from '@skep/testing/simulation';
 import { isFindingOf, type Mutation } from './mutation-tools.ts';
 
-/** Several times what any bug needs: see the tables in docs/internals/simulation.md. */
-const SEEDS_MAX = 100;
+/** The rarest bug can need over 100: see the tables in docs/internals/simulation.md. */
+const SEEDS_MAX = 300;
 
 type Simulate = (
   seed: number,

@@ -102,7 +102,7 @@ export const PLANE_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'gives up a restore in the middle of its swap',
-    foundBy: { checker: 'volumes', seed: 6, text: /the restore of \S+ has failed/ },
+    foundBy: { checker: 'volumes', seed: 3, text: /the restore of \S+ has failed/ },
     scenario: 'stacks',
     install: () =>
       replaceMethod(OperationRun.prototype, 'findAbsentNode', (find) => {
@@ -117,7 +117,7 @@ export const PLANE_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'takes a restore back without looking for new writes',
-    foundBy: { checker: 'volumes', seed: 3, text: /a failed restore of volume \S+ drops the rows/ },
+    foundBy: { checker: 'volumes', seed: 2, text: /a failed restore of volume \S+ drops the rows/ },
     scenario: 'restores',
     install: () =>
       replaceMethod(OperationRun.prototype, 'runHelper', (run) => {
@@ -129,7 +129,7 @@ export const PLANE_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'keeps no record of the restore of an empty volume',
-    foundBy: { checker: 'volume-operations', seed: 6, text: /an undo covers/ },
+    foundBy: { checker: 'volume-operations', seed: 4, text: /an undo covers/ },
     scenario: 'restores',
     install: () =>
       spoilPins('empty', ({ lastRestore, ...pin }, value, before) => {
@@ -142,7 +142,7 @@ export const PLANE_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'forgets a rejection when another backup passes',
-    foundBy: { checker: 'volume-operations', seed: 16, text: /installs a backup that was rejected/ },
+    foundBy: { checker: 'volume-operations', seed: 119, text: /installs a backup that was rejected/ },
     scenario: 'restores',
     install: () => {
       const restorePins = spoilPins('verified', (pin) => ({ ...pin, backup: { ...pin.backup, verification: {} } }));
