@@ -18,9 +18,9 @@ it('tries the recorded seed first', async () => {
   expect(await search({ 1: WANTED, 7: WANTED })).toBe(7);
 });
 
-it('searches past unrelated findings, up to seed 100', async () => {
-  expect(await search({ ...UNRELATED, 100: WANTED })).toBe(100);
-  await expect(search({ 101: WANTED })).rejects.toThrow('No checker reported anything.');
+it('searches past unrelated findings, up to seed 300', async () => {
+  expect(await search({ ...UNRELATED, 300: WANTED })).toBe(300);
+  await expect(search({ 301: WANTED })).rejects.toThrow('No checker reported anything.');
 });
 
 it('says which checkers reported instead', async () => {
