@@ -27,7 +27,7 @@ const ajv = new Ajv({
   verbose: true,
   allowUnionTypes: true,
   strictRequired: false,
-  // Each command compiles the schemas anew, and these steps cost more than the check itself.
+  // Each command recompiles the schemas, and these steps cost more than the check itself.
   meta: false,
   validateSchema: false,
   code: { optimize: false },

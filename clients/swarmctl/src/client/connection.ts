@@ -104,7 +104,7 @@ export async function withConnection<T>(
       ? await (await import('../context/ssh-context.ts')).reachSshContext(context, stored, isStale, ssh)
       : await (await import('../context/context-channel.ts')).reachTlsContext(context, stored, isStale, onWait);
     const failover = new Failover(reached, onWait);
-    // Stale reads are of one manager's state. A command with kept logins restarts managers, and connects anew itself.
+    // Stale reads are of one manager's state. A command with kept logins restarts managers, and reconnects by itself.
     if (isStale || kept !== undefined) failover.pin();
     const named = isSsh ? { ...endpoint, address: reached.first.address } : endpoint;
     return withChannel(reached.first.channel, named, use, failover).finally(() => failover.close());
