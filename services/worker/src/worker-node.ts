@@ -1,7 +1,6 @@
 import { existsSync } from 'node:fs';
 import { hostname, networkInterfaces } from 'node:os';
 import type { Duplex } from 'node:stream';
-import { fileURLToPath } from 'node:url';
 import { pruneBuildCache, resolveImage } from '@skep/adapter-docker';
 import { NodeCredentials, RpcChannel, taskSocketBeside } from '@skep/adapter-grpc';
 import { IprouteHost, ProcessCommandRunner, ShellCommandRunner } from '@skep/adapter-iproute';
@@ -11,6 +10,7 @@ import { type Validity, validityOf } from '@skep/adapter-x509';
 import type { ImageCopiesMethods, LogBrokerMethods, NetworkState, TaskOutputMethods } from '@skep/contracts';
 import { type ReservedRanges, toReservedRanges, IMAGE_DISK_REMEDY } from '@skep/objects';
 import type { Clock, ContainerEngine, EngineDiagnostics, Logger, Random, Runnable, Signer } from '@skep/ports';
+import { ACCELERATOR_DIRECTORY } from './accelerator-directory.ts';
 import { createNodeAgent, type NodeAgent, type NodeAgentDependencies } from './agent/node-agent.ts';
 import { diagnoseNode } from './doctor/node-doctor.ts';
 import { ContactFile } from './fencing/contact-file.ts';
@@ -72,9 +72,6 @@ import type { WorkerMetrics } from './telemetry/worker-metrics.ts';
 import { LocalEngine } from './projects/local-engine.ts';
 import { ProjectMounts } from './projects/project-mounts.ts';
 import { TaskObserver } from './task-manager/task-observer.ts';
-
-/** Beside the programs, in a release as here. */
-const ACCELERATOR = fileURLToPath(new URL('../bpf', import.meta.url));
 
 /** Below the worker's part of the state directory. */
 export const ASSIGNMENT_FILE = 'assignments.json';
@@ -586,6 +583,6 @@ export function createNetworkAgent(
       logger,
       onDrift: (what) => metrics.noteDrift(what),
     },
-    { ...node, directory: state.workerPath, accelerator: settings.accelerates ? ACCELERATOR : undefined },
+    { ...node, directory: state.workerPath, accelerator: settings.accelerates ? ACCELERATOR_DIRECTORY : undefined },
   );
 }
