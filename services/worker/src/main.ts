@@ -25,7 +25,7 @@ async function run(settings: WorkerSettings): Promise<void> {
     await nextTurn();
     await load();
   }
-  const { runWorker } = await import('./run-worker.ts');
+  const { runWorker } = await import('./process/run-worker.ts');
   await runWorker(settings, { state, names, clock, logger });
 }
 

@@ -3,11 +3,11 @@ import { tmpdir } from 'node:os';
 import { aTask } from '@skep/testing';
 import { checkParser, malformedJson, malformedText } from '@skep/testing/malformed';
 import { afterAll, expect, it } from 'vitest';
-import { ContactFile } from './fencing/contact-file.ts';
+import { ContactFile } from './tasks/fencing/contact-file.ts';
 import { ImageRecord } from './images/image-record.ts';
 import { KeyStore } from './network/encryption/key-store.ts';
 import { StateFile } from './network/model/state-file.ts';
-import { AssignmentFile } from './task-manager/assignment-file.ts';
+import { AssignmentFile } from './tasks/assignment-file.ts';
 
 const directory = mkdtempSync(`${tmpdir()}/skep-malformed-`);
 const file = `${directory}/0-1.key`;

@@ -1,6 +1,6 @@
 import type { GenericResource } from '@skep/contracts';
 import { LOG_LEVEL_OPTION, type LogLevel, type ProcessOption, readProcessOptions } from '@skep/adapter-system';
-import { MANAGER_CONTROL_PATTERN } from './manager-process/manager-control.ts';
+import { MANAGER_CONTROL_PATTERN } from './cluster/manager-process/manager-control.ts';
 
 /** What a worker process is told when it starts. */
 export interface WorkerSettings {

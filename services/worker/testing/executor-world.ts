@@ -3,9 +3,9 @@ import type { Logger } from '@skep/ports';
 import { aTask, FakeEngine, VirtualClock } from '@skep/testing';
 import type { ImageFetcher } from '../src/images/image-fetcher.ts';
 import type { NetworkAgent } from '../src/network/model/network-agent.ts';
-import { Reporter } from '../src/reporter/reporter.ts';
-import type { VolumeLocation } from '../src/volumes/volume-mounts.ts';
-import { TaskExecutor } from '../src/task-manager/task-executor.ts';
+import { Reporter } from '../src/tasks/reporter.ts';
+import type { VolumeLocation } from '../src/volumes/cluster-volumes/volume-mounts.ts';
+import { TaskExecutor } from '../src/tasks/task-executor.ts';
 
 const silent: Logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {}, child: () => silent };
 const silentImages = { notePulled: () => {}, noteUsed: () => {} };

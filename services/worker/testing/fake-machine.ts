@@ -1,5 +1,5 @@
 import type { FakeEngine } from '@skep/testing';
-import type { NodeAgentDependencies } from '../src/agent/node-agent.ts';
+import type { NodeAgentDependencies } from '../src/process/agent/node-agent.ts';
 
 type MachineParts = Pick<
   NodeAgentDependencies,

@@ -1,5 +1,5 @@
 import type { SessionRequest, SessionResponse } from '@skep/contracts';
-import type { DispatcherStream } from '../src/session/session-ports.ts';
+import type { DispatcherStream } from '../src/cluster/session/session-ports.ts';
 
 /** The manager's end of one stream. */
 export class ManagerEnd implements DispatcherStream {

@@ -2,7 +2,7 @@ import type { NetworkState, Task } from '@skep/contracts';
 import type { Clock } from '@skep/ports';
 import type { NetworkAgent } from '../src/network/model/network-agent.ts';
 import { locateTask } from '../src/network/model/task-networking.ts';
-import { WakeSignal } from '../src/wake-signal.ts';
+import { WakeSignal } from '../src/base/wake-signal.ts';
 
 /** A pass over the kernel's tables. */
 const PASS_MS = 20;

@@ -2,7 +2,7 @@ import type { FormerImage, ImageCollection } from '@skep/contracts';
 import { parseImageReference, registryOf, resolveImageCollection, withDefaultTag } from '@skep/objects';
 import { type Clock, type ContainerEngine, type DiskUsage, EngineError, type Logger, type Runnable } from '@skep/ports';
 import { computeRemovableImages, mustCollect, type PulledImage } from '@skep/task-machine';
-import { WakeSignal } from '../wake-signal.ts';
+import { WakeSignal } from '../base/wake-signal.ts';
 import type { ImageRecord } from './image-record.ts';
 
 /** How often the disk is looked at; it fills up over hours. */

@@ -2,7 +2,7 @@ import { evictOldest } from '@skep/base';
 import type { PoolImage } from '@skep/contracts';
 import { deepEqual, listedImageName } from '@skep/objects';
 import type { PulledImage } from '@skep/task-machine';
-import { readSavedState, writeSavedState } from '../saved-state.ts';
+import { readSavedState, writeSavedState } from '../base/saved-state.ts';
 
 /** More are not remembered: those pulled first are then no longer Skep's to remove. */
 const IMAGES_MAX = 10_000;

@@ -1,6 +1,6 @@
 import { VirtualClock } from '@skep/testing';
 import { describe, expect, it } from 'vitest';
-import { WakeSignal } from '../wake-signal.ts';
+import { WakeSignal } from '../base/wake-signal.ts';
 import { interruptible } from './interruptible.ts';
 
 function begin(act: () => Promise<void>) {

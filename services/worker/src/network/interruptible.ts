@@ -1,4 +1,4 @@
-import type { WakeSignal } from '../wake-signal.ts';
+import type { WakeSignal } from '../base/wake-signal.ts';
 
 /** The timer needs a finite duration. The wait really ends when the work does. */
 const WAIT_MS = 60_000;

@@ -12,7 +12,7 @@ import {
   type PacketFilter,
 } from '@skep/ports';
 import type { NodeProxy } from '../proxy/proxy-plan.ts';
-import { WakeSignal } from '../wake-signal.ts';
+import { WakeSignal } from '../base/wake-signal.ts';
 import { AttachedContainers } from './attached-containers.ts';
 import { ContainerDoctor } from './doctor/container-doctor.ts';
 import { type ContainerNames, readHostResolvConf } from './dns/container-names.ts';

@@ -89,7 +89,7 @@ describe('the manager and the worker', () => {
     const manager = cluster.node('m1');
     await Promise.all([manager.stop(), cluster.node('w1').stop()]);
     expect(modulesRun(firstRun)).toEqual(
-      expect.arrayContaining(['services/manager/dist/main.js', 'services/worker/dist/run-worker.js']),
+      expect.arrayContaining(['services/manager/dist/main.js', 'services/worker/dist/process/run-worker.js']),
     );
     expect(optionalPartsIn(firstRun)).toEqual([]);
     expect(modulesRun(firstRun).filter((file) => /adapters\/acme\/|node_modules\/undici\//.test(file))).toEqual([]);

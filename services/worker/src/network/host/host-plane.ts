@@ -3,7 +3,7 @@ import { HostNetworkError, type IprouteHost } from '@skep/adapter-iproute';
 import type { NetworkState } from '@skep/contracts';
 import type { ReservedRanges } from '@skep/objects';
 import { type ContainerEngine, EngineError, type EngineNetwork, type Logger, type PacketFilter } from '@skep/ports';
-import { ipv6AddressBeside } from '../../identity/advertise-address.ts';
+import { ipv6AddressBeside } from './advertise-address.ts';
 import {
   BRIDGE_PREFIX,
   bridgeName,

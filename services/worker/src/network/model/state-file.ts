@@ -2,7 +2,7 @@ import { rm } from 'node:fs/promises';
 import type { NetworkState } from '@skep/contracts';
 import type { LocalContainer } from './local-containers.ts';
 import type { TaskNaming } from './task-networking.ts';
-import { readSavedState, type Shape, writeSavedState } from '../../saved-state.ts';
+import { readSavedState, type Shape, writeSavedState } from '../../base/saved-state.ts';
 
 const NETWORK_STATE: Shape = {
   state: { peers: [{}], networks: [{}], ports: [{}], 'routing?': { ports: [{}], routes: [{}], backends: [{}] } },

@@ -4,7 +4,7 @@ import type { NetworkState, ProxyAcknowledgement, ProxyDescription } from '@skep
 import { deepEqual } from '@skep/objects';
 import type { Clock, Logger } from '@skep/ports';
 import type { NodeProxy, ProxyCredentials, ProxyPlan } from '../../proxy/proxy-plan.ts';
-import { WakeSignal } from '../../wake-signal.ts';
+import { WakeSignal } from '../../base/wake-signal.ts';
 import { NetworkAgentError } from '../model/network-agent-error.ts';
 import { planProxy, toProxyCredentials } from './served-routes.ts';
 import type { RoutingInput } from './routing-input.ts';

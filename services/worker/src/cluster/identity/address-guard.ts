@@ -1,0 +1,126 @@
+import { isIPv4 } from 'node:net';
+import type { InterfaceAddress, NodeSettings, StateDirectory } from '@skep/adapter-state-dir';
+import { deepEqual } from '@skep/objects';
+import type { Clock, Logger } from '@skep/ports';
+import { hostOf, portOf } from '../../network/host/advertise-address.ts';
+
+const CHECK_PERIOD_MS = 2_000;
+const LOOPBACK = '127.0.0.1';
+const SET_ADDRESS = '"swarmctl set-address ADDRESS" on the node';
+
+/** Where a node is on the network. */
+export interface NodeAddress {
+  /** The address by which other nodes know it. */
+  readonly advertised: string;
+  /** The address on one of its interfaces. It differs behind a NAT. */
+  readonly local: string;
+  /** Why other nodes cannot reach it, with the remedy. */
+  readonly problem?: string;
+  /** It runs tasks despite the problem. Its tunnels start at the loopback address, so they reach no other network. */
+  readonly runsAlone?: true;
+}
+
+export interface AddressGuardDependencies {
+  readonly state: Pick<StateDirectory, 'followAddress'>;
+  /** The worker's --advertise-address; empty without it. */
+  readonly fixedAddress: string;
+  /** Those of interfaces that are up. */
+  readonly localAddresses: () => readonly InterfaceAddress[];
+  /** Whether any interface has the address, even one without a carrier. Slower than `localAddresses`. */
+  readonly isConfigured: (address: string, signal: AbortSignal) => Promise<boolean>;
+  /** These two reject without a route, and for an unknown name. */
+  readonly sourceTowards: (address: string) => Promise<string>;
+  readonly lookUp: (name: string, signal: AbortSignal) => Promise<string>;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/** Finds the node's address, and notices when it changes. */
+export class AddressGuard {
+  /** As last stored. */
+  settings: NodeSettings;
+  private readonly parts: AddressGuardDependencies;
+
+  constructor(parts: AddressGuardDependencies, settings: NodeSettings) {
+    this.parts = parts;
+    this.settings = settings;
+  }
+
+  /** Never rejects. While the address cannot be found, as without a route, `known` stays. */
+  async locate(signal: AbortSignal, known?: NodeAddress): Promise<NodeAddress> {
+    const { state, localAddresses, fixedAddress, logger } = this.parts;
+    try {
+      this.settings = (await state.followAddress(localAddresses())) ?? this.settings;
+    } catch (error) {
+      logger.warn('address-not-checked', { error: String(error) });
+    }
+    try {
+      return await this.find(signal);
+    } catch (error) {
+      const host = fixedAddress || hostOf(this.settings.advertiseAddress);
+      const problem = `The node cannot find its address ${host} (${String(error)}). Check its routes and its DNS.`;
+      return known ?? unreachable(host, problem);
+    }
+  }
+
+  /** Resolves with the next address, or when the signal aborts. A gap of one period, as in a renewal, is ignored. */
+  async untilChanged(current: NodeAddress, signal: AbortSignal): Promise<NodeAddress> {
+    let previous = current;
+    for (;;) {
+      await this.parts.clock.sleep(CHECK_PERIOD_MS, signal);
+      if (signal.aborted) return current;
+      const next = await this.locate(signal, current);
+      const isCertain = next.problem === undefined || deepEqual(next, previous);
+      if (isCertain && !deepEqual(next, current)) return next;
+      previous = next;
+    }
+  }
+
+  private async find(signal: AbortSignal): Promise<NodeAddress> {
+    const { fixedAddress, localAddresses, isConfigured, sourceTowards, lookUp } = this.parts;
+    const { role, advertiseAddress, managerAddresses, isAddressTranslated = false } = this.settings;
+    const manager = managerAddresses.find((address) => address !== advertiseAddress) ?? advertiseAddress;
+    const host = fixedAddress || hostOf(advertiseAddress) || (await sourceTowards(manager));
+    const isName = !isIPv4(host);
+    const advertised = isName ? await lookUp(host, signal) : host;
+    const isLoopback = advertised.startsWith('127.');
+    // Debian lists a machine's own name under 127.0.1.1.
+    if (isLoopback && isName && host !== 'localhost') {
+      return unreachable(host, `On this node, its advertised name ${host} means ${advertised}. Run ${SET_ADDRESS}.`);
+    }
+    const direct = { advertised, local: advertised };
+    if (isLoopback || localAddresses().some(({ address }) => address === advertised)) return direct;
+    if (isAddressTranslated || isName) return { advertised, local: await sourceTowards(manager) };
+    if (await isConfigured(advertised, signal)) return direct;
+    const flag = fixedAddress === '' ? '' : "change the worker's --advertise-address, or remove it and ";
+    const remedy = `Restore the address, or ${flag}run ${SET_ADDRESS}.`;
+    const problem = `No interface of this node has its advertised address, ${advertised}. ${remedy}`;
+    // No other node can reach the only manager now, so tasks run here or nowhere.
+    const isOnlyManager = role === 'manager' && manager === advertiseAddress;
+    return isOnlyManager ? { advertised, local: LOOPBACK, problem, runsAlone: true } : unreachable(advertised, problem);
+  }
+}
+
+/**
+ * Where to dial a manager. The node's own is dialled directly if the node has lost its address, or is behind a NAT,
+ * many of which do not lead a machine back to itself.
+ */
+export function toDialAddress(managerAddress: string, settings: NodeSettings, node: NodeAddress): string {
+  const local = node.problem === undefined ? node.local : LOOPBACK;
+  if (managerAddress !== settings.advertiseAddress || local === node.advertised) return managerAddress;
+  const listenHost = hostOf(settings.listenAddress);
+  const host = ['', '0.0.0.0', '[::]'].includes(listenHost) ? local : listenHost;
+  return `${host}:${portOf(settings.listenAddress)}`;
+}
+
+/**
+ * The managers as a leader listed them, and this node's own. A leader that has just moved may still list its old
+ * address, and its worker would not find it again.
+ */
+export function withOwnManager(listed: readonly string[], { role, advertiseAddress }: NodeSettings): readonly string[] {
+  return role !== 'manager' || listed.includes(advertiseAddress) ? listed : [...listed, advertiseAddress];
+}
+
+function unreachable(address: string, problem: string): NodeAddress {
+  return { advertised: address, local: address, problem };
+}

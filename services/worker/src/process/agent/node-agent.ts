@@ -1,0 +1,174 @@
+import type { NodeDescription, NodeDirectives } from '@skep/contracts';
+import type { BootClock, Clock, ContainerEngine, Logger, Random, Runnable } from '@skep/ports';
+import { Contact } from '../../tasks/fencing/contact.ts';
+import { FenceGuard, type FenceGuardDependencies } from '../../tasks/fencing/fence-guard.ts';
+import type { NetworkAgent } from '../../network/model/network-agent.ts';
+import { NodeDescriber, type NodeDescriberOptions } from './node-describer.ts';
+import { Reporter } from '../../tasks/reporter.ts';
+import { SessionLoop, type SessionLoopDependencies } from '../../cluster/session/session-loop.ts';
+import type { TaskFiles } from '../../tasks/files/task-files.ts';
+import { TaskExecutor, type TaskExecutorDependencies } from '../../tasks/task-executor.ts';
+import type { MachineMeter } from '../../monitoring/usage/machine-meter.ts';
+import { UsageMeter } from '../../monitoring/usage/usage-meter.ts';
+import type { VolumeMounts } from '../../volumes/cluster-volumes/volume-mounts.ts';
+import type { WakeSignal } from '../../base/wake-signal.ts';
+import { StopAnnouncer, type StopAnnouncerDependencies } from './stop-announcer.ts';
+
+/** The agent's dependencies. */
+export interface NodeAgentDependencies
+  extends Pick<
+      TaskExecutorDependencies,
+      | 'identity'
+      | 'images'
+      | 'fetcher'
+      | 'hasProcess'
+      | 'signalProcess'
+      | 'diagnostics'
+      | 'hooks'
+      | 'outputs'
+      | 'probes'
+    >,
+    Pick<NodeDescriberOptions, 'hostname' | 'genericResources' | 'sysctl'>,
+    Pick<
+      SessionLoopDependencies,
+      | 'connector'
+      | 'managers'
+      | 'nodeRequests'
+      | 'containers'
+      | 'advertiseAddress'
+      | 'findIpv6Address'
+      | 'onManagersChanged'
+      | 'observer'
+    > {
+  readonly engine: ContainerEngine;
+  /** Drives the tasks' networks. */
+  readonly network: NetworkAgent;
+  /** Where the session's network states go: to the same agent, with somebody who listens in or without. */
+  readonly networkSink: SessionLoopDependencies['network'];
+  readonly proxy?: SessionLoopDependencies['proxy'] & StopAnnouncerDependencies['proxy'];
+  readonly assignmentFile: TaskExecutorDependencies['file'];
+  readonly contactFile: FenceGuardDependencies['file'];
+  /** Secrets and configs of the tasks. */
+  readonly files: TaskExecutorDependencies['files'] & Pick<TaskFiles, 'retainedIds'>;
+  /** Cluster volumes of the tasks. */
+  readonly volumes: TaskExecutorDependencies['volumes'] & Pick<VolumeMounts, 'takeVolumes'>;
+  /** What belongs into the node's description and its engine does not know. */
+  readonly describeMachine: (signal: AbortSignal) => Promise<Partial<NodeDescription>>;
+  /** A simulated node has no machine to measure. */
+  readonly machine?: MachineMeter;
+  /** Raised when a change of the node's description must be reported before the next periodic check. */
+  readonly descriptionChanged: WakeSignal;
+  /** Told of everything the managers want of the node beside its tasks, after the agent has taken its own share. */
+  readonly onDirectives: (directives: NodeDirectives) => void;
+  readonly clock: Clock;
+  readonly bootClock: BootClock;
+  readonly random: Random;
+  readonly logger: Logger;
+}
+
+/** The parts of a worker that obey the managers, ready to run. They stand and fall together. */
+export interface NodeAgent {
+  readonly tasks: TaskExecutor;
+  readonly usage: Pick<UsageMeter, 'measureAll' | 'noteTraffic'>;
+  readonly runnables: readonly Runnable[];
+  readonly stops: Pick<StopAnnouncer, 'announce'>;
+  readonly hasSession: () => boolean;
+  /** Why the engine could not be used when it was last asked; undefined when it could. */
+  readonly engineProblem: () => string | undefined;
+  /** Asks the engine, unless a session does so anyway. */
+  readonly checkEngine: (signal: AbortSignal) => Promise<undefined>;
+}
+
+/**
+ * Puts together what holds a node to its assignments: session, executor, reporter, limits of partitioned nodes,
+ * and measures. Takes up what an earlier life of the process has left in the files. Nothing here touches a socket, a
+ * file or the kernel but by what it is given, so a simulation runs the same.
+ */
+export async function createNodeAgent(parts: NodeAgentDependencies): Promise<NodeAgent> {
+  const { engine, network, images, files, volumes, identity, descriptionChanged } = parts;
+  const { hostname, genericResources, sysctl, clock, random, logger } = parts;
+  const reporter = new Reporter();
+  const describer = new NodeDescriber({ engine, hostname, genericResources, sysctl, logger });
+  const contact = new Contact(parts.bootClock);
+  const tasks = new TaskExecutor({
+    engine,
+    network,
+    probes: parts.probes,
+    diagnostics: parts.diagnostics,
+    hooks: parts.hooks,
+    outputs: parts.outputs,
+    reporter,
+    file: parts.assignmentFile,
+    identity,
+    images,
+    fetcher: parts.fetcher,
+    files,
+    volumes,
+    describeNode: (within) => describer.ensure(within),
+    partitionedMs: () => contact.partitionedMs(),
+    hasProcess: parts.hasProcess,
+    signalProcess: parts.signalProcess,
+    bootedAtMs: () => clock.wallTimeMs() - parts.bootClock.sinceBootMs(),
+    onEngineReach: () => descriptionChanged.raise(),
+    clock,
+    logger,
+  });
+  const usage = new UsageMeter({
+    engine,
+    machine: parts.machine,
+    runningTasks: () => tasks.runningTasks(),
+    clock,
+    logger,
+  });
+  await tasks.load();
+  const guard = new FenceGuard({ contact, file: parts.contactFile, tasks, clock, logger });
+  await guard.load();
+  const session: SessionLoop = new SessionLoop({
+    connector: parts.connector,
+    managers: parts.managers,
+    tasks: {
+      takeSet: (assigned) => tasks.takeSet(assigned),
+      takeChange: (updated, removed) => tasks.takeChange(updated, removed),
+      takeRemoval: () => tasks.takeRemoval(),
+      takeDirectives: (directives) => {
+        volumes.takeVolumes(directives.volumes?.items ?? []);
+        tasks.takeDirectives(directives);
+        usage.follow(directives.measuredServices, directives.usagePeriodMs);
+        stops.follow(directives);
+        parts.onDirectives(directives);
+      },
+      takeFiles: (sent) => tasks.takeFiles(sent),
+      retainedFileIds: () => files.retainedIds,
+    },
+    network: parts.networkSink,
+    proxy: parts.proxy,
+    reporter,
+    nodeRequests: parts.nodeRequests,
+    containers: parts.containers,
+    usage,
+    describe: async (within) => ({ ...(await describer.describe(within)), ...(await parts.describeMachine(within)) }),
+    descriptionChanged,
+    advertiseAddress: parts.advertiseAddress,
+    findIpv6Address: parts.findIpv6Address,
+    onManagersChanged: parts.onManagersChanged,
+    observer: parts.observer,
+    contact,
+    clock,
+    random,
+    logger,
+  });
+  const hasRunningTasks = (): boolean => tasks.runningTasks().length > 0;
+  const stops = new StopAnnouncer({ session, hasRunningTasks, proxy: parts.proxy, clock, logger });
+  return {
+    tasks,
+    usage,
+    stops,
+    runnables: [tasks, guard, usage, session],
+    hasSession: () => session.isRegistered,
+    engineProblem: () => describer.engineProblem,
+    checkEngine: async (signal) => {
+      if (!session.isRegistered) await describer.describe(signal);
+      return undefined;
+    },
+  };
+}

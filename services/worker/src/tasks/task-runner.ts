@@ -1,0 +1,498 @@
+import { AssertionError, messageOf } from '@skep/base';
+import type {
+  ImageTransfer,
+  PrepullStatus,
+  RoutePorts,
+  Task,
+  TaskObservations,
+  TaskState,
+  TaskStatus,
+} from '@skep/contracts';
+import { canRaiseDesired, compareTaskStates, isTerminal, resolveStopGracePeriodMs, TemplateError } from '@skep/objects';
+import { type ContainerInspection, EngineError, type Logger } from '@skep/ports';
+import {
+  acceptTask,
+  advance,
+  beginStep,
+  type ContainerFacts,
+  mustStop,
+  mustStopItself,
+  nextStep,
+  noteProgress,
+  notePull,
+  noteTransfer,
+  phaseOf,
+  retryDelayMs,
+  shouldGiveUp,
+  type StepOutcome,
+  type TaskInProgress,
+  type TaskStep,
+} from '@skep/task-machine';
+import { noteQueuedPull } from '../images/pull-traffic.ts';
+import { WakeSignal } from '../base/wake-signal.ts';
+import { EngineAbsence, type EngineAbsenceDependencies } from './engine-absence.ts';
+import { PULL_ATTEMPTS_MAX, PULL_NEWS_PERIOD_MS, prepareImage, withImage } from '../images/prepare-image.ts';
+import {
+  createContainer,
+  findContainer,
+  findDataWarning,
+  findProbeOutput,
+  findWarning,
+  type StepSignals,
+  startContainer,
+  stopContainer,
+  type TaskStepDependencies,
+} from './task-steps.ts';
+
+/** Nothing to do until an order or an event comes; the executor wakes every runner much sooner than this anyway. */
+const IDLE_MS = 10 * 60_000;
+/** While the engine is away: how soon the end of a container's process is noticed. */
+const PROCESS_LOOK_MS = 1_000;
+/** Between a signal and an end that it has brought about, beyond the grace period. */
+const STOP_MARGIN_MS = 1_000;
+/** Of a process that was killed, be it by the kernel for want of memory. */
+const EXIT_CODE_KILLED = 137;
+/** As the engine's events name it. */
+const SIGKILL = '9';
+
+export interface TaskRunnerDependencies extends TaskStepDependencies, EngineAbsenceDependencies {
+  readonly logger: Logger;
+  /** Told of every new status, in order. */
+  readonly onStatus: (taskId: string, status: TaskStatus) => void;
+  /** How long this node has been partitioned from all managers. */
+  readonly partitionedMs: () => number;
+  /** Whether the engine or the machine was going down at that time of the wall clock, and took containers with it. */
+  readonly wentDownAt: (atMs: number) => boolean;
+}
+
+/**
+ * Brings one task to where it is ordered to be. There is one loop for a task, so its steps never overlap: each round
+ * looks at the container, asks the task machine for the next step, takes it and tells what came of it.
+ *
+ * Invariant: the observed state only rises, over restarts of the worker too, for `status` starts from the highest
+ * known.
+ */
+export class TaskRunner {
+  readonly taskId: string;
+  private readonly parts: TaskRunnerDependencies;
+  private readonly wakeSignal: WakeSignal;
+  private assigned: Task;
+  private current: TaskStatus;
+  private leaving = false;
+  private finished = false;
+  /** The last inspection after the task's end or its order to stop found no live container. */
+  private isAtRest = false;
+  private orderChanged = false;
+  /** Why the task stops without an order; it does not change its mind again. */
+  private fenced: string | undefined;
+  private failures = 0;
+  private pullFailures = 0;
+  /** Since when the preparation fails, other than by a pull. */
+  private failingSinceMs: number | undefined;
+  /** The engine went away during a start, which can leave a container that it will not start again. */
+  private wasStartInterrupted = false;
+  private lastStep: TaskStep | undefined;
+  private repeats = 0;
+  private retryAtMs = 0;
+  private readonly absence: EngineAbsence;
+  private pullToldAtMs = 0;
+  /** The run of the container whose network this process has programmed. */
+  private attachedRun = '';
+  /** The container as it was last seen to run, and what its process ended with as far as an event has said so. */
+  private seen: ContainerInspection | undefined;
+  private seenExitCode: number | undefined;
+  /** When its process last got a signal, by the wall clock. */
+  private signalledAtMs = Number.NEGATIVE_INFINITY;
+  /** Likewise, any signal but SIGKILL: that is how an engine begins to stop its containers. */
+  private askedToStopAtMs = Number.NEGATIVE_INFINITY;
+  /** The task was running before this process took it on. */
+  private readonly isAdopted: boolean;
+  private step: { readonly kind: TaskStep; readonly stop: AbortController } | undefined;
+
+  constructor(parts: TaskRunnerDependencies, task: Task) {
+    this.parts = parts;
+    this.taskId = task.id;
+    this.assigned = task;
+    this.current = task.status;
+    this.isAdopted = task.status.state === 'running';
+    this.wakeSignal = new WakeSignal(parts.clock);
+    this.absence = new EngineAbsence(parts);
+  }
+
+  get status(): TaskStatus {
+    return this.current;
+  }
+
+  /** The task as it was assigned, with what has become of it here. */
+  get task(): Task {
+    return { ...this.assigned, status: this.current };
+  }
+
+  /** True once the assignment was taken away: what is left is to stop and to remove. */
+  get isLeaving(): boolean {
+    return this.leaving;
+  }
+
+  /** Whether the task is over or told to stop, and its container may still run. */
+  get isStopping(): boolean {
+    return this.isOver && !this.isAtRest;
+  }
+
+  /** The managers have failed the task without knowing its outcome, which its container can still tell. */
+  private get isGivenUp(): boolean {
+    return this.assigned.holdReason?.startsWith('outcome-unknown:') === true;
+  }
+
+  private get isOver(): boolean {
+    return mustStop(this.desired) || isTerminal(this.current.state);
+  }
+
+  /** Takes a newer version of the task. The desired state only rises, and so does the observed one. */
+  assign(task: Task): void {
+    const desiredState = canRaiseDesired(this.assigned.desiredState, task.desiredState)
+      ? task.desiredState
+      : this.assigned.desiredState;
+    const isNewOrder = desiredState !== this.assigned.desiredState;
+    this.assigned = { ...task, desiredState };
+    const isNewVerdict = !this.isGivenUp && this.adoptStatus(task.status);
+    if (isNewOrder || isNewVerdict) this.takeOrder();
+  }
+
+  /** The assignment is gone: the container is stopped and removed, and `run` ends. */
+  unassign(): void {
+    if (this.leaving) return;
+    this.leaving = true;
+    this.takeOrder();
+  }
+
+  /** Stops the task if it may run only while managers know of its node, and they have not for too long. */
+  enforceLimit(): void {
+    const { fenceAfterMs } = this.assigned.spec;
+    if (this.fenced !== undefined || isTerminal(this.current.state) || mustStop(this.desired)) return;
+    const cutOffMs = this.parts.partitionedMs();
+    if (!mustStopItself(fenceAfterMs, cutOffMs)) return;
+    const limit = `its limit of ${Math.round((fenceAfterMs ?? 0) / 1000)} s`;
+    this.fenced = Number.isFinite(cutOffMs)
+      ? `stopped by its node, which was partitioned from all managers for longer than ${limit}`
+      : `stopped by its node, which restarted and may have been partitioned for longer than ${limit}`;
+    this.parts.logger.warn('task-fencing', { taskId: this.taskId, reason: this.fenced });
+    this.takeOrder();
+  }
+
+  /** Reports on the pull of the image that is to replace this task's. */
+  notePrepull(prepull: PrepullStatus): void {
+    if (!isTerminal(this.current.state)) this.setStatus({ ...this.current, prepull });
+  }
+
+  notePorts(routePorts: RoutePorts): void {
+    if (this.current.state === 'running') this.setStatus({ ...this.current, routePorts });
+  }
+
+  noteObservations(observations: TaskObservations): void {
+    if (this.current.state === 'running') this.setStatus({ ...this.current, observations });
+  }
+
+  /** Something may have happened to the container. */
+  wake(): void {
+    this.wakeSignal.raise();
+  }
+
+  /**
+   * The container's process has ended. The engine answers no request about the container before it has taken its
+   * network apart, and by then everybody should know: until the managers hear of it, connections go on being sent
+   * there.
+   */
+  noteEnd(containerId: string, exitCode: number): void {
+    if (this.seen?.id === containerId) this.seenExitCode = exitCode;
+    this.wakeSignal.raise();
+  }
+
+  /** Somebody has sent the container's process a signal. */
+  noteSignal(signal = SIGKILL): void {
+    this.signalledAtMs = this.nowMs();
+    if (signal !== SIGKILL) this.askedToStopAtMs = this.signalledAtMs;
+  }
+
+  /** The engine has come back: a step that failed need not wait any longer. */
+  retryNow(): void {
+    this.retryAtMs = 0;
+    this.wakeSignal.raise();
+  }
+
+  /** Resolves when the task has left the node for good, or the signal aborts; then the container is as it was. */
+  async run(signal: AbortSignal): Promise<void> {
+    this.setStatus(acceptTask(this.current, this.nowMs()));
+    while (!signal.aborted) {
+      // Whatever goes wrong with one task must not end the worker.
+      const waitMs = await this.round(signal).catch((error: unknown) => this.recover(error, signal));
+      if (this.finished) return;
+      if (waitMs > 0) await this.wakeSignal.wait(waitMs, signal);
+    }
+  }
+
+  private async recover(error: unknown, signal: AbortSignal): Promise<number> {
+    await this.parts.clock.sleep(this.putOff('wait', error), signal);
+    return 0;
+  }
+
+  /** Tells managers that a pull has begun, and how far it has come. */
+  private notePull(pulledBytes: number, aheadBytes: number, transfer?: ImageTransfer): void {
+    const { image } = this.assigned.spec.container;
+    const nowMs = this.parts.clock.monotonicMs();
+    if (transfer !== undefined) this.setStatus(noteTransfer(this.current, image, transfer));
+    else if (pulledBytes + aheadBytes === 0) this.setStatus(noteProgress(this.current, `pulling image ${image}`));
+    else if (nowMs < this.pullToldAtMs + PULL_NEWS_PERIOD_MS || this.current.state !== 'preparing') return;
+    else if (aheadBytes > 0) this.setStatus(noteQueuedPull(this.current, image, aheadBytes));
+    else this.setStatus(notePull(this.current, image, pulledBytes));
+    this.pullToldAtMs = nowMs;
+  }
+
+  private get desired(): TaskState {
+    if (this.leaving) return 'remove';
+    const { desiredState } = this.assigned;
+    return this.fenced !== undefined && !mustStop(desiredState) ? 'shutdown' : desiredState;
+  }
+
+  private get progress(): TaskInProgress {
+    return { desired: this.desired, status: this.current, stopReason: this.fenced };
+  }
+
+  /** One look and one step. Returns how long to wait for news before the next round; 0 for at once. */
+  private async round(signal: AbortSignal): Promise<number> {
+    const remainingMs = this.retryAtMs - this.parts.clock.monotonicMs();
+    if (remainingMs > 0 && !this.orderChanged) return Math.min(remainingMs, await this.lookWithoutEngine());
+    this.orderChanged = false;
+    this.enforceLimit();
+    const containerId = this.current.container?.containerId ?? '';
+    let container: ContainerInspection | undefined;
+    try {
+      container = this.takeEnd() ?? (await findContainer(this.parts, this.assigned, containerId, signal));
+      if (container?.status === 'running') this.seen = container;
+      this.absence.end();
+      this.parts.outputs?.note(this.taskId, container);
+    } catch (error) {
+      if (signal.aborted) return 0;
+      this.absence.begin(error);
+      return Math.min(this.putOff('wait', error), await this.lookWithoutEngine());
+    }
+    const facts = this.toFacts(container);
+    this.isAtRest = this.isOver && phaseOf(facts) !== 'live';
+    const hasOutcome =
+      this.isGivenUp && !isTerminal(this.current.state) && phaseOf(facts) === 'ended' && this.signalledAtMs < 0;
+    const step = hasOutcome ? 'wait' : nextStep({ desired: this.desired, observed: this.current.state }, facts);
+    if (phaseOf(facts) !== 'live') this.detach(facts);
+    if (step === 'none') {
+      this.finished = this.leaving && container === undefined;
+      return IDLE_MS;
+    }
+    return await this.take(step, container, signal);
+  }
+
+  /** The container as an event has told its end. Only the engine knows whether a kill was for lack of memory. */
+  private takeEnd(): ContainerInspection | undefined {
+    const { seen, seenExitCode: exitCode } = this;
+    this.seenExitCode = undefined;
+    if (seen === undefined || exitCode === undefined || this.current.state !== 'running') return undefined;
+    if (exitCode === EXIT_CODE_KILLED) return undefined;
+    return { ...seen, status: 'exited', pid: 0, exitCode, finishedAtMs: this.nowMs() };
+  }
+
+  /** Judges the task by its process while the engine does not answer. Returns how long to wait before the next look. */
+  private async lookWithoutEngine(): Promise<number> {
+    if (!this.absence.isOn || isTerminal(this.current.state)) return IDLE_MS;
+    this.setStatus(await this.absence.judge(this.assigned, this.progress));
+    return PROCESS_LOOK_MS;
+  }
+
+  private async take(step: TaskStep, container: ContainerInspection | undefined, signal: AbortSignal): Promise<number> {
+    this.setStatus(beginStep(this.current, step, this.nowMs()));
+    const stop = new AbortController();
+    this.step = { kind: step, stop };
+    const before = this.current;
+    try {
+      const signals = { process: signal, step: AbortSignal.any([signal, stop.signal]) };
+      const outcome = await this.perform(step, container, signals);
+      this.failures = 0;
+      this.setStatus(advance(this.progress, outcome, this.nowMs()));
+      return this.pauseAfter(step, this.current !== before);
+    } catch (error) {
+      // Ended from outside: by the process, or by an order that made the step pointless. Nothing failed.
+      if (signal.aborted || stop.signal.aborted) return 0;
+      return this.fail(step, error);
+    } finally {
+      this.step = undefined;
+    }
+  }
+
+  /** A step that succeeds again and again and changes nothing, as on a paused container, is repeated with pauses. */
+  private pauseAfter(step: TaskStep, hasChanged: boolean): number {
+    this.repeats = !hasChanged && step === this.lastStep ? this.repeats + 1 : 0;
+    this.lastStep = step;
+    if (step === 'wait' && !hasChanged) return IDLE_MS;
+    return this.repeats === 0 ? 0 : retryDelayMs(this.repeats);
+  }
+
+  private async perform(
+    step: TaskStep,
+    container: ContainerInspection | undefined,
+    signals: StepSignals,
+  ): Promise<StepOutcome> {
+    const { parts, assigned } = this;
+    switch (step) {
+      case 'prepare': {
+        const { image: name, imageId } = assigned.spec.container;
+        const need = { image: name, imageId, taskId: assigned.id, serviceId: assigned.serviceId };
+        const image = await prepareImage(parts, need, signals.step, (...news) => this.notePull(...news));
+        const warning = await findWarning(parts, assigned, signals.step);
+        if (warning !== '' && this.failures === 0) parts.logger.warn('task-warning', { taskId: this.taskId, warning });
+        const id = await createContainer(parts, withImage(assigned, image), signals);
+        const created = await findContainer(parts, assigned, id, signals.process);
+        const warnings = [warning, await findDataWarning(parts, assigned, created, signals.step)];
+        if (parts.hooks?.mounts) warnings.push(...(await parts.hooks.mounts.findWarnings(assigned, signals.step)));
+        return { kind: 'prepared', container: this.toFacts(created), warning: warnings.filter(Boolean).join('; ') };
+      }
+      case 'start': {
+        if (container === undefined) return { kind: 'observed', container: undefined };
+        const started = await startContainer(parts, assigned, container, signals);
+        parts.outputs?.note(this.taskId, started);
+        if (started?.status === 'running') this.attachedRun = runOf(started);
+        return { kind: 'observed', container: this.toFacts(started) };
+      }
+      case 'stop': {
+        if (container === undefined) return { kind: 'stopped', container: undefined };
+        // Before the stop: a probe that runs meanwhile fails because of it.
+        const probeOutput = await findProbeOutput(parts, container, signals.process);
+        await stopContainer(parts, assigned, container, signals);
+        const stopped = await findContainer(parts, assigned, container.id, signals.process);
+        parts.outputs?.note(this.taskId, stopped);
+        return { kind: 'stopped', container: this.toFacts(stopped), probeOutput };
+      }
+      case 'remove': {
+        if (container === undefined) return { kind: 'removed' };
+        await parts.outputs?.beforeRemove(this.taskId, container);
+        await parts.engine.removeContainer(container.id, signals.process);
+        if (parts.hooks?.mounts) await parts.hooks.mounts.afterRemove(container, signals.process);
+        return { kind: 'removed' };
+      }
+      case 'wait':
+      case 'none':
+        return { kind: 'observed', container: this.toFacts(container) };
+    }
+  }
+
+  /** Notes a failed step in the status, and when to try again. */
+  private fail(step: TaskStep, error: unknown): number {
+    if (error instanceof AssertionError) throw error;
+    const isPull = error instanceof EngineError && error.code === 'pull-failed';
+    this.pullFailures = isPull ? this.pullFailures + 1 : this.pullFailures;
+    const isLastPull = isPull && this.pullFailures >= PULL_ATTEMPTS_MAX;
+    const isFinal = isLastPull || error instanceof TemplateError;
+    const asked = isFinal ? 'terminal' : error instanceof EngineError ? error.retry : 'temporary';
+    this.wasStartInterrupted ||= step === 'start' && error instanceof EngineError && error.code === 'unavailable';
+    const isNodeFault = asked === 'temporary' ? this.isStuck(step === 'prepare' && !isPull) : this.wasStartInterrupted;
+    const retry = isNodeFault ? 'elsewhere' : asked;
+    const message = messageOf(error) + (isLastPull ? ` (gave up after ${PULL_ATTEMPTS_MAX} attempts)` : '');
+    const outcome: StepOutcome = { kind: 'failed', step, error: message, retry };
+    this.setStatus(advance(this.progress, outcome, this.nowMs()));
+    if (isTerminal(this.current.state) && step !== 'stop' && step !== 'remove') return 0;
+    return this.putOff(step, error);
+  }
+
+  /** Notes a temporary failure, and says whether the task should go to another node. Pulls have their own limit. */
+  private isStuck(isNodeFailure: boolean): boolean {
+    const nowMs = this.parts.clock.monotonicMs();
+    this.failingSinceMs = isNodeFailure ? (this.failingSinceMs ?? nowMs) : undefined;
+    return this.failingSinceMs !== undefined && shouldGiveUp(this.assigned, nowMs - this.failingSinceMs);
+  }
+
+  private putOff(step: TaskStep, error: unknown): number {
+    if (error instanceof AssertionError) throw error;
+    this.failures += 1;
+    const delayMs = retryDelayMs(this.failures);
+    this.retryAtMs = this.parts.clock.monotonicMs() + delayMs;
+    const { taskId, failures } = this;
+    const fields = { taskId, step, failures, delayMs, error: String(error) };
+    // Said once aloud: an engine that is away makes every task fail, over and over.
+    if (failures === 1) this.parts.logger.warn('task-step-failed', fields);
+    else this.parts.logger.debug('task-step-failed', fields);
+    return delayMs;
+  }
+
+  private takeOrder(): void {
+    this.orderChanged = true;
+    const isPointless = this.step?.kind === 'prepare' || this.step?.kind === 'start';
+    if (mustStop(this.desired) && isPointless) this.step?.stop.abort();
+    this.wakeSignal.raise();
+  }
+
+  /**
+   * The managers may know more than this node: an enforcer has rejected the task, or what was reported before the
+   * worker lost its files. True when the attempt is over by that.
+   */
+  private adoptStatus(status: TaskStatus): boolean {
+    if (isTerminal(this.current.state) || compareTaskStates(status.state, this.current.state) <= 0) return false;
+    const container = this.current.container ?? status.container;
+    this.setStatus({ ...status, ...(container === undefined ? {} : { container }) });
+    return isTerminal(status.state);
+  }
+
+  private setStatus(status: TaskStatus): void {
+    if (status === this.current) return;
+    const { taskId } = this;
+    if (status.state !== this.current.state) {
+      const { state, error } = status;
+      this.parts.logger.info('task-state', { taskId, state, ...(error === '' ? {} : { error }) });
+      if (state === 'shutdown' && this.fenced !== undefined) this.parts.logger.warn('task-fenced', { taskId });
+    }
+    this.current = status;
+    if (!this.leaving) this.parts.onStatus(taskId, status);
+  }
+
+  /** The container does not run: whatever the network agent holds for an earlier run of it can go. */
+  private detach(facts: ContainerFacts | undefined): void {
+    const isOver = phaseOf(facts) === 'ended' || this.isOver;
+    if (isOver && this.assigned.spec.container.files !== undefined) {
+      this.cleanUp(() => this.parts.files.remove(this.taskId));
+    }
+    if (this.attachedRun === '' && !isOver) return;
+    this.attachedRun = '';
+    this.cleanUp(() => this.parts.network.taskStopped(this.taskId));
+  }
+
+  /** A file that cannot be removed, as on a read-only disk, must not keep the task's end from being reported. */
+  private cleanUp(remove: () => void): void {
+    try {
+      remove();
+    } catch (error) {
+      if (error instanceof AssertionError) throw error;
+      this.parts.logger.warn('task-files-not-removed', { taskId: this.taskId, error: String(error) });
+    }
+  }
+
+  private toFacts(container: ContainerInspection | undefined): ContainerFacts | undefined {
+    if (container === undefined) return undefined;
+    const { jobIteration, spec } = this.assigned;
+    const wentDown = this.parts.wentDownAt(container.finishedAtMs);
+    const endedAfter = (atMs: number): boolean =>
+      container.finishedAtMs <= atMs + resolveStopGracePeriodMs(spec) + STOP_MARGIN_MS;
+    // After a power cut the engine dates the end to its own start, so the time alone does not tell.
+    const endedUnwatched =
+      (this.isAdopted || this.wasStartInterrupted) && this.seen === undefined && !container.oomKilled;
+    return {
+      ...container,
+      attached: this.attachedRun === runOf(container),
+      // A job that has exited with 0 is done all the same.
+      wasStopped: jobIteration === undefined && (wentDown || endedAfter(this.signalledAtMs)),
+      wasInterrupted: wentDown || endedUnwatched || endedAfter(this.askedToStopAtMs),
+    };
+  }
+
+  private nowMs(): number {
+    return this.parts.clock.wallTimeMs();
+  }
+}
+
+/** One run of a container: its network namespace lives as long. */
+function runOf(container: ContainerInspection): string {
+  return `${container.id} ${container.pid} ${container.startedAtMs}`;
+}
