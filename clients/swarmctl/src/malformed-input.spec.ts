@@ -8,7 +8,7 @@ import { checkParser, inChunks, malformedBytes, malformedJson, malformedText } f
 import { afterAll, expect, it, vi } from 'vitest';
 import { tarOf } from '../testing/tar-archive.ts';
 import { readBackup, writeBackup } from './backup/backup-file.ts';
-import { readTar } from './backup/tar-reader.ts';
+import { readTar } from './tar/tar-reader.ts';
 import { CliError } from './cli/cli-error.ts';
 import { decodeBundle, encodeBundle } from './context/bundle.ts';
 import { parseTemplate } from './output/formatting/template.ts';

@@ -1,6 +1,6 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { Header } from 'tar';
-import { filesOfTar } from '../backup/tar-files.ts';
+import { filesOfTar } from '../tar/tar-files.ts';
 import { CliError } from '../cli/cli-error.ts';
 import { type Context, parseContext } from './context-store.ts';
 

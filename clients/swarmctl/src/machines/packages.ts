@@ -3,7 +3,7 @@ import { readdir, readFile, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { messageOf } from '@skep/base';
-import { filesOfTar } from '../backup/tar-files.ts';
+import { filesOfTar } from '../tar/tar-files.ts';
 import { CliError } from '../cli/cli-error.ts';
 
 const AR_MAGIC = '!<arch>\n';

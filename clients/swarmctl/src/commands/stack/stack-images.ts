@@ -28,7 +28,7 @@ export async function buildImages(
   const problems: Problem[] = [];
   if (builds.length === 0) return { images, problems };
   const api = RemoteEngine.ofCluster(connection).forStack(stack);
-  const { buildImage } = await import('./build-image.ts');
+  const { buildImage } = await import('../../build/build-image.ts');
   const ignoredPlatforms = await findIgnoredPlatforms(connection.control, defined.services);
   const built = new Map<string, string>();
   const needed = new Set(builds.flatMap(servicesNeededBy));

@@ -1,7 +1,7 @@
 import { link, lstat, mkdir, mkdtemp, rename, rm } from 'node:fs/promises';
 import path from 'node:path';
 import type { FetchBackupFilesRequest, FetchBackupFilesResponse, FetchedPath } from '@skep/contracts';
-import { extractTree, isPlainName, writeNewFile } from '../../backup/extract-tree.ts';
+import { extractTree, isPlainName, writeNewFile } from '../../tar/extract-tree.ts';
 import { CliError } from '../../cli/cli-error.ts';
 import { escapeLine } from '../../cli/escape.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';

@@ -5,8 +5,8 @@ import { type IncomingHttpHeaders, performServerHandshake, type ServerHttp2Strea
 import { hostname } from 'node:os';
 import { framed, messagesOf } from '@skep/adapter-docker/grpc-frames';
 import type { Environment } from '@skep/compose/values';
-import type { RemoteEngine } from '../../client/node-engine.ts';
-import { readRegistryLogin } from '../../registry/docker-config.ts';
+import type { RemoteEngine } from '../client/node-engine.ts';
+import { readRegistryLogin } from '../registry/docker-config.ts';
 import { type ServedFiles, serveFiles, type SessionCall } from './build-files.ts';
 import { forwardAgent } from './build-ssh.ts';
 import { decodeMessage, encodeMessage } from './buildkit-messages.ts';

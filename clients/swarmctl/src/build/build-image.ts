@@ -1,8 +1,8 @@
 import path from 'node:path';
 import type { StackBuild } from '@skep/compose';
 import { type Environment, present } from '@skep/compose/values';
-import type { RemoteEngine } from '../../client/node-engine.ts';
-import { readRegistryConfig } from '../../registry/docker-config.ts';
+import type { RemoteEngine } from '../client/node-engine.ts';
+import { readRegistryConfig } from '../registry/docker-config.ts';
 import { listContext, packContext } from './build-context.ts';
 import { SERVED_DOCKERFILE } from './build-files.ts';
 import { folderLookup } from './build-folders.ts';

@@ -6,7 +6,7 @@ import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { buffer } from 'node:stream/consumers';
 import { expect, it, onTestFinished } from 'vitest';
-import { RemoteEngine } from '../../client/node-engine.ts';
+import { RemoteEngine } from '../client/node-engine.ts';
 import { buildImage } from './build-image.ts';
 import { decodeMessage, encodeMessage } from './buildkit-messages.ts';
 

@@ -5,7 +5,7 @@ import path from 'node:path';
 import { asPlainStream, framed, messagesOf } from '@skep/adapter-docker/grpc-frames';
 import type { StackBuild } from '@skep/compose';
 import { present } from '@skep/compose/values';
-import type { RemoteEngine } from '../../client/node-engine.ts';
+import type { RemoteEngine } from '../client/node-engine.ts';
 import { SERVED_DOCKERFILE } from './build-files.ts';
 import { toContextOptions } from './build-named-contexts.ts';
 import { TracePrinter } from './build-output.ts';
