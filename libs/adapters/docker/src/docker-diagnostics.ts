@@ -1,10 +1,10 @@
 import type { Mount } from '@skep/contracts';
 import type { DiskSpace, EngineDiagnostics } from '@skep/ports';
-import { EngineApi, parseReply } from './engine-api.ts';
-import { toEngineError } from './engine-failure.ts';
-import { pathSegment } from './engine-http.ts';
-import { ImageDisk } from './image-directory.ts';
-import { type VolumeJson, volumeWarning } from './volume-warning.ts';
+import { EngineApi, parseReply } from './api/engine-api.ts';
+import { toEngineError } from './api/engine-failure.ts';
+import { pathSegment } from './api/engine-http.ts';
+import { ImageDisk } from './images/image-directory.ts';
+import { type VolumeJson, volumeWarning } from './containers/volume-warning.ts';
 
 const CALL_DEADLINE_MS = 5_000;
 

@@ -8,9 +8,9 @@ import type { Clock, Logger } from '@skep/ports';
 import { EngineError } from '@skep/ports';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { DockerEngine } from './docker-engine.ts';
-import { EngineApi } from './engine-api.ts';
-import { pullImage } from './image-pull.ts';
-import { toNetworkBody } from './network-body.ts';
+import { EngineApi } from './api/engine-api.ts';
+import { pullImage } from './images/image-pull.ts';
+import { toNetworkBody } from './networks/network-body.ts';
 
 // What a real engine does is tested against a real one, in test/integration. Here: what one can't be made to do on
 // demand.

@@ -17,27 +17,27 @@ import {
   type Logger,
   type PullProgress,
 } from '@skep/ports';
-import { API_SINCE } from './api-versions.ts';
-import { wholeSeconds } from './container-body.ts';
-import { createContainer } from './container-creation.ts';
-import { toInspection } from './container-inspection.ts';
-import { ContainerMeter } from './container-meter.ts';
-import { toUsage } from './container-usage.ts';
-import { EngineApi, parseReply } from './engine-api.ts';
-import { toDescription } from './engine-description.ts';
-import { toEngineError } from './engine-failure.ts';
-import { type EngineReply, type EngineRequest, pathSegment } from './engine-http.ts';
-import type { ContainerJson, StatsJson, VolumeListJson } from './engine-json.ts';
-import { EngineNetworks } from './engine-networks.ts';
-import { toContainerRoot } from './engine-traits.ts';
-import { followEvents, readNetworkChanges, readVolumeChanges } from './event-stream.ts';
-import { pullImage } from './image-pull.ts';
-import { EngineImages } from './image-store.ts';
-import { demultiplexLog, type LogPiece, splitTerminalLog } from './log-frames.ts';
-import { LogLimit } from './log-limit.ts';
-import { LogRepeats } from './log-repeats.ts';
-import type { PullActivity } from './pull-watch.ts';
-import type { VolumeJson } from './volume-warning.ts';
+import { API_SINCE } from './api/api-versions.ts';
+import { wholeSeconds } from './containers/container-body.ts';
+import { createContainer } from './containers/container-creation.ts';
+import { toInspection } from './containers/container-inspection.ts';
+import { ContainerMeter } from './usage/container-meter.ts';
+import { toUsage } from './usage/container-usage.ts';
+import { EngineApi, parseReply } from './api/engine-api.ts';
+import { toDescription } from './api/engine-description.ts';
+import { toEngineError } from './api/engine-failure.ts';
+import { type EngineReply, type EngineRequest, pathSegment } from './api/engine-http.ts';
+import type { ContainerJson, StatsJson, VolumeListJson } from './api/engine-json.ts';
+import { EngineNetworks } from './networks/engine-networks.ts';
+import { toContainerRoot } from './api/engine-traits.ts';
+import { followEvents, readNetworkChanges, readVolumeChanges } from './api/event-stream.ts';
+import { pullImage } from './images/image-pull.ts';
+import { EngineImages } from './images/image-store.ts';
+import { demultiplexLog, type LogPiece, splitTerminalLog } from './logs/log-frames.ts';
+import { LogLimit } from './logs/log-limit.ts';
+import { LogRepeats } from './logs/log-repeats.ts';
+import type { PullActivity } from './images/pull-watch.ts';
+import type { VolumeJson } from './containers/volume-warning.ts';
 
 const CALL_DEADLINE_MS = 30_000;
 /** Starting and removing wait for disks and for the runtime. */

@@ -1,5 +1,5 @@
-export { createContainerLink } from './container-link.ts';
+export { createContainerLink } from './containers/container-link.ts';
 export { DockerDiagnostics } from './docker-diagnostics.ts';
-export { pruneBuildCache } from './build-cache.ts';
+export { pruneBuildCache } from './images/build-cache.ts';
 export { DockerEngine } from './docker-engine.ts';
-export { resolveImage } from './image-resolution.ts';
+export { resolveImage } from './images/image-resolution.ts';

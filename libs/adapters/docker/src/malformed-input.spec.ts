@@ -1,8 +1,8 @@
 import { EngineError } from '@skep/ports';
 import { checkParser, inChunks, malformedBytes, malformedJson } from '@skep/testing/malformed';
 import { expect, it } from 'vitest';
-import { parseEvent, readNetworkChanges } from './event-stream.ts';
-import { demultiplexLog, splitTerminalLog } from './log-frames.ts';
+import { parseEvent, readNetworkChanges } from './api/event-stream.ts';
+import { demultiplexLog, splitTerminalLog } from './logs/log-frames.ts';
 import { isSameImage } from './registry/same-image.ts';
 
 const LINE = '2026-01-02T03:04:05.000000006Z a=b hello\n';

@@ -4,7 +4,7 @@ import { readdir, readFile } from 'node:fs/promises';
 import { BlockList, isIPv6 } from 'node:net';
 import { join } from 'node:path';
 import { createSecureContext, getCACertificates, type SecureContext, type SecureContextOptions } from 'node:tls';
-import type { InfoJson } from '../engine-json.ts';
+import type { InfoJson } from '../api/engine-json.ts';
 
 const DOCKER_HUB_URL = 'https://registry-1.docker.io';
 

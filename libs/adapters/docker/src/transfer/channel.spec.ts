@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { Duplex, duplexPair } from 'node:stream';
 import { zstdCompressSync } from 'node:zlib';
 import { expect, it } from 'vitest';
-import { framed } from '../grpc-frames.ts';
+import { framed } from '../api/grpc-frames.ts';
 import { Channel, FrameEncoder, PIECE_BYTES } from './channel.ts';
 
 function reading(bytes: Buffer) {

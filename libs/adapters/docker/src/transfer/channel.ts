@@ -15,7 +15,7 @@ import type { Duplex, Transform } from 'node:stream';
 import { constants, createZstdCompress, createZstdDecompress } from 'node:zlib';
 import type { ImageTransfer } from '@skep/contracts';
 import type { FileSet, Unapplied, VolumeFiles } from '@skep/objects';
-import { framed, readFrames } from '../grpc-frames.ts';
+import { framed, readFrames } from '../api/grpc-frames.ts';
 import type { ImageOffer } from './image-offer.ts';
 import { TransferError } from './transfer-error.ts';
 

@@ -1,7 +1,7 @@
 import { type ClientHttp2Session, connect, type IncomingHttpHeaders } from 'node:http2';
 import { buffer } from 'node:stream/consumers';
 import { PbfReader, PbfWriter } from 'pbf';
-import { asPlainStream, framed, messagesOf } from '../grpc-frames.ts';
+import { asPlainStream, framed, messagesOf } from '../api/grpc-frames.ts';
 import { type Descriptor, describeRoot, type Documents, type ImageVariant, readVariants } from './image-offer.ts';
 import type { TransferEngine } from './transfer-engine.ts';
 

@@ -1,8 +1,8 @@
 // The ways to read one layer of an image. The Engine API has only `save`, which reads all of them.
 import { join, posix } from 'node:path';
 import { buffer, text } from 'node:stream/consumers';
-import { usesContainerdStore } from '../engine-traits.ts';
-import { findEngineRoot } from '../image-directory.ts';
+import { usesContainerdStore } from '../api/engine-traits.ts';
+import { findEngineRoot } from '../images/image-directory.ts';
 import { type Blobs, ContentStore, readStoredImage } from './content-store.ts';
 import { FileReader } from './file-reader.ts';
 import { archiveTree, directoryTree, type FileTree } from './file-tree.ts';

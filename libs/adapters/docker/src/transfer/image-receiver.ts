@@ -1,8 +1,8 @@
 import type { Duplex } from 'node:stream';
 import { messageOf } from '@skep/base';
-import { toArchitecture } from '../engine-description.ts';
-import type { InfoJson } from '../engine-json.ts';
-import { usesContainerdStore } from '../engine-traits.ts';
+import { toArchitecture } from '../api/engine-description.ts';
+import type { InfoJson } from '../api/engine-json.ts';
+import { usesContainerdStore } from '../api/engine-traits.ts';
 import { Channel } from './channel.ts';
 import { type Blobs, ContentStore, readStoredImage } from './content-store.ts';
 import { blobPath, type Descriptor, type ImageOffer } from './image-offer.ts';

@@ -9,7 +9,7 @@
 import { createHash } from 'node:crypto';
 import type { Duplex } from 'node:stream';
 import { type FileSet, filesIn } from '@skep/objects';
-import { framed, MESSAGE_BYTES_MAX, readFrames } from '../grpc-frames.ts';
+import { framed, MESSAGE_BYTES_MAX, readFrames } from '../api/grpc-frames.ts';
 import { Channel } from './channel.ts';
 import { FileChannel, fileReaderOf, idOfSet } from './file-transfer.ts';
 import { documentsOf, type ImageOffer, readVariants } from './image-offer.ts';

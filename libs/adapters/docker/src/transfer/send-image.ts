@@ -1,7 +1,7 @@
 import type { Duplex } from 'node:stream';
 import { messageOf } from '@skep/base';
 import type { ImageTransfer } from '@skep/contracts';
-import type { InfoJson } from '../engine-json.ts';
+import type { InfoJson } from '../api/engine-json.ts';
 import { Channel } from './channel.ts';
 import { inPieces } from './file-tree.ts';
 import { type Descriptor, documentsOf, type ImageOffer, readVariants } from './image-offer.ts';

@@ -1,5 +1,5 @@
 import { hostname } from 'node:os';
-import type { CreatedJson, InfoJson } from '../engine-json.ts';
+import type { CreatedJson, InfoJson } from '../api/engine-json.ts';
 import type { TransferEngine } from './transfer-engine.ts';
 
 /** Its value names the process that uses the container, as HOSTNAME:PID. */

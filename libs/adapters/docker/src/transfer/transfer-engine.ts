@@ -1,7 +1,7 @@
 import type { Duplex } from 'node:stream';
-import { parseReply } from '../engine-api.ts';
-import { toEngineError } from '../engine-failure.ts';
-import { EngineHttp, type EngineRequest, pathSegment } from '../engine-http.ts';
+import { parseReply } from '../api/engine-api.ts';
+import { toEngineError } from '../api/engine-failure.ts';
+import { EngineHttp, type EngineRequest, pathSegment } from '../api/engine-http.ts';
 
 const CALL_DEADLINE_MS = 120_000;
 /** An engine is silent while it packs or unpacks an image. */

@@ -1,5 +1,5 @@
 import type { ContainerUsage } from '@skep/ports';
-import type { ContainerJson } from './engine-json.ts';
+import type { ContainerJson } from '../api/engine-json.ts';
 import { findUsageFiles, readUsageFiles, type UsageFiles } from './usage-files.ts';
 
 /** Containers that others remove are never forgotten one by one. Starting over costs one inspection each. */

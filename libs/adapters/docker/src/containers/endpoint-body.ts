@@ -1,6 +1,6 @@
 import type { ContainerCreation, ContainerNetwork } from '@skep/ports';
-import { API_SINCE } from './api-versions.ts';
-import { mapOrAbsent, textOrAbsent, withoutAbsent } from './json-body.ts';
+import { API_SINCE } from '../api/api-versions.ts';
+import { mapOrAbsent, textOrAbsent, withoutAbsent } from '../api/json-body.ts';
 
 const INTERFACE_NAME_OPTION = 'com.docker.network.endpoint.ifname';
 const SYSCTLS_OPTION = 'com.docker.network.endpoint.sysctls';

@@ -9,8 +9,8 @@ import type {
 } from '@skep/contracts';
 import type { ContainerCreation } from '@skep/ports';
 import { containerSysctls } from './endpoint-body.ts';
-import type { EngineTraits } from './engine-traits.ts';
-import { listOrAbsent, mapOrAbsent, textOrAbsent, withoutAbsent } from './json-body.ts';
+import type { EngineTraits } from '../api/engine-traits.ts';
+import { listOrAbsent, mapOrAbsent, textOrAbsent, withoutAbsent } from '../api/json-body.ts';
 import { toMountFields } from './mount-body.ts';
 
 /** The part of a container that belongs to its node: HostConfig. */

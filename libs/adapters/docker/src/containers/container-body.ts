@@ -1,10 +1,10 @@
 import type { HealthConfig } from '@skep/contracts';
 import type { ContainerCreation } from '@skep/ports';
-import { API_SINCE } from './api-versions.ts';
+import { API_SINCE } from '../api/api-versions.ts';
 import { toEndpointsConfig } from './endpoint-body.ts';
-import type { EngineTraits } from './engine-traits.ts';
+import type { EngineTraits } from '../api/engine-traits.ts';
 import { portKey, toHostConfig } from './host-config.ts';
-import { listOrAbsent, textOrAbsent, withoutAbsent } from './json-body.ts';
+import { listOrAbsent, textOrAbsent, withoutAbsent } from '../api/json-body.ts';
 
 /** The body of POST /containers/create. */
 export function toContainerBody(creation: ContainerCreation, traits: EngineTraits): Record<string, unknown> {

@@ -4,7 +4,7 @@ import type { ContainerCreation } from '@skep/ports';
 import { describe, expect, it } from 'vitest';
 import { toContainerBody } from './container-body.ts';
 import { macAddressOf, toEndpointConfig } from './endpoint-body.ts';
-import { toContainerRoot, toTraits } from './engine-traits.ts';
+import { toContainerRoot, toTraits } from '../api/engine-traits.ts';
 import { confinementWarnings, rejectUnsupportedOptions } from './unsupported-options.ts';
 
 const mount = { source: '', target: '/x', readOnly: false, tmpfsSizeBytes: 0 };

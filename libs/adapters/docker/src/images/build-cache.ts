@@ -1,5 +1,5 @@
-import { EngineApi, parseReply } from './engine-api.ts';
-import { toEngineError } from './engine-failure.ts';
+import { EngineApi, parseReply } from '../api/engine-api.ts';
+import { toEngineError } from '../api/engine-failure.ts';
 
 /** Gigabytes of small files on a slow disk. */
 const DEADLINE_MS = 10 * 60_000;

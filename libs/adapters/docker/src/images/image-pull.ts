@@ -1,8 +1,8 @@
 import { LineSplitter } from '@skep/base';
 import { IMAGE_DISK_REMEDY } from '@skep/objects';
 import { EngineError, type PullProgress } from '@skep/ports';
-import type { EngineApi } from './engine-api.ts';
-import { toEngineError } from './engine-failure.ts';
+import type { EngineApi } from '../api/engine-api.ts';
+import { toEngineError } from '../api/engine-failure.ts';
 import { parseImageReference } from './image-reference.ts';
 import { PULL_DEADLINE_MS, type PullActivity, PullWatch } from './pull-watch.ts';
 

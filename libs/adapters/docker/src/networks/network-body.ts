@@ -1,5 +1,5 @@
 import type { EngineNetwork } from '@skep/ports';
-import type { NetworkJson } from './engine-json.ts';
+import type { NetworkJson } from '../api/engine-json.ts';
 
 const BRIDGE_NAME = 'com.docker.network.bridge.name';
 const MTU = 'com.docker.network.driver.mtu';

@@ -1,8 +1,8 @@
 import { EngineError, type EngineNetwork } from '@skep/ports';
-import { type EngineApi, parseReply } from './engine-api.ts';
-import { toEngineError } from './engine-failure.ts';
-import { pathSegment } from './engine-http.ts';
-import type { ContainerJson, NetworkJson } from './engine-json.ts';
+import { type EngineApi, parseReply } from '../api/engine-api.ts';
+import { toEngineError } from '../api/engine-failure.ts';
+import { pathSegment } from '../api/engine-http.ts';
+import type { ContainerJson, NetworkJson } from '../api/engine-json.ts';
 import { networkDifferences, toNetworkBody, withGatewayModes } from './network-body.ts';
 
 const NETWORK_DEADLINE_MS = 60_000;

@@ -1,13 +1,13 @@
 import { mustExist } from '@skep/base';
 import type { ImageComparison, ResolveImageResponse } from '@skep/contracts';
 import { parseImageReference, registryOf } from '@skep/objects';
-import { EngineApi, parseReply } from './engine-api.ts';
-import { toEngineError } from './engine-failure.ts';
-import { pathSegment } from './engine-http.ts';
-import type { DistributionJson } from './engine-json.ts';
-import { readManifests } from './registry/read-manifests.ts';
-import { endpointsOf } from './registry/registry-endpoints.ts';
-import { isSameImage } from './registry/same-image.ts';
+import { EngineApi, parseReply } from '../api/engine-api.ts';
+import { toEngineError } from '../api/engine-failure.ts';
+import { pathSegment } from '../api/engine-http.ts';
+import type { DistributionJson } from '../api/engine-json.ts';
+import { readManifests } from '../registry/read-manifests.ts';
+import { endpointsOf } from '../registry/registry-endpoints.ts';
+import { isSameImage } from '../registry/same-image.ts';
 
 const DEADLINE_MS = 30_000;
 

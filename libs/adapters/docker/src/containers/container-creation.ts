@@ -1,14 +1,14 @@
 import { TASK_ID_LABEL } from '@skep/objects';
 import { type ContainerCreation, type ContainerInspection, type ContainerNetwork, EngineError } from '@skep/ports';
-import { API_SINCE } from './api-versions.ts';
+import { API_SINCE } from '../api/api-versions.ts';
 import { toContainerBody } from './container-body.ts';
 import { toEndpointConfig } from './endpoint-body.ts';
-import { type EngineApi, parseReply } from './engine-api.ts';
-import { toEngineError } from './engine-failure.ts';
-import { pathSegment } from './engine-http.ts';
-import type { CreatedJson } from './engine-json.ts';
-import { toTraits } from './engine-traits.ts';
-import { type LogLimit, withLogLimit } from './log-limit.ts';
+import { type EngineApi, parseReply } from '../api/engine-api.ts';
+import { toEngineError } from '../api/engine-failure.ts';
+import { pathSegment } from '../api/engine-http.ts';
+import type { CreatedJson } from '../api/engine-json.ts';
+import { toTraits } from '../api/engine-traits.ts';
+import { type LogLimit, withLogLimit } from '../logs/log-limit.ts';
 import { confinementWarnings, rejectUnsupportedOptions } from './unsupported-options.ts';
 
 /** Creating waits for disks and for volume drivers. */

@@ -1,7 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 import { posix } from 'node:path';
 import { Header } from 'tar';
-import { exchange, readReply } from './engine-client.ts';
+import { exchange, readReply } from '../api/engine-client.ts';
 
 const BLOCK_BYTES = 512;
 

@@ -1,5 +1,5 @@
 import type { ContainerUsage } from '@skep/ports';
-import type { StatsJson } from './engine-json.ts';
+import type { StatsJson } from '../api/engine-json.ts';
 
 /**
  * What one answer of /containers/ID/stats says. Memory as `docker stats` counts it: without the file cache that has not

@@ -1,11 +1,11 @@
 import type { Platform } from '@skep/contracts';
 import { toImagePlatforms } from '@skep/objects';
 import { type DiskUsage, EngineError, type EngineImage } from '@skep/ports';
-import { type EngineApi, parseReply } from './engine-api.ts';
-import { toEngineError } from './engine-failure.ts';
-import { pathSegment } from './engine-http.ts';
-import type { ImageJson } from './engine-json.ts';
-import { usesContainerdStore } from './engine-traits.ts';
+import { type EngineApi, parseReply } from '../api/engine-api.ts';
+import { toEngineError } from '../api/engine-failure.ts';
+import { pathSegment } from '../api/engine-http.ts';
+import type { ImageJson } from '../api/engine-json.ts';
+import { usesContainerdStore } from '../api/engine-traits.ts';
 import { ImageDisk } from './image-directory.ts';
 
 const CALL_DEADLINE_MS = 30_000;

@@ -1,7 +1,7 @@
 import type { ContainerSpec } from '@skep/contracts';
 import { type ContainerCreation, EngineError } from '@skep/ports';
-import { API_SINCE } from './api-versions.ts';
-import type { EngineTraits } from './engine-traits.ts';
+import { API_SINCE } from '../api/api-versions.ts';
+import type { EngineTraits } from '../api/engine-traits.ts';
 import { fitsBinds, workerFiles } from './mount-body.ts';
 
 interface VersionedOption {

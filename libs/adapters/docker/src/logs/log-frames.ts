@@ -1,5 +1,5 @@
 import { EngineError } from '@skep/ports';
-import { parseEngineTime } from './container-inspection.ts';
+import { parseEngineTime } from '../containers/container-inspection.ts';
 import type { LogRepeats } from './log-repeats.ts';
 
 /** One piece of a container's output. */

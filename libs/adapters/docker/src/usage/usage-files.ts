@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { ContainerUsage } from '@skep/ports';
 import { toUsage } from './container-usage.ts';
-import type { ContainerJson, StatsJson } from './engine-json.ts';
+import type { ContainerJson, StatsJson } from '../api/engine-json.ts';
 
 /** The kernel's files about one running container. */
 export interface UsageFiles {

@@ -1,8 +1,8 @@
 import type { Mount, VolumeOptions } from '@skep/contracts';
 import type { ContainerCreation, MountedFile } from '@skep/ports';
-import { API_SINCE } from './api-versions.ts';
-import type { EngineTraits } from './engine-traits.ts';
-import { listOrAbsent, mapOrAbsent, textOrAbsent, withoutAbsent } from './json-body.ts';
+import { API_SINCE } from '../api/api-versions.ts';
+import type { EngineTraits } from '../api/engine-traits.ts';
+import { listOrAbsent, mapOrAbsent, textOrAbsent, withoutAbsent } from '../api/json-body.ts';
 
 export const HELD_VOLUMES_PATH = '/dev/.skep';
 /** What engines before 26 mask by default. A container's own list replaces theirs. */

@@ -1,8 +1,8 @@
 import type { StatsFs } from 'node:fs';
 import { access, readdir, readFile, readlink, statfs } from 'node:fs/promises';
 import { EngineError } from '@skep/ports';
-import type { InfoJson } from './engine-json.ts';
-import { usesContainerdStore } from './engine-traits.ts';
+import type { InfoJson } from '../api/engine-json.ts';
+import { usesContainerdStore } from '../api/engine-traits.ts';
 
 /** containerd keeps this file open, below its root directory. */
 const CONTAINERD_DATABASE = '/io.containerd.metadata.v1.bolt/meta.db';

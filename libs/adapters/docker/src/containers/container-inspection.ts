@@ -1,7 +1,7 @@
 import type { PortConfig } from '@skep/contracts';
 import type { ContainerInspection } from '@skep/ports';
 import { isAnonymousName } from '@skep/objects';
-import type { ContainerJson, PortBindingJson } from './engine-json.ts';
+import type { ContainerJson, PortBindingJson } from '../api/engine-json.ts';
 import { HELD_VOLUMES_PATH } from './mount-body.ts';
 
 const STATUSES: readonly ContainerInspection['status'][] = [
