@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { type Given, type GivenTask, NOW, planFor, storeOf, summarise } from '../testing/plan-summary.ts';
 import { computeOrphans, ORPHAN_AFTER_MS } from './compute-orphans.ts';
 import { computeService, computeServiceInSteps } from './compute-service.ts';
-import { PREDECESSOR_WAIT_MAX_MS } from './slot-step.ts';
+import { PREDECESSOR_WAIT_MAX_MS } from './slots/slot-step.ts';
 
 function replicas(count: number): NonNullable<Given['service']> {
   return { spec: { mode: { kind: 'replicated', replicas: count } } };

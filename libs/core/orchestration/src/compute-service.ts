@@ -1,14 +1,14 @@
 import { atOnce, inSteps, mapInSteps, pauseAfter, type Steps } from '@skep/base';
 import { isJob, isTerminal } from '@skep/objects';
 import type { StoreView } from '@skep/store';
-import { computeDependencyHold } from './dependency.ts';
-import { globalSlots } from './global.ts';
+import { computeDependencyHold } from './dependencies/dependency.ts';
+import { globalSlots } from './slots/global.ts';
 import { computeJob } from './jobs/compute-job.ts';
-import { stepMoves } from './move.ts';
-import { type SlotCondition, stepSlot } from './slot-step.ts';
+import { stepMoves } from './node-loss/move.ts';
+import { type SlotCondition, stepSlot } from './slots/slot-step.ts';
 import { ChangeDraft, NEW_TASKS_PER_CHANGE_MAX, PlanBuilder, type ServicePlan } from './plan.ts';
-import { reap } from './reaper.ts';
-import { replicatedSlots } from './replicated.ts';
+import { reap } from './slots/reaper.ts';
+import { replicatedSlots } from './slots/replicated.ts';
 import { ServiceContext } from './task-condition.ts';
 import {
   awaitsReturnedCopy,
@@ -16,8 +16,8 @@ import {
   failRemovedTask,
   isUnresolved,
   stoppedAtMs,
-} from './unknown-outcome.ts';
-import { stepUpdate } from './update.ts';
+} from './node-loss/unknown-outcome.ts';
+import { stepUpdate } from './updates/update.ts';
 import type { AnswerSource } from './verdicts/judge-answers.ts';
 
 /**

@@ -4,15 +4,15 @@ export type { QueryAnswer } from './autoscaling/measure.ts';
 export type { UsageSample } from './autoscaling/replica-usage.ts';
 export { computeOrphansInSteps, findLostOwners } from './compute-orphans.ts';
 export { computeServiceInSteps } from './compute-service.ts';
-export { downtimeWarning } from './downtime.ts';
-export { whyNotEvacuated } from './evacuation.ts';
+export { downtimeWarning } from './updates/downtime.ts';
+export { whyNotEvacuated } from './node-loss/evacuation.ts';
 export { isStepOfFirstStart } from './first-start.ts';
 export { hasHoldCode, hasUnknownOutcome } from './hold.ts';
 export { nextRunAtMs } from './jobs/due-run.ts';
 export { jobProgress } from './jobs/job-progress.ts';
 export { startRun } from './jobs/job-status.ts';
 export { isUpdating } from './verdicts/find-wait.ts';
-export { isRolledOut, updatedTasks } from './rolled-out.ts';
+export { isRolledOut, updatedTasks } from './updates/rolled-out.ts';
 export {
   historyOf,
   isSameVersion,
@@ -20,8 +20,8 @@ export {
   withRestoredSpec,
   withRollback,
   withSpec,
-} from './service-versions.ts';
-export { steerUpdate } from './steering.ts';
+} from './updates/service-versions.ts';
+export { steerUpdate } from './updates/steering.ts';
 export { computeTimeRepairs } from './time-repair/compute-time-repairs.ts';
 export { servicesLosingVolume } from './volumes/lost-volume.ts';
 export { type EngineVolumes, forgetPins, pinsInTheWay, reconcilePins, unpin } from './volumes/pin-upkeep.ts';
@@ -47,21 +47,21 @@ export {
   toReleasedService,
 } from './verdicts/judge-release.ts';
 export { judgeChanges, judgeService, withAdvice } from './verdicts/judge-service.ts';
-export { computePolicyHandover } from './policy-handover.ts';
+export { computePolicyHandover } from './updates/policy-handover.ts';
 export { retiringInTheWay, urgentSuccessors, whyRemovedFirst } from './retirement.ts';
-export { completedReplicas, hasCompleted, hasCompletedLate, hasFailed, isOneShot } from './completion.ts';
-export { isPausedByWait, withRerun, withResumedRollback, withResumedWait, withRetry } from './retry.ts';
-export { withSkippedRun } from './skip-run.ts';
-export { updateFailureOf, updateHoldOf } from './update-reasons.ts';
-export { MIGRATION_STOPPED, runningMigrationOf } from './migrations.ts';
+export { completedReplicas, hasCompleted, hasCompletedLate, hasFailed, isOneShot } from './dependencies/completion.ts';
+export { isPausedByWait, withRerun, withResumedRollback, withResumedWait, withRetry } from './updates/retry.ts';
+export { withSkippedRun } from './dependencies/skip-run.ts';
+export { updateFailureOf, updateHoldOf } from './updates/update-reasons.ts';
+export { MIGRATION_STOPPED, runningMigrationOf } from './dependencies/migrations.ts';
 export { findAbsentPeer, judgeMember, type Member, type MemberVerdict, membersOf } from './volumes/volume-members.ts';
 export { durationText } from './duration-text.ts';
 export { isOnDownNode, isUp, ServiceContext } from './task-condition.ts';
 export { servedUntilOf } from './serving.ts';
-export { awaitsSilentNode, isUnresolved, withLateCompletion } from './unknown-outcome.ts';
+export { awaitsSilentNode, isUnresolved, withLateCompletion } from './node-loss/unknown-outcome.ts';
 export { computeHostDataRecords, hostDataOf } from './volumes/host-data.ts';
-export { withDueRestart } from './dependency-restarts.ts';
-export { computeDependencyHold } from './dependency.ts';
+export { withDueRestart } from './dependencies/dependency-restarts.ts';
+export { computeDependencyHold } from './dependencies/dependency.ts';
 export { ANSWERS_HOLD_MS_MAX, type AnswerSource } from './verdicts/judge-answers.ts';
 export { type AnswerCounts, sumOf } from './verdicts/compare-answers.ts';
 export type { FailedPath } from './verdicts/failure-shares.ts';

@@ -2,7 +2,7 @@ import { assert } from '@skep/base';
 import type { Node, Service, Task, TaskStatus } from '@skep/contracts';
 import { compareTaskStates } from '@skep/objects';
 import { type Change, type Precondition, type StoreAction, versionOf } from '@skep/store';
-import { NODE_DOWN } from './lost-node.ts';
+import { NODE_DOWN } from './node-loss/lost-node.ts';
 import { isOrderedToStop, isUnassigned } from './task-condition.ts';
 
 /**

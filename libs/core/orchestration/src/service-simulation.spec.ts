@@ -3,7 +3,7 @@ import { compareTaskStates, emptyPlacement, isTerminal, resolveReplicas } from '
 import { anId } from '@skep/objects/testing';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { FORMER_VERSIONS_MAX, historyOf } from './service-versions.ts';
+import { FORMER_VERSIONS_MAX, historyOf } from './updates/service-versions.ts';
 import { BROKEN_IMAGE, ServiceWorld } from '../testing/service-world.ts';
 
 const NODES = 4;

@@ -25,15 +25,21 @@ import {
   RouteReadiness,
   type StoreView,
 } from '@skep/store';
-import { EVACUATED, whyNotEvacuated } from './evacuation.ts';
+import { EVACUATED, whyNotEvacuated } from './node-loss/evacuation.ts';
 import { hasHoldCode } from './hold.ts';
-import { fenceHorizonMs, leavesAtShutdown, NODE_DOWN, replacementDueAtMs, SHUTTING_DOWN } from './lost-node.ts';
+import {
+  fenceHorizonMs,
+  leavesAtShutdown,
+  NODE_DOWN,
+  replacementDueAtMs,
+  SHUTTING_DOWN,
+} from './node-loss/lost-node.ts';
 import { isPlacedSinceLastChange, tasksWithoutRoom } from './node-room.ts';
-import { rollbackTarget } from './service-versions.ts';
+import { rollbackTarget } from './updates/service-versions.ts';
 import { awaitsProxies, isRouted } from './serving.ts';
 import { hasExclusiveVolume, lostVolumeReason } from './volumes/lost-volume.ts';
 import { pinnedVolumeReason } from './volumes/pinned-volumes.ts';
-import { mustRunOnce } from './run-once.ts';
+import { mustRunOnce } from './node-loss/run-once.ts';
 
 const DRAINED = 'its node is drained';
 

@@ -13,8 +13,8 @@ import { type Change, Store, type StoreAction } from '@skep/store';
 import { computeOrphans } from '../src/compute-orphans.ts';
 import { computeService } from '../src/compute-service.ts';
 import type { ServicePlan } from '../src/plan.ts';
-import { withRollback, withSpec } from '../src/service-versions.ts';
-import { steerUpdate } from '../src/steering.ts';
+import { withRollback, withSpec } from '../src/updates/service-versions.ts';
+import { steerUpdate } from '../src/updates/steering.ts';
 import type { AnswerSource } from '../src/verdicts/judge-answers.ts';
 
 /** An image whose containers fail as soon as they start. */

@@ -2,7 +2,7 @@ import type { AutoscaleOutcome, AutoscaleStatus, Service, Task } from '@skep/con
 import { type ResolvedAutoscale, resolveAutoscale } from '@skep/objects';
 import { type Change, updateOf } from '@skep/store';
 import { durationText } from '../duration-text.ts';
-import { withSpec } from '../service-versions.ts';
+import { withSpec } from '../updates/service-versions.ts';
 import {
   type AutoscaleMemory,
   freshMemory,

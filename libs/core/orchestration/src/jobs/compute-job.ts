@@ -19,7 +19,7 @@ import {
 import { mayRun, type RunSummary, summariseRun } from './run-summary.ts';
 import { stepRun } from './step-run.ts';
 import { stuckTaskOf } from './stuck-run.ts';
-import { describeUnresolvedRun, isUnresolved } from '../unknown-outcome.ts';
+import { describeUnresolvedRun, isUnresolved } from '../node-loss/unknown-outcome.ts';
 
 /**
  * The longest requeue delay for a scheduled job. It bounds the effect of a clock change, and avoids timers that are set

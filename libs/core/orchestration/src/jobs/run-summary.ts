@@ -2,9 +2,9 @@ import { mapInSteps, pauseAfter, type Steps } from '@skep/base';
 import type { JobRun, Task } from '@skep/contracts';
 import { isOneOff, resolveReplicatedJob } from '@skep/objects';
 import { hasReturned } from '@skep/scheduling';
-import { purposeOf } from '../global.ts';
-import type { Slot } from '../slot.ts';
-import { computeRestart, type RestartVerdict } from '../restart.ts';
+import { purposeOf } from '../slots/global.ts';
+import type { Slot } from '../slots/slot.ts';
+import { computeRestart, type RestartVerdict } from '../slots/restart.ts';
 import { hasUnknownOutcome } from '../hold.ts';
 import { compareByProgress, compareNewestFirst, endedByItself, type ServiceContext } from '../task-condition.ts';
 

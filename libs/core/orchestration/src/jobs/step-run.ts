@@ -1,11 +1,11 @@
 import { inSteps, type Steps } from '@skep/base';
 import type { Task } from '@skep/contracts';
 import { DEFAULT_TASK_HISTORY_LIMIT, isTerminal } from '@skep/objects';
-import { makeTask, type NewTaskOptions } from '../new-task.ts';
+import { makeTask, type NewTaskOptions } from '../slots/new-task.ts';
 import { ChangeDraft, NEW_TASKS_PER_CHANGE_MAX, type PlanBuilder } from '../plan.ts';
-import { restartHistoryNeeded } from '../restart.ts';
-import type { Slot } from '../slot.ts';
-import { maybeStrand, settleReturn } from '../stranded.ts';
+import { restartHistoryNeeded } from '../slots/restart.ts';
+import type { Slot } from '../slots/slot.ts';
+import { maybeStrand, settleReturn } from '../node-loss/stranded.ts';
 import { isOrderedToStop, isUnassigned, type ServiceContext } from '../task-condition.ts';
 import { mayRun, type RunSlot, type RunSummary, type SlotState } from './run-summary.ts';
 

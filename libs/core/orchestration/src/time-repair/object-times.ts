@@ -11,7 +11,7 @@ import type {
   VolumePin,
 } from '@skep/contracts';
 import { resolveRestartPolicy } from '@skep/objects';
-import { BACK_OFF_MS_MAX } from '../back-off.ts';
+import { BACK_OFF_MS_MAX } from '../slots/back-off.ts';
 import { isInFuture, withPastTimes, withRepaired } from './future-times.ts';
 import { repairBackupSchedule, repairJobSchedule } from './schedule-times.ts';
 

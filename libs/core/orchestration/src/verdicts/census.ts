@@ -10,10 +10,10 @@ import {
   resolveRestartPolicy,
 } from '@skep/objects';
 import type { StoreView } from '@skep/store';
-import { STABLE_RUN_MS } from '../back-off.ts';
-import { contextOf } from '../completion.ts';
-import { purposeOf } from '../global.ts';
-import { isAwaitedToComplete } from '../migrations.ts';
+import { STABLE_RUN_MS } from '../slots/back-off.ts';
+import { contextOf } from '../dependencies/completion.ts';
+import { purposeOf } from '../slots/global.ts';
+import { isAwaitedToComplete } from '../dependencies/migrations.ts';
 import { servingSinceMs } from '../serving.ts';
 import { hasUnknownOutcome } from '../hold.ts';
 import {

@@ -3,8 +3,8 @@
 import type { Service, VolumeOperation } from '@skep/contracts';
 import { isJob, isOneOff, resolveDependencies } from '@skep/objects';
 import type { StoreView } from '@skep/store';
-import { hasCompleted } from '../completion.ts';
-import { isAwaitedToComplete } from '../migrations.ts';
+import { hasCompleted } from '../dependencies/completion.ts';
+import { isAwaitedToComplete } from '../dependencies/migrations.ts';
 import { servingSinceMs } from '../serving.ts';
 import { isOrderedToStop, isRunning } from '../task-condition.ts';
 import { pinsOf } from '../volumes/pinned-volumes.ts';

@@ -1,10 +1,10 @@
 import type { ServiceFailure, Task, WatchedChange } from '@skep/contracts';
 import { isJob } from '@skep/objects';
-import { STABLE_RUN_MS } from '../back-off.ts';
+import { STABLE_RUN_MS } from '../slots/back-off.ts';
 import { hasHoldCode, hasUnknownOutcome } from '../hold.ts';
 import { servingSinceMs } from '../serving.ts';
 import { compareNewestFirst, isRunning } from '../task-condition.ts';
-import { updateFailureOf } from '../update-reasons.ts';
+import { updateFailureOf } from '../updates/update-reasons.ts';
 import { type Census, changedAtMs, lastOf } from './census.ts';
 import { describeExit, isUpdating } from './find-wait.ts';
 import { isExit, type SlotStanding } from './slot-standing.ts';

@@ -1,12 +1,12 @@
 import type { ServiceWait, Task, UpdateStatus, VolumePin, WaitCause } from '@skep/contracts';
 import { attemptStartedAtMs, hostnameIn, isLocalVolume } from '@skep/objects';
 import type { StoreView } from '@skep/store';
-import { findUnmetDependency } from '../dependency.ts';
+import { findUnmetDependency } from '../dependencies/dependency.ts';
 import { hasHoldCode } from '../hold.ts';
 import { awaitsProxies, describeAwaitedProxies, servingSinceMs } from '../serving.ts';
 import { isOnDownNode, isRunning } from '../task-condition.ts';
-import { describeSilence, silentTasks } from '../unknown-outcome.ts';
-import { updateHoldOf } from '../update-reasons.ts';
+import { describeSilence, silentTasks } from '../node-loss/unknown-outcome.ts';
+import { updateHoldOf } from '../updates/update-reasons.ts';
 import { pinsOf } from '../volumes/pinned-volumes.ts';
 import { type Census, createdAtMs, lastOf, latest } from './census.ts';
 import { errorOf, isWanted, type SlotStanding } from './slot-standing.ts';

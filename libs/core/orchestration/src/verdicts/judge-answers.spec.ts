@@ -3,7 +3,7 @@ import { anId } from '@skep/objects/testing';
 import { LEVEL_OF_TRAFFIC } from '@skep/store';
 import { describe, expect, it } from 'vitest';
 import { ServiceWorld } from '../../testing/service-world.ts';
-import { isRolledOut } from '../rolled-out.ts';
+import { isRolledOut } from '../updates/rolled-out.ts';
 import { judgeChanges } from './judge-service.ts';
 
 const PATHS = ['/', '/cart', '/search', '/login', '/news'];

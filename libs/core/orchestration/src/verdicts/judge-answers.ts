@@ -10,7 +10,7 @@ import {
   stackOfSpec,
 } from '@skep/objects';
 import { featureLevelOf, LEVEL_OF_TRAFFIC, type StoreView } from '@skep/store';
-import { rollbackTarget } from '../service-versions.ts';
+import { rollbackTarget } from '../updates/service-versions.ts';
 import { servingSinceMs } from '../serving.ts';
 import { isUp } from '../task-condition.ts';
 import { changedAtMs, latest } from './census.ts';

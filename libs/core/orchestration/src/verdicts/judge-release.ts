@@ -1,8 +1,8 @@
 import type { FailedPaths, Release, ReleasedService, Service, ServiceState, Verdict } from '@skep/contracts';
 import { isJob, resolveReplicas } from '@skep/objects';
 import type { StoreView } from '@skep/store';
-import { historyOf } from '../service-versions.ts';
-import { updateFailureOf } from '../update-reasons.ts';
+import { historyOf } from '../updates/service-versions.ts';
+import { updateFailureOf } from '../updates/update-reasons.ts';
 import { judgeChanges } from './judge-service.ts';
 
 export interface ReleaseVerdict {

@@ -18,9 +18,9 @@ import {
 import type { StoreView } from '@skep/store';
 import { durationText } from '../duration-text.ts';
 import { hasHoldCode } from '../hold.ts';
-import { startingPeersHint } from '../starting-peers.ts';
+import { startingPeersHint } from '../dependencies/starting-peers.ts';
 import { isUp } from '../task-condition.ts';
-import { silentTasks } from '../unknown-outcome.ts';
+import { silentTasks } from '../node-loss/unknown-outcome.ts';
 import { type Census, censusOf, latest, SLOTS_LISTED_MAX } from './census.ts';
 import { type Failure, findFailure, findSuspect, isUnstable, lastExitOf, RECENT_MS } from './find-failure.ts';
 import { describeExit, findWait, isUpdating, neededPins, stoppedUntilMs } from './find-wait.ts';

@@ -9,8 +9,8 @@ import { changedAtMs } from '../verdicts/census.ts';
 import { describeExit } from '../verdicts/find-wait.ts';
 import { judgeService } from '../verdicts/judge-service.ts';
 import { pinsOf } from './pinned-volumes.ts';
-import { hasCompleted, hasFailed } from '../completion.ts';
-import { isAwaitedToComplete } from '../migrations.ts';
+import { hasCompleted, hasFailed } from '../dependencies/completion.ts';
+import { isAwaitedToComplete } from '../dependencies/migrations.ts';
 
 /** A replica that has ended this often, over this time, is broken. One or two exits may be a slow dependency. */
 const EXITS_MAX = 3;

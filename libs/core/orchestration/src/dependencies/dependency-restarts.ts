@@ -1,0 +1,40 @@
+// `depends_on.restart`: a service whose tasks are older than a change of its dependency gets a forced update. That
+// update waits for the dependency's condition like any other.
+import type { Service, ServiceSpec } from '@skep/contracts';
+import { formerVersions, isJob, resolveDependencies, sameApartFromPlacement } from '@skep/objects';
+import type { StoreView } from '@skep/store';
+import { forced } from '../updates/retry.ts';
+import { historyOf } from '../updates/service-versions.ts';
+import { isSkipped, ServiceContext } from '../task-condition.ts';
+
+/** `spec` with a forced update if one is due, and if the spec would not replace the service's tasks by itself. */
+export function withDueRestart(view: StoreView, service: Service, spec: ServiceSpec, now: number): ServiceSpec {
+  const isDue = resolveDependencies(spec).some(({ service: name, restart }) => {
+    const other = restart && view.byName('service', name);
+    if (other === undefined || isSkipped(other)) return false;
+    const change = lastChangeOf(other);
+    // A time in the future would stay ahead of every restart.
+    return change.isKnown && change.atMs <= now && change.atMs > lastChangeOf(service).atMs;
+  });
+  return isDue && sameApartFromPlacement(service.spec.task, spec.task) && mayRestart(view, service, now)
+    ? forced(spec)
+    : spec;
+}
+
+/** When the service got its present containers. If the history has no earlier ones, that is its oldest time. */
+function lastChangeOf(service: Service): { readonly atMs: number; readonly isKnown: boolean } {
+  let atMs = historyOf(service).sinceAtMs;
+  for (const { spec, sinceAtMs } of formerVersions(service)) {
+    if (!sameApartFromPlacement(spec.task, service.spec.task)) return { atMs, isKnown: true };
+    atMs = sinceAtMs;
+  }
+  return { atMs, isKnown: false };
+}
+
+/** Work that runs once is not repeated, and an update that is under way or halted is not disturbed. */
+function mayRestart(view: StoreView, service: Service, now: number): boolean {
+  const state = service.updateStatus?.state ?? 'completed';
+  if (isJob(service.spec.mode) || (state !== 'completed' && state !== 'rollback-completed')) return false;
+  const isRunning = view.tasksOfService(service.id).some(({ status }) => status.state === 'running');
+  return isRunning && service.retiring !== true && !new ServiceContext(view, service, now, () => '').runsOnce;
+}

@@ -1,0 +1,43 @@
+// Where a spec fits both a server and a migration, what the service's tasks have done decides.
+import type { Service, Task } from '@skep/contracts';
+import { isServer, isSingleRun, isTerminal, mayBeServer, resolveReplicas } from '@skep/objects';
+import type { StoreView } from '@skep/store';
+import { hasUnknownOutcome } from '../hold.ts';
+
+/** How long work that runs once waits for its node. Long enough for a reboot. */
+export const OUTCOME_WAIT_MS = 5 * 60_000;
+/** A task that has run this long is taken for a server's. */
+const SERVER_AFTER_MS = 10 * 60_000;
+
+/** For a service that is not restarted after a success. */
+export function mustRunOnce(view: StoreView, service: Service, now: number): boolean {
+  const services = view.list('service');
+  const tasks = view.tasksOfService(service.id);
+  const hasCompleted = (): boolean => tasks.some(({ status }) => status.state === 'complete');
+  const hasLasted = (): boolean => tasks.some((task) => knownRunTimeMs(view, task, now) >= SERVER_AFTER_MS);
+  const listens = tasks.map(({ status }) => status.observations?.listens);
+  // Its dependents cannot connect to it, so they wait for its work.
+  const servesNobody = listens.includes(false) && !listens.includes(true);
+  const isDependency = mayBeServer(service, services);
+  if (isSingleRun(service, services)) return !isDependency || servesNobody || hasCompleted() || !hasLasted();
+  const isCandidate = resolveReplicas(service.spec.mode) === 1 && !isServer(service, services);
+  if (!isCandidate || hasLasted()) return false;
+  // It may also be a queue worker or a slow server, and it allows retries. So it is replaced when the wait is over.
+  return hasCompleted() || (isDependency && servesNobody && !tasks.some((task) => isOverdue(view, task, now)));
+}
+
+function isOverdue(view: StoreView, { nodeId, status }: Task, now: number): boolean {
+  if (nodeId === '' || isTerminal(status.state)) return false;
+  const node = view.get('node', nodeId);
+  return node === undefined || (node.status.state === 'down' && node.status.sinceAtMs + OUTCOME_WAIT_MS <= now);
+}
+
+/** The time since its node fell silent does not count. */
+function knownRunTimeMs(view: StoreView, task: Task, now: number): number {
+  const { state, runningSinceMs, timestampMs, appliedAtMs = timestampMs } = task.status;
+  if (runningSinceMs === undefined || hasUnknownOutcome(task)) return 0;
+  if (isTerminal(state)) return appliedAtMs - runningSinceMs;
+  const node = view.get('node', task.nodeId);
+  if (node === undefined) return task.meta.updatedAtMs - runningSinceMs;
+  return (node.status.state === 'down' ? node.status.sinceAtMs : now) - runningSinceMs;
+}

@@ -1,0 +1,305 @@
+import { anId } from '@skep/objects/testing';
+import { LEVEL_OF_SINGLE_RUNS } from '@skep/store';
+import { describe, expect, it } from 'vitest';
+import { ServiceWorld } from '../../testing/service-world.ts';
+import { hasCompleted, hasFailed } from '../dependencies/completion.ts';
+import { withRetry } from '../updates/retry.ts';
+import { OUTCOME_WAIT_MS } from './run-once.ts';
+import { judgeChanges } from '../verdicts/judge-service.ts';
+
+const NO_RETRY = { restart: { condition: 'none' } };
+const RETRY = { restart: { condition: 'on-failure' } };
+const ONE = { kind: 'replicated', replicas: 1 };
+const JOB = { kind: 'replicated-job' };
+const ONE_SHOT = { mode: ONE, task: NO_RETRY };
+const EAGER = { order: 'start-first', failureAction: 'rollback', maxFailureRatio: 0 };
+const scheduled = (concurrency) => ({
+  mode: JOB,
+  task: RETRY,
+  schedule: { cron: '* * * * *', timeZone: '', suspend: false, concurrency },
+});
+
+/** A service whose first task runs. Another service waits for it, if `condition` is given. */
+function begin(spec, { condition = '', featureLevel = LEVEL_OF_SINGLE_RUNS } = {}) {
+  const world = new ServiceWorld(1, 2);
+  world.apply([{ action: 'update', kind: 'cluster', object: { ...world.store.cluster(), featureLevel } }]);
+  const id = world.addService({ spec: { ...spec, annotations: { name: 'work' } } });
+  const dependsOn = { services: [{ service: 'work', condition }] };
+  if (condition) world.addService({ id: anId('other'), spec: { mode: { ...ONE, replicas: 0 }, dependsOn } });
+  const started = new Set();
+  let copiesMax = 0;
+  const pass = (ms = 30_000) => {
+    for (const endMs = world.now + ms; world.now < endMs; world.tick()) {
+      for (const taskId of world.containers.keys()) started.add(taskId);
+      copiesMax = Math.max(copiesMax, world.containers.size);
+    }
+  };
+  pass();
+  const [{ id: taskId, nodeId }] = world.running(id);
+  const setState = (state) =>
+    world.setNode(nodeId, (node) => ({ ...node, status: { ...node.status, state, sinceAtMs: world.now } }));
+  const changes = () => [{ serviceId: id, specVersion: world.service(id).specVersion }];
+  return {
+    ...{ world, id, started, pass, setState, copiesMax: () => copiesMax },
+    state: () => judgeChanges(world.store, { changes: changes(), timeoutMs: 1_000, sinceAtMs: 0 }, world.now).states[0],
+    stall: () => {
+      world.silence(nodeId);
+      setState('down');
+      pass();
+    },
+    returnCompleted: () => {
+      setState('ready');
+      pass(2_000);
+      const task = world.store.get('task', taskId);
+      const object = { ...task, status: { ...task.status, state: 'complete' } };
+      world.apply([{ action: 'update', kind: 'task', object }]);
+      world.silent.clear();
+      pass();
+    },
+    nothing: () => {},
+    drain: (drainDeadlineMs) =>
+      world.setNode(nodeId, (node) => ({
+        ...node,
+        drainStartedAtMs: world.now,
+        spec: { ...node.spec, availability: 'drain', drainDeadlineMs },
+      })),
+    remove: () => world.apply([{ action: 'remove', kind: 'node', id: nodeId }]),
+    deploy: (image = 'work:2') =>
+      world.updateService(id, (old) => ({
+        ...old,
+        task: { ...old.task, container: { ...old.task.container, image } },
+      })),
+  };
+}
+
+describe.each([
+  ['a one-shot service', ONE_SHOT, {}],
+  ['a start-first migration with retries', { mode: ONE, task: RETRY, update: EAGER }, { condition: 'completed' }],
+  ['a one-shot service in a short depends_on', ONE_SHOT, { condition: 'started' }],
+  ['a job without retries', { mode: JOB, task: NO_RETRY }, {}],
+  ['a job that is a migration', { mode: JOB, task: RETRY }, { condition: 'completed' }],
+])('%s', (_name, spec, options) => {
+  it.each(['nothing', 'drain'])('completes once through a stall and %s', (event) => {
+    const run = begin(spec, options);
+    run.stall();
+    run[event]();
+    run.pass(120_000);
+    expect(run.state()).toMatchObject({ verdict: 'progressing', wait: { cause: 'node-down' } });
+    run.returnCompleted();
+    expect(run.started.size).toBe(1);
+    expect(hasCompleted(run.world.store, run.world.service(run.id))).toBe(true);
+  });
+
+  it('runs a second deploy only after the first copy has ended', () => {
+    const run = begin(spec, options);
+    run.stall();
+    run.deploy();
+    run.pass(120_000);
+    run.returnCompleted();
+    expect([run.started.size, run.copiesMax()]).toEqual([2, 1]);
+  });
+
+  it.each(['nothing', 'drain', 'remove', 'deploy'])('fails after a loss and %s, until it is retried', (event) => {
+    const { world, id, ...run } = begin(spec, options);
+    run.stall();
+    run[event]();
+    run.pass(event === 'remove' ? 30_000 : OUTCOME_WAIT_MS);
+    expect(run.started.size).toBe(1);
+    expect(run.state()).toMatchObject({ verdict: 'failed', message: expect.stringContaining('outcome unknown') });
+    world.updateService(id, (same) => withRetry(world.store, world.service(id), same));
+    run.pass();
+    expect(run.started.size).toBe(2);
+  });
+
+  it('stays until the deadline of a gradual drain, and then moves without overlap', () => {
+    const run = begin(spec, options);
+    run.drain(60_000);
+    run.pass();
+    expect(run.started.size).toBe(1);
+    run.pass(60_000);
+    expect([run.started.size, run.copiesMax()]).toEqual([2, 1]);
+  });
+});
+
+describe('a lost node', () => {
+  it.each(['forbid', 'replace'])('holds up a schedule with %s until it is removed', (concurrency) => {
+    const run = begin(scheduled(concurrency));
+    run.stall();
+    run.pass(OUTCOME_WAIT_MS - 29_000);
+    expect(run.started.size).toBe(1);
+    expect(run.world.service(run.id).jobStatus.runs.at(-1).message).toContain('outcome unknown');
+    run.pass(180_000);
+    expect(run.started.size).toBe(1);
+    expect(run.world.service(run.id).jobStatus.schedule.skipReason).toContain('may still be running');
+    run.remove();
+    run.pass(60_000);
+    expect(run.started.size).toBe(2);
+  });
+
+  it('that returns after the deadline gets the time to stop its copy', () => {
+    const { world, id, ...run } = begin(ONE_SHOT);
+    run.stall();
+    run.pass(OUTCOME_WAIT_MS);
+    run.setState('ready');
+    run.deploy();
+    run.pass(12_000);
+    expect(world.tasks(id)).toHaveLength(1);
+    world.silent.clear();
+    run.pass();
+    expect([run.started.size, run.copiesMax()]).toEqual([2, 1]);
+  });
+
+  it.each(['global', 'global-job'])('fails a %s migration that completed elsewhere', (kind) => {
+    const { world, id, stall, pass, state } = begin({ mode: { kind }, task: NO_RETRY }, { condition: 'completed' });
+    world.hazards = { ...world.hazards, finish: 1 };
+    stall();
+    expect(hasCompleted(world.store, world.service(id))).toBe(false);
+    pass(OUTCOME_WAIT_MS);
+    expect(hasFailed(world.store, world.service(id))).toBe(true);
+    expect(state().message).toContain('outcome unknown');
+  });
+
+  it('does not hold up a service in a short depends_on that has run like a server', () => {
+    const run = begin(ONE_SHOT, { condition: 'started' });
+    run.pass(10 * 60_000);
+    run.stall();
+    expect(run.started.size).toBe(2);
+  });
+
+  it.each([
+    [NO_RETRY, 11, false, 1],
+    [NO_RETRY, 11, true, 2],
+    [RETRY, 0, false, 1],
+    [RETRY, 0, true, 2],
+  ])(
+    'in a short depends_on with %j, after %i minutes, goes by whether it listens: %s',
+    (task, minutes, listens, starts) => {
+      const { world, id, ...run } = begin({ mode: ONE, task }, { condition: 'started' });
+      const [first] = world.running(id);
+      const status = { ...first.status, observations: { listens, dataPaths: [] } };
+      world.apply([{ action: 'update', kind: 'task', object: { ...first, status } }]);
+      run.pass(minutes * 60_000);
+      run.stall();
+      expect(run.started.size).toBe(starts);
+      run.pass(OUTCOME_WAIT_MS);
+      expect(run.started.size).toBe(task === RETRY ? 2 : starts);
+    },
+  );
+
+  it.each([
+    [RETRY, ONE, ''],
+    [RETRY, JOB, ''],
+    [RETRY, ONE, 'started'],
+    [NO_RETRY, ONE, 'started'],
+  ])('holds up a long migration that only its command reveals: %j %j %s', (task, mode, condition) => {
+    const run = begin({ mode, task: { ...task, container: { args: ['rake', 'db:migrate'] } } }, { condition });
+    run.pass(11 * 60_000);
+    run.stall();
+    run.pass(OUTCOME_WAIT_MS);
+    expect([run.started.size, hasFailed(run.world.store, run.world.service(run.id))]).toEqual([1, true]);
+  });
+
+  it('holds up a service with retries that has completed before', () => {
+    const { world, id, ...run } = begin({ mode: ONE, task: RETRY });
+    run.returnCompleted();
+    run.deploy();
+    run.pass();
+    const [{ nodeId }] = world.running(id);
+    world.silence(nodeId);
+    world.setNode(nodeId, (node) => ({ ...node, status: { ...node.status, state: 'down', sinceAtMs: world.now } }));
+    run.pass();
+    expect(run.started.size).toBe(2);
+  });
+
+  it('is not waited for once the replacement of its task has completed', () => {
+    const { world, id, ...run } = begin({ mode: ONE, task: RETRY });
+    run.stall();
+    world.hazards = { ...world.hazards, finish: 1 };
+    run.pass();
+    run.deploy();
+    run.pass(120_000);
+    expect([run.started.size, hasCompleted(world.store, world.service(id))]).toEqual([3, true]);
+  });
+
+  it('fails an update that had yet to create its task', () => {
+    const { world, id, ...run } = begin(ONE_SHOT);
+    run.stall();
+    world.updateService(id, (spec) => ({ ...spec, dependsOn: { services: [{ service: 'late' }] } }));
+    run.deploy();
+    run.pass(OUTCOME_WAIT_MS);
+    world.updateService(id, ({ dependsOn: _, ...spec }) => spec);
+    run.pass();
+    expect(run.started.size).toBe(1);
+    expect(run.state()).toMatchObject({ verdict: 'failed', message: expect.stringContaining('outcome unknown') });
+    world.updateService(id, (same) => withRetry(world.store, world.service(id), same));
+    run.pass();
+    expect(run.started.size).toBe(2);
+  });
+
+  it.each([
+    [ONE, 1, 1],
+    [JOB, 1, 1],
+    [ONE, 255, 2],
+  ])('that reports %j with exit code %i leads to %i runs', (mode, exitCode, runs) => {
+    const { world, id, ...run } = begin({ mode, task: NO_RETRY });
+    run.stall();
+    run.setState('ready');
+    const [task] = world.tasks(id);
+    world.setNode(task.nodeId, (node) => ({ ...node, usableSinceAtMs: world.now }));
+    const end = { state: 'failed', appliedAtMs: world.now, causedByNode: true, container: { exitCode } };
+    world.apply([{ action: 'update', kind: 'task', object: { ...task, status: { ...task.status, ...end } } }]);
+    world.silent.clear();
+    run.pass();
+    expect(run.started.size).toBe(runs);
+  });
+
+  it('gives up a task at once that was only prepared', () => {
+    const { world } = begin(ONE_SHOT);
+    const dependsOn = { services: [{ service: 'work', condition: 'completed' }] };
+    const next = world.addService({ id: anId('next'), spec: { ...ONE_SHOT, dependsOn } });
+    world.run(30);
+    const [{ nodeId }] = world.tasks(next);
+    world.setNode(nodeId, (node) => ({ ...node, status: { ...node.status, state: 'down', sinceAtMs: world.now } }));
+    world.run(30);
+    expect(
+      world
+        .tasks(next)
+        .map(({ status }) => status.state)
+        .sort(),
+    ).toEqual(['orphaned', 'ready']);
+  });
+
+  it.each([
+    ['a server that restarts on failure', { mode: ONE, task: RETRY }, {}],
+    ['a server with a port', { ...ONE_SHOT, endpoint: { ports: [{ targetPort: 80 }] } }, {}],
+    ['a server that another needs', ONE_SHOT, { condition: 'healthy' }],
+    ['a job with retries', { mode: JOB, task: RETRY }, {}],
+    ['a migration with a policy', { ...ONE_SHOT, onNodeDown: { action: 'replace' } }, { condition: 'completed' }],
+    ['a one-shot service before the level', ONE_SHOT, { featureLevel: LEVEL_OF_SINGLE_RUNS - 1 }],
+  ])('does not hold up %s', (_name, spec, options) => {
+    const run = begin(spec, options);
+    run.stall();
+    expect(run.started.size).toBe(2);
+  });
+});
+
+it('does not repeat a forced run that has failed by rolling it back', () => {
+  const { world, id, ...run } = begin({ ...ONE_SHOT, update: EAGER });
+  run.returnCompleted();
+  world.hazards = { ...world.hazards, crash: 1 };
+  world.updateService(id, (spec) => ({ ...spec, task: { ...spec.task, forceUpdate: 1 } }));
+  run.pass();
+  expect(run.started.size).toBe(2);
+});
+
+it('does not retry a migration whose start a failed engine never confirmed', () => {
+  const { world, id, ...run } = begin({ mode: ONE, task: RETRY }, { condition: 'completed' });
+  const [task] = world.tasks(id);
+  const engine = { labels: {}, problem: 'timeout' };
+  world.setNode(task.nodeId, (node) => ({ ...node, description: { ...node.description, engine } }));
+  const status = { ...task.status, state: 'failed', causedByNode: true, runningSinceMs: undefined };
+  world.apply([{ action: 'update', kind: 'task', object: { ...task, status } }]);
+  run.pass();
+  expect(run.started.size).toBe(1);
+  expect(run.state().message).toContain('lost its engine');
+});

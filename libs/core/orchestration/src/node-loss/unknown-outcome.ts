@@ -1,0 +1,197 @@
+/**
+ * Work that runs once gets no stand-in, because a silent node may still be doing it.
+ *
+ *   node down ──► waits ──the node returns──► goes on, or reports how it ended
+ *                   └─────the deadline passes, or the node is removed──► failed: outcome unknown
+ *
+ * Whatever was queued behind the task fails with it. While the node stays down, no deploy or schedule starts the work
+ * again. When it returns, it gets the time to stop its copy.
+ */
+import type { Node, Service, Task } from '@skep/contracts';
+import {
+  hostnameIn,
+  isOneOffContainer,
+  isTerminal,
+  resolveJobSchedule,
+  resolveRestartPolicy,
+  resolveStopGracePeriodMs,
+} from '@skep/objects';
+import { featureLevelOf, LEVEL_OF_SINGLE_RUNS, type StoreView } from '@skep/store';
+import { durationText } from '../duration-text.ts';
+import { hasUnknownOutcome, holdReason } from '../hold.ts';
+import { activeRuns, endRun, NO_RUNS } from '../jobs/job-status.ts';
+import { NODE_DOWN } from './lost-node.ts';
+import { ChangeDraft, type Failure, PlanBuilder, type ServicePlan, toFailed } from '../plan.ts';
+import { isOnDownNode, isUnassigned, ServiceContext, wasReplaced } from '../task-condition.ts';
+import { makeTask } from '../slots/new-task.ts';
+import { OUTCOME_WAIT_MS } from './run-once.ts';
+
+/** For a returned node to get its assignments, and for its engine to kill a container. */
+const STOP_MARGIN_MS = 5_000;
+
+/** The service's tasks that are waited for, although their node is down or removed. */
+export function silentTasks(context: ServiceContext): readonly Task[] {
+  if (!context.runsOnce) return [];
+  const { view, service } = context;
+  return view
+    .tasksOfService(service.id)
+    .filter((task) => context.awaitsOutcome(task) && (isOnDownNode(view, task) || !context.nodeOf(task)));
+}
+
+export function awaitsSilentNode(view: StoreView, service: Service, now: number): boolean {
+  return silentTasks(new ServiceContext(view, service, now, () => '')).length > 0;
+}
+
+export function describeSilence({ view }: ServiceContext, { nodeId }: Task): string {
+  return (
+    `a task may still be running on node ${hostnameIn(view, nodeId)}, which is down; ` +
+    `waiting up to ${durationText(OUTCOME_WAIT_MS)} for the node, so that it does not run twice`
+  );
+}
+
+/** Ends the silent tasks whose wait is over. Undefined if there are none. The rest of the service must wait for it. */
+export function computeUnknownOutcomes(context: ServiceContext): ServicePlan | undefined {
+  const { service, now } = context;
+  const silent = silentTasks(context);
+  const unstarted = silent.filter(wasNeverReleased);
+  const isOverdue = (task: Task): boolean => {
+    const node = context.nodeOf(task);
+    return node === undefined || context.hasPassed(node.status.sinceAtMs + OUTCOME_WAIT_MS);
+  };
+  const due = unstarted.length > 0 ? unstarted : [...silent.filter(isOverdue), ...lostAtStart(context)];
+  if (due.length === 0) return undefined;
+  const plan = new PlanBuilder();
+  for (const task of due) {
+    const draft = new ChangeDraft().requireService(service).requireNode(task.nodeId, context.nodeOf(task));
+    if (wasNeverReleased(task)) draft.orphan(task, NODE_DOWN, now, {});
+    else giveUp(context, task, draft);
+    plan.add(draft);
+    // The next task may have the same queue behind it, and a plan writes each object once.
+    if (draft.actionCount > 1) break;
+  }
+  return plan.build();
+}
+
+/**
+ * Fails a removed service's task on a down node if it may be work that runs once, with the tasks of a new namesake that
+ * have waited for it. Returns false if there is no need to remember it.
+ */
+export function failRemovedTask(view: StoreView, task: Task, draft: ChangeDraft, now: number): boolean {
+  const { condition } = resolveRestartPolicy(task.spec);
+  if (condition === 'any' || task.slot === 0 || featureLevelOf(view.cluster()) < LEVEL_OF_SINGLE_RUNS) return false;
+  if (!isOnDownNode(view, task) || isTerminal(task.status.state)) return false;
+  if (isUnassigned(task) || wasNeverReleased(task) || task.stranded === true || wasReplaced(view, task)) return false;
+  const namesake = view.byName('service', task.serviceName);
+  const isAwaited = namesake !== undefined && new ServiceContext(view, namesake, now, () => '').awaitsOutcome(task);
+  // A server's task would have been stranded or stopped.
+  if (!isAwaited && condition !== 'none' && task.desiredState !== 'running') return false;
+  const failure = failureOf(view, task, 'is down');
+  const waiting = isAwaited ? view.tasksOfService(namesake.id).filter(isUnassigned) : [];
+  for (const one of [task, ...waiting.filter(({ slot }) => slot === task.slot)])
+    draft.fail({ ...one, nodeId: task.nodeId }, failure, now);
+  return true;
+}
+
+/** Whether the task's outcome is unknown, its node has not been back since, and nobody has run its service again. */
+export function isUnresolved(view: StoreView, task: Task): boolean {
+  if (!hasUnknownOutcome(task) || task.slot === 0 || !isOnDownNode(view, task)) return false;
+  if ((view.get('node', task.nodeId)?.status.sinceAtMs ?? 0) > task.status.timestampMs) return false;
+  const runOf = ({ jobIteration, specVersion }: Task): number => jobIteration ?? specVersion;
+  return view.tasksOfService(task.serviceId).every((other) => hasUnknownOutcome(other) || runOf(other) <= runOf(task));
+}
+
+/** The task after its node has reported its completion. Undefined if that is no news. A state never goes back. */
+export function withLateCompletion(task: Task): Task | undefined {
+  if (!hasUnknownOutcome(task) || task.completedLate === true) return undefined;
+  const error =
+    'it was given up, but had completed on its silent node. A deploy of the same version does not repeat it';
+  return { ...task, completedLate: true, status: { ...task.status, error } };
+}
+
+/** When the returned node of a task with an unknown outcome has stopped it. It cannot report that for a failed task. */
+export function stoppedAtMs(view: StoreView, task: Task): number {
+  const status = hasUnknownOutcome(task) ? view.get('node', task.nodeId)?.status : undefined;
+  if (status === undefined || status.state === 'down' || status.sinceAtMs <= task.status.timestampMs) return 0;
+  return status.sinceAtMs + resolveStopGracePeriodMs(task.spec) + STOP_MARGIN_MS;
+}
+
+/** Whether a returned node may still be stopping a copy of this work, which can be a removed namesake's. */
+export function awaitsReturnedCopy(context: ServiceContext): boolean {
+  const { view, service, now } = context;
+  if (resolveRestartPolicy(service.spec.task).condition === 'any') return false;
+  const sinceMs = now - resolveStopGracePeriodMs(service.spec.task) - STOP_MARGIN_MS;
+  return view
+    .list('node')
+    .flatMap(({ id, status }) => (status.sinceAtMs > sinceMs ? view.tasksOnNode(id) : []))
+    .some((task) => task.serviceName === service.spec.annotations.name && !context.hasPassed(stoppedAtMs(view, task)));
+}
+
+/** Why a schedule whose runs may not overlap must skip its times. Undefined if it may go on. */
+export function describeUnresolvedRun({ view, service }: ServiceContext): string | undefined {
+  const { schedule, onNodeDown } = service.spec;
+  if (!schedule || onNodeDown || resolveJobSchedule(schedule).concurrency === 'allow') return undefined;
+  const task = view.tasksOfService(service.id).find((one) => isUnresolved(view, one));
+  return task && `an earlier run may still be running on node ${hostnameIn(view, task.nodeId)}`;
+}
+
+/** A worker fails a task whose start its engine never confirms, although the container may be running. */
+function lostAtStart(context: ServiceContext): readonly Task[] {
+  if (!context.runsOnce) return [];
+  return context.view.tasksOfService(context.service.id).filter((task) => {
+    const { state, causedByNode, runningSinceMs } = task.status;
+    const isUnconfirmed = state === 'failed' && causedByNode === true && runningSinceMs === undefined;
+    return (
+      isUnconfirmed &&
+      task.desiredState === 'running' &&
+      context.nodeOf(task)?.description?.engine.problem !== undefined
+    );
+  });
+}
+
+function fateOf(node: Node | undefined): string {
+  if (node === undefined) return 'was removed';
+  return node.status.state === 'down' ? `was down for ${durationText(OUTCOME_WAIT_MS)}` : 'lost its engine';
+}
+
+/** The last reported state proves nothing, since the node may have started the task since. Promotion clears a hold. */
+function wasNeverReleased(task: Task): boolean {
+  return task.desiredState === 'ready' || task.holdReason !== undefined;
+}
+
+/** An update that still pulls its image or waits for a dependency has no task yet, and must fail as well. */
+function awaitsUpdate(context: ServiceContext, lost: Task): boolean {
+  const { service } = context;
+  const isReplica = service.spec.mode.kind === 'replicated' && context.historyAmong([lost]).length > 0;
+  return isReplica && context.isOutdated(lost);
+}
+
+function failureOf(view: StoreView, lost: Task, fate: string): Failure {
+  const repeat = isOneOffContainer(lost.spec.container)
+    ? ''
+    : `. To repeat it, run "swarmctl job run ${lost.serviceName}"`;
+  const error =
+    `outcome unknown: node ${hostnameIn(view, lost.nodeId)} ${fate}, and task ${lost.id} may have gone on. ` +
+    `Make sure that it has stopped, and check its work${repeat}`;
+  return { error, hold: holdReason('outcome-unknown', 'it is not retried automatically') };
+}
+
+function giveUp(context: ServiceContext, lost: Task, draft: ChangeDraft): void {
+  const { view, service, now } = context;
+  const failure = failureOf(view, lost, fateOf(context.nodeOf(lost)));
+  const tasks = view.tasksOfService(service.id);
+  const isQueued = ({ slot, desiredState, status }: Task): boolean =>
+    slot !== 0 && slot === lost.slot && desiredState === 'ready' && !isTerminal(status.state);
+  const queued = tasks.filter(isQueued);
+  for (const task of [lost, ...queued]) draft.fail(task, failure, now);
+  if (queued.length === 0 && awaitsUpdate(context, lost)) {
+    const slot = { number: lost.slot, nodeId: '', tasks: [lost] };
+    const next = makeTask(context, { slot, desiredState: 'ready', replaces: lost });
+    draft.create(toFailed(next, failure, now), failure.error);
+  }
+
+  const { jobStatus = NO_RUNS } = service;
+  const [run] = activeRuns(jobStatus);
+  if (run === undefined || tasks.some(({ jobIteration }) => jobIteration === run.iteration)) return;
+  const end = { state: 'failed', message: failure.error, completedTasks: 0, desiredTasks: 0, abandoned: true } as const;
+  draft.updateService(service, { ...service, jobStatus: endRun(jobStatus, run.iteration, end, now) }, end.message);
+}

@@ -1,0 +1,71 @@
+import type { RestartRecord, Task } from '@skep/contracts';
+import { isJob, mayAskForLabels, stackOfSpec } from '@skep/objects';
+import { featureLevelOf, LEVEL_OF_PROJECT_MOUNTS } from '@skep/store';
+import type { Slot } from './slot.ts';
+import type { ServiceContext, TaskVersion } from '../task-condition.ts';
+import { hostDataOf } from '../volumes/host-data.ts';
+
+/** What distinguishes a new task from the other tasks of its service. */
+export interface NewTaskOptions {
+  readonly slot: Pick<Slot, 'number' | 'nodeId' | 'tasks'>;
+  /** `ready` prepares the task, which then waits to be promoted to `running`. */
+  readonly desiredState: 'ready' | 'running';
+  readonly startNotBeforeMs?: number;
+  readonly replaces?: Task;
+  readonly restarts?: RestartRecord | undefined;
+  readonly holdReason?: string | undefined;
+  /** Defaults to the service's current spec. */
+  readonly spec?: TaskVersion | undefined;
+}
+
+/** Creates a task in the state `new`. */
+export function makeTask(context: ServiceContext, options: NewTaskOptions): Task {
+  const { service, now } = context;
+  const { name, labels } = service.spec.annotations;
+  const spec = options.spec?.task ?? service.spec.task;
+  const asksForLabels = Object.keys(labels).length > 0 && mayAskForLabels(spec.container);
+  const task: Task = {
+    id: context.newId(),
+    // The store overwrites this when it applies the change.
+    meta: { versionIndex: 0, createdAtMs: now, updatedAtMs: now },
+    serviceId: service.id,
+    serviceName: name,
+    slot: options.slot.number,
+    nodeId: options.slot.nodeId,
+    spec,
+    specVersion: options.spec?.version ?? service.specVersion,
+    desiredState: options.desiredState,
+    status: { state: 'new', timestampMs: now, appliedAtMs: now, message: 'created', error: '' },
+    networks: [],
+    ports: [],
+    replacesTaskId: options.replaces?.id ?? '',
+  };
+  return {
+    ...task,
+    ...(asksForLabels ? { serviceLabels: { items: labels } } : {}),
+    ...(keepsAnonymousVolumes(context, options) && { keepsAnonymousVolumes: true }),
+    ...hostDataOf(context.view, { ...service.spec, task: spec }, options.slot.tasks),
+    ...standInOf(context, options.slot),
+    ...(options.startNotBeforeMs === undefined ? {} : { startNotBeforeMs: options.startNotBeforeMs }),
+    ...(options.restarts === undefined ? {} : { restarts: options.restarts }),
+    ...(options.holdReason === undefined ? {} : { holdReason: options.holdReason }),
+  };
+}
+
+/** What marks a task that is created or promoted while its slot has a stranded one. */
+export function standInOf(context: ServiceContext, slot: Pick<Slot, 'tasks'>): Pick<Task, 'standsInFor'> {
+  const stranded = slot.tasks.find((task) => context.mayBeStranded(task));
+  return stranded === undefined ? {} : { standsInFor: stranded.id };
+}
+
+/** With `start-first`, two containers would have the same volume. */
+function keepsAnonymousVolumes(
+  { view, service: { spec, updateStatus } }: ServiceContext,
+  { slot }: NewTaskOptions,
+): boolean {
+  if (slot.tasks.length === 0 || stackOfSpec(spec) === undefined || isJob(spec.mode)) return false;
+  const configs = updateStatus?.state === 'rollback-started' ? [spec.update, spec.rollback] : [spec.update];
+  return (
+    configs.every((one) => one?.order !== 'start-first') && featureLevelOf(view.cluster()) >= LEVEL_OF_PROJECT_MOUNTS
+  );
+}
