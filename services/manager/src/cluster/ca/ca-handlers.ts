@@ -19,7 +19,7 @@ import {
   type Signer,
 } from '@skep/ports';
 import { type Change, updateOf, versionOf } from '@skep/store';
-import { Admission } from '../../orchestration/dispatcher/admission.ts';
+import { Admission } from '../../state/admission.ts';
 import { NodeRefusals } from '../../state/node-refusals.ts';
 import type { ReplicatedStore } from '../../state/replicated-store.ts';
 import { newNode } from './bootstrap.ts';

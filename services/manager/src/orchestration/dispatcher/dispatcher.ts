@@ -17,7 +17,7 @@ import { timeSliced } from '../../state/reconcile/time-slice.ts';
 import { PROPOSAL_DEADLINE_MS, proposeChanges } from '../../state/reconcile/propose-changes.ts';
 import { NodeRefusals } from '../../state/node-refusals.ts';
 import type { ReplicatedStore } from '../../state/replicated-store.ts';
-import { Admission } from './admission.ts';
+import { Admission } from '../../state/admission.ts';
 import { ExposureTracker } from './exposure-tracker.ts';
 import { computeLiveness, computeTakeover } from './node-liveness.ts';
 import { graceStartMs } from './heartbeat-period.ts';
