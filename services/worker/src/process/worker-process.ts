@@ -20,9 +20,9 @@ import {
   createProxy,
   createTaskFiles,
   createVolumeMounts,
-  WorkerNode,
-  type WorkerNodeDependencies,
-} from './node/worker-node.ts';
+} from './node/machine-resources.ts';
+import type { WorkerNodeDependencies } from './node/node-context.ts';
+import { WorkerNode } from './node/worker-node.ts';
 
 /** Time for local calls to finish when the process ends. */
 const STOP_GRACE_MS = 1_000;

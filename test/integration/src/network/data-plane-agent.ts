@@ -122,7 +122,7 @@ async function carryOut(request: AgentRequest): Promise<unknown> {
     case 'conflicts':
       return agent.portConflicts;
     case 'faults':
-      return agent.faults;
+      return agent.status.faults;
     case 'findings':
       return agent.publishFindings;
     case 'remove-all':
