@@ -1,7 +1,33 @@
 const MANAGER = '^services/manager/src/';
+const WORKER = '^services/worker/src/';
 const API = `${MANAGER}api/`;
 const SPEC = '\\.spec\\.ts$';
-const NETWORK_LAYERS = ['model', 'host', 'mesh', 'dns', 'encryption', 'filter', 'doctor'];
+
+// From top to bottom. The READMEs describe the folders.
+const MANAGER_ORDER = [
+  'process',
+  'api',
+  'monitoring',
+  'routes',
+  'orchestration',
+  'cluster',
+  'volumes',
+  'engines',
+  'state',
+];
+const WORKER_ORDER = ['process', 'cluster', 'tasks', 'monitoring', 'volumes', 'images', 'network', 'proxy', 'base'];
+const NETWORK_ORDER = ['doctor', 'filter', 'encryption', 'routing', 'dns', 'mesh', 'host', 'model'];
+
+/** Rules by which each folder in `root` imports only the folders after it in `order`, and so no unlisted folder. */
+function importsPointDown(name, root, order) {
+  return order.map((folder, index) => ({
+    name: `${name}-${folder}-imports-only-lower-folders`,
+    comment: `From top to bottom: ${order.join(', ')}. Move what both need to the lower folder, or pass it in.`,
+    severity: 'error',
+    from: { path: `${root}${folder}/`, pathNot: SPEC },
+    to: { path: `${root}[^/]+/`, pathNot: `${root}(${order.slice(index).join('|')})/` },
+  }));
+}
 
 /** @type {import('dependency-cruiser').IConfiguration} */
 module.exports = {
@@ -20,26 +46,22 @@ module.exports = {
       from: { pathNot: '^libs/core/raft/|^libs/testing/src/simulation/sim-engine|/generated/' },
       to: { circular: true },
     },
-    {
-      name: 'nothing-below-the-api-imports-it',
-      comment: 'The API calls the rest of the manager. Only the process, which wires both, knows the API.',
-      severity: 'error',
-      from: { path: `${MANAGER}(?!api/|process/)`, pathNot: SPEC },
-      to: { path: API },
-    },
+    ...importsPointDown('manager', MANAGER, MANAGER_ORDER),
+    ...importsPointDown('worker', WORKER, WORKER_ORDER),
+    ...importsPointDown('network', `${WORKER}network/`, NETWORK_ORDER),
     {
       name: 'only-main-imports-the-process',
-      comment: 'The process wires the other folders, and none of them knows it.',
+      comment: 'Any folder may import the other files beside main.ts, so they must not lead back to the top.',
       severity: 'error',
-      from: { path: `${MANAGER}(?!process/|main\\.ts)`, pathNot: SPEC },
-      to: { path: `${MANAGER}process/` },
+      from: { path: '^services/[^/]+/src/[^/]+$', pathNot: `/main\\.ts$|${SPEC}` },
+      to: { path: '^services/[^/]+/src/(process|api)/' },
     },
     {
-      name: 'state-knows-no-subject',
-      comment: 'Every other folder builds on state/.',
+      name: 'network-folders-know-no-agent',
+      comment: 'The files directly in network/ combine its folders.',
       severity: 'error',
-      from: { path: `${MANAGER}state/`, pathNot: SPEC },
-      to: { path: `${MANAGER}(?!state/|cluster/raft/member-choice\\.ts)` },
+      from: { path: `${WORKER}network/[^/]+/`, pathNot: SPEC },
+      to: { path: `${WORKER}network/[^/]+$` },
     },
     {
       name: 'operator-api-knows-no-transport',
@@ -90,16 +112,6 @@ module.exports = {
         pathNot: `${API}(engine-operations/|operator/operator-api\\.ts)|${MANAGER}engines/`,
       },
     },
-    ...NETWORK_LAYERS.map((layer, index) => ({
-      name: `network-${layer}-imports-only-earlier-folders`,
-      comment: `The worker's network folders are layered: ${NETWORK_LAYERS.join(', ')}.`,
-      severity: 'error',
-      from: { path: `^services/worker/src/network/${layer}/`, pathNot: '\\.spec\\.ts$' },
-      to: {
-        path: '^services/worker/src/network/',
-        pathNot: `^services/worker/src/network/(${NETWORK_LAYERS.slice(0, index + 1).join('|')})/`,
-      },
-    })),
     {
       name: 'core-is-pure',
       comment: 'The core decides; it does no I/O and knows no framework (docs/internals/architecture.md).',

@@ -1,7 +1,7 @@
 import { readPastedStack } from '../src/api/dashboard/read-stack.ts';
 import { deploy } from '../src/api/dashboard/stack-files.ts';
 import { RevisionController } from '../src/orchestration/revisions/revision-controller.ts';
-import { revisionsOf } from '../src/orchestration/revisions/revision-history.ts';
+import { revisionsOf } from '../src/state/stack-revisions.ts';
 import { aCall, operatorApiOf } from './control-fixture.ts';
 import { DeployWorld } from './deploy-world.ts';
 import { silentLogger } from './silent-logger.ts';

@@ -1,6 +1,6 @@
 import type { Node } from '@skep/contracts';
 import { type Change, type StoreView, updateOf } from '@skep/store';
-import { memberOfNode } from './raft/member-choice.ts';
+import { memberOfNode } from '../state/members.ts';
 import type { ManagerMember } from '../state/replicated-store.ts';
 
 /**

@@ -14,7 +14,6 @@ import type { Random, Runnable } from '@skep/ports';
 import { computePins, servicesMounting } from '@skep/scheduling';
 import { type ChangeEvent, type EventOf, followKinds, type StoreView } from '@skep/store';
 import type { ReplicatedStore } from '../state/replicated-store.ts';
-import { auditReaper } from '../monitoring/history/audit-reaper.ts';
 import { Dependents } from './dependents.ts';
 import { computeStageChange } from '../cluster/encryption-stage.ts';
 import { computeLevelRaise } from '../cluster/feature-level.ts';
@@ -35,7 +34,7 @@ const EVERYTHING = ['everything'];
 /** The Raft configuration changes without an event of the store, so it is polled. */
 const MANAGER_ROLES_PERIOD_MS = 500;
 
-/** Every loop that decides something on the leader, in the order in which a new service passes through them. */
+/** The leader's loops for services, in the order in which a new one passes through them, and for the cluster. */
 export function createControllers(dependencies: ControllerDependencies): readonly Runnable[] {
   const { store, random, answers } = dependencies;
   const decisions = [
@@ -43,7 +42,6 @@ export function createControllers(dependencies: ControllerDependencies): readonl
     managerRoles(store),
     featureLevel(store),
     encryptionStage(),
-    auditReaper(),
   ];
   return decisions.map((decision) => new KeyedController({ ...dependencies, decision }));
 }

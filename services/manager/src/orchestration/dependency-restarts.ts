@@ -3,7 +3,7 @@ import { stackOfSpec } from '@skep/objects';
 import { computeDependencyHold, withDueRestart, withSpec } from '@skep/orchestration';
 import { type StoreView, updateOf } from '@skep/store';
 import type { KeyedDecision } from '../state/reconcile/keyed-controller.ts';
-import { revisionsOf } from './revisions/revision-history.ts';
+import { revisionsOf } from '../state/stack-revisions.ts';
 
 const RECHECK_MS = 5_000;
 

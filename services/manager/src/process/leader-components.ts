@@ -10,6 +10,7 @@ import { ContainerController } from '../engines/containers/container-controller.
 import { createControllers } from '../orchestration/controllers.ts';
 import { VolumeController } from '../volumes/cluster-volumes/volume-controller.ts';
 import { Dispatcher } from '../orchestration/dispatcher/dispatcher.ts';
+import { auditReaper } from '../monitoring/history/audit-reaper.ts';
 import { LogBroker } from '../monitoring/logs/log-broker.ts';
 import { Notifier } from '../monitoring/notifications/notifier.ts';
 import { sendRequest } from '../monitoring/notifications/send-request.ts';
@@ -64,6 +65,7 @@ export function createLeaderComponents(options: LeaderOptions, wiring: LeaderWir
   const components = [
     failures,
     ...createControllers({ ...steady, answers: traffic }),
+    new KeyedController({ ...steady, decision: auditReaper() }),
     new KeyedController({ ...steady, decision: failingRoutesRecorder(traffic) }),
     new TimeRepairer(steady),
     new RootRotator({ ...dependencies, signer }),

@@ -1,6 +1,6 @@
 import type { AnyObject, Cluster, Config, ManagerStatus, Node, Secret, Service } from '@skep/contracts';
 import type { StoredObject } from '@skep/store';
-import { memberOfNode } from '../cluster/raft/member-choice.ts';
+import { memberOfNode } from './members.ts';
 import type { ManagerMember, ReplicatedStore } from './replicated-store.ts';
 
 /** The cluster as callers may see it: without its keys and join tokens. */

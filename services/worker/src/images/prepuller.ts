@@ -4,7 +4,7 @@ import { deepEqual, describeMisfit } from '@skep/objects';
 import { type Clock, EngineError, type Logger } from '@skep/ports';
 import { retryDelayMs } from '@skep/task-machine';
 import type { OnPull } from './pull-traffic.ts';
-import { ERROR_LENGTH_MAX } from '../tasks/reporter.ts';
+import { ERROR_LENGTH_MAX } from '../base/error-length.ts';
 import { type ImageDependencies, PULL_ATTEMPTS_MAX, PULL_NEWS_PERIOD_MS, prepareImage } from './prepare-image.ts';
 
 export interface PrepullerDependencies extends ImageDependencies {

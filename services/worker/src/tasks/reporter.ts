@@ -1,11 +1,10 @@
 import type { TaskStatus, TaskStatusUpdate } from '@skep/contracts';
+import { ERROR_LENGTH_MAX } from '../base/error-length.ts';
 
 /**
  * Statuses in one batch. The contract allows more, but with an error of this length each it must fit into one message.
  */
 export const REPORT_BATCH_MAX = 2_000;
-/** An engine's complaint can be long; its beginning says what is wrong. */
-export const ERROR_LENGTH_MAX = 1_000;
 
 /**
  * What the managers should know of this node's tasks: the newest status of each, and which of them they have not been

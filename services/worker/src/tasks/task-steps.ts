@@ -21,6 +21,7 @@ import {
 import type { OutputCapture } from '../monitoring/logs/output-shipper.ts';
 import type { NetworkAgent, TaskNetworking } from '../network/model/network-agent.ts';
 import type { VolumeMounts } from '../volumes/cluster-volumes/volume-mounts.ts';
+import type { MountHooks } from '../volumes/mount-hooks.ts';
 import { toContainerCreation, type WorkerIdentity } from './container-creation.ts';
 import {
   awaitEarlierWriters,
@@ -31,14 +32,6 @@ import {
 } from '../volumes/local-volumes/local-volumes.ts';
 import type { ImageDependencies } from '../images/prepare-image.ts';
 import { type ContainerNode, fillInTemplates, templateContextOf } from './task-template.ts';
-
-/** Prepares the mounts that an engine cannot provide by itself. */
-export interface MountHooks {
-  beforeCreate(task: Task, creation: ContainerCreation, signal: AbortSignal): Promise<ContainerCreation>;
-  findWarnings(task: Task, signal: AbortSignal): Promise<readonly string[]>;
-  beforeStart(task: Task, container: ContainerInspection, signal: AbortSignal): Promise<void>;
-  afterRemove(container: ContainerInspection, signal: AbortSignal): Promise<void>;
-}
 
 /** Features of a real node that take part in creating and starting a container. */
 interface TaskHooks {

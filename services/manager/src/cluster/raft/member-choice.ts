@@ -13,15 +13,6 @@ export function chooseSuccessor(status: RaftStatus, isConnected: (id: RaftId) =>
   return best?.id;
 }
 
-/**
- * The member that a node is. Of a node that was added twice, because the answer to its first join was lost, one that
- * votes: the other never begins.
- */
-export function memberOfNode(members: readonly ManagerMember[], nodeId: string): ManagerMember | undefined {
-  const ofNode = members.filter((member) => member.nodeId === nodeId);
-  return ofNode.find(({ voter }) => voter) ?? ofNode[0];
-}
-
 /** The voters that do not answer, when without `raftId` those that do would be no majority; else undefined. */
 export function missingWithout(
   members: readonly ManagerMember[],

@@ -4,7 +4,7 @@ import { isTerminal, meetsConstraintsOf, STACK_LABEL } from '@skep/objects';
 import { isUpdating } from '@skep/orchestration';
 import { hasAnyPlatform } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
-import { revisionsOf } from '../../orchestration/revisions/revision-history.ts';
+import { revisionsOf } from '../../state/stack-revisions.ts';
 
 export const COPIES_MIN = 2;
 /** A copy leaves this share of a disk free, so that by default it causes neither garbage collection nor a warning. */

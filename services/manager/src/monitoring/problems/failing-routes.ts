@@ -4,7 +4,7 @@ import type { FailingRoutes, Service } from '@skep/contracts';
 import { deepEqual, routeNameOf, routesOf, stackOfSpec } from '@skep/objects';
 import { type AnswerCounts, historyOf, isUp, pinsOf, sumOf } from '@skep/orchestration';
 import { featureLevelOf, LEVEL_OF_TRAFFIC, type StoreView, updateOf } from '@skep/store';
-import { revisionsOf } from '../../orchestration/revisions/revision-history.ts';
+import { revisionsOf } from '../../state/stack-revisions.ts';
 import type { KeyedDecision } from '../../state/reconcile/keyed-controller.ts';
 import type { TrafficBoard } from '../traffic/traffic-board.ts';
 

@@ -3,7 +3,7 @@ import { authorOf, describeOrigin, sameTaskSpec, stackOfSpec } from '@skep/objec
 import { historyOf, judgeService } from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
 import { stayingServices } from '../../orchestration/revisions/revision-content.ts';
-import { revisionsOf } from '../../orchestration/revisions/revision-history.ts';
+import { revisionsOf } from '../../state/stack-revisions.ts';
 import { toProblem } from './problem.ts';
 import { ROLLBACK_SHOWN_MS } from './service-problems.ts';
 

@@ -2,7 +2,7 @@ import type { StackRevision, Task } from '@skep/contracts';
 import { sameTaskSpec } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { contentOf, type RecordedService } from '../../orchestration/revisions/revision-content.ts';
-import { revisionsOf } from '../../orchestration/revisions/revision-history.ts';
+import { revisionsOf } from '../../state/stack-revisions.ts';
 
 /**
  * Finds the number of the revision that a task came from: the newest that is older than the task and has its spec.

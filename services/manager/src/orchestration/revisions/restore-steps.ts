@@ -16,7 +16,7 @@ import {
   servicesOfStack,
   withRestartsOf,
 } from './revision-content.ts';
-import { revisionsOf } from './revision-history.ts';
+import { revisionsOf } from '../../state/stack-revisions.ts';
 import { withPresentPolicies } from './restored-policies.ts';
 import { withScalings } from './scalings.ts';
 

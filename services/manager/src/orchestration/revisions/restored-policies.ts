@@ -12,7 +12,7 @@ import {
 import type { StoreView } from '@skep/store';
 import { orphanedPolicyOf, whyForeignPolicy } from '../../volumes/backups/volume-policies.ts';
 import { contentOf, type RecordedService, servicesOfStack } from './revision-content.ts';
-import { revisionsOf } from './revision-history.ts';
+import { revisionsOf } from '../../state/stack-revisions.ts';
 
 /** A revision's services with the backup policies that their volumes have now. */
 export function withPresentPolicies(view: StoreView, target: StackRevision): readonly RecordedService[] {

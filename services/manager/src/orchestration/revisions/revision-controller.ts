@@ -8,7 +8,8 @@ import { KeyedJobs, type LoopDependencies } from '../../state/reconcile/keyed-jo
 import { proposeChanges } from '../../state/reconcile/propose-changes.ts';
 import { computeRestoreSteps, type RestoreSteps, successorsOf } from './restore-steps.ts';
 import { contentOf } from './revision-content.ts';
-import { isLeased, RevisionHistory, revisionsOf } from './revision-history.ts';
+import { isLeased, RevisionHistory } from './revision-history.ts';
+import { revisionsOf } from '../../state/stack-revisions.ts';
 
 const CHECK_PERIOD_MS = 250;
 /** A check that comes this much later shows that the leader itself has stood still. */

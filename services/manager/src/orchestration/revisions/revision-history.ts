@@ -28,6 +28,7 @@ import {
   type StoreView,
   versionOf,
 } from '@skep/store';
+import { revisionsOf } from '../../state/stack-revisions.ts';
 import {
   areSameServices,
   contentOf,
@@ -59,12 +60,6 @@ const WARNING_DIGEST = /^[\da-f]{16}$/;
 /** A time far ahead comes from a wrong clock, and must not block the stack. */
 export function isLeased({ watch }: StackRevision, nowMs: number): boolean {
   return watch !== undefined && watch.leasedUntilMs > nowMs && watch.leasedUntilMs <= nowMs + 2 * LEASE_MS;
-}
-
-/** Newest first. */
-export function revisionsOf(view: StoreView, stack: string): readonly StackRevision[] {
-  const found = view.list('revision').filter((revision) => revision.stack === stack);
-  return found.sort((a, b) => b.number - a.number);
 }
 
 /** Whether a deploy or rollback is writing the services of this one's stack. */

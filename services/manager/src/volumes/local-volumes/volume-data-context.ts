@@ -1,10 +1,12 @@
-import type { ControllerDependencies } from '../../orchestration/controllers.ts';
+import type { Random } from '@skep/ports';
+import type { LoopDependencies } from '../../state/reconcile/keyed-jobs.ts';
 import type { EnginePool } from '../../engines/pool/engine-pool.ts';
 import type { ImageSupply } from '../../engines/images/image-supply.ts';
 import type { OperationProgress } from './operation-progress.ts';
 
 /** What the leader needs to work on the data of volumes. */
-export interface VolumeDataContext extends ControllerDependencies {
+export interface VolumeDataContext extends LoopDependencies {
+  readonly random: Random;
   readonly pool: EnginePool;
   readonly images: Pick<ImageSupply, 'ensure' | 'copyPinned' | 'copyPrecedent'>;
   readonly progress: OperationProgress;

@@ -35,7 +35,7 @@ const NO_MANAGERS_WAIT_MS = 1_000;
 const STABLE_SESSION_MS = 1_000;
 
 /** What the loop tells of itself, for metrics. */
-export interface SessionObserver {
+interface SessionObserver {
   connected(): void;
   disconnected(cause: 'redirected' | 'refused' | 'lost'): void;
 }

@@ -5,7 +5,6 @@ import { nameOfNetwork } from '../../network/model/data-plane-names.ts';
 import { DRIFT_KINDS, type DriftKind } from '../../network/model/drift.ts';
 import type { ImageObserver } from '../../images/image-collector.ts';
 import type { OutputObserver } from '../logs/last-outputs.ts';
-import type { SessionObserver } from '../../cluster/session/session-loop.ts';
 import type { UsageMeter } from '../usage/usage-meter.ts';
 import { registerTaskSeries } from './task-series.ts';
 
@@ -27,7 +26,7 @@ const CONTAINER_VERBS = [
 export type ContainerVerb = (typeof CONTAINER_VERBS)[number];
 
 /** Series of a worker, under `skep_worker_` and `skep_task_`. Every fixed label value is there from the start, at 0. */
-export class WorkerMetrics implements SessionObserver, OutputObserver, ImageObserver {
+export class WorkerMetrics implements OutputObserver, ImageObserver {
   private readonly operations: Counter<'verb' | 'outcome'>;
   private readonly durations: Histogram<'verb'>;
   private readonly sessionConnected: Gauge;

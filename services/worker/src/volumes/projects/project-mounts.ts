@@ -29,7 +29,7 @@ import {
   type MountedFile,
   type Runnable,
 } from '@skep/ports';
-import type { MountHooks } from '../../tasks/task-steps.ts';
+import type { MountHooks } from '../mount-hooks.ts';
 import { type AnonymousVolumeDependencies, removeKeptVolumes, withKeptVolumes } from './anonymous-volumes.ts';
 import { FileStore } from './file-store.ts';
 import { openFileTransfer } from './file-transfers.ts';

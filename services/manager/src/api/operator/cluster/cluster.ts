@@ -19,7 +19,7 @@ import {
   updateOf,
 } from '@skep/store';
 import { redactCluster } from '../../../state/presentation.ts';
-import { memberOfNode } from '../../../cluster/raft/member-choice.ts';
+import { memberOfNode } from '../../../state/members.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { refuseProblems, versionMismatch } from '../base/errors.ts';
 import { objectIn, type StoreAccess, type WritePlan } from '../base/store-access.ts';

@@ -1,7 +1,7 @@
 import type { Service } from '@skep/contracts';
 import { stackOfSpec } from '@skep/objects';
 import type { Change, StoreView } from '@skep/store';
-import { revisionsOf } from '../../../orchestration/revisions/revision-history.ts';
+import { revisionsOf } from '../../../state/stack-revisions.ts';
 import { computeEndedPolicies } from '../../../volumes/backups/stored-policies.ts';
 import type { StackFile } from './volume-writers.ts';
 

@@ -21,7 +21,7 @@ import {
 import { RpcError } from '@skep/ports';
 import { featureLevelOf, LEVEL_OF_IMAGE_PINS, type StoreView } from '@skep/store';
 import { contentOf } from '../../../orchestration/revisions/revision-content.ts';
-import { revisionsOf } from '../../../orchestration/revisions/revision-history.ts';
+import { revisionsOf } from '../../../state/stack-revisions.ts';
 
 /** Decides which image a prepared spec runs. See ContainerSpec.image_id for what a request can ask for. */
 export function withPinnedImage(view: StoreView, spec: ServiceSpec, before: Service | undefined): ServiceSpec {

@@ -1,7 +1,7 @@
 import type { RemoveServiceRequest, RemoveServiceResponse, Service } from '@skep/contracts';
 import { STACK_LABEL } from '@skep/objects';
 import { featureLevelOf, LEVEL_OF_VERDICTS, type StoreView, updateOf } from '@skep/store';
-import { revisionsOf } from '../../../orchestration/revisions/revision-history.ts';
+import { revisionsOf } from '../../../state/stack-revisions.ts';
 import { resolveService } from '../../../state/references.ts';
 import type { WritePlan } from '../base/store-access.ts';
 

@@ -19,7 +19,8 @@ import {
 import { asService, withPresentPolicies } from '../../../orchestration/revisions/restored-policies.ts';
 import { changesOfRevision, changesOfRollback } from '../../../orchestration/revisions/revision-changes.ts';
 import { contentOf, type RecordedService } from '../../../orchestration/revisions/revision-content.ts';
-import { isLeased, LEASE_MS, RevisionHistory, revisionsOf } from '../../../orchestration/revisions/revision-history.ts';
+import { isLeased, LEASE_MS, RevisionHistory } from '../../../orchestration/revisions/revision-history.ts';
+import { revisionsOf } from '../../../state/stack-revisions.ts';
 import { checkRestoredImages, type SuccessorDependencies } from '../../../orchestration/revisions/successor-images.ts';
 import { refuseBelowLevel } from '../base/errors.ts';
 import type { StoreAccess, WritePlan } from '../base/store-access.ts';

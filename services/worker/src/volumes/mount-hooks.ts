@@ -1,0 +1,10 @@
+import type { Task } from '@skep/contracts';
+import type { ContainerCreation, ContainerInspection } from '@skep/ports';
+
+/** Prepares the mounts that an engine cannot provide by itself. */
+export interface MountHooks {
+  beforeCreate(task: Task, creation: ContainerCreation, signal: AbortSignal): Promise<ContainerCreation>;
+  findWarnings(task: Task, signal: AbortSignal): Promise<readonly string[]>;
+  beforeStart(task: Task, container: ContainerInspection, signal: AbortSignal): Promise<void>;
+  afterRemove(container: ContainerInspection, signal: AbortSignal): Promise<void>;
+}
