@@ -26,7 +26,7 @@ import { toUsage } from './usage/container-usage.ts';
 import { EngineApi, parseReply } from './api/engine-api.ts';
 import { toDescription } from './api/engine-description.ts';
 import { toEngineError } from './api/engine-failure.ts';
-import { type EngineReply, type EngineRequest, pathSegment } from './api/engine-http.ts';
+import { type EngineReply, type PooledRequest, pathSegment } from './api/engine-http.ts';
 import type { ContainerJson, StatsJson, VolumeListJson } from './api/engine-json.ts';
 import { EngineNetworks } from './networks/engine-networks.ts';
 import { toContainerRoot } from './api/engine-traits.ts';
@@ -350,7 +350,7 @@ export class DockerEngine implements ContainerEngine {
   /** A reply that goes on. One that is refused is read to its end: else it would hold its connection for ever. */
   private async follow(
     path: string,
-    query: NonNullable<EngineRequest['query']>,
+    query: NonNullable<PooledRequest['query']>,
     action: string,
     signal: AbortSignal,
   ): Promise<AsyncIterable<Uint8Array>> {
@@ -382,7 +382,7 @@ export class DockerEngine implements ContainerEngine {
     method: 'POST' | 'DELETE',
     path: string,
     signal: AbortSignal,
-    more: Pick<EngineRequest, 'query'> = {},
+    more: Pick<PooledRequest, 'query'> = {},
   ): Promise<EngineReply> {
     return await this.api.call({ method, path, ...more, lane: 'call', deadlineMs: CHANGE_DEADLINE_MS, signal });
   }

@@ -1,6 +1,6 @@
 import { EngineError } from '@skep/ports';
 import { toEngineError } from './engine-failure.ts';
-import { EngineHttp, type EngineReply, type EngineRequest, type EngineStream } from './engine-http.ts';
+import { EngineHttp, type EngineReply, type PooledRequest, type EngineStream } from './engine-http.ts';
 import type { InfoJson, VersionJson } from './engine-json.ts';
 
 /** Docker 20.10, the oldest engine in support. */
@@ -66,7 +66,7 @@ export class EngineApi {
     return this.lastInfo ?? (await this.info(signal));
   }
 
-  async call(request: EngineRequest): Promise<EngineReply> {
+  async call(request: PooledRequest): Promise<EngineReply> {
     return await this.forgetWhenAway(async () => {
       const versioned = await this.versioned(request);
       const { announced } = this;
@@ -79,7 +79,7 @@ export class EngineApi {
     });
   }
 
-  async stream(request: EngineRequest): Promise<EngineStream> {
+  async stream(request: PooledRequest): Promise<EngineStream> {
     return await this.forgetWhenAway(async () => await this.http.stream(await this.versioned(request)));
   }
 
@@ -91,7 +91,7 @@ export class EngineApi {
     await this.http.call({ method: 'GET', path: '/_ping', lane: 'stream', deadlineMs: PING_DEADLINE_MS, signal });
   }
 
-  private async versioned(request: EngineRequest): Promise<EngineRequest> {
+  private async versioned(request: PooledRequest): Promise<PooledRequest> {
     const { minor } = await this.version(request.signal);
     return { ...request, path: `/v1.${minor}${request.path}` };
   }

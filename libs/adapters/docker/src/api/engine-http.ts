@@ -14,7 +14,8 @@ const STREAM_CONNECTIONS_MAX = 512;
 /** Which connections a request uses, so that long ones never block short ones. */
 export type Lane = 'call' | 'stop' | 'stream';
 
-export interface EngineRequest {
+/** A request that `EngineHttp` sends over one of its connection pools, with a deadline. */
+export interface PooledRequest {
   readonly method: 'GET' | 'POST' | 'DELETE';
   /** With a leading slash; each variable part already percent-encoded. */
   readonly path: string;
@@ -69,7 +70,7 @@ export class EngineHttp {
   }
 
   /** Sends a request and reads the whole reply, whatever its status. */
-  async call(request: EngineRequest): Promise<EngineReply> {
+  async call(request: PooledRequest): Promise<EngineReply> {
     const response = await this.send(request);
     try {
       const text = await readReply(response.message);
@@ -83,7 +84,7 @@ export class EngineHttp {
   }
 
   /** Sends a request and hands over the reply's body piece by piece. The caller must read it or abort the signal. */
-  async stream(request: EngineRequest): Promise<EngineStream> {
+  async stream(request: PooledRequest): Promise<EngineStream> {
     const response = await this.send(request);
     response.clearDeadline();
     return {
@@ -104,7 +105,7 @@ export class EngineHttp {
     throw new EngineError('failed', `the engine answered ${path} with status ${message.statusCode}`, 'terminal');
   }
 
-  private async send(request: EngineRequest): Promise<OpenResponse> {
+  private async send(request: PooledRequest): Promise<OpenResponse> {
     try {
       return await this.sendOnce(request);
     } catch (error) {
@@ -117,7 +118,7 @@ export class EngineHttp {
     }
   }
 
-  private async sendOnce({ body: json, ...request }: EngineRequest): Promise<OpenResponse> {
+  private async sendOnce({ body: json, ...request }: PooledRequest): Promise<OpenResponse> {
     const { socketPath, agents } = this;
     if (request.signal.aborted) throw cancelled(request);
     const end = new AbortController();
@@ -164,11 +165,11 @@ async function* readChunks(response: OpenResponse): AsyncGenerator<Uint8Array> {
   }
 }
 
-function cancelled(request: EngineRequest): EngineError {
+function cancelled(request: PooledRequest): EngineError {
   return new EngineError('unavailable', `${request.method} ${request.path} was cancelled`, 'temporary');
 }
 
-function deadlineExceeded(request: EngineRequest): EngineError {
+function deadlineExceeded(request: PooledRequest): EngineError {
   const message =
     `the container engine did not answer ${request.method} ${request.path} ` + `within ${request.deadlineMs} ms`;
   return new EngineError('unavailable', message, 'temporary');

@@ -1,14 +1,14 @@
 import type { Duplex } from 'node:stream';
 import { parseReply } from '../api/engine-api.ts';
 import { toEngineError } from '../api/engine-failure.ts';
-import { EngineHttp, type EngineRequest, pathSegment } from '../api/engine-http.ts';
+import { EngineHttp, type PooledRequest, pathSegment } from '../api/engine-http.ts';
 
 const CALL_DEADLINE_MS = 120_000;
 /** An engine is silent while it packs or unpacks an image. */
 const ARCHIVE_DEADLINE_MS = 2 * 60 * 60_000;
 const ERROR_BYTES_MAX = 64 * 1024;
 
-type Request = Omit<EngineRequest, 'lane' | 'deadlineMs' | 'method'> & Partial<Pick<EngineRequest, 'method'>>;
+type Request = Omit<PooledRequest, 'lane' | 'deadlineMs' | 'method'> & Partial<Pick<PooledRequest, 'method'>>;
 
 export interface ImageLayersJson {
   readonly Id: string;
