@@ -147,7 +147,9 @@ function backupCommandDenial(question: Question, service: Service, before: Servi
       .flatMap((words) => (words.length === 0 ? [] : JSON.stringify(words)));
   const known = new Set(commandsOf(before.spec));
   if (commandsOf(service.spec).every((command) => known.has(command))) return undefined;
-  const remedy = 'That is an earlier version, in which a rollback would run the new backup command. Ask an admin.';
+  const remedy =
+    'An earlier version of the service has that access, and after a rollback the new backup command ' +
+    'would have it too. Ask an admin.';
   return firstOf([before, ...formerVersions(before)], ({ spec }) =>
     privilegeDenial(question, { ...service, spec }, remedy),
   );
