@@ -63,7 +63,7 @@ async function entriesFor(
   { listing, findFolder }: ServedFiles,
 ): Promise<readonly ServedEntry[]> {
   if (headers['dir-name'] === 'dockerfile' && listing !== undefined) {
-    // BuildKit keeps its copy of a file whose size and time are unchanged.
+    // The time is always new, because BuildKit reuses its copy of a file whose size and time are unchanged.
     const stat = { path: SERVED_DOCKERFILE, mode: 0o644, modifiedNs: `${Date.now()}000000` };
     return [textEntry(listing.text, () => Promise.resolve(stat))];
   }

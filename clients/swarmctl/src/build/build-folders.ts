@@ -21,7 +21,7 @@ export function folderLookup(
     }
     throw new Error(`the build has no context "${servedName}"`);
   };
-  // BuildKit asks for a context twice, and the search for secrets reads its files.
+  // Cached, because BuildKit asks for each context twice, and searching it for secrets reads all its files.
   const folders = new Map<string, Promise<Folder>>();
   return (servedName) => {
     const folder =

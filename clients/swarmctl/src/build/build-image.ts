@@ -17,7 +17,10 @@ import { openAgents } from './build-ssh.ts';
 
 /** Only the classic builder can join any other network. */
 const BUILDKIT_NETWORKS = ['default', 'host', 'none'];
-/** BuildKit's errors have no codes. On Engine 20.10 it fails on a private registry that the engine trusts. */
+/**
+ * On Engine 20.10, BuildKit fails with this text on a registry without TLS, even if the engine allows that registry.
+ * The text is matched because BuildKit's errors have no codes.
+ */
 const PLAIN_HTTP_REGISTRY = 'server gave HTTP response to HTTPS client';
 const CLASSIC_LIMITS =
   'the classic builder has no secrets, SSH agents or additional folders. ' +

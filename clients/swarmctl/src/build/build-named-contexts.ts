@@ -20,13 +20,16 @@ export function toContextOptions({ additionalContexts }: Build): Record<string, 
 }
 
 function valueOf(context: Context): string {
-  // The session refuses this name with the reason.
+  // Offered as a folder, so that the build fails, with the reason, only if BuildKit asks the session for it.
   if (context.kind === 'unusable') return `local:${servedNameOf(context.name)}`;
   if (context.kind === 'folder') return `local:${servedNameOf(context.source)}`;
   return context.kind === 'image' ? `docker-image://${context.source}` : context.source;
 }
 
-/** Replaces names with their images. Throws for any other context in use, whose name the builder would pull. */
+/**
+ * Writes the images of additional contexts into the Dockerfile, in place of their names. Throws if it uses any other
+ * kind of context, because the builder would pull an image of that name.
+ */
 export function inlineContexts(
   build: Build,
   dockerfile: string,

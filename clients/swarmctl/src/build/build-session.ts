@@ -29,7 +29,7 @@ export interface SessionOffer extends ServedFiles {
   readonly agents: ReadonlyMap<string, string>;
 }
 
-/** BuildKit goes on without an optional mount only after this answer. */
+/** Sent as the gRPC status NOT_FOUND, the only error after which BuildKit continues without an optional mount. */
 class NotOffered extends Error {}
 
 /** Undefined if the engine has no BuildKit. */

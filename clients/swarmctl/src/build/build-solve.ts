@@ -14,7 +14,7 @@ import { decodeMessage, encodeMessage } from './buildkit-messages.ts';
 /** A frontend that lacks this refuses the build, instead of pulling images of the contexts' names. */
 const CONTEXTS_CAPABILITY = 'moby.buildkit.frontend.contexts';
 const HOST_GATEWAY_LABEL = 'org.mobyproject.buildkit.worker.moby.host-gateway-ip';
-/** For the progress that follows the result. */
+/** How long to wait for the last progress messages after the build's result has arrived. */
 const PROGRESS_DEADLINE_MS = 5_000;
 
 type Texts = Readonly<Record<string, string>>;

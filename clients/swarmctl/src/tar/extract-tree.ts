@@ -3,7 +3,9 @@ import { mkdir, open, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { damaged, readTar } from './tar-reader.ts';
 
-/** Without set-user-ID and the like, because the files belong to whoever fetches them. */
+/**
+ * The mode bits that are kept. Set-user-ID and the like are dropped, since the files belong to whoever fetches them.
+ */
 const PERMISSIONS = 0o777;
 /** The owner must be able to fill a directory, and to remove it after a failure. */
 const OWNER_PERMISSIONS = 0o700;

@@ -101,7 +101,7 @@ class ByteReader {
     while (this.position < end) await this.take(end - this.position);
   }
 
-  /** The input reports a failure only at its end. */
+  /** Reads the rest of the input, because its source reports a failure only at the end. */
   async drain(): Promise<void> {
     while ((await this.chunks.next()).done !== true);
   }

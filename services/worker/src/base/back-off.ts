@@ -2,14 +2,14 @@ import type { Random } from '@skep/ports';
 
 const FIRST_MS = 100;
 /**
- * Swarm: 8 s. After an outage of all managers the first to lead gives nodes twice the grace, 8 s, to find it, and it
- * may be the last of three that a worker asks: who comes later has its tasks replaced.
+ * The longest wait; Swarm's is 8 s. After an outage of all managers, the new leader gives nodes 8 s to register before
+ * it replaces their tasks. A worker may have to try three managers in that time.
  */
 const LONGEST_MS = 2_000;
 
 /**
- * How long to wait before the next attempt: a random time within a bound that grows from 100 ms by twice itself up to
- * 2 s, so that a cluster's workers do not all come back in one breath.
+ * Chooses the wait before a retry. It is random, so that a cluster's workers do not all retry at once, and its upper
+ * bound roughly doubles with each failure, from 100 ms to 2 s.
  */
 export class BackOff {
   private boundMs = 0;
@@ -19,13 +19,13 @@ export class BackOff {
     this.random = random;
   }
 
-  /** The wait after one more failure; `longestMs` caps it where the end of the trouble is near. */
+  /** Records a failure and returns the wait. Pass a lower `longestMs` if the cause is expected to end soon. */
   nextMs(longestMs = LONGEST_MS): number {
     this.boundMs = Math.min(FIRST_MS + 2 * this.boundMs, longestMs);
     return this.random.nextInt(0, this.boundMs + 1);
   }
 
-  /** Things went well: the next failure is a first one. */
+  /** Call after a success, so that the next failure gets the shortest wait again. */
   reset(): void {
     this.boundMs = 0;
   }

@@ -1,8 +1,8 @@
 import type { Clock } from '@skep/ports';
 
 /**
- * A flag that one loop waits for. Raising it while nobody waits is not lost, and raising it twice is the same as once,
- * so whoever is woken must look at what is so, not count.
+ * A flag that one loop waits for. It stays raised until the loop next waits, and raising it twice wakes the loop once.
+ * The loop must therefore read the current state, and not count wake-ups.
  */
 export class WakeSignal {
   private raised = false;
@@ -19,12 +19,13 @@ export class WakeSignal {
   }
 
   /**
-   * Resolves when it is raised, and lowers it; or when the time is over or the signal aborts. True when it was raised.
+   * Waits until the flag is raised, the timeout passes or the signal aborts. Returns whether the flag was raised, and
+   * lowers it.
    */
   async wait(timeoutMs: number, signal: AbortSignal): Promise<boolean> {
     if (!this.raised && !signal.aborted) {
       const woken = new AbortController();
-      // Without a reason one would be made each time, with its stack trace.
+      // Without a reason, abort() would create an error with a stack trace each time, which is slow.
       this.onRaise = () => woken.abort('woken');
       await this.clock.sleep(timeoutMs, AbortSignal.any([woken.signal, signal]));
       this.onRaise = () => {};

@@ -8,14 +8,14 @@ import type { OnPull, OnReceived, PullTraffic } from './pull-traffic.ts';
 
 /** Attempts at one pull, with growing waits: about half a minute in all. Another node may then have more luck. */
 export const PULL_ATTEMPTS_MAX = 6;
-/** Each progress report is a write to the store; updates wait at least minutes for progress. */
+/** How often a pull reports progress. Each report is a write to the store, and updates wait minutes for one. */
 export const PULL_NEWS_PERIOD_MS = 30_000;
 
 export interface ImageDependencies {
   readonly engine: ContainerEngine;
   /**
-   * What its registry wants to know, as of now: asked at each pull, so that renewed credentials count at once.
-   * Undefined while the managers have not said it to this process.
+   * Returns the credentials for the image's registry. Called for each pull, so that renewed ones apply at once.
+   * Undefined until the managers have sent them to this process.
    */
   readonly registryAuthOf: (need: ImageNeed) => string | undefined;
   /** Told of every image that is used or was pulled. */
@@ -32,7 +32,7 @@ export interface ImageDependencies {
 /** An image, with the task that entitles this node to a copy and the service that has the registry's credentials. */
 export interface ImageNeed {
   readonly image: string;
-  /** The image that is meant, whatever the name means by now. */
+  /** The ID of the exact image to run, even if the name now refers to another one. */
   readonly imageId?: string | undefined;
   readonly taskId: string;
   readonly serviceId: string;
@@ -45,8 +45,8 @@ interface ImageOrigin {
 }
 
 /**
- * Makes sure that an image is here, and returns the reference to create a container from. An image that is here is
- * used, unless the cluster means another one.
+ * Makes sure that the engine has an image, and returns the reference to create a container from. A local image is used
+ * as it is, unless the cluster records a different image for that name.
  */
 export async function prepareImage(
   parts: ImageDependencies,
@@ -74,17 +74,20 @@ export async function prepareImage(
     const id = await engine.findImage(image, signal);
     if (id === undefined) return image;
     if (meant !== undefined) fetcher?.noteObtained(meant, id);
-    // The collector removes only what a registry can give back.
+    // Record it for garbage collection only if it can be pulled from a registry again.
     if (inRegistry) parts.images.notePulled({ reference: image, id, usedAtMs: parts.nowMs() });
     return image;
   };
-  // Before it is looked for, so that it is not taken for unused in between.
+  // Mark it as used first, so that the collector does not remove it just after it was found.
   parts.images.noteUsed(image, parts.nowMs());
   if (await isHere()) return image;
   return await parts.traffic.follow(onPull, (onProgress) => parts.pulls.hold(signal, () => obtain(onProgress)));
 }
 
-/** Returns the name if it means the pinned image here, and else the ID. Undefined if the name is to be followed. */
+/**
+ * Gets an image that is pinned by ID. Returns its name if that refers to it on this engine, and otherwise its ID.
+ * Undefined if no copy was obtained, in which case the caller goes by the name.
+ */
 async function preparePinned(
   parts: ImageDependencies,
   { image, imageId, taskId }: ImageNeed & { readonly imageId: string },
@@ -104,7 +107,7 @@ async function preparePinned(
   if (localId === undefined) return undefined;
   const isNamed = async (): Promise<boolean> => (await engine.findImage(image, signal)) === localId;
   if (await isNamed()) return image;
-  // A fetch also corrects the name here. The task does not depend on that.
+  // Fetching also points the local name at this image. If that fails, the task runs it by ID.
   if (fetcher?.meaningOf(image)?.imageId === imageId) await fetch(() => undefined).catch(() => undefined);
   return (await isNamed()) ? image : localId;
 }
@@ -151,7 +154,7 @@ async function pullImage(
   } catch (error) {
     const isRefused = error instanceof EngineError && error.code === 'image-not-found';
     if (registryAuth !== undefined || !isRefused) throw error;
-    // A registry says the same of an image that is not there and of one that it shows to others only.
+    // Registries report a private image as missing. Retry, because the credentials may still arrive.
     throw new EngineError('failed', `${error.message} (without credentials from the managers)`, 'temporary', {
       cause: error,
     });

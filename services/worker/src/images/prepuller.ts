@@ -67,7 +67,7 @@ export class Prepuller {
     const { serviceId, image } = prepull.order;
     let status: Report = { done: false, pulledBytes: 0, error: '' };
     let reportedAtMs = clock.monotonicMs();
-    // Only the first is reported, because each report counts as progress.
+    // Later failures are not reported, because the update would count each report as progress.
     const onFirstFailure = (error: string): void =>
       this.report(prepull, { ...status, error: error.slice(0, ERROR_LENGTH_MAX) });
     const error = await this.pull(prepull, signal, onFirstFailure, (pulledBytes, aheadBytes, transfer) => {
@@ -83,7 +83,10 @@ export class Prepuller {
     this.report(prepull, { ...status, done: true, error: error.slice(0, ERROR_LENGTH_MAX) });
   }
 
-  /** An engine pulls an image of one platform whatever its own is. If the old image is foreign too, it is emulated. */
+  /**
+   * Describes why the image cannot run on this node's platform, since an engine pulls it regardless. If the old image
+   * has the same platforms, the node evidently runs them, perhaps by emulation.
+   */
   private async findMisfit(
     { image, formerImage }: PrepullOrder,
     reference: string,

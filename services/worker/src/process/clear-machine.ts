@@ -10,16 +10,15 @@ export interface ClearMachineDependencies {
   readonly network: Pick<NetworkAgent, 'removeAll'>;
   readonly files: Pick<TaskFiles, 'removeAll'>;
   readonly volumes: Pick<VolumeMounts, 'removeAll'>;
-  /** What the worker last held, for how long each task may take to stop. */
+  /** The node's last assignments, which give each task's stop grace period. */
   readonly tasks: readonly Task[];
   readonly logger: Logger;
 }
 
 /**
- * Removes from this machine what a worker has made for a node that is no more: its tasks' containers, each with its
- * stop grace period, then their secrets and configs, everything of the data plane, and the mounts of cluster volumes.
- * Named volumes and images stay, as do all things of others. Idempotent; rejects with the first thing that could not be
- * removed, after the other containers are gone.
+ * Cleans up after the machine has left its cluster. Stops and removes the tasks' containers, then their secrets and
+ * configs, the network setup and the mounts of cluster volumes. Named volumes, images and whatever Skep did not create
+ * stay. Idempotent. If a container cannot be removed, the others still are, and then it rejects.
  */
 export async function clearMachine(
   parts: ClearMachineDependencies,

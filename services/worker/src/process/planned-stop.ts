@@ -1,7 +1,7 @@
 import type { PlannedStop } from '@skep/contracts';
 import { CommandError, type CommandRunner } from '@skep/ports';
 
-/** A machine that shuts down is busy stopping everything else. */
+/** Generous, because systemd answers slowly while it shuts the machine down. */
 const TIMEOUT_MS = 10_000;
 
 /**

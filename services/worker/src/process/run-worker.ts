@@ -13,10 +13,10 @@ import { MeteredEngine } from '../monitoring/metrics/metered-engine.ts';
 import { WorkerMetrics } from '../monitoring/metrics/worker-metrics.ts';
 import { WorkerProcess } from './worker-process.ts';
 
-/** Beyond this a process that was told to end is stuck, and whoever told it would kill it. */
+/** A worker that takes longer than this to stop is stuck, and exits with an error. */
 const STOP_TIMEOUT_MS = 10_000;
 
-/** What goes before the rest. */
+/** What main.ts creates before it loads the rest of the worker, so that DNS answers early. */
 export interface BegunWorker {
   readonly state: StateDirectory;
   readonly names: NodeNames;
@@ -47,7 +47,7 @@ export async function runWorker(settings: WorkerSettings, begun: BegunWorker): P
       void stop(worker);
     });
   }
-  // The lack of a session alone is no fault: its containers run, and a restart would not bring the managers back.
+  // /healthz passes without a session: containers still run, and a restart would not bring the managers back.
   const http = await startHttpServer(settings.metricsAddress, { metrics: registry, health: () => worker.health });
   try {
     await worker.run();

@@ -26,20 +26,20 @@ import { WorkerNode } from './node/worker-node.ts';
 
 /** Time for local calls to finish when the process ends. */
 const STOP_GRACE_MS = 1_000;
-/** Between attempts to remove what is left of a former node; mostly the engine is still starting. */
+/** The pause between attempts to clean up after a former node. They usually fail because the engine is starting. */
 const CLEAR_RETRY_MS = 5_000;
 /** Between requests for the node's key while the manager is locked. */
 const UNLOCK_POLL_MS = 1_000;
 
 export interface WorkerProcessDependencies extends WorkerNodeDependencies {
   readonly tokens: ConstructorParameters<typeof Membership>[0]['tokens'];
-  /** Answers already, if the machine was a node when the process started. */
+  /** The DNS server. It is already answering if the machine was in a cluster when the process started. */
   readonly names: NodeNames;
 }
 
-/** The machine as a node, and the way to end that. */
+/** The node that this process runs, and the controller that stops it. */
 interface RunningNode {
-  /** Absent before the first. */
+  /** Absent until the machine first has an identity. */
   readonly worker?: WorkerNode;
   readonly end: AbortController;
   readonly running: Promise<void>;
@@ -52,7 +52,7 @@ interface RunningNode {
 export class WorkerProcess {
   private readonly membership: Membership;
   private readonly parts: WorkerProcessDependencies;
-  /** For the first network agent of the process; a later one begins anew. */
+  /** The DNS server from main.ts, until the first network agent takes it over. Later agents create their own. */
   private names: NodeNames | undefined;
   private readonly server: RpcServer;
   private readonly stopping = new AbortController();
@@ -122,7 +122,7 @@ export class WorkerProcess {
     this.ended.resolve();
   }
 
-  /** Goes on as the node that the machine is, once nothing is left of one that it was before. */
+  /** Finishes any cleanup after a former node, waits until the manager is unlocked, and starts the saved node. */
   private async resume(): Promise<void> {
     const { state, settings, clock, logger } = this.parts;
     while ((await state.loadFormerNode()) !== undefined) {

@@ -35,7 +35,8 @@ export function renderFrontends(plan: CheckedPlan, hasIpv6: boolean): string {
   const serving = servingLines(plan);
   return [
     COUNTER_SECTIONS,
-    // For the pools with this option, the frontend must notice that a hop has closed. Only defaults can tell it to.
+    // Pools with abortonclose need the next frontend to have it too, so that it notices when a hop's connection closes.
+    // The frontend can get the option only by inheriting it from a defaults section.
     section('defaults', ['mode http', 'option abortonclose']),
     section('frontend local', [
       `bind unix@${JAIL}/${HOP_SOCKET} mode 666 accept-proxy`,

@@ -16,7 +16,7 @@ export class AssignmentFile {
     this.path = path;
   }
 
-  /** The tasks that were assigned when the file was last written; none when there is no file, or not one of ours. */
+  /** The tasks that were last saved. Empty if the file is missing, damaged or of another format. */
   async load(): Promise<readonly Task[]> {
     const shape = { tasks: [{ id: 'string', spec: {}, status: {} }] } as const;
     return (await readSavedState<SavedAssignments>(this.path, shape))?.tasks ?? [];

@@ -13,7 +13,7 @@ import type { TaskNetworking } from '../network/model/network-agent.ts';
 import type { VolumeLocation } from '../volumes/cluster-volumes/volume-mounts.ts';
 import { type ContainerNode, fillInTemplates } from './task-template.ts';
 
-/** Whose containers these are. */
+/** The node and the cluster, as written in the labels of their containers. */
 export interface WorkerIdentity {
   readonly nodeId: string;
   readonly clusterId: string;
@@ -70,7 +70,7 @@ function withVolumes(task: Task, places: ReadonlyMap<string, VolumeLocation>, sp
   const mounts: Mount[] = [];
   const mappings: DeviceMapping[] = [];
   spec.mounts.forEach((mount, index) => {
-    // Places go by the target as it was written, which a template may have changed since.
+    // Locations are keyed by the target in the task's spec, before its templates were expanded.
     const target = task.spec.container.mounts[index]?.target ?? '';
     const place = mount.type === 'cluster' ? places.get(target) : undefined;
     if (place === undefined) mounts.push(mount);
@@ -82,7 +82,7 @@ function withVolumes(task: Task, places: ReadonlyMap<string, VolumeLocation>, sp
   return { ...spec, mounts, devices: { ...devices, mappings: [...devices.mappings, ...mappings] } };
 }
 
-/** As Docker Swarm has it: DOCKER_RESOURCE_GPU=GPU-a,GPU-b, or the count of what has no names. */
+/** Swarm's variables for generic resources: DOCKER_RESOURCE_GPU=GPU-a,GPU-b, or a count if they have no names. */
 function resourceVariables(items: readonly GenericResource[]): readonly string[] {
   return items.map(({ kind, count, values }) => {
     const given = values.length === 0 ? String(count) : values.join(',');

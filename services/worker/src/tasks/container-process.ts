@@ -3,12 +3,12 @@ import { constants } from 'node:os';
 import type { ContainerStatus } from '@skep/contracts';
 
 /**
- * Whether the first process of a container still runs, as the kernel says: for when the engine can't be asked. Its
- * number may have been given away since, so it must be in the container's own control group.
+ * Asks the kernel whether a container's main process still runs, for when the engine does not answer. The PID may have
+ * been reused, so the process must also be in the container's cgroup.
  */
 export async function hasContainerProcess({ containerId, pid }: ContainerStatus): Promise<boolean> {
   try {
-    // One that has ended and was not asked how has no namespaces any more.
+    // This fails for a zombie, which still has an entry in /proc but no namespaces.
     await readlink(`/proc/${pid}/ns/net`);
     return (await readFile(`/proc/${pid}/cgroup`, 'utf8')).includes(containerId);
   } catch (error) {
@@ -19,8 +19,8 @@ export async function hasContainerProcess({ containerId, pid }: ContainerStatus)
 }
 
 /**
- * Sends a signal to the first process of a container if that still runs; all others of the container end with it. The
- * signal as in a container's spec: a name or a number; SIGTERM for none, and for one that the machine does not know.
+ * Signals a container's main process, if it still runs. `signal` is a name or a number, as in a container's spec. An
+ * empty or unknown name means SIGTERM.
  */
 export async function signalContainerProcess(container: ContainerStatus, signal: string): Promise<void> {
   if (!(await hasContainerProcess(container))) return;

@@ -13,11 +13,11 @@ export interface EngineAbsenceDependencies {
   readonly signalProcess: (container: ContainerStatus, signal: string) => Promise<void>;
 }
 
-/** What becomes of one task while its engine says nothing of its container. */
+/** Follows one task through its process, while the engine cannot report on its container. */
 export class EngineAbsence {
   private readonly parts: EngineAbsenceDependencies;
   private sinceMs: number | undefined;
-  /** The engine's words, where it answers and can't say what is wanted. */
+  /** The engine's error, if it is reachable but fails to inspect the container. */
   private problem: string | undefined;
   /** When the process was told to end. */
   private signalledAtMs: number | undefined;
@@ -44,8 +44,8 @@ export class EngineAbsence {
   }
 
   /**
-   * The task's status as far as its process tells. One that has to stop for a reason of its own is stopped here: its
-   * successor does not wait for the engine.
+   * Derives the task's status from its process. A fenced task is also stopped here, because its replacement starts
+   * whether or not this engine comes back.
    */
   async judge(task: Task, progress: TaskInProgress): Promise<TaskStatus> {
     const { clock, hasProcess } = this.parts;
@@ -63,7 +63,7 @@ export class EngineAbsence {
     return judgeWithoutEngine(progress, facts, clock.wallTimeMs());
   }
 
-  /** As the engine would: with the signal that the container wants, and by force after its grace period. */
+  /** Stops the process as the engine would: with its stop signal, and with SIGKILL after its grace period. */
   private async endProcess({ id: taskId, spec }: Task, container: ContainerStatus): Promise<void> {
     const nowMs = this.parts.clock.monotonicMs();
     this.signalledAtMs ??= nowMs;
@@ -73,7 +73,7 @@ export class EngineAbsence {
       await this.parts.signalProcess(container, isOverdue ? 'SIGKILL' : spec.container.stopSignal);
       this.delivery = 'delivered';
     } catch (error) {
-      // The next look tries again.
+      // The next call retries, so only the first failure is logged.
       if (this.delivery !== 'failed') this.parts.logger.error('task-not-fenced', { taskId, error: String(error) });
       this.delivery = 'failed';
     }

@@ -12,7 +12,7 @@ const RETRY_MIN_MS = 100;
 const RETRY_MAX_MS = 2_000;
 /** How long every probe of an open port must fail before it counts as closed. A reload or a burst is shorter. */
 const CLOSED_AFTER_MS = { refused: 10_000, silent: 60_000 } as const;
-/** Listing sockets costs the kernel milliseconds, so it slows down in the same way. */
+/** Bounds on the pause between listings of a task's sockets. It grows too, since each costs milliseconds. */
 const LIST_MIN_MS = 1_000;
 const LIST_MAX_MS = 30_000;
 const TASKS_AT_A_TIME = 32;
@@ -131,7 +131,10 @@ export class PortProber {
   }
 }
 
-/** Undefined while a task without a report is silent: it may have been serving before its worker's upgrade. */
+/**
+ * Sorts ports into open and closed. Undefined if the task has no earlier report and a port has only briefly been
+ * silent, because the task may have been serving since before its worker was upgraded.
+ */
 function computeVerdict(
   records: ReadonlyMap<number, PortRecord>,
   before: RoutePorts | undefined,

@@ -40,7 +40,7 @@ describe('a task whose image is to be pulled', () => {
     world.engine.registry.add('far/web:1');
     await world.assign(task('t1', {}, { image: 'far/web:1' }));
     expect(world.state('t1')).toBe('preparing: no route');
-    // Renewed: the wait of a second is over at once.
+    // Renewed credentials end the backoff of one second at once.
     world.executor?.takeDirectives(aDirective('new'));
     await world.clock.settle();
     expect(world.engine.journal).toContain('pull far/web:1 with new');

@@ -1,9 +1,7 @@
 import type { TaskStatus, TaskStatusUpdate } from '@skep/contracts';
 import { ERROR_LENGTH_MAX } from '../base/error-length.ts';
 
-/**
- * Statuses in one batch. The contract allows more, but with an error of this length each it must fit into one message.
- */
+/** The most statuses in a batch. The contract allows more, but they must fit in one message with the longest errors. */
 export const REPORT_BATCH_MAX = 2_000;
 
 /**
@@ -35,7 +33,7 @@ export class Reporter {
     this.unsent.delete(taskId);
   }
 
-  /** A new session begins: its manager is told of every task, whatever an earlier one heard. */
+  /** Marks every status as unsent. Called for a new session, whose manager may have missed earlier reports. */
   resendAll(): void {
     for (const taskId of this.statuses.keys()) this.unsent.add(taskId);
     if (this.unsent.size > 0) this.listener();

@@ -65,15 +65,15 @@ export interface TaskExecutorDependencies {
   readonly signalProcess: TaskRunnerDependencies['signalProcess'];
   /** When the machine was started, by the wall clock. */
   readonly bootedAtMs: () => number;
-  /** The engine is not heard any more, or is again: the node may have changed for the managers. */
+  /** Called when the engine's event stream breaks or resumes, since the node's description may then have changed. */
   readonly onEngineReach: () => void;
   readonly clock: Clock;
   readonly logger: Logger;
 }
 
 /**
- * Holds the node to its assignments: a runner for each task, woken by the engine's events. It never stops a container
- * because it is ending itself, and because it lost the managers only where the task says so; else only an order does.
+ * Runs the node's assigned tasks, with one runner each that the engine's events wake. Containers are stopped on the
+ * managers' orders or for fencing, and never because the worker exits.
  */
 export class TaskExecutor implements Runnable {
   readonly name = 'task-executor';
@@ -136,7 +136,7 @@ export class TaskExecutor implements Runnable {
       onFailure: this.failure.reject,
     });
     this.prober = parts.probes && this.createProber(parts.probes);
-    // Raced for in `run`; a failure before that must not count as unhandled.
+    // `run` awaits this promise. Until then, a rejection must not count as unhandled.
     this.failure.promise.catch(() => undefined);
   }
 
@@ -147,12 +147,12 @@ export class TaskExecutor implements Runnable {
     return prober;
   }
 
-  /** Takes up the assignments of an earlier life of this process. Called once, before `run`. */
+  /** Loads the assignments that the previous process saved. Called once, before `run`. */
   async load(): Promise<void> {
     for (const task of await this.parts.file.load()) this.wanted.set(task.id, task);
   }
 
-  /** All assignments of this node: what is not in it leaves. */
+  /** Replaces all assignments. Tasks that are not in the set are stopped and removed. */
   takeSet(tasks: readonly Task[]): void {
     this.wanted = new Map(tasks.map((task) => [task.id, task]));
     this.hasFullSet = true;
@@ -189,34 +189,34 @@ export class TaskExecutor implements Runnable {
     this.takeChange(stopped, []);
   }
 
-  /** What the node's tasks need beside themselves; replaces what was known before. */
+  /** Replaces the leader's directives: registry credentials, pre-pulls, known volumes and defaults. */
   takeDirectives(directives: NodeDirectives): void {
     const before = credentialsIn(this.directives);
     this.directives = directives;
     const renewed = credentialsIn(directives).filter((given) => !before.some((known) => deepEqual(known, given)));
     const serviceIds = new Set(renewed.map(({ serviceId }) => serviceId));
-    // A pull that was refused with the old ones need not wait any longer.
+    // Retry at once where a pull may have failed with the old credentials.
     for (const runner of this.runners.values()) if (serviceIds.has(runner.task.serviceId)) runner.retryNow();
     this.followPrepulls();
   }
 
-  /** An order can arrive before the task that is to report on it. */
+  /** Starts the ordered pre-pulls. Each reports through a task's status, so it waits until that task has arrived. */
   private followPrepulls(): void {
     const orders = (this.directives?.prepulls?.items ?? []).filter(({ taskId }) => this.runners.has(taskId));
     if (this.signal !== undefined) this.prepuller.follow(orders, this.signal);
   }
 
-  /** What is in the secrets and configs that tasks are yet to start with. */
+  /** Takes the contents of the secrets and configs that tasks need to start. */
   takeFiles(files: NodeFiles): void {
     this.parts.files.take(files);
     if (files.contents.length === 0) return;
-    // After a start of this process tasks may have waited for them.
+    // Contents are not saved, so after a restart of the worker, tasks may be waiting for them.
     for (const runner of this.runners.values()) {
       if (runner.task.spec.container.files !== undefined) runner.retryNow();
     }
   }
 
-  /** Whether any task may run only while managers know of this node. */
+  /** Whether any task has a fencing limit, and so must stop when the managers are out of reach. */
   hasLimits(): boolean {
     for (const task of this.wanted.values()) if (task.spec.fenceAfterMs !== undefined) return true;
     return false;
@@ -257,7 +257,7 @@ export class TaskExecutor implements Runnable {
       .map(({ task, isLeaving }) => ({ task, isAssigned: !isLeaving }));
   }
 
-  /** With what has become of them here. */
+  /** All tasks, each with the status that this node has observed. */
   allTasks(): readonly Task[] {
     return [...this.runners.values()].map(({ task }) => task);
   }
@@ -302,7 +302,7 @@ export class TaskExecutor implements Runnable {
   private assign(task: Task): void {
     const runner = this.runners.get(task.id);
     if (runner === undefined) this.startRunner(task);
-    // One that is leaving goes first; it comes back as a new one when the node is clean.
+    // A runner that is removing its task finishes first. `follow` then starts a new one for this assignment.
     else if (!runner.isLeaving) runner.assign(task);
   }
 
@@ -316,7 +316,7 @@ export class TaskExecutor implements Runnable {
     if (signal === undefined || signal.aborted) return;
     const runner = new TaskRunner(this.runnerParts, task);
     this.runners.set(task.id, runner);
-    // Said even when nothing changes: a manager that does not know what this node knows hears of it.
+    // Report the initial status too, because a status saved before a restart may not have reached the leader.
     this.parts.reporter.report(task.id, task.status);
     this.loops.set(runner, this.follow(runner, signal));
   }

@@ -48,9 +48,9 @@ import {
 const IDLE_MS = 10 * 60_000;
 /** While the engine is away: how soon the end of a container's process is noticed. */
 const PROCESS_LOOK_MS = 1_000;
-/** Between a signal and an end that it has brought about, beyond the grace period. */
+/** A container that ends within its grace period plus this margin after a signal counts as stopped by it. */
 const STOP_MARGIN_MS = 1_000;
-/** Of a process that was killed, be it by the kernel for want of memory. */
+/** The exit code after SIGKILL, which includes kills for lack of memory. */
 const EXIT_CODE_KILLED = 137;
 /** As the engine's events name it. */
 const SIGKILL = '9';
@@ -66,11 +66,9 @@ export interface TaskRunnerDependencies extends TaskStepDependencies, EngineAbse
 }
 
 /**
- * Brings one task to where it is ordered to be. There is one loop for a task, so its steps never overlap: each round
- * looks at the container, asks the task machine for the next step, takes it and tells what came of it.
- *
- * Invariant: the observed state only rises, over restarts of the worker too, for `status` starts from the highest
- * known.
+ * Brings one task to its desired state. Each round inspects the container, asks the task machine for the next step,
+ * performs it and reports the result. There is one loop for each task, so steps never overlap. The observed state never
+ * goes back, even across restarts of the worker, because it starts from the saved status.
  */
 export class TaskRunner {
   readonly taskId: string;
@@ -83,7 +81,7 @@ export class TaskRunner {
   /** The last inspection after the task's end or its order to stop found no live container. */
   private isAtRest = false;
   private orderChanged = false;
-  /** Why the task stops without an order; it does not change its mind again. */
+  /** Why the task was fenced. Once set, the task stops even if contact with the managers returns. */
   private fenced: string | undefined;
   private failures = 0;
   private pullFailures = 0;
@@ -98,7 +96,7 @@ export class TaskRunner {
   private pullToldAtMs = 0;
   /** The run of the container whose network this process has programmed. */
   private attachedRun = '';
-  /** The container as it was last seen to run, and what its process ended with as far as an event has said so. */
+  /** The last inspection in which the container ran, and its exit code if an event has reported one since. */
   private seen: ContainerInspection | undefined;
   private seenExitCode: number | undefined;
   /** When its process last got a signal, by the wall clock. */
@@ -165,7 +163,7 @@ export class TaskRunner {
     this.takeOrder();
   }
 
-  /** Stops the task if it may run only while managers know of its node, and they have not for too long. */
+  /** Fences the task if the managers have been out of reach for longer than its limit. */
   enforceLimit(): void {
     const { fenceAfterMs } = this.assigned.spec;
     if (this.fenced !== undefined || isTerminal(this.current.state) || mustStop(this.desired)) return;
@@ -198,9 +196,8 @@ export class TaskRunner {
   }
 
   /**
-   * The container's process has ended. The engine answers no request about the container before it has taken its
-   * network apart, and by then everybody should know: until the managers hear of it, connections go on being sent
-   * there.
+   * Records an exit from an engine event, so that it is reported without an inspection. The engine answers those only
+   * after it has torn down the container's network, and connections would be sent to the dead task meanwhile.
    */
   noteEnd(containerId: string, exitCode: number): void {
     if (this.seen?.id === containerId) this.seenExitCode = exitCode;
@@ -219,7 +216,7 @@ export class TaskRunner {
     this.wakeSignal.raise();
   }
 
-  /** Resolves when the task has left the node for good, or the signal aborts; then the container is as it was. */
+  /** Resolves when the task has been removed from the node, or when the signal aborts, which leaves the container. */
   async run(signal: AbortSignal): Promise<void> {
     this.setStatus(acceptTask(this.current, this.nowMs()));
     while (!signal.aborted) {
@@ -257,7 +254,7 @@ export class TaskRunner {
     return { desired: this.desired, status: this.current, stopReason: this.fenced };
   }
 
-  /** One look and one step. Returns how long to wait for news before the next round; 0 for at once. */
+  /** Inspects the container and takes one step. Returns the longest wait before the next round; 0 for none. */
   private async round(signal: AbortSignal): Promise<number> {
     const remainingMs = this.retryAtMs - this.parts.clock.monotonicMs();
     if (remainingMs > 0 && !this.orderChanged) return Math.min(remainingMs, await this.lookWithoutEngine());
@@ -288,7 +285,10 @@ export class TaskRunner {
     return await this.take(step, container, signal);
   }
 
-  /** The container as an event has told its end. Only the engine knows whether a kill was for lack of memory. */
+  /**
+   * Builds an inspection from a recorded exit event. Undefined after SIGKILL, because only a real inspection tells
+   * whether memory ran out.
+   */
   private takeEnd(): ContainerInspection | undefined {
     const { seen, seenExitCode: exitCode } = this;
     this.seenExitCode = undefined;
@@ -360,7 +360,7 @@ export class TaskRunner {
       }
       case 'stop': {
         if (container === undefined) return { kind: 'stopped', container: undefined };
-        // Before the stop: a probe that runs meanwhile fails because of it.
+        // Read the health check's output first, because a check that runs during the stop fails and would replace it.
         const probeOutput = await findProbeOutput(parts, container, signals.process);
         await stopContainer(parts, assigned, container, signals);
         const stopped = await findContainer(parts, assigned, container.id, signals.process);
@@ -412,7 +412,7 @@ export class TaskRunner {
     this.retryAtMs = this.parts.clock.monotonicMs() + delayMs;
     const { taskId, failures } = this;
     const fields = { taskId, step, failures, delayMs, error: String(error) };
-    // Said once aloud: an engine that is away makes every task fail, over and over.
+    // Only the first failure is a warning, because an unavailable engine makes every task fail repeatedly.
     if (failures === 1) this.parts.logger.warn('task-step-failed', fields);
     else this.parts.logger.debug('task-step-failed', fields);
     return delayMs;
@@ -426,8 +426,8 @@ export class TaskRunner {
   }
 
   /**
-   * The managers may know more than this node: an enforcer has rejected the task, or what was reported before the
-   * worker lost its files. True when the attempt is over by that.
+   * Adopts the managers' status if it is further on than this node's: they may have rejected the task, or the worker
+   * may have lost its saved state. Returns true if that status ends the task.
    */
   private adoptStatus(status: TaskStatus): boolean {
     if (isTerminal(this.current.state) || compareTaskStates(status.state, this.current.state) <= 0) return false;
@@ -448,7 +448,7 @@ export class TaskRunner {
     if (!this.leaving) this.parts.onStatus(taskId, status);
   }
 
-  /** The container does not run: whatever the network agent holds for an earlier run of it can go. */
+  /** Releases the network setup of a container that does not run, and its secrets and configs if the task is over. */
   private detach(facts: ContainerFacts | undefined): void {
     const isOver = phaseOf(facts) === 'ended' || this.isOver;
     if (isOver && this.assigned.spec.container.files !== undefined) {
@@ -481,7 +481,7 @@ export class TaskRunner {
     return {
       ...container,
       attached: this.attachedRun === runOf(container),
-      // A job that has exited with 0 is done all the same.
+      // Never set for a job, which has completed if it exits with 0, even after a signal.
       wasStopped: jobIteration === undefined && (wentDown || endedAfter(this.signalledAtMs)),
       wasInterrupted: wentDown || endedUnwatched || endedAfter(this.askedToStopAtMs),
     };
@@ -492,7 +492,7 @@ export class TaskRunner {
   }
 }
 
-/** One run of a container: its network namespace lives as long. */
+/** Identifies one run of a container. Each run has a new network namespace. */
 function runOf(container: ContainerInspection): string {
   return `${container.id} ${container.pid} ${container.startedAtMs}`;
 }

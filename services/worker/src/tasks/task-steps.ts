@@ -52,9 +52,9 @@ export interface TaskStepDependencies extends ImageDependencies, Omit<LocalVolum
   readonly defaultLogDriver: () => LogDriver | undefined;
   readonly volumes: Pick<VolumeMounts, 'prepare'>;
   readonly files: {
-    /** Has a task's secrets and configs on this machine, and says how they are mounted. */
+    /** Writes a task's secrets and configs on this machine, and returns their mounts. */
     readonly write: (task: Task, context: TemplateContext, root: FileOwner) => Promise<readonly MountedFile[]>;
-    /** Its container has ended, or never will start. */
+    /** Removes those files, once the container has ended or will never start. */
     readonly remove: (taskId: string) => void;
   };
   readonly hooks?: TaskHooks | undefined;
@@ -79,12 +79,12 @@ export async function findContainer(
   const found = await parts.engine.inspectContainer(containerId === '' ? fullTaskName(task) : containerId, signal);
   if (found?.labels[TASK_ID_LABEL] === task.id) return found;
   if (containerId !== '') return undefined;
-  // Made by an earlier life of this process, and renamed since by somebody else.
+  // The previous worker process may have created the container, and somebody may have renamed it since.
   const [renamed] = await parts.engine.listContainers({ name: TASK_ID_LABEL, value: task.id }, signal);
   return renamed;
 }
 
-/** Has the task's container, on its networks and with its volumes. Returns the container's id. */
+/** Creates the task's container with its networks and volumes, and returns its ID. */
 export async function createContainer(parts: TaskStepDependencies, task: Task, signals: StepSignals): Promise<string> {
   const volumeLocations = await parts.volumes.prepare(task, signals.step);
   const own = predefinedNetworkOf(task.spec);
@@ -105,19 +105,19 @@ export async function createContainer(parts: TaskStepDependencies, task: Task, s
   const planned = parts.hooks?.mounts ? await parts.hooks.mounts.beforeCreate(task, known, signals.step) : known;
   const creation = parts.hooks === undefined ? planned : await parts.hooks.beforeCreate(planned, task);
   return await parts.changes.hold(signals.step, async () => {
-    // Not cut short by a new order: the engine would go on by itself, and we would not know what it made.
+    // A new order does not cancel this call: the engine would still create the container, without telling its ID.
     return await parts.engine.createContainer(creation, signals.process);
   });
 }
 
-/** What of the task's spec does not apply on this node; empty when all does. */
+/** Warns of volume options in the task's spec that have no effect on this node. Empty if there are none. */
 export async function findWarning(parts: TaskStepDependencies, task: Task, signal: AbortSignal): Promise<string> {
   if (parts.diagnostics === undefined || !task.spec.container.mounts.some(({ volume }) => volume)) return '';
   const { mounts } = fillInTemplates(task, fullTaskName(task), await parts.describeNode(signal));
   return (await parts.diagnostics.volumeWarnings(mounts, signal)).join('; ');
 }
 
-/** What the task's container keeps in volumes that end with it; empty when there is nothing of the kind. */
+/** Warns of anonymous volumes, whose data is lost with the container. Empty if there are none. */
 export async function findDataWarning(
   parts: TaskStepDependencies,
   task: Task,
@@ -150,12 +150,12 @@ async function writeFiles(
   return await parts.files.write(task, templateContextOf(task, fullTaskName(task), node), root);
 }
 
-/** For a task that the network agent has nothing to do with. */
+/** The networking of a task on one of the engine's predefined networks, which the network agent does not manage. */
 function networkingIn(own: PredefinedNetwork): TaskNetworking {
   return { networks: own === 'none' ? [] : [{ name: own, address: '' }], resolvConf: '' };
 }
 
-/** Else its namespace is none of the agent's business: in network host it is the node's. */
+/** The network agent must not program other tasks' namespaces: on the host network, that is the node's own. */
 function isOnOurNetworks({ spec }: Task): boolean {
   return predefinedNetworkOf(spec) === undefined;
 }
@@ -183,11 +183,10 @@ export async function startContainer(
   if (container.status === 'created') {
     await awaitEarlierWriters(parts, task, signals.step, KEPT_VOLUMES_LABEL in container.labels);
     await awaitAddresses(parts, task, signals.step);
-    // Here and not when it was created: then the task that it replaces may still have had them.
+    // Host ports are checked only now, because at the creation the replaced task may still have held them.
     const held = await parts.network.findHostPortConflict(task, signals.step);
     if (held !== undefined) throw new EngineError('conflict', held, 'terminal');
-    // Both again, for a machine that was started anew since: it has none of the secrets in memory, and an empty
-    // directory in the place of each volume.
+    // Repeat both in case the machine has rebooted since the creation, which unmounts volumes and loses secrets.
     await parts.volumes.prepare(task, signals.step);
     await writeFiles(parts, task, signals);
     if (parts.hooks?.mounts) await parts.hooks.mounts.beforeStart(task, container, signals.step);
@@ -204,8 +203,8 @@ export async function startContainer(
 }
 
 /**
- * Stops the container, giving it the grace period that its spec asks for. The signal waits for connections that the
- * kernel has taken for it and the program has not: a listener that closes resets them.
+ * Stops the container with its grace period. First waits until the program has accepted its queued connections, because
+ * closing a listener resets them.
  */
 export async function stopContainer(
   parts: TaskStepDependencies,

@@ -3,7 +3,7 @@ import { expandTemplate, TemplateError, templateContextOf } from '@skep/objects'
 
 export { templateContextOf };
 
-/** What of a node a container depends on: what templates may ask for, and how much there is. */
+/** The parts of a node's description that templates and resource limits depend on. */
 export type ContainerNode = Pick<NodeDescription, 'hostname' | 'platform' | 'resources'>;
 type TemplateNode = Pick<ContainerNode, 'hostname' | 'platform'>;
 

@@ -25,17 +25,17 @@ export interface ImagePush {
   readonly terminal: Terminal;
 }
 
-/** Gives the node the image, and makes the name mean it in the cluster. Throws CliError. */
+/** Sends the image to the node, and points `name` at it in the cluster. Throws CliError. */
 export async function pushImage(push: ImagePush, name: string): Promise<void> {
   const { connection, node, terminal } = push;
   const cluster = RemoteEngine.ofCluster(connection, node.id);
   const imageId = await terminal.interruptible((interrupted) => pushLayers(push, name, interrupted));
   if (imageId === undefined) return pushWhole(push, cluster, name);
-  // A digest or an ID is no name.
+  // An image that was given by digest or ID has no tag to set.
   if (!/@|^sha256:/.test(name)) await nameImage(node, cluster, imageId, name);
 }
 
-/** The managers do not ask an engine that has just stalled, so they may not find the image at once. */
+/** Tags the image. A 404 is retried, since managers briefly skip an engine that has stalled, as a load can make it. */
 async function nameImage(node: Node, cluster: RemoteEngine, imageId: string, name: string): Promise<void> {
   const colon = name.lastIndexOf(':');
   const query = new URLSearchParams({ repo: name.slice(0, colon), tag: name.slice(colon + 1) });

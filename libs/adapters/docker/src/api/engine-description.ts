@@ -5,7 +5,7 @@ import type { InfoJson, VolumeListJson } from './engine-json.ts';
 
 const REPORTED_VOLUMES_MAX = 1_000;
 
-/** What an engine says of its machine (GET /info), with the version of its API and its volumes, as a node tells it. */
+/** Builds a node's description from the engine's GET /info, its API version and its list of volumes. */
 export function toDescription(info: InfoJson, apiVersion: string, { Volumes }: VolumeListJson): NodeDescription {
   const volumes = Volumes ?? [];
   const binding = volumes.filter(({ Driver, Options }) => volumeOptionsReachNode(Driver ?? '', Options ?? {}));
@@ -25,7 +25,7 @@ export function toDescription(info: InfoJson, apiVersion: string, { Volumes }: V
     volumes: namesOf(volumes.filter(({ Name }) => isVolumeName(Name))),
     ...(binding.length === 0 ? {} : { bindingVolumes: namesOf(binding) }),
     ...(configured.length === 0 ? {} : { configuredVolumes: namesOf(configured) }),
-    // The engine knows nothing of them.
+    // The engine does not know the machine's routes. The worker adds them.
     routes: [],
   };
 }
@@ -44,7 +44,7 @@ function namesOf(volumes: readonly { readonly Name?: string }[]): LocalVolumes {
   };
 }
 
-/** The kernel's name of a processor to Docker's. */
+/** Translates the kernel's name for an architecture to Docker's. */
 export function toArchitecture(machine: string): string {
   const names: Readonly<Record<string, string>> = { x86_64: 'amd64', aarch64: 'arm64', armv7l: 'arm' };
   return names[machine] ?? machine;

@@ -6,7 +6,7 @@ import type { EventJson } from './engine-json.ts';
 /** Wait before the second attempt to reconnect; doubles up to the maximum. Asking a local socket costs little. */
 const RECONNECT_DELAY_MS = 100;
 const RECONNECT_DELAY_MAX_MS = 1_000;
-/** Events remembered to tell repeated ones: more than the 256 that an engine keeps to replay. */
+/** How many events are remembered to recognise duplicates. An engine replays at most 256. */
 const REMEMBERED_EVENTS_MAX = 1_024;
 /** Labels are part of each event; a line beyond this is not an event. */
 const LINE_BYTES_MAX = 4 * 1024 * 1024;
@@ -61,7 +61,7 @@ export async function* followEvents(options: EventStreamOptions): AsyncGenerator
         if (message.event !== undefined) yield message.event;
       }
     } catch {
-      // Whatever broke the connection, the answer is the same: reconnect. The engine's state is reported by its verbs.
+      // Reconnect, whatever broke the connection. Other calls to the engine report why it is unavailable.
     }
     if (isHeard && !signal.aborted) yield { action: 'interrupted' };
     isHeard = false;
@@ -130,7 +130,6 @@ export function parseEvent(line: string): ParsedEvent | undefined {
   };
 }
 
-/** Docker puts it among the labels. */
 /** Has no fields if the line is no JSON object. */
 function parseLine(line: string): EventJson {
   try {
@@ -140,6 +139,7 @@ function parseLine(line: string): EventJson {
   }
 }
 
+/** Docker reports the exit code of a "die" event among its labels. */
 function exitCodeOf(
   action: EngineEvent['action'],
   { exitCode }: Readonly<Record<string, string>>,

@@ -38,7 +38,7 @@ export function wholeSeconds(durationMs: number): number {
   return Math.ceil(durationMs / 1000);
 }
 
-/** Zero means the engine's default in both, so zeros go through as they are. */
+/** Zero means the engine's default both in a spec and in Docker's API, so it is passed on unchanged. */
 function toHealthcheck(health: HealthConfig): Record<string, unknown> {
   return withoutAbsent({
     Test: listOrAbsent(health.test),

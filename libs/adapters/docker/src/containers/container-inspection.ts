@@ -28,7 +28,7 @@ function healthOf({ State: state, Config: config }: ContainerJson): ContainerIns
   return health === 'unhealthy' && isLive && (state.Health?.FailingStreak ?? retries) < retries ? 'starting' : health;
 }
 
-/** Docker's inspection in the port's words. An unknown status counts as dead: nothing is to be expected of it. */
+/** Converts Docker's inspection of a container to the port's type. An unknown status counts as dead. */
 export function toInspection(json: ContainerJson): ContainerInspection {
   const state = json.State ?? {};
   const networks = json.NetworkSettings?.Networks ?? {};
@@ -58,7 +58,7 @@ export function toInspection(json: ContainerJson): ContainerInspection {
   const { Dns: nameservers, DnsSearch: search, DnsOptions: options } = json.HostConfig ?? {};
   // The engine lists them while the container runs, bound or not.
   const exposedPorts = Object.keys(ports).flatMap((key) => (key.endsWith('/tcp') ? Number.parseInt(key, 10) : []));
-  // The engine then reports the source of that mount, which is the user's file.
+  // If the container mounts its own resolv.conf, ResolvConfPath is that mount's source, and not the engine's file.
   const mountsResolvConf = json.Mounts?.some(({ Destination }) => Destination === '/etc/resolv.conf') === true;
   const volumeTargets = (json.Mounts ?? []).flatMap(({ Type, Destination }) =>
     Type === 'volume' && !Destination?.startsWith(HELD_VOLUMES_PATH) ? (Destination ?? []) : [],
@@ -93,7 +93,7 @@ export function toInspection(json: ContainerJson): ContainerInspection {
   };
 }
 
-/** Where the engine binds a port to every IPv6 address, it does so beside every IPv4 one. */
+/** The ports bound on the host. Bindings to "::" are skipped, since the engine lists each for 0.0.0.0 too. */
 function toHostPorts(ports: Readonly<Record<string, readonly PortBindingJson[] | null>>): PortConfig[] {
   return Object.entries(ports).flatMap(([key, bindings]) => {
     const [target, name] = key.split('/');

@@ -75,8 +75,9 @@ export function macAddressOf(ipv4: string, prefix = '02:42'): string {
 }
 
 /**
- * Where the engine chooses the address, Engine 28 also draws a MAC address, and one in 16,384 begins with 02:43, which
- * callers reserve for containers without egress. So it is derived from the container's address on another network.
+ * Gives a fixed MAC address to an endpoint whose IP address the engine chooses. Engine 28 would pick a random one, and
+ * one in 16,384 begins with 02:43, which marks containers without egress. The fixed one is derived from the container's
+ * address on another network.
  */
 function withFixedMac(network: ContainerNetwork, all: readonly ContainerNetwork[]): ContainerNetwork {
   const other = all.find(({ address }) => address !== '');

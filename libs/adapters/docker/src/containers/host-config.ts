@@ -100,7 +100,7 @@ function toDevices(devices: DeviceConfig | undefined): Record<string, unknown> {
   });
 }
 
-/** Capabilities are alternatives of sets in Docker; ours is one set. */
+/** Docker takes a list of alternative sets of capabilities. A spec has exactly one set. */
 function toDeviceRequest(request: DeviceRequest): Record<string, unknown> {
   return withoutAbsent({
     Driver: textOrAbsent(request.driver),

@@ -11,8 +11,8 @@ export interface VolumeJson {
 const ADDED_LABEL = /^com\.(docker\.stack|skep)\./;
 
 /**
- * What of a mount's settings an existing volume lacks: the engine applies them only when it creates the volume.
- * Undefined when nothing. Values are left out, since mount options often hold passwords.
+ * Warns if an existing volume differs from a mount's settings, which the engine applies only to a new volume. Values
+ * are left out of the text, since mount options often hold passwords.
  */
 export function volumeWarning(name: string, wanted: VolumeOptions, found: VolumeJson): string | undefined {
   const options = found.Options ?? {};

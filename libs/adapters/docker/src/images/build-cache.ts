@@ -1,7 +1,7 @@
 import { EngineApi, parseReply } from '../api/engine-api.ts';
 import { toEngineError } from '../api/engine-failure.ts';
 
-/** Gigabytes of small files on a slow disk. */
+/** Long enough to delete gigabytes of small files on a slow disk. */
 const DEADLINE_MS = 10 * 60_000;
 
 /** Removes the build cache that no build has used for so long. Resolves with the bytes freed. Throws EngineError. */

@@ -7,8 +7,8 @@ import { parseImageReference } from './image-reference.ts';
 import { PULL_DEADLINE_MS, type PullActivity, PullWatch } from './pull-watch.ts';
 
 /**
- * An engine that says nothing new for so long waits for a registry that is gone, or has hung itself. It asks the
- * registry before it says anything at all.
+ * A pull without progress for this long has lost its registry, or the engine hangs. The limit also covers the engine's
+ * first request to the registry, before which it sends nothing.
  */
 const STALL_MS = 60_000;
 /** Progress lines are short; what is longer is not progress. */
@@ -129,7 +129,7 @@ function parseLine(line: string): ProgressLine {
       id: typeof id === 'string' ? id : '',
       error: typeof message === 'string' ? message : undefined,
       step: typeof status === 'string' ? status : '',
-      // Engines with containerd's image store tell seconds of unpacking, with their unit.
+      // With containerd's image store, unpacking is reported in seconds and has `units`. That is no byte count.
       currentBytes: typeof current === 'number' && units === undefined && current > 0 ? current : 0,
     };
   } catch {

@@ -9,7 +9,7 @@ import { usesContainerdStore } from '../api/engine-traits.ts';
 import { ImageDisk } from './image-directory.ts';
 
 const CALL_DEADLINE_MS = 30_000;
-/** Many layers of a large image on a slow disk. */
+/** Long enough to delete the layers of a large image on a slow disk. */
 const REMOVE_DEADLINE_MS = 120_000;
 
 /** An engine's images, and the disk they are on. */
@@ -66,7 +66,7 @@ export class EngineImages {
     }));
   }
 
-  /** Not by force: the engine keeps what a container of anybody uses, and says `conflict`. */
+  /** Removes an image without force, so it rejects with `conflict` if any container uses the image. */
   async remove(reference: string, signal: AbortSignal): Promise<void> {
     await this.protectTags(reference, signal);
     const reply = await this.api.call({
@@ -88,7 +88,7 @@ export class EngineImages {
     throw new EngineError('conflict', `cannot remove image ${reference}: that would remove ${tag} too`, 'terminal');
   }
 
-  /** Of the file system that holds the images; on this machine, as the engine's socket is. */
+  /** The usage of the file system that holds the images. It is read locally, since the engine is on this machine. */
   async diskUsage(signal: AbortSignal): Promise<DiskUsage> {
     const { blocks, bavail, bfree, bsize } = await this.disk.stat(() => this.api.recentInfo(signal));
     // As df counts: blocks that only root may use are neither used nor available.

@@ -1,6 +1,6 @@
-/** A large image over a slow line, as long as it moves. */
+/** The limit for a whole pull that keeps making progress: enough for a large image over a slow connection. */
 export const PULL_DEADLINE_MS = 60 * 60_000;
-/** A layer may also wait for pulls that other clients of the engine started, whose progress cannot be seen here. */
+/** How many stall periods a queued layer may wait. It may be behind other clients' pulls, which cannot be seen here. */
 const WAITING_STALLS_MAX = 5;
 
 /** Counts the progress of all pulls from one engine, which share its download slots: three, by default. */
@@ -44,7 +44,10 @@ export class PullWatch {
     clearTimeout(this.timer);
   }
 
-  /** The classic image store says "Waiting" of a queued layer. The containerd store says nothing more of it. */
+  /**
+   * Aborts a silent pull unless it is only queued for a download slot. The classic image store reports a queued layer
+   * as "Waiting". The containerd store does not, so the progress of other pulls counts as evidence too.
+   */
   private judgeSilence(): void {
     const steps = new Set(this.steps.values());
     const hasSlot = steps.has('Downloading');

@@ -12,7 +12,7 @@ interface Newest {
   readonly message: StampedMessage;
   /** Messages with its stamp. The pieces of a long line share one. */
   readonly count: number;
-  /** Of those, the ones that a repetition under way has yet to bring. */
+  /** How many of those messages the engine has yet to send again in the current repetition. */
   toSkip: number;
 }
 

@@ -6,10 +6,13 @@ import type { ContainerJson, NetworkJson } from '../api/engine-json.ts';
 import { networkDifferences, toNetworkBody, withGatewayModes } from './network-body.ts';
 
 const NETWORK_DEADLINE_MS = 60_000;
-/** Create, find a rival's network of the same name, replace it, create: more rounds mean two agents at war. */
+/**
+ * Enough to lose a race to create the network, remove the other one and create it again. More rounds would mean that
+ * another process keeps changing it.
+ */
 const ENSURE_ROUNDS_MAX = 3;
 
-/** The engine's networks, seen as a set to be brought in line. */
+/** Creates, replaces and removes the engine's networks, and connects containers to them. */
 export class EngineNetworks {
   private readonly api: EngineApi;
 
@@ -28,7 +31,8 @@ export class EngineNetworks {
       }
       const differences = networkDifferences(complete, found);
       if (differences.length === 0) return;
-      // Stopped containers cannot start once their network is replaced, so gateway modes count only where they must.
+      // Replacing a network keeps its stopped containers from starting. So if only the gateway modes differ, it is
+      // replaced only on the nftables backend, which needs them.
       if (networkDifferences(wanted, found).length === 0 && !(await this.usesNftables(signal))) return;
       if (!Object.keys(wanted.labels).some((label) => found.Labels?.[label] !== undefined)) {
         const message =
@@ -64,7 +68,7 @@ export class EngineNetworks {
   /** Ids of the running containers on it. */
   async containers(name: string, signal: AbortSignal): Promise<readonly string[]> {
     const found = await this.find(name, signal);
-    // The engine lists what it can't tell either, as "ep-…": endpoints without a container.
+    // The engine also lists endpoints without a container, as "ep-…".
     return Object.keys(found?.Containers ?? {}).filter((id) => !id.startsWith('ep-'));
   }
 

@@ -37,9 +37,8 @@ export function toNetworkBody(network: EngineNetwork): Record<string, unknown> {
 }
 
 /**
- * In what the engine's network differs from the desired one, each as a phrase; empty when it agrees. Labels and options
- * that others added are left alone, and so is the size of packets: it changes while containers are on the network, and
- * the agent gives it to their devices.
+ * One phrase for each difference between the engine's network and the desired one. Labels and options that others added
+ * are ignored. So is the MTU, which the network agent changes on the devices of running containers.
  */
 export function networkDifferences(wanted: EngineNetwork, found: NetworkJson): string[] {
   const ipam = found.IPAM?.Config?.find((one) => one.Subnet?.includes(':') === false);

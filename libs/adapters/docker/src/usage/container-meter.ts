@@ -2,7 +2,9 @@ import type { ContainerUsage } from '@skep/ports';
 import type { ContainerJson } from '../api/engine-json.ts';
 import { findUsageFiles, readUsageFiles, type UsageFiles } from './usage-files.ts';
 
-/** Containers that others remove are never forgotten one by one. Starting over costs one inspection each. */
+/**
+ * The cache is cleared at this size, since containers that others remove stay in it. Each entry costs an inspection.
+ */
 const CONTAINERS_MAX = 10_000;
 
 export interface ContainerMeterDependencies {

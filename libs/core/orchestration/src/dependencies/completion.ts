@@ -79,7 +79,10 @@ function isComplete(context: ServiceContext, [newest]: readonly Task[]): boolean
   return newest?.status.state === 'complete' && !context.isOutdated(newest);
 }
 
-/** Each slot's tasks, newest first. A node that gets no task of a global service counts only for what it has. */
+/**
+ * Each slot's tasks, newest first. In a global service, a node that is not to get a task counts only if it has one that
+ * is live, complete or of unknown outcome.
+ */
 function slotHistories(context: ServiceContext): readonly (readonly Task[])[] {
   const { view, service } = context;
   if (service.spec.mode.kind !== 'global') {

@@ -13,7 +13,7 @@ export function withDueRestart(view: StoreView, service: Service, spec: ServiceS
     const other = restart && view.byName('service', name);
     if (other === undefined || isSkipped(other)) return false;
     const change = lastChangeOf(other);
-    // A time in the future would stay ahead of every restart.
+    // A change that is dated in the future would stay newer than every restart, and so cause them endlessly.
     return change.isKnown && change.atMs <= now && change.atMs > lastChangeOf(service).atMs;
   });
   return isDue && sameApartFromPlacement(service.spec.task, spec.task) && mayRestart(view, service, now)
@@ -21,7 +21,10 @@ export function withDueRestart(view: StoreView, service: Service, spec: ServiceS
     : spec;
 }
 
-/** When the service got its present containers. If the history has no earlier ones, that is its oldest time. */
+/**
+ * When the service's task spec last changed. If the history shows no change, `isKnown` is false and the time is that of
+ * its oldest version.
+ */
 function lastChangeOf(service: Service): { readonly atMs: number; readonly isKnown: boolean } {
   let atMs = historyOf(service).sinceAtMs;
   for (const { spec, sinceAtMs } of formerVersions(service)) {

@@ -55,7 +55,10 @@ function unmetReason(view: StoreView, { service: name, condition }: ResolvedDepe
   return holds(view, other, condition) ? undefined : wanted;
 }
 
-/** A migration that is rolled back by itself completes its old version, which is not the one that an update awaits. */
+/**
+ * Holds an update whose migration was rolled back after the update began. The migration then completes with its old
+ * version, which must not satisfy the dependency.
+ */
 function undoneReason(
   view: StoreView,
   { updateStatus: update }: Service,

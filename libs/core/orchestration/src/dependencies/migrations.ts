@@ -8,7 +8,9 @@ export function isAwaitedToComplete(view: StoreView, service: Service): boolean 
   return isOneShot(service) && isMigration(service, view.list('service'));
 }
 
-/** A migration's task that is at work. One whose image has a health check may never get past `starting`. */
+/**
+ * A migration's running task. `starting` counts, since a task whose image has a health check may stay in that state.
+ */
 export function runningMigrationOf(view: StoreView, service: Service): Task | undefined {
   if (!isAwaitedToComplete(view, service)) return undefined;
   return view

@@ -50,7 +50,7 @@ function sharesNetwork({ spec: a }: Service, { spec: b }: Service): boolean {
 function arePeers(a: Service, b: Service): boolean {
   const word = /[\w-]+/g;
   if (mentions(a, b, word) && mentions(b, a, word)) return true;
-  // Members that are configured by files are recognised by being alike.
+  // Configuration files cannot be searched for names. Services that have some are peers if image and check match.
   const [one, other] = [a.spec.task.container, b.spec.task.container];
   const hasFiles =
     (one.files?.configs.length ?? 0) > 0 || one.mounts.some(({ type, project }) => type === 'bind' || project?.filesId);

@@ -50,7 +50,7 @@ class Allowance {
     const worths = filled.map(({ slot }) =>
       Math.max(-1, ...slot.tasks.filter((task) => context.isLive(task)).map((task) => context.worthOf(task))),
     );
-    // A port that no replica has open does not hold up moves.
+    // Slots are compared with the best one, so that a port that is closed on every replica does not block moves.
     const best = worths.reduce((most, worth) => Math.max(most, worth), 0);
     const missing = worths.filter((worth) => worth < best);
     this.left = limit - missing.length;

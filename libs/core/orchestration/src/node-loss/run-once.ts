@@ -1,4 +1,5 @@
-// Where a spec fits both a server and a migration, what the service's tasks have done decides.
+// Tells work that must not run twice, such as a migration, from a server. If the spec fits both, the behaviour of the
+// service's tasks decides.
 import type { Service, Task } from '@skep/contracts';
 import { isServer, isSingleRun, isTerminal, mayBeServer, resolveReplicas } from '@skep/objects';
 import type { StoreView } from '@skep/store';
@@ -9,14 +10,14 @@ export const OUTCOME_WAIT_MS = 5 * 60_000;
 /** A task that has run this long is taken for a server's. */
 const SERVER_AFTER_MS = 10 * 60_000;
 
-/** For a service that is not restarted after a success. */
+/** Whether a task must not be replaced while it may still run. For services that are not restarted after a success. */
 export function mustRunOnce(view: StoreView, service: Service, now: number): boolean {
   const services = view.list('service');
   const tasks = view.tasksOfService(service.id);
   const hasCompleted = (): boolean => tasks.some(({ status }) => status.state === 'complete');
   const hasLasted = (): boolean => tasks.some((task) => knownRunTimeMs(view, task, now) >= SERVER_AFTER_MS);
   const listens = tasks.map(({ status }) => status.observations?.listens);
-  // Its dependents cannot connect to it, so they wait for its work.
+  // A service that listens on no port cannot be a server, so its dependents must be waiting for its work.
   const servesNobody = listens.includes(false) && !listens.includes(true);
   const isDependency = mayBeServer(service, services);
   if (isSingleRun(service, services)) return !isDependency || servesNobody || hasCompleted() || !hasLasted();
@@ -32,7 +33,7 @@ function isOverdue(view: StoreView, { nodeId, status }: Task, now: number): bool
   return node === undefined || (node.status.state === 'down' && node.status.sinceAtMs + OUTCOME_WAIT_MS <= now);
 }
 
-/** The time since its node fell silent does not count. */
+/** How long the task is known to have run. The time since its node went down does not count. */
 function knownRunTimeMs(view: StoreView, task: Task, now: number): number {
   const { state, runningSinceMs, timestampMs, appliedAtMs = timestampMs } = task.status;
   if (runningSinceMs === undefined || hasUnknownOutcome(task)) return 0;

@@ -81,7 +81,7 @@ export function settleReturn(context: ServiceContext, slot: Slot): SlotReturn | 
   }
   const kept = returned.filter((task) => !standIns.includes(task) && context.mayBeStranded(task));
   for (const task of kept) draft.takeBack(task);
-  // They leave no history, since the restart policy goes by the slot's newest task.
+  // Stand-ins are removed from the history, because the restart policy judges a slot by its newest task.
   for (const task of standIns) if (!updated.includes(task)) draft.forget(task, 'the task it replaces is back');
   return { kept: [...kept, ...updated], draft };
 }
@@ -91,7 +91,10 @@ function isUpdateUnderWay(context: ServiceContext, standIn: Task): boolean {
   return !isJob(context.service.spec.mode) && !context.isOutdated(standIn) && !isUnassigned(standIn);
 }
 
-/** Work that was completed is not repeated. After a failure of the task's own, the restart policy decides. */
+/**
+ * The stand-ins to remove when the stranded task turns out to have ended. If it completed, all unfinished ones go. If
+ * it failed by itself, the unscheduled ones go, so that the restart policy decides.
+ */
 function needlessAfterEnd(context: ServiceContext, ended: Task, standIns: readonly Task[]): readonly Task[] {
   if (isDone(context, ended)) return standIns.filter((task) => !isDone(context, task));
   return endedByItself(ended) && ended.status.causedByNode !== true ? standIns.filter(isUnassigned) : [];

@@ -26,7 +26,7 @@ import { isOnDownNode, isUnassigned, ServiceContext, wasReplaced } from '../task
 import { makeTask } from '../slots/new-task.ts';
 import { OUTCOME_WAIT_MS } from './run-once.ts';
 
-/** For a returned node to get its assignments, and for its engine to kill a container. */
+/** Time beyond the grace period for a returned node to get its assignments, and for its engine to kill a container. */
 const STOP_MARGIN_MS = 5_000;
 
 /** The service's tasks that are waited for, although their node is down or removed. */
@@ -66,15 +66,15 @@ export function computeUnknownOutcomes(context: ServiceContext): ServicePlan | u
     if (wasNeverReleased(task)) draft.orphan(task, NODE_DOWN, now, {});
     else giveUp(context, task, draft);
     plan.add(draft);
-    // The next task may have the same queue behind it, and a plan writes each object once.
+    // This draft changes other objects too. The next could change the same ones, and a plan writes each only once.
     if (draft.actionCount > 1) break;
   }
   return plan.build();
 }
 
 /**
- * Fails a removed service's task on a down node if it may be work that runs once, with the tasks of a new namesake that
- * have waited for it. Returns false if there is no need to remember it.
+ * Marks a removed service's task on a down node as failed with an unknown outcome, if it may be work that runs once.
+ * Tasks that wait for it, in a new service of the same name, fail too. Returns false if none of this applies.
  */
 export function failRemovedTask(view: StoreView, task: Task, draft: ChangeDraft, now: number): boolean {
   const { condition } = resolveRestartPolicy(task.spec);
@@ -100,7 +100,10 @@ export function isUnresolved(view: StoreView, task: Task): boolean {
   return view.tasksOfService(task.serviceId).every((other) => hasUnknownOutcome(other) || runOf(other) <= runOf(task));
 }
 
-/** The task after its node has reported its completion. Undefined if that is no news. A state never goes back. */
+/**
+ * Records that a task with an unknown outcome has completed after all. It stays failed, since a state never goes back.
+ * Undefined if there is nothing to record.
+ */
 export function withLateCompletion(task: Task): Task | undefined {
   if (!hasUnknownOutcome(task) || task.completedLate === true) return undefined;
   const error =
@@ -108,14 +111,17 @@ export function withLateCompletion(task: Task): Task | undefined {
   return { ...task, completedLate: true, status: { ...task.status, error } };
 }
 
-/** When the returned node of a task with an unknown outcome has stopped it. It cannot report that for a failed task. */
+/**
+ * The time by which a returned node must have stopped a task with an unknown outcome; 0 if it has not returned. This is
+ * an estimate, because a task that is already failed gets no further status.
+ */
 export function stoppedAtMs(view: StoreView, task: Task): number {
   const status = hasUnknownOutcome(task) ? view.get('node', task.nodeId)?.status : undefined;
   if (status === undefined || status.state === 'down' || status.sinceAtMs <= task.status.timestampMs) return 0;
   return status.sinceAtMs + resolveStopGracePeriodMs(task.spec) + STOP_MARGIN_MS;
 }
 
-/** Whether a returned node may still be stopping a copy of this work, which can be a removed namesake's. */
+/** Whether a returned node may still be stopping a task of this service, or of a removed one with the same name. */
 export function awaitsReturnedCopy(context: ServiceContext): boolean {
   const { view, service, now } = context;
   if (resolveRestartPolicy(service.spec.task).condition === 'any') return false;
@@ -153,7 +159,10 @@ function fateOf(node: Node | undefined): string {
   return node.status.state === 'down' ? `was down for ${durationText(OUTCOME_WAIT_MS)}` : 'lost its engine';
 }
 
-/** The last reported state proves nothing, since the node may have started the task since. Promotion clears a hold. */
+/**
+ * Whether the managers never allowed the task to start. Its reported state cannot tell, because a silent node may have
+ * started it since. A hold can, because it is cleared when a task is allowed to start.
+ */
 function wasNeverReleased(task: Task): boolean {
   return task.desiredState === 'ready' || task.holdReason !== undefined;
 }

@@ -52,13 +52,16 @@ export function makeTask(context: ServiceContext, options: NewTaskOptions): Task
   };
 }
 
-/** What marks a task that is created or promoted while its slot has a stranded one. */
+/** The `standsInFor` field for a task that is created or promoted while its slot has a stranded one. */
 export function standInOf(context: ServiceContext, slot: Pick<Slot, 'tasks'>): Pick<Task, 'standsInFor'> {
   const stranded = slot.tasks.find((task) => context.mayBeStranded(task));
   return stranded === undefined ? {} : { standsInFor: stranded.id };
 }
 
-/** With `start-first`, two containers would have the same volume. */
+/**
+ * Whether a stack's new task takes over its predecessor's anonymous volumes. Never with `start-first`, where both
+ * containers would use them at once.
+ */
 function keepsAnonymousVolumes(
   { view, service: { spec, updateStatus } }: ServiceContext,
   { slot }: NewTaskOptions,

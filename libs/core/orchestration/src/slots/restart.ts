@@ -42,7 +42,7 @@ export function computeRestart(context: ServiceContext, history: readonly Task[]
   if (!endedByItself(newest) || endedWhileNodeWasDown(context, newest)) {
     // The task was told to stop or was lost with its node. That is not a failure, so it is not delayed or counted.
     const reason = context.evictionReason(newest) ?? 'the previous task was stopped';
-    // Other data may fix the failures, and a backoff would delay the verdict on it.
+    // A restore resets the backoff: the restored data may fix the failures, and the restore waits for this task.
     const isRestored = pinsOf(context.view, newest).some(
       ({ operation }) => operation?.stopsUsers === true && operation.kind === 'restore',
     );

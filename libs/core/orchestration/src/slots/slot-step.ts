@@ -107,7 +107,7 @@ function refill(
   const none = { slot, current: undefined, outdated: [], resting: false, draft };
   const [newest] = known;
   const specVersion = spec?.version ?? service.specVersion;
-  // It may have completed before the order to stop reaches it, and then needs no replacement.
+  // The stopping task may complete before the order to stop reaches it, and then needs no replacement.
   if (context.runsOnce && newest?.specVersion === specVersion && context.isStopping(newest)) {
     retireGone(context, slot, draft);
     return none;

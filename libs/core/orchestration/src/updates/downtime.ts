@@ -35,14 +35,14 @@ export function downtimeWarning(view: StoreView, after: Service): string | undef
   return `This ${kind} stops ${tasks} first, so ${hosts.join(', ')} will be down until a new one is ready. ${remedy}`;
 }
 
-/** The proxy answers a redirect without a task. */
+/** The hosts whose routes need a running task. Redirects do not, because the proxy answers them itself. */
 function hostsOf({ spec }: Service): readonly string[] {
   return [...new Set(routesOf(spec).flatMap(({ host, redirectTo }) => (redirectTo === undefined ? host : [])))];
 }
 
 /** Why the updater would stop the old tasks first, whatever the order. */
 function overlapObstacle(view: StoreView, service: Service, running: readonly Task[]): string | undefined {
-  // The question involves neither the time nor a new task.
+  // OverlapRoom reads no time and creates no task, so the context gets placeholders for both.
   const room = new OverlapRoom(new ServiceContext(view, service, 0, () => ''));
   const canOverlap = (task: Task): boolean =>
     room.canOverlap({ slot: { nodeId: task.slot === 0 ? task.nodeId : '' }, outdated: [task] });

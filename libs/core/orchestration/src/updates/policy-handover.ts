@@ -20,8 +20,9 @@ interface Handover {
 }
 
 /**
- * Completes the rollback of one service that shares volumes with others of its stack. If it gives up a volume, one of
- * them gets the backup policy. If it returns to one, it brings no outdated policy along.
+ * Adjusts backup policies when a rollback changes which volumes a service mounts. The policy of a volume that it stops
+ * mounting passes to another service of the stack that mounts it. A volume that it mounts again keeps its current
+ * policy, not the one in the old spec.
  */
 export function computePolicyHandover(view: StoreView, before: Service, after: Service): Handover {
   const stack = before.spec.annotations.labels[STACK_LABEL];

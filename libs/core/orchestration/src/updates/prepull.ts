@@ -34,7 +34,7 @@ export function stepPrepull(context: ServiceContext, rollout: Rollout, plan: Pla
   const waiting = [...reporters].find(([, task]) => task?.status.prepull?.done !== true);
   const tasks = [...reporters.values()].filter((task) => task !== undefined);
   const isPulled = tasks.some(({ status }) => status.prepull?.done === true && status.prepull.error === '');
-  // Tolerating failed tasks is no reason to stop every task for an image that no node could get.
+  // Even an update that tolerates failures stops here if no node could pull the image, or it would stop every task.
   const goesOn = (failureAction === 'continue' || maxFailureRatio >= 1) && (isPulled || !alwaysChecksImage(context));
   const fail = (cause: string): ChangeDraft =>
     goesOn ? endPrepull(service, now) : failUpdate(context, failureAction === 'rollback', cause);

@@ -18,7 +18,9 @@ import type { PlanBuilder } from '../plan.ts';
 import { endedByItself, isRunning, isUnassigned, type ServiceContext, stateSinceMs } from '../task-condition.ts';
 import { pinsOf } from '../volumes/pinned-volumes.ts';
 
-/** The deadline moves on while a volume is busy, and is checked at most this often. */
+/**
+ * While a volume is moved, backed up or restored, the progress deadline is extended, and checked at most this often.
+ */
 const HELD_CHECK_MS = 1_000;
 
 /**
@@ -139,7 +141,7 @@ export class Rollout {
   hasMonitorPeriodEnded(): boolean {
     // No slot may be due at the moment, but the next task would get the old spec, so the update has not ended.
     if (this.context.awaitsDependency && this.context.specBefore !== undefined) return false;
-    // A drain or a backup has just emptied the slot, and says nothing about its next task.
+    // A slot that a drain or a backup has just emptied is about to get a task, which must be monitored too.
     const isRefilled = (one: SlotCondition): boolean =>
       one.current === undefined && one.outdated.length === 0 && !one.resting && !this.hasFailed(one);
     if (this.filled.some((one) => isRefilled(one) || one.isSettling === true)) return false;

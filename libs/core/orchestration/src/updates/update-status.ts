@@ -90,7 +90,7 @@ export function completeRollback(context: ServiceContext, failureReason: string 
   });
 }
 
-/** An older manager would drop the reasons. */
+/** Adds the reasons to a status, but only from the feature level at which every manager stores them. */
 function explained({ view }: ServiceContext, status: UpdateStatus, reasons: UpdateReasons): UpdateStatus {
   return withReasons(status, featureLevelOf(view.cluster()) < LEVEL_OF_VERDICTS ? {} : reasons);
 }

@@ -22,7 +22,7 @@ import {
 import { type AnswerSource, judgeAnswers } from '../verdicts/judge-answers.ts';
 import { pinsOf } from '../volumes/pinned-volumes.ts';
 
-/** Answers arrive without a change in the store. */
+/** How often the new tasks' HTTP error counts are checked. They are not in the store, so no event announces them. */
 const ANSWERS_CHECK_MS = 1_000;
 const ANSWERS_HOLD = holdReason('answers', 'new tasks answer with 5xx; checking whether that lasts');
 
@@ -101,7 +101,10 @@ export function* stepUpdate(
     : moveUpdate(context, 'completed', 'update completed');
 }
 
-/** A rollback starts a task, which must neither run beside a lost one nor repeat a forced run that has just failed. */
+/**
+ * Whether a failed update is rolled back. For work that runs once, a rollback starts another run, so there is none if a
+ * task may still be running, or if it would repeat the forced run that has just failed.
+ */
 function rollsBack({ service, runsOnce }: ServiceContext, { config, filled }: Rollout): boolean {
   if (config.failureAction !== 'rollback') return false;
   if (!runsOnce) return true;

@@ -163,7 +163,10 @@ function ruleOnRun(
   };
 }
 
-/** What is left to wait for once every slot is settled, and until when that is no lack of progress. */
+/**
+ * The planned wait after tasks have settled, such as an update's delay or its monitor period. Until `endsAtMs`, the
+ * service does not count as stalled. `wait` describes what remains once every slot has its task.
+ */
 function monitorOf(
   { sinceMs, nowMs }: Trial,
   { rules, settledAtMs, counts }: Census,

@@ -24,11 +24,11 @@ export interface AddressGuardDependencies {
   readonly state: Pick<StateDirectory, 'followAddress'>;
   /** The worker's --advertise-address; empty without it. */
   readonly fixedAddress: string;
-  /** Those of interfaces that are up. */
+  /** The addresses of the interfaces that are up. */
   readonly localAddresses: () => readonly InterfaceAddress[];
   /** Whether any interface has the address, even one without a carrier. Slower than `localAddresses`. */
   readonly isConfigured: (address: string, signal: AbortSignal) => Promise<boolean>;
-  /** These two reject without a route, and for an unknown name. */
+  /** `sourceTowards` rejects if there is no route, and `lookUp` if the name is unknown. */
   readonly sourceTowards: (address: string) => Promise<string>;
   readonly lookUp: (name: string, signal: AbortSignal) => Promise<string>;
   readonly clock: Clock;
@@ -37,7 +37,7 @@ export interface AddressGuardDependencies {
 
 /** Finds the node's address, and notices when it changes. */
 export class AddressGuard {
-  /** As last stored. */
+  /** The node's settings, as last read from the state directory. */
   settings: NodeSettings;
   private readonly parts: AddressGuardDependencies;
 
@@ -46,7 +46,7 @@ export class AddressGuard {
     this.settings = settings;
   }
 
-  /** Never rejects. While the address cannot be found, as without a route, `known` stays. */
+  /** Finds the current address. Never rejects: if the search fails, for example without a route, returns `known`. */
   async locate(signal: AbortSignal, known?: NodeAddress): Promise<NodeAddress> {
     const { state, localAddresses, fixedAddress, logger } = this.parts;
     try {
@@ -63,7 +63,10 @@ export class AddressGuard {
     }
   }
 
-  /** Resolves with the next address, or when the signal aborts. A gap of one period, as in a renewal, is ignored. */
+  /**
+   * Resolves with the new address once it changes, or with `current` when the signal aborts. A problem must show in two
+   * checks in a row, so that a brief gap, as in a DHCP renewal, is ignored.
+   */
   async untilChanged(current: NodeAddress, signal: AbortSignal): Promise<NodeAddress> {
     let previous = current;
     for (;;) {
@@ -102,8 +105,8 @@ export class AddressGuard {
 }
 
 /**
- * Where to dial a manager. The node's own is dialled directly if the node has lost its address, or is behind a NAT,
- * many of which do not lead a machine back to itself.
+ * The address at which to dial a manager. The node's own manager is dialled locally if the node has lost its address or
+ * is behind a NAT, since many NATs do not let a machine reach its own public address.
  */
 export function toDialAddress(managerAddress: string, settings: NodeSettings, node: NodeAddress): string {
   const local = node.problem === undefined ? node.local : LOOPBACK;
@@ -114,8 +117,8 @@ export function toDialAddress(managerAddress: string, settings: NodeSettings, no
 }
 
 /**
- * The managers as a leader listed them, and this node's own. A leader that has just moved may still list its old
- * address, and its worker would not find it again.
+ * Adds this node's own manager to the leader's list of managers. A leader whose address has just changed may still list
+ * the old one, and its own worker could then not reconnect.
  */
 export function withOwnManager(listed: readonly string[], { role, advertiseAddress }: NodeSettings): readonly string[] {
   return role !== 'manager' || listed.includes(advertiseAddress) ? listed : [...listed, advertiseAddress];

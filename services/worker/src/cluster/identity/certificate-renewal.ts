@@ -17,7 +17,10 @@ const LATEST_SHARE = 0.8;
 /** The pause after every round; it doubles from the first to the last while renewals fail or do not help. */
 const RETRY_FIRST_MS = 5_000;
 const RETRY_LAST_MS = 60 * 60_000;
-/** The longest pause of a node that is locked out, or holds up a rotation. A refusal lengthens it. */
+/**
+ * The longest pause while the node is locked out, or a root rotation waits for it. If the managers have refused a
+ * renewal, the second value applies.
+ */
 const RETRY_URGENT_MS = 30_000;
 const RETRY_REFUSED_MS = 10 * 60_000;
 /** Wall time may jump, so it is looked at this often while waiting. */
@@ -41,13 +44,13 @@ export interface CertificateRenewalDependencies {
 }
 
 /**
- * Renews the node's certificate in good time, after it has expired, and when the root is rotated. The manager process
- * of the same machine may have done so before: what it left in the state directory is taken up instead.
+ * Renews the node's certificate before it expires, after it has expired, and when the root is rotated. If the manager
+ * process on this machine has renewed it first, that certificate is loaded from the state directory instead.
  */
 export class CertificateRenewal implements Runnable {
   readonly name = 'certificate-renewal';
   private readonly parts: CertificateRenewalDependencies;
-  /** Two renewals at a time would mix up the files. */
+  /** Allows one renewal at a time, because two would overwrite each other's files. */
   private readonly turn = new Permits(1);
   private readonly wake: WakeSignal;
   private requiredRootDigest: string | undefined;
@@ -66,7 +69,10 @@ export class CertificateRenewal implements Runnable {
     return this.lastRefusal;
   }
 
-  /** As in NodeDescription. A crash between two files can leave the new root beside the old certificate. */
+  /**
+   * The digest of the node's root certificate, for its description. Empty if that root did not issue the node's
+   * certificate, which happens after a crash between writing the two files.
+   */
   get rootDigest(): string {
     const { certificatePem, rootCertificatePem } = this.parts.credentials.identity;
     return isIssuedBy(certificatePem, rootCertificatePem) ? rootDigest(rootCertificatePem) : '';
@@ -116,7 +122,10 @@ export class CertificateRenewal implements Runnable {
     }
   }
 
-  /** Grows with the failures, but leaves a certificate that is still valid time for several more attempts. */
+  /**
+   * The pause before the next attempt. It grows with the failures, but leaves time for several more attempts before the
+   * certificate expires.
+   */
   private pauseMs(failures: number): number {
     const { credentials, clock } = this.parts;
     const leftMs = validityOf(credentials.identity.certificatePem).untilMs - clock.wallTimeMs();
@@ -127,8 +136,8 @@ export class CertificateRenewal implements Runnable {
   }
 
   /**
-   * Has the node show the certificate of this role, and its identity say so. Rejects when the managers do not give it
-   * one yet.
+   * Gets a certificate for `role`, and saves the role in the node's settings. Rejects if the managers do not issue one
+   * for that role yet.
    */
   async takeRole(role: NodeRole, signal: AbortSignal): Promise<void> {
     const { credentials, state } = this.parts;
@@ -155,7 +164,7 @@ export class CertificateRenewal implements Runnable {
     }
   }
 
-  /** True when the manager process of the machine has left a newer certificate, or other roots. */
+  /** Loads a newer certificate or other roots that this machine's manager has saved. Returns whether it found any. */
   private async takeUpNewer(): Promise<boolean> {
     const { credentials, state, logger } = this.parts;
     const identity = await state.loadIdentity().catch((error: unknown) => {

@@ -43,7 +43,7 @@ async function startAuthority(former?: KeyAndCertificate) {
       issueNodeCertificate: async ({ certificateRequest }, { caller }) => {
         callers.push(caller.kind === 'certificate' ? `renewal by ${caller.nodeId}` : caller.kind);
         const node = { nodeId: 'w1', role: 'worker', clusterId: 'c1' } as const;
-        // Later each time, as time would pass between them.
+        // Each certificate is dated a minute after the previous one, so that it counts as newer.
         const nowMs = Date.now() + callers.length * 60_000;
         const certificate = await signer.issue(root, certificateRequest, node, { nowMs, durationMs: DAY_MS });
         return { ...node, certificate, rootCertificate: rootCertificatePem, managerAddresses: [address] };

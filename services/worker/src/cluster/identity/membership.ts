@@ -24,30 +24,28 @@ export interface MembershipDependencies {
   readonly tokens: TokenReader;
   /** This machine's name, for people. */
   readonly hostname: string;
-  /** What the operator set when the process was started; empty when nothing. */
+  /** The worker's --advertise-address; empty without it. */
   readonly advertiseAddress: string;
-  /** The machine's IPv4 addresses, and those with its routes, now. */
+  /** Read the machine's current IPv4 addresses, and the networks of its addresses and routes. */
   readonly localAddresses: () => readonly InterfaceAddress[];
   readonly machineNetworks: () => readonly NodeRoute[];
   /** Called when the node has an identity: at the start or after a join. */
   readonly onMember: (member: NodeState) => void;
-  /** Called when the managers of the node's cluster are to be looked for at other addresses. */
+  /** Called with the managers' new addresses after a rejoin. */
   readonly onManagers: (addresses: readonly string[]) => void;
   /**
-   * Ends the part that the machine's manager process has in the cluster. Rejects with RpcError `failed-precondition`
-   * when that needs force.
+   * Makes this machine's manager process leave the cluster. Rejects with RpcError `failed-precondition` if that needs
+   * `force`.
    */
   readonly leaveAsManager: (force: boolean) => Promise<void>;
-  /** Ends what runs for the node, if it does, and removes what was made for it. Idempotent. */
+  /** Stops the node's components if they run, and removes what they created on the machine. Idempotent. */
   readonly clearMachine: (former: FormerNode) => Promise<void>;
 }
 
 /** The node that a machine was when it left. */
 export type LeftNode = FormerNode & { readonly role: NodeRole };
 
-/**
- * Whether this machine belongs to a cluster, and how it comes to. The identity is the machine's, not this process's.
- */
+/** Joins and leaves a cluster. The node's identity is on disk, shared with this machine's manager process. */
 export class Membership {
   private readonly parts: MembershipDependencies;
   private member: NodeState | undefined;
@@ -72,21 +70,21 @@ export class Membership {
   }
 
   /**
-   * Removes what is left of a node that this machine no longer is. Rejects with why it can't be done yet: nothing of
-   * another node may run here before.
+   * Finishes the cleanup after the machine has left a cluster. Rejects if that fails, and the machine must not run as a
+   * new node until it succeeds.
    */
   async clearFormer(): Promise<void> {
     await this.exclusively(() => this.clear());
   }
 
-  /** Takes up the identity that the state directory holds. False when there is none, or it is locked. */
+  /** Starts the node with the identity in the state directory. Returns false if there is none, or it is locked. */
   async resume(): Promise<boolean> {
     if (this.member !== undefined) return true;
     const { state } = this.parts;
     try {
       const present = await state.loadIdentity();
       this.lockedNode = undefined;
-      // Another call may have been faster.
+      // A concurrent call may have started the node while this one read the identity.
       if (present !== undefined && this.current === undefined) this.begin(present);
       return present !== undefined;
     } catch (error) {
@@ -102,17 +100,17 @@ export class Membership {
   }
 
   /**
-   * Makes the node a member, or takes up the identity that another process of this machine has got meanwhile: that
-   * needs no token. Rejects with JoinError, or RpcError when the node belongs to a cluster already.
+   * Joins a cluster. If this machine's manager process has already saved an identity, that is used, and no token is
+   * needed. Rejects with JoinError, or with RpcError if the node already belongs to a cluster.
    */
   async join(request: JoinRequest, deadlineMs: number, signal: AbortSignal): Promise<NodeState> {
-    // A join that is repeated waits for the one whose caller has gone.
+    // Joins run in turn, so that a client that retries waits for the outcome of its interrupted attempt.
     const joining = this.lastJoin.then(() => this.joinOnce(request, deadlineMs, signal));
     this.lastJoin = joining.catch(() => undefined);
     return await joining;
   }
 
-  /** The caller of a join with this token has the answer. Until then, the join can be repeated. */
+  /** Records that a join's caller has its answer. Until then, repeating the join with the same token succeeds. */
   noteAnswered(token: string): void {
     if (token === this.unansweredToken) this.unansweredToken = undefined;
   }
@@ -162,8 +160,8 @@ export class Membership {
   }
 
   /**
-   * Ends the machine's membership. With the identity it has left, whatever happens then; removing what was made for the
-   * node can fail, and is done by the next call, the next join, or the next start.
+   * Leaves the cluster. The machine has left as soon as its identity is removed. The cleanup after that can fail, and
+   * is then retried by the next leave, join or start.
    */
   async leave(force: boolean): Promise<LeftNode> {
     return await this.exclusively(async () => {
@@ -201,7 +199,7 @@ export class Membership {
     await state.forgetFormerNode();
   }
 
-  /** The first one goes on; two at a time would make this machine two nodes. */
+  /** Rejects if another join or leave is running, since two at a time could register this machine as two nodes. */
   private async exclusively<T>(work: () => Promise<T>): Promise<T> {
     if (this.isBusy) {
       throw new RpcError(
@@ -285,7 +283,7 @@ function alreadyMember(member: NodeState): RpcError {
   );
 }
 
-/** For a machine that has no identity yet. */
+/** Throws unless the request has a token and a manager's address, which a machine without an identity needs. */
 function mustBeComplete({ token, managerAddresses }: JoinRequest): void {
   if (token === '') {
     throw new RpcError('failed-precondition', 'Cannot join without a token: this machine has no node identity yet.');

@@ -8,9 +8,12 @@ import type { Membership } from '../identity/membership.ts';
 import { VERSION } from '../../version.ts';
 import type { MachineSetup } from './machine-setup.ts';
 
-/** Time for a join: a cluster that is electing a leader is waited for. */
+/** How long a join may take. It is long enough to wait for the election of a leader. */
 const JOIN_DEADLINE_MS = 30_000;
-/** Time to find a cluster that is still to be restored: whoever begins before that loses no task. */
+/**
+ * How long a rejoin looks for the cluster. It is long so that a rejoin can be started before the cluster is restored,
+ * and the node then keeps its tasks.
+ */
 const REJOIN_DEADLINE_MS = 5 * 60_000;
 
 const JOIN_FAILURES: Readonly<Record<JoinError['code'], RpcErrorCode>> = {
@@ -20,7 +23,7 @@ const JOIN_FAILURES: Readonly<Record<JoinError['code'], RpcErrorCode>> = {
   unreachable: 'unavailable',
 };
 
-/** The worker's local face: only who may open its unix socket gets here. */
+/** The handlers on the worker's Unix socket. They check no access, because the socket's permissions do that. */
 export function createLocalNodeHandlers(membership: Membership, setup: MachineSetup): RpcHandlers<LocalNodeMethods> {
   return {
     init: async () => {
@@ -80,7 +83,7 @@ export function createLocalNodeHandlers(membership: Membership, setup: MachineSe
   };
 }
 
-/** A mistyped address looks the same as one behind a NAT. */
+/** Warns if no interface has the advertised address. That is taken for a NAT, but may be a typing mistake. */
 function addressWarnings({ isAddressTranslated, advertiseAddress }: NodeSettings): readonly string[] {
   if (isAddressTranslated !== true) return [];
   return [
@@ -93,7 +96,7 @@ async function refuseAsWorker(): Promise<never> {
   throw new RpcError('failed-precondition', 'A worker has no unlock key. Send the request to the manager process.');
 }
 
-/** What a cluster answers, with a status of ours when it is no. */
+/** Converts the failure of a join or rejoin to an RpcError with a matching status code. */
 async function withStatus(joining: Promise<NodeState>): Promise<NodeState> {
   try {
     return await joining;

@@ -4,11 +4,11 @@ import { problemFileBeside } from '@skep/base';
 import type { LocalNodeMethods, NodeDescription } from '@skep/contracts';
 import type { Clock, RpcClient } from '@skep/ports';
 
-/** One that listens answers this at once. */
+/** Short, because a running manager answers a status request at once. */
 const STATUS_DEADLINE_MS = 2_000;
-/** To be added to the raft configuration; asked again when it takes longer. */
+/** How long the manager may take to join the Raft group. After that, the role controller asks it again. */
 const TAKE_UP_DEADLINE_MS = 30_000;
-/** Leadership is handed over, and calls under way may finish. */
+/** Long enough for the manager to hand over leadership and finish its open calls. */
 const LEAVE_DEADLINE_MS = 30_000;
 /** How long a started process may take to listen. An emulated machine needs 25 s, and "init" waits 60 s in all. */
 export const LISTEN_TIMEOUT_MS = 45_000;
@@ -27,7 +27,7 @@ export async function untilListening(
   }
 }
 
-/** The manager process on this machine, by its local socket. */
+/** A client for the manager process on this machine, over its Unix socket. */
 export class LocalManager {
   readonly socketPath: string;
 
@@ -35,7 +35,7 @@ export class LocalManager {
     this.socketPath = socketPath;
   }
 
-  /** Whether there is one. */
+  /** Whether a manager process answers on the socket. */
   async answers(signal: AbortSignal): Promise<boolean> {
     try {
       await this.call((client) => client.getLocalStatus({}, { deadlineMs: STATUS_DEADLINE_MS, signal }));
@@ -45,13 +45,13 @@ export class LocalManager {
     }
   }
 
-  /** Why it does not serve, if it has left a reason. */
+  /** Reads why the manager does not serve, from the file that it leaves beside its socket in that case. */
   async describe(): Promise<Pick<NodeDescription, 'managerProblem'>> {
     const managerProblem = await readFile(problemFileBeside(this.socketPath), 'utf8').catch(() => '');
     return managerProblem === '' ? {} : { managerProblem };
   }
 
-  /** Has it work as the manager that the machine's identity says it is. One that does so already goes on. */
+  /** Tells the process to act as a manager with the machine's saved identity. Does nothing if it already does. */
   async takeUp(signal: AbortSignal): Promise<void> {
     const request = { managerAddresses: [], token: '', advertiseAddress: '', listenAddress: '' };
     await this.call((client) => client.join(request, { deadlineMs: TAKE_UP_DEADLINE_MS, signal }));
@@ -67,7 +67,7 @@ export class LocalManager {
     }
   }
 
-  /** Has it leave its cluster. Rejects with RpcError `failed-precondition` when that needs force. */
+  /** Tells the manager to leave its cluster. Rejects with RpcError `failed-precondition` if that needs `force`. */
   async leave(force: boolean): Promise<void> {
     await this.call((client) => client.leave({ force }, { deadlineMs: LEAVE_DEADLINE_MS }));
   }

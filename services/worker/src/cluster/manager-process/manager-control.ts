@@ -3,12 +3,12 @@ import { CommandError, type CommandRunner } from '@skep/ports';
 /** How to start and stop the manager process of this machine: systemd:UNIT or command:PROGRAM; empty for not at all. */
 export const MANAGER_CONTROL_PATTERN = /^(systemd:[\w@.:-]+|command:\/\S+)?$/;
 
-/** A manager hands its leadership over and ends within 10 s, or ends itself. */
+/** Well above the 10 s within which a stopping manager either hands over leadership or exits anyway. */
 const CHANGE_TIMEOUT_MS = 30_000;
 
 /**
- * Starts and stops the manager process beside this worker by whoever looks after it. Both are asked for until they have
- * succeeded, so each must do nothing when it is done already; and what was started must come back with the machine.
+ * Starts and stops this machine's manager process, through systemd or an operator's program. Both actions are retried
+ * until they succeed, so they must be idempotent. A started manager must also start again after a reboot.
  */
 export class ManagerControl {
   private readonly how: string;
@@ -19,7 +19,7 @@ export class ManagerControl {
     this.commands = commands;
   }
 
-  /** False when the process is somebody else's affair: it always runs, and waits for its role. */
+  /** False if the worker does not control the manager process, which then always runs and waits for a promotion. */
   get isGiven(): boolean {
     return this.how !== '';
   }
@@ -42,10 +42,10 @@ export class ManagerControl {
   }
 }
 
-/** What to run for a control of a known form. */
+/** The command that starts or stops the manager. `how` must match MANAGER_CONTROL_PATTERN. */
 export function commandLine(how: string, verb: 'start' | 'stop'): readonly [string, ...string[]] {
   const subject = how.slice(how.indexOf(':') + 1);
   if (how.startsWith('command:')) return [subject, verb];
-  // Enabled too, so that it is there again after a start of the machine, also before any manager can say so.
+  // The unit is also enabled, because after a reboot there may be no leader to tell this worker to start it.
   return ['systemctl', verb === 'start' ? 'enable' : 'disable', '--now', subject];
 }

@@ -19,14 +19,14 @@ const settings: NodeSettings = {
   listenAddress: '',
 };
 
-/** A machine with a manager process that whoever looks after it starts and stops. */
+/** A fake machine whose manager process can be started and stopped. */
 class Machine {
   readonly clock = new VirtualClock();
   readonly state: StateDirectory;
   readonly journal: string[] = [];
   isControlled = true;
   isRunning = false;
-  /** What fails until it is taken away. */
+  /** The name of the step that fails, until the test clears it. */
   broken = '';
   private life = new AbortController();
   private running: Promise<void> = Promise.resolve();
@@ -68,7 +68,7 @@ class Machine {
     await this.running;
   }
 
-  /** Waits, in real time for the disk and in virtual time for what is put off, until the role is on record. */
+  /** Waits until the role is saved: in real time for the disk, and in virtual time for retries. */
   async settled(role: NodeRole): Promise<void> {
     await eventually(
       async () => {
@@ -146,7 +146,7 @@ describe('a worker whose node is promoted', () => {
     keeper.follow('worker');
     await machine.clock.advance(10_000);
     expect(machine.journal).toHaveLength(before);
-    // As the process does it by itself.
+    // The manager process changes the saved role itself.
     await machine.state.updateSettings({ role: 'worker' });
     await machine.settled('worker');
     expect(await readdir(machine.state.raftPath)).toEqual(['segment']);

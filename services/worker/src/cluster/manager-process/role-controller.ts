@@ -7,7 +7,7 @@ import { WakeSignal } from '../../base/wake-signal.ts';
 import { LISTEN_TIMEOUT_MS, type LocalManager, untilListening } from './local-manager.ts';
 import type { ManagerControl } from './manager-control.ts';
 
-/** Nothing to do until the managers want another role; they wake it. */
+/** The sleep while the node has its desired role. A change ends it early, so the length hardly matters. */
 const IDLE_MS = 10 * 60_000;
 
 export interface RoleControllerDependencies {
@@ -39,7 +39,7 @@ export class RoleController implements Runnable {
     this.news = new WakeSignal(parts.clock);
   }
 
-  /** What the managers want now; undefined when they do not say. */
+  /** Sets the node's desired role. Undefined, from managers that do not send one, changes nothing. */
   follow(role: NodeRole | undefined): void {
     if (role === undefined || role === this.wanted) return;
     this.wanted = role;
@@ -74,7 +74,7 @@ export class RoleController implements Runnable {
 
   private async becomeManager(signal: AbortSignal): Promise<void> {
     const { certificates, control, manager, clock } = this.parts;
-    // First: a process that starts takes its role from there.
+    // The certificate comes first, because the manager process reads its role from it when it starts.
     await certificates.takeRole('manager', signal);
     await control.start(signal);
     await untilListening(manager, { clock, timeoutMs: control.isGiven ? LISTEN_TIMEOUT_MS : 0, signal });
@@ -85,7 +85,8 @@ export class RoleController implements Runnable {
     const { state, certificates, control, manager } = this.parts;
     await control.stop(signal);
     if (!control.isGiven && (await manager.answers(signal))) {
-      // It runs on, and gives up certificate and log by itself. Both at once could mix up the files.
+      // A manager that keeps running replaces the certificate and removes its log itself. Wait for that, so that the
+      // two processes do not write the same files at once.
       if ((await state.loadSettings())?.role === 'manager') throw new Error('the manager process has not left yet');
       await certificates.takeRole('worker', signal);
       return;

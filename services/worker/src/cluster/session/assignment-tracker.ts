@@ -1,21 +1,21 @@
 import { restoreSpecs, type SentTasks } from '@skep/assignments';
 import type { AssignmentChange, AssignmentSet, HeldAssignments, Task, TaskSpec } from '@skep/contracts';
 
-/** A node with more is sent a full set; the contract's bound. */
+/** The most tasks that the contract lets a node list when it registers. A node with more gets a full set. */
 const HELD_TASKS_MAX = 10_000;
-/** The state that a session begins with when the node has said what it holds. */
+/** The state number at the start of a session in which the node registered with its existing tasks. */
 const HELD_BEFORE = 0;
 
 /**
- * Which state of the assignments this node has been brought to. A change may only be applied to the very state it was
- * made for: one that was lost or came twice would leave the node with tasks that nobody ordered, for ever. Outlives the
- * sessions, so that the next leader need not tell again what the node holds; a worker that restarts is told everything.
+ * Tracks which version of its assignments this node has. A change applies only to the version that it was made for,
+ * since a lost or repeated one would leave the node with the wrong tasks for good. The tracker outlives sessions, so
+ * that a new leader sends only differences. After a restart, the worker gets a full set.
  */
 export class AssignmentTracker {
   private state: number | undefined;
-  /** Tasks held, with their versions as they came. */
+  /** The assigned tasks by ID, each with the version in which it was received. */
   private readonly tasks = new Map<string, { readonly versionIndex: number; readonly spec: TaskSpec }>();
-  /** Undefined: nothing is held, or an older manager did not say. */
+  /** The log index at which the assignments were current. Undefined without any, or if the manager did not say. */
   private asOfIndex: number | undefined;
 
   /** What the node registers with; undefined when it needs a full set. */
@@ -39,7 +39,7 @@ export class AssignmentTracker {
     this.note(set.tasks, set.asOfIndex);
   }
 
-  /** False when the change does not follow on what is held: the session must start again, with a full set. */
+  /** Returns false if the change is for another version. The session must then start again, with a full set. */
   takeChange(change: AssignmentChange): boolean {
     if (this.state !== change.appliesTo) {
       this.asOfIndex = undefined;

@@ -18,7 +18,7 @@ export class GrpcDispatcherConnector implements DispatcherConnector {
     const channel = new RpcChannel({ address, credentials: this.credentials, keepConnected: false });
     const stream = channel.client<DispatcherMethods>('Dispatcher').session({});
     const { rootCertificatePem } = this.credentials.identity;
-    // The manager was verified with the old root, and knows the node by a certificate that it will soon refuse.
+    // End the session when the roots change. It was authenticated under the old root, which will soon be refused.
     const unfollow = this.credentials.onUpdate(() => {
       if (this.credentials.identity.rootCertificatePem !== rootCertificatePem) stream.cancel();
     });

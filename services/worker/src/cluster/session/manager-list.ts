@@ -1,4 +1,4 @@
-/** Manager addresses a worker keeps. More managers than this is no cluster we support. */
+/** The most manager addresses that a worker keeps, which is more than any supported cluster has. */
 const ADDRESSES_MAX = 64;
 
 /**
@@ -17,7 +17,7 @@ export class ManagerList {
     return this.addresses;
   }
 
-  /** The managers as the leader lists them. True when that is a change. An empty list is no list: the old one stays. */
+  /** Replaces the addresses with the leader's list, unless that is empty. Returns whether they changed. */
   replace(addresses: readonly string[]): boolean {
     const next = unique(addresses);
     if (next.length === 0 || next.join() === this.addresses.join()) return false;
@@ -30,7 +30,7 @@ export class ManagerList {
     this.hint = leaderAddress;
   }
 
-  /** Whom to ask now; undefined when no manager is known. Leaves the hint behind: it is followed once. */
+  /** The address to try next; undefined if no manager is known. A suggested leader is tried only once. */
   next(): string | undefined {
     const hint = this.hint;
     this.hint = '';

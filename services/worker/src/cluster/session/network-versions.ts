@@ -1,12 +1,12 @@
 import type { NetworkState } from '@skep/contracts';
 
-/** States on their way into the kernel. The agent carries the newest only, so more than a few are never needed. */
+/** The most unacknowledged states to remember. The network agent applies only the newest, so a few are enough. */
 const PENDING_MAX = 64;
 
 /**
- * Every session counts its network states from the start; this node counts on. A state gets a number of this node's own
- * when it comes in, and the kernel's acknowledgement of that number is translated back for the session that sent it, so
- * that what the kernel carried for an earlier session is never taken for an answer to this one.
+ * Translates between two numberings of network states. The leader's versions restart in each session, so each state
+ * gets a local version that always rises. Acknowledgements are translated back, and one for a state of an earlier
+ * session is never mistaken for an answer in this session.
  */
 export class NetworkVersions {
   private newest: number;
@@ -15,7 +15,7 @@ export class NetworkVersions {
   private first: { readonly own: number; readonly sent: number } | undefined;
   private pending: { readonly own: number; readonly sent: number }[] = [];
 
-  /** `firstVersion` must exceed all that an earlier life of this process gave out: the wall time will do. */
+  /** `firstVersion` must exceed every version from before the worker restarted, as the wall time does. */
   constructor(firstVersion: number) {
     this.newest = firstVersion;
   }
@@ -26,12 +26,12 @@ export class NetworkVersions {
     this.first = undefined;
   }
 
-  /** The last state of any session, for the next one to go on from. */
+  /** The last state received, in any session. A new session can then be sent only the differences from it. */
   get newestState(): NetworkState | undefined {
     return this.told;
   }
 
-  /** The state under this node's own number. */
+  /** Records a received state, and returns it with its local version. */
   take(state: NetworkState): NetworkState {
     this.told = state;
     this.newest += 1;
@@ -41,12 +41,12 @@ export class NetworkVersions {
     return { ...state, version: this.newest };
   }
 
-  /** The session's version of a state; undefined when it is none of this session's. */
+  /** Translates a local version to the leader's. Undefined if the state came in an earlier session. */
   sentAs(own: number): number | undefined {
     return this.first === undefined || own < this.first.own ? undefined : this.first.sent + own - this.first.own;
   }
 
-  /** The session's newest version that the kernel carries now; undefined when it is none of this session's. */
+  /** Records that the kernel has a local version. Returns the leader's version to acknowledge, if there is one. */
   acknowledged(own: number): number | undefined {
     const carried = this.pending.filter((entry) => entry.own <= own).at(-1);
     this.pending = this.pending.filter((entry) => entry.own > own);

@@ -26,7 +26,7 @@ import type {
 
 /** While a leader is being elected it is worth asking often: that takes a second or two. */
 const NO_LEADER_WAIT_MAX_MS = 500;
-/** Managers that send the node round in circles are given time to agree. */
+/** After this many redirects in a row the node backs off, to let the managers agree on a leader. */
 const REDIRECTS_MAX = 3;
 /** Without a single manager's address there is nothing to do but wait for one. */
 const NO_MANAGERS_WAIT_MS = 1_000;
@@ -34,7 +34,7 @@ const NO_MANAGERS_WAIT_MS = 1_000;
 /** A session that lasts this long ends a run of failures. */
 const STABLE_SESSION_MS = 1_000;
 
-/** What the loop tells of itself, for metrics. */
+/** Is told when sessions start and end, for metrics. */
 interface SessionObserver {
   connected(): void;
   disconnected(cause: 'redirected' | 'refused' | 'lost'): void;
@@ -56,7 +56,7 @@ export interface SessionLoopDependencies {
   readonly descriptionChanged: WakeSignal;
   /** The node's address on the cluster network. */
   readonly advertiseAddress: string;
-  /** IPv6 address of the device that has it, as of now; undefined when there is none. */
+  /** Finds the current IPv6 address of the device that has `advertiseAddress`, if there is one. */
   readonly findIpv6Address: () => string | undefined;
   /** The managers' addresses have changed; to be remembered over restarts. */
   readonly onManagersChanged: (addresses: readonly string[]) => void;
@@ -138,7 +138,7 @@ export class SessionLoop implements Runnable {
     this.parts.observer.disconnected(end.registered ? 'lost' : 'refused');
     logger.warn('session-lost', { manager: address, registered: end.registered, reason: end.reason });
     this.redirects = 0;
-    // To wait for an answer in vain was pause enough: a node that is cut off would be deaf to its return for longer.
+    // Time spent waiting for an answer counts towards the pause, so that a node notices a partition's end soon.
     const waitedMs = end.registered ? 0 : clock.monotonicMs() - startedMs;
     return Math.max(0, this.backOff.nextMs() - waitedMs);
   }
@@ -153,7 +153,7 @@ export class SessionLoop implements Runnable {
   }
 
   private async openSession(address: string, signal: AbortSignal): Promise<SessionEnd> {
-    // Followed while a session is open, so it is never old; and a new session must not wait for a slow engine.
+    // Sessions keep the description up to date. Reuse it, so that a new session need not wait for a slow engine.
     const description = this.description ?? (await this.describe(signal));
     const stream: DispatcherStream = this.parts.connector.connect(address);
     this.versions.beginSession();

@@ -41,11 +41,11 @@ export interface AssignmentSink {
   retainedFileIds(): readonly string[];
 }
 
-/** Where the network states of a session go, and whence their acknowledgements come. */
+/** Receives a session's network states, and reports when each has been applied. */
 export interface NetworkSink {
   /**
-   * Takes the whole state of the node's networks. Of one session, whatever has not changed since the last state is the
-   * same object in this one: a network, a list, an endpoint, a service, a port.
+   * Takes the whole state of the node's networks. Within a session, each unchanged part (a network, a list, an
+   * endpoint, a service, a port) is the same object as in the previous state, so it can be compared by identity.
    */
   applyState(state: NetworkState): void;
   onAcknowledge(listener: (version: number) => void): void;
@@ -65,7 +65,7 @@ export interface NodeRequestSink {
 
 /** The node's containers that are not tasks, in networks of the cluster. */
 export interface ContainerSource {
-  /** Undefined until the node has looked. */
+  /** Undefined until the node has first listed its containers. */
   readonly attachments: readonly ContainerAttachment[] | undefined;
   /** Called whenever they have changed. There is one listener: the session of the moment. */
   onChange(listener: () => void): void;
@@ -73,11 +73,11 @@ export interface ContainerSource {
 
 /** What the node's containers use, and what its proxy answers. */
 export interface UsageSource {
-  /** At most one report's; they count as sent. */
+  /** Returns as many unsent samples as fit in one report, and marks them as sent. */
   takeUnsent(): readonly TaskUsage[];
   takeUnsentMachine(): MachineUsage | undefined;
   takeUnsentTraffic(): readonly TrafficReport[];
-  /** A new session begins. */
+  /** Drops what has not been sent. Called when a new session begins. */
   forgetUnsent(): void;
   /** Called whenever there is something to send. There is one listener: the session of the moment. */
   onReport(listener: () => void): void;
@@ -89,7 +89,7 @@ export type DescribeNode = (signal: AbortSignal) => Promise<NodeDescription>;
 /** How a session came to its end. */
 export type SessionEnd =
   | { readonly kind: 'redirected'; readonly leaderAddress: string }
-  /** `registered`: whether the manager had taken the node on before. */
+  /** `registered`: whether the manager had accepted the registration before the session was lost. */
   | { readonly kind: 'lost'; readonly registered: boolean; readonly reason: string };
 
 /** The session cannot go on. */

@@ -37,28 +37,24 @@ import {
 
 /** How long a manager may take to answer a registration. */
 const REGISTRATION_PATIENCE_MS = 5_000;
-/** How long beyond a heartbeat period it may be silent, unless it says otherwise. */
+/** How much longer than a heartbeat period the manager may be silent, unless it sends another limit. */
 const DEFAULT_PATIENCE_MS = 3_000;
-/**
- * A heartbeat is sent this much before it is due, in parts of the period, so that a slow moment does not make it late.
- */
+/** The share of its period by which a heartbeat is sent early, so that a short delay does not make it late. */
 const HEARTBEAT_LEAD = 0.1;
-/** Statuses wait at most this long for company; the first after a pause goes at once. */
+/** Statuses are collected for at most this long, to be sent together. The first after a pause is sent at once. */
 const REPORT_PERIOD_MS = 100;
-/** How often the node looks whether it has changed: the engine away or upgraded, memory added, labels set. */
+/** How often the node checks its description for changes, such as a stopped engine, more memory or new labels. */
 const DESCRIBE_PERIOD_MS = 10_000;
-/**
- * The same while its engine can't be used: until the leader hears that it can be again, nothing new is placed there.
- */
+/** The period while the engine is unusable. It is short because the node gets no tasks until it reports recovery. */
 const DESCRIBE_UNUSABLE_PERIOD_MS = 1_000;
 
-/** Heartbeats that are yet to be answered. */
+/** The session ends when this many heartbeats are unanswered. */
 const UNANSWERED_MAX = 100;
 
-/** What a change applies to that follows on the network state which the node registered with. */
+/** The version by which the leader's first change refers to the network state that the node registered with. */
 const REGISTERED_VERSION = 0;
 
-/** Questions of the leader under way at once; it does not ask more. */
+/** The most requests from the leader that run at a time. The leader does not send more. */
 const QUESTIONS_MAX = 16;
 
 export interface SessionDependencies {
@@ -78,7 +74,7 @@ export interface SessionDependencies {
   readonly logger: Logger;
   readonly onRegistered: (registered: Registered) => void;
   readonly onManagers: (addresses: readonly string[]) => void;
-  /** Keeps when managers last knew of this node. */
+  /** Records when a manager last heard from this node, for fencing. */
   readonly contact: Contact;
 }
 
@@ -89,16 +85,16 @@ export interface Registration {
   readonly ipv6Address?: string;
   /** From an earlier session; absent when the node needs the full set. */
   readonly heldAssignments?: HeldAssignments;
-  /** The newest state that `versions` know, from an earlier session. */
+  /** Describes the network state from an earlier session, so that the leader can send only differences. */
   readonly heldNetworkState?: HeldNetworkState;
   /** Secrets and configs whose contents need not be sent again. */
   readonly heldFiles?: HeldFiles;
 }
 
 /**
- * One registration of this node with the leader, from `register` to its end. Three things go on side by side: reading,
- * writing, and watching that the other end is alive; when one of them ends, all do. Only the writing loop writes, and
- * it makes each message from what is so at that moment, so nothing queues up behind a slow stream.
+ * One session with the leader, from registration to its end. Separate loops read, write, watch for silence and refresh
+ * the node's description; when one ends, all do. The writing loop builds each message from the current state just
+ * before sending it, so nothing queues up behind a slow stream.
  */
 export class Session {
   private readonly parts: SessionDependencies;
@@ -106,7 +102,7 @@ export class Session {
   private readonly registration: Registration;
   private readonly outbox: WakeSignal;
   private readonly over = new AbortController();
-  /** As the session last told it; differences apply to it. */
+  /** The last network state received, to which the next change applies. */
   private network: NetworkState | undefined;
   private credentials = NO_CREDENTIALS;
   private readonly setParts: AssignmentSet['tasks'][] = [];
@@ -137,7 +133,7 @@ export class Session {
     this.description = { value: registration.description, isUnsent: false };
   }
 
-  /** The kernel carries this network state of the session. */
+  /** Tells the leader that the kernel now has this version of the network state. */
   acknowledge(version: number): void {
     this.acknowledgement = version;
     this.outbox.raise();
@@ -155,7 +151,7 @@ export class Session {
     this.outbox.raise();
   }
 
-  /** Runs the session to its end. Resolves also when it fails: the next one follows. */
+  /** Runs the session, and returns how it ended. A failure is returned too, since the caller always opens another. */
   async run(signal: AbortSignal): Promise<SessionEnd> {
     const stop = (): void => this.over.abort();
     signal.addEventListener('abort', stop, { once: true });
@@ -234,7 +230,7 @@ export class Session {
     }
   }
 
-  /** A part must not be applied alone: the tasks that it lacks would be stopped. */
+  /** Collects the parts of a full set, and applies them together. One part alone would stop the tasks it lacks. */
   private takeAssignmentSet(part: AssignmentSet): void {
     this.setParts.push(this.withSpecs(part));
     if (part.continues === true) return;
@@ -276,7 +272,7 @@ export class Session {
     this.planHeartbeat(registered.heartbeatPeriodMs);
     this.parts.reporter.resendAll();
     this.parts.reporter.onReport(() => this.outbox.raise());
-    // Also none: the leader may remember some from before.
+    // Report attached containers even if there are none, because the leader may remember some from before.
     this.areContainersNews = true;
     this.parts.containers.onChange(() => {
       this.areContainersNews = true;
@@ -287,13 +283,16 @@ export class Session {
     this.outbox.raise();
   }
 
-  /** Answers come in the order of what they answer. A manager that leaves some out makes contact look older. */
+  /**
+   * Matches an answer with the oldest unanswered message. If a manager skips answers, the last contact seems older than
+   * it is, which is the safe direction for fencing.
+   */
   private confirmContact(): void {
     const mark = this.marks.shift();
     if (mark !== undefined) this.parts.contact.confirm(mark);
   }
 
-  /** Never rejects: what goes wrong is the answer. */
+  /** Handles a request from the leader. Never rejects: a failure is sent as the answer. */
   private async answer({ questionId, inquiry, deadlineMs }: NodeQuestion): Promise<void> {
     const say = (answer: Omit<NodeAnswer, 'questionId'>): void => {
       this.answers.push({ questionId, ...answer });
@@ -337,14 +336,14 @@ export class Session {
     }
   }
 
-  /** Everything whose time has come, the most urgent first. */
+  /** Sends every message that is due, the most urgent first. */
   private async writeDue(): Promise<void> {
     const { clock, reporter } = this.parts;
     if (clock.monotonicMs() >= this.heartbeatDueMs) {
       if (this.marks.length >= UNANSWERED_MAX) throw new SessionError('out-of-step', 'heartbeats are not answered');
       this.marks.push(this.parts.contact.mark());
       await this.stream.write({ kind: 'heartbeat' });
-      // Until the answer says when: a lost answer must not stop the beat.
+      // The answer sets the real time of the next heartbeat. This one applies if the answer is lost.
       this.heartbeatDueMs = clock.monotonicMs() + this.heartbeatPeriodMs * (1 - HEARTBEAT_LEAD);
     }
     const version = this.acknowledgement;
@@ -382,7 +381,7 @@ export class Session {
     }
   }
 
-  /** Rejects when nothing was heard for too long. On its own, for a write may be stuck in the dead stream. */
+  /** Rejects when the manager is silent for too long. It is a separate loop, since a dead stream can block writes. */
   private async watch(): Promise<void> {
     const { clock } = this.parts;
     while (!this.over.signal.aborted) {

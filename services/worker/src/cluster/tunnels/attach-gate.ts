@@ -3,7 +3,7 @@ import type { Task } from '@skep/contracts';
 import { type Clock, EngineError } from '@skep/ports';
 import { isOneOffContainer } from '@skep/objects';
 
-/** A client that has gone must not keep the container from ever starting. */
+/** Bounds the wait for a client to attach, because the client may have gone. */
 export const ATTACH_WAIT_MS = 30_000;
 const REMEMBERED_MAX = 1_000;
 

@@ -7,7 +7,10 @@ import type { Socket } from 'node:net';
 const CHECK_PERIOD_MS = 60_000;
 const RELEASE_MS_MAX = 10_000;
 
-/** A shell waits for the worker's last word, so that the usual run starts no second Node.js. */
+/**
+ * A shell reads input states until the worker closes the pipe. It starts Node.js only if the last state is not
+ * `unneeded`, so a normal run costs no second Node.js process.
+ */
 const WAIT_SCRIPT = `trap '' HUP INT TERM; input=; while read -r line; do input=$line; done
 [ "$input" = unneeded ] || exec "$1" -e "$WATCHDOG_SOURCE" "$2" "$3" "$input"`;
 /** Leaves the worker's systemd unit if it can, because "systemctl kill" and systemd-oomd end all of its processes. */
@@ -19,7 +22,7 @@ const PROCESS_NAME = 'skep-attach-watchdog';
 type InputState = 'partial' | 'complete' | 'unneeded';
 
 export interface AttachWatchdog {
-  /** Calls `done` once the watchdog will know it. */
+  /** Sends the input's state to the watchdog, and calls `done` once it is written to the pipe. */
   note(input: InputState, done?: () => void): void;
   /** Makes it act as if the worker had exited. Resolves when it has ended the run, if it must, or at a deadline. */
   release(): Promise<void>;
@@ -83,6 +86,6 @@ async function endAbandonedRun(
   const socket = new InheritedSocket({ fd: 3, allowHalfOpen: true }).on('end', exit).on('error', exit).resume();
   const hasTerminal = (await inspect()).Config?.Tty === true;
   if (!hasTerminal && input !== 'partial') return input === 'complete' ? void socket.end() : exit();
-  // A container that has yet to start cannot be ended.
+  // Repeat until the output ends, because stopping a container that has not started yet has no effect.
   for (; ; await delay(250)) await call('POST', hasTerminal ? 'stop' : 'kill');
 }

@@ -29,7 +29,7 @@ export async function guardOneOff(socket: Socket, enginePath: string, containerI
   socket.once('end', () => {
     guarded.push(null);
     watchdog.note('unneeded');
-    // A newer engine neither reads nor refuses the rest of the input.
+    // Close now, or writes would hang: a newer engine neither reads nor refuses the rest of the input.
     void close();
   });
   socket.once('close', () => socket.readableEnded || guarded.destroy());

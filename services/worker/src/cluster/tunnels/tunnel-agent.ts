@@ -32,7 +32,7 @@ export class TunnelAgent implements Runnable {
     if (!signal.aborted) await once(signal, 'abort');
     const closing = [...this.sockets].filter(({ closed }) => !closed).map((socket) => once(socket.destroy(), 'close'));
     for (const { channel } of this.links.values()) channel.close();
-    // In a container, the watchdogs of one-off runs would end with this process.
+    // Wait for the watchdogs of one-off runs. If the worker runs in a container, they are killed when it exits.
     await Promise.allSettled(closing);
   }
 

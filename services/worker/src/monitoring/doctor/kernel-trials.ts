@@ -101,7 +101,10 @@ async function findRefusal(
   return lines.slice(0, 2).join(' ').replace(/\s+/g, ' ').slice(0, ERROR_LENGTH_MAX) || `exit code ${code}`;
 }
 
-/** A worker that cannot list the filter table cannot set up its networks either. */
+/**
+ * Whether iptables may drop packets without Skep's rules. Also true if the filter table cannot be listed, since the
+ * worker then cannot set up its networks.
+ */
 async function needsFirewallRules(commands: CommandRunner, signal: AbortSignal): Promise<boolean> {
   const { code, stdout } = await commands.run(['iptables', '-w', '5', '-S'], { timeoutMs: COMMAND_TIMEOUT_MS, signal });
   return code !== 0 || mayDropPackets(stdout);

@@ -2,7 +2,7 @@ import type { NetworkFinding } from '@skep/contracts';
 import { finding } from '../../network/doctor/finding.ts';
 import { MISSING_EXTENSIONS_REMEDY } from '../../network/host/firewall-failures.ts';
 
-/** Those of Ubuntu 22.04. The install guide and deploy/debian/control state the same. */
+/** The oldest supported versions, those of Ubuntu 22.04. The install guide and deploy/debian/control repeat them. */
 export const OLDEST_VERSIONS = {
   nft: '1.0.2',
   iptables: '1.8.7',
@@ -23,7 +23,7 @@ export interface Program {
 export interface RefusedRules {
   readonly program: 'nft' | 'iptables';
   readonly purpose: string;
-  /** What follows from it; undefined when no task starts. */
+  /** The consequence of running without these rules. Undefined if no task can start without them. */
   readonly loss: string | undefined;
   readonly error: string;
 }

@@ -44,7 +44,7 @@ export async function readSystemFacts(
   };
 }
 
-/** As "df" counts, and the engine's adapter. */
+/** Leaves reserved blocks out of the total, as "df" and the Docker adapter do. */
 function toDiskUsage({ usedBytes, availableBytes }: Awaited<ReturnType<StateDirectory['space']>>): DiskUsage {
   return { usedBytes, totalBytes: usedBytes + availableBytes };
 }

@@ -8,7 +8,7 @@ import { type MachineFacts, machineFindings } from './machine-findings.ts';
 /** The newest major version of the Docker Engine whose behaviour Skep was checked against. */
 const ENGINE_MAJOR_KNOWN = 29;
 const DISK_WARNING_PERCENT = 90;
-/** Less than one Raft snapshot or one small image may need. */
+/** Less free space than this is an error, because one Raft snapshot or one small image may not fit. */
 const DISK_ERROR_FREE_BYTES = 256 * 1024 * 1024;
 /** A node renews its certificate before 80 % of its validity has passed. */
 const RENEWAL_OVERDUE_SHARE = 0.85;

@@ -6,7 +6,7 @@ import { BUILD_BRIDGE, closedForwardChains, iptablesDropsBuilds, nftChainDropsBu
 export const BUILDS_BLOCKED = 'builds blocked';
 
 const COMMAND_TIMEOUT_MS = 5_000;
-/** Each look starts two programs, so a node without the fault looks less often than for others. */
+/** The period while nothing is found. It is longer than for other checks, because this one starts two programs. */
 const CALM_PERIOD_MS = 30_000;
 
 const UFW_REMEDY = `Run "ufw route allow in on ${BUILD_BRIDGE}" on the node.`;

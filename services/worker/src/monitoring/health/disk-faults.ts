@@ -30,7 +30,7 @@ export function watchSpace(
     const space = await read(signal);
     wasFull = isFull(space, wasFull);
     wasFilling = isFilling(space, wasFilling);
-    // Without numbers: each new message is a write to the cluster's store.
+    // The messages have no numbers, because every change of a message is a write to the cluster's store.
     const message = `The disk that holds ${what} is full. ${remedy}.`;
     if (wasFull) return { kind: 'disk full', message, blocksTasks: true };
     const warning = `The disk that holds ${what} is about nine tenths full. ${remedy}.`;

@@ -40,7 +40,7 @@ export class NodeHealth implements Runnable {
   async run(signal: AbortSignal): Promise<void> {
     const { checks, clock, logger } = this.parts;
     while (!signal.aborted) {
-      // Also before the checks, which may take long.
+      // Report network and certificate faults before the checks too, because those may take long.
       this.update();
       for (const [index, check] of checks.entries()) {
         try {
@@ -71,7 +71,7 @@ export class NodeHealth implements Runnable {
     if (begun.length + ended.length > 0) onChange();
   }
 
-  /** It blocks no tasks: a node whose own clock is wrong may still have its session. */
+  /** An invalid or refused certificate. It blocks no tasks, since only this node's clock may be wrong. */
   private certificateFault(): NodeFault | undefined {
     const validity = this.parts.certificate();
     const nowMs = this.parts.clock.wallTimeMs();

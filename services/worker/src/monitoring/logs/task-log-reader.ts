@@ -42,7 +42,7 @@ export async function readTaskLog(
       if (container === undefined) {
         return { warning: `the container of task ${task.taskId} no longer exists`, isContainerMissing: true };
       }
-      // Its output goes to its client alone.
+      // A one-off command's output is only for the client that is attached to it.
       if (isOneOffContainer(container)) return undefined;
       for await (const piece of dependencies.engine.logs(container.id, { ...wanted, ...point.begin() }, signal)) {
         if (!point.take(piece.timestampMs)) continue;

@@ -66,7 +66,10 @@ export function registerTaskSeries(registry: Registry, measure: () => Promise<re
   }
 }
 
-/** During a start-first update a slot has two tasks. If the new one stood for it and failed, counters would jump. */
+/**
+ * Picks the older task where a slot has two, as in a start-first update. If the series switched to the new one and that
+ * failed, its counters would jump.
+ */
 function oldestPerSlot(tasks: readonly MeasuredTask[]): readonly MeasuredTask[] {
   const newestFirst = tasks.toSorted((a, b) => b.task.meta.createdAtMs - a.task.meta.createdAtMs);
   return [...new Map(newestFirst.map((one) => [`${one.task.serviceName}.${one.task.slot}`, one])).values()];

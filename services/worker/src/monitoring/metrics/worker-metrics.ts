@@ -135,7 +135,7 @@ export class WorkerMetrics implements OutputObserver, ImageObserver {
     this.outputDrops.inc();
   }
 
-  /** From now on the node's health is read by asking these. A machine that is no node has no certificate. */
+  /** Sets the sources of the health metrics. The expiry is undefined while the machine is in no cluster. */
   followHealth(certificateExpiresAtMs: () => number | undefined, countFaults: () => number): void {
     this.certificateExpiresAtMs = certificateExpiresAtMs;
     this.countFaults = countFaults;
@@ -145,7 +145,7 @@ export class WorkerMetrics implements OutputObserver, ImageObserver {
     this.drift.inc({ what });
   }
 
-  /** From now on tasks are counted and measured by asking these. */
+  /** Sets the sources of the task counts and of the tasks' usage. */
   followTasks(countTasks: () => ReadonlyMap<TaskState, number>, usage?: Pick<UsageMeter, 'measureAll'>): void {
     this.usage = usage;
     this.countTasks = countTasks;
@@ -176,7 +176,7 @@ export class WorkerMetrics implements OutputObserver, ImageObserver {
     this.sessionEnds.inc({ cause });
   }
 
-  /** The kernel carries this state now. Services that are gone lose their series, so the labels stay bounded. */
+  /** Records the state that the kernel now has. Removed services lose their series, which bounds the labels. */
   noteNetworkState(state: NetworkState): void {
     this.virtualIpBackends.reset();
     let count = 0;

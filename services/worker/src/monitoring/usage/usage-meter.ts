@@ -9,7 +9,7 @@ const MEASURES_AT_A_TIME = 4;
 export const USAGE_REPORT_MAX = 1_000;
 /** Nothing to measure until the managers say otherwise. */
 const IDLE_MS = 10 * 60_000;
-/** When the leader shortens the period, somebody is waiting for current rates. */
+/** The second sample comes this soon after the leader shortens the period, since a user then waits for rates. */
 const FIRST_PERIOD_MS = 1_000;
 /** A rate over a shorter time is mostly noise. */
 const RATE_WINDOW_MIN_MS = 500;
@@ -17,7 +17,7 @@ const RATE_WINDOW_MIN_MS = 500;
 const SCRAPE_WAIT_MS = 2_000;
 /** A scrape leaves out a task whose last sample is older. */
 const SCRAPE_AGE_MAX_MS = 60_000;
-/** While no session takes them, the oldest are dropped. */
+/** The most traffic reports that wait for a session. Beyond it, the oldest are dropped. */
 const UNSENT_TRAFFIC_MAX = 16;
 const MS_PER_SECOND = 1_000;
 
@@ -196,7 +196,7 @@ export class UsageMeter implements Runnable {
     return running;
   }
 
-  /** Never rejects: a task that cannot be measured is unknown to the leader. */
+  /** Never rejects. A task that cannot be measured is left out of the report. */
   private async sampleEach(tasks: readonly RunningTask[], onSample: (task: Task) => void): Promise<void> {
     const { engine, clock, logger } = this.parts;
     const { signal } = this;

@@ -51,7 +51,7 @@ export function ipv6AddressBeside(
   interfaces: Readonly<Record<string, readonly NetworkInterfaceInfo[] | undefined>>,
 ): string | undefined {
   const device = Object.values(interfaces).find((infos) => infos?.some((info) => info.address === address));
-  // An address that needs a scope is of use on one link only.
+  // Link-local addresses, which have a scope ID, cannot be reached from other networks.
   return device?.find((info) => info.family === 'IPv6' && !info.internal && info.scopeid === 0)?.address;
 }
 

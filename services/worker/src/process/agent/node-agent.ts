@@ -43,7 +43,7 @@ export interface NodeAgentDependencies
   readonly engine: ContainerEngine;
   /** Drives the tasks' networks. */
   readonly network: NetworkAgent;
-  /** Where the session's network states go: to the same agent, with somebody who listens in or without. */
+  /** Receives the session's network states: `network` itself, or a wrapper that also records metrics. */
   readonly networkSink: SessionLoopDependencies['network'];
   readonly proxy?: SessionLoopDependencies['proxy'] & StopAnnouncerDependencies['proxy'];
   readonly assignmentFile: TaskExecutorDependencies['file'];
@@ -52,13 +52,13 @@ export interface NodeAgentDependencies
   readonly files: TaskExecutorDependencies['files'] & Pick<TaskFiles, 'retainedIds'>;
   /** Cluster volumes of the tasks. */
   readonly volumes: TaskExecutorDependencies['volumes'] & Pick<VolumeMounts, 'takeVolumes'>;
-  /** What belongs into the node's description and its engine does not know. */
+  /** Returns the parts of the node's description that do not come from the engine. */
   readonly describeMachine: (signal: AbortSignal) => Promise<Partial<NodeDescription>>;
   /** A simulated node has no machine to measure. */
   readonly machine?: MachineMeter;
   /** Raised when a change of the node's description must be reported before the next periodic check. */
   readonly descriptionChanged: WakeSignal;
-  /** Told of everything the managers want of the node beside its tasks, after the agent has taken its own share. */
+  /** Called with each set of directives from the leader, after the agent has applied those that concern it. */
   readonly onDirectives: (directives: NodeDirectives) => void;
   readonly clock: Clock;
   readonly bootClock: BootClock;
@@ -66,7 +66,7 @@ export interface NodeAgentDependencies
   readonly logger: Logger;
 }
 
-/** The parts of a worker that obey the managers, ready to run. They stand and fall together. */
+/** The components that carry out the leader's assignments. If one of them fails, all must stop. */
 export interface NodeAgent {
   readonly tasks: TaskExecutor;
   readonly usage: Pick<UsageMeter, 'measureAll' | 'noteTraffic'>;
@@ -75,14 +75,13 @@ export interface NodeAgent {
   readonly hasSession: () => boolean;
   /** Why the engine could not be used when it was last asked; undefined when it could. */
   readonly engineProblem: () => string | undefined;
-  /** Asks the engine, unless a session does so anyway. */
+  /** Refreshes `engineProblem` while there is no session. A session refreshes it by itself. */
   readonly checkEngine: (signal: AbortSignal) => Promise<undefined>;
 }
 
 /**
- * Puts together what holds a node to its assignments: session, executor, reporter, limits of partitioned nodes,
- * and measures. Takes up what an earlier life of the process has left in the files. Nothing here touches a socket, a
- * file or the kernel but by what it is given, so a simulation runs the same.
+ * Connects the session, the task executor, the status reporter, fencing and the usage meter, and loads the state that
+ * the previous process saved. All I/O goes through `parts`, so the simulation runs the same code.
  */
 export async function createNodeAgent(parts: NodeAgentDependencies): Promise<NodeAgent> {
   const { engine, network, images, files, volumes, identity, descriptionChanged } = parts;

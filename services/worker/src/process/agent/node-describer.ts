@@ -1,7 +1,7 @@
 import type { GenericResource, NodeDescription } from '@skep/contracts';
 import { type ContainerEngine, EngineError, type Logger } from '@skep/ports';
 
-/** An engine that takes longer to say what it is hangs, as far as the cluster is concerned. */
+/** An engine that takes longer than this to describe itself is reported as unusable. */
 const DESCRIBE_DEADLINE_MS = 5_000;
 
 export interface NodeDescriberOptions {
@@ -16,8 +16,8 @@ export interface NodeDescriberOptions {
 }
 
 /**
- * Says what the node is. While its engine does not answer, that is what the engine last said, with the problem: the
- * managers then know that the node lives, that nothing new can be started there, and why.
+ * Builds the node's description. While the engine does not answer, its last answer is used with the problem added, so
+ * that the managers know that the node is alive and why it can start nothing.
  */
 export class NodeDescriber {
   private readonly options: NodeDescriberOptions;
@@ -52,7 +52,7 @@ export class NodeDescriber {
     return this.current();
   }
 
-  /** What the engine has said already, else what it says now. Rejects with an EngineError while it never has. */
+  /** Returns the cached description, or asks the engine. Rejects with EngineError if it has never answered. */
   async ensure(signal: AbortSignal): Promise<NodeDescription> {
     const known = this.hasAnswered ? this.current() : await this.describe(signal);
     if (this.hasAnswered) return known;
@@ -63,9 +63,9 @@ export class NodeDescriber {
     );
   }
 
-  /** How many processes and threads the machine allows, which its engine does not say; 0: the kernel neither. */
+  /** The kernel's limit on processes and threads, which the engine does not report. 0 if it is unknown. */
   private async processesMax(): Promise<number> {
-    // Each bounds all of them together, so the least counts.
+    // Both limits count processes and threads together, so the lower one applies.
     const { sysctl } = this.options;
     const limits = await Promise.all([sysctl('kernel/pid_max'), sysctl('kernel/threads-max')]);
     const known = limits.flatMap((limit) => (limit === undefined ? [] : Number(limit)));
@@ -93,7 +93,7 @@ export class NodeDescriber {
   }
 }
 
-/** Of an engine that has not been heard since the worker started: nothing fits there. */
+/** The description until the engine first answers. It has no resources, so nothing is scheduled on the node. */
 const UNKNOWN: NodeDescription = {
   hostname: '',
   platform: { os: '', architecture: '' },

@@ -16,7 +16,7 @@ export interface NodeRequestHandlerDependencies {
   readonly engine: ContainerEngine;
   /** The engine's network for an attachable network; undefined when the node has none. */
   readonly networkName: (networkId: string) => string | undefined;
-  /** Begins a change of keys; throws why not. */
+  /** Starts a rotation of the node's WireGuard key. Throws if that is not possible now. */
   readonly rotateKeys: () => void;
   readonly probe: (request: ProbeNetwork, signal: AbortSignal) => Promise<NetworkProbeReport>;
   readonly findImage: (request: FindImage, signal: AbortSignal) => Promise<ResolveImageResponse>;
@@ -62,7 +62,9 @@ export class NodeRequestHandler implements NodeRequestSink {
     }
   }
 
-  /** The engine's network, when it is there and the container is nobody's task. */
+  /**
+   * Returns the engine's name for the network. Throws if it or the container is missing, or the container is a task.
+   */
   private async mayJoin(
     inquiry: { readonly networkId: string; readonly container: string },
     signal: AbortSignal,

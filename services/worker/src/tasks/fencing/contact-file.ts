@@ -5,10 +5,7 @@ interface SavedContact extends BootMoment {
   readonly format: 1;
 }
 
-/**
- * The last contact on disk, as a file that is replaced whole. It need not outlive a crash of the machine: no record
- * made before counts after one.
- */
+/** Saves when a manager last heard from this node. It is not flushed, since a record is void after a reboot. */
 export class ContactFile {
   private readonly path: string;
 
@@ -16,7 +13,7 @@ export class ContactFile {
     this.path = path;
   }
 
-  /** Undefined when there is none, or what is there is not one: the node then counts as partitioned. */
+  /** Undefined if the file is missing or damaged. The node then counts as partitioned. */
   async load(): Promise<BootMoment | undefined> {
     const saved = await readSavedState<SavedContact>(this.path, { bootId: 'string', sinceBootMs: 'number' });
     return saved && { bootId: saved.bootId, sinceBootMs: saved.sinceBootMs };

@@ -1,12 +1,12 @@
 import type { BootClock } from '@skep/ports';
 import { type BootMoment, partitionedForMs } from '@skep/task-machine';
 
-/** When a message to a manager was sent, until its answer says that it was heard. */
+/** The time at which a message was sent to a manager. It becomes the last contact once the message is answered. */
 export type ContactMark = BootMoment;
 
 /**
- * When a manager last knew that this node lives. Counted from when a message was sent that a manager has answered, not
- * from the answer: that may have waited in a buffer while this machine was suspended.
+ * Tracks when a manager last heard from this node. That is when the last answered message was sent. The answer's
+ * arrival would be too late, since it may have waited in a buffer while this machine was suspended.
  */
 export class Contact {
   private readonly clock: BootClock;
@@ -20,7 +20,7 @@ export class Contact {
     return this.last;
   }
 
-  /** Takes up what an earlier life of this process has noted. */
+  /** Restores the last contact that the previous process saved, unless there has been one since. */
   restore(record: BootMoment | undefined): void {
     this.last ??= record;
   }

@@ -2,7 +2,7 @@ import type { Clock, Logger, Runnable } from '@skep/ports';
 import type { Contact } from './contact.ts';
 import type { ContactFile } from './contact-file.ts';
 
-/** How often limits are looked at. A machine that wakes from suspension finds its tasks' limits passed within this. */
+/** How often fencing limits are checked. It also bounds the delay after the machine wakes from suspension. */
 const LOOK_PERIOD_MS = 500;
 
 export interface FenceGuardDependencies {
@@ -18,7 +18,7 @@ export interface FenceGuardDependencies {
   readonly logger: Logger;
 }
 
-/** Has tasks stop that may run only while managers know of their node, and keeps the last contact over restarts. */
+/** Stops fenced tasks when the managers have been out of reach for too long, and saves the time of the last contact. */
 export class FenceGuard implements Runnable {
   readonly name = 'fence-guard';
   private readonly parts: FenceGuardDependencies;
@@ -41,7 +41,7 @@ export class FenceGuard implements Runnable {
         try {
           await this.save();
         } catch (error) {
-          // Without the record the next start takes the node for cut off, and stops what has a limit: the safe side.
+          // This is safe: after a restart, an old or missing record can only make fenced tasks stop sooner.
           logger.error('contact-not-saved', { error: String(error) });
         }
       }

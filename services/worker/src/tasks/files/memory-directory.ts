@@ -1,14 +1,14 @@
 import { mkdir, statfs } from 'node:fs/promises';
 import type { CommandRunner } from '@skep/ports';
 
-/** Of statfs(2): file systems that live in memory. */
+/** The statfs(2) types of tmpfs and ramfs. */
 const IN_MEMORY: ReadonlySet<number> = new Set([0x0102_1994, 0x8584_58f6]);
 
 const MOUNT_TIMEOUT_MS = 10_000;
 
 /**
- * A directory for what may never be on a disk. On most machines /run is in memory already; where it is not, a file
- * system of that kind is mounted, for which the engine has to see the same mounts as this process.
+ * A directory for secrets, which must never reach a disk. On most machines /run is in memory already. Otherwise a tmpfs
+ * is mounted, which works only if the engine sees this process's mounts.
  */
 export class MemoryDirectory {
   readonly path: string;

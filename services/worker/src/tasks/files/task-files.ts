@@ -26,9 +26,8 @@ export interface TaskFilesOptions {
 }
 
 /**
- * The secrets and configs of this node's tasks: what they hold, in memory for as long as the managers say, and the
- * files that containers have of them, which are mounted read-only. The files outlive this process, so that containers
- * go on without it; those of a task go with its container's end.
+ * Caches the contents of secrets and configs, and writes the files that containers mount read-only. The files outlive
+ * this process, so that containers keep running without it. A task's files are removed when its container ends.
  */
 export class TaskFiles {
   private readonly options: TaskFilesOptions;
@@ -51,9 +50,9 @@ export class TaskFiles {
   }
 
   /**
-   * Has all files of a task there, and says how they come into its container. Done again before it starts, for a
-   * machine that has restarted has none of those in memory. Rejects while something has not been sent yet.
-   * `root` is the container's root as the node sees it; the files' owners count from it.
+   * Writes a task's missing files, and returns their mounts. Call it again before the start, since a reboot loses the
+   * files in memory. Rejects if the managers have not sent one yet. `root` has the host's IDs for the container's root
+   * user, which are added to each file's owner.
    */
   async write(task: Task, context: TemplateContext, root: FileOwner): Promise<readonly MountedFile[]> {
     const files = containerFilesOf(task.spec.container);
@@ -70,7 +69,7 @@ export class TaskFiles {
     return mounts;
   }
 
-  /** A config is among the secrets when it holds one. */
+  /** A config is also looked for in the secrets' directory, where it is written if its template includes a secret. */
   private async findFile(taskId: string, kind: FileKind, name: string): Promise<string | undefined> {
     for (const place of kind === 'secret' ? (['secret'] as const) : KINDS) {
       const path = `${this.directoryOf(place, taskId)}/${name}`;
@@ -100,7 +99,7 @@ export class TaskFiles {
     return namesIn(this.rootOf('secret'));
   }
 
-  /** At once, not later on: the task might be prepared again in between. */
+  /** Synchronous, because a delayed removal could delete the files of a task that has been prepared again. */
   remove(taskId: string): void {
     for (const kind of KINDS) rmSync(this.directoryOf(kind, taskId), { recursive: true, force: true });
   }
@@ -112,7 +111,7 @@ export class TaskFiles {
     }
   }
 
-  /** For a node that is none any more. */
+  /** Removes the files of all tasks, when the node leaves its cluster. */
   removeAll(): void {
     for (const kind of KINDS) rmSync(this.rootOf(kind), { recursive: true, force: true });
   }
@@ -151,7 +150,7 @@ export class TaskFiles {
 
   private async writeFile(path: string, { mode, uid, gid }: ContainerFile, content: Buffer): Promise<void> {
     const draft = `${path}.new`;
-    // One that a crash has left may belong to somebody else by now.
+    // A draft that was left by a crash may already have another owner and mode, so it is not reused.
     await rm(draft, { force: true });
     const file = await open(draft, 'wx', 0o600);
     try {

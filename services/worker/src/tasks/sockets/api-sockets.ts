@@ -58,7 +58,7 @@ export class ApiSockets implements Runnable {
     return { ...creation, spec: { ...spec, mounts: [...spec.mounts, mount] } };
   }
 
-  /** The machine may have restarted since the container was created. */
+  /** Serves the socket again, in case the machine has restarted since the creation, and links the usual path to it. */
   async beforeStart({ id, spec: { container } }: Task, containerId: string, signal: AbortSignal): Promise<void> {
     if (!asksForApiSocket(container)) return;
     await this.prepare(id);
@@ -69,7 +69,7 @@ export class ApiSockets implements Runnable {
   }
 
   private async prepare(taskId: string): Promise<void> {
-    // A task's directory is removed with its other files.
+    // Close the servers of ended tasks, whose directories have been removed with their other files.
     for (const id of this.servers.keys()) if (!existsSync(this.directoryOf(id))) await this.close(id);
     await this.dependencies.files.ensureMemory();
     await mkdir(this.directoryOf(taskId), { recursive: true, mode: 0o700 });

@@ -60,12 +60,15 @@ export class DockerSocket implements Runnable {
     return { ...creation, spec: { ...spec, mounts }, labels: { ...labels, [SOCKET_OWNER_LABEL]: ownerId } };
   }
 
-  /** The container may have been created before this process started. */
+  /** Listens if the task needs the socket, since an earlier worker process may have created its container. */
   async beforeStart(task: Task): Promise<void> {
     if (this.applies(task, task.spec.container.mounts)) await this.listen();
   }
 
-  /** These tasks die with this process. On a worker that is only worth it for per-node agents, which have no slot. */
+  /**
+   * Whether the task's Docker socket is redirected. Such a task is killed when this process restarts, so on a node that
+   * is no manager this is done only for per-node agents, which have slot 0.
+   */
   private applies({ slot }: Task, mounts: readonly Mount[]): boolean {
     return (this.dependencies.isManager() || slot === 0) && mounts.some((mount) => this.isDockerSocket(mount));
   }

@@ -12,7 +12,7 @@ import type {
 } from '@skep/contracts';
 import type { RpcClient } from '@skep/ports';
 
-/** Asked of every plugin each time the node describes itself. */
+/** Short, because every plugin is asked each time the node refreshes its description. */
 const IDENTIFY_DEADLINE_MS = 2_000;
 /** As long as Docker Swarm gives a plugin for one call. */
 const CALL_DEADLINE_MS = 15_000;
@@ -24,7 +24,7 @@ const CREATES_VOLUMES = 1;
 const ATTACHES_VOLUMES = 2;
 const STAGES_VOLUMES = 1;
 
-/** Base64 by the plugin's names, as the leader sends it. */
+/** Base64 values, keyed by the names that the plugin expects. */
 type Secrets = NodeVolume['secrets'];
 
 interface Capabilities {
@@ -36,9 +36,9 @@ interface Capabilities {
 
 /** Where a volume is mounted on the node. */
 export interface MountPaths {
-  /** A directory that is there, for the plugin's own use. */
+  /** An existing directory for the plugin's own use. */
   readonly staging: string;
-  /** What tasks see: a directory or a block device. Made by the plugin, in a directory that is there. */
+  /** The directory or block device that tasks mount. The plugin creates it, and its parent must exist. */
   readonly target: string;
 }
 
@@ -58,7 +58,7 @@ export class CsiPlugin {
     this.node = channel.client<CsiNodeMethods>('CsiNode');
   }
 
-  /** Asks whoever listens on the socket what it is. To be closed. */
+  /** Connects to the plugin on a socket, and reads its name and capabilities. The caller must close it. */
   static async identify(socketPath: string, signal: AbortSignal): Promise<CsiPlugin> {
     const channel = new RpcChannel({ address: `unix://${socketPath}`, keepConnected: false, pipelined: false });
     const options = { deadlineMs: IDENTIFY_DEADLINE_MS, signal };
@@ -104,7 +104,7 @@ export class CsiPlugin {
     this.channel.close();
   }
 
-  /** `name` makes it the same volume when it is asked for again. */
+  /** Creates a volume. Repeating the call with the same `name` returns the same volume. */
   async create(name: string, spec: VolumeSpec, secrets: Secrets, signal: AbortSignal): Promise<PluginVolume> {
     const { requiredBytes, limitBytes, requiredTopologies: requisite, preferredTopologies: preferred } = spec;
     if (!this.can.creates) throw new Error(`the plugin ${this.description.name} cannot create volumes`);
@@ -132,7 +132,7 @@ export class CsiPlugin {
     await this.controller.deleteVolume(request, { deadlineMs: CALL_DEADLINE_MS, signal });
   }
 
-  /** Returns what the plugin on the other node has to know. */
+  /** Attaches the volume to a node. Returns the context that the plugin on that node needs to mount it. */
   async attach(
     { spec, pluginVolume, secrets }: Pick<NodeVolume, 'spec' | 'pluginVolume' | 'secrets'>,
     nodeId: string,

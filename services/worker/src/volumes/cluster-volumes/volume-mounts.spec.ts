@@ -70,7 +70,7 @@ async function make(node: TestNode): Promise<Volume> {
   return { ...unmade, pluginVolume: mustExist(pluginVolume, 'what the plugin made') };
 }
 
-/** Attaches the volume to a node, through any, and tells it so. */
+/** Attaches the volume to the node `to` with the plugin of `through`, and tells `to` that it is attached. */
 async function bring(volume: Volume, through: TestNode, to: TestNode, name: string): Promise<void> {
   const { attachmentContext } = await order(through, 'attach', volume, name);
   const { id: volumeId, spec } = volume;

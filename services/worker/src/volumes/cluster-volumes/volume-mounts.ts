@@ -9,7 +9,7 @@ import type { VolumePlugins } from './volume-plugins.ts';
 
 /** How long a task waits for its volumes to come to the node. As in Docker Swarm. */
 const ATTACH_WAIT_MS_MAX = 5 * 60_000;
-/** Beside the mount of each volume. */
+/** Holds a MountRecord, in the directory of each volume. */
 const RECORD_FILE = 'volume.json';
 
 /** Where a volume is on the node. */
@@ -19,7 +19,7 @@ export interface VolumeLocation {
   readonly isDevice: boolean;
 }
 
-/** What it takes to unmount a volume when nobody says more of it than its id. */
+/** What is needed to unmount a volume without the leader, as when the node leaves its cluster. */
 interface MountRecord {
   readonly driver: string;
   readonly handle: string;
@@ -33,12 +33,12 @@ export interface VolumeMountsDependencies {
 }
 
 /**
- * The cluster volumes on this node. They are mounted when a task needs them, each once for all tasks, and unmounted on
- * the leader's order alone, which it gives when no task here has them. Of one volume never more than one thing is done.
+ * Mounts cluster volumes on this node, once for all tasks that need them. The leader orders the unmount when no task
+ * here uses a volume. Operations on one volume run one at a time.
  */
 export class VolumeMounts {
   private readonly parts: VolumeMountsDependencies;
-  /** As the leader last said. */
+  /** The volumes that the leader has attached to this node, by ID. */
   private attached = new Map<string, NodeVolume>();
   private readonly waiting = new Set<AbortController>();
   private readonly turns = new Map<string, Promise<unknown>>();
@@ -54,8 +54,8 @@ export class VolumeMounts {
   }
 
   /**
-   * Has the task's volumes mounted. Returns where they are, by the targets of the mounts. Throws EngineError: terminal
-   * when a volume does not come in time.
+   * Mounts the task's volumes, and returns their locations by mount target. Throws EngineError, which is terminal if a
+   * volume is not attached in time.
    */
   async prepare({ volumes }: Task, signal: AbortSignal): Promise<ReadonlyMap<string, VolumeLocation>> {
     const places = new Map<string, VolumeLocation>();
@@ -72,7 +72,7 @@ export class VolumeMounts {
     const { id, spec, pluginVolume } = volume;
     const call = <T>(work: (plugin: CsiPlugin) => Promise<T>) => this.parts.plugins.with(spec.driver, signal, work);
     if (deed === 'create') {
-      // With the id, since a name may come back with another volume.
+      // The ID is part of the name, because a later volume may reuse the name of a removed one.
       const name = `${spec.annotations.name}-${id}`;
       const made = await call((plugin) => plugin.create(name, spec, secrets, signal));
       return { pluginVolume: made, attachmentContext: {} };
@@ -98,7 +98,7 @@ export class VolumeMounts {
     return { attachmentContext: {} };
   }
 
-  /** Unmounts whatever is mounted: the machine leaves its cluster. Rejects with the first that can't be. */
+  /** Unmounts all volumes, when the machine leaves its cluster. Rejects at the first that fails. */
   async removeAll(signal: AbortSignal): Promise<void> {
     const ids = await readdir(this.parts.directory).catch(unlessGone);
     for (const id of ids ?? []) {
@@ -130,7 +130,7 @@ export class VolumeMounts {
     }
   }
 
-  /** Asks for it also when it is mounted already: only the plugin knows whether it still is. */
+  /** Calls the plugin even for a volume that was mounted before, since only the plugin knows whether it still is. */
   private async mount(volumeId: string, signal: AbortSignal): Promise<VolumeLocation> {
     const volume = this.attached.get(volumeId);
     if (volume === undefined) throw new EngineError('unavailable', `volume ${volumeId} was just detached`, 'temporary');
@@ -154,7 +154,7 @@ export class VolumeMounts {
     const paths = this.pathsOf(volumeId);
     const directory = path.join(this.parts.directory, volumeId);
     await this.parts.plugins.with(driver, signal, (plugin) => plugin.unmount(handle, paths, signal));
-    // Never with what is in it: should a plugin have left it mounted, that would be the user's data.
+    // Not recursive: if the plugin has left the volume mounted, that would delete the user's data.
     for (const one of [paths.target, paths.staging]) await rmdir(one).catch(unlessGone);
     await rm(path.join(directory, RECORD_FILE), { force: true });
     await rmdir(directory).catch(unlessGone);
@@ -165,7 +165,7 @@ export class VolumeMounts {
     return { staging: path.join(directory, 'staging'), target: path.join(directory, 'mount') };
   }
 
-  /** One after the other for each volume, whatever becomes of those before. */
+  /** Runs `work` after the earlier operations on the same volume, whether they succeed or fail. */
   private async inTurn<T>(volumeId: string, work: () => Promise<T>): Promise<T> {
     const before = this.turns.get(volumeId) ?? Promise.resolve();
     const turn = before.then(work, work);

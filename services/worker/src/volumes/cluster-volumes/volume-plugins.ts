@@ -12,9 +12,9 @@ const PLUGINS_MAX = 32;
 export class VolumePlugins {
   private readonly directory: string;
   private readonly logger: Logger;
-  /** Sockets on which nobody answered when it was last tried, so that each is told of once. */
+  /** The sockets that did not answer last time, so that each is logged only once. */
   private silent: ReadonlySet<string> = new Set();
-  /** By name, as of the last look. */
+  /** Each plugin's socket by its name, as of the last `describe`. */
   private socketOf: ReadonlyMap<string, string> = new Map();
 
   constructor(directory: string, logger: Logger) {
@@ -36,7 +36,7 @@ export class VolumePlugins {
     if (!this.socketOf.has(name)) await this.describe(signal);
     const socket = this.socketOf.get(name);
     if (socket === undefined) throw new Error(`no plugin ${name} answers in ${this.directory}`);
-    // Asked anew who it is: plugins are replaced without a word.
+    // Read its capabilities again, because a plugin can be replaced at any time.
     const plugin = await CsiPlugin.identify(socket, signal);
     try {
       return await work(plugin);

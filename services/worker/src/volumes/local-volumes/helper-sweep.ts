@@ -1,7 +1,7 @@
 import { OPERATION_LABEL } from '@skep/objects';
 import type { Clock, ContainerEngine, Logger } from '@skep/ports';
 
-/** The leader gives up a helper that has not started after a minute. */
+/** Longer than the minute after which the leader gives up on a helper that has not started. */
 const UNSTARTED_MS_MAX = 90_000;
 
 export interface HelperSweepDependencies {

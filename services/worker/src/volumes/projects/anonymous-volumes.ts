@@ -9,11 +9,14 @@ import { hasFilesAt, inspectImage } from './image-files.ts';
 export interface AnonymousVolumeDependencies {
   readonly engine: Pick<ContainerEngine, 'inspectContainer'>;
   readonly local: HelperEngine;
-  /** This node's, also those that have ended. */
+  /** This node's tasks, including those that have ended. */
   readonly tasks: () => readonly Task[];
 }
 
-/** Where the image has files, such as node_modules, the new image's must be used, so the volume is a new one. */
+/**
+ * Adds the previous container's anonymous volumes to the creation. A volume is not kept if the image has files at its
+ * path, such as node_modules, because it would hide the new image's files.
+ */
 export async function withKeptVolumes(
   parts: AnonymousVolumeDependencies,
   task: Task,
@@ -64,7 +67,10 @@ async function formerVolumesOf(
   return [...volumes];
 }
 
-/** The engine removes only the volumes that it created for a container. It refuses one that another still has. */
+/**
+ * Removes the volumes that a removed container had taken over, since the engine removes only those that it created for
+ * it. The engine refuses, harmlessly, if another container still uses one.
+ */
 export async function removeKeptVolumes(
   local: HelperEngine,
   removed: ContainerInspection,

@@ -11,7 +11,7 @@ import { idOfSet, requireRoom } from '@skep/adapter-docker/transfer';
 import { type FileSet, filesIn, filesKeyOf, isDigest, type SentFile, type SentFilesKey } from '@skep/objects';
 import type { FileOwner } from '@skep/ports';
 
-/** A deploy may wait for another one between sending its files and naming them in a service. */
+/** Unused files are kept this long, since a deploy may wait for another between sending and using its files. */
 const GRACE_MS = 60 * 60_000;
 const PARALLEL_FILES = 3;
 const PARTS = ['blobs', 'sets', 'trees', 'grants'] as const;
@@ -53,7 +53,10 @@ export class FileStore {
     return this.pathOf(stack, 'blobs', digest);
   }
 
-  /** Stores a valid set, and resolves with its ID. `request` returns what reads the lacking files, in their order. */
+  /**
+   * Stores a valid set, and resolves with its ID. `request` is called with the files that the store lacks, and returns
+   * a function that reads them in that order.
+   */
   add(
     stack: string,
     set: FileSet,
@@ -214,7 +217,7 @@ async function writeWhole(path: string, content: string | AsyncIterable<Uint8Arr
   await fs.rename(draft, path);
 }
 
-/** A crash must not leave a part of a tree under its name. */
+/** Renames before it deletes, so that a crash cannot leave a partial tree that looks complete. */
 async function removeWhole(path: string): Promise<void> {
   const draft = draftOf(path);
   await fs.rename(path, draft);

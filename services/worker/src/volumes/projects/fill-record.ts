@@ -1,5 +1,6 @@
-// What a volume was last given. It lies in the volume, so that moves, backups and restores keep the two together.
-// A web server may serve that folder, so the names and digests are encrypted with the cluster's ID.
+// The record of the project files that were last copied into a volume. It is stored in the volume, so that moves,
+// backups and restores keep the two together. A web server may serve that folder, so the record is encrypted with the
+// cluster's ID.
 import { createCipheriv, createDecipheriv, createHash, randomBytes } from 'node:crypto';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { isValidEntry, type SentEntry } from '@skep/objects';
@@ -33,7 +34,7 @@ export function formatRecord(record: FillRecord, clusterId: string): string {
   return HEADER + sealed.toString('base64').replace(/.{1,76}/g, '# $&\n');
 }
 
-/** Undefined for a missing or damaged record, and for another cluster's. Every file then counts as a container's. */
+/** Undefined if the record is missing, damaged or another cluster's. All files then count as written by containers. */
 export function parseRecord(text: string, clusterId: string): FillRecord | undefined {
   try {
     const sealed = Buffer.from(text.replace(HEADER, '').replace(/[#\s]/g, ''), 'base64');

@@ -1,4 +1,4 @@
-// The shell's part of filling a volume, which is its working directory.
+// Shell scripts that copy a project's files into a volume. They run with the volume as their working directory.
 import { shellQuote } from '@skep/base';
 import { ancestorsOf, type FileEdit, FILL_RECORD_NAME, parentOf } from '@skep/objects';
 import type { FileOwner } from '@skep/ports';
@@ -37,7 +37,7 @@ export function digestsScript(paths: readonly string[]): string {
 /** Copies the new files into the volume, so that a full disk fails before anything is replaced. Owners are kept. */
 export function stageScript(edits: readonly FileEdit[], tree: string, owner: FileOwner): string {
   const placed = placedBy(edits);
-  // Such a file is there to be written, and its program may give up root without changing the owner.
+  // Data files and empty files become writable for all, because their program may drop root before it writes them.
   const open = placed.filter(
     ({ after }) => after?.kind === 'file' && after.mode === 0o644 && (after.isData ?? after.size === 0),
   );
@@ -90,17 +90,20 @@ export function recordScript(text: string): string {
 sync ${RECORD}.next; mv -fT ${RECORD}.next ${RECORD}; sync .`;
 }
 
-/** Any user can write to a folder, because many images give up root only after their start. */
+/** Makes the volume's root writable for all, because many images switch to another user after they start. */
 export function openScript(owner: FileOwner): string {
   return `chown ${idsOf(owner)} .; chmod 777 .`;
 }
 
-/** Gives a folder away if it is as the engine has created it. A network file system may refuse that. */
+/**
+ * Changes a folder's owner if it is still empty and root's, as the engine created it. A failure is ignored, since
+ * network file systems may refuse.
+ */
 export function claimScript(folder: string, owner: FileOwner): string {
   return `find ${words([folder])} -maxdepth 0 -type d -empty -uid 0 -perm 755 -exec chown ${idsOf(owner)} {} + || true`;
 }
 
-/** Passes on what the former owner still has. */
+/** Changes the owner of those paths that still belong to the former owner. */
 export function handOverScript(paths: readonly string[], former: FileOwner, owner: FileOwner): string {
   return `${each(`chown -h --from=${former.uid} ${idsOf(owner)}`, paths)} 2>/dev/null || true`;
 }

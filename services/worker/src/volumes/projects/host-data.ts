@@ -1,4 +1,4 @@
-// Looks at the sources of bind mounts without a pin, whose tasks must never get an empty or stale copy.
+// Checks the sources of bind mounts that are not pinned to a node, so that no task gets an empty or stale copy.
 import { randomUUID } from 'node:crypto';
 import * as fs from 'node:fs/promises';
 import { posix } from 'node:path';

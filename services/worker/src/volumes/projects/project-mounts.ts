@@ -43,7 +43,7 @@ const STEP_MS_MAX = 30 * 60_000;
 const RESYNC_PERIOD_MS = 1_000;
 const RESYNC_RETRY_MS = 60_000;
 const USERS_MAX = 200;
-/** On a container that has files of volumes through their links. */
+/** Marks a container that mounts single files of volumes through hard links, because its engine lacks subpaths. */
 const LINKS_LABEL = 'com.skep.file-links';
 
 export interface ProjectMountsDependencies extends AnonymousVolumeDependencies {
@@ -100,7 +100,10 @@ export class ProjectMounts implements MountHooks, Runnable {
     });
   }
 
-  /** What the task's start will not apply. A rollback has no other way to say that. */
+  /**
+   * Warns of project files that the task's start will not copy into its volumes. In a rollback, this is the only way in
+   * which the user learns of them.
+   */
   findWarnings(task: Task, signal: AbortSignal): Promise<readonly string[]> {
     return asStep(signal, async (within) => {
       const warnings: string[] = [];
@@ -144,7 +147,10 @@ export class ProjectMounts implements MountHooks, Runnable {
     await Promise.all([this.resync(signal), this.watchWrites(signal)]);
   }
 
-  /** Tasks that have ended count too, because a program may write its file as it stops. */
+  /**
+   * Finds the volumes that containers have written to, so that the leader pins them. Ended tasks count too, because a
+   * program may write its file as it stops.
+   */
   private async watchWrites(signal: AbortSignal): Promise<void> {
     const { tasks, clock, onChanged } = this.parts;
     while (!signal.aborted) {
@@ -163,7 +169,10 @@ export class ProjectMounts implements MountHooks, Runnable {
     }
   }
 
-  /** A failed task or a migration can leave its files in a volume whose other users were never replaced. */
+  /**
+   * Restores the project files that a volume's running tasks expect. A failed update or a migration can leave another
+   * version's files there.
+   */
   private async resync(signal: AbortSignal): Promise<void> {
     const { engine, clock, logger } = this.parts;
     while (!signal.aborted) {
@@ -185,7 +194,7 @@ export class ProjectMounts implements MountHooks, Runnable {
     }
   }
 
-  /** One for each volume whose users all run, and agree on files that it may not have. */
+  /** One mount for each volume whose tasks all run and expect the same files, which it is not known to have. */
   private outdatedMounts(): readonly VolumeMount[] {
     const uses = this.liveTasks().flatMap((task) => volumeMountsOf(task).map((mount) => ({ task, mount })));
     return [...Map.groupBy(uses, ({ mount }) => mount.source)].flatMap(([name, all]) => {
@@ -238,14 +247,14 @@ export class ProjectMounts implements MountHooks, Runnable {
     return { ...creation, labels, files, heldVolumes, spec: { ...spec, mounts } };
   }
 
-  /** The engine would create it for root, and the container's user could not write to it. */
+  /** Creates a bind mount's folder for the container's user. The engine would create it writable only by root. */
   private async createHostFolder(source: string, user: FileOwner, signal: AbortSignal): Promise<void> {
     if (user.uid === 0 || source.includes(':')) return;
     const binds = [{ source, target: `${SHELL_DIRECTORY}/folder`, isCreated: true }];
     await withShell(this.parts.local, { binds }, signal, (shell) => shell(claimScript('folder', user)));
   }
 
-  /** The engine would follow a link, so a subpath must be one of the set's files. */
+  /** The path to mount for sent files. A subpath must be a regular file, since the engine would follow a link. */
   private async sentPathOf(project: ProjectMount, subpath: string, user: FileOwner): Promise<string> {
     if (subpath !== '' && !filesIn(await this.store.read(project)).some(({ path }) => path === subpath)) {
       throw new Error(`${subpath} is not among the sent files`);
@@ -253,7 +262,7 @@ export class ProjectMounts implements MountHooks, Runnable {
     return posix.join(await this.store.unpack(project, user), subpath);
   }
 
-  /** Replicas on one node share a copy. */
+  /** Fetches a set of files unless the store has it. Replicas on one node wait for a single transfer. */
   private async fetch(task: Task, files: ProjectMount, signal: AbortSignal): Promise<void> {
     const key = filesKeyOf(files);
     for (let other = this.fetches.get(key); other; other = this.fetches.get(key)) await other.catch(() => undefined);
@@ -267,7 +276,7 @@ export class ProjectMounts implements MountHooks, Runnable {
     });
   }
 
-  /** With the node's IDs. */
+  /** The container's user and group as IDs on the host, which differ if the engine remaps users. */
   private async userOf(image: string, { spec }: Task, signal: AbortSignal): Promise<FileOwner> {
     const { local, engine } = this.parts;
     const { Id, Config } = await inspectImage(local, image, signal);

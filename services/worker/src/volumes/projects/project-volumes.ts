@@ -39,7 +39,7 @@ export function volumeMountsOf({ spec }: Task): readonly VolumeMount[] {
 
 /** The volumes that stand for a project's writable files and folders on this node. */
 export class ProjectVolumes {
-  /** By volume, the ID of the files that this process last gave it. */
+  /** By volume name, the ID of the set of files that this process last copied into it. */
   readonly filledWith = new Map<string, string>();
   private readonly parts: ProjectVolumesDependencies;
   private readonly mountpoints = new Map<string, string>();
@@ -57,7 +57,10 @@ export class ProjectVolumes {
     return this.read(key, signal, (shell) => listVolume(shell, this.parts.clusterId));
   }
 
-  /** For a file's own volume. One that this process cannot read counts as written. Rejects if the engine is away. */
+  /**
+   * Whether a container has changed a volume that holds a single file. An unreadable volume counts as changed. Rejects
+   * if the engine does not answer.
+   */
   isWritten(volume: string): Promise<boolean> {
     const { local, clusterId } = this.parts;
     return this.inTurn(volume, async () => {
@@ -85,7 +88,9 @@ export class ProjectVolumes {
     return this.inTurn(volume, () => withShell(local, { volumes }, signal, use));
   }
 
-  /** `isWanted` is asked when the volume's turn has come. */
+  /**
+   * Copies the project's files into a volume after earlier work on it has ended, unless `isWanted` is false by then.
+   */
   fill(
     { source: name, project }: VolumeMount,
     { isWanted, ...users }: { readonly owner: FileOwner; readonly root: FileOwner; readonly isWanted?: () => boolean },
@@ -116,7 +121,10 @@ export class ProjectVolumes {
     });
   }
 
-  /** Where an engine without subpaths finds the mount's file. Creates the volume, which decides that. */
+  /**
+   * The path of the hard link through which an engine without subpaths mounts a single file. The path depends on the
+   * volume's mount point, so a missing volume is created.
+   */
   async linkPathOf({ source: Name, volume }: Mount, signal: AbortSignal): Promise<string> {
     const { local } = this.parts;
     const { Mountpoint } =

@@ -31,12 +31,12 @@ export interface Fill extends Omit<Comparison, 'set'> {
   readonly set: FileSet | undefined;
   /** Where the shell finds the set's files. */
   readonly tree: string;
-  /** The container's user if it writes to the volume, and else `root`. Both have the node's IDs. */
+  /** The container's user if it writes to the volume, and otherwise `root`. Both are IDs on the host. */
   readonly owner: FileOwner;
   readonly root: FileOwner;
   /** Another service writes to the volume, and keeps the files that it owns. */
   readonly isShared: boolean;
-  /** Those that containers mount. */
+  /** The paths in the volume that containers mount on their own. */
   readonly subpaths: readonly { readonly path: string; readonly isFile: boolean }[];
 }
 
@@ -58,7 +58,7 @@ export async function listVolume(shell: Shell, clusterId: string): Promise<Volum
   return { given: entries.map(({ path }) => path), written: await listOthers(shell, '', entries) };
 }
 
-/** It can be repeated from any point. */
+/** Merges the project's files into the volume. After an interruption at any point, it can safely be run again. */
 export async function fillVolume(shell: Shell, fill: Fill): Promise<void> {
   const { set, root, subpaths } = fill;
   const found = await survey(shell, fill.clusterId);
@@ -68,7 +68,7 @@ export async function fillVolume(shell: Shell, fill: Fill): Promise<void> {
   const owner = { uid, gid };
   if (set !== undefined) await applyEdits(shell, { ...fill, set, owner }, found);
   else if (use === 'new') {
-    // After an interrupted first fill, the next one must not take this container's data for its own leftovers.
+    // Clear `isNew`, which an interrupted first fill leaves. The next fill would take new data for its own leftovers.
     if (record) await shell(scripts.recordScript(formatRecord({ entries: [], adopted: [], ...owner }, fill.clusterId)));
     await shell(scripts.openScript(owner));
   }
@@ -125,7 +125,7 @@ async function survey(shell: Shell, clusterId: string): Promise<Survey> {
   return { record, use: isNew ? 'new' : holds === 'written' ? 'written' : 'empty' };
 }
 
-/** A database is not read, since it may be large and is never merged. */
+/** Reads what the volume has at each edited path. Databases get no digest: they may be large, and are never merged. */
 async function lookAt(shell: Shell, input: MergeInput): Promise<ReadonlyMap<string, Content>> {
   const edits = editsOf(input);
   const paths = [...new Set(edits.flatMap(({ path }) => [...ancestorsOf(path), path]))];

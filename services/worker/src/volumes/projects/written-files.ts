@@ -5,7 +5,7 @@ import * as fs from 'node:fs/promises';
 import { FILL_RECORD_NAME, WATCHED_BYTES_MAX } from '@skep/objects';
 import { parseRecord } from './fill-record.ts';
 
-/** Whether the folder of a file's own volume has anything but what it was given. Rejects if it cannot be read. */
+/** Whether a single file's volume differs from what was copied into it. Rejects if its folder cannot be read. */
 export async function isFileWritten(folder: string, clusterId: string): Promise<boolean> {
   const names = (await fs.readdir(folder)).filter((name) => !name.startsWith(FILL_RECORD_NAME));
   if (names.length === 0) return false;
@@ -20,7 +20,7 @@ export async function isFileWritten(folder: string, clusterId: string): Promise<
   );
 }
 
-/** A container may have put a link or a FIFO there. */
+/** Reads only a small regular file, because a container may have replaced it with a link or a FIFO. */
 async function readSmall(path: string): Promise<Buffer> {
   const found = await fs.lstat(path);
   if (!found.isFile() || found.size > WATCHED_BYTES_MAX) throw new Error(`${path} is not a small file`);

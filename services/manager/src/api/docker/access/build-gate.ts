@@ -46,7 +46,8 @@ export function buildGate(backend: Backend, { context, principal, stack }: Docke
     deny('build.connect', buildkitCallDenial(principal, headers));
     if (headers[':path'] === GATEWAY_SOLVE) {
       const id = String(headers['buildkit-controlapi-buildid']);
-      // A build of another connection seems idle there, so this call is its only record.
+      // A build that began on this connection is audited when it ends. One that began on another connection looks
+      // empty there and is not audited, so this call is recorded instead.
       if (isIdleByRef.has(id)) isIdleByRef.set(id, false);
       else recordResult(backend, subject, 'build.solve', 200);
     }
