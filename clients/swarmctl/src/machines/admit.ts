@@ -10,6 +10,7 @@ import { runsPackage } from './install.ts';
 import type { Machine } from './machine.ts';
 import { JOINING_NOTE, type MachineFacts } from './machine-facts.ts';
 import { SSH_LABEL } from './node-address.ts';
+import { olderManagerAddressOf } from './older-wording.ts';
 import type { Packages } from './packages.ts';
 import { type Steps, waitUntil } from './steps.ts';
 
@@ -92,7 +93,8 @@ async function findClosedPaths(connection: Connection, nodeId: string): Promise<
     .filter((error) => {
       const isOwn = error.nodeId === nodeId || error.peerNodeId === nodeId;
       if (error.code !== 'manager-unreachable') return isOwn;
-      const manager = managers.find(({ address }) => error.message.includes(` ${address}:`));
+      const tried = error.managerAddress ?? olderManagerAddressOf(error);
+      const manager = managers.find(({ address }) => address === tried);
       return manager?.id === nodeId || (isOwn && manager?.reachability === 'reachable');
     })
     .map(describeFinding);

@@ -4,15 +4,23 @@ import { computeOutages } from './outages.ts';
 
 const moves = { deed: 'move', reason: 'its node is down' };
 const waits = (reason) => ({ deed: 'wait', reason });
-const noRoom = waits('no suitable node (insufficient memory on 1 node)');
+const blocked = (obstacle) => ({ ...waits('in any words'), obstacle });
+const noRoom = blocked({ text: 'insufficient memory on 1 node' });
 const global = { mode: { kind: 'global' } };
 
 it.each([
   ['a replica that moves', {}, { n1: moves }, undefined],
   ['a replica without room', {}, { n1: noRoom }, 'no other node can run it (insufficient memory on 1 node)'],
   ['one of two replicas without room', {}, { n1: noRoom, n2: undefined }, undefined],
+  ['a pinned volume', {}, { n1: blocked({ text: '', volume: 'data' }) }, 'its volume "data" is on this node'],
   [
-    'a pinned volume',
+    'a replica without room, from 0.3.0',
+    {},
+    { n1: waits('no suitable node (a; b)') },
+    'no other node can run it (a; b)',
+  ],
+  [
+    'a pinned volume, from 0.3.0',
     {},
     { n1: waits('volume "data" is on node n1, which is down. Wait for it.') },
     'its volume "data" is on this node',

@@ -3,6 +3,7 @@ import { compareText } from '@skep/base';
 import type { PlanChangesResponse, PlannedTask, Service, Task } from '@skep/contracts';
 import { compareTaskStates, isJob, isTerminal } from '@skep/objects';
 import { whyNotEvacuated } from '@skep/orchestration';
+import { olderObstacleOf } from './older-wording.ts';
 
 /** A service that has no serving task while the node is away. */
 export interface Outage {
@@ -36,10 +37,10 @@ export function computeOutages({ nodeId, services, tasks }: Survey, plan: LossPl
     const reasons = (running.get(service.id) ?? []).map((task) => {
       const planned = unreplaced.get(task.id);
       if (task.nodeId !== nodeId) return planned && 'a task of higher priority takes its place';
-      const volume = /^volume ("[^"]+") is on /.exec(planned?.reason ?? '')?.[1];
-      if (volume !== undefined) return `its volume ${volume} is on this node`;
-      const obstacle = planned?.deed === 'wait' && task.slot !== 0 ? describeWait(planned) : undefined;
-      return obstacle ?? whyNotEvacuated(service, task, services);
+      const obstacle = planned?.deed === 'wait' ? (planned.obstacle ?? olderObstacleOf(planned)) : undefined;
+      if (obstacle?.volume !== undefined) return `its volume "${obstacle.volume}" is on this node`;
+      if (obstacle && task.slot !== 0) return `no other node can run it (${obstacle.text})`;
+      return whyNotEvacuated(service, task, services);
     });
     const [reason] = reasons;
     return reason === undefined || reasons.includes(undefined)
@@ -65,10 +66,6 @@ export function computeDepartures({ nodeId, services, tasks }: Survey): readonly
 export function unreplacedIn({ services }: LossPlan): ReadonlyMap<string, PlannedTask> {
   const lost = services.flatMap(({ tasks }) => tasks).filter(({ deed }) => deed === 'wait' || deed === 'stop');
   return new Map(lost.map((planned) => [planned.taskId, planned]));
-}
-
-function describeWait({ reason }: PlannedTask): string {
-  return `no other node can run it (${reason.replace(/^no suitable node \((.*)\)$/, '$1')})`;
 }
 
 function isRunning({ status, desiredState, stranded }: Task): boolean {

@@ -1,7 +1,7 @@
 // Generated from proto/ by `npm run contracts`. Do not edit.
 
 import type { Rpc } from '../rpc.ts';
-import type { VolumeOperation } from './volume_operations.ts';
+import type { QuotedOutput, VolumeOperation } from './volume_operations.ts';
 
 /** Callers: operators. */
 export interface BackupsMethods {
@@ -172,6 +172,8 @@ export interface VolumeBackupStatus {
   /** Retention has yet to be applied for the same reason. */
   readonly retentionDue?: boolean;
   readonly verification?: VerificationStatus;
+  /** What `error` quotes. Needs feature level 11. */
+  readonly quoted?: QuotedOutput;
 }
 
 export interface VerificationStatus {
@@ -189,6 +191,8 @@ export interface VerificationStatus {
   readonly rejected?: RejectedBackups;
   /** The name of the service whose copy last failed. Needs feature level 11. */
   readonly rejectedBy?: string;
+  /** What `error` quotes. Needs feature level 11. */
+  readonly quoted?: QuotedOutput;
 }
 
 export interface RejectedBackups {

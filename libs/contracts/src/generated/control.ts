@@ -709,6 +709,16 @@ export interface PlannedTask {
   readonly taskId: string;
   /** A human-readable reason, such as why no node fits. */
   readonly reason: string;
+  /** Set if the task would wait. */
+  readonly obstacle?: PlannedObstacle;
+}
+
+/** Why a planned task would wait. */
+export interface PlannedObstacle {
+  /** The causes in words, as in "insufficient memory on 1 node". */
+  readonly text: string;
+  /** The local volume that keeps it on its current node, if that is the cause. */
+  readonly volume?: string;
 }
 
 export interface PlannedField {

@@ -1829,6 +1829,32 @@ export const descriptor = {
         "reason": {
          "type": "string",
          "id": 6
+        },
+        "obstacle": {
+         "type": "PlannedObstacle",
+         "id": 1530
+        }
+       }
+      },
+      "PlannedObstacle": {
+       "oneofs": {
+        "_volume": {
+         "oneof": [
+          "volume"
+         ]
+        }
+       },
+       "fields": {
+        "text": {
+         "type": "string",
+         "id": 1
+        },
+        "volume": {
+         "type": "string",
+         "id": 2,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -5642,6 +5668,10 @@ export const descriptor = {
         "verification": {
          "type": "VerificationStatus",
          "id": 8
+        },
+        "quoted": {
+         "type": "QuotedOutput",
+         "id": 1530
         }
        }
       },
@@ -5708,6 +5738,10 @@ export const descriptor = {
          "options": {
           "proto3_optional": true
          }
+        },
+        "quoted": {
+         "type": "QuotedOutput",
+         "id": 1530
         }
        },
        "reserved": [
@@ -6361,6 +6395,19 @@ export const descriptor = {
          "options": {
           "proto3_optional": true
          }
+        },
+        "quoted": {
+         "type": "QuotedOutput",
+         "id": 1530
+        }
+       }
+      },
+      "QuotedOutput": {
+       "fields": {
+        "outputs": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 1
         }
        }
       },
@@ -9164,6 +9211,13 @@ export const descriptor = {
        }
       },
       "NetworkFinding": {
+       "oneofs": {
+        "_managerAddress": {
+         "oneof": [
+          "managerAddress"
+         ]
+        }
+       },
        "fields": {
         "code": {
          "type": "string",
@@ -9188,6 +9242,13 @@ export const descriptor = {
         "remedy": {
          "type": "string",
          "id": 6
+        },
+        "managerAddress": {
+         "type": "string",
+         "id": 1530,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -17958,6 +18019,10 @@ export const descriptor = {
         "causeId": {
          "type": "string",
          "id": 10
+        },
+        "quoted": {
+         "type": "QuotedOutput",
+         "id": 1530
         }
        }
       },

@@ -1,6 +1,7 @@
 // Generated from proto/ by `npm run contracts`. Do not edit.
 
 import type { Rpc } from '../rpc.ts';
+import type { QuotedOutput } from './volume_operations.ts';
 
 export interface ProblemsMethods {
   /** Errors first. Answered from this manager's own state, so it also works without a leader. Callers: viewers. */
@@ -100,4 +101,6 @@ export interface Problem {
   readonly command: string;
   /** The ID of another problem in the list that explains this one, such as a node that is down. Usually empty. */
   readonly causeId: string;
+  /** What `reason` quotes from a failed backup or verification. */
+  readonly quoted?: QuotedOutput;
 }

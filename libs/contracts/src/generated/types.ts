@@ -885,6 +885,8 @@ export interface NetworkFinding {
   /** The problem and the remedy, one sentence each. */
   readonly message: string;
   readonly remedy: string;
+  /** For "manager-unreachable": the address at which the node tried to reach a manager. */
+  readonly managerAddress?: string;
 }
 
 /** The results of a node's system checks. */

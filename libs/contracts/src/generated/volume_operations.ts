@@ -63,6 +63,13 @@ export interface VolumeOperation {
   readonly resumedAtMs?: number;
   /** Set if it has done its work on the data, but a service is not healthy: which one, and why. */
   readonly unhealthy?: string;
+  /** Unset if its messages quote nothing. Needs feature level 11. */
+  readonly quoted?: QuotedOutput;
+}
+
+/** What the messages of a record quote from commands, tasks and logs. Viewers get the messages without it. */
+export interface QuotedOutput {
+  readonly outputs: readonly string[];
 }
 
 /** Operations that have ended, newest first. */

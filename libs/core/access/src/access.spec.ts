@@ -423,6 +423,8 @@ describe('a value that a viewer may not see', () => {
       'failed to mount a:b, data: <redacted>: no such device',
     ],
     ['task: unhealthy container: …cret@db/x is down', 'task: unhealthy container: …<redacted> is down'],
+    ['its probe said (…cret@db/x is down)', 'its probe said (…<redacted> is down)'],
+    ['no node (a, b, …)', 'no node (a, b, …)'],
     ['exit code 1', 'exit code 1'],
   ])("is hidden in the task's error %j", (error, expected) => {
     expect(shown(viewer, error)).toBe(expected);
@@ -448,7 +450,7 @@ describe('a value that a viewer may not see', () => {
     expect(redactEngineAnswer('container', container).State.Health.Log).toEqual([{ Output: 'bad <redacted>' }]);
   });
 
-  // The wording of every release, because pins keep what those have stored.
+  // The wording of releases up to 0.3.0, because pins keep what those have stored.
   it.each([
     'The dump command in task shop_db.1.abc exited with code 1: ',
     'The dump command in task shop_db.1.abc printed nothing: ',
@@ -474,8 +476,8 @@ describe('a value that a viewer may not see', () => {
 
   it("is hidden after its version has left the service's history", () => {
     const runs = [
-      { startedAtMs: 10, message: 'task t1 in slot 1: bad hunter2' },
-      { startedAtMs: 30, message: 'task t2 in slot 1: no route' },
+      { startedAtMs: 10, state: 'failed', message: 'in any words: bad hunter2' },
+      { startedAtMs: 30, state: 'failed', message: 'task t2 in slot 1: no route' },
     ];
     const updateStatus = { startedAtMs: 10, message: 'update paused: task t3 is starting (bad hunter2)' };
     const history = { version: 12, sinceAtMs: 20, former: [] };
@@ -487,15 +489,32 @@ describe('a value that a viewer may not see', () => {
     ]);
     const seen = computeVisible(store, viewer, { kind: 'service', object }).object;
     expect([seen.updateStatus, ...seen.jobStatus.runs].map(({ message }) => message)).toEqual([
-      'update paused: task t3 is starting <redacted>',
-      'task t1 in slot 1: <redacted>',
+      'update paused: <redacted>',
+      '<redacted>',
       'task t2 in slot 1: no route',
     ]);
     const state = { message: `run 1 failed: ${runs[0].message}`, lastError: 'bad s3cret' };
     expect(visibleServiceTexts(store, viewer, object.id, state)).toEqual({
-      message: 'run 1 failed: task t1 in slot 1: <redacted>',
+      message: 'run 1 failed: <redacted>',
       lastError: 'bad <redacted>',
     });
+  });
+
+  it("is hidden in the failed updates of a service's former versions", () => {
+    const former = [
+      { version: 4, sinceAtMs: 30, failureReason: 'as s3cret is wrong' },
+      { version: 3, sinceAtMs: 20, failureReason: 'as the-dropped-value is wrong' },
+    ].map(({ failureReason, ...version }) => ({
+      ...version,
+      changes: differenceOf(hiding.spec, hiding.spec),
+      updateStatus: { startedAtMs: version.sinceAtMs, failureReason, message: `halted ${failureReason}` },
+    }));
+    const object = { ...hiding, history: { version: 5, sinceAtMs: 40, former } };
+    const { history } = computeVisible(storeWith(object), viewer, { kind: 'service', object }).object;
+    expect(history.former.map(({ updateStatus }) => updateStatus)).toMatchObject([
+      { message: 'halted as <redacted> is wrong', failureReason: 'as <redacted> is wrong' },
+      { message: 'halted <redacted>', failureReason: '<redacted>' },
+    ]);
   });
 
   it("is hidden from operators too if it is in the cluster's settings", () => {

@@ -32,9 +32,14 @@ function stackOfTask(view: Pick<StoreView, 'get'>, task: Task): string | undefin
 }
 
 /** Why the caller's role does not allow an action; undefined when it does. */
-export function roleDenial(principal: Principal, role: UserRole, action: string): string | undefined {
+export function roleDenial(
+  principal: Principal,
+  role: UserRole,
+  action: string,
+  remedy = 'Ask an admin.',
+): string | undefined {
   if (hasRole(principal, role)) return undefined;
-  return `${action} needs the ${role} role, and ${principal.name} is ${article(principal.role)}. Ask an admin.`;
+  return `${action} needs the ${role} role, and ${principal.name} is ${article(principal.role)}. ${remedy}`;
 }
 
 /** Why an object, described as in `service "web"`, is out of the caller's reach; undefined when it is not. */

@@ -7,16 +7,11 @@ const HIDDEN_LENGTH_MIN = 4;
 const SEPARATORS = /\{\{[^{}]*\}\}|[\s,;&"'\\]/;
 /** The engine's error for a failed mount quotes the volume's options, which no spec has if the volume existed. */
 const MOUNT_OPTIONS = /(?<=\bmount\b.{0,4096}, data: ).*?(?=: [^:]*$|$)/s;
-/** A health check's long output is stored without its start, which may have cut a value in two. */
-const CUT_WORD = /(?<=unhealthy container: …)\S+/g;
-/** How a message about a volume starts to quote a dump, restore or check command, a task or a container. */
-const QUOTE_START = /(?:The|A copy of the) (?:\w+ )?(?:command|service|container)\b(?:(?!\. )[^:])*: /;
-/** What a problem adds to such a message. */
-const LAST_SUCCESS = / (?:None has succeeded|The last good one ended at [\w :-]+)\.$/;
-/** How a job's run or an update's status starts to quote the error of a task, with the task's ID. */
-const TASK_QUOTE_START = /\btask (\w+) (?:(?:in slot|on node) \w+: |is \w+ (?=\())/g;
+/** Long output, such as a health check's, is stored with "…" in place of its start, which may cut a value in two. */
+const CUT_WORD = /(?<=\B…)(?![)\]";.,]+(?:\s|$))\S+/g;
 /** The fields of statuses and answers that hold sentences. */
-const TEXT_FIELD = /^(summary|text|problem|remedy|notes|message|unhealthy|failure|warnings?|\w*([eE]rror|[rR]eason))$/;
+const TEXT_FIELD =
+  /^(summary|text|problem|remedy|notes|outputs|message|unhealthy|failure|warnings?|\w*([eE]rror|[rR]eason))$/;
 
 type TextMap = Readonly<Record<string, string>>;
 
@@ -46,28 +41,6 @@ export function redactorOf(hidden: readonly unknown[]): (text: string) => string
     for (const piece of pieces) if (piece.length <= rest.length) rest = rest.replaceAll(piece, '\0');
     return rest.replace(/\0+/g, REDACTED);
   };
-}
-
-/**
- * A message about a volume without the output that it quotes. The message outlives the specs whose values would have to
- * be found in it, and a database's errors also quote rows and the content of secrets.
- */
-export function withoutOutput(text: string): string {
-  const start = QUOTE_START.exec(text);
-  return start === null ? text : `${cutAfter(start)}${LAST_SUCCESS.exec(text)?.[0] ?? ''}`;
-}
-
-/** Removes the errors of the tasks that these messages quote, also from other messages. */
-export function taskErrorRemover(messages: readonly string[]): (text: string) => string {
-  const ids = new Set(messages.flatMap((message) => [...message.matchAll(TASK_QUOTE_START)].map(([, id]) => id)));
-  return (text) => {
-    const start = ids.size === 0 ? undefined : [...text.matchAll(TASK_QUOTE_START)].find(([, id]) => ids.has(id));
-    return start === undefined ? text : cutAfter(start);
-  };
-}
-
-function cutAfter({ input, index, 0: found }: RegExpExecArray): string {
-  return `${input.slice(0, index)}${found}${REDACTED}`;
 }
 
 /** The value, its parts, and what follows a name or a user in each part. */

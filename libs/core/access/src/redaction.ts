@@ -5,14 +5,9 @@ import type { StoreView } from '@skep/store';
 import { cached } from './cached.ts';
 import { type AnyRow, redactIn } from './fields/field-rules.ts';
 import { SERVICE_FIELDS, TASK_FIELDS } from './fields/spec-fields.ts';
-import {
-  REDACTED,
-  redactOptions,
-  redactorOf,
-  redactTexts,
-  taskErrorRemover,
-  withoutOutput,
-} from './redacted-values.ts';
+import { olderTaskQuoteOf } from './older-wording.ts';
+import { withoutOutput, withoutQuotes } from './quoted-output.ts';
+import { REDACTED, redactOptions, redactorOf, redactTexts } from './redacted-values.ts';
 
 type Redactor = (text: string) => string;
 
@@ -56,7 +51,10 @@ export function redactService(original: Service): Redacted<Service> {
       return { ...version, changes };
     });
     const redact = messageRedactor(original, hidden);
-    const history = original.history && { ...original.history, former };
+    const versions = former.map((version) =>
+      version.updateStatus ? { ...version, updateStatus: redactTexts(version.updateStatus, redact) } : version,
+    );
+    const history = original.history && { ...original.history, former: versions };
     return { shown: { ...redactTexts(original, redact), spec, ...(history && { history }) }, hidden, redact };
   });
 }
@@ -74,10 +72,19 @@ export function serviceRedactor(view: StoreView, service: Service): Redactor {
 /** The values of a version that has left the history are unknown, so the errors from its time are removed whole. */
 function messageRedactor({ history, updateStatus, jobStatus }: Service, hidden: readonly unknown[]): Redactor {
   const { version = 1, sinceAtMs = 0 } = history?.former.at(-1) ?? history ?? {};
-  const statuses = version <= 1 ? [] : [...(updateStatus ? [updateStatus] : []), ...(jobStatus?.runs ?? [])];
-  const older = statuses.filter(({ startedAtMs }) => startedAtMs <= sinceAtMs);
-  const [withoutErrors, withoutValues] = [taskErrorRemover(older.map(({ message }) => message)), redactorOf(hidden)];
-  return (text) => withoutValues(withoutErrors(text));
+  const isOlder = ({ startedAtMs }: { readonly startedAtMs: number }): boolean =>
+    version > 1 && startedAtMs <= sinceAtMs;
+  const updates = [updateStatus ?? [], ...(history?.former ?? []).map((former) => former.updateStatus ?? [])].flat();
+  const failures = [
+    ...updates
+      .filter(isOlder)
+      .flatMap(({ failureReason, message }) => failureReason ?? olderTaskQuoteOf(message) ?? []),
+    ...(jobStatus?.runs ?? []).filter(isOlder).flatMap(({ state, message }) => (state === 'failed' ? message : [])),
+  ];
+  // A message that repeats a failure may leave out its full stop.
+  const quotes = failures.map((failure) => failure.replace(/\.$/, ''));
+  const withoutValues = redactorOf(hidden);
+  return (text) => withoutValues(withoutQuotes(text, quotes));
 }
 
 export function redactServiceSpec(spec: ServiceSpec): ServiceSpec {
@@ -97,17 +104,27 @@ export function redactVolume(original: Volume): Volume {
 }
 
 export function redactPin(view: StoreView, original: VolumePin): VolumePin {
-  const { definition, ...pin } = redactTexts(original, volumeRedactor(view, original.id));
+  const { definition, ...pin } = redactTexts(pinWithoutOutput(original), volumeRedactor(view, original.id));
   if (definition === undefined) return pin;
   return { ...pin, definition: { ...definition, driverOptions: redactOptions(definition.driverOptions) } };
 }
 
-/** A failed move or backup may quote the output of commands and tasks, and an engine's error may quote options. */
+function pinWithoutOutput(pin: VolumePin): VolumePin {
+  const { operation, history, backup } = pin;
+  const verification = backup?.verification && { verification: withoutOutput(backup.verification) };
+  return {
+    ...pin,
+    ...(operation && { operation: withoutOutput(operation) }),
+    ...(history && { history: { items: history.items.map(withoutOutput) } }),
+    ...(backup && { backup: { ...withoutOutput(backup), ...verification } }),
+  };
+}
+
+/** An engine's error in a failed move or backup may quote the volume's options, or the specs of its services. */
 export function volumeRedactor(view: StoreView, name: string): Redactor {
   let all: readonly Redactor[] | undefined;
   return (text) => {
     all ??= [
-      withoutOutput,
       redactorOf([view.get('pin', name)?.definition?.driverOptions]),
       ...view
         .list('service')

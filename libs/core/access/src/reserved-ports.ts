@@ -20,5 +20,5 @@ export function reservedPortDenial(
   const port = ports.find(({ protocol = 'tcp', publishedPort }) => reserved[protocol]?.includes(publishedPort));
   if (port === undefined) return undefined;
   const action = `Port ${port.publishedPort}/${port.protocol ?? 'tcp'} is used by Skep itself. Publishing it`;
-  return roleDenial(principal, 'admin', action)?.replace('Ask an admin.', 'Choose another port.');
+  return roleDenial(principal, 'admin', action, 'Choose another port.');
 }

@@ -3,6 +3,7 @@ import { serviceFilesOf, STACK_LABEL } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { cached } from './cached.ts';
 import { hasRole, isInScope, type Principal, stackOf } from './principal.ts';
+import { type Quoting, withoutOutput } from './quoted-output.ts';
 import { redactTexts } from './redacted-values.ts';
 import {
   clusterRedactor,
@@ -47,9 +48,16 @@ export function visibleServiceTexts<T>(view: StoreView, principal: Principal, se
   return visibleTexts(view, principal, service ? redactTexts(answer, serviceRedactor(view, service)) : answer);
 }
 
-/** An answer about the moves and backups of a node's volume. */
-export function visibleVolumeTexts<T>(view: StoreView, principal: Principal, name: string, answer: T): T {
-  const redacted = hasRole(principal, 'operator') ? answer : redactTexts(answer, volumeRedactor(view, name));
+/** A record about a move or backup of the local volumes with these names. */
+export function visibleVolumeTexts<T extends Quoting>(
+  view: StoreView,
+  principal: Principal,
+  names: readonly string[],
+  record: T,
+): T {
+  const redacted = hasRole(principal, 'operator')
+    ? record
+    : names.reduce((rest, name) => redactTexts(rest, volumeRedactor(view, name)), withoutOutput(record));
   return visibleTexts(view, principal, redacted);
 }
 
@@ -66,8 +74,9 @@ export function visibleFindings<T extends Problem | Activity>(
     .map((finding) => {
       const { subject, subjectId, reason } = finding;
       if (subject === 'service') return { ...finding, ...visibleServiceTexts(view, principal, subjectId, { reason }) };
-      if (subject === 'volume') return { ...finding, ...visibleVolumeTexts(view, principal, subjectId, { reason }) };
-      return { ...finding, ...visibleTexts(view, principal, { reason }) };
+      if (subject !== 'volume') return { ...finding, ...visibleTexts(view, principal, { reason }) };
+      const { quoted } = finding as Quoting;
+      return { ...finding, ...visibleVolumeTexts(view, principal, [subjectId], { reason, ...(quoted && { quoted }) }) };
     });
 }
 

@@ -153,7 +153,7 @@ function findSubnet(
 export function routesInPools(pools: readonly string[], obstacles: readonly Obstacle[]): string[] {
   const parsed = pools.flatMap((pool) => parseSubnet(pool) ?? []);
   const inPool = obstacles.filter((one) => parsed.some((pool) => subnetsOverlap(pool, one)));
-  return [...new Set(inPool.map(({ owner }) => owner).filter((owner) => owner.startsWith('the route')))];
+  return [...new Set(inPool.filter(({ isRoute }) => isRoute).map(({ owner }) => owner))];
 }
 
 /** Walks the pool once, jumping over obstacles, which are ordered by base. */

@@ -15,6 +15,8 @@ import type { StoreView } from '@skep/store';
 export interface Obstacle extends Subnet {
   /** As in "overlaps …": `network "front" (10.64.0.0/20)`. */
   readonly owner: string;
+  /** It is a route of a node. */
+  readonly isRoute?: boolean;
 }
 
 /** The same by IPv6. */
@@ -43,7 +45,7 @@ const RESERVED_IPV6: readonly { readonly subnet: string; readonly owner: string 
 export function foreignObstacles(view: StoreView): Obstacle[] {
   const reserved = reservedObstacles(toReservedRanges(view.cluster()?.reservedRange));
   const routes = routeOwners(view).flatMap(([destination, owner]) => toObstacle(destination, owner));
-  return [...reserved, ...routes];
+  return [...reserved, ...routes.map((route) => ({ ...route, isRoute: true }))];
 }
 
 /** As `foreignObstacles`, by IPv6. */

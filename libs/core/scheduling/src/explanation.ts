@@ -6,6 +6,9 @@ import type { Candidate } from './node-usage.ts';
 /** The maximum number of node IDs listed for each reason. `nodeCount` still counts all of them. */
 export const NODES_NAMED_MAX = 5;
 
+/** What a summary has before and after its causes. */
+const [OPENING, CLOSING] = ['no suitable node (', ')'];
+
 /**
  * Explains why no node is suitable, as a list of reasons and as one sentence: "no suitable node (2 nodes not available
  * for new tasks; insufficient memory on 1 node)". Each node counts for the first filter that rejects it. The most
@@ -14,8 +17,8 @@ export const NODES_NAMED_MAX = 5;
 export function explainRefusal(filters: readonly Filter[], candidates: readonly Candidate[]): PlacementExplanation {
   const { sentences, reasons } = countReasons(filters, candidates);
   const nodeCount = candidates.length;
-  if (nodeCount === 0) return { summary: 'no suitable node (the cluster has no nodes)', nodeCount, reasons: [] };
-  return { summary: `no suitable node (${sentences.join('; ')})`, nodeCount, reasons };
+  if (nodeCount === 0) return { summary: summaryOf('the cluster has no nodes'), nodeCount, reasons: [] };
+  return { summary: summaryOf(sentences.join('; ')), nodeCount, reasons };
 }
 
 /** Groups the rejected candidates by the first filter that rejects them. Accepted candidates are ignored. */
@@ -49,5 +52,14 @@ export function countReasons(
 export function explainGoneNode(nodeId: string): PlacementExplanation {
   const text = `its node ${nodeId} is not in the cluster`;
   const reason: PlacementReason = { code: 'node-gone', nodeCount: 1, text, nodeIds: [nodeId] };
-  return { summary: `no suitable node (${text})`, nodeCount: 0, reasons: [reason] };
+  return { summary: summaryOf(text), nodeCount: 0, reasons: [reason] };
+}
+
+function summaryOf(causes: string): string {
+  return `${OPENING}${causes}${CLOSING}`;
+}
+
+/** The inverse of `summaryOf`. Any other text is returned whole. */
+export function causesOf(summary: string): string {
+  return summary.startsWith(OPENING) ? summary.slice(OPENING.length, summary.length - CLOSING.length) : summary;
 }

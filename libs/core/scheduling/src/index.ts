@@ -23,3 +23,4 @@ export { divergedNodesOf, findNewerCopy, newerCopyOffer } from './local-volumes/
 export { hasReturned } from './returned-task.ts';
 export { describeSecondServer } from './local-volumes/first-server.ts';
 export { bindingHostDataOf, hostDataFor } from './local-volumes/host-data.ts';
+export { causesOf } from './explanation.ts';

@@ -37,6 +37,7 @@ import type { Cluster } from '@skep/contracts';
  *    Revisions record their origin and their warnings. Images have owners, platforms, second copies and backups.
  *    Certificates can be ordered with DNS-01, and a stack can be in maintenance.
  *    Answers with 5xx can fail an update, and a service records its failing routes.
+ *    Operations on volumes record which output their messages quote.
  */
 export const FEATURE_LEVEL_SUPPORTED = 11;
 
@@ -203,6 +204,9 @@ export const LEVEL_OF_MAINTENANCE = 11;
 
 /** From this level on the leader judges updates and routes by their answers, and stores what it finds. */
 export const LEVEL_OF_TRAFFIC = 11;
+
+/** From this level on operations on volumes record the output that they quote, which an older manager would drop. */
+export const LEVEL_OF_QUOTED_OUTPUT = 11;
 
 /** The level assumed for a member that reports none. Managers at level 1 did not report their level. */
 export const FEATURE_LEVEL_UNSAID = 1;

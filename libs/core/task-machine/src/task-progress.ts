@@ -165,6 +165,7 @@ const PROBE_OUTPUT_LENGTH_MAX = 500;
 function unhealthyError(probeOutput: string): string {
   const characters = [...probeOutput.replace(/\s+/g, ' ').trim()];
   if (characters.length === 0) return 'task: unhealthy container';
+  // Viewers do not get the word after this mark, because it may be the rest of a hidden value.
   const cut = characters.length > PROBE_OUTPUT_LENGTH_MAX ? '…' : '';
   return `task: unhealthy container: ${cut}${characters.slice(-PROBE_OUTPUT_LENGTH_MAX).join('')}`;
 }

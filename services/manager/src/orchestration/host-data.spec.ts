@@ -47,6 +47,15 @@ it.each([
   expect([plan.services[0].tasks[0].deed, starts()]).toEqual([action, expected]);
 });
 
+it.each([
+  [[], 'data'],
+  [['/srv/data'], undefined],
+])('with the local paths %j, a plan blames the volume %s', async (dataPaths, name) => {
+  const { world, nodeId } = await aStack({ dataPaths, volumes: ['data:/volume'] });
+  const plan = await world.control.planChanges({ changes: [{ kind: 'node-loss', reference: nodeId }] });
+  expect(plan.services[0].tasks[0].obstacle.volume).toEqual(name && expect.stringContaining(name));
+});
+
 it('waits for a drained node with one task, names the path, and returns', async () => {
   const { view, setAvailability, starts } = await aStack();
   await setAvailability('drain');

@@ -36,7 +36,7 @@ export function toEngineError(reply: EngineReply, action: string): EngineError {
 }
 
 /** The `message` of Docker's error body, or the body itself when it is not one. */
-function engineMessage(reply: EngineReply): string {
+export function engineMessage(reply: EngineReply): string {
   try {
     const parsed = JSON.parse(reply.text) as { message?: unknown } | null;
     if (typeof parsed?.message === 'string') return parsed.message.trim();

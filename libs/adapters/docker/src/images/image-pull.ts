@@ -2,7 +2,7 @@ import { LineSplitter } from '@skep/base';
 import { IMAGE_DISK_REMEDY } from '@skep/objects';
 import { EngineError, type PullProgress } from '@skep/ports';
 import type { EngineApi } from '../api/engine-api.ts';
-import { toEngineError } from '../api/engine-failure.ts';
+import { engineMessage, toEngineError } from '../api/engine-failure.ts';
 import { parseImageReference } from './image-reference.ts';
 import { PULL_DEADLINE_MS, type PullActivity, PullWatch } from './pull-watch.ts';
 
@@ -145,7 +145,7 @@ function refusedWith(status: number, text: string, image: string): string {
   if ([400, 401, 403, 404].includes(status)) {
     throw new EngineError('image-not-found', `${failure.message}${remedyFor(failure.message)}`, 'terminal');
   }
-  return failure.message.replace(/^cannot pull image "[^"]*": /, '');
+  return engineMessage({ status, text });
 }
 
 function refusal(image: string, problem: string): EngineError {

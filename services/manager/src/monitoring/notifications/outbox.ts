@@ -31,7 +31,9 @@ export function toNotification(
   return {
     id,
     createdAtMs: nowMs,
-    problems: began.slice(0, LISTED_MAX).map((one) => ({ ...one, title: cut(one.title), reason: cut(one.reason) })),
+    problems: began
+      .slice(0, LISTED_MAX)
+      .map(({ quoted: _, ...one }) => ({ ...one, title: cut(one.title), reason: cut(one.reason) })),
     problemCount: began.length,
     resolved: resolved.slice(0, LISTED_MAX),
     resolvedCount: resolved.length,

@@ -132,16 +132,16 @@ function pinProblems(
 }
 
 function findingsOf(
-  { error, isOverdue, isElsewhere, succeededAtMs }: BackupHealth,
+  { error, quoted, isOverdue, isElsewhere, succeededAtMs }: BackupHealth,
   what: string,
-): readonly Pick<Problem, 'kind' | 'severity' | 'title' | 'reason'>[] {
+): readonly Pick<Problem, 'kind' | 'severity' | 'title' | 'reason' | 'quoted'>[] {
   if (error === undefined && !isOverdue) return [];
   const none = isElsewhere ? 'The good ones were in a former repository.' : 'None has succeeded.';
   const last = succeededAtMs === undefined ? none : `The last good one ended at ${minuteOf(succeededAtMs)}.`;
   const failure = error === NO_BACKUP_REPOSITORY ? `The ${what} cannot start` : `The last ${what} failed`;
   const title = isOverdue ? `The ${what} is overdue` : failure;
   const reason = [error, last].filter(Boolean).join(' ');
-  return [{ kind: 'backup', severity: isOverdue ? 'error' : 'warning', title, reason }];
+  return [{ kind: 'backup', severity: isOverdue ? 'error' : 'warning', title, reason, ...(quoted && { quoted }) }];
 }
 
 export function certificateProblems(view: StoreView, nowMs: number): readonly Problem[] {

@@ -1,4 +1,4 @@
-import type { BackupSchedule } from '@skep/contracts';
+import type { BackupSchedule, QuotedOutput } from '@skep/contracts';
 import { isBackupOverdue, isStateBackupElsewhere, lastBackupOf } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { volumesWithPolicies } from './volume-policies.ts';
@@ -8,6 +8,7 @@ export interface BackupHealth {
   readonly name: string;
   /** Why the latest backup failed. Undefined if it did not. */
   readonly error: string | undefined;
+  readonly quoted?: QuotedOutput | undefined;
   /** Counts only the present repository. */
   readonly succeededAtMs: number | undefined;
   /** All successes were in former repositories. */
@@ -22,19 +23,19 @@ export function volumeBackupHealth(view: StoreView, nowMs: number): readonly Bac
   const backedUp = view.list('pin').filter(({ backup }) => (backup?.succeededAtMs ?? backup?.error) !== undefined);
   return [...new Set([...policies.keys(), ...backedUp.map(({ id }) => id)])].map((name) => {
     const pin = view.get('pin', name);
-    const { error, succeededAtMs, schedule } = pin?.backup ?? {};
+    const { error, quoted, succeededAtMs, schedule } = pin?.backup ?? {};
     const { atMs, isElsewhere } = lastBackupOf(view.cluster(), pin);
     const { service, policy } = policies.get(name) ?? {};
     const sinceMs = schedule?.sinceMs ?? service?.meta.updatedAtMs ?? 0;
     const isOverdue = isLate(policy?.schedule, [succeededAtMs, sinceMs], nowMs);
-    return { name, error, succeededAtMs: atMs, isElsewhere, isOverdue };
+    return { name, error, quoted, succeededAtMs: atMs, isElsewhere, isOverdue };
   });
 }
 
 /** The same about verifications, for each volume that has a schedule for them or whose last one failed. */
 export function verificationHealth(view: StoreView, nowMs: number): readonly BackupHealth[] {
   return view.list('pin').flatMap((pin) => {
-    const { error, succeededAtMs, schedule: status } = pin.backup?.verification ?? {};
+    const { error, quoted, succeededAtMs, schedule: status } = pin.backup?.verification ?? {};
     if (error === undefined && status === undefined) return [];
     const { atMs, verified } = lastBackupOf(view.cluster(), pin);
     // Without a backup, that is the problem.
@@ -42,7 +43,7 @@ export function verificationHealth(view: StoreView, nowMs: number): readonly Bac
     const isElsewhere = verified !== pin.backup?.verification?.verified;
     const passedAtMs = isElsewhere ? undefined : succeededAtMs;
     const isOverdue = isLate(schedule, [passedAtMs ?? atMs, status?.sinceMs ?? 0], nowMs);
-    return [{ name: pin.id, error, succeededAtMs: passedAtMs, isElsewhere, isOverdue }];
+    return [{ name: pin.id, error, quoted, succeededAtMs: passedAtMs, isElsewhere, isOverdue }];
   });
 }
 

@@ -69,10 +69,10 @@ export function backupRunner(turns: RepositoryTurns): OperationRunner {
 
 /** Notes an ended backup in the volume's status. A cancelled one changes nothing. */
 export function withBackupResult(pin: VolumePin, operation: VolumeOperation): VolumePin {
-  const { state, error, endedAtMs, sourceNodeId: nodeId } = operation;
-  const { error: _, ...status } = pin.backup ?? {};
+  const { state, error, quoted, endedAtMs, sourceNodeId: nodeId } = operation;
+  const { error: _, quoted: __, ...status } = pin.backup ?? {};
   if (state === 'cancelled') return pin;
-  if (state === 'failed') return { ...pin, backup: { ...status, error } };
+  if (state === 'failed') return { ...pin, backup: { ...status, error, ...(quoted && { quoted }) } };
   const { isUntidy, appliesRetention } = BACKUP_STATE.read(operation);
   const leftOver = isUntidy && { untidy: true, ...(appliesRetention && { retentionDue: true }) };
   return { ...pin, backup: { ...status, succeededAtMs: endedAtMs, nodeId, ...leftOver } };

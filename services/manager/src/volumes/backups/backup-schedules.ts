@@ -132,7 +132,7 @@ function computeBackup(pass: Pass, pin: VolumePin, policy: VolumeBackupPolicy | 
 /** A verification stops nothing, so it runs however late it is. */
 function computeVerification(pass: Pass, pin: VolumePin, policy: VolumeBackupPolicy | undefined): Step {
   const { view, nowMs, newId } = pass;
-  const { schedule: before, error: _, ...results } = pin.backup?.verification ?? {};
+  const { schedule: before, error: _, quoted: __, ...results } = pin.backup?.verification ?? {};
   const schedule = policy?.verification?.schedule;
   if (policy === undefined || schedule === undefined)
     return before === undefined ? {} : { pins: [withVerification(pin, results)] };
@@ -163,6 +163,6 @@ function withStatus(pin: VolumePin, schedule: BackupScheduleStatus): VolumePin {
 
 /** A failure of a schedule that no longer exists would raise an alert for ever. */
 function withoutSchedule(pin: VolumePin): VolumePin {
-  const { schedule: _, error: __, ...backup } = pin.backup ?? {};
+  const { schedule: _, error: __, quoted: ___, ...backup } = pin.backup ?? {};
   return { ...pin, backup };
 }

@@ -30,7 +30,7 @@ export async function loadDump(
     if (exitCode === 0 && isComplete && loss === undefined) return;
     if (exitCode === 0 && loss !== undefined) throw loss;
     const problem = exitCode === 0 ? 'did not read the whole dump' : `exited with code ${exitCode}`;
-    const errors = exec.errors().replace(/[.;]$/, '');
+    const errors = run.quote(exec.errors().replace(/[.;]$/, ''));
     throw new OperationFailure(
       `The restore command ${problem}${errors && `: ${errors}`}. ` +
         'The live data has not changed. Either the dump is damaged, or the command in x-backup is wrong. Check both.',

@@ -63,6 +63,6 @@ export async function* dumpOutput(
   }
   if (trailed.exitCode === 0 && sizeBytes > 0) return;
   const problem = trailed.exitCode === 0 ? 'printed nothing' : `exited with code ${trailed.exitCode}`;
-  const errors = exec.errors().replace(/\.$/, '');
+  const errors = run.quote(exec.errors().replace(/\.$/, ''));
   throw new OperationFailure(`${subject} ${problem}${errors && `: ${errors}`}. Try it with "swarmctl exec".`);
 }

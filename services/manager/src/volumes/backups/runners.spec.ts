@@ -1,3 +1,4 @@
+import { visibleFindings, visiblePin } from '@skep/access';
 import { DockerError } from '@skep/docker-api';
 import { currentCopyOf, minuteOf, toBackupRetention, toVolumeSnapshots, validateServiceSpec } from '@skep/objects';
 import { aCluster, anId, aSecret } from '@skep/objects/testing';
@@ -9,6 +10,7 @@ import { planRestore, refuseDoubtfulDefault } from '../../api/operator/backups/r
 import { planUndo } from '../../api/operator/backups/undo-plan.ts';
 import { planVerification } from '../../api/operator/backups/verification-plan.ts';
 import { computeProblems } from '../../monitoring/problems/problems.ts';
+import { OperationFailure } from '../local-volumes/operation-errors.ts';
 import { writePins } from '../local-volumes/operations/operation-records.ts';
 import { isCancellable } from '../local-volumes/operations/phases.ts';
 import { backupRunner } from './backup-runner.ts';
@@ -480,6 +482,39 @@ describe('a restore', () => {
     await world.restore().finish();
     expect(world.operation.error).toContain('to spare');
     expectServing(world, 2);
+  });
+});
+
+describe.each([10, 11])('at feature level %i, viewers get no output', (level) => {
+  const seenBy = (role, { store: { view }, pins, clock }) => {
+    const principal = { name: 'ann', role, stacks: [] };
+    const problems = computeProblems(view, { hasLeader: true, members: [] }, clock.wallTimeMs());
+    const own = problems.filter(({ subject }) => subject === 'volume');
+    return JSON.stringify([pins.map((pin) => visiblePin(view, principal, pin)), visibleFindings(view, own, principal)]);
+  };
+
+  it.each(['verify', 'restore'])('of a task that fails to %s', async (action) => {
+    const world = Object.assign(await aBackedUpWorld(), { worksWith: (data) => data !== 'data 1' });
+    world.setLevel(level);
+    await world[action]().settle();
+    expect(world.operation.error).toContain('it crashed');
+    expect(world.operation.quoted?.outputs).toEqual(level === 11 ? [expect.stringContaining('it crashed')] : undefined);
+    expect(seenBy('viewer', world)).not.toContain('it crashed');
+  });
+
+  it.each(['backUp', 'verify'])('in the reworded messages of a failure to %s', async (action) => {
+    const world = await aBackedUpWorld();
+    world.setLevel(level);
+    for (const runner of world.runners) {
+      runner.run = async (run) => {
+        await run.save({ notes: [`First came ${run.quote('row 1')}.`] });
+        throw new OperationFailure(`Then came ${run.quote('row 2')}.`);
+      };
+    }
+    await world[action]().settle();
+    expect(seenBy('viewer', world)).toContain('"reason":"Then came <redacted>. ');
+    expect(seenBy('viewer', world)).not.toMatch(/row \d/);
+    expect(seenBy('operator', world).includes('"reason":"Then came row 2. ')).toBe(level === 11);
   });
 });
 

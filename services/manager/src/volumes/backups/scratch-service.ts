@@ -152,7 +152,7 @@ async function startFailure(
   }
   const containerId = task?.status.container?.containerId ?? '';
   const log = containerId === '' ? '' : await run.node(operation.targetNodeId).lastLinesOf(containerId);
-  const reason = (task?.status.error || (task?.status.message ?? 'it was removed')).replace(/\.$/, '');
+  const reason = run.quote((task?.status.error || (task?.status.message ?? 'it was removed')).replace(/\.$/, ''));
   if (containerId === '' || task?.status.state === 'rejected') {
     return new SetupFailure(
       `A copy of the service "${spec.annotations.name}" could not be started: ${reason}. Correct that, and try again.`,
@@ -161,7 +161,7 @@ async function startFailure(
   const { volume, lacksFolder } = STAGING_STATE.read(operation);
   const what =
     data === 'empty' ? 'start on an empty volume and without a network' : 'stay healthy on the restored data';
-  const symptom = `${reason}.${log && ` Its log ends with: ${log}.`}`;
+  const symptom = `${reason}.${log && ` Its log ends with: ${run.quote(log)}.`}`;
   const problem = `A copy of the service "${spec.annotations.name}" did not ${what}: ${symptom}`;
   if (data !== 'empty')
     return new UnhealthyCopy(`${problem}${lacksFolder ? ' It lacked a mounted folder.' : ''}`, symptom);

@@ -188,7 +188,7 @@ async function check(run: OperationRun, task: Task, command: readonly string[]):
     const exitCode = await exec.exitCode();
     if (exitCode === 0) return;
     if (exitCode === undefined) throw new Interruption('the connection to the check command was lost');
-    const errors = exec.errors().replace(/\.$/, '');
+    const errors = run.quote(exec.errors().replace(/\.$/, ''));
     throw new OperationFailure(
       `The check command exited with code ${exitCode} on the restored data${errors && `: ${errors}`}. ` +
         'Check the command in x-backup and the live data, and take another backup.',

@@ -146,6 +146,7 @@ function nodeFindings(answer: NodeAnswered): NetworkFinding[] {
     findings.push({
       ...about,
       code: 'manager-unreachable',
+      managerAddress: address,
       severity: 'error',
       message: `Node ${hostnameOf(node)} cannot reach the manager at ${address}: ${error}.`,
       remedy: `Open ${address.split(':').at(-1) ?? '2377'}/tcp on that manager for this node, or check why it is down.`,

@@ -192,7 +192,7 @@ export const problemList: Filter<ListProblemsResponse> = (
 });
 
 function visibleOperation(given: VolumeOperation, { view, principal }: Audience): VolumeOperation {
-  return given.volumes.reduce((rest, name) => visibleVolumeTexts(view, principal, name, rest), given);
+  return visibleVolumeTexts(view, principal, given.volumes, given);
 }
 
 function visibleOf<K extends Kind>(

@@ -6,6 +6,7 @@ import type {
   Node,
   PlannedDeed,
   PlannedObject,
+  PlannedObstacle,
   PlannedService,
   PlannedTask,
   Secret,
@@ -28,6 +29,7 @@ import {
   withoutPolicies,
 } from '@skep/objects';
 import { downtimeWarning, hasFailed, hasHoldCode, isOnDownNode, updateHoldOf } from '@skep/orchestration';
+import { bindingHostDataOf, causesOf, VolumeNeeds } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 import { withNames } from '../../../state/named-spec.ts';
 import { backupStopWarnings } from '../services/backup-stops.ts';
@@ -101,13 +103,14 @@ export function* plannedServices(
   // The ID of an object that a dry run created means nothing.
   const named = (spec: ServiceSpec): ServiceSpec => withNames(spec, after);
   const isLost = (task: Task): boolean => isOnDownNode(after, task) && !isOnDownNode(before, task);
+  const outcome = { view: after, reasons, isLost };
   // Tasks whose service was gone before have nothing to do with the plan.
   const planned: PlannedService[] = [];
   for (const id of ids) {
-    let slots = yield* plannedTasks(before.tasksOfService(id), after.tasksOfService(id), reasons, isLost);
+    let slots = yield* plannedTasks(before.tasksOfService(id), after.tasksOfService(id), outcome);
     const [was, is] = [before.get('service', id), after.get('service', id)];
     if (baseline !== undefined && isOutsideStack(was, baseline.stack) && !changedIds.has(id)) {
-      const anyway = yield* plannedTasks(before.tasksOfService(id), baseline.store.tasksOfService(id), reasons, isLost);
+      const anyway = yield* plannedTasks(before.tasksOfService(id), baseline.store.tasksOfService(id), outcome);
       const outcomes = new Set(anyway.map(outcomeOf));
       slots = slots.filter((slot) => !outcomes.has(outcomeOf(slot)));
       if (slots.length === 0 && deepEqual(is?.spec, baseline.store.get('service', id)?.spec)) continue;
@@ -195,11 +198,17 @@ function plannedService(
   };
 }
 
+/** What a dry run has left. */
+interface Outcome {
+  readonly view: StoreView;
+  readonly reasons: DryRun['reasons'];
+  readonly isLost: (task: Task) => boolean;
+}
+
 function* plannedTasks(
   before: readonly Task[],
   after: readonly Task[],
-  reasons: ReadonlyMap<string, string>,
-  isLost: (task: Task) => boolean,
+  { view, reasons, isLost }: Outcome,
 ): Steps<readonly PlannedTask[]> {
   const stoppedFor = new Map(
     after.flatMap(({ id, stopReason }) => (stopReason === undefined ? [] : [[id, stopReason]])),
@@ -225,6 +234,7 @@ function* plannedTasks(
       toNodeId: action === 'wait' || action === 'stop' ? '' : (present?.nodeId ?? ''),
       taskId: old === undefined || old.id === present?.id ? '' : old.id,
       reason: action === 'wait' ? waitReason(present) : reason,
+      ...(action === 'wait' && present && { obstacle: obstacleOf(view, present, old?.nodeId ?? '') }),
     });
   });
   return planned.sort((a, b) => a.slot - b.slot || compareText(nodeOf(a), nodeOf(b)));
@@ -232,6 +242,14 @@ function* plannedTasks(
 
 function nodeOf({ toNodeId, fromNodeId }: PlannedTask): string {
   return toNodeId === '' ? fromNodeId : toNodeId;
+}
+
+function obstacleOf(view: StoreView, task: Task, fromNodeId: string): PlannedObstacle {
+  // The scheduler gives a wait for a host path the same code as one for a volume.
+  const waitsForVolume = task.status.explanation?.reasons[0]?.code === 'local-volume' && !bindingHostDataOf(view, task);
+  const needs = waitsForVolume ? VolumeNeeds.for(task, view)?.needs : undefined;
+  const volume = needs?.find(({ site }) => site.kind === 'only' && site.nodeIds.includes(fromNodeId));
+  return { text: causesOf(waitReason(task)), ...(volume && { volume: volume.name }) };
 }
 
 function waitReason(task: Task | undefined): string {

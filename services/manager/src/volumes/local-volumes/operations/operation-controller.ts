@@ -73,11 +73,14 @@ export class OperationController extends KeyedJobs<VolumeDataContext> {
     const { id, volumes } = operation;
     const { kind } = this.runner;
     try {
-      const result = await this.perform(operation, leading);
+      const attempt = this.createRun(operation, leading);
+      const result = await this.perform(attempt, leading);
       const run = this.createRun(operation, leading);
       if (leading.aborted || pinsOf(run.view, operation).length === 0) return;
       await run.updatePins((pin) => {
-        const ended = withEndedOperation(withAbandonedSwap(pin, run.operation), result, clock.wallTimeMs());
+        const { error, unhealthy, quoted } = attempt.withQuotes({ ...run.operation, ...result });
+        const stored = { ...result, error, ...(unhealthy !== undefined && { unhealthy }), ...(quoted && { quoted }) };
+        const ended = withEndedOperation(withAbandonedSwap(pin, run.operation), stored, clock.wallTimeMs());
         return this.runner.conclude?.(ended, mustExist(ended.history?.items[0], 'the ended operation')) ?? ended;
       });
       logger[result.state === 'failed' ? 'warn' : 'info']('volume-operation-ended', { kind, volumes, ...result });
@@ -86,8 +89,7 @@ export class OperationController extends KeyedJobs<VolumeDataContext> {
     }
   }
 
-  private async perform(operation: VolumeOperation, leading: AbortSignal): Promise<OperationResult> {
-    const run = this.createRun(operation, leading);
+  private async perform(run: OperationRun, leading: AbortSignal): Promise<OperationResult> {
     const watching = watchOperation(run).then((reason) => reason && run.fail(reason));
     try {
       await this.attemptInTurn(run);
@@ -97,7 +99,7 @@ export class OperationController extends KeyedJobs<VolumeDataContext> {
       if (rulesOf(run.operation).stage === 'done') return { ...unjudged(run.operation, error), needsCleanup: true };
       if (error instanceof Cancellation) return { state: 'cancelled', error: '', needsCleanup: true };
       if (!(error instanceof OperationFailure) && !leading.aborted) {
-        this.dependencies.logger.error('volume-operation-failed', { volumes: operation.volumes, error });
+        this.dependencies.logger.error('volume-operation-failed', { volumes: run.operation.volumes, error });
       }
       return { state: 'failed', error: messageOf(error), needsCleanup: true };
     } finally {

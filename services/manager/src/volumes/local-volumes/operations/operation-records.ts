@@ -17,7 +17,7 @@ export interface OperationRequest {
   readonly parameters?: EncodedState;
 }
 
-export type OperationResult = Pick<VolumeOperation, 'state' | 'error' | 'needsCleanup' | 'unhealthy'>;
+export type OperationResult = Pick<VolumeOperation, 'state' | 'error' | 'needsCleanup' | 'unhealthy' | 'quoted'>;
 
 /** A new operation on pins of one node, and the change that starts it. A pin of version 0 is created. */
 export function startOperation(

@@ -1,5 +1,12 @@
+import { withoutUnrecognisedOutput, withQuotedOutput } from '@skep/access';
 import type { VolumeOperation, VolumePin } from '@skep/contracts';
-import { featureLevelOf, LEVEL_OF_RESTORE_RECORDS, LEVEL_OF_VOLUME_COPIES, type StoreView } from '@skep/store';
+import {
+  featureLevelOf,
+  LEVEL_OF_QUOTED_OUTPUT,
+  LEVEL_OF_RESTORE_RECORDS,
+  LEVEL_OF_VOLUME_COPIES,
+  type StoreView,
+} from '@skep/store';
 import { type Helper, type HelperOptions, type HelperSpec, runHelper, startHelper } from '@skep/helper-containers';
 import { servicesMounting } from '@skep/scheduling';
 import { proposeUntilApplied } from '../../../state/reconcile/propose-changes.ts';
@@ -50,6 +57,7 @@ export class OperationRun {
   readonly signal: AbortSignal;
   private readonly initial: VolumeOperation;
   private readonly failed = new AbortController();
+  private readonly outputs = new Set<string>();
   private activeAtMs: number;
   private wasNodeAbsent = false;
 
@@ -165,6 +173,19 @@ export class OperationRun {
     this.context.progress.report(this.initial.id, { awaited: awaited ?? '' });
   }
 
+  /** Returns the output of a command, task or log for use in a message, and has it hidden from viewers there. */
+  quote(output: string): string {
+    this.outputs.add(output);
+    return output;
+  }
+
+  /** The next version of the operation, made safe to store: it records what its messages quote. */
+  withQuotes(next: VolumeOperation): VolumeOperation {
+    return featureLevelOf(this.view.cluster()) >= LEVEL_OF_QUOTED_OUTPUT
+      ? withQuotedOutput(next, this.operation, [...this.outputs])
+      : withoutUnrecognisedOutput(next, [...this.outputs]);
+  }
+
   /** Stores the update in all of the operation's pins, in one transaction with `change`. */
   async save(update: OperationUpdate, change = (pin: VolumePin): VolumePin => pin): Promise<void> {
     if (update.phase !== undefined) {
@@ -172,7 +193,7 @@ export class OperationRun {
       this.reportActivity();
     }
     const nowMs = this.context.clock.wallTimeMs();
-    await this.updatePins((pin) => ({ ...change(pin), operation: this.updated(update, nowMs) }));
+    await this.updatePins((pin) => ({ ...change(pin), operation: this.withQuotes(this.updated(update, nowMs)) }));
   }
 
   /** Changes the pins that have the operation in progress, or those that `select` returns, in one transaction. */

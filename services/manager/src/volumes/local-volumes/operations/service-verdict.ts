@@ -41,7 +41,7 @@ export async function awaitServices(run: OperationRun, isMonitored: boolean): Pr
   const describe = (kind: 'broken' | 'excused', state: string): readonly string[] => [
     ...new Set(
       verdicts.flatMap((one) =>
-        one.kind === kind ? [`The service ${one.service} ${state}: ${one.reason.replace(/\.$/, '')}.`] : [],
+        one.kind === kind ? [`The service ${one.service} ${state}: ${run.quote(one.reason.replace(/\.$/, ''))}.`] : [],
       ),
     ),
   ];

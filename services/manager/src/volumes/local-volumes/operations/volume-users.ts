@@ -63,7 +63,8 @@ export async function startContainers(run: OperationRun): Promise<readonly strin
   const notes: string[] = [];
   for (const id of stoppedContainerIds) {
     const problem = hasLeft ? 'its volume is now on another node' : await run.node(sourceNodeId).start(id);
-    if (problem !== undefined) notes.push(`The container ${id.slice(0, 12)} was not started again: ${problem}.`);
+    if (problem !== undefined)
+      notes.push(`The container ${id.slice(0, 12)} was not started again: ${run.quote(problem)}.`);
   }
   return notes;
 }
