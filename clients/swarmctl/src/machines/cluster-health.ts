@@ -1,6 +1,7 @@
 import { isProxyNode } from '@skep/assignments';
-import type { Activity, Cluster, GetManagerStatusResponse, Node, Problem } from '@skep/contracts';
-import { hostnameOf, isJob } from '@skep/objects';
+import type { Activity, Cluster, GetManagerStatusResponse, Node, Problem, ServiceStatus } from '@skep/contracts';
+import { hostnameOf } from '@skep/objects';
+import { findWeakness, type ServiceStrength } from '@skep/orchestration';
 import { failedWith } from '../cli/cli-error.ts';
 import type { Connection } from '../client/connection.ts';
 import { type ListedService, listNodes, listServices, READ } from '../client/listing.ts';
@@ -69,12 +70,12 @@ function nodeObstacle(node: Node, { cluster, managers }: ClusterHealth): string 
 }
 
 function serviceObstacle({ service, status }: ListedService): string | undefined {
-  const { runningTasks, desiredTasks, completedTasks = 0, state } = status;
-  if (isJob(service.spec.mode) || status.completed === true) return undefined;
-  const { name } = service.spec.annotations;
-  const update = service.updateStatus?.state;
-  if (update === 'updating' || update === 'rollback-started') return `Service ${name} is being updated.`;
-  const serving = Math.min(runningTasks, state?.servingCount ?? runningTasks) + completedTasks;
-  if (serving < desiredTasks) return `Service ${name} serves with ${serving} of ${desiredTasks} tasks.`;
-  return state?.unstable === true ? `Service ${name} keeps exiting.` : undefined;
+  if (status.completed === true) return undefined;
+  const weakness = findWeakness(service, status.state ?? olderStrengthOf(status));
+  return weakness && `Service ${service.spec.annotations.name} ${weakness}.`;
+}
+
+/** An upgrade can start with a manager that does not judge services, and only counts their tasks. */
+function olderStrengthOf({ runningTasks, desiredTasks }: ServiceStatus): ServiceStrength {
+  return { desiredCount: desiredTasks, servingCount: runningTasks, completedCount: 0, unstable: false };
 }

@@ -30,6 +30,7 @@ describe('the cluster can spare a machine', () => {
   const web = (status, service = {}) => ({
     services: [{ service: aService(service), status: { runningTasks: 2, desiredTasks: 2, ...status } }],
   });
+  const judged = (state) => ({ state: { desiredCount: 2, servingCount: 2, completedCount: 0, ...state } });
   const proxy = { cluster: aCluster({ proxy: { enabled: true, constraints: [] } }) };
 
   it.each([
@@ -37,6 +38,8 @@ describe('the cluster can spare a machine', () => {
     ['a drained worker is off', { nodes: [aNode({ spec: { availability: 'drain' }, status: { state: 'down' } })] }],
     ['a job has failed', web({ runningTasks: 0 }, { spec: { mode: { kind: 'replicated-job' } } })],
     ['a one-shot service has completed', web({ runningTasks: 0, completed: true })],
+    ['one replica has completed', web({ runningTasks: 1, ...judged({ servingCount: 1, completedCount: 1 }) })],
+    ['the old version serves', web(judged({ verdict: 'failed' }), { updateStatus: { state: 'paused' } })],
     ['a disk is filling', { problems: [{ subject: 'node', severity: 'warning', title: 'Filling' }] }],
   ])('when %s', (_, parts) => expect(obstaclesOf(parts)).toEqual([]));
 
@@ -47,8 +50,8 @@ describe('the cluster can spare a machine', () => {
     ['The proxy on node-1 does not serve yet.', { ...proxy, nodes: [aNode({ description: { proxy: {} } })] }],
     ['Engine down.', { problems: [{ subject: 'node', severity: 'error', title: 'Engine down' }] }],
     ['Service web serves with 1 of 2 tasks.', web({ runningTasks: 1 })],
-    ['Service web serves with 0 of 2 tasks.', web({ state: { servingCount: 0 } })],
-    ['Service web keeps exiting.', web({ state: { servingCount: 2, unstable: true } })],
+    ['Service web serves with 0 of 2 tasks.', web(judged({ servingCount: 0 }))],
+    ['Service web keeps exiting.', web(judged({ unstable: true }))],
     ['Service web is being updated.', web({}, { updateStatus: { state: 'updating' } })],
     ['In progress: Backup of rows.', { activities: [{ subject: 'volume', title: 'Backup of rows' }] }],
   ])('unless: %s', (obstacle, parts) => expect(obstaclesOf(parts)).toEqual([obstacle]));

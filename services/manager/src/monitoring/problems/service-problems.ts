@@ -1,7 +1,7 @@
 // Which states of a service are problems, and after how long.
 import type { Problem, Service, ServiceState, ServiceWait, WaitCause } from '@skep/contracts';
 import { isJob, isOneOff, isTerminal, STACK_LABEL } from '@skep/objects';
-import { hasCompletedLate, isOneShot, updateFailureOf } from '@skep/orchestration';
+import { hasCompletedLate, isOneShot, lacksReplicas, updateFailureOf } from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
 import { nodeDownId, toProblem } from './problem.ts';
 
@@ -103,8 +103,7 @@ function findShortfall(view: StoreView, service: Service, state: ServiceState, n
       return { ...explained, kind: 'route', title: `${name} has not opened the port of its route` };
     if (wait.cause === 'ended' && servingCount === 0 && isOneShot(service))
       return { ...explained, kind: 'job', title: `${name} failed` };
-    if (servingCount < wantedCount)
-      return { ...explained, title: `${name} runs ${servingCount} of ${wantedCount} tasks` };
+    if (lacksReplicas(state)) return { ...explained, title: `${name} runs ${servingCount} of ${wantedCount} tasks` };
   }
   return unstable ? { ...finding, title: `${name} keeps restarting`, reason: `Last failure: ${lastError}` } : undefined;
 }
