@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs';
 import path from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import { messageOf } from '@skep/base';
 import type { JoinResponse } from '@skep/contracts';
 import { CliError, failedWith } from '../cli/cli-error.ts';
+import { repeat } from '../cli/repeat.ts';
 import {
   type Connection,
   isListening,
@@ -28,11 +28,10 @@ const LISTEN_POLL_MS = 100;
  */
 export async function untilDaemonListens(managerAddress: string): Promise<void> {
   if (managerAddress !== `unix://${MANAGER_SOCKET}` || !existsSync(path.dirname(MANAGER_SOCKET))) return;
-  const endMs = performance.now() + LISTEN_TIMEOUT_MS;
-  while (performance.now() < endMs) {
-    if ((await isListening(`unix://${WORKER_SOCKET}`)) || (await isListening(managerAddress))) return;
-    await delay(LISTEN_POLL_MS);
-  }
+  await repeat({ pauseMs: LISTEN_POLL_MS, timeoutMs: LISTEN_TIMEOUT_MS }, async (isLate) => {
+    const listens = (await isListening(`unix://${WORKER_SOCKET}`)) || (await isListening(managerAddress));
+    return listens || isLate() ? true : undefined;
+  });
 }
 
 /** Has this machine's worker start the manager process, unless that is running or no worker controls it. */

@@ -1,7 +1,7 @@
-import { setTimeout as delay } from 'node:timers/promises';
 import type { Task } from '@skep/contracts';
 import { compareTaskStates, isTerminal } from '@skep/objects';
 import { failedWith } from '../cli/cli-error.ts';
+import { repeat } from '../cli/repeat.ts';
 import type { Connection } from './connection.ts';
 import { READ } from './listing.ts';
 
@@ -16,14 +16,14 @@ export async function findTaskEnd(
   taskId: string,
   waitMs = 0,
 ): Promise<'stopped' | 'exited' | undefined> {
-  for (let waitedMs = 0; ; waitedMs += POLL_MS) {
-    try {
-      const end = endOf((await control.getTask({ reference: taskId }, READ)).task);
-      if (end !== undefined || waitedMs >= waitMs) return end;
-    } catch (error) {
-      return failedWith(error, 'not-found') ? 'stopped' : undefined;
-    }
-    await delay(POLL_MS);
+  try {
+    const task = await repeat({ pauseMs: POLL_MS, timeoutMs: waitMs }, async (isLate) => {
+      const answer = await control.getTask({ reference: taskId }, READ);
+      return endOf(answer.task) !== undefined || isLate() ? answer.task : undefined;
+    });
+    return endOf(task);
+  } catch (error) {
+    return failedWith(error, 'not-found') ? 'stopped' : undefined;
   }
 }
 

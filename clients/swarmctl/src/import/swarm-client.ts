@@ -1,10 +1,10 @@
 import { text } from 'node:stream/consumers';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { backOffMs } from '@skep/base';
 import type { Node } from '@skep/contracts';
 import { parseExactJson } from '@skep/docker-api';
 import { hostnameOf } from '@skep/objects';
 import { CliError } from '../cli/cli-error.ts';
+import { repeat } from '../cli/repeat.ts';
 import type { Connection } from '../client/connection.ts';
 import { listNodes } from '../client/listing.ts';
 import { dialNode, RemoteEngine } from '../client/node-engine.ts';
@@ -138,14 +138,14 @@ export function get<T>(engine: RemoteEngine, path: string): Promise<T> {
 
 /** A check that fails is repeated too, because a node may be out of reach for a moment. */
 export async function waitUntil(what: string, check: () => Promise<boolean>, extraMs = 0): Promise<void> {
-  const timeout = AbortSignal.timeout(WAIT_MS + extraMs);
-  for (let count = 1; ; count += 1) {
+  const pauseMs = (count: number): number => backOffMs(count, POLL_FIRST_MS, POLL_MAX_MS);
+  await repeat({ pauseMs, timeoutMs: WAIT_MS + extraMs }, async (isLate) => {
     const outcome = await check().catch((error: unknown) => (error as Error).message);
-    if (outcome === true) return;
+    if (outcome === true) return true;
     const reason = outcome === false ? '' : ` The last attempt failed: ${outcome}`;
-    if (timeout.aborted) throw new CliError('not-converged', `Timed out waiting for ${what}.${reason}`);
-    await sleep(backOffMs(count, POLL_FIRST_MS, POLL_MAX_MS));
-  }
+    if (isLate()) throw new CliError('not-converged', `Timed out waiting for ${what}.${reason}`);
+    return undefined;
+  });
 }
 
 function engineOf(connection: Connection, nodeId: string, deadlineMs = CALL_DEADLINE_MS): RemoteEngine {

@@ -1,5 +1,4 @@
 // Prepares a node for a reboot. The leader moves the tasks; this sets the node's mark, and watches.
-import { setTimeout as delay } from 'node:timers/promises';
 import { formatDuration } from '@skep/compose/values';
 import type { Node, PlanChangesResponse, Task } from '@skep/contracts';
 import { PLAN_DEADLINE_MS } from '@skep/deploy/control';
@@ -7,6 +6,7 @@ import { compareTaskStates, hostnameOf, isTerminal } from '@skep/objects';
 import { isTransient } from '@skep/ports';
 import { featureLevelOf, LEVEL_OF_EVACUATIONS } from '@skep/store';
 import { CliError, failedWith } from '../cli/cli-error.ts';
+import { repeat } from '../cli/repeat.ts';
 import type { Connection } from '../client/connection.ts';
 import { listNodes, listServices, listTasks, nodeNamer, READ } from '../client/listing.ts';
 import {
@@ -92,14 +92,13 @@ async function mustSupportEvacuation({ control }: Connection, nodeId: string): P
 
 async function awaitDepartures(connection: Connection, node: Node, options: EvacuationOptions): Promise<void> {
   const { timeoutMs, report, ignored = [] } = options;
-  const endMs = performance.now() + timeoutMs;
   const startedAtMs = node.evacuation?.startedAtMs ?? 0;
   const reported = new Map<string, string>();
-  for (;;) {
+  await repeat({ pauseMs: POLL_PERIOD_MS, timeoutMs }, async (isLate) => {
     const { departures, nodes } = await acrossElections(() => findAwaited(connection, node, ignored));
     const nameOf = nodeNamer(nodes);
     const [first] = departures;
-    if (first === undefined) return;
+    if (first === undefined) return true;
     const failed = departures.find((departure) => hasFailed(departure, startedAtMs));
     if (failed !== undefined) throw failureOf(node, failed.task, describeDeparture(failed, nameOf));
     for (const departure of departures.filter(isUnderWay)) {
@@ -107,13 +106,13 @@ async function awaitDepartures(connection: Connection, node: Node, options: Evac
       if (reported.get(departure.task.id) !== line) report(line);
       reported.set(departure.task.id, line);
     }
-    if (performance.now() >= endMs) {
+    if (isLate()) {
       const slowest = departures.find(({ task }) => task.desiredState === 'running') ?? first;
       const state = describeDeparture(slowest, nameOf, startedAtMs);
       throw failureOf(node, slowest.task, `after ${formatDuration(timeoutMs)}, ${state}`);
     }
-    await delay(POLL_PERIOD_MS);
-  }
+    return undefined;
+  });
 }
 
 /** The departures to wait for. Once none is under way, the scheduler is asked which of them have nowhere to go. */
@@ -194,13 +193,7 @@ function labelOf({ serviceName, slot }: Task): string {
 }
 
 async function acrossElections<T>(call: () => Promise<T>): Promise<T> {
-  const endMs = performance.now() + ELECTION_WAIT_MS;
-  for (;;) {
-    try {
-      return await call();
-    } catch (error) {
-      if (!(isTransient(error) || failedWith(error, 'aborted')) || performance.now() >= endMs) throw error;
-    }
-    await delay(POLL_PERIOD_MS);
-  }
+  const tolerates = (error: unknown): boolean => isTransient(error) || failedWith(error, 'aborted');
+  const pace = { pauseMs: POLL_PERIOD_MS, timeoutMs: ELECTION_WAIT_MS, tolerates };
+  return (await repeat(pace, async () => ({ answer: await call() }))).answer;
 }

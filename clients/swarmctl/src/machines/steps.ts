@@ -1,5 +1,5 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { CliError, isFailedCall } from '../cli/cli-error.ts';
+import { repeat } from '../cli/repeat.ts';
 import type { ProgressLine } from '../output/progress/progress-line.ts';
 
 const POLL_MS = 1_000;
@@ -23,16 +23,15 @@ export interface Wait {
 /** Waits until nothing is missing. A machine or a manager that is out of reach counts as missing. */
 export async function waitUntil({ progress, timeoutMs }: Steps, wait: Wait): Promise<void> {
   const { subject, look, failure, pollMs = POLL_MS } = wait;
-  const endMs = performance.now() + timeoutMs;
-  for (;;) {
+  await repeat({ pauseMs: pollMs, timeoutMs }, async (isLate) => {
     const missing = await look().catch((error: unknown) => [passingFailure(error)]);
     const [first] = missing;
-    if (first === undefined) return;
-    if (performance.now() >= endMs) throw failure(missing.join('\n').replace(/^/gm, '  '));
+    if (first === undefined) return true;
+    if (isLate()) throw failure(missing.join('\n').replace(/^/gm, '  '));
     const [line = ''] = first.split('\n');
     progress.show(`${subject}: waiting. ${line}`, { phase: subject, share: 0, wait: line });
-    await sleep(pollMs);
-  }
+    return undefined;
+  });
 }
 
 /** The message of a failure that may pass by itself. Rethrows any other. */

@@ -3,8 +3,8 @@ import { createHash, randomUUID } from 'node:crypto';
 import { existsSync, lstatSync, mkdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { CliError } from '../cli/cli-error.ts';
+import { repeat } from '../cli/repeat.ts';
 import type { SshAddress } from './address.ts';
 import { type SshSettings, settingOf, withControlDefaults } from './settings.ts';
 
@@ -80,10 +80,10 @@ function makePrivateDirectory(directory: string): boolean {
 export async function inTurn<T>(sharing: Sharing, logIn: () => Promise<T>, signal?: AbortSignal): Promise<T> {
   if (!sharing.isOurs) return logIn();
   const lock = `${sharing.controlPath}.lock`;
-  const endMs = performance.now() + TURN_MS;
-  while (!existsSync(sharing.controlPath) && isTaken(lock) && performance.now() < endMs) {
-    await sleep(TURN_POLL_MS, undefined, { signal });
-  }
+  await repeat({ pauseMs: TURN_POLL_MS, timeoutMs: TURN_MS, signal }, (isLate) => {
+    signal?.throwIfAborted();
+    return existsSync(sharing.controlPath) || !isTaken(lock) || isLate() ? true : undefined;
+  });
   return logIn().finally(() => rmSync(lock, { recursive: true, force: true }));
 }
 

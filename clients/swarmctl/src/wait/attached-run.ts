@@ -2,6 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { isTerminal } from '@skep/objects';
 import { hasUnknownOutcome } from '@skep/orchestration';
 import { CliError, failedWith } from '../cli/cli-error.ts';
+import { repeat } from '../cli/repeat.ts';
 import { printLine, type Terminal } from '../cli/terminal.ts';
 import type { Connection } from '../client/connection.ts';
 import { followSize, type InteractiveFlags, relayStreams } from '../client/interactive.ts';
@@ -99,7 +100,8 @@ export class JobTask {
   /** Undefined when the user interrupted. Throws CliError when the task ends without getting that far. */
   async until(stage: 'created' | 'started'): Promise<TaskContainer | undefined> {
     let reported = '';
-    for (; !this.interrupted.aborted; await delay(POLL_MS)) {
+    const reached = await repeat({ pauseMs: POLL_MS }, async () => {
+      if (this.interrupted.aborted) return null;
       const [task] = await listTasks(this.connection.control, { services: [this.serviceId] }).catch(
         (error: unknown) => {
           if (!failedWith(error, 'not-found')) throw error;
@@ -111,7 +113,7 @@ export class JobTask {
           );
         },
       );
-      if (task === undefined) continue;
+      if (task === undefined) return undefined;
       const { state, error, container: status } = task.status;
       const hasRun = (status?.pid ?? 0) > 0 || status?.exitCode !== undefined;
       const container = containerOf(task);
@@ -123,7 +125,8 @@ export class JobTask {
       if (isTerminal(state)) throw new NotStarted('failed', `The container did not start: ${error || state}.`);
       if (state === 'pending' && error !== '' && error !== reported) printLine(this.terminal.err, `waiting: ${error}`);
       reported = error;
-    }
-    return undefined;
+      return undefined;
+    });
+    return reached ?? undefined;
   }
 }

@@ -1,5 +1,5 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { isTransient } from '@skep/ports';
+import { repeat } from '../cli/repeat.ts';
 import type { Terminal } from '../cli/terminal.ts';
 import { NotConverged } from './not-converged.ts';
 
@@ -9,24 +9,23 @@ const PAUSE_MS_MAX = 1_000;
 
 /** Asks until there is a result. Throws NotConverged at Ctrl-C, or after `silenceMs` without an answer (0: never). */
 export function poll<T>(terminal: Terminal, silenceMs: number, ask: () => Promise<T | undefined>): Promise<T> {
-  return terminal.interruptible(async (signal) => {
-    let answeredAtMs = performance.now();
-    while (!signal.aborted) {
-      const askedAtMs = performance.now();
+  const pauseMs = (_: number, tookMs: number): number => Math.min(PAUSE_MS_MAX, Math.max(PAUSE_MS_MIN, 4 * tookMs));
+  let answeredAtMs = performance.now();
+  return terminal.interruptible((signal) =>
+    repeat<T>({ pauseMs, signal }, async () => {
+      if (signal.aborted) throw undecided('waiting was interrupted');
       try {
         const result = await ask();
-        if (result !== undefined) return result;
         answeredAtMs = performance.now();
+        return result;
       } catch (error) {
         if (!isTransient(error)) throw error;
         if (silenceMs > 0 && performance.now() - answeredAtMs >= silenceMs)
           throw undecided('the leader does not answer');
+        return undefined;
       }
-      const pauseMs = Math.min(PAUSE_MS_MAX, Math.max(PAUSE_MS_MIN, 4 * (performance.now() - askedAtMs)));
-      await sleep(pauseMs, undefined, { signal }).catch(() => undefined);
-    }
-    throw undecided('waiting was interrupted');
-  });
+    }),
+  );
 }
 
 function undecided(why: string): NotConverged {

@@ -1,10 +1,10 @@
-import { setTimeout as delay } from 'node:timers/promises';
 import { nameSome } from '@skep/base';
 import type { Cluster, Node, RootRotation } from '@skep/contracts';
 import { type RotationWait, rotationWaitOf } from '@skep/objects';
 import { isTransient } from '@skep/ports';
 import type { Command } from 'commander';
 import { CliError } from '../../cli/cli-error.ts';
+import { repeat } from '../../cli/repeat.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { type Connection, withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
@@ -72,9 +72,10 @@ export function addClusterCa(parent: Command, terminal: Terminal): void {
 }
 
 /** Reports each change of progress. Resolves with the cluster once this rotation is over. */
-async function follow(control: Connection['control'], digest: string, report: Report): Promise<Cluster> {
+function follow(control: Connection['control'], digest: string, report: Report): Promise<Cluster> {
   let shown = '';
-  for (let failures = 0; ; await delay(POLL_PERIOD_MS)) {
+  let failures = 0;
+  return repeat({ pauseMs: POLL_PERIOD_MS }, async () => {
     try {
       const { cluster } = await control.getCluster({}, READ);
       const { rotation } = cluster.rootCa;
@@ -88,7 +89,8 @@ async function follow(control: Connection['control'], digest: string, report: Re
       if (!isTransient(error) || failures === FAILED_POLLS_MAX) throw error;
       if (failures === 1) report('The cluster does not answer. The rotation continues as soon as there is a leader.');
     }
-  }
+    return undefined;
+  });
 }
 
 function describeRotation(rotation: RootRotation, nodes: readonly Node[]): readonly string[] {

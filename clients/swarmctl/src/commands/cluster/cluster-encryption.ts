@@ -1,4 +1,3 @@
-import { setTimeout as delay } from 'node:timers/promises';
 import type { Cluster, NetworkFinding, Node } from '@skep/contracts';
 import { withFreshRead } from '@skep/deploy/control';
 import {
@@ -10,6 +9,7 @@ import {
   isBrokenPath,
 } from '@skep/objects';
 import { CliError } from '../../cli/cli-error.ts';
+import { repeat } from '../../cli/repeat.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { warn } from '../../cli/warning.ts';
 import type { Connection } from '../../client/connection.ts';
@@ -38,7 +38,7 @@ export async function setEncryption(connection: Connection, terminal: Terminal, 
   report(terminal, enabled, nodes);
 }
 
-async function awaitSwitch(
+function awaitSwitch(
   connection: Connection,
   terminal: Terminal,
   enabled: boolean,
@@ -46,7 +46,7 @@ async function awaitSwitch(
   const goal = enabled ? ENCRYPTION_STAGE.enforced : ENCRYPTION_STAGE.off;
   const word = enabled ? 'on' : 'off';
   let seen = { stage: -1, atMs: 0 };
-  for (; ; await delay(POLL_PERIOD_MS)) {
+  return repeat({ pauseMs: POLL_PERIOD_MS }, async () => {
     const { cluster } = await connection.control.getCluster({}, READ);
     const { encryption, encryptionFailure } = cluster;
     const { nodes } = await listNodes(connection.control);
@@ -62,7 +62,7 @@ async function awaitSwitch(
     if (stage === goal && behind.length === 0) return { cluster, nodes };
     if (stage !== seen.stage) seen = { stage, atMs: terminal.now() };
     const deadlineMs = enabled && stage === ENCRYPTION_STAGE.sending ? PROBING_DEADLINE_MS : STAGE_DEADLINE_MS;
-    if (terminal.now() - seen.atMs < deadlineMs) continue;
+    if (terminal.now() - seen.atMs < deadlineMs) return undefined;
     const why = describeObstacles(behind);
     if (enabled && stage === ENCRYPTION_STAGE.tunnels) {
       await request(connection, false);
@@ -70,7 +70,7 @@ async function awaitSwitch(
     }
     const next = 'The cluster continues by itself. See "swarmctl status".';
     throw new CliError('failed', `Encryption is not yet ${word} on every node. ${why} ${next}`);
-  }
+  });
 }
 
 /** For encryption that was on already, and for clusters below feature level 11, whose leader does not probe. */

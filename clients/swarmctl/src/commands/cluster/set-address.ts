@@ -1,6 +1,6 @@
-import { setTimeout as delay } from 'node:timers/promises';
 import type { SetAddressResponse } from '@skep/contracts';
 import type { Command } from 'commander';
+import { repeat } from '../../cli/repeat.ts';
 import { isListening, siblingSocket, WORKER_SOCKET, withConnection } from '../../client/connection.ts';
 import { addHostFlag, machineAddress } from '../../client/host-flag.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
@@ -52,15 +52,13 @@ Examples:
 }
 
 /** Waits until the cluster lists the manager at its new address. A worker that rejoins earlier is told the old one. */
-async function untilAnnounced(manager: string, { nodeId, advertiseAddress }: SetAddressResponse): Promise<boolean> {
-  const endMs = performance.now() + ANNOUNCE_TIMEOUT_MS;
-  while (performance.now() < endMs && (await isListening(manager))) {
+function untilAnnounced(manager: string, { nodeId, advertiseAddress }: SetAddressResponse): Promise<boolean> {
+  return repeat({ pauseMs: ANNOUNCE_POLL_MS, timeoutMs: ANNOUNCE_TIMEOUT_MS }, async (isLate) => {
+    if (isLate() || !(await isListening(manager))) return false;
     // The manager refuses calls while it moves.
     const answer = await withConnection(manager, ({ control }) =>
       control.getNode({ reference: nodeId }, { deadlineMs: ASK_DEADLINE_MS }),
     ).catch(() => undefined);
-    if (answer?.node.manager?.address === advertiseAddress) return true;
-    await delay(ANNOUNCE_POLL_MS);
-  }
-  return false;
+    return answer?.node.manager?.address === advertiseAddress ? true : undefined;
+  });
 }

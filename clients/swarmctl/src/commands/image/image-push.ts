@@ -1,12 +1,12 @@
 import { tmpdir } from 'node:os';
 import { addAbortSignal } from 'node:stream';
 import { text } from 'node:stream/consumers';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { readLoadOutput, sendImage, TransferError } from '@skep/adapter-docker/transfer';
 import { noteMoved } from '@skep/adapter-grpc';
 import type { ImageTransfer, Node } from '@skep/contracts';
 import { describeTransfer, hostnameOf, isTransferred } from '@skep/objects';
 import { CliError, failedWith } from '../../cli/cli-error.ts';
+import { repeat } from '../../cli/repeat.ts';
 import type { Terminal } from '../../cli/terminal.ts';
 import type { Connection } from '../../client/connection.ts';
 import { dialNode, RemoteEngine, rethrowAsLost } from '../../client/node-engine.ts';
@@ -39,8 +39,7 @@ export async function pushImage(push: ImagePush, name: string): Promise<void> {
 async function nameImage(node: Node, cluster: RemoteEngine, imageId: string, name: string): Promise<void> {
   const colon = name.lastIndexOf(':');
   const query = new URLSearchParams({ repo: name.slice(0, colon), tag: name.slice(colon + 1) });
-  const endMs = performance.now() + NAMING_DEADLINE_MS;
-  for (;;) {
+  await repeat({ pauseMs: NAMING_PERIOD_MS, timeoutMs: NAMING_DEADLINE_MS }, async (isLate) => {
     const { message: response } = await cluster.send({
       method: 'POST',
       path: `/images/${imageId}/tag?${query.toString()}`,
@@ -48,13 +47,13 @@ async function nameImage(node: Node, cluster: RemoteEngine, imageId: string, nam
     const { statusCode = 500 } = response;
     if (statusCode >= 400 && statusCode !== 404) throw await cluster.refusalOf(response);
     response.resume();
-    if (statusCode < 400) return;
-    if (performance.now() >= endMs) {
+    if (statusCode < 400) return true;
+    if (isLate()) {
       const problem = `Node ${hostnameOf(node)} took ${name}, but has pruned it since, or does not answer`;
       throw new CliError('failed', `${problem}. The name is unchanged. Push it again.`);
     }
-    await sleep(NAMING_PERIOD_MS);
-  }
+    return undefined;
+  });
 }
 
 /** Returns the image's ID on the node, or undefined if the whole image has to be sent. */

@@ -1,5 +1,4 @@
 import { readFile } from 'node:fs/promises';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '@skep/base';
 import { formatDuration, formatRoute, parseRoute, present } from '@skep/compose/values';
 import type { GetProxyResponse, ProxySettings } from '@skep/contracts';
@@ -7,6 +6,7 @@ import { READ, withFreshRead } from '@skep/deploy/control';
 import { drainTimeoutOf } from '@skep/objects';
 import { type Command, Option } from 'commander';
 import { CliError } from '../../cli/cli-error.ts';
+import { repeat } from '../../cli/repeat.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { warn } from '../../cli/warning.ts';
 import { type Connection, withConnection } from '../../client/connection.ts';
@@ -144,12 +144,11 @@ async function update(
   warn(terminal, ...warnings);
 }
 
-async function waitForNodes({ proxy }: Connection): Promise<GetProxyResponse> {
-  for (let waitedMs = 0; ; waitedMs += POLL_PERIOD_MS) {
+function waitForNodes({ proxy }: Connection): Promise<GetProxyResponse> {
+  return repeat({ pauseMs: POLL_PERIOD_MS, timeoutMs: START_WAIT_MS }, async (isLate) => {
     const answer = await proxy.getProxy({}, READ);
-    if (waitedMs >= START_WAIT_MS || !answer.nodes.some(({ starting }) => starting)) return answer;
-    await sleep(POLL_PERIOD_MS);
-  }
+    return isLate() || !answer.nodes.some(({ starting }) => starting) ? answer : undefined;
+  });
 }
 
 function addDisable(parent: Command, terminal: Terminal): Command {

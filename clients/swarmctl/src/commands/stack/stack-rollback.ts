@@ -1,8 +1,8 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { present } from '@skep/compose/values';
 import type { StackRevision } from '@skep/contracts';
 import { authorOf, describeCommit } from '@skep/objects';
 import type { Command } from 'commander';
+import { repeat } from '../../cli/repeat.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { warn } from '../../cli/warning.ts';
 import { withConnection } from '../../client/connection.ts';
@@ -47,29 +47,25 @@ export function addStackRollback(parent: Command, terminal: Terminal): void {
     await withConnection(addressFor(command, terminal), async (connection) => {
       const origin = present('origin', await readOrigin({ address: connection.address }, terminal));
       const onBusy = busyNotice(terminal);
-      for (;;) {
-        const { revision, busyWith, warnings } = await connection.stacks.rollBackStack(
-          { stack, timeoutMs: waiting.stallMs, ...toNumber, ...origin },
-          READ,
-        );
-        if (busyWith !== undefined) onBusy(busyWith);
-        if (revision !== undefined) {
-          const { number, restoredNumber = '' } = revision;
-          printLine(terminal.out, `Rolling back ${stack} to ${describeTarget(revision)}, as revision ${number}.`);
-          printLine(terminal.out, DATA_NOTE);
-          warn(terminal, ...(warnings?.items ?? []));
-          await waitForRelease(connection, revision, waiting, terminal).catch((error: unknown) => {
-            if (error instanceof NotConverged && error.verdict === 'failed') {
-              error.message += `\nTo try again, run "swarmctl stack rollback --to ${restoredNumber} ${stack}".`;
-            }
-            throw error;
-          });
-          if (!waiting.quiet && !waiting.detach)
-            printLine(terminal.err, `Rolled back ${stack} to revision ${restoredNumber}.`);
-          return printUrls(connection, stack, waiting, terminal);
+      const request = { stack, timeoutMs: waiting.stallMs, ...toNumber, ...origin };
+      const { revision, warnings } = await repeat({ pauseMs: POLL_PERIOD_MS }, async () => {
+        const answer = await connection.stacks.rollBackStack(request, READ);
+        if (answer.busyWith !== undefined) onBusy(answer.busyWith);
+        return answer.revision && { ...answer, revision: answer.revision };
+      });
+      const { number, restoredNumber = '' } = revision;
+      printLine(terminal.out, `Rolling back ${stack} to ${describeTarget(revision)}, as revision ${number}.`);
+      printLine(terminal.out, DATA_NOTE);
+      warn(terminal, ...(warnings?.items ?? []));
+      await waitForRelease(connection, revision, waiting, terminal).catch((error: unknown) => {
+        if (error instanceof NotConverged && error.verdict === 'failed') {
+          error.message += `\nTo try again, run "swarmctl stack rollback --to ${restoredNumber} ${stack}".`;
         }
-        await sleep(POLL_PERIOD_MS);
-      }
+        throw error;
+      });
+      if (!waiting.quiet && !waiting.detach)
+        printLine(terminal.err, `Rolled back ${stack} to revision ${restoredNumber}.`);
+      return printUrls(connection, stack, waiting, terminal);
     });
   });
 }
