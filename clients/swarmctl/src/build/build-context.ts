@@ -2,12 +2,12 @@ import { lstat, readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { Readable } from 'node:stream';
 import dockerignore from '@balena/dockerignore';
+import { tarEnd, tarFile } from '@skep/adapter-docker/tar-writer';
 import type { StackBuild } from '@skep/compose';
-import { create, Header } from 'tar';
+import { create } from 'tar';
 
 /** The Dockerfile's name in the archive, if it is inline or outside the context. */
 const ADDED_DOCKERFILE = '.skep.Dockerfile';
-const BLOCK_BYTES = 512;
 
 export interface BuildContext {
   readonly archive: Readable;
@@ -67,10 +67,10 @@ export function packContext(build: LocalBuild, listing: ContextListing): BuildCo
   if (isAdded) added.set(ADDED_DOCKERFILE, text);
   else entries.add(relative);
   async function* blocks(): AsyncGenerator<Uint8Array> {
-    for (const [name, content] of added) yield* tarEntry(name, Buffer.from(content));
+    for (const [name, content] of added) yield tarFile({ path: name }, Buffer.from(content));
     // "./" keeps tar from reading a name that starts with "@" as an archive.
     const paths = [...entries].filter((entry) => !added.has(entry)).map((entry) => `./${entry}`);
-    if (paths.length === 0) yield Buffer.alloc(2 * BLOCK_BYTES);
+    if (paths.length === 0) yield tarEnd();
     else yield* create({ cwd: context, noDirRecurse: true, portable: true, strict: true }, paths);
   }
   const archive = Readable.from(blocks(), { objectMode: false });
@@ -94,12 +94,6 @@ async function listEntries(context: string, rules: string): Promise<readonly str
   };
   await visit('');
   return entries;
-}
-
-function tarEntry(name: string, content: Buffer): readonly Buffer[] {
-  const header = Buffer.alloc(BLOCK_BYTES);
-  new Header({ path: name, type: 'File', mode: 0o644, size: content.length, mtime: new Date(0) }).encode(header);
-  return [header, content, Buffer.alloc((BLOCK_BYTES - (content.length % BLOCK_BYTES)) % BLOCK_BYTES)];
 }
 
 function readOptional(file: string): Promise<string | undefined> {

@@ -1,10 +1,9 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
-import { Header } from 'tar';
+import { tarEnd, tarFile } from '@skep/adapter-docker/tar-writer';
 import { filesOfTar } from '../tar/tar-files.ts';
 import { CliError } from '../cli/cli-error.ts';
 import { type Context, parseContext } from './context-store.ts';
 
-const BLOCK_BYTES = 512;
 const META = 'meta.json';
 const PEM_FILES = {
   rootCertificatePem: 'tls/docker/ca.pem',
@@ -23,7 +22,7 @@ export function encodeBundle(context: Context, dockerAddress: string): Buffer {
   const pems = Object.entries(PEM_FILES).map(([field, path]) =>
     entryOf(path, context[field as keyof typeof PEM_FILES]),
   );
-  return Buffer.concat([entryOf(META, JSON.stringify(meta)), ...pems, Buffer.alloc(2 * BLOCK_BYTES)]);
+  return Buffer.concat([entryOf(META, JSON.stringify(meta)), ...pems, tarEnd()]);
 }
 
 /** Throws CliError unless the bytes are a complete bundle whose key belongs to its certificate. */
@@ -41,11 +40,7 @@ export function decodeBundle(name: string, bytes: Uint8Array): Context {
 }
 
 function entryOf(path: string, text: string): Buffer {
-  const size = Buffer.byteLength(text);
-  const entry = Buffer.alloc(BLOCK_BYTES * (1 + Math.ceil(size / BLOCK_BYTES)));
-  new Header({ path, size, type: 'File', mode: 0o600, mtime: new Date() }).encode(entry);
-  entry.write(text, BLOCK_BYTES);
-  return entry;
+  return tarFile({ path, mode: 0o600, mtime: new Date() }, Buffer.from(text));
 }
 
 function skepMetadataOf(text = ''): object | undefined {

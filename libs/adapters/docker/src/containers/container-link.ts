@@ -1,9 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 import { posix } from 'node:path';
-import { Header } from 'tar';
 import { exchange, readReply } from '../api/engine-client.ts';
-
-const BLOCK_BYTES = 512;
+import { tarEnd, tarHeader } from '../tar-writer.ts';
 
 export interface ContainerLink {
   /** The engine's socket. */
@@ -28,9 +26,8 @@ export async function createContainerLink(link: ContainerLink, signal: AbortSign
 }
 
 async function extractInto(directory: string, link: ContainerLink, signal: AbortSignal): Promise<IncomingMessage> {
-  const archive = Buffer.alloc(3 * BLOCK_BYTES);
   const entry = { path: posix.relative(directory, link.path), linkpath: link.target, mode: 0o777, size: 0 };
-  new Header({ ...entry, type: 'SymbolicLink', uid: 0, gid: 0, mtime: new Date(0) }).encode(archive);
+  const archive = Buffer.concat([tarHeader({ ...entry, type: 'SymbolicLink', uid: 0, gid: 0 }), tarEnd()]);
   const path = `/containers/${link.containerId}/archive?path=${encodeURIComponent(directory)}`;
   return (await exchange({ socketPath: link.socketPath, agent: false }, { method: 'PUT', path, archive, signal }))
     .message;

@@ -2,11 +2,10 @@ import { createReadStream } from 'node:fs';
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { IMAGE_DISK_REMEDY } from '@skep/objects';
-import { Header } from 'tar';
+import { tarEnd, tarFile, tarHeader, tarPadding } from '../tar-writer.ts';
 import { PIECE_BYTES } from './channel.ts';
 import type { TransferEngine } from './transfer-engine.ts';
 
-const BLOCK_BYTES = 512;
 /** The engine's own message buries this after hundreds of characters. */
 const DISK_FULL = `no space left on device. ${IMAGE_DISK_REMEDY}`;
 
@@ -51,24 +50,13 @@ export function readLoadOutput(output: string): {
 
 async function* pack({ contents, files, noteMoved }: ArchiveParts): AsyncGenerator<Buffer> {
   for (const { name, path, sizeBytes } of files) {
-    yield headerOf(name, sizeBytes);
+    yield tarHeader({ path: name, size: sizeBytes });
     for await (const piece of createReadStream(path, { highWaterMark: PIECE_BYTES }) as AsyncIterable<Buffer>) {
       yield piece;
       noteMoved?.(piece.length);
     }
-    yield paddingOf(sizeBytes);
+    yield tarPadding(sizeBytes);
   }
-  for (const [name, bytes] of contents)
-    yield Buffer.concat([headerOf(name, bytes.length), bytes, paddingOf(bytes.length)]);
-  yield Buffer.alloc(2 * BLOCK_BYTES);
-}
-
-function headerOf(path: string, size: number): Buffer {
-  const block = Buffer.alloc(BLOCK_BYTES);
-  new Header({ path, type: 'File', mode: 0o644, size, mtime: new Date(0) }).encode(block);
-  return block;
-}
-
-function paddingOf(sizeBytes: number): Buffer {
-  return Buffer.alloc((BLOCK_BYTES - (sizeBytes % BLOCK_BYTES)) % BLOCK_BYTES);
+  for (const [name, bytes] of contents) yield tarFile({ path: name }, bytes);
+  yield tarEnd();
 }

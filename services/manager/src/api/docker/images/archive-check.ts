@@ -1,10 +1,10 @@
 import { posix } from 'node:path';
 import { pipeline, Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
+import { tarEnd, tarHeader, tarPadding } from '@skep/adapter-docker/tar-writer';
 import { checkJsonLimits, DockerError } from '@skep/docker-api';
-import { Header, Parser } from 'tar';
+import { Parser } from 'tar';
 
-const BLOCK_BYTES = 512;
 const INDEX_BYTES_MAX = 4 * 1024 * 1024;
 /** Each layer of each image is one value, or six if it has a source. */
 const INDEX_VALUES_MAX = 50_000;
@@ -47,10 +47,11 @@ export async function* checkArchive(archive: AsyncIterable<Buffer>, check: Check
       const content = index && (await checkedIndex(entry.path, Buffer.concat(index), check));
       const size = content?.length ?? entry.size;
       if (content !== undefined) yield Buffer.concat([headerOf({ ...entry, size }), content]);
-      if (size % BLOCK_BYTES > 0) yield Buffer.alloc(BLOCK_BYTES - (size % BLOCK_BYTES));
+      const padding = tarPadding(size);
+      if (padding.length > 0) yield padding;
     }
   }
-  yield Buffer.alloc(2 * BLOCK_BYTES);
+  yield tarEnd();
 }
 
 async function* eventsOf(archive: AsyncIterable<Buffer>): AsyncGenerator<NonNullable<ReturnType<Parser['next']>>> {
@@ -88,10 +89,7 @@ function plainEntry({ path: given, type, size, linkpath }: Entry): Entry {
 }
 
 function headerOf({ path, type, size, linkpath = '' }: Entry): Buffer {
-  const block = Buffer.alloc(BLOCK_BYTES);
-  const header = new Header({ path, type: type as 'File', size, linkpath, mode: 0o755, mtime: new Date(0) });
-  header.encode(block);
-  return block;
+  return tarHeader({ path, type: type as 'File', size, linkpath, mode: 0o755 });
 }
 
 async function checkedIndex(path: string, content: Buffer, check: Check): Promise<Buffer> {
