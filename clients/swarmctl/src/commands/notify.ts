@@ -1,5 +1,6 @@
-import { formatDuration, parseDuration } from '@skep/compose/values';
+import { parseDuration } from '@skep/compose/values';
 import type { AddReceiverRequest, ReceiverFormat, ReceiverStatus } from '@skep/contracts';
+import { formatDuration } from '@skep/objects';
 import { type Command, Option } from 'commander';
 import { CliError } from '../cli/cli-error.ts';
 import { forEachObject } from '../cli/each-object.ts';

@@ -1,8 +1,7 @@
 // Prepares a node for a reboot. The leader moves the tasks; this sets the node's mark, and watches.
-import { formatDuration } from '@skep/compose/values';
 import type { Node, PlanChangesResponse, Task } from '@skep/contracts';
 import { PLAN_DEADLINE_MS } from '@skep/deploy/control';
-import { compareTaskStates, hostnameOf, isTerminal } from '@skep/objects';
+import { compareTaskStates, formatDuration, hostnameOf, isTerminal } from '@skep/objects';
 import { isTransient } from '@skep/ports';
 import { featureLevelOf, LEVEL_OF_EVACUATIONS } from '@skep/store';
 import { CliError, failedWith } from '../cli/cli-error.ts';

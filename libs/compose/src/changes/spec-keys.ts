@@ -17,6 +17,8 @@ import type {
 import {
   API_SOCKET_LABEL,
   CONTAINER_NAME_LABEL,
+  formatCompactBytes,
+  formatDuration,
   mapRouteSecrets,
   REACH_STARTING_LABEL,
   stackOfSpec,
@@ -24,11 +26,10 @@ import {
 import { STATIC_ORIGINS } from '../document-path.ts';
 import { formatAffinity } from '../values/affinity.ts';
 import { formatDevice, formatDeviceRequest } from '../values/device.ts';
-import { formatDuration } from '../values/duration.ts';
 import { formatNodeDown } from '../values/node-down.ts';
 import { formatRoute } from '../values/route.ts';
 import { formatSecurity } from '../values/security-option.ts';
-import { formatBytes, formatCpus } from '../values/size.ts';
+import { formatCpus } from '../values/size.ts';
 import { writeCommand, writeFile, writeMount, writePort, writeShellCommand, writeText } from './value-texts.ts';
 
 /** A key with its value, or with one item of its list. */
@@ -189,7 +190,7 @@ export function keyOf(path: string): string {
 export function writeScalar(path: string, value: string | number | boolean): string {
   if (typeof value !== 'number' || value < 0) return String(value);
   if (path.endsWith('Ms')) return formatDuration(value);
-  if (path.endsWith('Bytes')) return formatBytes(value);
+  if (path.endsWith('Bytes')) return formatCompactBytes(value);
   return path.endsWith('nanoCpus') ? formatCpus(value) : String(value);
 }
 

@@ -1,7 +1,6 @@
 // Values in the short syntax of a Compose file, followed by the options that it has no room for.
 import type { FileReference, Mount, PortConfig, ProjectMount } from '@skep/contracts';
-import { folderOfVolume, VOLUME_PIN_LABEL } from '@skep/objects';
-import { formatBytes } from '../values/size.ts';
+import { folderOfVolume, formatCompactBytes, VOLUME_PIN_LABEL } from '@skep/objects';
 
 type Short = (name: string) => string;
 type Options = Readonly<Record<string, string | number | boolean | undefined>>;
@@ -50,7 +49,7 @@ export function writeMount(mount: Mount, short: Short): string {
   const parts = [type === 'volume' ? short(source) : source, mount.target, mount.readOnly ? 'ro' : ''];
   return withOptions(parts.filter((part) => part !== '').join(':'), {
     type: type !== 'volume' && type !== 'bind' && type,
-    size: mount.tmpfsSizeBytes > 0 && formatBytes(mount.tmpfsSizeBytes),
+    size: mount.tmpfsSizeBytes > 0 && formatCompactBytes(mount.tmpfsSizeBytes),
     mode: mount.tmpfsMode?.toString(8),
     options: mount.tmpfsOptions,
     propagation: mount.propagation,

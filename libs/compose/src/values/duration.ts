@@ -24,18 +24,3 @@ export function parseDuration(text: string): Parsed<number> {
   if (Math.abs(roundedMs - totalMs) > 1e-6) return problem(`${EXPECTED}, in whole milliseconds`);
   return value(roundedMs);
 }
-
-/** Milliseconds as `parseDuration` reads them: 90000 is "1m30s". */
-export function formatDuration(durationMs: number): string {
-  if (durationMs === 0) return '0s';
-  const parts = [
-    [Math.floor(durationMs / 3_600_000), 'h'],
-    [Math.floor(durationMs / 60_000) % 60, 'm'],
-    [Math.floor(durationMs / 1000) % 60, 's'],
-    [durationMs % 1000, 'ms'],
-  ] as const;
-  return parts
-    .filter(([amount]) => amount > 0)
-    .map(([amount, unit]) => `${amount}${unit}`)
-    .join('');
-}

@@ -19,7 +19,7 @@ export {
   parseDevice,
   parseGpus,
 } from './device.ts';
-export { formatDuration, parseDuration } from './duration.ts';
+export { parseDuration } from './duration.ts';
 export { parseFileReference } from './file-reference.ts';
 export { parseMount } from './mount.ts';
 export { parseNetwork } from './network-attachment.ts';
@@ -38,5 +38,5 @@ export {
   securityOrNone,
 } from './security-option.ts';
 export { parseShellWords } from './shell-words.ts';
-export { formatBytes, formatCpus, parseBytes, parseCpus } from './size.ts';
+export { formatCpus, parseBytes, parseCpus } from './size.ts';
 export { FILE_BYTES_MAX } from '../source/limits.ts';

@@ -1,7 +1,7 @@
-import { formatDuration, parseDuration } from './duration.ts';
+import { parseDuration } from './duration.ts';
 import { type Parsed, problem, value } from './parsed.ts';
 import type { NodeDownPolicy, ServiceSpec } from '@skep/contracts';
-import { resolveNodeDownPolicy } from '@skep/objects';
+import { formatDuration, resolveNodeDownPolicy } from '@skep/objects';
 
 const NODE_DOWN_EXPECTED = 'replace-at-once, never, or replace-after with a duration, such as "replace-after 5m"';
 

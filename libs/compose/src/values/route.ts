@@ -1,7 +1,7 @@
 import type { Route, RouteTls } from '@skep/contracts';
-import { BACKEND_PROTOCOLS, protocolOf } from '@skep/objects';
+import { BACKEND_PROTOCOLS, formatDuration, protocolOf } from '@skep/objects';
 import { parseCsvFields } from './csv.ts';
-import { formatDuration, parseDuration } from './duration.ts';
+import { parseDuration } from './duration.ts';
 import { type Parsed, problem, value } from './parsed.ts';
 
 export const ROUTE_TLS_MODES: readonly RouteTls[] = ['acme', 'internal', 'secret', 'off'];

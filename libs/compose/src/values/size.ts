@@ -12,18 +12,6 @@ export function parseBytes(text: string): Parsed<number> {
   return Number.isSafeInteger(rounded) ? value(rounded) : problem('a size such as 64k, 512m or 2g');
 }
 
-/** Bytes in the largest unit that leaves at least 1, for people: 536870912 is "512MiB". */
-export function formatBytes(bytes: number): string {
-  let amount = bytes;
-  let step = 0;
-  while (amount >= 1024 && step < UNIT_STEPS.length - 1) {
-    amount /= 1024;
-    step += 1;
-  }
-  const unit = step === 0 ? 'B' : `${UNIT_STEPS[step]?.toUpperCase()}iB`;
-  return `${Number(amount.toFixed(2))}${unit}`;
-}
-
 /** "0.5" cores to billionths of a core. */
 export function parseCpus(text: string): Parsed<number> {
   const found = /^(\d*)(?:\.(\d{0,9}))?$/.exec(text.trim());

@@ -1,15 +1,16 @@
+import { formatDuration, formatCompactBytes } from '@skep/objects';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { nearestWord } from '../nearest-word.ts';
 import { parseHost, parseUlimit, resolveEnv } from './container-value.ts';
-import { formatDuration, parseDuration } from './duration.ts';
+import { parseDuration } from './duration.ts';
 import { parseFileReference } from './file-reference.ts';
 import { parseMount, parseShortMount, parseTmpfs } from './mount.ts';
 import { parseNetwork } from './network-attachment.ts';
 import type { Parsed } from './parsed.ts';
 import { parsePorts } from './port.ts';
 import { parseShellWords } from './shell-words.ts';
-import { formatBytes, parseBytes, parseCpus } from './size.ts';
+import { parseBytes, parseCpus } from './size.ts';
 
 /** The value; undefined for what is not understood. */
 function valueOf<T>(parsed: Parsed<T>): T | undefined {
@@ -73,7 +74,7 @@ describe('sizes', () => {
   });
 
   it('are shown in the largest unit that fits', () => {
-    expect([0, 1023, 1024, 256 * 1024 ** 2, 1.5 * 1024 ** 3].map(formatBytes)).toEqual([
+    expect([0, 1023, 1024, 256 * 1024 ** 2, 1.5 * 1024 ** 3].map(formatCompactBytes)).toEqual([
       '0B',
       '1023B',
       '1KiB',

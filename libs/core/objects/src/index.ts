@@ -67,7 +67,8 @@ export {
   resolveUpdateConfig,
 } from './specs/defaults.ts';
 export { dueRole } from './nodes/due-role.ts';
-export { formatBytes } from './byte-size.ts';
+export { formatBytes, formatCompactBytes } from './byte-size.ts';
+export { durationText, formatDuration } from './duration.ts';
 export { IMAGE_DISK_REMEDY } from './images/disk-remedy.ts';
 export { describeTransfer, isTransferred } from './images/image-transfer.ts';
 export { hostnameIn, hostnameOf } from './nodes/node-names.ts';

@@ -1,9 +1,9 @@
 import { readFile } from 'node:fs/promises';
 import { messageOf } from '@skep/base';
-import { formatDuration, formatRoute, parseRoute, present } from '@skep/compose/values';
+import { formatRoute, parseRoute, present } from '@skep/compose/values';
 import type { GetProxyResponse, ProxySettings } from '@skep/contracts';
 import { READ, withFreshRead } from '@skep/deploy/control';
-import { drainTimeoutOf } from '@skep/objects';
+import { drainTimeoutOf, formatDuration } from '@skep/objects';
 import { type Command, Option } from 'commander';
 import { CliError } from '../../cli/cli-error.ts';
 import { repeat } from '../../cli/repeat.ts';

@@ -1,7 +1,6 @@
-import { formatBytes } from '@skep/compose/values';
 import type { LocalVolume } from '@skep/contracts';
 import type { Command } from 'commander';
-import { hostPathOf } from '@skep/objects';
+import { formatCompactBytes, hostPathOf } from '@skep/objects';
 import { CliError, failedWith } from '../../cli/cli-error.ts';
 import { forEachObject } from '../../cli/each-object.ts';
 import { escapeLine } from '../../cli/escape.ts';
@@ -99,7 +98,7 @@ async function confirmRemoval(volume: LocalVolume, { force, yes }: RmFlags, term
 
 function describeLoss(volume: LocalVolume, nowMs: number): string {
   const { name, copies, backedUpAtMs } = volume;
-  const amountOf = (bytes?: number): string => (bytes === undefined ? 'an unknown amount' : formatBytes(bytes));
+  const amountOf = (bytes?: number): string => (bytes === undefined ? 'an unknown amount' : formatCompactBytes(bytes));
   const places = copies.map((copy) => `${amountOf(copy.sizeBytes)} on node ${placeOfCopy(volume, copy)}`);
   const data = places.length === 0 ? ', of which no node has a copy' : ` and its data: ${places.join(', ')}`;
   const backup =

@@ -1,8 +1,9 @@
-import { formatBytes, formatDuration } from '@skep/compose/values';
 import type { Cluster, ClusterSpec, GetClusterResponse, GetManagerStatusResponse } from '@skep/contracts';
 import {
   DEFAULT_NODE_CERTIFICATE_GRACE_MS,
   ENCRYPTION_STAGE,
+  formatCompactBytes,
+  formatDuration,
   resolveImageCollection,
   resolveRebalance,
 } from '@skep/objects';
@@ -69,7 +70,7 @@ function describeEncryption({ encryption }: Cluster): string {
 }
 
 function describeArchive({ redisArchive: redis }: Cluster): string | undefined {
-  return redis && `${redis.url}, up to ${formatBytes(redis.maxSizeBytes)} for ${formatDuration(redis.maxAgeMs)}`;
+  return redis && `${redis.url}, up to ${formatCompactBytes(redis.maxSizeBytes)} for ${formatDuration(redis.maxAgeMs)}`;
 }
 
 function describeCertificates({ spec, rootCa }: Cluster): string {

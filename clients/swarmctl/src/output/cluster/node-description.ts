@@ -1,5 +1,5 @@
-import { formatDuration } from '@skep/compose/values';
 import type { Node, NodeEncryption, NodeStall } from '@skep/contracts';
+import { formatDuration } from '@skep/objects';
 import { describeAge } from '../formatting/age.ts';
 import { faultsOf } from './node-faults.ts';
 import { managerStatus, runsWorker } from './node-rows.ts';

@@ -1,5 +1,5 @@
-import { formatBytes } from '@skep/compose/values';
 import type { WatchVolumeOperationResponse } from '@skep/contracts';
+import { formatCompactBytes } from '@skep/objects';
 import type { TextSink } from '../../cli/terminal.ts';
 import { ProgressLine } from './progress-line.ts';
 
@@ -23,8 +23,8 @@ export class OperationDisplay {
     if (wait !== '') parts.push(`(waiting for ${wait})`);
     else if (share !== undefined) {
       if (this.#sink.isTty) parts.push(bar(share));
-      parts.push(`${Math.floor(share * 100)}% of ${formatBytes(totalBytes)}`);
-    } else if (doneBytes > 0) parts.push(formatBytes(doneBytes));
+      parts.push(`${Math.floor(share * 100)}% of ${formatCompactBytes(totalBytes)}`);
+    } else if (doneBytes > 0) parts.push(formatCompactBytes(doneBytes));
     this.#line.show(parts.join(' '), { phase, share: share ?? 0, wait });
   }
 }

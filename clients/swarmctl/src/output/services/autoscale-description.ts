@@ -1,6 +1,5 @@
-import { formatDuration } from '@skep/compose/values';
 import type { Service } from '@skep/contracts';
-import { resolveAutoscale } from '@skep/objects';
+import { formatDuration, resolveAutoscale } from '@skep/objects';
 import { describeAge } from '../formatting/age.ts';
 
 /** A service's autoscaling settings and latest decisions. */

@@ -1,6 +1,5 @@
-import { formatDuration } from '@skep/compose/values';
 import type { JobRun, JobScheduleStatus, Service, ServiceStatus } from '@skep/contracts';
-import { resolveJobSchedule } from '@skep/objects';
+import { formatDuration, resolveJobSchedule } from '@skep/objects';
 import type { ListedService } from '../../client/listing.ts';
 import { describeAge, describeComing } from '../formatting/age.ts';
 import { shortId } from '../formatting/format.ts';

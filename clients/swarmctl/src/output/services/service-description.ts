@@ -1,10 +1,8 @@
 import {
   formatAffinity,
-  formatBytes,
   formatCpus,
   formatDevice,
   formatDeviceRequest,
-  formatDuration,
   formatNodeDown,
   formatRoute,
   formatPort,
@@ -26,6 +24,8 @@ import type {
 import {
   containerFilesOf,
   type FileKind,
+  formatCompactBytes,
+  formatDuration,
   hostnameOf,
   isJob,
   isSentMount,
@@ -128,7 +128,7 @@ function describeNodeAccess({ container, logDriver }: TaskSpec): readonly (reado
   const { shmSizeBytes, devices, capabilityAdd, capabilityDrop } = container;
   const capabilities = [...capabilityAdd.map((name) => `+${name}`), ...capabilityDrop.map((name) => `-${name}`)];
   return [
-    ['Shared memory', shmSizeBytes === undefined ? undefined : formatBytes(shmSizeBytes)],
+    ['Shared memory', shmSizeBytes === undefined ? undefined : formatCompactBytes(shmSizeBytes)],
     ['Privileged', container.privileged === true ? 'yes' : undefined],
     ['PID namespace', container.isolation?.hostPid ? 'host' : undefined],
     ['IPC namespace', container.isolation?.hostIpc ? 'host' : undefined],
@@ -150,7 +150,7 @@ function describeNodeAccess({ container, logDriver }: TaskSpec): readonly (reado
 
 function describeSwap(resources: ResourceRequirements | undefined): string {
   const { swapBytes, swappiness } = resources ?? {};
-  const amount = swapBytes === undefined ? '' : swapBytes === -1 ? 'unlimited' : formatBytes(swapBytes);
+  const amount = swapBytes === undefined ? '' : swapBytes === -1 ? 'unlimited' : formatCompactBytes(swapBytes);
   const readiness = swappiness === undefined ? '' : `swappiness ${swappiness}`;
   return [amount, readiness].filter((part) => part !== '').join(', ');
 }
@@ -165,7 +165,7 @@ export function describeResources(resources: Resources | undefined): string {
   if (resources === undefined) return '';
   const parts = [
     resources.nanoCpus > 0 ? `${formatCpus(resources.nanoCpus)} CPUs` : '',
-    resources.memoryBytes > 0 ? `${formatBytes(resources.memoryBytes)} memory` : '',
+    resources.memoryBytes > 0 ? `${formatCompactBytes(resources.memoryBytes)} memory` : '',
     resources.pids > 0 ? `${resources.pids} processes` : '',
     describeGeneric(resources.generic?.items ?? []),
   ];

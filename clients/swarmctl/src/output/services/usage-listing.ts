@@ -1,5 +1,5 @@
-import { formatBytes } from '@skep/compose/values';
 import type { UsageGrouping, UsageRow } from '@skep/contracts';
+import { formatCompactBytes } from '@skep/objects';
 import { type Listing, shortId } from '../formatting/format.ts';
 import { compareNames } from '../formatting/name-order.ts';
 
@@ -32,5 +32,5 @@ export function usageListing(
 }
 
 function size(bytes: number | undefined, suffix = ''): string {
-  return bytes === undefined ? UNKNOWN : `${formatBytes(bytes)}${suffix}`;
+  return bytes === undefined ? UNKNOWN : `${formatCompactBytes(bytes)}${suffix}`;
 }

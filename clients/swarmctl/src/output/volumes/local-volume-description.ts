@@ -1,7 +1,6 @@
 import { nameSome } from '@skep/base';
-import { formatBytes } from '@skep/compose/values';
 import type { BackupSchedule, LocalVolume, LocalVolumeCopy, VerifiedBackup } from '@skep/contracts';
-import { shortSnapshotId } from '@skep/objects';
+import { formatCompactBytes, shortSnapshotId } from '@skep/objects';
 import { describeAge } from '../formatting/age.ts';
 import { renderPairs, renderTable } from '../formatting/table.ts';
 
@@ -106,7 +105,7 @@ function proofOf({ passedHealthCheck, passedCheckCommand }: VerifiedBackup): str
 function totalSize(copies: readonly LocalVolumeCopy[]): string {
   if (copies.length === 0) return '-';
   if (copies.some(({ sizeBytes }) => sizeBytes === undefined)) return 'unknown';
-  return formatBytes(copies.reduce((sum, { sizeBytes = 0 }) => sum + sizeBytes, 0));
+  return formatCompactBytes(copies.reduce((sum, { sizeBytes = 0 }) => sum + sizeBytes, 0));
 }
 
 function lastBackup({ backedUpAtMs }: LocalVolume, nowMs: number): string {

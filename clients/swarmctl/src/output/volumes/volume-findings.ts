@@ -1,6 +1,5 @@
-import { formatBytes } from '@skep/compose/values';
 import type { LocalVolume, LocalVolumeCopy, NetworkFinding } from '@skep/contracts';
-import { adviceToKeep } from '@skep/objects';
+import { adviceToKeep, formatCompactBytes } from '@skep/objects';
 import { describeAge } from '../formatting/age.ts';
 
 /** What `doctor` reports about local volumes: data that is gone, out of reach or in doubt, and stale copies. */
@@ -34,7 +33,7 @@ function staleFinding(volume: LocalVolume, copy: LocalVolumeCopy, nowMs: number)
   const { name, hostname, sizeBytes, createdAtMs, currentUntilMs } = copy;
   const facts = [
     ...(name === volume.name ? [] : [`named "${name}"`]),
-    ...(sizeBytes === undefined ? [] : [formatBytes(sizeBytes)]),
+    ...(sizeBytes === undefined ? [] : [formatCompactBytes(sizeBytes)]),
     ...(createdAtMs === undefined ? [] : [`created ${describeAge(createdAtMs, nowMs)}`]),
     ...(currentUntilMs === undefined ? [] : [`current until ${describeAge(currentUntilMs, nowMs)}`]),
   ];

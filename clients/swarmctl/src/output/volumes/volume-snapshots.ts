@@ -1,6 +1,5 @@
-import { formatBytes } from '@skep/compose/values';
 import type { VolumeSnapshot } from '@skep/contracts';
-import { shortSnapshotId } from '@skep/objects';
+import { formatCompactBytes, shortSnapshotId } from '@skep/objects';
 import { describeAge } from '../formatting/age.ts';
 import type { Listing } from '../formatting/format.ts';
 
@@ -15,7 +14,7 @@ export function snapshotListing(snapshots: readonly VolumeSnapshot[]): Listing {
     formatTime(takenAtMs),
     method,
     String(fileCount),
-    formatBytes(sizeBytes),
+    formatCompactBytes(sizeBytes),
     verified === undefined ? '-' : verified ? 'yes' : 'failed',
     ...(hasClusters ? [clusterId || '-'] : []),
   ]);

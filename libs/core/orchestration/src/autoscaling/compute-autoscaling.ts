@@ -1,7 +1,6 @@
 import type { AutoscaleOutcome, AutoscaleStatus, Service, Task } from '@skep/contracts';
-import { type ResolvedAutoscale, resolveAutoscale } from '@skep/objects';
+import { durationText, resolveAutoscale, type ResolvedAutoscale } from '@skep/objects';
 import { type Change, updateOf } from '@skep/store';
-import { durationText } from '../duration-text.ts';
 import { withSpec } from '../updates/service-versions.ts';
 import {
   type AutoscaleMemory,

@@ -9,6 +9,7 @@
  */
 import type { Node, Service, Task } from '@skep/contracts';
 import {
+  durationText,
   hostnameIn,
   isOneOffContainer,
   isTerminal,
@@ -17,7 +18,6 @@ import {
   resolveStopGracePeriodMs,
 } from '@skep/objects';
 import { featureLevelOf, LEVEL_OF_SINGLE_RUNS, type StoreView } from '@skep/store';
-import { durationText } from '../duration-text.ts';
 import { hasUnknownOutcome, holdReason } from '../hold.ts';
 import { activeRuns, endRun, NO_RUNS } from '../jobs/job-status.ts';
 import { NODE_DOWN } from './lost-node.ts';

@@ -1,7 +1,6 @@
 import type { RestartRecord, Task } from '@skep/contracts';
-import { type ResolvedRestartPolicy, resolveRestartPolicy } from '@skep/objects';
+import { durationText, type ResolvedRestartPolicy, resolveRestartPolicy } from '@skep/objects';
 import { computeBackOff, inheritedRecord, RESTART_HISTORY_MAX } from './back-off.ts';
-import { durationText } from '../duration-text.ts';
 import { hasHoldCode, hasUnknownOutcome, holdReason } from '../hold.ts';
 import { endedByItself, type ServiceContext, stateSinceMs } from '../task-condition.ts';
 import { pinsOf } from '../volumes/pinned-volumes.ts';

@@ -1,8 +1,7 @@
 import type { Task } from '@skep/contracts';
-import { hasFormerImage, hostnameIn } from '@skep/objects';
+import { durationText, hasFormerImage, hostnameIn } from '@skep/objects';
 import { hasAnyPlatform } from '@skep/scheduling';
 import { featureLevelOf, LEVEL_OF_KEPT_IMAGES, LEVEL_OF_PREPULLS } from '@skep/store';
-import { durationText } from '../duration-text.ts';
 import { OverlapRoom } from './overlap-room.ts';
 import type { ChangeDraft, PlanBuilder } from '../plan.ts';
 import type { Rollout } from './rollout.ts';

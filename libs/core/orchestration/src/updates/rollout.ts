@@ -2,6 +2,7 @@ import type { Task } from '@skep/contracts';
 import {
   attemptStartedAtMs,
   deepEqual,
+  durationText,
   guardedPathsOf,
   isLocalVolume,
   resolveDependencies,
@@ -10,7 +11,6 @@ import {
   resolveUpdateConfig,
 } from '@skep/objects';
 import { volumeObstacleOf } from '@skep/scheduling';
-import { durationText } from '../duration-text.ts';
 import { holdReason } from '../hold.ts';
 import { closedPortsOf, describeAwaitedProxies, describeClosedPorts } from '../serving.ts';
 import type { SlotCondition } from '../slots/slot-step.ts';

@@ -10,13 +10,13 @@ import type {
 } from '@skep/contracts';
 import {
   compareTaskStates,
+  durationText,
   isJob,
   resolveDependencies,
   resolveReplicatedJob,
   resolveUpdateConfig,
 } from '@skep/objects';
 import type { StoreView } from '@skep/store';
-import { durationText } from '../duration-text.ts';
 import { hasHoldCode } from '../hold.ts';
 import { startingPeersHint } from '../dependencies/starting-peers.ts';
 import { isUp } from '../task-condition.ts';

@@ -1,6 +1,5 @@
 import type { Node, Problem } from '@skep/contracts';
-import { hostnameOf } from '@skep/objects';
-import { durationText } from '@skep/orchestration';
+import { durationText, hostnameOf } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { nodeDownId, toProblem } from './problem.ts';
 
