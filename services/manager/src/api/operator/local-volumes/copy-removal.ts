@@ -1,7 +1,7 @@
 import { type Principal, volumeScopeDenial } from '@skep/access';
 import type { Node, RemoveVolumeCopyRequest, VolumePin } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api';
-import { isSwarmContainer, isTerminal, OPERATION_LABEL, TASK_ID_LABEL } from '@skep/objects';
+import { isTerminal, OPERATION_LABEL } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import { placeOfPin } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
@@ -10,13 +10,12 @@ import { volumePath } from '../../../engines/pool/engine-volumes.ts';
 import type { NodeEngine } from '../../../engines/pool/node-engine.ts';
 import { busyRefusal } from '../../../volumes/local-volumes/operations/operation-records.ts';
 import { deny } from '../base/errors.ts';
-import { findCopy, mustFindCopy } from './node-copies.ts';
+import { findCopy, type ListedContainer, listUsers, mustFindCopy, stoppedTaskIdOf } from './node-copies.ts';
 import { changeablePin } from './pin-plans.ts';
 import { originOf } from './volume-listing.ts';
 
 /** The engine deletes the files before it answers. */
 const REMOVAL_DEADLINE_MS = 10 * 60_000;
-const STOPPED_STATES: readonly string[] = ['created', 'exited', 'dead'];
 
 export interface CopyRemoval {
   /** The store as it is now. */
@@ -24,13 +23,6 @@ export interface CopyRemoval {
   readonly pool: EnginePool;
   readonly caller: Principal;
   readonly node: Node;
-}
-
-interface ListedContainer {
-  readonly Id: string;
-  readonly Names?: readonly string[];
-  readonly State: string;
-  readonly Labels: Readonly<Record<string, string>> | null;
 }
 
 /** Throws RpcError for a copy that must stay, and DockerError if the engine fails. */
@@ -92,11 +84,10 @@ async function endedUsers(
   name: string,
   signal: AbortSignal,
 ): Promise<readonly ListedContainer[]> {
-  const query = { all: '1', filters: JSON.stringify({ volume: [name] }) };
-  const containers = await engine.json<ListedContainer[]>({ path: '/containers/json', query, signal });
-  const other = containers.find(({ State, Labels }) => {
-    const taskId = Labels?.[TASK_ID_LABEL];
-    if (taskId === undefined || isSwarmContainer(Labels) || !STOPPED_STATES.includes(State)) return true;
+  const containers = await listUsers(engine, name, signal);
+  const other = containers.find((container) => {
+    const taskId = stoppedTaskIdOf(container);
+    if (taskId === undefined) return true;
     const task = view.get('task', taskId);
     return task !== undefined && !isTerminal(task.status.state);
   });

@@ -1,11 +1,20 @@
 import type { Node } from '@skep/contracts';
 import { DockerError, type VolumeJson } from '@skep/docker-api';
-import { hostnameOf } from '@skep/objects';
+import { hostnameOf, isSwarmContainer, TASK_ID_LABEL } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import type { EnginePool } from '../../../engines/pool/engine-pool.ts';
 import { volumePath } from '../../../engines/pool/engine-volumes.ts';
+import type { NodeEngine } from '../../../engines/pool/node-engine.ts';
 
 const LOOK_UP_DEADLINE_MS = 5_000;
+const STOPPED_STATES: readonly string[] = ['created', 'exited', 'dead'];
+
+export interface ListedContainer {
+  readonly Id: string;
+  readonly Names?: readonly string[];
+  readonly State: string;
+  readonly Labels: Readonly<Record<string, string>> | null;
+}
 
 /** A volume as a node's engine has it now. Throws DockerError if the engine cannot be asked. */
 export function findCopy(
@@ -31,6 +40,17 @@ export async function mustFindCopy(
     'not-found',
     `Node ${hostnameOf(node)} has no volume "${name}". "swarmctl volume ls" lists the volumes.`,
   );
+}
+
+/** The containers that mount the copy, also stopped ones. */
+export function listUsers(engine: NodeEngine, name: string, signal: AbortSignal): Promise<readonly ListedContainer[]> {
+  const query = { all: '1', filters: JSON.stringify({ volume: [name] }) };
+  return engine.json<ListedContainer[]>({ path: '/containers/json', query, signal });
+}
+
+/** Undefined if the container runs, or is not that of one of Skep's tasks. */
+export function stoppedTaskIdOf({ State, Labels }: ListedContainer): string | undefined {
+  return STOPPED_STATES.includes(State) && !isSwarmContainer(Labels) ? Labels?.[TASK_ID_LABEL] : undefined;
 }
 
 /** Gives an engine's error the form of the operator API. */

@@ -1,6 +1,5 @@
 import type { Principal } from '@skep/access';
 import type { LocalVolume, LocalVolumeCopy, RemoveLocalVolumeResponse, VolumePin } from '@skep/contracts';
-import { isSwarmContainer, TASK_ID_LABEL } from '@skep/objects';
 import { type CallContext, RpcError } from '@skep/ports';
 import { servicesMounting } from '@skep/scheduling';
 import { removalOf, type StoreView } from '@skep/store';
@@ -9,23 +8,15 @@ import { resolveNode } from '../../../state/references.ts';
 import type { StoreAccess } from '../base/store-access.ts';
 import { removeCopy } from './copy-removal.ts';
 import { listLocalVolumes } from './list-local-volumes.ts';
-import { rethrowEngineError } from './node-copies.ts';
+import { listUsers, rethrowEngineError, stoppedTaskIdOf } from './node-copies.ts';
 import { changeablePin } from './pin-plans.ts';
 
 const LOOK_UP_DEADLINE_MS = 10_000;
-const STOPPED_STATES: readonly string[] = ['created', 'exited', 'dead'];
 
 interface Removal {
   readonly access: StoreAccess;
   readonly pool: EnginePool;
   readonly caller: Principal;
-}
-
-interface ListedContainer {
-  readonly Id: string;
-  readonly Names?: readonly string[];
-  readonly State: string;
-  readonly Labels: Readonly<Record<string, string>> | null;
 }
 
 /**
@@ -98,14 +89,8 @@ function refuseSilentNodes({ name, state, hostname, copies }: LocalVolume): void
 /** The stopped containers of tasks are removed with the copy. */
 async function refuseContainers(pool: EnginePool, copy: LocalVolumeCopy, within: AbortSignal): Promise<void> {
   const signal = AbortSignal.any([within, AbortSignal.timeout(LOOK_UP_DEADLINE_MS)]);
-  const query = { all: '1', filters: JSON.stringify({ volume: [copy.name] }) };
-  const containers = await pool
-    .engine(copy.nodeId)
-    .json<ListedContainer[]>({ path: '/containers/json', query, signal });
-  const user = containers.find(
-    ({ State, Labels }) =>
-      Labels?.[TASK_ID_LABEL] === undefined || isSwarmContainer(Labels) || !STOPPED_STATES.includes(State),
-  );
+  const containers = await listUsers(pool.engine(copy.nodeId), copy.name, signal);
+  const user = containers.find((container) => stoppedTaskIdOf(container) === undefined);
   if (user === undefined) return;
   const userName = user.Names?.[0]?.slice(1) ?? user.Id;
   throw refused(
