@@ -22,6 +22,7 @@ import type { CountedProcess, RouteMetrics } from './route-metrics.ts';
 import { computeCommands } from './runtime-commands.ts';
 import { SlotOwners } from './slot-owners.ts';
 import { TrafficTally } from './traffic-tally.ts';
+import { readWorkedPaths, writeWorkedPaths } from './worked-paths.ts';
 
 /** Beyond this many old processes, the one with the fewest requests is ended with its connections. */
 const OLD_PROCESSES_MAX = 16;
@@ -229,9 +230,15 @@ export class HaproxyInstance {
     await this.sampleMetrics().catch(warn);
     const { current = 0 } = await this.master.processes().catch(() => ({ current: undefined }));
     const counted = this.counted.get(current);
-    if (counted === undefined) return await this.master.reload();
-    return await HaproxySession.use(this.adminSocket, async (session) => {
+    const workedPaths = await readWorkedPaths(this.adminSocket).catch(warn);
+    const reload = async (): Promise<number> => {
       const pid = await this.master.reload();
+      await writeWorkedPaths(this.adminSocket, workedPaths ?? '').catch(warn);
+      return pid;
+    };
+    if (counted === undefined) return await reload();
+    return await HaproxySession.use(this.adminSocket, async (session) => {
+      const pid = await reload();
       await this.sample(counted, (line) => session.ask(line)).catch(warn);
       return pid;
     });

@@ -13,11 +13,12 @@ export const ANSWERS_TABLE = 'counters/answers';
 export const POOLS_TABLE = 'counters/pools';
 
 /**
- * By a hash of method, pool and path: the second of the latest answer below 500, in gpt0. The worker never lists it.
+ * By a hash of method, host and path: the second of the latest answer below 500, in gpt0.
  * Each failure's line has its entry, which tells a path that has stopped working from one that never worked.
  */
-const PATHS_TABLE = 'counters/paths';
-const PATH_KEY = 'capture.req.method,concat(,txn.pool),concat(,txn.path),xxh32';
+export const PATHS_TABLE = 'counters/paths';
+/** Not by pool, because a reload can give a route another one. */
+const PATH_KEY = 'capture.req.method,concat(,txn.host),concat(,txn.path),xxh32';
 
 export const FAILURES_RING = 'failures';
 /** Enough for FAILURE_FORMAT with the longest path. */

@@ -928,11 +928,16 @@ describe("a node's proxy", () => {
     });
   });
 
-  it('reports with a failure whether its route, method and path have worked', async () => {
+  it('reports with a failure whether its host, method and path have worked, also before a reload', async () => {
     const [name, other] = ['one.wild.test', 'two.wild.test'];
     await serve([route(name, ['a']), route(other, ['a'])]);
     for (const url of [`${name}/cart`, `${other}/export`]) await echo(`https://${url}`);
     await echo(`https://${name}/order`, { method: 'POST' });
+    // Two reloads, of which the first gives the routes other pools.
+    const routes = [route(APP, ['a']), route(other, ['a']), route(name, ['a'])];
+    await serve(routes, { hasAccessLog: true });
+    await node.restart();
+    await serve(routes);
     for (const path of ['/cart', '/export', '/order']) {
       for (const method of ['GET', 'GET', 'POST']) await node.get(`https://${name}${path}?fail`, { method });
     }
