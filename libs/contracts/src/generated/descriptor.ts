@@ -4873,6 +4873,22 @@ export const descriptor = {
         "owners": {
          "type": "ImageOwners",
          "id": 1261
+        },
+        "buildOrigin": {
+         "type": "BuildOrigin",
+         "id": 1520
+        }
+       }
+      },
+      "BuildOrigin": {
+       "fields": {
+        "nodeId": {
+         "type": "string",
+         "id": 1
+        },
+        "inputsDigest": {
+         "type": "string",
+         "id": 2
         }
        }
       },
@@ -15213,6 +15229,10 @@ export const descriptor = {
         "scope": {
          "type": "ImageNameScope",
          "id": 1261
+        },
+        "buildOrigin": {
+         "type": "BuildOrigin",
+         "id": 1520
         }
        }
       },

@@ -1,7 +1,7 @@
 // Generated from proto/ by `npm run contracts`. Do not edit.
 
 import type { Rpc } from '../rpc.ts';
-import type { ImageName, ImagePlatforms } from './objects.ts';
+import type { BuildOrigin, ImageName, ImagePlatforms } from './objects.ts';
 import type { ImageTransfer, Platform, RegistryCredentials } from './types.ts';
 
 /**
@@ -78,6 +78,7 @@ export interface SetImageNameRequest {
   readonly platforms?: ImagePlatforms;
   /** Default: the name is set for every stack. */
   readonly scope?: ImageNameScope;
+  readonly buildOrigin?: BuildOrigin;
 }
 
 /** See ImageOwners. */

@@ -450,6 +450,15 @@ export interface ImageName {
   readonly platforms?: ImagePlatforms;
   /** Unset while the name has only been set for the whole cluster. Needs feature level 11. */
   readonly owners?: ImageOwners;
+  /** Only on the `build-ID` tag of a stack's build. Needs feature level 11. */
+  readonly buildOrigin?: BuildOrigin;
+}
+
+/** Where and from what an image was built. With the same inputs, a stack keeps the image when another node builds. */
+export interface BuildOrigin {
+  readonly nodeId: string;
+  /** SHA-256 in hexadecimal, as the client computed it. */
+  readonly inputsDigest: string;
 }
 
 /** Where an image runs without emulation. */

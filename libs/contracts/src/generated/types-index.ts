@@ -536,6 +536,7 @@ export type {
   AutoscaleChange,
   AutoscaleOutcome,
   AutoscaleStatus,
+  BuildOrigin,
   Cluster,
   ClusterEncryption,
   Config,

@@ -4,8 +4,9 @@ import { get } from 'node:http';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { json } from 'node:stream/consumers';
+import { eventually } from '@skep/testing';
 import { afterAll, describe, expect, it } from 'vitest';
-import { clusterForFile } from '../cluster-fixture.ts';
+import { clusterForFile, SETTLE_TIMEOUT_MS } from '../cluster-fixture.ts';
 
 const fixture = clusterForFile('stacks', { managers: 1, workers: 2 });
 const directory = mkdtempSync(path.join(tmpdir(), 'skep-stacks-'));
@@ -162,6 +163,26 @@ secrets: { key: { file: ./absent } }
     expect(await deploy('app', '--build')).toContain('app_web: updated');
     expect(await must('exec', 'app_web.1', 'cat', '/app/mark')).toBe('three');
     expect(await stack('plan', 'app', '--build')).toMatchObject({ code: 0 });
+  });
+
+  it('keeps the image of unchanged sources when the building node fails or returns', async () => {
+    const buildNode = async () => {
+      const [response] = await once(get({ socketPath: dockerApi(), path: '/build/node' }), 'response');
+      return (await json(response)).Id;
+    };
+    const until = (what, check) => eventually(check, { what, timeoutMs: SETTLE_TIMEOUT_MS });
+    const first = await buildNode();
+    const builder = fixture.cluster.node((await fixture.nodes()).find(({ id }) => id === first).description.hostname);
+    await builder.kill();
+    await until('its loss', async () => expect(await must('node', 'ls')).toContain('Down'));
+    expect(await deploy('app', '--build')).toContain('app_web: unchanged');
+    write({ mark: 'four' });
+    expect(await deploy('app', '--build')).toContain('app_web: updated');
+    await builder.start();
+    await until('its return', async () => expect(await buildNode()).toBe(first));
+    expect(await deploy('app', '--build')).toContain('app_web: unchanged');
+    expect(await stack('plan', 'app', '--build')).toMatchObject({ code: 0 });
+    expect(await must('exec', 'app_web.1', 'cat', '/app/mark')).toBe('four');
   });
 
   it('is removed in two steps with --detach', async () => {

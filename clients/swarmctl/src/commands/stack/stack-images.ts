@@ -1,14 +1,13 @@
 import type { StackBuild } from '@skep/compose';
-import type { ImageName } from '@skep/contracts';
 import { findIgnoredPlatforms, type Problem } from '@skep/deploy';
 import { mapInBatches } from '@skep/deploy/control';
-import { buildTagOf, describeSharedName, imageNameFor, isForeignName } from '@skep/objects';
-import { CliError, failedWith } from '../../cli/cli-error.ts';
+import { describeSharedName, imageNameFor, isForeignName } from '@skep/objects';
+import { CliError } from '../../cli/cli-error.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { printedWarnings, warn } from '../../cli/warning.ts';
 import type { Connection } from '../../client/connection.ts';
-import { READ } from '../../client/listing.ts';
 import { RemoteEngine } from '../../client/node-engine.ts';
+import { pinnedName, recordOf } from './image-records.ts';
 import type { StackInput } from './stack-input.ts';
 
 export interface BuiltImages {
@@ -27,8 +26,8 @@ export async function buildImages(
   const images = new Map<string, string>();
   const problems: Problem[] = [];
   if (builds.length === 0) return { images, problems };
-  const api = RemoteEngine.ofCluster(connection).forStack(stack);
-  const { buildImage } = await import('../../build/build-image.ts');
+  const { StackBuilder } = await import('./stack-builder.ts');
+  const builder = new StackBuilder(connection, stack);
   const ignoredPlatforms = await findIgnoredPlatforms(connection.control, defined.services);
   const built = new Map<string, string>();
   const needed = new Set(builds.flatMap(servicesNeededBy));
@@ -46,7 +45,7 @@ export async function buildImages(
         built,
       );
       if (build.pull && !resolved.pull) warnOnce("build.pull is ignored, because no registry has a service's build.");
-      const imageId = await buildImage(api, resolved, {
+      const image = await builder.buildOrKeep(resolved, {
         names,
         builds,
         envFiles,
@@ -54,16 +53,10 @@ export async function buildImages(
         print,
         warn: warnOnce,
       });
-      const { repo, tag } = pinnedName(build.image, imageId);
-      const path = `/images/${imageId}/tag?${new URLSearchParams({ repo, tag }).toString()}`;
+      const pinned = pinnedName(build.image, image.imageId);
       // A build can refer to another only by name. No deploy looks for this tag alone.
-      if (!isPlan || needed.has(build.service)) {
-        await api.json({ method: 'POST', path }).catch(async (error: unknown) => {
-          // Another stack has built the same image, and its tag is protected.
-          if ((await recordOf(connection, `${repo}:${tag}`))?.imageId !== imageId) throw error;
-        });
-      }
-      built.set(build.service, `${repo}:${tag}`);
+      if (!isPlan || needed.has(build.service)) await builder.pin(image, pinned);
+      built.set(build.service, pinned);
     } catch (error) {
       if (error instanceof CliError && error.code === 'unreachable') throw error;
       problems.push({
@@ -101,11 +94,11 @@ export async function findBuiltImages(
     const latest = await recordOf(connection, build.image);
     const isForeign = isForeignName(latest, stack);
     const imageId = isForeign ? '' : (imageNameFor(latest, stack)?.imageId ?? '');
-    const { repo, tag } = pinnedName(build.image, imageId);
-    if (imageId !== '' && (await recordOf(connection, `${repo}:${tag}`))?.imageId === imageId) {
+    const pinned = pinnedName(build.image, imageId);
+    if (imageId !== '' && (await recordOf(connection, pinned))?.imageId === imageId) {
       if (imageId !== latest?.imageId)
         warn(terminal, `service ${build.service}: ${describeSharedName(build.image, build.service)}`);
-      images.set(build.service, `${repo}:${tag}`);
+      images.set(build.service, pinned);
       return [];
     }
     const defaultName = `${stack}-${build.service.slice(stack.length + 1)}`;
@@ -122,18 +115,4 @@ export async function findBuiltImages(
 async function isOnAnyNode(connection: Connection, image: string): Promise<boolean> {
   const path = `/images/${encodeURI(image)}/json`;
   return (await RemoteEngine.ofCluster(connection).probe({ method: 'GET', path })).statusCode !== 404;
-}
-
-/** The tag contains the image's ID, so a new image rolls a service and a rollback restores the old one. */
-function pinnedName(image: string, imageId: string): { readonly repo: string; readonly tag: string } {
-  return { repo: image.replace(/:[^/]*$/, ''), tag: buildTagOf(imageId) };
-}
-
-async function recordOf({ images }: Connection, name: string): Promise<ImageName | undefined> {
-  try {
-    return (await images.listImageNames({ names: [name] }, READ)).names[0];
-  } catch (error) {
-    if (failedWith(error, 'unimplemented') || failedWith(error, 'invalid-argument')) return undefined;
-    throw error;
-  }
 }

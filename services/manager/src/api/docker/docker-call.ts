@@ -4,6 +4,7 @@ import type { Duplex, Readable } from 'node:stream';
 import { createParamDecorator, type ExecutionContext } from '@nestjs/common';
 import { isInScope, type Principal } from '@skep/access';
 import { assert, messageOf, mustExist } from '@skep/base';
+import type { BuildOrigin } from '@skep/contracts';
 import {
   checkJsonLimits,
   DockerError,
@@ -147,6 +148,13 @@ export class DockerCall implements OperationCall {
   get stack(): string | undefined {
     const stack = this.headers['x-skep-stack']?.toString();
     return stack && isInScope(this.principal, stack) ? stack : undefined;
+  }
+
+  /** swarmctl sends it when it tags a stack's build. */
+  get buildOrigin(): BuildOrigin | undefined {
+    const header = String(this.headers['x-skep-build-origin']);
+    const [, nodeId, inputsDigest] = /^(\w{1,64}) ([0-9a-f]{64})$/.exec(header) ?? [];
+    return nodeId && inputsDigest ? { nodeId, inputsDigest } : undefined;
   }
 
   admit(principal: Principal): void {

@@ -176,6 +176,7 @@ export const ROUTE_RULES: Readonly<Record<string, Operation>> = {
   'POST /auth': operate('registry.login', 'none', 'nothing-to-hide'),
 
   'POST /build': write('image.build', 'built-names', 'nothing-to-hide', { parameters: buildOptionDenial }),
+  'GET /build/node': operate('build.node', 'none', 'nothing-to-hide'),
   'POST /build/cancel': write('build.cancel', 'none', 'nothing-to-hide'),
   'POST /build/prune': write('build.prune', 'cluster', 'nothing-to-hide'),
   'POST /grpc': operate('build.connect', 'buildkit', 'nothing-to-hide'),

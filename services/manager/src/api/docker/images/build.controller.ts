@@ -1,6 +1,6 @@
 import type { OutgoingHttpHeaders } from 'node:http2';
 import { type Duplex, Readable } from 'node:stream';
-import { Controller, Post } from '@nestjs/common';
+import { Controller, Get, Post } from '@nestjs/common';
 import { checkJsonLimits, DockerError } from '@skep/docker-api';
 import { listedImageName } from '@skep/objects';
 import { askLiveEngines } from '../../engine-operations/ask-engines.ts';
@@ -86,6 +86,12 @@ export class BuildController {
         await recordNames(call, engine, { names: tagsIn(query.getAll('t')), imageId });
       },
     });
+  }
+
+  /** Docker has no such route. swarmctl asks it whether the node with an image's build cache still builds. */
+  @Get('build/node')
+  async node(@Call() call: DockerCall): Promise<void> {
+    call.reply(200, { Id: (await this.builder.engineFor(call)).nodeId });
   }
 
   @Post('build/cancel')

@@ -67,7 +67,7 @@ export class ImagesController {
   async tag(@Call() call: DockerCall, @Param('reference') reference: string): Promise<void> {
     const name = call.target('imageName');
     if (name === undefined) throw new DockerError(400, 'The parameter "repo" is missing. Give the new name in it.');
-    await addName(call, reference, name);
+    await addName(call, reference, name, call.buildOrigin);
     call.reply(201);
   }
 

@@ -1,6 +1,6 @@
 // Makes a name that one engine has set or removed hold for the cluster. Each record is written even if the client has
 // gone, because the engine's part cannot be undone.
-import type { ImageNameScope } from '@skep/contracts';
+import type { BuildOrigin, ImageNameScope } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api';
 import { claimantsOf, describeClaim, isUntrustedName, listedImageName } from '@skep/objects';
 import { RpcError } from '@skep/ports';
@@ -21,19 +21,21 @@ export interface NewNames {
   /** Default: what each name means on the engine, which a task that starts there may reset at any moment. */
   readonly imageId?: string | undefined;
   readonly inRegistry?: boolean;
+  readonly buildOrigin?: BuildOrigin | undefined;
 }
 
 /** Throws DockerError or RpcError. */
 export async function recordNames(call: OperationCall, engine: NodeEngine, given: NewNames): Promise<void> {
   const { Images } = call.cluster.api;
-  const { names, inRegistry = false } = given;
+  const { names, inRegistry = false, buildOrigin } = given;
   const scope = scopeOf(call);
   for (const name of names) {
     await write(call, name, async (signal) => {
       const imageId = given.imageId ?? (await inspectImage(engine, name, signal))?.Id;
       if (imageId === undefined) return;
       const platforms = { items: await inspectPlatforms(engine, imageId, signal) };
-      await Images.setImageName({ name, imageId, inRegistry, platforms, scope }, asManager(call, signal));
+      const request = { name, imageId, inRegistry, platforms, scope, ...(buildOrigin && { buildOrigin }) };
+      await Images.setImageName(request, asManager(call, signal));
     });
   }
 }
@@ -105,7 +107,12 @@ export function forgetName(call: OperationCall, name: string, { silent }: ImageS
 }
 
 /** `docker tag`. */
-export async function addName(call: OperationCall, reference: string, name: string): Promise<void> {
+export async function addName(
+  call: OperationCall,
+  reference: string,
+  name: string,
+  buildOrigin?: BuildOrigin,
+): Promise<void> {
   const { images, pool } = call.cluster;
   const { image, engine } = locateImage(call, await images.catalog.lookUp(reference, call.signal), reference);
   await tagImage(engine, image.id, name, call.signal);
@@ -114,7 +121,8 @@ export async function addName(call: OperationCall, reference: string, name: stri
     const isHolder = other !== engine && image.copies.some(({ nodeId }) => nodeId === other.nodeId);
     if (isHolder) await tagImage(other, image.id, name, signal);
   }, call.signal);
-  if (name !== listedImageName(reference)) await recordNames(call, engine, { names: [name], imageId: image.id });
+  if (name === listedImageName(reference)) return;
+  await recordNames(call, engine, { names: [name], imageId: image.id, buildOrigin });
 }
 
 async function write(

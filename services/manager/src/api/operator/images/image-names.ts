@@ -37,9 +37,14 @@ export function imageNameHandlers(access: StoreAccess, clock: Clock): RpcHandler
       return access.write(context, (view) => {
         const meaning = { imageId, inRegistry, staleNodeIds: [] };
         if (featureLevelOf(view.cluster()) < LEVEL_OF_SAFE_IMAGES) return planName(view, id, meaning);
-        const { platforms = { items: [] } } = request;
+        const { platforms = { items: [] }, buildOrigin } = request;
         const owners = computeOwners(view, { ...request, name: id }, clock.wallTimeMs());
-        return planName(view, id, { ...meaning, platforms, ...(owners && { owners }) });
+        return planName(view, id, {
+          ...meaning,
+          platforms,
+          ...(owners && { owners }),
+          ...(buildOrigin && { buildOrigin }),
+        });
       });
     },
 

@@ -50,11 +50,13 @@ export const nothingHidden = <Response>(response: Response): Response => respons
 
 /** Image names are shared, but not which other stacks use them. */
 export const imageNames: Filter<ListImageNamesResponse> = ({ names }, { principal }) => ({
-  names: names.map(({ owners, ...record }) => {
+  names: names.map(({ owners, buildOrigin, ...record }) => {
     if (owners === undefined) return record;
     const stacks = owners.stacks.map((stack) => (isInScope(principal, stack) ? stack : ''));
     const images = owners.images.filter(({ stack }) => isInScope(principal, stack));
-    return { ...record, owners: { ...owners, stacks, images } };
+    // The digest covers files such as .env, so it could confirm a guess of their content.
+    const mayBuild = images.length > 0 && principal.role !== 'viewer';
+    return { ...record, owners: { ...owners, stacks, images }, ...(mayBuild && buildOrigin && { buildOrigin }) };
   }),
 });
 

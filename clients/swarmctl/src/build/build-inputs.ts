@@ -1,0 +1,67 @@
+// A digest of all that a build reads, which is the same for each checkout of the same sources. An image's ID cannot show
+// that: an engine without the build cache gives the same sources a new one.
+import { createHash } from 'node:crypto';
+import { lstatSync, readFileSync, readlinkSync, type Stats } from 'node:fs';
+import path from 'node:path';
+import { imageUsesOf } from '@skep/adapter-docker/dockerfile';
+import type { StackBuild } from '@skep/compose';
+import { type Folder, listContext, listFolder } from './build-context.ts';
+
+/** Of one folder. Further files are identified by their size and time of change, so that no deploy reads gigabytes. */
+const READ_BYTES_MAX = 256 * 1024 * 1024;
+/** An ADD whose source is a URL, or a variable that may hold one. */
+const REMOTE_ADD = /^\s*ADD\s(?:.*[\\`]\s*\n)*.*(?::\/\/|git@|\$)/im;
+
+interface InputOptions {
+  /** The ID of the image that a name means in the cluster, if any. */
+  readonly imageIdOf: (reference: string) => Promise<string | undefined>;
+  /** The start of a build that has run. It may not have read the present content of a file that has changed since. */
+  readonly unchangedSinceMs?: number;
+}
+
+/** Undefined if the build asks for fresh inputs, has remote ones, or a file is unreadable or has just changed. */
+export async function digestInputs(build: StackBuild, options: InputOptions): Promise<string | undefined> {
+  const { context, additionalContexts: named, args, target, labels, network, extraHosts, platforms } = build;
+  if (build.noCache || build.pull || !path.isAbsolute(context) || named.some(({ kind }) => kind === 'url')) {
+    return undefined;
+  }
+  const main = await listContext(build).catch(() => undefined);
+  if (main === undefined || REMOTE_ADD.test(main.text)) return undefined;
+  const { imageIdOf, unchangedSinceMs = Infinity } = options;
+  const references = [
+    ...imageUsesOf(main.text, new Map(Object.entries(args))).map(({ reference }) => reference),
+    ...named.flatMap((one) => (one.kind === 'image' ? one.source : [])),
+  ];
+  const imageIds = await Promise.all([...new Set(references)].map(imageIdOf));
+  const folders = await Promise.all(
+    named.flatMap((one) => (one.kind === 'folder' ? listFolder(one.source).catch(() => undefined) : [])),
+  );
+  const files = [main, ...folders].map((folder) => folder && digestFolder(folder, unchangedSinceMs));
+  if (files.includes(undefined)) return undefined;
+  const settings = [args, target, labels, network, extraHosts, platforms, named.map(({ name, kind }) => [name, kind])];
+  return sha256(JSON.stringify([main.text, settings, references, imageIds, files]));
+}
+
+function digestFolder({ context, entries }: Folder, unchangedSinceMs: number): string | undefined {
+  try {
+    const found = entries.map((entry) => ({ entry, stats: lstatSync(path.join(context, entry)) }));
+    const changes = [lstatSync(context), ...found.map(({ stats }) => stats)];
+    if (changes.some(({ ctimeMs }) => ctimeMs > unchangedSinceMs)) return undefined;
+    let bytesLeft = READ_BYTES_MAX;
+    const contentOf = (file: string, stats: Stats): string => {
+      if (!stats.isFile()) return stats.isSymbolicLink() ? readlinkSync(file) : '';
+      if (stats.size > bytesLeft) return `${stats.size} ${stats.ctimeMs}`;
+      bytesLeft -= stats.size;
+      return sha256(readFileSync(file));
+    };
+    const rows = found.map(({ entry, stats }) => [entry, stats.mode, contentOf(path.join(context, entry), stats)]);
+    return sha256(JSON.stringify(rows));
+  } catch {
+    // The build reports an unreadable file, if it needs it.
+    return undefined;
+  }
+}
+
+function sha256(content: string | Buffer): string {
+  return createHash('sha256').update(content).digest('hex');
+}
