@@ -1,5 +1,5 @@
-// A digest of all that a build reads, which is the same for each checkout of the same sources. An image's ID cannot show
-// that: an engine without the build cache gives the same sources a new one.
+// A digest of all that a build reads, which is the same for each checkout of the same sources. An image's ID cannot
+// show that: an engine without the build cache gives the same sources a new one.
 import { createHash } from 'node:crypto';
 import { lstatSync, readFileSync, readlinkSync, type Stats } from 'node:fs';
 import path from 'node:path';
@@ -7,7 +7,7 @@ import { imageUsesOf } from '@skep/adapter-docker/dockerfile';
 import type { StackBuild } from '@skep/compose';
 import { type Folder, listContext, listFolder } from './build-context.ts';
 
-/** Of one folder. Further files are identified by their size and time of change, so that no deploy reads gigabytes. */
+/** Of one folder. Further files are identified by their size and time of change, so no deploy reads gigabytes. */
 const READ_BYTES_MAX = 256 * 1024 * 1024;
 /** An ADD whose source is a URL, or a variable that may hold one. */
 const REMOTE_ADD = /^\s*ADD\s(?:.*[\\`]\s*\n)*.*(?::\/\/|git@|\$)/im;
