@@ -42,6 +42,7 @@ export { forgetClientSettings } from './cluster/client-settings.ts';
 export { ClusterNode, CURRENT_RELEASE, releasedProgram } from './cluster/cluster-node.ts';
 export type { LabClusterOptions, LocalApi } from './cluster/lab-cluster.ts';
 export { LabCluster } from './cluster/lab-cluster.ts';
+export { MemoryProbe } from './cluster/memory-probe.ts';
 export { LoopClock } from './loop-clock.ts';
 export { SimRandom } from './simulation/sim-random.ts';
 export { LOSS_MARK, needsPrograms, type SkipOptions, skipUnless } from './test-outcomes.ts';

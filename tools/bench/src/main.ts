@@ -15,6 +15,7 @@ import { benchIngress } from './ingress.ts';
 import { benchLaptop } from './laptop.ts';
 import { benchLogWrites } from './log-writes.ts';
 import { benchLostNode } from './lost-node.ts';
+import { benchMemory } from './memory.ts';
 import { benchStalls } from './stalls.ts';
 import { benchNetwork } from './network.ts';
 import { benchLongOutage, benchOutages } from './outages.ts';
@@ -43,6 +44,7 @@ const BENCHMARKS: Readonly<Record<string, () => Promise<void>>> = {
   cli: benchCli,
   laptop: () => benchLaptop(parseBenchOptions(options)),
   idle: benchIdle,
+  memory: benchMemory,
   placements: benchPlacements,
   scale: () => benchScale(options),
   dashboard: () => benchDashboard(options),
@@ -58,11 +60,11 @@ const BENCHMARKS: Readonly<Record<string, () => Promise<void>>> = {
   'long-outage': benchLongOutage,
 };
 
-/** Takes so long that it is run when asked for only. */
-const ONLY_WHEN_ASKED: ReadonlySet<string> = new Set(['long-outage']);
+/** These take so long that they run only when named. */
+const ONLY_WHEN_ASKED: ReadonlySet<string> = new Set(['long-outage', 'memory']);
 
 /** Those that need neither hosts nor a peer beside them. */
-const WITHOUT_LAB: ReadonlySet<string> = new Set(['placements', 'scale', 'snapshot']);
+const WITHOUT_LAB: ReadonlySet<string> = new Set(['memory', 'placements', 'scale', 'snapshot']);
 
 /** What benchmarks run beside the lab's own programs. */
 const PACKAGES = ['etcd-server', 'gcc', 'libc6-dev', 'wrk', 'haproxy', 'nginx-light', 'libnginx-mod-stream', 'rsync'];

@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { NodeCredentials, RpcChannel } from '@skep/adapter-grpc';
 import { X509Signer } from '@skep/adapter-x509';
+import { mustExist } from '@skep/base';
 import type {
   CaMethods,
   ControlMethods,
@@ -38,20 +39,27 @@ export class SimulatedCluster implements AsyncDisposable {
       .catch(() => undefined);
   });
 
-  private constructor(directory: string, metricsAddress: string, tlsAddress: string) {
+  private constructor(directory: string, metricsAddress: string, tlsAddress: string, env: NodeJS.ProcessEnv) {
     this.socket = `unix://${directory}/manager.sock`;
     this.metricsAddress = metricsAddress;
     const paths = ['--state-dir', `${directory}/state`, '--socket', `${directory}/manager.sock`];
     const addresses = ['--metrics-address', metricsAddress, '--docker-api-address', tlsAddress];
     const options = [...paths, ...addresses, '--hostname', 'manager', '--log-level', 'error'];
-    this.manager = spawn(releasedProgram('skep-manager'), options, { stdio: ['ignore', 'inherit', 'inherit'] });
+    this.manager = spawn(releasedProgram('skep-manager'), options, { env, stdio: ['ignore', 'inherit', 'inherit'] });
     this.local = new RpcChannel({ address: this.socket });
     this.control = this.local.client<ControlMethods>('Control');
   }
 
   /** Starts the manager's process. `init` makes it a cluster. */
-  static async start(directory: string): Promise<SimulatedCluster> {
-    return new SimulatedCluster(directory, await freeAddress(), await freeAddress());
+  static async start(directory: string, environment: NodeJS.ProcessEnv = {}): Promise<SimulatedCluster> {
+    return new SimulatedCluster(directory, await freeAddress(), await freeAddress(), {
+      ...process.env,
+      ...environment,
+    });
+  }
+
+  get pid(): number {
+    return mustExist(this.manager.pid, 'the process of the manager');
   }
 
   async init(nodeCount: number): Promise<void> {
@@ -106,6 +114,15 @@ export class SimulatedCluster implements AsyncDisposable {
     );
   }
 
+  /** Removes the first `count` services, and waits until the cluster has no tasks. */
+  async removeServices(count: number): Promise<void> {
+    await forEachIndex(count, async (at) => {
+      await this.control.removeService({ reference: serviceOf(at, 0, false).spec.annotations.name }, CALL);
+    });
+    const request = { services: [], nodes: [], desiredStates: [], pageSize: 1, pageToken: '' };
+    await settle('all tasks are removed', async () => (await this.control.listTasks(request, CALL)).tasks.length === 0);
+  }
+
   async swarmctl(...words: readonly string[]): Promise<string> {
     const command = [releasedProgram('swarmctl'), ...words, '--host', this.socket];
     return (await mustRunCommand(command, { timeoutMs: CALL.deadlineMs })).trim();
@@ -113,8 +130,12 @@ export class SimulatedCluster implements AsyncDisposable {
 
   /** The longest delay of the manager's event loop since the last call. */
   async takeStallMs(): Promise<number> {
+    return (await this.metric('nodejs_eventloop_lag_max_seconds')) * 1_000;
+  }
+
+  async metric(name: string): Promise<number> {
     const metrics = await (await fetch(`http://${this.metricsAddress}/metrics`)).text();
-    return Number(/^nodejs_eventloop_lag_max_seconds\S* (\S+)$/m.exec(metrics)?.[1]) * 1_000;
+    return Number(new RegExp(`^${name}\\S* (\\S+)$`, 'm').exec(metrics)?.[1]);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
