@@ -21,17 +21,26 @@ export async function injectFault(run: Run, fixture: ClusterFixture, random: Sim
   const durationMs = kind === 'container kill' ? 0 : seconds * 1_000;
   run.note(`fault: ${kind} of ${node.name} (${target}) for ${durationMs / 1_000} s`);
   run.count(`fault: ${kind} of a ${node.kind}`);
-  await run.disturb(node.kind, async () => {
-    run.faulty = node;
+  await withFault(run, [{ node, kind }], () => pause(durationMs));
+}
+
+/** The nodes, which are all managers or all workers, have their faults until `meanwhile` settles. */
+export async function withFault(
+  run: Run,
+  faults: readonly { readonly node: ClusterNode; readonly kind: Kind }[],
+  meanwhile: () => Promise<void>,
+): Promise<void> {
+  const nodes = faults.map(({ node }) => node);
+  await run.disturb((nodes[0] as ClusterNode).kind, async () => {
+    run.faulty = nodes;
     try {
-      const end = await begin(run, kind, node);
-      await pause(durationMs);
-      await end();
+      const ends = await Promise.all(faults.map(({ node, kind }) => begin(run, kind, node)));
+      await meanwhile().finally(() => Promise.all(ends.map((end) => end())));
     } finally {
-      run.faulty = undefined;
+      run.faulty = [];
     }
   });
-  run.note(`fault: ended on ${node.name}`);
+  run.note(`fault: ended on ${nodes.map(({ name }) => name).join(' and ')}`);
 }
 
 async function findTarget(run: Run, fixture: ClusterFixture, target: string, choice: number): Promise<ClusterNode> {
@@ -41,7 +50,7 @@ async function findTarget(run: Run, fixture: ClusterFixture, target: string, cho
   return database?.node ?? (nodes[choice % nodes.length] as ClusterNode);
 }
 
-function feasibleKind(drawn: Kind, node: ClusterNode): Kind {
+export function feasibleKind(drawn: Kind, node: ClusterNode): Kind {
   const kind = node.kind === 'manager' && (drawn === 'engine kill' || drawn === 'container kill') ? 'kill' : drawn;
   return SURVIVORS.includes(node.name) && (kind === 'kill' || kind === 'power cut') ? 'pause' : kind;
 }

@@ -1,6 +1,9 @@
 /** How much each resource may grow from the middle third of a run to the last third. */
 const ALLOWANCES = {
-  'memory (MiB)': 24,
+  'resident memory (MiB)': 24,
+  // An hour fills neither the watch history, which is on the heap, nor the Raft log, which is mostly outside it.
+  'live heap (MiB)': 8,
+  'live buffers (MiB)': 8,
   descriptors: 8,
   'containers without a task': 1,
   // The history of three slots, which is empty after a removal of the stack.
@@ -23,7 +26,7 @@ export interface Series {
 }
 
 /** The medians of the first, middle and last third. */
-export function thirds(values: readonly number[]): [number, number, number] {
+function thirds(values: readonly number[]): [number, number, number] {
   const size = Math.max(1, Math.floor(values.length / 3));
   const middle = values.length < 3 ? values : values.slice(size, -size);
   return [median(values.slice(0, size)), median(middle), median(values.slice(-size))];

@@ -1,13 +1,14 @@
 // `npm run soak`. docs/internals/soak.md describes the method.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
-import { buildTestImage, LabCluster, pause, probeMachine, SimRandom, TEST_PACKAGES } from '@skep/testing';
+import { buildTestImage, LabCluster, MemoryProbe, pause, probeMachine, SimRandom, TEST_PACKAGES } from '@skep/testing';
 import { ClusterFixture } from '../cluster-fixture.ts';
 import { POSTGRES } from '../postgres-service.ts';
 import { RCLONE, startS3Server } from '../s3-server.ts';
 import { injectFault } from './faults.ts';
 import { checkHistory } from './history.ts';
-import { checkLevelOff, SAMPLE_COUNT_MIN, thirds } from './level-off.ts';
+import { checkLevelOff, SAMPLE_COUNT_MIN } from './level-off.ts';
+import { QuorumLoss } from './quorum-loss.ts';
 import { ReleaseUser } from './release-user.ts';
 import { Resources } from './resources.ts';
 import { Run } from './run.ts';
@@ -49,14 +50,21 @@ async function setRepository(cluster: LabCluster): Promise<void> {
   await cluster.mustSwarmctl(['cluster', 'update', '--backup-repository', repository, ...secrets]);
 }
 
-async function soak(run: Run, fixture: ClusterFixture, seed: number, minutes: number): Promise<void> {
+async function soak(
+  run: Run,
+  fixture: ClusterFixture,
+  memory: MemoryProbe,
+  seed: number,
+  minutes: number,
+): Promise<void> {
   // Each actor has its own generator, so the timing of one does not change the choices of another.
-  const randomOf = (actor: number): SimRandom => new SimRandom(seed * 4 + actor);
+  const randomOf = (actor: number): SimRandom => new SimRandom(seed * 5 + actor);
   const [faults, pauses] = [randomOf(0), randomOf(1)];
   const traffic = new Traffic(run);
   const releases = new ReleaseUser(run, randomOf(2));
   const volumes = new VolumeUser(run, randomOf(3), traffic);
-  const resources = new Resources(run);
+  const quorum = new QuorumLoss(run, fixture, randomOf(4), traffic);
+  const resources = new Resources(run, fixture, memory);
   await setRepository(run.cluster);
   await releases.redeploy();
   await traffic.start();
@@ -72,14 +80,24 @@ async function soak(run: Run, fixture: ClusterFixture, seed: number, minutes: nu
         await run.attempt(what, step);
       }
     };
+    // Each round starts with a lost quorum: in turn before the users begin, and while they work.
+    const losesQuorumAtRest = laterRounds % 2 === 1;
+    if (losesQuorumAtRest) await run.attempt('a lost quorum', () => quorum.atRest());
+    const injectFaults = async (): Promise<void> => {
+      if (!losesQuorumAtRest) {
+        await pause(pauses.nextInt(THINK_MS_MAX, CALM_MS_MAX));
+        await run.attempt('a lost quorum', () => quorum.duringWork());
+      }
+      await repeat('a fault', CALM_MS_MAX, () => injectFault(run, fixture, faults));
+    };
     await Promise.all([
       repeat('a release', THINK_MS_MAX, () => releases.step()),
       repeat('a volume operation', THINK_MS_MAX, () => volumes.step()),
-      repeat('a fault', CALM_MS_MAX, () => injectFault(run, fixture, faults)),
+      injectFaults(),
     ]);
     for (const node of [...run.cluster.managers, ...run.cluster.workers].filter(({ isRunning }) => !isRunning)) {
       run.violate(`${node.name} has exited by itself:\n${node.process.logTail(5)}`);
-      await node.start();
+      await node.start(memory.environment);
     }
     await run.attempt('the end of a round', async () => {
       await traffic.nextWrite();
@@ -96,20 +114,23 @@ async function soak(run: Run, fixture: ClusterFixture, seed: number, minutes: nu
   }
   await traffic.stop();
   for (const violation of checkLevelOff(resources.series)) run.violate(violation);
-  printSummary(run, traffic, resources);
+  printSummary(run, traffic, quorum, resources);
 }
 
-function printSummary(run: Run, traffic: Traffic, { series }: Resources): void {
+function printSummary(run: Run, traffic: Traffic, quorum: QuorumLoss, { series, logIndexes }: Resources): void {
   const row = (name: string, ...cells: (string | number)[]): void =>
-    say(name.padEnd(44) + cells.map((cell) => `${cell}`.padStart(8)).join(''));
+    say(name.padEnd(50) + cells.map((cell) => `${cell}`.padStart(8)).join(''));
   say('');
   for (const what of [...run.counts.keys()].sort()) row(what, run.counts.get(what) ?? 0);
   row('rows at the end', traffic.writes.at(-1)?.rows.reduce((sum, [from, to]) => sum + to - from, 0) ?? 0);
   for (const [service, ms] of Object.entries(traffic.longestOutageMs)) {
     row(`longest outage of the ${service} (s)`, Math.round(ms / 1_000));
   }
-  row('\nMedian at rest', 'early', 'middle', 'late');
-  for (const { resource, owner, values } of series) row(`${resource} of ${owner}`, ...thirds(values));
+  row('longest recovery from a lost quorum (s)', Math.round(quorum.longestRecoveryMs / 1_000));
+  say('');
+  row('At rest after round', ...logIndexes.map((_, at) => at + 1));
+  row('Raft log index', ...logIndexes);
+  for (const { resource, owner, values } of series) row(`${resource} of ${owner}`, ...values);
   if ((series[0]?.values.length ?? 0) < SAMPLE_COUNT_MIN) say('The run was too short to judge these.');
   say(`\nViolations: ${run.violations.length}`);
   for (const violation of run.violations) say(`- ${violation}`);
@@ -122,12 +143,14 @@ if (POSTGRES === undefined || RCLONE === undefined) refuse('Cannot install Postg
 const logDirectory = mkdtempSync('/var/tmp/skep-soak-');
 say(`Seed ${seed}, ${minutes} minutes. Logs: ${logDirectory}`);
 const fixture = new ClusterFixture();
+const memory = new MemoryProbe(logDirectory);
+const { environment } = memory;
 const size = { managerCount: 3, workerCount: 3, images: [await buildTestImage()] };
-fixture.cluster = await LabCluster.create({ name: `soak-${process.pid}`, logDirectory, ...size });
+fixture.cluster = await LabCluster.create({ name: `soak-${process.pid}`, logDirectory, environment, ...size });
 fixture.cluster.lab.destroyOnExit();
 const run = new Run(fixture.cluster, `${logDirectory}/journal.log`);
 try {
-  await soak(run, fixture, seed, minutes);
+  await soak(run, fixture, memory, seed, minutes);
 } finally {
   fixture.closeChannels();
   await fixture.cluster.destroy();

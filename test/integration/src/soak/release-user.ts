@@ -37,7 +37,7 @@ export class ReleaseUser {
   async redeploy(): Promise<void> {
     for (let count = 0; count < REDEPLOY_COUNT_MAX; count += 1) {
       if (await this.#deploy('deploy again', { webVersion: ++this.#version })) return;
-      await this.#run.until('the end of the fault', () => this.#run.faulty === undefined);
+      await this.#run.until('the end of the fault', () => this.#run.faulty.length === 0);
     }
     throw new Error(`${REDEPLOY_COUNT_MAX} deploys in a row did not succeed`);
   }

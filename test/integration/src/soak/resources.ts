@@ -1,6 +1,7 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { TASK_ID_LABEL } from '@skep/objects';
-import { type ClusterNode, runCommand } from '@skep/testing';
+import { type ClusterNode, type MemoryProbe, runCommand } from '@skep/testing';
+import type { ClusterFixture } from '../cluster-fixture.ts';
 import { SURVIVORS } from './faults.ts';
 import type { Resource, Series } from './level-off.ts';
 import type { Run } from './run.ts';
@@ -9,11 +10,17 @@ const LIST_RULES = 'nft list ruleset; iptables-save; ip rule; ip -o link; ip rou
 
 /** What the cluster uses whenever it is at rest. */
 export class Resources {
+  /** The number of entries that the Raft log has had at each sample. A manager's histories grow with it. */
+  readonly logIndexes: number[] = [];
   readonly #run: Run;
+  readonly #fixture: ClusterFixture;
+  readonly #memory: MemoryProbe;
   readonly #series = new Map<string, Series>();
 
-  constructor(run: Run) {
+  constructor(run: Run, fixture: ClusterFixture, memory: MemoryProbe) {
     this.#run = run;
+    this.#fixture = fixture;
+    this.#memory = memory;
   }
 
   get series(): Series[] {
@@ -37,10 +44,13 @@ export class Resources {
 
   async sample(): Promise<void> {
     const { managers, workers } = this.#run.cluster;
+    this.logIndexes.push((await this.#fixture.status(await this.#fixture.leader())).appliedIndex);
     for (const name of SURVIVORS) {
       const { pid } = this.#run.cluster.node(name).process;
-      const [, kibibytes] = /^RssAnon:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8')) ?? [];
-      this.#add('memory (MiB)', name, Math.round(Number(kibibytes) / 1024));
+      const { residentMib, heapMib, externalMib } = await this.#memory.measure(pid);
+      this.#add('resident memory (MiB)', name, residentMib);
+      this.#add('live heap (MiB)', name, heapMib);
+      this.#add('live buffers (MiB)', name, externalMib);
       this.#add('descriptors', name, readdirSync(`/proc/${pid}/fd`).length);
     }
     for (const node of [...managers, ...workers]) {

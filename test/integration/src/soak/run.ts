@@ -9,6 +9,8 @@ const SETTLE_TIMEOUT_MS = 300_000;
 const AFTERMATH_MS = 30_000;
 const EXIT_NO_MANAGER = 4;
 const EXIT_NONE = -1;
+/** A leader says this if it loses its quorum after it has proposed the change. */
+const UNDECIDED = 'The change may still be applied.';
 
 export interface Verdict extends Span {
   readonly code: number;
@@ -27,8 +29,10 @@ export class Run {
   readonly cluster: LabCluster;
   readonly violations: string[] = [];
   readonly counts = new Map<string, number>();
-  /** The node that has a fault now. There is at most one, so the managers always have a quorum. */
-  faulty: ClusterNode | undefined;
+  /** The nodes that have a fault now: one node, or two managers. */
+  faulty: readonly ClusterNode[] = [];
+  /** Infinity unless the managers are certain to have no quorum now. */
+  quorumLostAtMs = Infinity;
   /** The node that a restore has told the user to keep clients away from. */
   shunned: ClusterNode | undefined;
   /** From the start of `stack rm` until the stack is deployed again, no service is expected. */
@@ -68,7 +72,7 @@ export class Run {
 
   /** The nodes without a fault take turns. */
   anyOf(nodes: readonly ClusterNode[]): ClusterNode {
-    const sound = nodes.filter((node) => node !== this.faulty && node !== this.shunned);
+    const sound = nodes.filter((node) => !this.faulty.includes(node) && node !== this.shunned);
     this.#turn += 1;
     return sound[this.#turn % sound.length] as ClusterNode;
   }
@@ -78,7 +82,7 @@ export class Run {
     const result = await this.cluster
       .swarmctl(args, manager)
       .catch((error: unknown) => ({ code: EXIT_NONE, stdout: '', stderr: `${messageOf(error)}\n` }));
-    const isUnknown = result.code === EXIT_NO_MANAGER || result.code === EXIT_NONE;
+    const isUnknown = result.code === EXIT_NO_MANAGER || result.code === EXIT_NONE || result.stderr.includes(UNDECIDED);
     const outcome = result.code === 0 ? 'succeeded' : isUnknown ? 'unknown' : 'failed';
     return { ...result, outcome, startMs, endMs: performance.now() };
   }
@@ -96,6 +100,7 @@ export class Run {
     const seconds = Math.round((verdict.endMs - verdict.startMs) / 1_000);
     this.note(`${name}: exit ${verdict.code} after ${seconds} s`, verdict.stderr + verdict.stdout);
     this.count(`${name}: ${verdict.outcome}`);
+    if (verdict.code === 0 && verdict.startMs > this.quorumLostAtMs) this.violate(`${name} succeeded without a quorum`);
     return verdict;
   }
 

@@ -50,7 +50,7 @@ volumes:
 export async function replicas(run: Run): Promise<Replica[]> {
   const lists = run.cluster.workers.map(async (node) => {
     const containers = await node.host.engine.list(['soak.version']).catch((error: unknown) => {
-      if (node !== run.faulty) throw error;
+      if (!run.faulty.includes(node)) throw error;
       return [];
     });
     return containers.flatMap(({ Id, Names, State, Labels }) => {

@@ -1,5 +1,5 @@
 import type { Problem } from '@skep/contracts';
-import { pause } from '@skep/testing';
+import { type ClusterNode, pause } from '@skep/testing';
 import { PREFIX } from '../postgres-service.ts';
 import { parseRows, type Write } from './history.ts';
 import type { Run } from './run.ts';
@@ -14,6 +14,10 @@ const WRITE_PERIOD_MS = 250;
 const REQUEST_PERIOD_MS = 1_000;
 const STATUS_PERIOD_MS = 5_000;
 const SQL_TIMEOUT_MS = 10_000;
+/** The regular clients soon give up on a node, and try the next. */
+const SHORT_WAIT_MS = 2_000;
+/** For a request whose failure is a violation, so that a busy machine does not cause one. */
+const LONG_WAIT_MS = 10_000;
 
 /** The clients outside the cluster: a writer, a web client, and an operator who looks at `status` in an outage. */
 export class Traffic {
@@ -35,7 +39,7 @@ export class Traffic {
     let id = 0;
     this.#loops = Promise.all([
       this.#repeat(WRITE_PERIOD_MS, () => this.#write(++id)),
-      this.#repeat(REQUEST_PERIOD_MS, () => this.#request()),
+      this.#repeat(REQUEST_PERIOD_MS, async () => this.#record('web', await this.#get())),
       this.#repeat(STATUS_PERIOD_MS, () => this.#checkOutages()),
     ]);
   }
@@ -51,6 +55,18 @@ export class Traffic {
     await this.#run.until('an acknowledged write', () => (this.writes.at(-1)?.startMs ?? 0) > nowMs);
   }
 
+  /** Sends a request to each service through each worker, and names those that fail. */
+  async findUnanswered(): Promise<string[]> {
+    const requests = this.#run.cluster.workers.map(async (node) => {
+      const [row, page] = await Promise.all([this.#sql('select 1', node, LONG_WAIT_MS), this.#get(node, LONG_WAIT_MS)]);
+      return [
+        ...(row === false ? [`database through ${node.name}`] : []),
+        ...(page ? [] : [`web through ${node.name}`]),
+      ];
+    });
+    return (await Promise.all(requests)).flat();
+  }
+
   async #repeat(periodMs: number, act: () => Promise<void>): Promise<void> {
     while (!this.#isStopped) {
       await this.#run.attempt('a client', act);
@@ -58,9 +74,13 @@ export class Traffic {
     }
   }
 
-  async #sql(statement: string): Promise<string | false> {
-    const { client, workers } = this.#run.cluster;
-    const address = `host=${this.#run.anyOf(workers).host.address} user=postgres connect_timeout=2`;
+  #anyWorker(): ClusterNode {
+    return this.#run.anyOf(this.#run.cluster.workers);
+  }
+
+  async #sql(statement: string, { host } = this.#anyWorker(), waitMs = SHORT_WAIT_MS): Promise<string | false> {
+    const { client } = this.#run.cluster;
+    const address = `host=${host.address} user=postgres connect_timeout=${waitMs / 1_000}`;
     const psql = [`${PREFIX}/bin/psql`, address, '-XAtc', statement];
     const result = await client.exec(psql, { timeoutMs: SQL_TIMEOUT_MS }).catch(() => undefined);
     return result?.code === 0 && result.stdout;
@@ -73,14 +93,12 @@ export class Traffic {
     this.#record('database', seen !== false);
   }
 
-  async #request(): Promise<void> {
-    const { client, workers } = this.#run.cluster;
-    const url = `http://${this.#run.anyOf(workers).host.address}:${WEB_PORT}/health`;
-    const answer = await client
+  async #get({ host } = this.#anyWorker(), timeoutMs = SHORT_WAIT_MS): Promise<boolean> {
+    const answer = await this.#run.cluster.client
       .probe()
-      .get(url)
+      .get(`http://${host.address}:${WEB_PORT}/health`, { timeoutMs })
       .catch(() => undefined);
-    this.#record('web', answer?.status === 200);
+    return answer?.status === 200;
   }
 
   #record(service: 'database' | 'web', isServed: boolean): void {
@@ -100,7 +118,9 @@ export class Traffic {
       const { stdout } = await this.#run.swarmctl(['status', '--format', 'json']);
       if (stdout === '' || this.#servedAtMs[service] !== sinceMs) continue;
       const { problems } = JSON.parse(stdout) as { problems: Problem[] };
-      const problem = problems.find(({ stack }) => stack === STACK);
+      // Without a leader, the states of tasks are the last known ones, and that problem says so.
+      const problem =
+        problems.find(({ stack }) => stack === STACK) ?? problems.find(({ kind }) => kind === 'no-leader');
       // The service may have recovered since the last request. Silence is wrong only if the outage goes on.
       if (problem === undefined) await pause(RECOVERY_MS);
       if (this.#servedAtMs[service] !== sinceMs) continue;

@@ -57,8 +57,10 @@ export class VolumeUser {
     if (verdict.code === EXIT_UNHEALTHY) return { ...verdict, outcome: 'succeeded' };
     if (verdict.outcome === 'succeeded') return verdict;
     const wait = async (): Promise<Verdict | false> => {
+      // Without a quorum, `volume wait` fails although the operation has not ended. This read waits for a quorum.
+      await this.#volume();
       const waited = await this.#run.swarmctl(['volume', 'wait', VOLUME]);
-      return waited.outcome !== 'unknown' && waited;
+      return waited.outcome !== 'unknown' && this.#run.quorumLostAtMs === Infinity && waited;
     };
     const { endMs, stderr } = await this.#run.disturb('volume', () => this.#run.until(`the end of the ${name}`, wait));
     return verdict.outcome === 'unknown' ? { ...verdict, endMs, stderr } : verdict;
@@ -108,7 +110,8 @@ export class VolumeUser {
   async #shun(former: ClusterNode): Promise<void> {
     const run = this.#run;
     const hasStopped = async (): Promise<boolean> =>
-      run.faulty !== former && !(await replicas(run)).some(({ isDatabase, node }) => isDatabase && node === former);
+      !run.faulty.includes(former) &&
+      !(await replicas(run)).some(({ isDatabase, node }) => isDatabase && node === former);
     run.count('restores that left a server behind');
     run.shunned = former;
     await run.until(`the end of the server on ${former.name}`, hasStopped).finally(() => (run.shunned = undefined));
