@@ -66,6 +66,7 @@ async function soak(
   const quorum = new QuorumLoss(run, fixture, randomOf(4), traffic);
   const resources = new Resources(run, fixture, memory);
   await setRepository(run.cluster);
+  await resources.warmUp();
   await releases.redeploy();
   await traffic.start();
 

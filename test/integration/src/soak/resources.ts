@@ -1,6 +1,6 @@
 import { readdirSync } from 'node:fs';
 import { TASK_ID_LABEL } from '@skep/objects';
-import { type ClusterNode, type MemoryProbe, runCommand } from '@skep/testing';
+import { type ClusterNode, EngineClient, type MemoryProbe, runCommand } from '@skep/testing';
 import type { ClusterFixture } from '../cluster-fixture.ts';
 import { SURVIVORS } from './faults.ts';
 import type { Resource, Series } from './level-off.ts';
@@ -10,7 +10,7 @@ const LIST_RULES = 'nft list ruleset; iptables-save; ip rule; ip -o link; ip rou
 
 /** What the cluster uses whenever it is at rest. */
 export class Resources {
-  /** The number of entries that the Raft log has had at each sample. A manager's histories grow with it. */
+  /** The index of the Raft log at each sample. A manager's histories grow with it. */
   readonly logIndexes: number[] = [];
   readonly #run: Run;
   readonly #fixture: ClusterFixture;
@@ -25,6 +25,13 @@ export class Resources {
 
   get series(): Series[] {
     return [...this.#series.values()];
+  }
+
+  /** A manager loads the code of its Docker API at the first request. Late in a run, that would look like a leak. */
+  async warmUp(): Promise<void> {
+    for (const { name, dockerApiSocketPath } of this.#run.cluster.managers) {
+      if (SURVIVORS.includes(name)) await new EngineClient(dockerApiSocketPath).json('GET', '/services');
+    }
   }
 
   /** Waits until the cluster has no work in progress, and no operation has left a helper or a volume behind. */
