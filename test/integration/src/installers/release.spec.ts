@@ -22,7 +22,7 @@ beforeAll(async () => {
   await ensureDebianPackages([...DATA_PLANE_PACKAGES, ...MACHINE_PACKAGES, 'curl', 'haproxy', 'shellcheck']);
   // Not in /tmp: a machine that boots gets an empty one.
   directory = mkdtempSync('/var/tmp/skep-release-');
-  for (const name of ['install.sh', 'start-units.sh', 'stop-proxy.sh', 'systemd']) {
+  for (const name of ['install.sh', 'needrestart.conf', 'start-units.sh', 'stop-proxy.sh', 'systemd']) {
     cpSync(`${deploy}/${name}`, `${directory}/${name}`, { recursive: true });
   }
   release = `${directory}/dist/release`;
