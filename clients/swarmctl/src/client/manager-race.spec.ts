@@ -64,6 +64,7 @@ it.each([
     ({ name }) => note(`use ${name}`),
     ({ message }) => note(message),
   );
-  await vi.runAllTimersAsync();
+  // Not all timers: test files share a process, so another file's endless loop can land on the fake clock.
+  await vi.advanceTimersByTimeAsync(60_000);
   expect(events).toEqual(expected);
 });

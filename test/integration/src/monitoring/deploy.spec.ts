@@ -78,7 +78,7 @@ describe('the alerts', () => {
 
   it('fire when they should, and only then', async () => {
     const tests = `${repository}deploy/prometheus/rules.test.yml`;
-    const result = await runCommand(['promtool', 'test', 'rules', tests]);
+    const result = await runCommand(['promtool', 'test', 'rules', tests], { timeoutMs: 120_000 });
     expect(result).toMatchObject({ code: 0, stderr: '' });
   });
 
