@@ -171,6 +171,17 @@ secrets: { key: { file: ./absent } }
       return (await json(response)).Id;
     };
     const until = (what, check) => eventually(check, { what, timeoutMs: SETTLE_TIMEOUT_MS });
+    const imageOnBothNodes = async () => {
+      const { image } = (await fixture.runningTasks('app_web'))[0].spec.container;
+      for (const { host } of fixture.cluster.workers) {
+        await until('the second copy', () => host.engine.json('GET', `/images/${image}/json`));
+      }
+      return image;
+    };
+    // Each engine has imported a skep/web:1 of its own, so that base would change with the node.
+    write({ Dockerfile: `FROM ${await imageOnBothNodes()}\nCOPY mark /app/\nRUN date >/built\n` });
+    await deploy('app', '--build');
+    await imageOnBothNodes();
     const first = await buildNode();
     const builder = fixture.cluster.node((await fixture.nodes()).find(({ id }) => id === first).description.hostname);
     await builder.kill();
