@@ -1,5 +1,5 @@
 import type { ImageName } from '@skep/contracts';
-import { buildTagOf } from '@skep/objects';
+import { buildTagOf, imageNameFor, isForeignName } from '@skep/objects';
 import { failedWith } from '../../cli/cli-error.ts';
 import type { Connection } from '../../client/connection.ts';
 import { READ } from '../../client/listing.ts';
@@ -17,4 +17,21 @@ export async function recordOf({ images }: Connection, name: string): Promise<Im
     if (failedWith(error, 'unimplemented') || failedWith(error, 'invalid-argument')) return undefined;
     throw error;
   }
+}
+
+interface ImageRecords {
+  /** The record of the name itself, which another stack may have set last. */
+  readonly latest: ImageName | undefined;
+  /** The image that the name means to this stack. Empty if there is none. */
+  readonly imageId: string;
+  /** The record of that image's `build-ID` tag, if a deploy has built it. */
+  readonly pinned: ImageName | undefined;
+}
+
+/** Looks up a stack's last build of an image. */
+export async function stackRecordsOf(connection: Connection, stack: string, image: string): Promise<ImageRecords> {
+  const latest = await recordOf(connection, image);
+  const imageId = isForeignName(latest, stack) ? '' : (imageNameFor(latest, stack)?.imageId ?? '');
+  const pinned = imageId === '' ? undefined : await recordOf(connection, pinnedName(image, imageId));
+  return { latest, imageId, pinned: pinned?.imageId === imageId ? pinned : undefined };
 }

@@ -1,12 +1,11 @@
 import { json } from 'node:stream/consumers';
 import type { StackBuild } from '@skep/compose';
 import type { BuildOrigin } from '@skep/contracts';
-import { imageNameFor, isForeignName } from '@skep/objects';
 import { buildImage, type BuildOptions } from '../../build/build-image.ts';
 import { digestInputs } from '../../build/build-inputs.ts';
 import type { Connection } from '../../client/connection.ts';
 import { RemoteEngine } from '../../client/node-engine.ts';
-import { pinnedName, recordOf } from './image-records.ts';
+import { recordOf, stackRecordsOf } from './image-records.ts';
 
 const KEPT =
   'another node builds now, and the sources are unchanged, so the image is kept. ' +
@@ -68,11 +67,8 @@ export class StackBuilder {
   }
 
   private async findLastBuild(image: string): Promise<StackImage | undefined> {
-    const latest = await recordOf(this.connection, image);
-    const imageId = imageNameFor(latest, this.stack)?.imageId;
-    if (!imageId || isForeignName(latest, this.stack)) return undefined;
-    const pinned = await recordOf(this.connection, pinnedName(image, imageId));
-    return pinned?.imageId === imageId ? { imageId, origin: pinned.buildOrigin } : undefined;
+    const { imageId, pinned } = await stackRecordsOf(this.connection, this.stack, image);
+    return pinned && { imageId, origin: pinned.buildOrigin };
   }
 
   /** The image's ID, if a node that answers has it. */

@@ -1,13 +1,13 @@
 import type { StackBuild } from '@skep/compose';
 import { findIgnoredPlatforms, type Problem } from '@skep/deploy';
 import { mapInBatches } from '@skep/deploy/control';
-import { describeSharedName, imageNameFor, isForeignName } from '@skep/objects';
+import { describeSharedName, isForeignName } from '@skep/objects';
 import { CliError } from '../../cli/cli-error.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { printedWarnings, warn } from '../../cli/warning.ts';
 import type { Connection } from '../../client/connection.ts';
 import { RemoteEngine } from '../../client/node-engine.ts';
-import { pinnedName, recordOf } from './image-records.ts';
+import { pinnedName, stackRecordsOf } from './image-records.ts';
 import type { StackInput } from './stack-input.ts';
 
 export interface BuiltImages {
@@ -91,14 +91,12 @@ export async function findBuiltImages(
 ): Promise<BuiltImages> {
   const images = new Map<string, string>();
   const problems = await mapInBatches(builds, async (build): Promise<readonly Problem[]> => {
-    const latest = await recordOf(connection, build.image);
+    const { latest, imageId, pinned } = await stackRecordsOf(connection, stack, build.image);
     const isForeign = isForeignName(latest, stack);
-    const imageId = isForeign ? '' : (imageNameFor(latest, stack)?.imageId ?? '');
-    const pinned = pinnedName(build.image, imageId);
-    if (imageId !== '' && (await recordOf(connection, pinned))?.imageId === imageId) {
+    if (pinned !== undefined) {
       if (imageId !== latest?.imageId)
         warn(terminal, `service ${build.service}: ${describeSharedName(build.image, build.service)}`);
-      images.set(build.service, pinned);
+      images.set(build.service, pinnedName(build.image, imageId));
       return [];
     }
     const defaultName = `${stack}-${build.service.slice(stack.length + 1)}`;
