@@ -5,6 +5,7 @@ import { CliError } from '../cli/cli-error.ts';
 import { escapeLine } from '../cli/escape.ts';
 import { printLine, type Terminal } from '../cli/terminal.ts';
 import type { Connection } from '../client/connection.ts';
+import { READ } from '../client/listing.ts';
 import { OperationDisplay } from '../output/progress/operation-progress.ts';
 
 const RETRY_MS = 500;
@@ -67,6 +68,15 @@ export function awaitOperation(
         `Follow it with "swarmctl volume wait ${name}", or end it with "swarmctl volume cancel ${name}".`,
     );
   });
+}
+
+/** The volume's operation that is in progress, or else its last one. */
+export async function latestOperation({ volumeOperations }: Connection, name: string): Promise<VolumeOperation> {
+  const signal = AbortSignal.timeout(READ.deadlineMs);
+  for await (const { operation } of volumeOperations.watchVolumeOperation({ name, operationId: '' }, { signal })) {
+    return operation;
+  }
+  throw new CliError('unreachable', 'The manager closed the connection without an answer. Try again.');
 }
 
 function subjectOf(operation: VolumeOperation): string {

@@ -13,6 +13,7 @@ import { type ImageFlags, resolveSpecImage } from '../../registry/image-flags.ts
 import { parseScaling } from '../../spec/scaling.ts';
 import { repeatable } from '../../spec/service-flags.ts';
 import type { Terminal } from '../../cli/terminal.ts';
+import { warnOfUnusedVolumes } from '../node/node-volumes.ts';
 import { readCheckIndex, readDesiredState } from './apply.ts';
 
 interface PlanFlags extends ImageFlags {
@@ -63,6 +64,7 @@ export function addPlan(program: Command, terminal: Terminal): void {
         );
         if (flags.format === 'json') printJson(terminal.out, plan);
         else await printPlan(connection, plan, terminal, { showsValues: flags.showValues === true });
+        for (const reference of flags.lose ?? []) await warnOfUnusedVolumes(connection, reference, terminal);
         rejectIncompletePlan(plan);
         return verdictOf(plan);
       });

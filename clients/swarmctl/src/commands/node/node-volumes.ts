@@ -1,4 +1,4 @@
-import type { LocalVolume, Node } from '@skep/contracts';
+import type { LocalVolume, MoveVolumeResponse, Node } from '@skep/contracts';
 import {
   describeHostPaths,
   guardedPathsOf,
@@ -15,7 +15,7 @@ import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { warn } from '../../cli/warning.ts';
 import type { Connection } from '../../client/connection.ts';
 import { listServices, listTasks, READ } from '../../client/listing.ts';
-import { followOperation } from '../../wait/volume-operation.ts';
+import { followOperation, latestOperation } from '../../wait/volume-operation.ts';
 import { poll } from '../../wait/poll.ts';
 
 /** A worker looks at its files every second. */
@@ -41,6 +41,22 @@ export function warnOfWaitingVolumes(terminal: Terminal, volumes: readonly Local
   for (const volume of volumes.filter(({ nodeId }) => nodeId === node.id)) {
     const remedy = volumeRemedy(volume.name, volume.state === 'node-down' ? 'unreachable' : 'reachable', volume);
     warn(terminal, `The volume "${volume.name}" stays on node ${hostnameOf(node)}${consequenceOf(volume)}. ${remedy}`);
+  }
+}
+
+/** Names the volumes that a node would take with it, and that no task of a plan shows because no service mounts them. */
+export async function warnOfUnusedVolumes(
+  connection: Connection,
+  reference: string,
+  terminal: Terminal,
+): Promise<void> {
+  const unused = (await listPinnedVolumes(connection)).filter(({ services }) => services.length === 0);
+  if (unused.length === 0) return;
+  const { node } = await connection.control.getNode({ reference }, READ);
+  for (const { name, backedUpAtMs } of unused.filter(({ nodeId }) => nodeId === node.id)) {
+    const backup =
+      backedUpAtMs === undefined ? `It has no backup. Run "swarmctl volume backup ${name}".` : 'It has a backup.';
+    warn(terminal, `The volume "${name}", which no service mounts, would be lost with ${hostnameOf(node)}. ${backup}`);
   }
 }
 
@@ -95,10 +111,15 @@ export async function moveVolumesAway(connection: Connection, node: Node, termin
   // No service is stopped for a drain that will not happen.
   const isRefused = problems.length > 0 && node.spec.availability !== 'drain';
   let isUnhealthy = false;
-  for (const { name, nodeId } of isRefused ? [] : await mustListPinnedVolumes(connection)) {
-    if (nodeId !== node.id || handled.has(name)) continue;
+  const state = `Node ${hostnameOf(node)} ${node.spec.availability === 'drain' ? 'is' : 'was not'} drained.`;
+  const volumes = isRefused ? [] : await mustListPinnedVolumes(connection);
+  const begun = await listMovesFrom(connection, node, volumes);
+  const remaining = volumes.filter(({ nodeId }) => nodeId === node.id).map(({ name }) => name);
+  for (const name of [...begun.keys(), ...remaining]) {
+    if (handled.has(name)) continue;
     try {
-      const { operation, warnings } = await connection.volumeOperations.moveVolume({ name, node: '' }, READ);
+      const { operation, warnings } =
+        begun.get(name) ?? (await connection.volumeOperations.moveVolume({ name, node: '' }, READ));
       for (const volume of operation.volumes) handled.add(volume);
       const { node: target } = await connection.control.getNode({ reference: operation.targetNodeId }, READ);
       printLine(terminal.err, `Moving ${operation.volumes.join(', ')} to node ${hostnameOf(target)}`);
@@ -111,21 +132,35 @@ export async function moveVolumesAway(connection: Connection, node: Node, termin
     } catch (error) {
       const isAboutVolume =
         error instanceof CliError ? error.code === 'failed' : failedWith(error, 'failed-precondition');
-      if (!isAboutVolume) throw error;
+      if (!isAboutVolume) {
+        warn(terminal, ...problems, `${state} Volumes may still be on it. Run the command again to finish.`);
+        throw error;
+      }
       problems.push((error as Error).message);
     }
   }
   if (problems.length === 0) return;
-  if (isUnhealthy) {
-    const state = `Node ${hostnameOf(node)} ${node.spec.availability === 'drain' ? 'is' : 'was not'} drained.`;
-    throw new CliError('not-converged', [...new Set(problems), state].map(escapeLine).join('\n'));
-  }
+  if (isUnhealthy) throw new CliError('not-converged', [...new Set(problems), state].map(escapeLine).join('\n'));
   const result =
     node.spec.availability === 'drain'
       ? `Node ${hostnameOf(node)} is drained, but these volumes are still there, and their tasks wait.`
       : `Node ${hostnameOf(node)} was not drained, so that these volumes' tasks keep running. ` +
         'To drain it anyway, leave out --move-volumes.';
   throw new CliError('failed', [...new Set(problems), result].join('\n'));
+}
+
+/** By volume: the moves in progress, as after an interrupted drain. A volume may already be pinned to its target. */
+async function listMovesFrom(
+  connection: Connection,
+  node: Node,
+  volumes: readonly LocalVolume[],
+): Promise<ReadonlyMap<string, MoveVolumeResponse>> {
+  const moves = new Map<string, MoveVolumeResponse>();
+  for (const { name } of volumes.filter(({ state }) => state === 'moving')) {
+    const operation = await latestOperation(connection, name);
+    if (operation.kind === 'move' && operation.sourceNodeId === node.id) moves.set(name, { operation });
+  }
+  return moves;
 }
 
 /** The volumes whose data is on one node. */

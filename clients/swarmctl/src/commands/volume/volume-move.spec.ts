@@ -123,6 +123,33 @@ it('warns of members on one node, and stops a drain at the first unhealthy servi
   expect(err).toMatch(/warning: Two members\.\nThe service pg is not healthy\.[^]*Node w1 was not drained/);
 });
 
+it('says that an interrupted drain has not happened', async () => {
+  manager.volumePins.listLocalVolumes = async () => ({ volumes: [{ ...VOLUME, ...LISTS, name: 'db' }], warnings: [] });
+  const interrupted = AbortSignal.abort();
+  const { code, err } = await swarmctl('node update --availability drain --move-volumes w1', { interrupted });
+  expect({ code, availability: availability() }).toEqual({ code: 3, availability: 'active' });
+  expect(err).toMatch(/Node w1 was not drained.*Run the command again/);
+});
+
+it.each(['w1', 'w2'])('resumes a drain with the move in progress, whose volume is pinned to %s', async (hostname) => {
+  const listings = [
+    [
+      { ...VOLUME, ...LISTS, name: 'cache' },
+      { ...VOLUME, ...LISTS, name: 'db', state: 'moving', nodeId: anId(hostname) },
+    ],
+  ];
+  const asked = [];
+  manager.volumePins.listLocalVolumes = async () => ({ volumes: listings.shift() ?? [], warnings: [] });
+  manager.volumeOperations.moveVolume = async ({ name }) => {
+    asked.push(name);
+    return { operation: { ...OPERATION, volumes: [name] } };
+  };
+  answerWatches([update({})], [update({ state: 'succeeded' })], [update({ state: 'succeeded' })]);
+  const { code, err } = await swarmctl('node update --availability drain --move-volumes w1');
+  expect({ code, asked, availability: availability() }).toEqual({ code: 0, asked: ['cache'], availability: 'drain' });
+  expect(err).toBe('Moving db to node w2\nMoving cache to node w2\n');
+});
+
 it.each(['move db w2', 'wait db'])('exits with 3 from "volume %s" if a service is unhealthy', async (line) => {
   const ended = [update({ state: 'succeeded', unhealthy: 'It is\u001b ill.' })];
   answerWatches(ended, ended);
@@ -138,4 +165,17 @@ it('drains and removes a node of a manager that does not know local volumes', as
   expect(await swarmctl('node update --availability drain w1')).toEqual({ code: 0, out: 'w1\n', err: '' });
   expect(availability()).toBe('drain');
   expect(await swarmctl('node rm w1')).toEqual({ code: 0, out: 'w1\n', err: '' });
+});
+
+it('names the unused volumes that a lost node would take with it', async () => {
+  const unused = { ...VOLUME, ...LISTS, services: [] };
+  const volumes = [
+    { ...VOLUME, ...LISTS, name: 'db' },
+    { ...unused, name: 'old' },
+    { ...unused, name: 'other', nodeId: anId('w2') },
+  ];
+  manager.volumePins.listLocalVolumes = async () => ({ volumes, warnings: [] });
+  const objects = { services: [], networks: [], volumes: [], nodes: [], secrets: [], configs: [] };
+  manager.operations.planChanges = async () => ({ ...objects, versionIndex: 1, incomplete: false });
+  expect((await swarmctl('plan --lose w1')).err).toMatch(/^warning: The volume "old".* It has no backup.*\n$/);
 });

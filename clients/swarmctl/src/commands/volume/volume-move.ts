@@ -1,12 +1,17 @@
-import type { VolumeOperation } from '@skep/contracts';
 import type { Command } from 'commander';
 import { CliError } from '../../cli/cli-error.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { warn } from '../../cli/warning.ts';
-import { type Connection, withConnection } from '../../client/connection.ts';
+import { withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { READ } from '../../client/listing.ts';
-import { awaitOperation, followOperation, mustBeHealthy, nounOf } from '../../wait/volume-operation.ts';
+import {
+  awaitOperation,
+  followOperation,
+  latestOperation,
+  mustBeHealthy,
+  nounOf,
+} from '../../wait/volume-operation.ts';
 
 interface WaitFlags {
   readonly detach?: boolean;
@@ -83,12 +88,4 @@ function addCancel(parent: Command, terminal: Terminal): void {
       printLine(terminal.out, name);
     });
   });
-}
-
-async function latestOperation({ volumeOperations }: Connection, name: string): Promise<VolumeOperation> {
-  const signal = AbortSignal.timeout(READ.deadlineMs);
-  for await (const { operation } of volumeOperations.watchVolumeOperation({ name, operationId: '' }, { signal })) {
-    return operation;
-  }
-  throw new CliError('unreachable', 'The manager closed the connection without an answer. Try again.');
 }
