@@ -65,6 +65,16 @@ it('warns of a success while the current version mostly answers 5xx', async () =
   expect(warning()).toBeUndefined();
 });
 
+it('warns of an unchanged service whose errors began with the release behind it', async () => {
+  const { clock, store, monitor, report } = aWorld();
+  store.seed({ action: 'update', kind: 'service', object: { ...store.view.get('service', SHOP), specVersion: 3 } });
+  report('na', { requestCount: 20 });
+  await clock.advance(6_000);
+  report('na', { requestCount: 8, serverErrorCount: 8, ...failing('/') });
+  const { answersWarning } = monitor.withAnswersWarning({ serviceId: SHOP, verdict: 'succeeded' });
+  expect(answersWarning).toContain('8 of the last 8');
+});
+
 describe('the figures of a route', () => {
   it('have the percentiles of all nodes together', async () => {
     const { report, frame } = aWorld();

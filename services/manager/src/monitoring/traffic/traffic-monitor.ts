@@ -4,6 +4,7 @@ import type {
   FailedRequest,
   ListFailedRequestsRequest,
   ListFailedRequestsResponse,
+  Service,
   ServiceState,
   TrafficRow,
   WatchTrafficRequest,
@@ -24,7 +25,11 @@ const WINDOW_MS = 60_000;
 const TIDY_PERIOD_MS = 15_000;
 const FAILURES_LISTED_MAX = 100;
 const NODES_NAMED_MAX = 5;
-const WARNING = { windowMs: 15_000, failuresMin: 3 };
+/**
+ * The long window suits a quiet site. The short one suits an unchanged service, such as nginx, in front of a bad
+ * release: the long one still has its good answers from before that release.
+ */
+const WARNING = { windowsMs: [15_000, 5_000], failuresMin: 3 };
 
 interface TrafficMonitorDependencies {
   readonly store: Pick<ReplicatedStore, 'view'>;
@@ -55,19 +60,10 @@ export class TrafficMonitor implements Runnable {
 
   /** Adds a warning to a success whose tasks mostly answer 5xx. Unlike a failure, it needs no proof of the cause. */
   withAnswersWarning(state: ServiceState): ServiceState {
-    const { store, clock, traffic } = this.parts;
-    const service = store.view.get('service', state.serviceId);
+    const service = this.parts.store.view.get('service', state.serviceId);
     if (state.verdict !== 'succeeded' || service === undefined) return state;
-    const sinceMs = clock.wallTimeMs() - WARNING.windowMs;
-    if (!traffic.failedPathsOf(service.id, service.specVersion).some((one) => one.lastAtMs >= sinceMs)) return state;
-    const answers = traffic
-      .answersOf(service.id)
-      .filter(({ specVersion, atMs, count }) => specVersion === service.specVersion && atMs >= sinceMs && count > 0)
-      .sort((a, b) => b.atMs - a.atMs);
-    const { count, failedCount } = sumOf(answers);
-    const hasRecovered = sumOf(answers.filter(({ atMs }) => atMs === answers[0]?.atMs)).failedCount === 0;
-    if (failedCount < WARNING.failuresMin || failedCount <= count / 2 || hasRecovered) return state;
-    return { ...state, answersWarning: `its tasks answered ${failedCount} of the last ${count} requests with 5xx` };
+    const [answersWarning] = WARNING.windowsMs.flatMap((windowMs) => this.describeErrors(service, windowMs) ?? []);
+    return answersWarning === undefined ? state : { ...state, answersWarning };
   }
 
   /** Sends frames until the watcher leaves. Throws unavailable when this manager stops leading. */
@@ -101,6 +97,22 @@ export class TrafficMonitor implements Runnable {
         return { ...route, ...failure, ...names, ...(revision !== undefined && { revision }) };
       });
     return { requests, warnings: this.warningsAbout(routes) };
+  }
+
+  /** Undefined unless most of the service's answers in the window were 5xx, and the errors go on. */
+  private describeErrors(service: Service, windowMs: number): string | undefined {
+    const { clock, traffic } = this.parts;
+    const sinceMs = clock.wallTimeMs() - windowMs;
+    if (!traffic.failedPathsOf(service.id, service.specVersion).some((one) => one.lastAtMs >= sinceMs))
+      return undefined;
+    const answers = traffic
+      .answersOf(service.id)
+      .filter(({ specVersion, atMs, count }) => specVersion === service.specVersion && atMs >= sinceMs && count > 0)
+      .sort((a, b) => b.atMs - a.atMs);
+    const { count, failedCount } = sumOf(answers);
+    const hasRecovered = sumOf(answers.filter(({ atMs }) => atMs === answers[0]?.atMs)).failedCount === 0;
+    if (failedCount < WARNING.failuresMin || failedCount <= count / 2 || hasRecovered) return undefined;
+    return `its tasks answered ${failedCount} of the last ${count} requests with 5xx`;
   }
 
   private select({ services, stack }: WatchTrafficRequest, principal: Principal): (route: CountedRoute) => boolean {
