@@ -8,8 +8,8 @@ const at = (doneBytes, presentBytes = 0) => [
 it('prints a transfer in a pipe at most once for each tenth', () => {
   const lines = new TransferLines(false);
   expect([0, 99, 500, 500, 1000, 1000].flatMap((doneBytes) => lines.take(at(doneBytes)).notes)).toEqual([
-    'node n2: copying image app: 0 B of 1000 B',
-    'node n2: copying image app: 500 B of 1000 B',
+    'node n2: copying image app: 0 B of about 1000 B',
+    'node n2: copying image app: 500 B of about 1000 B',
     'node n2: copied 1000 B of image app',
   ]);
 });
@@ -17,7 +17,7 @@ it('prints a transfer in a pipe at most once for each tenth', () => {
 it('leaves only the end of a transfer on a terminal', () => {
   const lines = new TransferLines(true);
   expect([5, 1000, 1000].map((doneBytes) => lines.take(at(doneBytes, 2048)))).toEqual([
-    { notes: [], moving: ['node n2: copying image app: 5 B of 1000 B, 2 KiB were there already'] },
+    { notes: [], moving: ['node n2: copying image app: 5 B of about 1000 B, 2 KiB were there already'] },
     { notes: ['node n2: copied 1000 B of image app, 2 KiB were there already'], moving: [] },
     { notes: [], moving: [] },
   ]);

@@ -47,7 +47,7 @@ describe('an application that is built on a laptop', () => {
   it('reaches every node, and shows each transfer', async () => {
     base = await importBase(laptop());
     const { name, stderr } = await push('first');
-    expect(stderr).toMatch(/^node w\d: copying image \S+: 0 B of \d\.?\d? MiB\n/);
+    expect(stderr).toMatch(/^node w\d: copying image \S+: 0 B of about \d\.?\d? MiB\n/);
     expect(stderr).toMatch(/: copied \d\.?\d? MiB of image \S+\n/);
     const flags = '--mode global --stop-grace-period 0s --update-monitor 1s';
     const created = await swarmctl(`service create --name app ${flags} ${name} /busybox sleep 1000`);

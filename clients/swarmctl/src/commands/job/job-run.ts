@@ -19,7 +19,8 @@ export function addJobRun(parent: Command, terminal: Terminal): void {
     'after',
     `
 If a run is in progress, the job's concurrency policy applies: allow, forbid or replace. A job without a schedule uses
-forbid. The schedule is not affected, and suspended jobs can be run too.
+forbid. The schedule is not affected, and suspended jobs can be run too. A running task counts as progress, so
+--timeout does not limit the length of a run.
 
 A one-shot service, such as a Compose migration, must have completed or failed. It runs again with the same image.`,
   );

@@ -6,12 +6,12 @@ export function isTransferred({ doneBytes, totalBytes }: ImageTransfer): boolean
   return doneBytes >= totalBytes;
 }
 
-/** "copying image app: 3 MiB of 12 MiB, 400 MiB were there already", and in the end "copied 12 MiB of image app, …". */
+/** A line of progress. Until the end, the total is an estimate from the sizes that the source has listed. */
 export function describeTransfer(image: string, transfer: ImageTransfer): string {
   const { doneBytes, totalBytes, presentBytes } = transfer;
   const name = image.replace(/@.*/, '');
   const present = presentBytes === 0 ? '' : `, ${formatBytes(presentBytes)} were there already`;
   return isTransferred(transfer)
     ? `copied ${formatBytes(totalBytes)} of image ${name}${present}`
-    : `copying image ${name}: ${formatBytes(doneBytes)} of ${formatBytes(totalBytes)}${present}`;
+    : `copying image ${name}: ${formatBytes(doneBytes)} of about ${formatBytes(totalBytes)}${present}`;
 }

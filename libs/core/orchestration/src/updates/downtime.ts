@@ -1,4 +1,4 @@
-import type { Mount, Service, Task } from '@skep/contracts';
+import type { Mount, Route, Service, Task } from '@skep/contracts';
 import { hasHostPorts, isLocalVolume, resolveReplicas, resolveUpdateConfig, routesOf } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { MIGRATION_STOPPED, runningMigrationOf } from '../dependencies/migrations.ts';
@@ -14,9 +14,9 @@ export function downtimeWarning(view: StoreView, after: Service): string | undef
   const before = view.get('service', after.id);
   if (before === undefined || before.specVersion === after.specVersion) return undefined;
   if (runningMigrationOf(view, before) !== undefined) return MIGRATION_STOPPED;
-  const served = hostsOf(before);
-  const hosts = hostsOf(after).filter((host) => served.includes(host));
-  if (hosts.length === 0 || view.cluster()?.proxy?.enabled !== true) return undefined;
+  const hosts = new Set(servedRoutesOf(after).map(({ host }) => host));
+  const places = new Set(servedRoutesOf(before).flatMap(({ host, path }) => (hosts.has(host) ? host + path : [])));
+  if (places.size === 0 || view.cluster()?.proxy?.enabled !== true) return undefined;
   const running = view.tasksOfService(after.id).filter((task) => isUp(view, task));
   const count = Math.min(running.length, resolveReplicas(after.spec.mode) ?? Infinity);
   if (count === 0 || updatedTasks(view, after).length > 0) return undefined;
@@ -32,12 +32,13 @@ export function downtimeWarning(view: StoreView, after: Service): string | undef
 
   const tasks = count === 1 ? 'its only task' : `all ${count} tasks`;
   const remedy = slotCount > 1 ? setting(kind, 'parallelism', '1') : remedyForOne(kind, obstacle ?? overlapRisk(after));
-  return `This ${kind} stops ${tasks} first, so ${hosts.join(', ')} will be down until a new one is ready. ${remedy}`;
+  const down = [...places].join(', ');
+  return `This ${kind} stops ${tasks} first, so ${down} will be down until a new one is ready. ${remedy}`;
 }
 
-/** The hosts whose routes need a running task. Redirects do not, because the proxy answers them itself. */
-function hostsOf({ spec }: Service): readonly string[] {
-  return [...new Set(routesOf(spec).flatMap(({ host, redirectTo }) => (redirectTo === undefined ? host : [])))];
+/** The routes that need a running task. Redirects do not, because the proxy answers them itself. */
+function servedRoutesOf({ spec }: Service): readonly Route[] {
+  return routesOf(spec).filter(({ redirectTo }) => redirectTo === undefined);
 }
 
 /** Why the updater would stop the old tasks first, whatever the order. */

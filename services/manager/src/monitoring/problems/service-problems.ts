@@ -87,7 +87,8 @@ function findJobProblem(
   const ended = (jobStatus?.runs ?? []).filter(({ state }) => state === 'succeeded' || state === 'failed');
   const [last] = ended.toSorted((a, b) => b.iteration - a.iteration);
   if (last?.state !== 'failed') return undefined;
-  const reason = [last.message, lastError && `Last failure: ${lastError}`].filter(Boolean).join('. ');
+  const addsError = lastError && !last.message.includes(lastError);
+  const reason = [last.message, addsError && `Last failure: ${lastError}`].filter(Boolean).join('. ');
   return { ...finding, title: `The last run of ${name} failed`, reason };
 }
 

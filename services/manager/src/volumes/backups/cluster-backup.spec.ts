@@ -111,6 +111,15 @@ describe('a backup of the cluster', () => {
     expect(world.saved()).toBe('afa');
   });
 
+  it('names every service that shares an image', () => {
+    const { put, store } = aWorld();
+    const [{ spec }] = store.view.list('service');
+    put('service', aService({ id: anId('zworker'), spec: { annotations: { name: 'worker' }, task: spec.task } }));
+    expect(usedArtifacts(store.view)).toEqual([
+      { imageId: idOf('a'), subject: 'the image of service web, service worker' },
+    ]);
+  });
+
   it('saves the state without a lost image, and is a problem until it has that too', async () => {
     const world = aWorld();
     world.deploy('b', []);

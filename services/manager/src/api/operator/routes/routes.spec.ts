@@ -372,6 +372,7 @@ describe('an update of a routed service', () => {
 
   it.each([
     ['one replica', {}, {}, /its only task first, so a.test will be down.*"update_config: { order: start-first }"/],
+    ['a route of one path', routes('a.test/api'), {}, /so a.test\/api will be down/],
     ['a read-only volume', volume(true), {}, /order: start-first/],
     ['scaling down to one', replicas(3), replicas(1), /order: start-first/],
     ['no limit on parallelism', replicas(3, { parallelism: 0 }), {}, /all 3 tasks.*parallelism: 1/],

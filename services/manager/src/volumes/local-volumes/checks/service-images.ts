@@ -38,7 +38,7 @@ async function supplyImages(run: OperationRun, nodeId: string): Promise<readonly
   const images: string[] = [];
   for (const service of new Set(serving.flatMap(({ serviceId }) => run.view.get('service', serviceId) ?? []))) {
     const { image } = service.spec.task.container;
-    run.reportWait(`the image ${image} on node ${engine.name}`);
+    run.reportWait(`node ${engine.name} to check or fetch the image ${image}`);
     try {
       const signal = AbortSignal.any([run.signal, AbortSignal.timeout(SUPPLY_DEADLINE_MS)]);
       const need = {
