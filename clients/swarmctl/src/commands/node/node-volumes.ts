@@ -44,7 +44,7 @@ export function warnOfWaitingVolumes(terminal: Terminal, volumes: readonly Local
   }
 }
 
-/** Names the volumes that a node would take with it, and that no task of a plan shows because no service mounts them. */
+/** Names the volumes of a lost node that no service mounts. A plan shows the others with their waiting tasks. */
 export async function warnOfUnusedVolumes(
   connection: Connection,
   reference: string,
