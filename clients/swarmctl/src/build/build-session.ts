@@ -48,6 +48,8 @@ export async function openBuildSession(api: RemoteEngine, offer: SessionOffer): 
   if (socket === undefined) return undefined;
   // The build's own connection reports a broken session.
   socket.on('error', () => undefined);
+  // Node.js throws an uncaught assertion if an HTTP/2 session writes to a half-closed stream.
+  socket.once('end', () => socket.destroy());
   const session = performServerHandshake(socket).on('error', () => undefined);
   session.on('stream', (stream: ServerHttp2Stream, head) => {
     serve(stream, head, methods.get(String(head[':path']))).catch(() => stream.destroy());

@@ -57,6 +57,8 @@ export class KeptLogins {
   async #logIn(address: SshAddress, options: LoginOptions): Promise<ClientHttp2Session> {
     const signal = AbortSignal.any([this.#closed.signal, options.signal ?? this.#closed.signal]);
     const stream = (await startAsRoot(address, nodeProgram(PROGRAM), { ...options, signal })).toStream();
+    // Node.js throws an uncaught assertion if an HTTP/2 session writes to a half-closed stream.
+    stream.once('end', () => stream.destroy());
     const settings = { initialWindowSize: WINDOW_BYTES };
     const session = connect('http://relay', { createConnection: () => stream, settings }, () => {
       if (!session.destroyed) session.setLocalWindowSize(WINDOW_BYTES);

@@ -55,5 +55,10 @@ export function asPlainStream(socket: Duplex): Duplex {
     final: (done) => void socket.end(done),
   });
   socket.on('data', (chunk: Buffer) => plain.push(chunk) || socket.pause()).once('end', () => plain.push(null));
+  // Node.js would half-close the stream, and throws an uncaught assertion if the session writes before that is done.
+  plain.once('end', () => {
+    plain.destroy();
+    socket.end();
+  });
   return plain.on('error', () => undefined);
 }
