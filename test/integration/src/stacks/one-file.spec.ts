@@ -49,6 +49,13 @@ describe('one Compose file', needsPrograms({ compose: COMPOSE }), () => {
   const untilFile = (name) => until(name, async () => (await shell(`$S exec web test -e /uploads/${name}`)).code === 0);
   const runs = async () => (await must('service', 'ls')).match(/shop_\w+-run\S*/g) ?? [];
 
+  /** If a node is lost before it has reported a run's start, the client waits five minutes for the outcome. */
+  async function untilReported(earlierRuns) {
+    const name = (await runs()).find((one) => !earlierRuns.includes(one));
+    await until('the start of the run', async () => /Running .* ago/.test(await must('service', 'ps', name)));
+    return name;
+  }
+
   async function deploy(release) {
     const { code, stderr } = await shell(`RELEASE=${release} $S stack deploy --build --prune --no-resolve-image`);
     expect(code, stderr).toBe(0);
@@ -134,7 +141,7 @@ describe('one Compose file', needsPrograms({ compose: COMPOSE }), () => {
     const earlier = await runs();
     const run = shell(`while echo row; do sleep 0.1; done | $S stack run worker sh -c '${script}'`);
     await untilFile('crash');
-    const name = (await runs()).find((one) => !earlier.includes(one));
+    const name = await untilReported(earlier);
     const worker = await fixture.workerOf((await fixture.running('shop_worker', 1))[0]);
     await worker.kill();
     expect((await run).code).not.toBe(0);
@@ -217,8 +224,10 @@ describe('one Compose file', needsPrograms({ compose: COMPOSE }), () => {
     );
     await shell('$S stack run db touch /data/saved');
     await must('volume', 'backup', 'shop_data');
+    const earlier = await runs();
     const run = shell("$S stack run db sh -c 'touch /data/lost; sleep 999'");
     await until('the run', async () => (await shell('$S exec db test -e /data/lost')).code === 0);
+    await untilReported(earlier);
     const [task] = await fixture.running('shop_db', 1);
     await (await fixture.workerOf(task)).host.crash();
     await until('the loss', async () => /down/i.test(await must('node', 'ls')));
