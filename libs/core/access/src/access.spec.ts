@@ -406,7 +406,7 @@ describe('a value that a viewer may not see', () => {
   const options = { o: 'username=alice,pass=a1,password=hunter2' };
   const hiding = service(
     'shop',
-    { env: ['URL=postgres://app:s3cret@db/x', 'DEBUG=1', 'KEY=prefix{{.Task.Slot}}'], ...volume('v', options) },
+    { env: ['URL=postgres://app:s3cret@db/x', 'DEBUG=1', 'KEY=pre-fix{{.Task.Slot}}'], ...volume('v', options) },
     { logDriver: { name: 'local', options: { 'max-size': 'MARK' } } },
   );
   const shown = (principal, error, store = storeWith(hiding)) => {
@@ -417,7 +417,7 @@ describe('a value that a viewer may not see', () => {
   it.each([
     ['bad options username=alice,pass=a1,password=****', 'bad options <redacted>,<redacted>,password=****'],
     ["invalid size: 'MARK'", "invalid size: '<redacted>'"],
-    ['password s3cret was refused for prefix7', 'password <redacted> was refused for <redacted>7'],
+    ['password s3cret was refused for pre-fix7', 'password <redacted> was refused for <redacted>7'],
     [
       'failed to mount a:b, data: key=of-an-existing-volume: no such device',
       'failed to mount a:b, data: <redacted>: no such device',

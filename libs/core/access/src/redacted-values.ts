@@ -9,6 +9,12 @@ const SEPARATORS = /\{\{[^{}]*\}\}|[\s,;&"'\\]/;
 const MOUNT_OPTIONS = /(?<=\bmount\b.{0,4096}, data: ).*?(?=: [^:]*$|$)/s;
 /** Long output, such as a health check's, is stored with "…" in place of its start, which may cut a value in two. */
 const CUT_WORD = /(?<=\B…)(?![)\]";.,]+(?:\s|$))\S+/g;
+/** A value that may be an ordinary word, such as "container", which a message can have without quoting the value. */
+const WORD = /^[a-zA-Z][a-z]{0,11}$/;
+/** A word starts after anything but a letter, or after a short option or an escape, as in `-pword` and `\nword`. */
+const WORD_START = String.raw`(?<=^|[^a-zA-Z]|[-\\][a-zA-Z]|%\w\w|\dm)`;
+/** Up to the last place where a sentence or a quotation begins. */
+const EARLIER_CLAUSES = /^.*[:.] /s;
 /** The fields of statuses and answers that hold sentences. */
 const TEXT_FIELD =
   /^(summary|text|problem|remedy|notes|outputs|message|unhealthy|failure|warnings?|\w*([eE]rror|[rR]eason))$/;
@@ -30,17 +36,44 @@ export function redactCommand(command: readonly string[]): readonly string[] {
   return command.length === 0 ? command : [REDACTED];
 }
 
-/** Removes hidden values from messages that may quote them. A value is a string, or a list or map of strings. */
-export function redactorOf(hidden: readonly unknown[]): (text: string) => string {
+/**
+ * The parts of a command that may be secret. Its ordinary words are not, and its output is hidden as a whole: see
+ * quoted-output.ts.
+ */
+export function secretsOfCommand(command: readonly string[]): readonly string[] {
+  const parts = command.flatMap((argument) => argument.split(SEPARATORS));
+  return parts.filter((part, at) => !WORD.test(part) || /^-(p|a|-pass\w*)$/.test(parts[at - 1] ?? ''));
+}
+
+/**
+ * Removes hidden values from messages that may quote them. A value is a string, or a list or map of strings.
+ * `publicNames` are the starts of names that viewers see anyway, such as an image, whose words quote no value.
+ */
+export function redactorOf(hidden: readonly unknown[], publicNames: readonly string[] = []): (text: string) => string {
   const values = hidden.flatMap((one): unknown[] => (typeof one === 'object' ? Object.values(one ?? {}) : [one]));
-  const pieces = [...new Set(values.flatMap((value) => (typeof value === 'string' ? piecesOf(value) : [])))];
-  pieces.sort((a, b) => b.length - a.length);
+  const all = [...new Set(values.flatMap((value) => (typeof value === 'string' ? piecesOf(value) : [])))];
+  const pieces = all.filter((piece) => !WORD.test(piece)).sort((a, b) => b.length - a.length);
+  const words = all.filter((piece) => WORD.test(piece));
+  // A name that is itself a word cannot be told from a quoted value.
+  const names = publicNames.filter((name) => name !== '' && !WORD.test(name));
   return (text) => {
     let rest = text.includes(', data: ') ? text.replace(MOUNT_OPTIONS, '\0') : text;
     rest = rest.replace(CUT_WORD, '\0');
     for (const piece of pieces) if (piece.length <= rest.length) rest = rest.replaceAll(piece, '\0');
-    return rest.replace(/\0+/g, REDACTED);
+    return withoutWords(rest, words, names).replace(/\0+/g, REDACTED);
   };
+}
+
+/** A reader could fill a gap of one word from the words around it, so the message ends before that word's clause. */
+function withoutWords(text: string, words: readonly string[], publicNames: readonly string[]): string {
+  const found = words.filter((word) => text.includes(word));
+  if (found.length === 0) return text;
+  const at = text
+    .replace(/\w[\w./:-]*/g, (name) =>
+      publicNames.some((one) => name.startsWith(one)) ? ' '.repeat(name.length) : name,
+    )
+    .search(new RegExp(`${WORD_START}(?:${found.join('|')})(?![a-z])`));
+  return at < 0 ? text : `${EARLIER_CLAUSES.exec(text.slice(0, at))?.[0] ?? ''}\0`;
 }
 
 /** The value, its parts, and what follows a name or a user in each part. */

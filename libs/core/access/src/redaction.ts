@@ -24,16 +24,21 @@ const SERVICES = new WeakMap<Service, Redacted<Service>>();
 const CLUSTERS = new WeakMap<Cluster, Redactor>();
 
 export function redactTask(task: Task): Task {
-  const { shown: spec, redact } = redactTaskSpec(task.spec);
+  const { shown: spec, redact } = redactTaskSpec(task);
   return { ...redactTexts(task, redact), spec };
 }
 
-function redactTaskSpec(spec: TaskSpec): Redacted<TaskSpec> {
+function redactTaskSpec({ spec, serviceName }: Task): Redacted<TaskSpec> {
   return cached(TASK_SPECS, spec, () => {
     const hidden: unknown[] = [];
     const shown = redactIn({ fields: TASK_FIELDS }, spec, (one) => hidden.push(one));
-    return { shown, hidden, redact: redactorOf(hidden) };
+    return { shown, hidden, redact: redactorOf(hidden, publicNamesOf(serviceName, spec)) };
   });
+}
+
+/** The prefix of the names in the service's stack, and its image without a digest. */
+function publicNamesOf(serviceName: string, { container }: TaskSpec): readonly string[] {
+  return [serviceName.replace(/_.*/, '_'), container.image.replace(/@.*/, '')];
 }
 
 /** Also in its former versions, which are stored as differences and are therefore computed again. */
@@ -62,15 +67,15 @@ export function redactService(original: Service): Redacted<Service> {
 /** For a message that may also quote the service's tasks, which can outlive their version in its history. */
 export function serviceRedactor(view: StoreView, service: Service): Redactor {
   const { hidden, redact } = redactService(service);
-  const specs = view
+  const failed = view
     .tasksOfService(service.id)
-    .flatMap(({ spec, specVersion, status }) => (status.error && specVersion !== service.specVersion ? [spec] : []));
-  if (specs.length === 0) return redact;
-  return messageRedactor(service, [...hidden, ...[...new Set(specs)].flatMap((spec) => redactTaskSpec(spec).hidden)]);
+    .filter(({ specVersion, status }) => status.error && specVersion !== service.specVersion);
+  if (failed.length === 0) return redact;
+  return messageRedactor(service, [...hidden, ...new Set(failed.flatMap((task) => redactTaskSpec(task).hidden))]);
 }
 
 /** The values of a version that has left the history are unknown, so the errors from its time are removed whole. */
-function messageRedactor({ history, updateStatus, jobStatus }: Service, hidden: readonly unknown[]): Redactor {
+function messageRedactor({ spec, history, updateStatus, jobStatus }: Service, hidden: readonly unknown[]): Redactor {
   const { version = 1, sinceAtMs = 0 } = history?.former.at(-1) ?? history ?? {};
   const isOlder = ({ startedAtMs }: { readonly startedAtMs: number }): boolean =>
     version > 1 && startedAtMs <= sinceAtMs;
@@ -83,7 +88,7 @@ function messageRedactor({ history, updateStatus, jobStatus }: Service, hidden: 
   ];
   // A message that repeats a failure may leave out its full stop.
   const quotes = failures.map((failure) => failure.replace(/\.$/, ''));
-  const withoutValues = redactorOf(hidden);
+  const withoutValues = redactorOf(hidden, publicNamesOf(spec.annotations.name, spec.task));
   return (text) => withoutValues(withoutQuotes(text, quotes));
 }
 

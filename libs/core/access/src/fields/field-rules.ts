@@ -9,6 +9,8 @@ export interface Rule<V> {
   readonly admin?: Finder<V>;
   /** What a viewer sees instead. */
   readonly redact?: (value: V) => V;
+  /** What messages must not quote of a redacted value, if not all of it. */
+  readonly secrets?: (value: V) => readonly string[];
 }
 
 /** The rule of any field. */
@@ -71,7 +73,7 @@ export function findIn(row: AnyRow, kind: 'root' | 'admin', value: unknown): rea
 export function redactIn<V>(row: AnyRow, value: V, onHidden?: (value: unknown) => void): V {
   if (value === undefined) return value;
   if (row.redact !== undefined) {
-    onHidden?.(value);
+    onHidden?.(row.secrets?.(value as never) ?? value);
     return row.redact(value as never) as V;
   }
   if (row.fields === undefined) return value;

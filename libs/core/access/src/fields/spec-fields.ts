@@ -1,6 +1,6 @@
 // Who may set and who may see each field of a service, and the same setting of a standalone container.
 import type { Confinement, ContainerSpec, Mount, ServiceSpec, TaskSpec, VolumeOptions } from '@skep/contracts';
-import { redactCommand, REDACTED, redactEnvironment, redactOptions } from '../redacted-values.ts';
+import { redactCommand, REDACTED, redactEnvironment, redactOptions, secretsOfCommand } from '../redacted-values.ts';
 import { type AnyRule, type DockerRules, open, type Rows, type Rule, whenSet } from './field-rules.ts';
 import {
   asDriver,
@@ -11,6 +11,7 @@ import {
   volumeOptionsReachNode,
 } from './setting-checks.ts';
 
+const HIDDEN_COMMAND = { redact: redactCommand, secrets: secretsOfCommand };
 const MOUNT = 'HostConfig.Mounts.*';
 const NAMESPACE = 'a namespace of the host or of another container';
 
@@ -247,10 +248,10 @@ export const SERVICE_FIELDS: Rows<ServiceSpec> = {
           ...open('volume', 'method'),
           schedule: { fields: open('cron', 'timeZone') },
           retention: { fields: open('last', 'hourly', 'daily', 'weekly', 'monthly', 'yearly') },
-          dumpCommand: { redact: redactCommand },
-          restoreCommand: { redact: redactCommand },
+          dumpCommand: HIDDEN_COMMAND,
+          restoreCommand: HIDDEN_COMMAND,
           verification: {
-            fields: { schedule: { fields: open('cron', 'timeZone') }, checkCommand: { redact: redactCommand } },
+            fields: { schedule: { fields: open('cron', 'timeZone') }, checkCommand: HIDDEN_COMMAND },
           },
         },
       },
