@@ -3,7 +3,7 @@ import { createHash, randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { type IncomingHttpHeaders, performServerHandshake, type ServerHttp2Stream } from 'node:http2';
 import { hostname } from 'node:os';
-import { framed, messagesOf } from '@skep/adapter-docker/grpc-frames';
+import { framed, messagesOf, withoutHalfClose } from '@skep/adapter-docker/grpc-frames';
 import type { Environment } from '@skep/compose/values';
 import type { RemoteEngine } from '../client/node-engine.ts';
 import { readRegistryLogin } from '../registry/docker-config.ts';
@@ -48,9 +48,7 @@ export async function openBuildSession(api: RemoteEngine, offer: SessionOffer): 
   if (socket === undefined) return undefined;
   // The build's own connection reports a broken session.
   socket.on('error', () => undefined);
-  // Node.js throws an uncaught assertion if an HTTP/2 session writes to a half-closed stream.
-  socket.once('end', () => socket.destroy());
-  const session = performServerHandshake(socket).on('error', () => undefined);
+  const session = performServerHandshake(withoutHalfClose(socket)).on('error', () => undefined);
   session.on('stream', (stream: ServerHttp2Stream, head) => {
     serve(stream, head, methods.get(String(head[':path']))).catch(() => stream.destroy());
   });

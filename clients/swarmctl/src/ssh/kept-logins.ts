@@ -1,5 +1,6 @@
 import { type ClientHttp2Session, connect } from 'node:http2';
 import type { Duplex } from 'node:stream';
+import { withoutHalfClose } from '@skep/adapter-docker/grpc-frames';
 import { formatSshAddress, type SshAddress } from './address.ts';
 import { type LoginOptions, startAsRoot } from './login.ts';
 import { nodeProgram, SshError } from './root-process.ts';
@@ -57,10 +58,8 @@ export class KeptLogins {
   async #logIn(address: SshAddress, options: LoginOptions): Promise<ClientHttp2Session> {
     const signal = AbortSignal.any([this.#closed.signal, options.signal ?? this.#closed.signal]);
     const stream = (await startAsRoot(address, nodeProgram(PROGRAM), { ...options, signal })).toStream();
-    // Node.js throws an uncaught assertion if an HTTP/2 session writes to a half-closed stream.
-    stream.once('end', () => stream.destroy());
     const settings = { initialWindowSize: WINDOW_BYTES };
-    const session = connect('http://relay', { createConnection: () => stream, settings }, () => {
+    const session = connect('http://relay', { createConnection: () => withoutHalfClose(stream), settings }, () => {
       if (!session.destroyed) session.setLocalWindowSize(WINDOW_BYTES);
     });
     const end = (): void => {

@@ -55,10 +55,12 @@ export function asPlainStream(socket: Duplex): Duplex {
     final: (done) => void socket.end(done),
   });
   socket.on('data', (chunk: Buffer) => plain.push(chunk) || socket.pause()).once('end', () => plain.push(null));
-  // Node.js would half-close the stream, and throws an uncaught assertion if the session writes before that is done.
-  plain.once('end', () => {
-    plain.destroy();
-    socket.end();
-  });
-  return plain.on('error', () => undefined);
+  return withoutHalfClose(plain)
+    .once('end', () => socket.end())
+    .on('error', () => undefined);
+}
+
+/** Destroys a stream when its peer ends. Node.js crashes if an HTTP/2 session writes to one that it is half-closing. */
+export function withoutHalfClose(stream: Duplex): Duplex {
+  return stream.once('end', () => stream.destroy());
 }
