@@ -64,7 +64,7 @@ export function addPlan(program: Command, terminal: Terminal): void {
         );
         if (flags.format === 'json') printJson(terminal.out, plan);
         else await printPlan(connection, plan, terminal, { showsValues: flags.showValues === true });
-        for (const reference of flags.lose ?? []) await warnOfUnusedVolumes(connection, reference, terminal);
+        if (flags.lose?.length) await warnOfUnusedVolumes(connection, flags.lose, terminal);
         rejectIncompletePlan(plan);
         return verdictOf(plan);
       });

@@ -47,13 +47,15 @@ export function warnOfWaitingVolumes(terminal: Terminal, volumes: readonly Local
 /** Names the volumes of a lost node that no service mounts. A plan shows the others with their waiting tasks. */
 export async function warnOfUnusedVolumes(
   connection: Connection,
-  reference: string,
+  references: readonly string[],
   terminal: Terminal,
 ): Promise<void> {
   const unused = (await listPinnedVolumes(connection)).filter(({ services }) => services.length === 0);
   if (unused.length === 0) return;
-  const { node } = await connection.control.getNode({ reference }, READ);
-  for (const { name, backedUpAtMs } of unused.filter(({ nodeId }) => nodeId === node.id)) {
+  const lost = await Promise.all(references.map((reference) => connection.control.getNode({ reference }, READ)));
+  for (const { name, nodeId, backedUpAtMs } of unused) {
+    const node = lost.find((one) => one.node.id === nodeId)?.node;
+    if (node === undefined) continue;
     const backup =
       backedUpAtMs === undefined ? `It has no backup. Run "swarmctl volume backup ${name}".` : 'It has a backup.';
     warn(terminal, `The volume "${name}", which no service mounts, would be lost with ${hostnameOf(node)}. ${backup}`);
