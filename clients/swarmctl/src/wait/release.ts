@@ -39,11 +39,12 @@ export async function waitForRelease(
       if (revision?.meta.createdAtMs !== createdAtMs) throw superseded(cause, stack, 'The stack was removed.');
       if (revision.state === 'applying') return undefined;
       if (waiting.detach || revision.state === 'failed' || revision.state === 'superseded') return revision;
-      if (!waiting.quiet) {
+      // A quiet wait shows no progress, but must warn of a success that answers 5xx.
+      if (!waiting.quiet || revision.state === 'succeeded') {
         shown ??= (await listServices(connection.control))
           .filter(({ service }) => stackOf(service) === stack && !service.retiring && !isOneOff(service))
           .map(({ service }) => ({ service, unchanged: true }));
-        watch ??= new ServiceWatch(connection, shown, { quiet: false, summarises: true }, terminal);
+        watch ??= new ServiceWatch(connection, shown, { quiet: waiting.quiet, summarises: true }, terminal);
         await watch.look(shown, 0, createdAtMs);
       }
       return revision.state === 'succeeded' ? revision : undefined;

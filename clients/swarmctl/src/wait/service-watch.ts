@@ -7,7 +7,7 @@ import type {
 } from '@skep/contracts';
 import { isJob } from '@skep/objects';
 import { failedWith } from '../cli/cli-error.ts';
-import type { Terminal } from '../cli/terminal.ts';
+import { printLine, type Terminal } from '../cli/terminal.ts';
 import { printedWarnings } from '../cli/warning.ts';
 import type { Connection } from '../client/connection.ts';
 import { READ } from '../client/listing.ts';
@@ -94,7 +94,9 @@ function printerOf(
     if (verdict === 'superseded') return;
     for (const warning of warnings.newIn(state.warnings)) display.note(`${name}: warning: ${warning}`);
     if (state.answersWarning !== undefined && !hasWarnedOfAnswers) {
-      display.note(`${name}: warning: ${state.answersWarning}; see "swarmctl route errors"`);
+      const line = `${name}: warning: ${state.answersWarning}; see "swarmctl route errors"`;
+      if (display === QUIET_DISPLAY) printLine(terminal.err, line);
+      else display.note(line);
       hasWarnedOfAnswers = true;
     }
     const { notes, moving } = transfers.take(state.transfers?.items ?? []);

@@ -11,7 +11,7 @@ import type {
   WatchTrafficResponse,
 } from '@skep/contracts';
 import { hostnameOf, taskName, timeQuantileMs, wildcardOf } from '@skep/objects';
-import { sumOf } from '@skep/orchestration';
+import { type AnswerCounts, sumOf } from '@skep/orchestration';
 import { type Clock, RpcError, type Runnable } from '@skep/ports';
 import { LIVE_PERIOD_MS } from '../../orchestration/autoscaling/usage-board.ts';
 import { resolveService } from '../../state/references.ts';
@@ -62,7 +62,7 @@ export class TrafficMonitor implements Runnable {
   withAnswersWarning(state: ServiceState): ServiceState {
     const service = this.parts.store.view.get('service', state.serviceId);
     if (state.verdict !== 'succeeded' || service === undefined) return state;
-    const [answersWarning] = WARNING.windowsMs.flatMap((windowMs) => this.describeErrors(service, windowMs) ?? []);
+    const answersWarning = this.describeErrors(service);
     return answersWarning === undefined ? state : { ...state, answersWarning };
   }
 
@@ -99,20 +99,19 @@ export class TrafficMonitor implements Runnable {
     return { requests, warnings: this.warningsAbout(routes) };
   }
 
-  /** Undefined unless most of the service's answers in the window were 5xx, and the errors go on. */
-  private describeErrors(service: Service, windowMs: number): string | undefined {
+  /** Undefined unless most of the service's answers in one of the windows were 5xx, and the errors go on. */
+  private describeErrors({ id, specVersion }: Service): string | undefined {
     const { clock, traffic } = this.parts;
-    const sinceMs = clock.wallTimeMs() - windowMs;
-    if (!traffic.failedPathsOf(service.id, service.specVersion).some((one) => one.lastAtMs >= sinceMs))
-      return undefined;
-    const answers = traffic
-      .answersOf(service.id)
-      .filter(({ specVersion, atMs, count }) => specVersion === service.specVersion && atMs >= sinceMs && count > 0)
-      .sort((a, b) => b.atMs - a.atMs);
-    const { count, failedCount } = sumOf(answers);
-    const hasRecovered = sumOf(answers.filter(({ atMs }) => atMs === answers[0]?.atMs)).failedCount === 0;
-    if (failedCount < WARNING.failuresMin || failedCount <= count / 2 || hasRecovered) return undefined;
-    return `its tasks answered ${failedCount} of the last ${count} requests with 5xx`;
+    const startsMs = WARNING.windowsMs.map((windowMs) => clock.wallTimeMs() - windowMs);
+    if (!traffic.failedPathsOf(id, specVersion).some((one) => one.lastAtMs >= Math.min(...startsMs))) return undefined;
+    const answers = traffic.answersOf(id).filter((one) => one.specVersion === specVersion && one.count > 0);
+    const sumSince = (sinceMs: number): AnswerCounts => sumOf(answers.filter(({ atMs }) => atMs >= sinceMs));
+    const lastMs = answers.reduce((last, { atMs }) => Math.max(last, atMs), 0);
+    if (sumSince(lastMs).failedCount === 0) return undefined;
+    const bad = startsMs
+      .map(sumSince)
+      .find(({ count, failedCount }) => failedCount >= WARNING.failuresMin && failedCount > count / 2);
+    return bad && `its tasks answered ${bad.failedCount} of the last ${bad.count} requests with 5xx`;
   }
 
   private select({ services, stack }: WatchTrafficRequest, principal: Principal): (route: CountedRoute) => boolean {
