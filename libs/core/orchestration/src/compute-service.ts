@@ -18,7 +18,7 @@ import {
   stoppedAtMs,
 } from './node-loss/unknown-outcome.ts';
 import { stepUpdate } from './updates/update.ts';
-import type { AnswerSource } from './verdicts/judge-answers.ts';
+import type { AnswerSource } from './verdicts/observed-answers.ts';
 
 /**
  * Computes which tasks of a service to create, start, stop and delete now. If the service was removed, its tasks are

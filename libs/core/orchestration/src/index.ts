@@ -62,6 +62,7 @@ export { awaitsSilentNode, isUnresolved, withLateCompletion } from './node-loss/
 export { computeHostDataRecords, hostDataOf } from './volumes/host-data.ts';
 export { withDueRestart } from './dependencies/dependency-restarts.ts';
 export { computeDependencyHold } from './dependencies/dependency.ts';
-export { ANSWERS_HOLD_MS_MAX, type AnswerSource } from './verdicts/judge-answers.ts';
+export { ANSWERS_HOLD_MS_MAX } from './verdicts/judge-answers.ts';
+export type { AnswerSource } from './verdicts/observed-answers.ts';
 export { type AnswerCounts, sumOf } from './verdicts/compare-answers.ts';
 export type { FailedPath } from './verdicts/failure-shares.ts';

@@ -15,7 +15,7 @@ import { computeService } from '../src/compute-service.ts';
 import type { ServicePlan } from '../src/plan.ts';
 import { withRollback, withSpec } from '../src/updates/service-versions.ts';
 import { steerUpdate } from '../src/updates/steering.ts';
-import type { AnswerSource } from '../src/verdicts/judge-answers.ts';
+import type { AnswerSource } from '../src/verdicts/observed-answers.ts';
 
 /** An image whose containers fail as soon as they start. */
 export const BROKEN_IMAGE = 'broken:1';

@@ -19,7 +19,8 @@ import {
   startPrepull,
   startUpdate,
 } from './update-status.ts';
-import { type AnswerSource, judgeAnswers } from '../verdicts/judge-answers.ts';
+import { judgeAnswers } from '../verdicts/judge-answers.ts';
+import type { AnswerSource } from '../verdicts/observed-answers.ts';
 import { pinsOf } from '../volumes/pinned-volumes.ts';
 
 /** How often the new tasks' HTTP error counts are checked. They are not in the store, so no event announces them. */

@@ -15,7 +15,7 @@ export const WARM_UP_MS = 5_000;
 /** The same for one with data: a database without a health check counts as running while it replays its log. */
 const RECOVERY_MS = 30_000;
 
-interface Horizons {
+export interface Horizons {
   /** The old version has answered well since then, so an earlier loss or restore explains nothing. */
   readonly survivedMs: number;
   /** A migration or a neighbour's new spec since then counts all the same, as only the new version may need it. */
@@ -23,9 +23,14 @@ interface Horizons {
 }
 
 /** Until when something other than the service's version may explain its errors. Infinity while that lasts. */
-export function disturbedUntilMs(view: StoreView, service: Service, horizons: Horizons): number {
+export function disturbedUntilMs(
+  view: StoreView,
+  service: Service,
+  horizons: Horizons,
+  ignored: readonly Service[] = [],
+): number {
   const { survivedMs } = horizons;
-  const others = neighboursOf(view, service);
+  const others = neighboursOf(view, service).filter((one) => !ignored.includes(one));
   const tasks = [service, ...others].flatMap(({ id }) => view.tasksOfService(id));
   const pins = [...new Set(tasks.flatMap((task) => pinsOf(view, task)))];
   const operations = pins.flatMap(({ operation, history }) => [operation ?? [], history?.items ?? []].flat());
@@ -39,7 +44,7 @@ export function disturbedUntilMs(view: StoreView, service: Service, horizons: Ho
   );
 }
 
-function neighboursOf(view: StoreView, { id, spec }: Service): readonly Service[] {
+export function neighboursOf(view: StoreView, { id, spec }: Service): readonly Service[] {
   const networks = new Set(spec.task.networks.map(({ target }) => target));
   const declared = new Set(resolveDependencies(spec).map(({ service }) => service));
   const isNear = ({ spec: { annotations, task } }: Service): boolean =>
@@ -48,7 +53,7 @@ function neighboursOf(view: StoreView, { id, spec }: Service): readonly Service[
 }
 
 /** A background worker that shares the service's uploads is no database. */
-function hasOwnData(other: Service, { spec }: Service): boolean {
+export function hasOwnData(other: Service, { spec }: Service): boolean {
   const shared = new Set(spec.task.container.mounts.flatMap(({ source }) => source || []));
   return other.spec.task.container.mounts.some(
     (one) => one.type !== 'tmpfs' && !one.readOnly && !shared.has(one.source),

@@ -8,6 +8,8 @@ export interface FailedPath {
   /** Proxies report only some of a flood of failures, which stand for the rest. */
   readonly count: number;
   readonly lastAtMs: number;
+  /** The first of these failures since the path last worked. */
+  readonly failingSinceMs: number;
   /** When any version last answered this method and path below 500. 0 if no proxy remembers that. */
   readonly workedAtMs: number;
 }
@@ -41,8 +43,13 @@ export function computeFailureShares(failures: readonly FailedPath[], history: P
   return Object.fromEntries([...byKind].map(([kind, some]) => [kind, countOf(some) / countOf(failures)]));
 }
 
-function kindOf({ method, path, status, count, workedAtMs }: FailedPath, history: PathHistory): FailureKind {
-  if (history.mayBeStarting && NOT_READY_STATUSES.has(status)) return 'excused';
+export function isNotReady({ status }: FailedPath): boolean {
+  return NOT_READY_STATUSES.has(status);
+}
+
+function kindOf(failure: FailedPath, history: PathHistory): FailureKind {
+  const { method, path, count, workedAtMs } = failure;
+  if (history.mayBeStarting && isNotReady(failure)) return 'excused';
   const earlier = history.oldFailures.filter((one) => one.path === path && one.method === method);
   if (earlier.some(({ lastAtMs }) => lastAtMs > workedAtMs + STOPPING_MS)) return 'excused';
   if (workedAtMs < history.oldSinceMs) return count === 1 ? 'unique' : 'excused';

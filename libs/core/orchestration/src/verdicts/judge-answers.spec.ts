@@ -13,7 +13,12 @@ const withImage = (image) => (spec) => withTask({ container: { ...spec.task.cont
 const isNew = (task) => task.spec.container.image === 'web:2';
 const BROKEN = (task) => Number(isNew(task));
 
-/** A routed service with visitors and a database. `failing` gives the chance that a task fails a request. */
+const needing = (service) => ({ dependsOn: { services: [{ service, condition: 'started' }] } });
+
+/**
+ * A service with visitors and a database. `failing` gives the chance that a task fails a request. With `nginx`, another
+ * service with those fields has the route, and passes the requests on.
+ */
 class Site extends ServiceWorld {
   samples = [];
   paths = new Map();
@@ -25,11 +30,19 @@ class Site extends ServiceWorld {
   /** Requests a second for a path that always fails. */
   hammering = () => 0;
   answers = {
-    answersOf: () => this.samples,
-    failedPathsOf: (_, version) => [...(this.paths.get(version)?.values() ?? [])],
+    answersOf: (id) => (id === this.front ? this.samples : []),
+    failedPathsOf: (id, version) => (id === this.front ? [...(this.paths.get(version)?.values() ?? [])] : []),
   };
 
-  constructor({ seed = 1, replicas = 1, rate = 10, noise = 0, featureLevel = LEVEL_OF_TRAFFIC, ...update } = {}) {
+  constructor({
+    seed = 1,
+    replicas = 1,
+    rate = 10,
+    noise = 0,
+    featureLevel = LEVEL_OF_TRAFFIC,
+    nginx,
+    ...update
+  } = {}) {
     super(seed, 2);
     Object.assign(this, { rate, noise });
     this.apply([{ action: 'update', kind: 'cluster', object: { ...this.store.cluster(), featureLevel } }]);
@@ -41,11 +54,12 @@ class Site extends ServiceWorld {
       {},
       {
         mode: { kind: 'replicated', replicas },
-        routes: { items: [ROUTE] },
+        routes: { items: nginx ? [] : [ROUTE] },
         update: { failureAction: 'rollback', ...update },
       },
     );
-    this.run(16);
+    this.front = nginx ? this.add('nginx', 'odd', {}, { routes: { items: [ROUTE] }, ...nginx }) : this.web;
+    this.run(nginx ? 32 : 16);
     this.now += 600_000;
     for (let second = 0; second < 30; second += 1, this.now += 1_000) this.visit();
   }
@@ -67,8 +81,16 @@ class Site extends ServiceWorld {
   visit() {
     const tasks = this.running(this.web);
     const some = (rate) => Math.floor((2 * this.random.nextFloat() * rate) / tasks.length + this.random.nextFloat());
+    const [front] = this.running(this.front);
+    if (front === undefined) return;
+    if (tasks.length === 0) {
+      const { id: taskId, specVersion } = front;
+      const count = Math.ceil(this.rate);
+      for (const path of Array.from({ length: count }, this.nextPath)) this.fail(specVersion, path, 502);
+      this.samples.push({ atMs: this.now, taskId, specVersion, count, failedCount: count });
+    }
     for (const task of tasks) {
-      const { id: taskId, specVersion } = task;
+      const { id: taskId, specVersion } = this.front === this.web ? task : front;
       const [visits, hits] = [some(this.rate), some(this.hammering(task))];
       const chance = this.noise + this.failing(task, this.now - task.status.runningSinceMs);
       const failed = Array.from({ length: hits }, this.hammeredPath);
@@ -81,10 +103,12 @@ class Site extends ServiceWorld {
     }
   }
 
-  fail(specVersion, path) {
+  fail(specVersion, path, status = this.failureStatus) {
     const paths = this.paths.get(specVersion) ?? new Map();
-    const [count, workedAtMs] = [(paths.get(path)?.count ?? 0) + 1, this.workedAtMs.get(path) ?? 0];
-    paths.set(path, { method: 'GET', path, status: this.failureStatus, count, lastAtMs: this.now, workedAtMs });
+    const before = paths.get(path + status);
+    const [count, workedAtMs] = [(before?.count ?? 0) + 1, this.workedAtMs.get(path) ?? 0];
+    const failingSinceMs = before?.failingSinceMs >= workedAtMs ? before.failingSinceMs : this.now;
+    paths.set(path + status, { method: 'GET', path, status, count, lastAtMs: this.now, failingSinceMs, workedAtMs });
     this.paths.set(specVersion, paths);
   }
 
@@ -323,8 +347,95 @@ describe('errors fail no update', () => {
   });
 });
 
-it('takes no longer over a good release, even with a brief warm-up', () => {
-  const site = new Site({ replicas: 2, noise: 0.02 });
+describe("a release behind the user's own proxy", () => {
+  const nginx = needing('web');
+  const withContainer = (fields) => (spec) =>
+    withTask({ container: { ...spec.task.container, image: 'web:2', ...fields } })(spec);
+  const stateOf = (site, id) => site.service(id).updateStatus.state;
+
+  it.each([{ nginx }, { nginx: {} }, { nginx, replicas: 2, order: 'start-first' }, { nginx, replicas: 5 }])(
+    'is rolled back each time that it answers 5xx, with %j',
+    (options) => {
+      const site = broken(options);
+      expect(site.release()).toBe('rollback-started');
+      while (site.status.state === 'rollback-started') site.pass(1);
+      expect(site.judge().message).toMatch(/against 0 of \d+ .*on the routes of nginx/);
+      expect(site.release()).toBe('rollback-started');
+    },
+  );
+
+  it('is rolled back together with a worker of the same release', () => {
+    const site = broken({ nginx: {}, replicas: 2 });
+    const worker = site.add('worker', 'odd', {}, { update: { failureAction: 'rollback', monitorMs: 60_000 } });
+    site.pass(20);
+    site.updateService(worker, withImage('worker:2'));
+    expect(site.release()).toBe('rollback-started');
+    site.pass(30);
+    expect(stateOf(site, worker)).toBe('rollback-completed');
+  });
+
+  it('is rolled back although a path has long been broken', () => {
+    const site = Object.assign(broken({ nginx, rate: 20 }), { hammering: () => 1 });
+    site.fail(1, '/broken');
+    Object.assign(site.paths.get(1).get('/broken500'), { count: 1_600, failingSinceMs: 0 });
+    expect(site.release()).toBe('rollback-started');
+  });
+
+  it.each([
+    ['ends the errors', 'nginx:2', 'completed', /^update completed$/],
+    ['does not', 'nginx:3', 'paused', /web changed too/],
+  ])("is judged after the proxy's own update, which %s", (_, image, state, message) => {
+    const site = new Site({ nginx, monitorMs: 20_000 });
+    site.failing = (task) => Number(isNew(task) && site.running(site.front)[0].spec.container.image !== 'nginx:2');
+    site.updateService(site.front, withImage(image));
+    expect(site.release()).toBe('completed');
+    site.pass(40);
+    expect(site.service(site.front).updateStatus).toMatchObject({ state, message: expect.stringMatching(message) });
+  });
+
+  it.each([
+    [25_000, 'completed'],
+    [Infinity, 'rollback-started'],
+  ])('that the proxy avoids for %d ms is %s', (forMs, state) => {
+    const failing = (task, ageMs) => Number(isNew(task) && ageMs < forMs);
+    const site = Object.assign(new Site({ nginx }), { failureStatus: 502, failing });
+    expect(site.release({ change: withContainer({ health: { test: ['CMD', 'true'] } }) })).toBe(state);
+  });
+
+  it.each([
+    ['a database', {}, 'completed'],
+    ['an application with uploads', needing('db'), 'rollback-started'],
+  ])('of %s, with %j, is %s', (_, fields, state) => {
+    const mounts = [{ type: 'volume', source: 'files', target: '/files', readOnly: false }];
+    const change = (spec) => ({ ...withContainer({ mounts })(spec), ...fields });
+    expect(broken({ nginx }).release({ change })).toBe(state);
+  });
+
+  it.each([
+    ['depends on other services only', needing('db')],
+    ['is of another stack', { ...nginx, annotations: { name: 'nginx', labels: { [STACK_LABEL]: 'edge' } } }],
+  ])('is not judged if the proxy %s', (_, fields) => {
+    expect(broken({ nginx: fields }).release()).toBe('completed');
+  });
+
+  it('is not blamed for more errors than its canary can cause', () => {
+    const site = new Site({ nginx, replicas: 3, canary: 1 });
+    site.release({ onStart: () => Object.assign(site, { failing: () => 1 }) });
+    site.pass(30);
+    expect(site.status.state).toBe('canary');
+  });
+
+  it('is not blamed for a path that broke before it', () => {
+    const site = new Site({ nginx });
+    site.workedAtMs.set('/broken', site.now - 20_000);
+    site.fail(1, '/broken');
+    site.pass(1);
+    expect(site.release({ onStart: () => Object.assign(site, { rate: 0, hammering: () => 10 }) })).toBe('completed');
+  });
+});
+
+it.each([{}, { nginx: {} }])('takes no longer over a good release, even with a brief warm-up, with %j', (options) => {
+  const site = new Site({ replicas: 2, noise: 0.02, ...options });
   site.failing = (_, ageMs) => Number(ageMs < 3_000);
   site.release();
   const lastStartMs = Math.max(...site.running(site.web).map(({ status }) => status.runningSinceMs));
@@ -332,10 +443,14 @@ it('takes no longer over a good release, even with a brief warm-up', () => {
 });
 
 // The full suite runs these at a low priority, beside the lab.
-describe('under noisy traffic', { timeout: 1_800_000 }, () => {
+describe.each([
+  { nginx: undefined, withinMs: 30_000 },
+  { nginx: needing('web'), withinMs: 45_000 },
+])('under noisy traffic, with the proxy $nginx', { timeout: 1_800_000 }, ({ nginx, withinMs }) => {
   const variedSite = (seed, rates) =>
     new Site({
       seed,
+      nginx,
       replicas: 1 + (seed % 3),
       order: seed % 2 === 0 ? 'stop-first' : 'start-first',
       rate: rates[seed % 5],
@@ -381,11 +496,11 @@ describe('under noisy traffic', { timeout: 1_800_000 }, () => {
     expect(undone).toEqual([]);
   });
 
-  it('at least 95 of 100 bad ones are, within 30 s', () => {
+  it(`at least 95 of 100 bad ones are, within ${withinMs} ms`, () => {
     const missed = [];
     for (let seed = 1; seed <= 100; seed += 1) {
       const site = Object.assign(variedSite(seed, [3, 5, 10, 20, 100]), { failing: BROKEN });
-      if (site.release() !== 'rollback-started' || site.now - site.firstAtMs > 30_000) missed.push(seed);
+      if (site.release() !== 'rollback-started' || site.now - site.firstAtMs > withinMs) missed.push(seed);
     }
     expect(missed.length, `seeds ${missed.join()}`).toBeLessThanOrEqual(5);
   });

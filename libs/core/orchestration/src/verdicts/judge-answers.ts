@@ -1,29 +1,28 @@
-// Judges an update by what its tasks answer through the proxy. This file chooses the answers that count, and
+// Judges an update by what is answered through the proxy. This file chooses the answers that count, and
 // compareAnswers weighs them. The updater stores the result, from which every other verdict follows.
 import type { Service, Task } from '@skep/contracts';
 import {
   attemptStartedAtMs,
   DEFAULT_MAX_ERROR_RATIO,
   formerVersions,
-  routesOf,
   sameApartFromPlacement,
   stackOfSpec,
 } from '@skep/objects';
 import { featureLevelOf, LEVEL_OF_TRAFFIC, type StoreView } from '@skep/store';
 import { rollbackTarget } from '../updates/service-versions.ts';
 import { servingSinceMs } from '../serving.ts';
-import { isUp } from '../task-condition.ts';
-import { changedAtMs, latest } from './census.ts';
+import { chainsOf } from './backends.ts';
+import { latest } from './census.ts';
 import { type AnswerEvidence, type AnswerSample, compareAnswers, provenSinceMs, sumOf } from './compare-answers.ts';
-import { disturbedUntilMs, WARM_UP_MS } from './disturbances.ts';
-import { computeFailureShares, type FailedPath } from './failure-shares.ts';
-
-/** What the proxies have reported to the leader. */
-export interface AnswerSource {
-  /** Those of the last minutes, in any order. */
-  answersOf(serviceId: string): readonly AnswerSample[];
-  failedPathsOf(serviceId: string, specVersion: number): readonly FailedPath[];
-}
+import { WARM_UP_MS } from './disturbances.ts';
+import { computeFailureShares } from './failure-shares.ts';
+import {
+  type AnswerSource,
+  type Observation,
+  observeFrontAnswers,
+  observeOwnAnswers,
+  REPORT_MS,
+} from './observed-answers.ts';
 
 /** `suspect`: the update must not end yet. `reason` follows "update paused", and never has a path. */
 export type AnswerVerdict =
@@ -41,8 +40,6 @@ export const ANSWERS_HOLD_MS_MAX = 60_000;
 const BASELINE_MS = 60_000;
 /** One page with its images is a burst, and no rate. */
 const BASELINE_MS_MIN = 10_000;
-/** How far a sample's time may be from that of its answers. */
-const REPORT_MS = 1_000;
 /** A silence in which more answers were due is no chance. */
 const MISSED_ANSWERS_MAX = 3;
 const PATHS_MAX = 3;
@@ -57,62 +54,64 @@ export function judgeAnswers(
   source: AnswerSource,
   nowMs: number,
 ): AnswerVerdict | undefined {
-  const oldVersions = isJudged(view, service) ? oldVersionsOf(service) : [];
+  const chains = isJudged(view, service) ? chainsOf(view, service) : [];
+  const oldVersions = chains.length > 0 ? oldVersionsOf(service) : [];
   if (oldVersions.length === 0) return undefined;
-  const paths = source.failedPathsOf(service.id, service.specVersion);
-  // This runs at every step of an update, and a large service has many samples.
-  if (paths.length === 0) return PASSING;
-  const samples = source.answersOf(service.id).toSorted((a, b) => a.atMs - b.atMs);
-  const old = samples.filter(({ specVersion, count }) => count > 0 && oldVersions.includes(specVersion));
+  const verdicts = [
+    observeOwnAnswers(view, service, oldVersions, source),
+    ...chains.map((chain) => observeFrontAnswers(view, service, chain, source)),
+  ].map((observation) => (observation ? judgeObservation(view, service, observation, nowMs) : PASSING));
+  return verdicts.find(({ kind }) => kind === 'failed') ?? verdicts.find(({ kind }) => kind === 'suspect') ?? PASSING;
+}
+
+function judgeObservation(view: StoreView, service: Service, observation: Observation, nowMs: number): AnswerVerdict {
+  const { samples, old, oldFailures, newTasks, newFailures, startsMs, sharingCount } = observation;
   const lastOldMs = old.at(-1)?.atMs ?? -Infinity;
   const startedAtMs = service.updateStatus?.startedAtMs ?? nowMs;
   const isInMaintenance = view.get('maintenance', stackOfSpec(service.spec) ?? '') !== undefined;
   if (lastOldMs < startedAtMs - BASELINE_MS || isInMaintenance) return PASSING;
+  if (haveVisitorsLeft(old, observation.replacedAtMs)) return PASSING;
 
-  const running = view.tasksOfService(service.id).filter((task) => isUp(view, task));
-  const tasks = running.filter(({ specVersion }) => specVersion === service.specVersion);
-  const [first] = tasks.toSorted((a, b) => a.meta.createdAtMs - b.meta.createdAtMs);
-  if (first === undefined || haveVisitorsLeft(old, replacedAtMs(view, first))) return PASSING;
   const rates = answersPerMs(samples, lastOldMs);
-  const failureShares = computeFailureShares(paths, {
-    oldFailures: oldVersions.flatMap((one) => source.failedPathsOf(service.id, one)),
+  const failureShares = computeFailureShares(newFailures, {
+    oldFailures,
     oldSinceMs: (old[0]?.atMs ?? 0) - 2 * REPORT_MS,
-    mayBeStarting: tasks.some((task) => mayBeStarting(task, nowMs)),
+    mayBeStarting: newTasks.some((task) => mayBeStarting(task, nowMs)),
   });
   const maxErrorRatio = service.spec.update?.maxErrorRatio ?? DEFAULT_MAX_ERROR_RATIO;
   const earliestMs = Math.max(attemptStartedAtMs(service.updateStatus), samples[0]?.atMs ?? 0);
-  const evidenceFrom = (startOf: (task: Task) => number): AnswerEvidence => {
-    const starts = new Map(tasks.map((task) => [task.id, Math.max(earliestMs, startOf(task))]));
+  const evidenceFrom = (countsFrom: (startMs: number) => number): AnswerEvidence => {
+    const starts = new Map([...startsMs].map(([id, startMs]) => [id, Math.max(earliestMs, countsFrom(startMs))]));
     const fresh = samples.filter(({ taskId, atMs }) => atMs > (starts.get(taskId) ?? Infinity));
     const endMs = fresh.at(-1)?.atMs ?? 0;
     const servedMs = [...starts.values()].reduce((sum, startMs) => sum + Math.max(0, endMs - startMs), 0);
-    const sharedMs = servedMs / Math.max(1, running.length);
+    const sharedMs = servedMs / sharingCount;
     const counts = { expectedCount: rates.good * sharedMs, usualCount: rates.all * sharedMs };
     return { old, fresh, ...counts, failureShares, maxErrorRatio };
   };
 
-  const whole = evidenceFrom(servingSinceMs);
+  const whole = evidenceFrom((startMs) => startMs);
   if (!whole.fresh.some(({ atMs, failedCount }) => failedCount > 0 && nowMs - atMs <= LASTING_MS)) return PASSING;
   const recentMs = Math.min(startedAtMs, lastOldMs) - BASELINE_MS;
   const survivedMs = Math.max(recentMs, Math.min(startedAtMs, provenSinceMs(old) - REPORT_MS));
-  const calmAtMs = disturbedUntilMs(view, service, { recentMs, survivedMs });
-  const counted = evidenceFrom((task) => Math.max(servingSinceMs(task) + WARM_UP_MS, calmAtMs));
+  const calmAtMs = observation.disturbedUntilMs({ recentMs, survivedMs });
+  const counted = evidenceFrom((startMs) => Math.max(startMs + WARM_UP_MS, calmAtMs));
   // Good answers that have just come back end a long warm-up, even if one client's failures outnumber them.
   const present = {
-    ...evidenceFrom((task) => Math.max(servingSinceMs(task), nowMs - PRESENT_MS)),
+    ...evidenceFrom((startMs) => Math.max(startMs, nowMs - PRESENT_MS)),
     failureShares: { regressed: 1 },
   };
   const isWorse = compareAnswers(counted) === 'worse' && compareAnswers(present) !== 'no-worse';
-  if (isWorse && haveLasted(view, counted)) return toFailed(counted, paths);
+  if (isWorse && haveLasted(view, counted)) return toFailed(counted, observation);
 
-  const lastStartMs = latest(tasks, servingSinceMs);
+  const lastStartMs = latest(newTasks, servingSinceMs);
   const countsFromMs = Math.max(lastStartMs + WARM_UP_MS, calmAtMs === Infinity ? 0 : calmAtMs);
   const mayWait = nowMs < Math.min(countsFromMs + HOLD_MS, lastStartMs + ANSWERS_HOLD_MS_MAX);
   return mayWait && compareAnswers(whole) !== 'no-worse' ? { kind: 'suspect' } : PASSING;
 }
 
 function isJudged(view: StoreView, { spec, history, updateStatus }: Service): boolean {
-  if (routesOf(spec).length === 0 || featureLevelOf(view.cluster()) < LEVEL_OF_TRAFFIC) return false;
+  if (featureLevelOf(view.cluster()) < LEVEL_OF_TRAFFIC) return false;
   if (updateStatus?.state === 'rollback-started' || history?.rolledBackTo !== undefined) return false;
   return spec.update?.failureAction !== 'continue' && spec.update?.maxErrorRatio !== 1;
 }
@@ -144,17 +143,6 @@ function answersPerMs(samples: readonly AnswerSample[], untilMs: number): Record
   const { count, failedCount } = sumOf(samples.filter(({ atMs }) => atMs >= sinceMs && atMs <= untilMs));
   const spanMs = Math.max(BASELINE_MS_MIN, untilMs - sinceMs);
   return { all: count / spanMs, good: (count - failedCount) / spanMs };
-}
-
-/** Until when the task that `task` replaces is known to have got requests. It may take much longer to exit. */
-function replacedAtMs(view: StoreView, task: Task): number {
-  const former = view
-    .tasksOfService(task.serviceId)
-    .filter(({ specVersion }) => specVersion !== task.specVersion)
-    .filter(({ slot, nodeId }) => (task.slot ? slot === task.slot : nodeId === task.nodeId));
-  const endMs = latest(former, (one) => (isUp(view, one) ? Infinity : changedAtMs(one)));
-  if (endMs > servingSinceMs(task)) return servingSinceMs(task);
-  return endMs >= task.meta.createdAtMs ? task.meta.createdAtMs : 0;
 }
 
 /** Whether the good answers had stopped by `untilMs`, for longer than chance or their usual pauses explain. */
@@ -193,11 +181,11 @@ function failingSinceMs(samples: readonly AnswerSample[], maxErrorRatio: number)
   return sinceMs;
 }
 
-function toFailed({ old, fresh }: AnswerEvidence, paths: readonly FailedPath[]): AnswerVerdict {
+function toFailed({ old, fresh }: AnswerEvidence, { newFailures, remark }: Observation): AnswerVerdict {
   const [before, after] = [sumOf(old), sumOf(fresh)];
   const reason =
     `due to 5xx answers to ${after.failedCount} of ${after.count} requests, ` +
-    `against ${before.failedCount} of ${before.count} for the previous version`;
-  const shown = paths.toSorted((a, b) => b.count - a.count).map(({ path }) => path.slice(0, PATH_LENGTH_MAX));
+    `against ${before.failedCount} of ${before.count} for the previous version${remark}`;
+  const shown = newFailures.toSorted((a, b) => b.count - a.count).map(({ path }) => path.slice(0, PATH_LENGTH_MAX));
   return { kind: 'failed', reason, paths: [...new Set(shown)].slice(0, PATHS_MAX) };
 }

@@ -225,14 +225,11 @@ export class TrafficBoard {
     const kind = [method, path, status, task?.id].join(' ');
     this.failures.update(textOf(key), kind, (before) => ({ method, path, status, task, atMs, count: sum(before) }));
     if (task === undefined) return;
-    this.paths.update(`${task.serviceId} ${task.specVersion}`, `${method} ${path} ${status}`, (before) => ({
-      method,
-      path,
-      status,
-      count: sum(before),
-      workedAtMs: Math.max(before?.workedAtMs ?? 0, workedAgoMs === undefined ? 0 : atMs - workedAgoMs),
-      lastAtMs: atMs,
-    }));
+    this.paths.update(`${task.serviceId} ${task.specVersion}`, `${method} ${path} ${status}`, (before) => {
+      const workedAtMs = Math.max(before?.workedAtMs ?? 0, workedAgoMs === undefined ? 0 : atMs - workedAgoMs);
+      const failingSinceMs = before !== undefined && before.failingSinceMs >= workedAtMs ? before.failingSinceMs : atMs;
+      return { method, path, status, count: sum(before), workedAtMs, failingSinceMs, lastAtMs: atMs };
+    });
   }
 }
 

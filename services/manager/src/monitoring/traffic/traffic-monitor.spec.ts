@@ -203,6 +203,15 @@ describe('failed requests', () => {
     expect(traffic.failuresOf({ route: OF_BANK.route, serviceId: anId('bank') })).toHaveLength(100);
   });
 
+  it('keep the time since which their path has not worked', async () => {
+    const { clock, traffic, report } = aWorld();
+    const startMs = clock.wallTimeMs();
+    report('na', failing('/broken'), failing('/mended'));
+    await clock.advance(5_000);
+    report('na', failing('/broken', { workedAgoMs: 9_000 }), failing('/mended', { workedAgoMs: 2_000 }));
+    expect(traffic.failedPathsOf(SHOP, 3).map((one) => one.failingSinceMs)).toEqual([startMs, startMs + 5_000]);
+  });
+
   it('keep the latest time at which any proxy saw their method and path work', () => {
     const { clock, traffic, report } = aWorld();
     report('na', failing('/', { workedAgoMs: 3_000 }));

@@ -1,0 +1,54 @@
+// Which services work behind a routed one, the front: an application behind the user's own nginx, or an API behind a
+// web server. The proxy sees only the front's answers, so those stand for all of them.
+import type { Service } from '@skep/contracts';
+import { isJob, resolveDependencies, routesOf, stackOfSpec } from '@skep/objects';
+import type { StoreView } from '@skep/store';
+import { hasCompleted } from '../dependencies/completion.ts';
+import { isAwaitedToComplete } from '../dependencies/migrations.ts';
+import { hasOwnData, neighboursOf } from './disturbances.ts';
+
+export interface Chain {
+  readonly front: Service;
+  readonly backends: readonly Service[];
+}
+
+/** A routed service is the front of its only chain. */
+export function chainsOf(view: StoreView, service: Service): readonly Chain[] {
+  if (isFront(service)) return [{ front: service, backends: backendsOf(view, service) }];
+  return view
+    .list('service')
+    .filter((one) => isFront(one) && isSameStack(one, service))
+    .map((front) => ({ front, backends: backendsOf(view, front) }))
+    .filter(({ backends }) => backends.some(({ id }) => id === service.id));
+}
+
+/** Direct and indirect ones. */
+export function dependenciesOf(view: StoreView, service: Service): readonly Service[] {
+  const found = new Map([[service.id, service]]);
+  for (const { spec } of found.values()) {
+    for (const { service: name } of resolveDependencies(spec)) {
+      const one = view.byName('service', name);
+      if (one !== undefined) found.set(one.id, one);
+    }
+  }
+  return [...found.values()].slice(1);
+}
+
+/** Only those of the front's stack, because a failed update shows the front's paths to whoever deployed it. */
+function backendsOf(view: StoreView, front: Service): readonly Service[] {
+  const keepsRunning = (one: Service): boolean =>
+    !isJob(one.spec.mode) && !isAwaitedToComplete(view, one) && !hasCompleted(view, one);
+  const declared = dependenciesOf(view, front).filter(keepsRunning);
+  const near = declared.length > 0 || stackOfSpec(front.spec) === undefined ? declared : neighboursOf(view, front);
+  // A database may need minutes to upgrade its files, and a rollback may then damage them.
+  const isDatabase = (one: Service): boolean => hasOwnData(one, front) && !dependenciesOf(view, one).some(keepsRunning);
+  return near.filter((one) => isSameStack(one, front) && !isFront(one) && keepsRunning(one) && !isDatabase(one));
+}
+
+function isFront({ spec }: Service): boolean {
+  return routesOf(spec).length > 0;
+}
+
+function isSameStack(a: Service, b: Service): boolean {
+  return stackOfSpec(a.spec) === stackOfSpec(b.spec);
+}
