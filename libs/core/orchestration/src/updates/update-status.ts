@@ -5,7 +5,8 @@ import { featureLevelOf, LEVEL_OF_VERDICTS } from '@skep/store';
 import { ChangeDraft } from '../plan.ts';
 import { computePolicyHandover } from './policy-handover.ts';
 import { rollbackTarget, withRollback } from './service-versions.ts';
-import type { ServiceContext } from '../task-condition.ts';
+import { ServiceContext } from '../task-condition.ts';
+import type { FailedAnswers } from '../verdicts/judge-answers.ts';
 import { type UpdateReasons, withReasons } from './update-reasons.ts';
 
 /** The status message of an update that is in progress and not blocked. */
@@ -79,6 +80,28 @@ export function failUpdate(
   const draft = new ChangeDraft().updateService(service, { ...after, updateStatus }, message);
   for (const heir of heirs) draft.updateService(heir.before, heir.after, 'it takes over a backup policy');
   return draft;
+}
+
+/**
+ * Fails the culprits' completed updates, or else this one. With culprits, this one is rolled back too if it asks for
+ * that, but never paused: the pause would outlast their fix, and fail that deploy.
+ */
+export function failByAnswers(context: ServiceContext, rollsBack: boolean, verdict: FailedAnswers): ChangeDraft {
+  const fail = (failed: ServiceContext, isUndone: boolean): ChangeDraft =>
+    failUpdate(failed, isUndone, verdict.reason, { failedPaths: { items: verdict.paths } });
+  const drafts = verdict.culprits.map((culprit) => {
+    // A version whose update has completed would remain a target for rollbacks.
+    const { completedAtMs: _, ...status } = mustExist(culprit.updateStatus, 'the status of a completed update');
+    const reopened: Service = { ...culprit, updateStatus: { ...status, state: 'updating' } };
+    const failed = new ServiceContext(context.view, reopened, context.now, context.newId);
+    return fail(failed, !failed.runsOnce && resolveUpdateConfig(culprit.spec.update).failureAction === 'rollback');
+  });
+  if (rollsBack || drafts.length === 0) drafts.push(fail(context, rollsBack));
+  // A rollback that hands over a backup policy writes other services too, and a change may write each only once.
+  const isCombinable = drafts.every(({ actionCount }) => actionCount === 1);
+  const combined = new ChangeDraft();
+  for (const draft of isCombinable ? drafts : drafts.slice(0, 1)) combined.absorb(draft);
+  return combined;
 }
 
 /** A rollback's last status keeps the failure that started it. */

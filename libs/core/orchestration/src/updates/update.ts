@@ -13,6 +13,7 @@ import { isRunning, isUnassigned, type ServiceContext } from '../task-condition.
 import { updateFailureOf, updateHoldOf } from './update-reasons.ts';
 import {
   completeRollback,
+  failByAnswers,
   failUpdate,
   inProgressMessage,
   moveUpdate,
@@ -66,9 +67,7 @@ export function* stepUpdate(
   const failure = rollout.failure();
   if (failure !== undefined) return failUpdate(context, rollsBack(context, rollout), failure);
   const verdict = answers && judgeAnswers(context.view, service, answers, context.now);
-  if (verdict?.kind === 'failed') {
-    return failUpdate(context, rollsBack(context, rollout), verdict.reason, { failedPaths: { items: verdict.paths } });
-  }
+  if (verdict?.kind === 'failed') return failByAnswers(context, rollsBack(context, rollout), verdict);
   if (verdict !== undefined) plan.requeueAt(context.now + ANSWERS_CHECK_MS);
   if (state === 'canary') return undefined;
   if (status.prepulling === true) return stepPrepull(context, rollout, plan);

@@ -101,7 +101,7 @@ function withoutFailures(sample: AnswerSample, share: number): AnswerSample {
 }
 
 /** The sum of the last second's samples, and of as many before as it takes to reach `countMin`. */
-function latestOf(samples: readonly AnswerSample[], countMin: number): AnswerCounts {
+export function latestOf(samples: readonly AnswerSample[], countMin: number): AnswerCounts {
   const sinceMs = (samples.at(-1)?.atMs ?? 0) - 1_000;
   let [count, failedCount] = [0, 0];
   for (const sample of samples.toReversed()) {

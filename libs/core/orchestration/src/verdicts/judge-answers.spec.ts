@@ -4,6 +4,7 @@ import { LEVEL_OF_TRAFFIC } from '@skep/store';
 import { describe, expect, it } from 'vitest';
 import { ServiceWorld } from '../../testing/service-world.ts';
 import { isRolledOut } from '../updates/rolled-out.ts';
+import { rollbackTarget } from '../updates/service-versions.ts';
 import { judgeChanges } from './judge-service.ts';
 
 const PATHS = ['/', '/cart', '/search', '/login', '/news'];
@@ -381,16 +382,29 @@ describe("a release behind the user's own proxy", () => {
     expect(site.release()).toBe('rollback-started');
   });
 
+  const FAULTS = {
+    'web alone': (isWebNew) => isWebNew,
+    'the proxy alone': (_, isProxyNew) => isProxyNew,
+    'a mix of versions': (isWebNew, isProxyNew) => isWebNew !== isProxyNew,
+  };
   it.each([
-    ['ends the errors', 'nginx:2', 'completed', /^update completed$/],
-    ['does not', 'nginx:3', 'paused', /web changed too/],
-  ])("is judged after the proxy's own update, which %s", (_, image, state, message) => {
-    const site = new Site({ nginx, monitorMs: 20_000 });
-    site.failing = (task) => Number(isNew(task) && site.running(site.front)[0].spec.container.image !== 'nginx:2');
-    site.updateService(site.front, withImage(image));
+    ['a mix of versions', ['rollback', 'rollback'], ['completed', 'completed']],
+    ['web alone', ['rollback', 'pause'], ['rollback-completed', 'completed']],
+    ['web alone', ['rollback', 'rollback'], ['rollback-completed', 'rollback-completed']],
+    ['web alone', ['pause', 'pause'], ['paused', 'completed']],
+    ['web alone', ['continue', 'pause'], ['completed', 'completed']],
+    ['the proxy alone', ['rollback', 'pause'], ['completed', 'paused']],
+  ])('that changes the proxy too, where %s fails and the actions are %j, ends as %j', (fault, actions, states) => {
+    const [own, update] = actions.map((failureAction) => ({ failureAction }));
+    const site = new Site({ nginx: { ...nginx, update }, monitorMs: 20_000, ...own });
+    const isProxyNew = () => site.running(site.front)[0].spec.container.image === 'nginx:2';
+    site.failing = (task) => Number(FAULTS[fault](isNew(task), isProxyNew()));
+    site.updateService(site.front, withImage('nginx:2'));
     expect(site.release()).toBe('completed');
-    site.pass(40);
-    expect(site.service(site.front).updateStatus).toMatchObject({ state, message: expect.stringMatching(message) });
+    site.pass(60);
+    expect([stateOf(site, site.web), stateOf(site, site.front)]).toEqual(states);
+    expect(site.judge().verdict).toBe(states[0] === 'completed' ? 'succeeded' : 'failed');
+    expect(rollbackTarget(site.service(site.web))?.spec.task.container.image).not.toBe('web:2');
   });
 
   it.each([

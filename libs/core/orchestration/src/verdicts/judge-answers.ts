@@ -24,10 +24,15 @@ import {
   REPORT_MS,
 } from './observed-answers.ts';
 
-/** `suspect`: the update must not end yet. `reason` follows "update paused", and never has a path. */
-export type AnswerVerdict =
-  | { readonly kind: 'passing' | 'suspect' }
-  | { readonly kind: 'failed'; readonly reason: string; readonly paths: readonly string[] };
+/** `suspect`: the update must not end yet. */
+export type AnswerVerdict = { readonly kind: 'passing' | 'suspect' } | FailedAnswers;
+
+export interface FailedAnswers extends Pick<Observation, 'culprits'> {
+  readonly kind: 'failed';
+  /** It follows "update paused", and never has a path. */
+  readonly reason: string;
+  readonly paths: readonly string[];
+}
 
 /** How long errors must last after the warm-up. */
 const LASTING_MS = 5_000;
@@ -71,6 +76,8 @@ function judgeObservation(view: StoreView, service: Service, observation: Observ
   const isInMaintenance = view.get('maintenance', stackOfSpec(service.spec) ?? '') !== undefined;
   if (lastOldMs < startedAtMs - BASELINE_MS || isInMaintenance) return PASSING;
   if (haveVisitorsLeft(old, observation.replacedAtMs)) return PASSING;
+  // Errors that began with an exempt update, such as a forced restart, are no fault of this one.
+  if (observation.culprits.some((one) => !isJudged(view, one) || oldVersionsOf(one).length === 0)) return PASSING;
 
   const rates = answersPerMs(samples, lastOldMs);
   const failureShares = computeFailureShares(newFailures, {
@@ -181,11 +188,11 @@ function failingSinceMs(samples: readonly AnswerSample[], maxErrorRatio: number)
   return sinceMs;
 }
 
-function toFailed({ old, fresh }: AnswerEvidence, { newFailures, remark }: Observation): AnswerVerdict {
+function toFailed({ old, fresh }: AnswerEvidence, { newFailures, remark, culprits }: Observation): AnswerVerdict {
   const [before, after] = [sumOf(old), sumOf(fresh)];
   const reason =
     `due to 5xx answers to ${after.failedCount} of ${after.count} requests, ` +
     `against ${before.failedCount} of ${before.count} for the previous version${remark}`;
   const shown = newFailures.toSorted((a, b) => b.count - a.count).map(({ path }) => path.slice(0, PATH_LENGTH_MAX));
-  return { kind: 'failed', reason, paths: [...new Set(shown)].slice(0, PATHS_MAX) };
+  return { kind: 'failed', reason, culprits, paths: [...new Set(shown)].slice(0, PATHS_MAX) };
 }

@@ -7,7 +7,7 @@ import { servingSinceMs } from '../serving.ts';
 import { isUp } from '../task-condition.ts';
 import { type Chain, dependenciesOf } from './backends.ts';
 import { changedAtMs, latest } from './census.ts';
-import type { AnswerSample } from './compare-answers.ts';
+import { type AnswerSample, latestOf } from './compare-answers.ts';
 import { disturbedUntilMs, type Horizons } from './disturbances.ts';
 import { type FailedPath, isNotReady } from './failure-shares.ts';
 import { isUpdating } from './find-wait.ts';
@@ -32,8 +32,10 @@ export interface Observation {
   readonly startsMs: ReadonlyMap<string, number>;
   /** Among how many task IDs, old or new, the requests are shared. */
   readonly sharingCount: number;
-  /** The other services that the answers involve, as the end of a sentence. */
+  /** Where the answers were counted and what has changed, as the end of a sentence. */
   readonly remark: string;
+  /** The backends whose completed updates had begun the errors before this update started a task. */
+  readonly culprits: readonly Service[];
   disturbedUntilMs(horizons: Horizons): number;
 }
 
@@ -66,6 +68,7 @@ export function observeOwnAnswers(
     startsMs: new Map(newTasks.map((task) => [task.id, servingSinceMs(task)])),
     sharingCount: newTasks.length + oldTasks.length,
     remark: '',
+    culprits: [],
     disturbedUntilMs: (horizons) => disturbedUntilMs(view, service, horizons),
   };
 }
@@ -115,7 +118,10 @@ export function observeFrontAnswers(
     newFailures: present.map((failure) => partSince(failure, beganAtMs)),
     startsMs: new Map([[front.id, readyAtMs]]),
     sharingCount: 1,
-    remark: describeChain(front, others),
+    remark: describeChain(front, changed),
+    culprits: wasFailingBefore(view, service, samples)
+      ? others.filter((one) => one !== front && one.updateStatus?.state === 'completed')
+      : [],
     disturbedUntilMs: (horizons) =>
       Math.max(
         unfinished.length > 0 ? Infinity : 0,
@@ -143,9 +149,16 @@ function partSince(failure: FailedPath, sinceMs: number): FailedPath {
   return { ...failure, count: Math.ceil((count * (lastAtMs - sinceMs)) / (lastAtMs - failingSinceMs)) };
 }
 
-function describeChain(front: Service, others: readonly Service[]): string {
-  const names = others.map(({ spec }) => spec.annotations.name).join(', ');
-  return ` (on the routes of ${front.spec.annotations.name}${names && `; ${names} changed too, and may be the cause`})`;
+function wasFailingBefore(view: StoreView, service: Service, samples: readonly AnswerSample[]): boolean {
+  const startMs = firstOf(runningTasksOf(view, service).newTasks)?.meta.createdAtMs ?? 0;
+  const earlier = samples.filter(({ atMs, count }) => count > 0 && atMs <= startMs - REPORT_MS);
+  const { count, failedCount } = latestOf(earlier, 1);
+  return failedCount > count / 2;
+}
+
+function describeChain(front: Service, changed: readonly Service[]): string {
+  const names = changed.map(({ spec }) => spec.annotations.name).join(' and ');
+  return ` (on the routes of ${front.spec.annotations.name}${changed.length > 1 ? `, since ${names} changed` : ''})`;
 }
 
 function runningTasksOf(view: StoreView, service: Service): Record<'newTasks' | 'oldTasks', readonly Task[]> {
