@@ -94,7 +94,7 @@ export function failByAnswers(context: ServiceContext, rollsBack: boolean, verdi
     const { completedAtMs: _, ...status } = mustExist(culprit.updateStatus, 'the status of a completed update');
     const reopened: Service = { ...culprit, updateStatus: { ...status, state: 'updating' } };
     const failed = new ServiceContext(context.view, reopened, context.now, context.newId);
-    return fail(failed, !failed.runsOnce && resolveUpdateConfig(culprit.spec.update).failureAction === 'rollback');
+    return fail(failed, resolveUpdateConfig(culprit.spec.update).failureAction === 'rollback');
   });
   if (rollsBack || drafts.length === 0) drafts.push(fail(context, rollsBack));
   // A rollback that hands over a backup policy writes other services too, and a change may write each only once.

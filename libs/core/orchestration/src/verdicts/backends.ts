@@ -3,8 +3,8 @@
 import type { Service } from '@skep/contracts';
 import { isJob, resolveDependencies, routesOf, stackOfSpec } from '@skep/objects';
 import type { StoreView } from '@skep/store';
-import { hasCompleted } from '../dependencies/completion.ts';
-import { isAwaitedToComplete } from '../dependencies/migrations.ts';
+import { isOneShot } from '../dependencies/completion.ts';
+import { mustRunOnce } from '../node-loss/run-once.ts';
 import { hasOwnData, neighboursOf } from './disturbances.ts';
 
 export interface Chain {
@@ -13,12 +13,12 @@ export interface Chain {
 }
 
 /** A routed service is the front of its only chain. */
-export function chainsOf(view: StoreView, service: Service): readonly Chain[] {
-  if (isFront(service)) return [{ front: service, backends: backendsOf(view, service) }];
+export function chainsOf(view: StoreView, service: Service, nowMs: number): readonly Chain[] {
+  if (isFront(service)) return [{ front: service, backends: backendsOf(view, service, nowMs) }];
   return view
     .list('service')
     .filter((one) => isFront(one) && isSameStack(one, service))
-    .map((front) => ({ front, backends: backendsOf(view, front) }))
+    .map((front) => ({ front, backends: backendsOf(view, front, nowMs) }))
     .filter(({ backends }) => backends.some(({ id }) => id === service.id));
 }
 
@@ -35,13 +35,15 @@ export function dependenciesOf(view: StoreView, service: Service): readonly Serv
 }
 
 /** Only those of the front's stack, because a failed update shows the front's paths to whoever deployed it. */
-function backendsOf(view: StoreView, front: Service): readonly Service[] {
+function backendsOf(view: StoreView, front: Service, nowMs: number): readonly Service[] {
   const keepsRunning = (one: Service): boolean =>
-    !isJob(one.spec.mode) && !isAwaitedToComplete(view, one) && !hasCompleted(view, one);
+    !isJob(one.spec.mode) && !(isOneShot(one) && mustRunOnce(view, one, nowMs));
   const declared = dependenciesOf(view, front).filter(keepsRunning);
   const near = declared.length > 0 || stackOfSpec(front.spec) === undefined ? declared : neighboursOf(view, front);
+  const hasData = (one: Service): boolean =>
+    hasOwnData(one, front) || view.tasksOfService(one.id).some(({ status }) => status.container?.hasAnonymousVolumes);
   // A database may need minutes to upgrade its files, and a rollback may then damage them.
-  const isDatabase = (one: Service): boolean => hasOwnData(one, front) && !dependenciesOf(view, one).some(keepsRunning);
+  const isDatabase = (one: Service): boolean => hasData(one) && !dependenciesOf(view, one).some(keepsRunning);
   return near.filter((one) => isSameStack(one, front) && !isFront(one) && keepsRunning(one) && !isDatabase(one));
 }
 

@@ -432,6 +432,20 @@ describe("a release behind the user's own proxy", () => {
     expect(broken({ nginx: fields }).release()).toBe('completed');
   });
 
+  it("is not judged if its image's own volume may hold a database", () => {
+    const onStart = (site) => {
+      const task = site.running(site.web).find(isNew);
+      const status = { ...task.status, container: { ...task.status.container, hasAnonymousVolumes: true } };
+      site.apply([{ action: 'update', kind: 'task', object: { ...task, status } }]);
+    };
+    expect(broken({ nginx }).release({ onStart })).toBe('completed');
+  });
+
+  it('is not judged if it runs once, as a migration that nothing awaits does', () => {
+    const change = (spec) => withTask({ restart: { condition: 'none' } })(withImage('web:2')(spec));
+    expect(broken({ nginx: {} }).release({ change })).toBe('completed');
+  });
+
   it('is not blamed for more errors than its canary can cause', () => {
     const site = new Site({ nginx, replicas: 3, canary: 1 });
     site.release({ onStart: () => Object.assign(site, { failing: () => 1 }) });

@@ -59,7 +59,7 @@ export function judgeAnswers(
   source: AnswerSource,
   nowMs: number,
 ): AnswerVerdict | undefined {
-  const chains = isJudged(view, service) ? chainsOf(view, service) : [];
+  const chains = isJudged(view, service) ? chainsOf(view, service, nowMs) : [];
   const oldVersions = chains.length > 0 ? oldVersionsOf(service) : [];
   if (oldVersions.length === 0) return undefined;
   const verdicts = [
