@@ -68,11 +68,17 @@ export function redactorOf(hidden: readonly unknown[], publicNames: readonly str
 function withoutWords(text: string, words: readonly string[], publicNames: readonly string[]): string {
   const found = words.filter((word) => text.includes(word));
   if (found.length === 0) return text;
-  const at = text
-    .replace(/\w[\w./:-]*/g, (name) =>
-      publicNames.some((one) => name.startsWith(one)) ? ' '.repeat(name.length) : name,
-    )
-    .search(new RegExp(`${WORD_START}(?:${found.join('|')})(?![a-z])`));
+  // A name ends at punctuation, which a password may follow, as in `shop_user:word@db`.
+  const blankName = (token: string): string => {
+    const start = publicNames.find((one) => token.startsWith(one));
+    return start === undefined
+      ? token
+      : token
+          .slice(start.length)
+          .replace(/^[\w-]*/, '')
+          .padStart(token.length);
+  };
+  const at = text.replace(/\w[\w./:-]*/g, blankName).search(new RegExp(`${WORD_START}(?:${found.join('|')})(?![a-z])`));
   return at < 0 ? text : `${EARLIER_CLAUSES.exec(text.slice(0, at))?.[0] ?? ''}\0`;
 }
 

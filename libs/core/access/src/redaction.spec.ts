@@ -36,6 +36,8 @@ describe('a hidden value that is an ordinary word', () => {
     'swordfish',
     'mysql -pswordfish',
     'a:swordfish@db',
+    'notes_user:swordfish@db',
+    'notes_db/swordfish',
     'KEY_swordfish7',
     'a\\nswordfish',
     'a%3Aswordfish',
