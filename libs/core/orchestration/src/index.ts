@@ -61,7 +61,7 @@ export { servedUntilOf } from './serving.ts';
 export { awaitsSilentNode, isUnresolved, withLateCompletion } from './node-loss/unknown-outcome.ts';
 export { computeHostDataRecords, hostDataOf } from './volumes/host-data.ts';
 export { withDueRestart } from './dependencies/dependency-restarts.ts';
-export { computeDependencyHold } from './dependencies/dependency.ts';
+export { computeDependencyHold, dependenciesOf } from './dependencies/dependency.ts';
 export { ANSWERS_HOLD_MS_MAX } from './verdicts/judge-answers.ts';
 export type { AnswerSource } from './verdicts/observed-answers.ts';
 export { type AnswerCounts, sumOf } from './verdicts/compare-answers.ts';

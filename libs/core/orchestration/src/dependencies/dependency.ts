@@ -111,3 +111,15 @@ function hasSucceeded(job: Service): boolean {
 function isStarted(task: Task): boolean {
   return (task.status.state === 'starting' || task.status.state === 'running') && !isOrderedToStop(task);
 }
+
+/** Direct and indirect ones. */
+export function dependenciesOf(view: StoreView, service: Service): readonly Service[] {
+  const found = new Map([[service.id, service]]);
+  for (const { spec } of found.values()) {
+    for (const { service: name } of resolveDependencies(spec)) {
+      const one = view.byName('service', name);
+      if (one !== undefined) found.set(one.id, one);
+    }
+  }
+  return [...found.values()].slice(1);
+}

@@ -1,9 +1,10 @@
 // Which services work behind a routed one, the front: an application behind the user's own nginx, or an API behind a
 // web server. The proxy sees only the front's answers, so those stand for all of them.
 import type { Service } from '@skep/contracts';
-import { isJob, resolveDependencies, routesOf, stackOfSpec } from '@skep/objects';
+import { isJob, routesOf, stackOfSpec } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { isOneShot } from '../dependencies/completion.ts';
+import { dependenciesOf } from '../dependencies/dependency.ts';
 import { mustRunOnce } from '../node-loss/run-once.ts';
 import { hasOwnData, neighboursOf } from './disturbances.ts';
 
@@ -20,18 +21,6 @@ export function chainsOf(view: StoreView, service: Service, nowMs: number): read
     .filter((one) => isFront(one) && isSameStack(one, service))
     .map((front) => ({ front, backends: backendsOf(view, front, nowMs) }))
     .filter(({ backends }) => backends.some(({ id }) => id === service.id));
-}
-
-/** Direct and indirect ones. */
-export function dependenciesOf(view: StoreView, service: Service): readonly Service[] {
-  const found = new Map([[service.id, service]]);
-  for (const { spec } of found.values()) {
-    for (const { service: name } of resolveDependencies(spec)) {
-      const one = view.byName('service', name);
-      if (one !== undefined) found.set(one.id, one);
-    }
-  }
-  return [...found.values()].slice(1);
 }
 
 /** Only those of the front's stack, because a failed update shows the front's paths to whoever deployed it. */

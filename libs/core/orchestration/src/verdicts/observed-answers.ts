@@ -3,9 +3,10 @@
 import type { Service, Task } from '@skep/contracts';
 import { DEFAULT_MAX_ERROR_RATIO, formerVersions } from '@skep/objects';
 import type { StoreView } from '@skep/store';
+import { dependenciesOf } from '../dependencies/dependency.ts';
 import { servingSinceMs } from '../serving.ts';
 import { isUp } from '../task-condition.ts';
-import { type Chain, dependenciesOf } from './backends.ts';
+import type { Chain } from './backends.ts';
 import { changedAtMs, latest } from './census.ts';
 import { type AnswerSample, latestOf } from './compare-answers.ts';
 import { disturbedUntilMs, type Horizons } from './disturbances.ts';
@@ -83,6 +84,10 @@ export function observeFrontAnswers(
   { front, backends }: Chain,
   source: AnswerSource,
 ): Observation | undefined {
+  const versions = new Set(view.tasksOfService(front.id).map(({ specVersion }) => specVersion));
+  const failures = [...versions].flatMap((version) => source.failedPathsOf(front.id, version));
+  if (failures.length === 0) return undefined;
+
   const concurrent = [front, ...backends].filter((one) => one.id !== service.id && isUpdatedWith(one, service));
   // The same errors fail every backend that has changed. The first one's rollback must not excuse the others.
   const blamed = concurrent.filter((one) => one !== front && one.updateStatus?.failedPaths !== undefined);
@@ -97,8 +102,6 @@ export function observeFrontAnswers(
   const changed = [service, ...others];
   const newTasks = changed.flatMap((one) => runningTasksOf(view, one).newTasks);
   const [beganAtMs, readyAtMs] = [firstOf(newTasks)?.meta.createdAtMs ?? 0, latest(newTasks, servingSinceMs)];
-  const versions = new Set(view.tasksOfService(front.id).map(({ specVersion }) => specVersion));
-  const failures = [...versions].flatMap((version) => source.failedPathsOf(front.id, version));
   const present = failures.filter(({ lastAtMs }) => lastAtMs > readyAtMs + 2 * REPORT_MS);
   if (present.length === 0) return undefined;
 
@@ -126,7 +129,7 @@ export function observeFrontAnswers(
       Math.max(
         unfinished.length > 0 ? Infinity : 0,
         present.every(isNotReady) ? readyAtMs + RECONNECT_MS : 0,
-        ...[front, ...changed].map((one) => disturbedUntilMs(view, one, horizons, blamed)),
+        ...[...new Set([front, ...changed])].map((one) => disturbedUntilMs(view, one, horizons, blamed)),
       ),
   };
 }

@@ -206,9 +206,9 @@ describe('failed requests', () => {
   it('keep the time since which their path has not worked', async () => {
     const { clock, traffic, report } = aWorld();
     const startMs = clock.wallTimeMs();
-    report('na', failing('/broken'), failing('/mended'));
+    report('na', failing('/broken'), failing('/fixed'));
     await clock.advance(5_000);
-    report('na', failing('/broken', { workedAgoMs: 9_000 }), failing('/mended', { workedAgoMs: 2_000 }));
+    report('na', failing('/broken', { workedAgoMs: 9_000 }), failing('/fixed', { workedAgoMs: 2_000 }));
     expect(traffic.failedPathsOf(SHOP, 3).map((one) => one.failingSinceMs)).toEqual([startMs, startMs + 5_000]);
   });
 

@@ -1,7 +1,7 @@
 // A migration counts as completed whatever becomes of its data, so no deploy runs it again after a restore.
 import type { DataGap, Service, VolumePin } from '@skep/contracts';
-import { deepEqual, isJob, isOneOff, minuteOf, resolveDependencies, stackOfSpec } from '@skep/objects';
-import { isOneShot } from '@skep/orchestration';
+import { deepEqual, isJob, isOneOff, minuteOf, stackOfSpec } from '@skep/objects';
+import { dependenciesOf, isOneShot } from '@skep/orchestration';
 import { servicesMounting } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 
@@ -36,11 +36,8 @@ export function migrationWarnings(
 
 /** Whether it is one of the users or depends on one. Without any dependency, it may use whichever service. */
 function mayReach(view: StoreView, service: Service, users: ReadonlySet<string>): boolean {
-  const reached = new Set([service]);
-  for (const { spec } of reached) {
-    for (const { service: name } of resolveDependencies(spec)) reached.add(view.byName('service', name) ?? service);
-  }
-  return reached.size === 1 || [...reached].some(({ id }) => users.has(id));
+  const dependencies = dependenciesOf(view, service);
+  return dependencies.length === 0 || [service, ...dependencies].some(({ id }) => users.has(id));
 }
 
 /** 0 if it has never completed, or is a server that runs now. */
