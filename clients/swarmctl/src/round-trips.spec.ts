@@ -147,6 +147,13 @@ it.each([8, 80])('takes a fixed number of round trips with %i unchanged services
   }
 });
 
+it('learns without another call that an unchanged stack still answers errors', async () => {
+  await deploy(1);
+  const newest = { stack: 'shop', number: 3, state: 'failed', error: '', failedPaths: { items: ['/'] } };
+  stubs.advanceDeploy = () => ({ newest });
+  expect((await tripsOf('stack deploy shop', 3)).at(-1)).toEqual(['judgeServices']);
+});
+
 const sizesOf = (trips, method) => trips.map((calls) => calls.filter((name) => name === method).length).filter(Boolean);
 
 it('looks each tag up once, and no more at a time than a node takes', async () => {

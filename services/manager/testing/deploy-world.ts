@@ -8,6 +8,7 @@ import { FEATURE_LEVEL_SUPPORTED } from '@skep/store';
 import { resolveService } from '../src/state/references.ts';
 import { serviceStatus } from '../src/state/service-status.ts';
 import { createControlHandlers } from '../src/api/operator/control-handlers.ts';
+import { TrafficBoard } from '../src/monitoring/traffic/traffic-board.ts';
 import { createDecisions } from '../src/orchestration/controllers.ts';
 import { planOf } from '../src/state/reconcile/keyed-controller.ts';
 import { aCall, controlFixture } from './control-fixture.ts';
@@ -28,8 +29,10 @@ export function member(name: string, image: string, parts: Partial<ServiceSpec> 
 export class DeployWorld {
   readonly fixture = controlFixture();
   readonly store = this.fixture.store;
+  readonly traffic = new TrafficBoard(this.fixture);
   readonly dependencies = {
     ...this.fixture.dependencies,
+    answers: () => this.traffic,
     random: { ...this.fixture.dependencies.random, objectId: () => this.newId() },
   };
   readonly control: Control;
@@ -99,7 +102,7 @@ export class DeployWorld {
     const { view } = this.store;
     const { nowMs } = this.fixture.clock;
     let nextMs = Number.POSITIVE_INFINITY;
-    for (const decision of createDecisions(() => this.newId())) {
+    for (const decision of createDecisions(() => this.newId(), this.traffic)) {
       const keys = decision.allKeys(view);
       const found = decision.initialSync === undefined ? [] : atOnce(decision.initialSync(view));
       for (const key of new Set([...keys, ...found])) {

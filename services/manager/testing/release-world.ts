@@ -14,6 +14,7 @@ export class ReleaseWorld extends DeployWorld {
   private readonly controller = new RevisionController({
     ...this.fixture,
     logger: this.logger,
+    answers: this.traffic,
     control: this.api.Control,
     prepareImages: () => this.prepareImages(),
   });

@@ -60,6 +60,20 @@ export async function waitForRelease(
   );
 }
 
+/**
+ * For a deploy that has changed nothing. Throws NotConverged if the newest revision has failed by 5xx answers: had the
+ * site recovered, the leader would have recorded another one when that deploy began.
+ */
+export function refuseLastingFailure({ stack, number, error, failedPaths }: StackRevision): void {
+  if (failedPaths === undefined) return;
+  const lines = [
+    escapeLine(`Nothing has changed since revision ${number}, which failed. ${error}`),
+    ...failedPathLines(failedPaths),
+    `Deploy a fix, or run "swarmctl stack rollback ${stack}".`,
+  ];
+  throw new NotConverged(lines.join('\n'), 'failed');
+}
+
 function superseded(cause: string, stack: string, why: string): NotConverged {
   return new NotConverged(escapeLine(`The ${cause} of ${stack} was superseded. ${why}`), 'superseded');
 }

@@ -51,7 +51,14 @@ export { judgeChanges, judgeService, withAdvice } from './verdicts/judge-service
 export { computePolicyHandover } from './updates/policy-handover.ts';
 export { retiringInTheWay, urgentSuccessors, whyRemovedFirst } from './retirement.ts';
 export { completedReplicas, hasCompleted, hasCompletedLate, hasFailed, isOneShot } from './dependencies/completion.ts';
-export { isPausedByWait, withRerun, withResumedRollback, withResumedWait, withRetry } from './updates/retry.ts';
+export {
+  isPausedByWait,
+  withRerun,
+  withResumedBackend,
+  withResumedRollback,
+  withResumedWait,
+  withRetry,
+} from './updates/retry.ts';
 export { withSkippedRun } from './dependencies/skip-run.ts';
 export { updateFailureOf, updateHoldOf } from './updates/update-reasons.ts';
 export { MIGRATION_STOPPED, runningMigrationOf } from './dependencies/migrations.ts';
@@ -62,7 +69,9 @@ export { awaitsSilentNode, isUnresolved, withLateCompletion } from './node-loss/
 export { computeHostDataRecords, hostDataOf } from './volumes/host-data.ts';
 export { withDueRestart } from './dependencies/dependency-restarts.ts';
 export { computeDependencyHold, dependenciesOf } from './dependencies/dependency.ts';
-export { ANSWERS_HOLD_MS_MAX } from './verdicts/judge-answers.ts';
+export { ANSWERS_HOLD_MS_MAX, isJudged } from './verdicts/judge-answers.ts';
+export { listBaselines } from './verdicts/baselines.ts';
+export { judgeFix } from './verdicts/judge-fix.ts';
 export type { AnswerSource } from './verdicts/observed-answers.ts';
 export { type AnswerCounts, sumOf } from './verdicts/compare-answers.ts';
 export type { FailedPath } from './verdicts/failure-shares.ts';

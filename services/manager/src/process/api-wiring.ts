@@ -144,6 +144,7 @@ export class ApiWiring {
       history: this.history,
       trafficHandlers: this.trafficHandlers(),
       withAnswersWarning: (state) => this.leading.trafficMonitor.current()?.withAnswersWarning(state) ?? state,
+      answers: () => this.leading.trafficMonitor.current()?.answers,
       watchUsage: (...call) => this.watchUsage(...call),
       repositoryUpkeep: this.leading.repositoryUpkeep.current,
       dialNode: tunnels.dialNode,

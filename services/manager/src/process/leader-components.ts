@@ -81,6 +81,7 @@ export function createLeaderComponents(options: LeaderOptions, wiring: LeaderWir
     ),
     new RevisionController({
       ...steady,
+      answers: traffic,
       control: wiring.api.Control,
       prepareImages: (steps, signal) =>
         prepareRestoredImages({ pool, images: wiring.images }, store.view, steps, signal),

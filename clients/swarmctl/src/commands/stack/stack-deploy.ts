@@ -10,7 +10,7 @@ import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { READ } from '../../client/listing.ts';
 import { addImageFlags } from '../../registry/image-flags.ts';
 import { addProgressFlags } from '../../spec/service-flags.ts';
-import { waitForRelease } from '../../wait/release.ts';
+import { refuseLastingFailure, waitForRelease } from '../../wait/release.ts';
 import { isInterruption, type ProgressFlags, readProgressFlags, type WaitOptions } from '../../wait/wait.ts';
 import { printStep, rethrowProblems, waitForApplied } from '../apply/deploy-shell.ts';
 import { RepeatedWarnings } from './repeated-warnings.ts';
@@ -53,10 +53,12 @@ interface Deploy {
   readonly warnings: RepeatedWarnings;
 }
 
-/** What the leader said last about the deploy. Empty if it has left no revision. */
+/** What the leader said last about the deploy. */
 interface Outcome {
   readonly newest?: StackRevision;
   readonly fallbackNumber?: number;
+  /** In place of those, if the deploy has left no revision: the one that is still the newest. */
+  readonly unchanged?: StackRevision;
 }
 
 /** `swarmctl stack deploy` */
@@ -121,6 +123,7 @@ async function deploy(
       sleep: (durationMs, signal) => sleep(durationMs, undefined, { signal }).catch(() => undefined),
       onBusy: busyNotice(terminal),
       onRevision: (newest, fallbackNumber) => Object.assign(outcome, { newest, fallbackNumber }),
+      onUnchanged: (unchanged) => Object.assign(outcome, { unchanged }),
     },
   })
     .catch(rethrowProblems('deploy'))
@@ -130,6 +133,7 @@ async function deploy(
       if (wayBack !== undefined) error.message += `\n${wayBack}`;
       throw error;
     });
+  if (outcome.unchanged !== undefined && !waiting.detach) refuseLastingFailure(outcome.unchanged);
   if (outcome.newest !== undefined && !waiting.quiet) {
     const release = `${input.stack} as revision ${outcome.newest.number}.`;
     const result = `For the result, see "swarmctl stack history ${input.stack}".`;

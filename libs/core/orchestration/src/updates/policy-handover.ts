@@ -11,7 +11,6 @@ import {
   withCommandsOf,
   withLatestPolicies,
 } from '@skep/objects';
-import type { StoreView } from '@skep/store';
 
 interface Handover {
   readonly rolledBack: Service;
@@ -24,15 +23,14 @@ interface Handover {
  * mounting passes to another service of the stack that mounts it. A volume that it mounts again keeps its current
  * policy, not the one in the old spec.
  */
-export function computePolicyHandover(view: StoreView, before: Service, after: Service): Handover {
+export function computePolicyHandover(services: readonly Service[], before: Service, after: Service): Handover {
   const stack = before.spec.annotations.labels[STACK_LABEL];
   const volumesOf = ({ spec }: Service): readonly string[] =>
     spec.task.container.mounts.filter(isLocalVolume).map(({ source }) => source);
   const [had, has] = [new Set(volumesOf(before)), new Set(volumesOf(after))];
   const changed = new Set([...had, ...has].filter((volume) => had.has(volume) !== has.has(volume)));
   if (stack === undefined || changed.size === 0) return { rolledBack: after, heirs: [] };
-  const fellows = view
-    .list('service')
+  const fellows = services
     .filter(({ id, spec }) => id !== before.id && spec.annotations.labels[STACK_LABEL] === stack)
     .filter((other) => !isOneOff(other) && volumesOf(other).some((volume) => changed.has(volume)));
   const specs = fellows.map(({ spec }) => spec);

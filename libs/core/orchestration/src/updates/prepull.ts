@@ -6,7 +6,8 @@ import { OverlapRoom } from './overlap-room.ts';
 import type { ChangeDraft, PlanBuilder } from '../plan.ts';
 import type { Rollout } from './rollout.ts';
 import { isRunning, type ServiceContext } from '../task-condition.ts';
-import { endPrepull, failUpdate } from './update-status.ts';
+import { failUpdate } from './fail-update.ts';
+import { endPrepull } from './update-status.ts';
 
 /** Whether an update or rollback would stop a running task whose node could pull the new image first. */
 export function needsPrepull(context: ServiceContext, rollout: Rollout): boolean {

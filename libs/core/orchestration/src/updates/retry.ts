@@ -3,6 +3,8 @@ import { sameApartFromPlacement } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { hasFailed } from '../dependencies/completion.ts';
 import { hasHoldCode } from '../hold.ts';
+import { isUp } from '../task-condition.ts';
+import { isFront } from '../verdicts/backends.ts';
 import { withSpec } from './service-versions.ts';
 import { steerUpdate } from './steering.ts';
 import { updateHoldOf } from './update-reasons.ts';
@@ -29,6 +31,17 @@ export function withResumedWait(service: Service, now: number): Service {
 
 export function isPausedByWait({ updateStatus: status }: Service): boolean {
   return status?.state === 'paused' && hasHoldCode('dependency', updateHoldOf(status));
+}
+
+/**
+ * Resumes a backend's update that its front's errors have paused, unless that would replace a task that still serves.
+ * The fix may be a change to a dependent, which the pause would hold back.
+ */
+export function withResumedBackend(view: StoreView, service: Service, now: number): Service {
+  const { id, specVersion, updateStatus: status } = service;
+  if (status?.state !== 'paused' || status.failedPaths === undefined || isFront(service)) return service;
+  const hasOldTasks = view.tasksOfService(id).some((task) => task.specVersion !== specVersion && isUp(view, task));
+  return hasOldTasks ? service : resumed(service, now);
 }
 
 /** Tries a rollback again that has failed. */

@@ -3,10 +3,7 @@ import type { Service, UpdateState, UpdateStatus } from '@skep/contracts';
 import { hasHostPorts, resolveUpdateConfig } from '@skep/objects';
 import { featureLevelOf, LEVEL_OF_VERDICTS } from '@skep/store';
 import { ChangeDraft } from '../plan.ts';
-import { computePolicyHandover } from './policy-handover.ts';
-import { rollbackTarget, withRollback } from './service-versions.ts';
-import { ServiceContext } from '../task-condition.ts';
-import type { FailedAnswers } from '../verdicts/judge-answers.ts';
+import type { ServiceContext } from '../task-condition.ts';
 import { type UpdateReasons, withReasons } from './update-reasons.ts';
 
 /** The status message of an update that is in progress and not blocked. */
@@ -55,55 +52,6 @@ export function moveUpdate(
   return withStatus(service, explained(context, status, reasons));
 }
 
-/** The draft that pauses or rolls back a failed update. `failureReason` continues a sentence, as in "due to …". */
-export function failUpdate(
-  context: ServiceContext,
-  rollsBack: boolean,
-  failureReason: string,
-  { holdReason, failedPaths }: Omit<UpdateReasons, 'failureReason'> = {},
-): ChangeDraft {
-  const { service, now } = context;
-  const reasons = { failureReason, failedPaths, holdReason };
-  if (service.updateStatus?.state === 'rollback-started') {
-    return moveUpdate(context, 'rollback-paused', `rollback paused ${failureReason}`, reasons);
-  }
-  const target = rollsBack ? rollbackTarget(service, { replacesTasks: true }) : undefined;
-  if (target === undefined) return moveUpdate(context, 'paused', `update paused ${failureReason}`, reasons);
-  const message = `update rolled back to version ${target.version} ${failureReason}`;
-  const { rolledBack: after, heirs } = computePolicyHandover(
-    context.view,
-    service,
-    withRollback(service, target, { now, message }),
-  );
-  const status = mustExist(after.updateStatus, 'the status of a rollback that replaces tasks');
-  const updateStatus = explained(context, status, { failureReason, failedPaths });
-  const draft = new ChangeDraft().updateService(service, { ...after, updateStatus }, message);
-  for (const heir of heirs) draft.updateService(heir.before, heir.after, 'it takes over a backup policy');
-  return draft;
-}
-
-/**
- * Fails the culprits' completed updates, or else this one. With culprits, this one is rolled back too if it asks for
- * that, but never paused: the pause would outlast their fix, and fail that deploy.
- */
-export function failByAnswers(context: ServiceContext, rollsBack: boolean, verdict: FailedAnswers): ChangeDraft {
-  const fail = (failed: ServiceContext, isUndone: boolean): ChangeDraft =>
-    failUpdate(failed, isUndone, verdict.reason, { failedPaths: { items: verdict.paths } });
-  const drafts = verdict.culprits.map((culprit) => {
-    // A version whose update has completed would remain a target for rollbacks.
-    const { completedAtMs: _, ...status } = mustExist(culprit.updateStatus, 'the status of a completed update');
-    const reopened: Service = { ...culprit, updateStatus: { ...status, state: 'updating' } };
-    const failed = new ServiceContext(context.view, reopened, context.now, context.newId);
-    return fail(failed, resolveUpdateConfig(culprit.spec.update).failureAction === 'rollback');
-  });
-  if (rollsBack || drafts.length === 0) drafts.push(fail(context, rollsBack));
-  // A rollback that hands over a backup policy writes other services too, and a change may write each only once.
-  const isCombinable = drafts.every(({ actionCount }) => actionCount === 1);
-  const combined = new ChangeDraft();
-  for (const draft of isCombinable ? drafts : drafts.slice(0, 1)) combined.absorb(draft);
-  return combined;
-}
-
 /** A rollback's last status keeps the failure that started it. */
 export function completeRollback(context: ServiceContext, failureReason: string | undefined): ChangeDraft {
   const message = `rollback completed${failureReason === undefined ? '' : `; the update failed ${failureReason}`}`;
@@ -114,7 +62,7 @@ export function completeRollback(context: ServiceContext, failureReason: string 
 }
 
 /** Adds the reasons to a status, but only from the feature level at which every manager stores them. */
-function explained({ view }: ServiceContext, status: UpdateStatus, reasons: UpdateReasons): UpdateStatus {
+export function explained({ view }: ServiceContext, status: UpdateStatus, reasons: UpdateReasons): UpdateStatus {
   return withReasons(status, featureLevelOf(view.cluster()) < LEVEL_OF_VERDICTS ? {} : reasons);
 }
 

@@ -1,6 +1,7 @@
 import { inSteps, pauseAfter, type Steps } from '@skep/base';
 import { deepEqual } from '@skep/objects';
 import { makeTask } from '../slots/new-task.ts';
+import { failByAnswers, failUpdate } from './fail-update.ts';
 import { isReturning } from './old-version.ts';
 import { OverlapRoom } from './overlap-room.ts';
 import type { SlotCondition } from '../slots/slot-step.ts';
@@ -11,15 +12,7 @@ import { rollbackTarget } from './service-versions.ts';
 import { hasHoldCode, hasUnknownOutcome, holdReason } from '../hold.ts';
 import { isRunning, isUnassigned, type ServiceContext } from '../task-condition.ts';
 import { updateFailureOf, updateHoldOf } from './update-reasons.ts';
-import {
-  completeRollback,
-  failByAnswers,
-  failUpdate,
-  inProgressMessage,
-  moveUpdate,
-  startPrepull,
-  startUpdate,
-} from './update-status.ts';
+import { completeRollback, inProgressMessage, moveUpdate, startPrepull, startUpdate } from './update-status.ts';
 import { judgeAnswers } from '../verdicts/judge-answers.ts';
 import type { AnswerSource } from '../verdicts/observed-answers.ts';
 import { pinsOf } from '../volumes/pinned-volumes.ts';

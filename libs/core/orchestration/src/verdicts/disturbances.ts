@@ -13,7 +13,7 @@ import { changedAtMs, latest } from './census.ts';
 /** How long a task that has just started may answer with errors, or cause them. */
 export const WARM_UP_MS = 5_000;
 /** The same for one with data: a database without a health check counts as running while it replays its log. */
-const RECOVERY_MS = 30_000;
+export const RECOVERY_MS = 30_000;
 
 export interface Horizons {
   /** The old version has answered well since then, so an earlier loss or restore explains nothing. */

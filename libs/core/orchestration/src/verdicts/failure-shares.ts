@@ -36,11 +36,19 @@ interface PathHistory {
 const STOPPING_MS = 5_000;
 /** What a server answers while the application behind it is not ready. */
 const NOT_READY_STATUSES = new Set([502, 503, 504]);
+const PATHS_MAX = 3;
+const PATH_LENGTH_MAX = 100;
 
 export function computeFailureShares(failures: readonly FailedPath[], history: PathHistory): FailureShares {
   const countOf = (some: readonly FailedPath[]): number => some.reduce((sum, { count }) => sum + count, 0);
   const byKind = Map.groupBy(failures, (failure) => kindOf(failure, history));
   return Object.fromEntries([...byKind].map(([kind, some]) => [kind, countOf(some) / countOf(failures)]));
+}
+
+/** The few paths that a verdict shows. */
+export function commonestPathsOf(failures: readonly FailedPath[]): readonly string[] {
+  const paths = failures.toSorted((a, b) => b.count - a.count).map(({ path }) => path.slice(0, PATH_LENGTH_MAX));
+  return [...new Set(paths)].slice(0, PATHS_MAX);
 }
 
 export function isNotReady({ status }: FailedPath): boolean {

@@ -32,6 +32,7 @@ class Site extends ServiceWorld {
   hammering = () => 0;
   answers = {
     answersOf: (id) => (id === this.front ? this.samples : []),
+    baselineOf: () => [],
     failedPathsOf: (id, version) => (id === this.front ? [...(this.paths.get(version)?.values() ?? [])] : []),
   };
 
@@ -417,7 +418,7 @@ describe("a release behind the user's own proxy", () => {
   });
 
   it.each([
-    ['a database', {}, 'completed'],
+    ['a database', {}, 'paused'],
     ['an application with uploads', needing('db'), 'rollback-started'],
   ])('of %s, with %j, is %s', (_, fields, state) => {
     const mounts = [{ type: 'volume', source: 'files', target: '/files', readOnly: false }];
@@ -432,13 +433,13 @@ describe("a release behind the user's own proxy", () => {
     expect(broken({ nginx: fields }).release()).toBe('completed');
   });
 
-  it("is not judged if its image's own volume may hold a database", () => {
+  it("is only paused if its image's own volume may hold a database", () => {
     const onStart = (site) => {
       const task = site.running(site.web).find(isNew);
       const status = { ...task.status, container: { ...task.status.container, hasAnonymousVolumes: true } };
       site.apply([{ action: 'update', kind: 'task', object: { ...task, status } }]);
     };
-    expect(broken({ nginx }).release({ onStart })).toBe('completed');
+    expect(broken({ nginx }).release({ onStart })).toBe('paused');
   });
 
   it('is not judged if it runs once, as a migration that nothing awaits does', () => {

@@ -12,10 +12,11 @@ import { featureLevelOf, LEVEL_OF_TRAFFIC, type StoreView } from '@skep/store';
 import { rollbackTarget } from '../updates/service-versions.ts';
 import { servingSinceMs } from '../serving.ts';
 import { chainsOf } from './backends.ts';
+import { BASELINE_MS } from './baselines.ts';
 import { latest } from './census.ts';
 import { type AnswerEvidence, type AnswerSample, compareAnswers, provenSinceMs, sumOf } from './compare-answers.ts';
 import { WARM_UP_MS } from './disturbances.ts';
-import { computeFailureShares } from './failure-shares.ts';
+import { commonestPathsOf, computeFailureShares } from './failure-shares.ts';
 import {
   type AnswerSource,
   type Observation,
@@ -41,14 +42,10 @@ const PRESENT_MS = 3_000;
 /** How long after the warm-up a suspect update waits for enough answers, and how long with all disturbances. */
 const HOLD_MS = 15_000;
 export const ANSWERS_HOLD_MS_MAX = 60_000;
-/** The span of the old version's last answers from which the usual rate of requests is taken. */
-const BASELINE_MS = 60_000;
 /** One page with its images is a burst, and no rate. */
 const BASELINE_MS_MIN = 10_000;
 /** A silence in which more answers were due is no chance. */
 const MISSED_ANSWERS_MAX = 3;
-const PATHS_MAX = 3;
-const PATH_LENGTH_MAX = 100;
 
 const PASSING: AnswerVerdict = { kind: 'passing' };
 
@@ -117,7 +114,7 @@ function judgeObservation(view: StoreView, service: Service, observation: Observ
   return mayWait && compareAnswers(whole) !== 'no-worse' ? { kind: 'suspect' } : PASSING;
 }
 
-function isJudged(view: StoreView, { spec, history, updateStatus }: Service): boolean {
+export function isJudged(view: StoreView, { spec, history, updateStatus }: Service): boolean {
   if (featureLevelOf(view.cluster()) < LEVEL_OF_TRAFFIC) return false;
   if (updateStatus?.state === 'rollback-started' || history?.rolledBackTo !== undefined) return false;
   return spec.update?.failureAction !== 'continue' && spec.update?.maxErrorRatio !== 1;
@@ -193,6 +190,5 @@ function toFailed({ old, fresh }: AnswerEvidence, { newFailures, remark, culprit
   const reason =
     `due to 5xx answers to ${after.failedCount} of ${after.count} requests, ` +
     `against ${before.failedCount} of ${before.count} for the previous version${remark}`;
-  const shown = newFailures.toSorted((a, b) => b.count - a.count).map(({ path }) => path.slice(0, PATH_LENGTH_MAX));
-  return { kind: 'failed', reason, culprits, paths: [...new Set(shown)].slice(0, PATHS_MAX) };
+  return { kind: 'failed', reason, culprits, paths: commonestPathsOf(newFailures) };
 }

@@ -3,6 +3,7 @@ import { isJob, resolveReplicas } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { historyOf } from '../updates/service-versions.ts';
 import { updateFailureOf } from '../updates/update-reasons.ts';
+import { mayBeDatabase } from './backends.ts';
 import { judgeChanges } from './judge-service.ts';
 
 export interface ReleaseVerdict {
@@ -11,6 +12,8 @@ export interface ReleaseVerdict {
   readonly error: string;
   readonly suspectTaskId?: string | undefined;
   readonly failedPaths?: FailedPaths | undefined;
+  /** It has failed in a way that must not start a rollback. */
+  readonly staysDeployed?: boolean;
 }
 
 export function toReleasedService(service: Service): ReleasedService {
@@ -61,6 +64,7 @@ export function judgeRelease(
     error: ended.map(({ service, state }) => describeFailure(service, state)).join(' '),
     suspectTaskId: first.state.suspectTaskId,
     failedPaths: first.state.failedPaths,
+    staysDeployed: ended.some(({ state, service }) => state.failedPaths && mayBeDatabase(view, service, nowMs)),
   };
 }
 

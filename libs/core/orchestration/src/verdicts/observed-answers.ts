@@ -1,15 +1,16 @@
 // Sorts the proxies' reports into those of an update's old version and those of its new one. A routed service's own
 // answers are sorted by task. A front's answers do not say which backend task gave them, so they are sorted by time.
 import type { Service, Task } from '@skep/contracts';
-import { DEFAULT_MAX_ERROR_RATIO, formerVersions } from '@skep/objects';
+import { attemptStartedAtMs, DEFAULT_MAX_ERROR_RATIO, formerVersions } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { dependenciesOf } from '../dependencies/dependency.ts';
 import { servingSinceMs } from '../serving.ts';
 import { isUp } from '../task-condition.ts';
 import type { Chain } from './backends.ts';
+import { concurrentWith, firstTaskAtMs } from './baselines.ts';
 import { changedAtMs, latest } from './census.ts';
 import { type AnswerSample, latestOf } from './compare-answers.ts';
-import { disturbedUntilMs, type Horizons } from './disturbances.ts';
+import { disturbedUntilMs, type Horizons, RECOVERY_MS } from './disturbances.ts';
 import { type FailedPath, isNotReady } from './failure-shares.ts';
 import { isUpdating } from './find-wait.ts';
 
@@ -17,6 +18,8 @@ import { isUpdating } from './find-wait.ts';
 export interface AnswerSource {
   /** Those of the last minutes, in any order. */
   answersOf(serviceId: string): readonly AnswerSample[];
+  /** Older ones that open updates still need. See `listBaselines`. */
+  baselineOf(serviceId: string): readonly AnswerSample[];
   failedPathsOf(serviceId: string, specVersion: number): readonly FailedPath[];
 }
 
@@ -35,7 +38,7 @@ export interface Observation {
   readonly sharingCount: number;
   /** Where the answers were counted and what has changed, as the end of a sentence. */
   readonly remark: string;
-  /** The backends whose completed updates had begun the errors before this update started a task. */
+  /** The backends whose updates have caused the errors, if this one has not. */
   readonly culprits: readonly Service[];
   disturbedUntilMs(horizons: Horizons): number;
 }
@@ -43,7 +46,7 @@ export interface Observation {
 /** How far a sample's time may be from that of its answers. */
 export const REPORT_MS = 1_000;
 /** How long a front may avoid a backend that was down. By default, nginx does for 10 s, and Traefik for up to 30 s. */
-const RECONNECT_MS = 30_000;
+export const RECONNECT_MS = 30_000;
 
 /** Undefined if no new task runs, or none has failed a request. */
 export function observeOwnAnswers(
@@ -81,14 +84,14 @@ export function observeOwnAnswers(
 export function observeFrontAnswers(
   view: StoreView,
   service: Service,
-  { front, backends }: Chain,
+  chain: Chain,
   source: AnswerSource,
 ): Observation | undefined {
-  const versions = new Set(view.tasksOfService(front.id).map(({ specVersion }) => specVersion));
-  const failures = [...versions].flatMap((version) => source.failedPathsOf(front.id, version));
-  if (failures.length === 0) return undefined;
+  const { front, databases } = chain;
+  const failures = failuresOf(view, source, front);
+  if (failures.length === 0 || leavesVerdictToOthers(service, chain)) return undefined;
 
-  const concurrent = [front, ...backends].filter((one) => one.id !== service.id && isUpdatedWith(one, service));
+  const concurrent = concurrentWith(service, chain);
   // The same errors fail every backend that has changed. The first one's rollback must not excuse the others.
   const blamed = concurrent.filter((one) => one !== front && one.updateStatus?.failedPaths !== undefined);
   const others = concurrent.filter((one) => !blamed.includes(one));
@@ -101,11 +104,17 @@ export function observeFrontAnswers(
 
   const changed = [service, ...others];
   const newTasks = changed.flatMap((one) => runningTasksOf(view, one).newTasks);
-  const [beganAtMs, readyAtMs] = [firstOf(newTasks)?.meta.createdAtMs ?? 0, latest(newTasks, servingSinceMs)];
+  const [beganAtMs, readyAtMs] = [firstTaskAtMs(view, changed), latest(newTasks, servingSinceMs)];
   const present = failures.filter(({ lastAtMs }) => lastAtMs > readyAtMs + 2 * REPORT_MS);
   if (present.length === 0) return undefined;
 
-  const samples = samplesOf(source, front).map((sample) => ({ ...sample, taskId: front.id }));
+  const recent = samplesOf(source, front);
+  // The answers between the baseline and the recent ones are gone, and must not count as lost.
+  const isWhole = (recent[0]?.atMs ?? 0) <= Math.max(readyAtMs, attemptStartedAtMs(service.updateStatus));
+  const samples = [...(isWhole ? source.baselineOf(front.id) : []), ...recent]
+    .map((sample) => ({ ...sample, taskId: front.id }))
+    .sort((a, b) => a.atMs - b.atMs);
+  const databaseTasks = newTasks.filter(({ serviceId }) => databases.some(({ id }) => id === serviceId));
   // Errors until the end of the previous update or rollback are not those of the version that it has left running.
   const settledAtMs = latest(changed.flatMap(formerVersions), (one) => one.updateStatus?.completedAtMs ?? 0);
   const isOld = ({ atMs, count, failedCount }: AnswerSample): boolean =>
@@ -122,20 +131,46 @@ export function observeFrontAnswers(
     startsMs: new Map([[front.id, readyAtMs]]),
     sharingCount: 1,
     remark: describeChain(front, changed),
-    culprits: wasFailingBefore(view, service, samples)
-      ? others.filter((one) => one !== front && one.updateStatus?.state === 'completed')
-      : [],
+    culprits: findCulprits(service, others, chain, (one) => wasFailingBefore(view, one, samples)),
     disturbedUntilMs: (horizons) =>
       Math.max(
         unfinished.length > 0 ? Infinity : 0,
         present.every(isNotReady) ? readyAtMs + RECONNECT_MS : 0,
+        latest(databaseTasks, (task) => servingSinceMs(task) + RECOVERY_MS),
         ...[...new Set([front, ...changed])].map((one) => disturbedUntilMs(view, one, horizons, blamed)),
       ),
   };
 }
 
-function isUpdatedWith({ updateStatus }: Service, service: Service): boolean {
-  return isUpdating(updateStatus) || (updateStatus?.completedAtMs ?? 0) > (service.updateStatus?.startedAtMs ?? 0);
+/** The failed paths of every version that the service has tasks of. */
+export function failuresOf(view: StoreView, source: AnswerSource, { id }: Service): readonly FailedPath[] {
+  const versions = new Set(view.tasksOfService(id).map(({ specVersion }) => specVersion));
+  return [...versions].flatMap((version) => source.failedPathsOf(id, version));
+}
+
+/** An application that changes with a database is the likelier cause. Its verdict can still blame the database. */
+function leavesVerdictToOthers({ id }: Service, { front, backends, databases }: Chain): boolean {
+  const isSuspect = ({ updateStatus: status }: Service): boolean =>
+    isUpdating(status) || (status?.state === 'paused' && status.failedPaths !== undefined);
+  const applications = [front, ...backends].filter((one) => !databases.includes(one));
+  return databases.some((one) => one.id === id) && applications.some(isSuspect);
+}
+
+/** Blames the backends that were updated earlier, and a database only if no application can be the cause. */
+function findCulprits(
+  service: Service,
+  others: readonly Service[],
+  chain: Chain,
+  failedBefore: (one: Service) => boolean,
+): readonly Service[] {
+  const { front, databases } = chain;
+  const isDatabase = (one: Service): boolean => databases.includes(one);
+  // A fault of the front itself shows in the comparison of its old and new tasks.
+  if (front.id === service.id && concurrentWith(service, chain).every(isDatabase)) return others;
+  if (!failedBefore(service)) return [];
+  const earlier = others.filter((one) => one !== front && one.updateStatus?.state === 'completed');
+  const applications = earlier.filter((one) => !isDatabase(one));
+  return earlier.some(isDatabase) && applications.every(failedBefore) ? earlier.filter(isDatabase) : applications;
 }
 
 /** A smaller share of the tasks cannot cause enough errors by itself, so the old ones would be failing too. */
@@ -153,7 +188,7 @@ function partSince(failure: FailedPath, sinceMs: number): FailedPath {
 }
 
 function wasFailingBefore(view: StoreView, service: Service, samples: readonly AnswerSample[]): boolean {
-  const startMs = firstOf(runningTasksOf(view, service).newTasks)?.meta.createdAtMs ?? 0;
+  const startMs = firstTaskAtMs(view, [service]);
   const earlier = samples.filter(({ atMs, count }) => count > 0 && atMs <= startMs - REPORT_MS);
   const { count, failedCount } = latestOf(earlier, 1);
   return failedCount > count / 2;
@@ -172,7 +207,7 @@ function runningTasksOf(view: StoreView, service: Service): Record<'newTasks' | 
   };
 }
 
-function samplesOf(source: AnswerSource, { id }: Service): readonly AnswerSample[] {
+export function samplesOf(source: AnswerSource, { id }: Service): readonly AnswerSample[] {
   return source.answersOf(id).toSorted((a, b) => a.atMs - b.atMs);
 }
 

@@ -1,7 +1,7 @@
 import { isProxyNode } from '@skep/assignments';
 import type { FailureSample, Node, Task, TrafficReport, TrafficSample } from '@skep/contracts';
 import { PROXY_SILENCE_MS, TIME_BUCKETS_MS } from '@skep/objects';
-import type { FailedPath } from '@skep/orchestration';
+import { type FailedPath, listBaselines } from '@skep/orchestration';
 import type { Clock } from '@skep/ports';
 import type { ReplicatedStore } from '../../state/replicated-store.ts';
 import { type CountedRoute, findRouteKey, listCountedRoutes, type RouteKey } from './counted-routes.ts';
@@ -68,6 +68,8 @@ export class TrafficBoard {
   private readonly routes = new Map<string, { readonly recent: RecentCounts; untaken: number[] }>();
   /** By service ID and task ID. A record outlasts its task. */
   private readonly tasks = new Map<string, Map<string, TaskRecord>>();
+  /** By service ID, copies of the answers that unfinished updates are compared with. */
+  private baselines = new Map<string, readonly TaskAnswers[]>();
   private untaken = { spanMs: 0, isPartial: false };
   private taskCount = 0;
   private readonly failures = new RecentGroups<Failure>(FAILURE_LIMITS);
@@ -161,6 +163,12 @@ export class TrafficBoard {
     );
   }
 
+  /** The kept answers that are too old for `answersOf`. */
+  baselineOf(serviceId: string): TaskAnswers[] {
+    const untilMs = this.clock.wallTimeMs() - TASK_STEPS.keptMs;
+    return this.baselines.get(serviceId)?.filter(({ atMs }) => atMs < untilMs) ?? [];
+  }
+
   /** The different paths that the tasks of one version have failed last, oldest first. */
   failedPathsOf(serviceId: string, specVersion: number): FailedPath[] {
     return this.paths.entriesOf(`${serviceId} ${specVersion}`);
@@ -172,6 +180,7 @@ export class TrafficBoard {
   }
 
   dropStale(): void {
+    this.keepBaselines();
     const nowMs = this.clock.monotonicMs();
     const existing = new Set(listCountedRoutes(this.store.view).map(textOf));
     for (const key of this.routes.keys()) if (!existing.has(key)) this.routes.delete(key);
@@ -185,6 +194,17 @@ export class TrafficBoard {
     const sinceMs = this.clock.wallTimeMs() - FAILURES_KEPT_MS;
     this.failures.keepOnly(({ atMs }) => atMs >= sinceMs);
     this.paths.keepOnly(({ lastAtMs }) => lastAtMs >= sinceMs);
+  }
+
+  private keepBaselines(): void {
+    const wanted = Map.groupBy(listBaselines(this.store.view, this.clock.wallTimeMs()), ({ serviceId }) => serviceId);
+    const kept = new Map<string, readonly TaskAnswers[]>();
+    for (const [id, spans] of wanted) {
+      const isWanted = ({ atMs }: TaskAnswers): boolean =>
+        spans.some(({ fromMs, toMs }) => atMs >= fromMs && atMs <= toMs);
+      kept.set(id, [...this.baselineOf(id), ...this.answersOf(id)].filter(isWanted));
+    }
+    this.baselines = kept;
   }
 
   private isSilent(nodeId: string): boolean {

@@ -11,7 +11,7 @@ import type {
   WatchTrafficResponse,
 } from '@skep/contracts';
 import { hostnameOf, taskName, timeQuantileMs, wildcardOf } from '@skep/objects';
-import { type AnswerCounts, sumOf } from '@skep/orchestration';
+import { type AnswerCounts, type AnswerSource, sumOf } from '@skep/orchestration';
 import { type Clock, RpcError, type Runnable } from '@skep/ports';
 import { LIVE_PERIOD_MS } from '../../orchestration/autoscaling/usage-board.ts';
 import { resolveService } from '../../state/references.ts';
@@ -45,6 +45,10 @@ export class TrafficMonitor implements Runnable {
 
   constructor(parts: TrafficMonitorDependencies) {
     this.parts = parts;
+  }
+
+  get answers(): AnswerSource {
+    return this.parts.traffic;
   }
 
   async run(signal: AbortSignal): Promise<void> {

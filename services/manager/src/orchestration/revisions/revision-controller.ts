@@ -1,7 +1,7 @@
 import { messageOf } from '@skep/base';
 import type { ControlMethods, ServiceSpec, StackRevision } from '@skep/contracts';
 import { resolveDependencies, STACK_LABEL, stackOfSpec } from '@skep/objects';
-import { isChangedByOthers, retiringInTheWay, whyRemovedFirst } from '@skep/orchestration';
+import { type AnswerSource, isChangedByOthers, retiringInTheWay, whyRemovedFirst } from '@skep/orchestration';
 import { isTransient, ownCall, RpcError, type RpcHandlers } from '@skep/ports';
 import type { ChangeEvent } from '@skep/store';
 import { KeyedJobs, type LoopDependencies } from '../../state/reconcile/keyed-jobs.ts';
@@ -20,6 +20,7 @@ const PARALLEL_STACKS_MAX = 4;
 type Obstacle = { readonly kind: 'changed'; readonly name: string } | { readonly kind: 'migration' };
 
 export interface RevisionControllerDependencies extends LoopDependencies {
+  readonly answers?: AnswerSource;
   readonly control: Pick<RpcHandlers<ControlMethods>, 'createService' | 'updateService' | 'removeService'>;
   /** Throws RpcError if a service would be removed for a successor whose image no node gets. */
   readonly prepareImages: (steps: RestoreSteps, signal: AbortSignal) => Promise<void>;
@@ -66,8 +67,8 @@ export class RevisionController extends KeyedJobs<RevisionControllerDependencies
 
   /** Takes one step. A leader that is new, or has been stalled, gives the nodes a whole timeout to report progress. */
   async reconcileStack(stack: string, watchedMs: number, signal: AbortSignal): Promise<void> {
-    const { store, clock, logger } = this.dependencies;
-    const draft = (): RevisionHistory => new RevisionHistory(store.view, stack, clock.wallTimeMs());
+    const { store, clock, logger, answers } = this.dependencies;
+    const draft = (): RevisionHistory => new RevisionHistory(store.view, stack, clock.wallTimeMs(), answers);
     let history = draft();
     const { newest } = history;
     if (newest === undefined) return;

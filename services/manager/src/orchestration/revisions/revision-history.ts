@@ -10,14 +10,18 @@ import type {
 } from '@skep/contracts';
 import { EMPTY_META, isPreStartStep, normaliseOrigin, stackOfSpec } from '@skep/objects';
 import {
+  type AnswerSource,
   hasCompleted,
   historyOf,
+  isJudged,
   judgeChanges,
+  judgeFix,
   judgeRelease,
   type ReleaseVerdict,
   runningMigrationOf,
   toReleasedService,
   updateFailureOf,
+  withResumedBackend,
 } from '@skep/orchestration';
 import {
   type Change,
@@ -76,9 +80,12 @@ export class RevisionHistory {
   private readonly view: StoreView;
   private readonly stack: string;
   private readonly nowMs: number;
+  private readonly answers: AnswerSource | undefined;
   private retired: readonly Service[] = [];
+  private resumed: readonly Service[] = [];
 
-  constructor(view: StoreView, stack: string, nowMs: number) {
+  constructor(view: StoreView, stack: string, nowMs: number, answers?: AnswerSource) {
+    this.answers = answers;
     this.view = view;
     this.stack = stack;
     this.nowMs = nowMs;
@@ -141,6 +148,7 @@ export class RevisionHistory {
     // The next change cuts a monitor period short.
     const isRunning =
       !services.some(isCanary) &&
+      this.findLastingErrors() === undefined &&
       states.every(
         ({ verdict, wait, unstable }) =>
           verdict === 'succeeded' || (verdict === 'progressing' && wait?.cause === 'monitoring' && !unstable),
@@ -184,6 +192,14 @@ export class RevisionHistory {
     this.closeOlder();
   }
 
+  /** Any change to the stack may be the fix for errors that have paused a backend's update. */
+  resumeBackends(): void {
+    const { view, services, nowMs } = this;
+    this.resumed = services
+      .map((one) => withResumedBackend(view, one, nowMs))
+      .filter((one, at) => one !== services[at]);
+  }
+
   recordWarnings(digests: readonly string[]): void {
     const items = digests.filter((digest) => WARNING_DIGEST.test(digest)).slice(0, WARNINGS_MAX);
     if (items.length > 0 && this.recordsOrigins) this.change(() => ({ warnings: { items } }));
@@ -207,16 +223,22 @@ export class RevisionHistory {
     };
     const fixed = this.retiring.find((one) => historyOf(one).sinceAtMs > release.appliedAtMs && !hasUndoneUpdate(one));
     if (fixed !== undefined) return { verdict: 'superseded', error: `Service ${nameOf(fixed)} was changed meanwhile.` };
-    return judgeRelease(view, release, services, { nowMs, timeoutMs });
+    const verdict = judgeRelease(view, release, services, { nowMs, timeoutMs });
+    if (verdict.verdict !== 'succeeded' || newest?.cause !== 'deploy') return verdict;
+    const optsOut = services.some((one) => historyOf(one).sinceAtMs >= appliedAtMs && !isJudged(view, one));
+    // The errors may come from old replicas or pruned services, which go only after a success.
+    const isPartial = services.some(isCanary) || (release.prunes && this.retiring.length > 0);
+    return optsOut || isPartial ? verdict : (this.findLastingErrors() ?? verdict);
   }
 
-  conclude({ verdict, error, suspectTaskId, failedPaths }: ReleaseVerdict): void {
+  conclude({ verdict, error, suspectTaskId, failedPaths, staysDeployed }: ReleaseVerdict): void {
     if (verdict === 'succeeded') this.succeed();
     else if (verdict === 'superseded') this.supersede(error);
     else if (verdict === 'failed') {
       if (suspectTaskId !== undefined && this.newest?.watch?.release) this.change(() => ({ suspectTaskId }));
       if (failedPaths !== undefined) this.change(() => ({ failedPaths }));
-      this.fail(error);
+      if (staysDeployed === true) this.end({ state: 'failed', error: shortened(error) });
+      else this.fail(error);
     }
   }
 
@@ -303,6 +325,7 @@ export class RevisionHistory {
   /** Undefined if nothing has changed. A concurrent change of the stack's revisions makes it conflict. */
   toChange(): Change | undefined {
     const actions: StoreAction[] = this.retired.map(({ id }) => ({ action: 'remove', kind: 'service', id }));
+    for (const object of this.resumed) actions.push({ action: 'update', kind: 'service', object });
     for (const { id } of this.stored) {
       if (!this.revisions.some((one) => one.id === id)) actions.push({ action: 'remove', kind: 'revision', id });
     }
@@ -312,13 +335,21 @@ export class RevisionHistory {
     }
     const preconditions = [
       ...this.stored.map((one) => versionOf('revision', one)),
-      ...this.retired.map((one) => versionOf('service', one)),
+      ...[...this.retired, ...this.resumed].map((one) => versionOf('service', one)),
     ];
     return actions.length === 0 ? undefined : { preconditions, actions };
   }
 
   private get recordsOrigins(): boolean {
     return featureLevelOf(this.view.cluster()) >= LEVEL_OF_REVISION_ORIGINS;
+  }
+
+  /** Undefined unless a release since the last success has failed by 5xx answers, and those still go on. */
+  private findLastingErrors(): ReleaseVerdict | undefined {
+    const { view, revisions, answers, nowMs } = this;
+    const goodNumber = revisions.find(({ state }) => state === 'succeeded')?.number ?? 0;
+    const first = revisions.findLast(({ number, failedPaths }) => number > goodNumber && failedPaths !== undefined);
+    return first && answers && judgeFix(view, this.services, answers, { brokenAtMs: first.meta.createdAtMs, nowMs });
   }
 
   private releaseOf(

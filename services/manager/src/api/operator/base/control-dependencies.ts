@@ -1,5 +1,6 @@
 import type { Cluster, NodeAnswer, NodeInquiry, RootRotation, ServiceState } from '@skep/contracts';
 import type { CapturedState } from '@skep/adapter-manager-state';
+import type { AnswerSource } from '@skep/orchestration';
 import type { Clock, Random } from '@skep/ports';
 import type { SnapshotMeta } from '@skep/raft';
 import type { HistorySources } from '../../../monitoring/history/history-reader.ts';
@@ -39,4 +40,6 @@ export interface ControlDependencies {
   ) => Promise<NodeAnswer>;
   /** Adds what the leader's traffic figures say about a verdict. */
   readonly withAnswersWarning?: (state: ServiceState) => ServiceState;
+  /** Those figures themselves, while this manager leads. */
+  readonly answers?: () => AnswerSource | undefined;
 }

@@ -67,7 +67,11 @@ function planRollback(
 
 function planWrite(view: StoreView, before: Service, wanted: Service): WritePlan<{ service: Service }> {
   const { id } = before;
-  const { rolledBack: after, heirs } = computePolicyHandover(view, before, withSharingDecisions(view, wanted));
+  const { rolledBack: after, heirs } = computePolicyHandover(
+    view.list('service'),
+    before,
+    withSharingDecisions(view, wanted),
+  );
   refuseSecondServer(view, after);
   const downtime = downtimeWarning(view, after);
   return {

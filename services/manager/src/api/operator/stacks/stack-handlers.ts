@@ -22,6 +22,7 @@ import { contentOf, type RecordedService } from '../../../orchestration/revision
 import { isLeased, LEASE_MS, RevisionHistory } from '../../../orchestration/revisions/revision-history.ts';
 import { revisionsOf } from '../../../state/stack-revisions.ts';
 import { checkRestoredImages, type SuccessorDependencies } from '../../../orchestration/revisions/successor-images.ts';
+import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { refuseBelowLevel } from '../base/errors.ts';
 import type { StoreAccess, WritePlan } from '../base/store-access.ts';
 import { callerNameOf } from '../identity.ts';
@@ -30,7 +31,7 @@ import { prepareImage } from './prepare-image.ts';
 
 const TOKEN_LENGTH_MAX = 100;
 
-export interface StackDependencies extends SuccessorDependencies {
+export interface StackDependencies extends SuccessorDependencies, Pick<ControlDependencies, 'answers'> {
   readonly clock: Clock;
   readonly guard: { principalOf(context: CallContext): Principal };
   /** The use case, which checks each change with the rights in the call's context. */
@@ -44,7 +45,7 @@ export function stackHandlers(
   const { clock } = dependencies;
   const historyIn = (view: StoreView, stack: string): RevisionHistory => {
     refuseBelowLevel(view, LEVEL_OF_REVISIONS, 'keep the history of a stack');
-    if (isStackName(stack)) return new RevisionHistory(view, stack, clock.wallTimeMs());
+    if (isStackName(stack)) return new RevisionHistory(view, stack, clock.wallTimeMs(), dependencies.answers?.());
     throw new RpcError('invalid-argument', 'stack: use at most 63 letters, digits, "-" and "_".');
   };
 
@@ -230,6 +231,7 @@ function advance(
   if (step === 'unchanged' && isApplying) return history.dropNewest();
   if (step === 'applied' && isApplying) {
     history.markApplied(file, written);
+    history.resumeBackends();
     history.recordWarnings(warnings?.items ?? []);
   }
   const isReport = step === 'failed' || (step === 'succeeded' && !isApplying);

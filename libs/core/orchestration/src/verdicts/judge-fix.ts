@@ -1,0 +1,57 @@
+// Judges the release that follows one that has broken a site. Its updates have no working version to be compared with,
+// so they go through. The release must still not pass for a good one while the same errors go on.
+import type { Service } from '@skep/contracts';
+import { stackOfSpec } from '@skep/objects';
+import type { StoreView } from '@skep/store';
+import { historyOf } from '../updates/service-versions.ts';
+import { isFront } from './backends.ts';
+import { BASELINE_MS } from './baselines.ts';
+import { latest } from './census.ts';
+import { latestOf, sumOf } from './compare-answers.ts';
+import { commonestPathsOf } from './failure-shares.ts';
+import type { ReleaseVerdict } from './judge-release.ts';
+import { type AnswerSource, failuresOf, RECONNECT_MS, samplesOf } from './observed-answers.ts';
+
+/** The site counts as failing if most of this many latest answers are 5xx. */
+const ANSWERS_MIN = 5;
+/** A failure counts as going on if it came this shortly before the site's last answer, or before the deadline. */
+const PRESENT_MS = 10_000;
+
+interface Breakage {
+  /** When the release that broke the site began. */
+  readonly brokenAtMs: number;
+  readonly nowMs: number;
+}
+
+/**
+ * For a stack whose services have converged. Undefined unless a site mostly answers 5xx, on paths that worked until it
+ * was broken. The verdict is `progressing` while a front may still be avoiding its backend.
+ */
+export function judgeFix(
+  view: StoreView,
+  services: readonly Service[],
+  source: AnswerSource,
+  { brokenAtMs, nowMs }: Breakage,
+): ReleaseVerdict | undefined {
+  const changedAtMs = latest(services, (one) => one.updateStatus?.completedAtMs ?? historyOf(one).sinceAtMs);
+  const deadlineMs = changedAtMs + RECONNECT_MS;
+  for (const front of services.filter(isFront)) {
+    if (view.get('maintenance', stackOfSpec(front.spec) ?? '') !== undefined) continue;
+    const samples = samplesOf(source, front).filter(({ count }) => count > 0);
+    const last = latestOf(samples, ANSWERS_MIN);
+    if (last.failedCount <= Math.max(last.count, ANSWERS_MIN) / 2) continue;
+    const sinceMs = Math.max(samples.at(-1)?.atMs ?? 0, Math.min(nowMs, deadlineMs)) - PRESENT_MS;
+    const failures = failuresOf(view, source, front).filter(
+      ({ workedAtMs, lastAtMs }) =>
+        lastAtMs >= sinceMs && workedAtMs >= brokenAtMs - BASELINE_MS && workedAtMs <= changedAtMs,
+    );
+    if (failures.length === 0) continue;
+    if (nowMs < deadlineMs) return { verdict: 'progressing', error: '' };
+    const { count, failedCount } = sumOf(samples.filter(({ atMs }) => atMs >= sinceMs));
+    const error =
+      `Service ${front.spec.annotations.name} still answers 5xx, to ${failedCount} of the last ${count} requests. ` +
+      'The site was already failing, so there is no automatic rollback.';
+    return { verdict: 'failed', error, failedPaths: { items: commonestPathsOf(failures) }, staysDeployed: true };
+  }
+  return undefined;
+}

@@ -1,0 +1,203 @@
+// Whole releases under traffic, from the proxy's reports to the stack's history.
+import { anId } from '@skep/objects/testing';
+import { describe, expect, it } from 'vitest';
+import { aCall } from '../../../testing/control-fixture.ts';
+import { StackWorld } from '../../../testing/stack-world.ts';
+
+/** A stack whose service "front" gets ten requests a second. They fail on the tasks of an image tagged "500…". */
+class Site extends StackWorld {
+  sequence = 0;
+  failedShare = () => {
+    const services = Map.groupBy(this.tasks, ({ serviceId }) => serviceId).values();
+    const isBroken = ({ spec }) => spec.container.image.includes(':500');
+    return Math.max(...[...services].map((tasks) => tasks.filter(isBroken).length / tasks.length));
+  };
+
+  static async serving(file, options) {
+    const site = new Site();
+    const object = { ...site.store.view.cluster(), proxy: { enabled: true, constraints: [] } };
+    site.store.seed({ action: 'update', kind: 'cluster', object });
+    await site.release(file, options);
+    return site;
+  }
+
+  get tasks() {
+    return this.store.view.list('task').filter(({ status }) => status.state === 'running');
+  }
+
+  get images() {
+    return [...new Set(this.tasks.map(({ spec }) => spec.container.image))].sort().join(' ');
+  }
+
+  get history() {
+    return this.revisions.map(({ cause, state }) => `${cause} ${state}`).reverse();
+  }
+
+  stateOf(name) {
+    return this.service(`shop_${name}`).updateStatus?.state;
+  }
+
+  release(file, options) {
+    return super.release(file, { seconds: 90, ...options });
+  }
+
+  async run(forMs) {
+    await super.run(forMs);
+    const front = this.tasks.find(({ serviceName }) => serviceName === 'shop_front');
+    if (front === undefined) return;
+    const { nowMs } = this.fixture.clock;
+    const count = Math.round(10 * this.failedShare());
+    if (count < 10) this.workedAtMs = nowMs;
+    const failure = { method: 'GET', path: '/', status: 500, count, workedAgoMs: nowMs - this.workedAtMs };
+    const sample = {
+      ...{ route: 'shop.test', serviceName: 'shop_front', taskId: front.id, timeCounts: [] },
+      ...{ requestCount: 10, clientErrorCount: 0, serverErrorCount: count },
+      failures: count === 0 ? [] : [{ ...failure, ...this.failure }],
+    };
+    this.traffic.note(anId('wa'), { spanMs: 1_000, sequence: (this.sequence += 1), samples: [sample] });
+    if (this.sequence % 15 === 0) this.traffic.dropStale();
+  }
+}
+
+const updating = (update_config, replicas) => ({ deploy: { update_config, replicas } });
+const ROLLBACK = updating({ failure_action: 'rollback' });
+const front = (tag, more) => ({ image: `front:${tag}`, 'x-routes': ['shop.test:80,tls=off'], ...more });
+const behind = (tag, more, frontTag = 1) => ({
+  web: { image: `web:${tag}`, ...more },
+  front: front(frontTag, { depends_on: ['web'], ...ROLLBACK }),
+});
+const DATA = { volumes: ['data:/data'], ...ROLLBACK };
+
+describe('a backend with data', () => {
+  it.each([1, 2])('fails its release beside front:%d, and only a user rolls it back', async (frontTag) => {
+    const site = await Site.serving(behind(1, DATA));
+    await site.release(behind(500, DATA, frontTag), { rollbackOnFailure: true });
+    expect(site.history).toEqual(['deploy succeeded', 'deploy failed']);
+    expect(site.revisions[0].error).toMatch(/^Service shop_web .*5xx.*no automatic rollback/);
+    expect(site.images).toBe(`front:${frontTag} web:500`);
+    await site.rollBack();
+    expect(site.images).toBe('front:1 web:1');
+  });
+
+  it('may take half a minute to recover', async () => {
+    const site = await Site.serving(behind(1, DATA));
+    const readyAtMs = site.fixture.clock.nowMs + 30_000;
+    site.failedShare = () => Number(site.fixture.clock.nowMs < readyAtMs);
+    await site.release(behind(2, DATA));
+    expect(site.history).toEqual(['deploy succeeded', 'deploy succeeded']);
+  });
+
+  it('does not hold back a fix in the service that depends on it', async () => {
+    const site = await Site.serving(behind(1, DATA));
+    site.failedShare = () => Number(site.images === 'front:1 web:2');
+    await site.release(behind(2, DATA));
+    await site.release(behind(2, DATA));
+    expect(site.stateOf('web')).toBe('paused');
+    await site.release(behind(2, DATA, 2));
+    expect(site.history).toEqual(['deploy succeeded', 'deploy failed', 'deploy succeeded']);
+  });
+
+  it.each([
+    [[500, 1, 1], 'db:500 front:1 web:1'],
+    [[500, 2, 1], 'db:500 front:1 web:2'],
+    [[500, 2, 2], 'db:500 front:2 web:2'],
+    [[2, 500, 1], 'db:1 front:1 web:1'],
+    [[2, 500, 2], 'db:1 front:1 web:1'],
+    [[2, 1, 500], 'db:1 front:1 web:1'],
+  ])('in a failed release of db, web and front as %j leaves %s', async (tags, images) => {
+    const file = (db, web, frontTag) => ({
+      db: { image: `db:${db}`, ...DATA },
+      ...behind(web, { depends_on: ['db'], ...ROLLBACK }, frontTag),
+    });
+    const site = await Site.serving(file(1, 1, 1));
+    await site.release(file(...tags), { rollbackOnFailure: true });
+    expect([site.history[1], site.images]).toEqual(['deploy failed', images]);
+  });
+});
+
+describe('the answers before an update', () => {
+  it.each([
+    [500, 'rollback-completed'],
+    [2, 'completed'],
+  ])('outlast a slow rollout of web:%d, which ends as %s, and are then dropped', async (tag, state) => {
+    const slow = updating({ failure_action: 'rollback', delay: '7m' }, 2);
+    const site = await Site.serving(behind(1, slow));
+    await site.release(behind(tag, slow), { seconds: 500 });
+    expect(site.stateOf('web')).toBe(state);
+    expect(site.traffic.baselineOf(site.service('shop_front').id)).toEqual([]);
+  });
+
+  it("outlast a canary's wait for promotion", async () => {
+    const canary = updating({ failure_action: 'rollback', 'x-canary': 1 }, 3);
+    const site = await Site.serving(behind(1, canary));
+    await site.release(behind(500, canary), { seconds: 500 });
+    await site.api.Control.steerUpdate({ reference: 'shop_web', steering: 'promote' }, aCall());
+    await site.pass(60);
+    expect(site.images).toBe('front:1 web:1');
+  });
+});
+
+it('rolls back every changed service, also if one of them hands over a backup policy', async () => {
+  const file = (tag, frontTag, volumes) => ({
+    db: { image: 'db:1' },
+    ...behind(tag, { depends_on: ['db'], volumes, ...ROLLBACK }, frontTag),
+    worker: { image: 'worker:1', volumes: ['data:/data'] },
+  });
+  const heldBy = (service) => ({ data: { 'x-backup': { schedule: '0 3 * * *', service } } });
+  const site = await Site.serving(file(1, 1, []), heldBy('worker'));
+  await site.release(file(500, 2, ['data:/data']), { ...heldBy('web'), seconds: 1 });
+  expect(site.policy()).toContain('shop_web');
+  await site.pass(90);
+  expect(site.policy()).toContain('shop_worker');
+  expect(site.images).toBe('db:1 front:1 web:1 worker:1');
+});
+
+describe.each([
+  ['a routed service', (tag, more) => ({ front: front(tag, more) })],
+  ['a backend', behind],
+])('after %s has broken the site', (_, file) => {
+  async function aBrokenSite() {
+    const site = await Site.serving(file(1));
+    await site.release(file(500));
+    return site;
+  }
+
+  it('a fix that does not help stays deployed, fails, and is no rollback target', async () => {
+    const site = await aBrokenSite();
+    for (const tag of ['500a', '500a', '500b']) await site.release(file(tag), { rollbackOnFailure: true });
+    expect(site.images).toContain(':500b');
+    expect(site.revisions[0]).toMatchObject({ error: expect.stringContaining('5xx'), failedPaths: { items: ['/'] } });
+    await site.release(file(2), { seconds: 8 });
+    expect(site.history.slice(1)).toEqual(['deploy failed', 'deploy failed', 'deploy failed', 'deploy succeeded']);
+    await site.rollBack();
+    expect(site.revisions[0].restoredNumber).toBe(1);
+  });
+
+  it('a fix that works only later becomes a rollback target, even during another outage', async () => {
+    const site = await aBrokenSite();
+    await site.release(file('500a'));
+    for (const share of [0, 1]) {
+      site.failedShare = () => share;
+      await site.pass(20);
+    }
+    await site.release(file(2));
+    expect(site.history.slice(2)).toEqual(['deploy failed', 'found succeeded', 'deploy succeeded']);
+  });
+
+  it('a fix may warm up', async () => {
+    const site = await aBrokenSite();
+    await site.release(file('500a'), { seconds: 25 });
+    site.failedShare = () => 0;
+    await site.pass(2);
+    expect(site.history.at(-1)).toBe('deploy succeeded');
+  });
+
+  it.each([
+    ['turns the comparison off', updating({ 'x-max-error-ratio': 1 }), {}],
+    ['fails only a path that has never worked', {}, { path: '/broken', workedAgoMs: undefined }],
+  ])('a fix succeeds if it %s', async (_, more, failure) => {
+    const site = Object.assign(await aBrokenSite(), { failure });
+    await site.release(file('500a', more));
+    expect(site.history.at(-1)).toBe('deploy succeeded');
+  });
+});
