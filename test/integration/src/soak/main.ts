@@ -144,7 +144,7 @@ if (POSTGRES === undefined || RCLONE === undefined) refuse('Cannot install Postg
 const logDirectory = mkdtempSync('/var/tmp/skep-soak-');
 say(`Seed ${seed}, ${minutes} minutes. Logs: ${logDirectory}`);
 const fixture = new ClusterFixture();
-const memory = new MemoryProbe(logDirectory);
+const memory = new MemoryProbe(logDirectory, { compacts: true });
 const { environment } = memory;
 const size = { managerCount: 3, workerCount: 3, images: [await buildTestImage()] };
 fixture.cluster = await LabCluster.create({ name: `soak-${process.pid}`, logDirectory, environment, ...size });
