@@ -54,6 +54,13 @@ describe('the progress of a job', () => {
     ]);
   });
 
+  it('has a whole timeout after the return of the node that it has waited for', () => {
+    const nodes = [aNode({ id: anId('n1'), status: { state: 'ready', sinceAtMs: 3_000_000 } })];
+    const tasks = [task(1, 'starting', { nodeId: anId('n1') })];
+    const verdictAt = (nowMs) => verdictOn({ service: job, tasks, nodes, nowMs, timeoutMs: 120_000 }).verdict;
+    expect([3_119_000, 3_120_000].map(verdictAt)).toEqual(['progressing', 'failed']);
+  });
+
   it('is told by nodes for a global job', () => {
     const service = aService({ ...job, spec: { ...job.spec, mode: { kind: 'global-job' } } });
     const nodes = [aNode({ id: anId('n1'), description: { hostname: 'n1' } })];

@@ -203,7 +203,12 @@ function lastProgressMs(trial: Trial, census: Census, wait: ServiceWait | undefi
     ({ current }) => !current || compareTaskStates(current.status.state, 'starting') < 0,
   );
   const awaited = wait !== undefined && (isUnstarted || wait.cause === 'dependency') ? resolveDependencies(spec) : [];
+  // The time for which a job or migration has waited for its node must not count against it once the node is back.
+  const nodes = census.rules.mustComplete
+    ? census.unsettled.flatMap(({ current }) => trial.view.get('node', current?.nodeId ?? '') ?? [])
+    : [];
   return Math.max(
+    latest(nodes, ({ status }) => (status.state === 'ready' ? (status.sinceAtMs ?? 0) : 0)),
     trial.sinceMs,
     trial.heldUntilMs ?? 0,
     census.progressAtMs,
