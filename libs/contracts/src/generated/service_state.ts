@@ -77,7 +77,7 @@ export interface ServiceState {
   readonly transfers?: NodeTransfers;
   /** Set if it has failed because its tasks answered with 5xx. */
   readonly failedPaths?: FailedPaths;
-  /** Only in JudgeServices. Set if it has succeeded although its current tasks mostly answer with 5xx. */
+  /** Only in JudgeServices. Set if all have succeeded, but its tasks, or those in front of it, mostly answer with 5xx. */
   readonly answersWarning?: string;
 }
 

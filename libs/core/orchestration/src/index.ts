@@ -70,6 +70,7 @@ export { computeHostDataRecords, hostDataOf } from './volumes/host-data.ts';
 export { withDueRestart } from './dependencies/dependency-restarts.ts';
 export { computeDependencyHold, dependenciesOf } from './dependencies/dependency.ts';
 export { ANSWERS_HOLD_MS_MAX, isJudged } from './verdicts/judge-answers.ts';
+export { chainsOf } from './verdicts/backends.ts';
 export { listBaselines } from './verdicts/baselines.ts';
 export { judgeFix } from './verdicts/judge-fix.ts';
 export type { AnswerSource } from './verdicts/observed-answers.ts';

@@ -143,7 +143,7 @@ export class ApiWiring {
       subscribeLogs: logSubscriber(logBroker, store, this.history, clock),
       history: this.history,
       trafficHandlers: this.trafficHandlers(),
-      withAnswersWarning: (state) => this.leading.trafficMonitor.current()?.withAnswersWarning(state) ?? state,
+      withAnswersWarnings: (states) => this.leading.trafficMonitor.current()?.withAnswersWarnings(states) ?? states,
       answers: () => this.leading.trafficMonitor.current()?.answers,
       watchUsage: (...call) => this.watchUsage(...call),
       repositoryUpkeep: this.leading.repositoryUpkeep.current,

@@ -1,6 +1,7 @@
 // A backend's update is compared with what its front answered before it. A slow rollout, or a canary that is promoted
 // late, needs those answers for longer than the leader keeps any others.
-import type { Service } from '@skep/contracts';
+import type { Service, UpdateStatus } from '@skep/contracts';
+import { formerVersions } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { type Chain, chainsOf } from './backends.ts';
 import { isUpdating } from './find-wait.ts';
@@ -17,8 +18,6 @@ export interface Baseline {
 
 /** The answers that unfinished updates may still be compared with. */
 export function listBaselines(view: StoreView, nowMs: number): readonly Baseline[] {
-  const isOpen = ({ updateStatus }: Service): boolean =>
-    updateStatus?.state === 'updating' || updateStatus?.state === 'canary' || updateStatus?.state === 'paused';
   const baselinesOf = (service: Service, chain: Chain): readonly Baseline[] => {
     const changed = [service, ...concurrentWith(service, chain)];
     if (changed.every(({ id }) => id === chain.front.id)) return [];
@@ -27,7 +26,7 @@ export function listBaselines(view: StoreView, nowMs: number): readonly Baseline
   };
   return view
     .list('service')
-    .filter(isOpen)
+    .filter(({ updateStatus }) => isOpen(updateStatus))
     .flatMap((service) => chainsOf(view, service, nowMs).flatMap((chain) => baselinesOf(service, chain)));
 }
 
@@ -40,9 +39,30 @@ export function concurrentWith(service: Service, { front, backends }: Chain): re
   );
 }
 
-/** When the first task of their current specs was created. Infinity without one. */
+/**
+ * The spec versions of the canaries that the current one has replaced before their promotion. The last good version
+ * has served beside them, so their errors must not make it look broken.
+ */
+export function replacedCanariesOf(service: Service): readonly number[] {
+  const versions = new Set<number>();
+  for (const { spec, specVersion, updateStatus: status } of formerVersions(service)) {
+    if (specVersion === service.specVersion || versions.has(specVersion)) continue;
+    if (!isOpen(status) || status?.promoted === true || !spec.update?.canary) break;
+    versions.add(specVersion);
+  }
+  return [...versions];
+}
+
+/** When the first task of their current specs, or of the canaries before those, was created. Infinity without one. */
 export function firstTaskAtMs(view: StoreView, services: readonly Service[]): number {
   return services
-    .flatMap(({ id, specVersion }) => view.tasksOfService(id).filter((task) => task.specVersion === specVersion))
+    .flatMap((service) => {
+      const versions = [service.specVersion, ...replacedCanariesOf(service)];
+      return view.tasksOfService(service.id).filter(({ specVersion }) => versions.includes(specVersion));
+    })
     .reduce((firstMs, { meta }) => Math.min(firstMs, meta.createdAtMs), Infinity);
+}
+
+function isOpen(status: UpdateStatus | undefined): boolean {
+  return status?.state === 'updating' || status?.state === 'canary' || status?.state === 'paused';
 }

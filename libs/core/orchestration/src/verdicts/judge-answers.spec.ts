@@ -188,6 +188,16 @@ describe('a release that answers 5xx', () => {
     }
   });
 
+  it('fails as a canary that follows another bad one', () => {
+    const site = new Site({ replicas: 3, canary: 1, rate: 30, failureAction: 'pause' });
+    site.failing = (task) => Number(task.specVersion > 1);
+    expect(site.release()).toBe('paused');
+    site.pass(60);
+    site.release({ change: withImage('web:3') });
+    site.pass(30);
+    expect(site.status.state).toBe('paused');
+  });
+
   // This seed has no chance surge of requests, which would excuse the failures.
   it('fails at a smaller share only with a stricter ratio', () => {
     const outcome = (maxErrorRatio) =>
@@ -253,6 +263,15 @@ describe('a release that answers 5xx', () => {
     site.updateService(site.db, withImage('db:2'));
     expect(site.release()).toBe('rollback-started');
     expect(site.now - site.running(site.db)[0].status.runningSinceMs).toBeGreaterThan(30_000);
+  });
+
+  it('is never blamed on a database that has changed with it and works', () => {
+    for (let seed = 1; seed <= 20; seed += 1) {
+      const site = broken({ seed, replicas: 6, rate: 4, parallelism: 0 });
+      site.updateService(site.db, withImage('db:2'));
+      expect(site.release(), `seed ${seed}`).toBe('rollback-started');
+      expect(site.service(site.db).updateStatus.state, `seed ${seed}`).toBe('completed');
+    }
   });
 
   it('fails after its migration has completed', () => {

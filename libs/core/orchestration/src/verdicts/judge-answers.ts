@@ -12,7 +12,7 @@ import { featureLevelOf, LEVEL_OF_TRAFFIC, type StoreView } from '@skep/store';
 import { rollbackTarget } from '../updates/service-versions.ts';
 import { servingSinceMs } from '../serving.ts';
 import { chainsOf } from './backends.ts';
-import { BASELINE_MS } from './baselines.ts';
+import { BASELINE_MS, replacedCanariesOf } from './baselines.ts';
 import { latest } from './census.ts';
 import { type AnswerEvidence, type AnswerSample, compareAnswers, provenSinceMs, sumOf } from './compare-answers.ts';
 import { WARM_UP_MS } from './disturbances.ts';
@@ -37,7 +37,7 @@ export interface FailedAnswers extends Pick<Observation, 'culprits'> {
 
 /** How long errors must last after the warm-up. */
 const LASTING_MS = 5_000;
-const UNCHECKED_START_MS = 120_000;
+export const UNCHECKED_START_MS = 120_000;
 const PRESENT_MS = 3_000;
 /** How long after the warm-up a suspect update waits for enough answers, and how long with all disturbances. */
 const HOLD_MS = 15_000;
@@ -59,17 +59,20 @@ export function judgeAnswers(
   const chains = isJudged(view, service) ? chainsOf(view, service, nowMs) : [];
   const oldVersions = chains.length > 0 ? oldVersionsOf(service) : [];
   if (oldVersions.length === 0) return undefined;
-  const verdicts = [
-    observeOwnAnswers(view, service, oldVersions, source),
-    ...chains.map((chain) => observeFrontAnswers(view, service, chain, source)),
-  ].map((observation) => (observation ? judgeObservation(view, service, observation, nowMs) : PASSING));
+  const judge = (observation: Observation | undefined): AnswerVerdict =>
+    observation ? judgeObservation(view, service, observation, nowMs) : PASSING;
+  // While the service's own tasks are suspect, no backend is blamed for their errors.
+  const own = judge(observeOwnAnswers(view, service, oldVersions, source));
+  if (own.kind !== 'passing') return own;
+  const verdicts = chains.map((chain) => judge(observeFrontAnswers(view, service, chain, source)));
   return verdicts.find(({ kind }) => kind === 'failed') ?? verdicts.find(({ kind }) => kind === 'suspect') ?? PASSING;
 }
 
 function judgeObservation(view: StoreView, service: Service, observation: Observation, nowMs: number): AnswerVerdict {
   const { samples, old, oldFailures, newTasks, newFailures, startsMs, sharingCount } = observation;
   const lastOldMs = old.at(-1)?.atMs ?? -Infinity;
-  const startedAtMs = service.updateStatus?.startedAtMs ?? nowMs;
+  // Behind a front, an earlier canary or another backend's update may have ended the old version's answers.
+  const startedAtMs = Math.min(service.updateStatus?.startedAtMs ?? nowMs, observation.replacedAtMs || nowMs);
   const isInMaintenance = view.get('maintenance', stackOfSpec(service.spec) ?? '') !== undefined;
   if (lastOldMs < startedAtMs - BASELINE_MS || isInMaintenance) return PASSING;
   if (haveVisitorsLeft(old, observation.replacedAtMs)) return PASSING;
@@ -83,7 +86,9 @@ function judgeObservation(view: StoreView, service: Service, observation: Observ
     mayBeStarting: newTasks.some((task) => mayBeStarting(task, nowMs)),
   });
   const maxErrorRatio = service.spec.update?.maxErrorRatio ?? DEFAULT_MAX_ERROR_RATIO;
-  const earliestMs = Math.max(attemptStartedAtMs(service.updateStatus), samples[0]?.atMs ?? 0);
+  const attemptAtMs = attemptStartedAtMs(service.updateStatus);
+  // A resumed update may have nothing left to do. Errors just before make it wait, but only later ones can fail it.
+  const earliestMs = Math.max(attemptAtMs - LASTING_MS, samples[0]?.atMs ?? 0);
   const evidenceFrom = (countsFrom: (startMs: number) => number): AnswerEvidence => {
     const starts = new Map([...startsMs].map(([id, startMs]) => [id, Math.max(earliestMs, countsFrom(startMs))]));
     const fresh = samples.filter(({ taskId, atMs }) => atMs > (starts.get(taskId) ?? Infinity));
@@ -99,7 +104,7 @@ function judgeObservation(view: StoreView, service: Service, observation: Observ
   const recentMs = Math.min(startedAtMs, lastOldMs) - BASELINE_MS;
   const survivedMs = Math.max(recentMs, Math.min(startedAtMs, provenSinceMs(old) - REPORT_MS));
   const calmAtMs = observation.disturbedUntilMs({ recentMs, survivedMs });
-  const counted = evidenceFrom((startMs) => Math.max(startMs + WARM_UP_MS, calmAtMs));
+  const counted = evidenceFrom((startMs) => Math.max(startMs + WARM_UP_MS, calmAtMs, attemptAtMs));
   // Good answers that have just come back end a long warm-up, even if one client's failures outnumber them.
   const present = {
     ...evidenceFrom((startMs) => Math.max(startMs, nowMs - PRESENT_MS)),
@@ -108,7 +113,7 @@ function judgeObservation(view: StoreView, service: Service, observation: Observ
   const isWorse = compareAnswers(counted) === 'worse' && compareAnswers(present) !== 'no-worse';
   if (isWorse && haveLasted(view, counted)) return toFailed(counted, observation);
 
-  const lastStartMs = latest(newTasks, servingSinceMs);
+  const lastStartMs = Math.max(latest(newTasks, servingSinceMs), attemptAtMs);
   const countsFromMs = Math.max(lastStartMs + WARM_UP_MS, calmAtMs === Infinity ? 0 : calmAtMs);
   const mayWait = nowMs < Math.min(countsFromMs + HOLD_MS, lastStartMs + ANSWERS_HOLD_MS_MAX);
   return mayWait && compareAnswers(whole) !== 'no-worse' ? { kind: 'suspect' } : PASSING;
@@ -121,8 +126,8 @@ export function isJudged(view: StoreView, { spec, history, updateStatus }: Servi
 }
 
 /**
- * The spec versions that the update replaces: the last good one, under all its numbers, and the unfinished ones since.
- * None if the update only restarts or moves that version, or returns to it.
+ * The spec versions that the update replaces: the last good one, under all its numbers, and the unfinished ones since,
+ * except canaries. None if the update only restarts or moves that version, or returns to it.
  */
 function oldVersionsOf(service: Service): readonly number[] {
   const target = rollbackTarget(service, { replacesTasks: true });
@@ -131,8 +136,9 @@ function oldVersionsOf(service: Service): readonly number[] {
   const isSameCode = ({ spec }: Pick<Service, 'spec'>): boolean =>
     sameApartFromPlacement({ ...spec.task, forceUpdate: task.forceUpdate }, task);
   if (isSameCode(service)) return [];
+  const newVersions = [service.specVersion, ...replacedCanariesOf(service)];
   return formerVersions(service)
-    .filter((one) => one.specVersion !== service.specVersion && (one.version >= target.version || isSameCode(one)))
+    .filter((one) => !newVersions.includes(one.specVersion) && (one.version >= target.version || isSameCode(one)))
     .map(({ specVersion }) => specVersion);
 }
 

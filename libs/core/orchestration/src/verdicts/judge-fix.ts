@@ -2,19 +2,20 @@
 // so they go through. The release must still not pass for a good one while the same errors go on.
 import type { Service } from '@skep/contracts';
 import { stackOfSpec } from '@skep/objects';
-import type { StoreView } from '@skep/store';
+import { featureLevelOf, LEVEL_OF_TRAFFIC, type StoreView } from '@skep/store';
 import { historyOf } from '../updates/service-versions.ts';
 import { isFront } from './backends.ts';
 import { BASELINE_MS } from './baselines.ts';
 import { latest } from './census.ts';
 import { latestOf, sumOf } from './compare-answers.ts';
-import { commonestPathsOf } from './failure-shares.ts';
+import { commonestPathsOf, isNotReady } from './failure-shares.ts';
+import { UNCHECKED_START_MS } from './judge-answers.ts';
 import type { ReleaseVerdict } from './judge-release.ts';
 import { type AnswerSource, failuresOf, RECONNECT_MS, samplesOf } from './observed-answers.ts';
 
 /** The site counts as failing if most of this many latest answers are 5xx. */
 const ANSWERS_MIN = 5;
-/** A failure counts as going on if it came this shortly before the site's last answer, or before the deadline. */
+/** A failure counts as going on if it came this shortly before the site's last answer. */
 const PRESENT_MS = 10_000;
 
 interface Breakage {
@@ -25,7 +26,7 @@ interface Breakage {
 
 /**
  * For a stack whose services have converged. Undefined unless a site mostly answers 5xx, on paths that worked until it
- * was broken. The verdict is `progressing` while a front may still be avoiding its backend.
+ * was broken. The verdict is `progressing` while a task may be starting, or a front may be avoiding its backend.
  */
 export function judgeFix(
   view: StoreView,
@@ -33,20 +34,21 @@ export function judgeFix(
   source: AnswerSource,
   { brokenAtMs, nowMs }: Breakage,
 ): ReleaseVerdict | undefined {
+  if (featureLevelOf(view.cluster()) < LEVEL_OF_TRAFFIC) return undefined;
   const changedAtMs = latest(services, (one) => one.updateStatus?.completedAtMs ?? historyOf(one).sinceAtMs);
-  const deadlineMs = changedAtMs + RECONNECT_MS;
   for (const front of services.filter(isFront)) {
     if (view.get('maintenance', stackOfSpec(front.spec) ?? '') !== undefined) continue;
     const samples = samplesOf(source, front).filter(({ count }) => count > 0);
     const last = latestOf(samples, ANSWERS_MIN);
     if (last.failedCount <= Math.max(last.count, ANSWERS_MIN) / 2) continue;
-    const sinceMs = Math.max(samples.at(-1)?.atMs ?? 0, Math.min(nowMs, deadlineMs)) - PRESENT_MS;
+    const sinceMs = Math.max(samples.at(-1)?.atMs ?? 0, Math.min(nowMs, changedAtMs + RECONNECT_MS)) - PRESENT_MS;
     const failures = failuresOf(view, source, front).filter(
       ({ workedAtMs, lastAtMs }) =>
         lastAtMs >= sinceMs && workedAtMs >= brokenAtMs - BASELINE_MS && workedAtMs <= changedAtMs,
     );
     if (failures.length === 0) continue;
-    if (nowMs < deadlineMs) return { verdict: 'progressing', error: '' };
+    const waitMs = failures.every(isNotReady) ? UNCHECKED_START_MS : RECONNECT_MS;
+    if (nowMs < changedAtMs + waitMs) return { verdict: 'progressing', error: '' };
     const { count, failedCount } = sumOf(samples.filter(({ atMs }) => atMs >= sinceMs));
     const error =
       `Service ${front.spec.annotations.name} still answers 5xx, to ${failedCount} of the last ${count} requests. ` +

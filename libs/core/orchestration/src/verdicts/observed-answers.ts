@@ -7,7 +7,7 @@ import { dependenciesOf } from '../dependencies/dependency.ts';
 import { servingSinceMs } from '../serving.ts';
 import { isUp } from '../task-condition.ts';
 import type { Chain } from './backends.ts';
-import { concurrentWith, firstTaskAtMs } from './baselines.ts';
+import { concurrentWith, firstTaskAtMs, replacedCanariesOf } from './baselines.ts';
 import { changedAtMs, latest } from './census.ts';
 import { type AnswerSample, latestOf } from './compare-answers.ts';
 import { disturbedUntilMs, type Horizons, RECOVERY_MS } from './disturbances.ts';
@@ -176,6 +176,9 @@ function findCulprits(
 /** A smaller share of the tasks cannot cause enough errors by itself, so the old ones would be failing too. */
 function hasEnoughNewTasks(view: StoreView, service: Service): boolean {
   const { newTasks, oldTasks } = runningTasksOf(view, service);
+  // The errors may also be those of the canary that this version is meant to fix.
+  const canaries = replacedCanariesOf(service);
+  if (oldTasks.some(({ specVersion }) => canaries.includes(specVersion))) return false;
   const ratio = service.spec.update?.maxErrorRatio ?? DEFAULT_MAX_ERROR_RATIO;
   return newTasks.length > ratio * (newTasks.length + oldTasks.length);
 }

@@ -55,7 +55,8 @@ function aWorld() {
 
 it('warns of a success while the current version mostly answers 5xx', async () => {
   const { clock, store, monitor, report } = aWorld();
-  const warning = (verdict = 'succeeded') => monitor.withAnswersWarning({ serviceId: SHOP, verdict }).answersWarning;
+  const warning = (verdict = 'succeeded') =>
+    monitor.withAnswersWarnings([{ serviceId: SHOP, verdict }])[0].answersWarning;
   report('na', { requestCount: 9, serverErrorCount: 8, ...failing('/') });
   expect(warning()).toBeUndefined();
   store.seed({ action: 'update', kind: 'service', object: { ...store.view.get('service', SHOP), specVersion: 3 } });
@@ -71,7 +72,7 @@ it('warns of an unchanged service whose errors began with the release behind it'
   report('na', { requestCount: 20 });
   await clock.advance(6_000);
   report('na', { requestCount: 8, serverErrorCount: 8, ...failing('/') });
-  const { answersWarning } = monitor.withAnswersWarning({ serviceId: SHOP, verdict: 'succeeded' });
+  const [{ answersWarning }] = monitor.withAnswersWarnings([{ serviceId: SHOP, verdict: 'succeeded' }]);
   expect(answersWarning).toContain('8 of the last 8');
 });
 

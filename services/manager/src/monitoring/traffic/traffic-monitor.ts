@@ -11,7 +11,7 @@ import type {
   WatchTrafficResponse,
 } from '@skep/contracts';
 import { hostnameOf, taskName, timeQuantileMs, wildcardOf } from '@skep/objects';
-import { type AnswerCounts, type AnswerSource, sumOf } from '@skep/orchestration';
+import { type AnswerCounts, type AnswerSource, chainsOf, sumOf } from '@skep/orchestration';
 import { type Clock, RpcError, type Runnable } from '@skep/ports';
 import { LIVE_PERIOD_MS } from '../../orchestration/autoscaling/usage-board.ts';
 import { resolveService } from '../../state/references.ts';
@@ -62,12 +62,24 @@ export class TrafficMonitor implements Runnable {
     }
   }
 
-  /** Adds a warning to a success whose tasks mostly answer 5xx. Unlike a failure, it needs no proof of the cause. */
-  withAnswersWarning(state: ServiceState): ServiceState {
-    const service = this.parts.store.view.get('service', state.serviceId);
-    if (state.verdict !== 'succeeded' || service === undefined) return state;
-    const answersWarning = this.describeErrors(service);
-    return answersWarning === undefined ? state : { ...state, answersWarning };
+  /**
+   * Once all have succeeded, warns of those whose tasks mostly answer 5xx. A backend that is watched alone gets its
+   * front's warning. Unlike a failure, a warning needs no proof of the cause.
+   */
+  withAnswersWarnings(states: readonly ServiceState[]): readonly ServiceState[] {
+    if (states.some(({ verdict }) => verdict !== 'succeeded')) return states;
+    const { store, clock } = this.parts;
+    return states.map((state) => {
+      const service = store.view.get('service', state.serviceId);
+      if (service === undefined) return state;
+      const chains = states.length === 1 ? chainsOf(store.view, service, clock.wallTimeMs()) : [];
+      for (const one of new Set([service, ...chains.map(({ front }) => front)])) {
+        const errors = this.describeErrors(one);
+        const subject = one === service ? 'its tasks' : `${one.spec.annotations.name} in front of it`;
+        if (errors !== undefined) return { ...state, answersWarning: `${subject} ${errors}` };
+      }
+      return state;
+    });
   }
 
   /** Sends frames until the watcher leaves. Throws unavailable when this manager stops leading. */
@@ -115,7 +127,7 @@ export class TrafficMonitor implements Runnable {
     const bad = startsMs
       .map(sumSince)
       .find(({ count, failedCount }) => failedCount >= WARNING.failuresMin && failedCount > count / 2);
-    return bad && `its tasks answered ${bad.failedCount} of the last ${bad.count} requests with 5xx`;
+    return bad && `answered ${bad.failedCount} of the last ${bad.count} requests with 5xx`;
   }
 
   private select({ services, stack }: WatchTrafficRequest, principal: Principal): (route: CountedRoute) => boolean {

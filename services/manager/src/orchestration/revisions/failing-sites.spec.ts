@@ -3,6 +3,7 @@ import { anId } from '@skep/objects/testing';
 import { describe, expect, it } from 'vitest';
 import { aCall } from '../../../testing/control-fixture.ts';
 import { StackWorld } from '../../../testing/stack-world.ts';
+import { TrafficMonitor } from '../../monitoring/traffic/traffic-monitor.ts';
 
 /** A stack whose service "front" gets ten requests a second. They fail on the tasks of an image tagged "500…". */
 class Site extends StackWorld {
@@ -137,6 +138,34 @@ describe('the answers before an update', () => {
   });
 });
 
+it.each([
+  ['500a', 'front:1 web:1'],
+  [2, 'front:1 web:2'],
+])('compares web:%s with the good version, and not with the bad canary that it replaces', async (tag, images) => {
+  const canary = updating({ failure_action: 'rollback', 'x-canary': 1 }, 3);
+  const site = await Site.serving(behind(1, canary));
+  for (const one of [500, tag]) await site.release(behind(one, canary));
+  await site.api.Control.steerUpdate({ reference: 'shop_web', steering: 'promote' }, aCall());
+  await site.pass(60);
+  expect(site.images).toBe(images);
+});
+
+it("warns of a backend's errors once, and not while their fix is under way", async () => {
+  const site = await Site.serving(behind(1));
+  site.failedShare = () => 1;
+  await site.pass(10);
+  const monitor = new TrafficMonitor({ ...site.fixture, traffic: site.traffic });
+  const warningsOf = (verdicts) =>
+    monitor
+      .withAnswersWarnings(
+        Object.entries(verdicts).map(([name, verdict]) => ({ serviceId: site.service(`shop_${name}`).id, verdict })),
+      )
+      .flatMap(({ answersWarning }) => answersWarning?.split(' answered')[0] ?? []);
+  expect(warningsOf({ web: 'succeeded' })).toEqual(['shop_front in front of it']);
+  expect(warningsOf({ web: 'succeeded', front: 'succeeded' })).toEqual(['its tasks']);
+  expect(warningsOf({ web: 'progressing', front: 'succeeded' })).toEqual([]);
+});
+
 it('rolls back every changed service, also if one of them hands over a backup policy', async () => {
   const file = (tag, frontTag, volumes) => ({
     db: { image: 'db:1' },
@@ -184,9 +213,31 @@ describe.each([
     expect(site.history.slice(2)).toEqual(['deploy failed', 'found succeeded', 'deploy succeeded']);
   });
 
-  it('a fix may warm up', async () => {
+  it.each([3, 8])('a fix that does not help also fails if it comes after %d s, before the verdict', async (seconds) => {
+    const site = await Site.serving(file(1));
+    await site.release(file(500), { seconds });
+    await site.release(file('500a'));
+    expect(site.history).toEqual(['deploy succeeded', 'deploy superseded', 'deploy failed']);
+  });
+
+  it.each([
+    [1, 'paused'],
+    [0, 'completed'],
+  ])('an update that is resumed with a share of %d errors is %s', async (share, state) => {
     const site = await aBrokenSite();
-    await site.release(file('500a'), { seconds: 25 });
+    const [name] = Object.keys(file(1));
+    site.failedShare = () => share;
+    await site.api.Control.steerUpdate({ reference: `shop_${name}`, steering: 'resume' }, aCall());
+    await site.pass(30);
+    expect(site.stateOf(name)).toBe(state);
+  });
+
+  it.each([
+    [500, 25],
+    [502, 110],
+  ])('a fix may answer %d for %d s', async (status, seconds) => {
+    const site = Object.assign(await aBrokenSite(), { failure: { status } });
+    await site.release(file('500a'), { seconds });
     site.failedShare = () => 0;
     await site.pass(2);
     expect(site.history.at(-1)).toBe('deploy succeeded');

@@ -148,7 +148,7 @@ export class RevisionHistory {
     // The next change cuts a monitor period short.
     const isRunning =
       !services.some(isCanary) &&
-      this.findLastingErrors() === undefined &&
+      this.findLastingErrors(this.revisions) === undefined &&
       states.every(
         ({ verdict, wait, unstable }) =>
           verdict === 'succeeded' || (verdict === 'progressing' && wait?.cause === 'monitoring' && !unstable),
@@ -228,7 +228,7 @@ export class RevisionHistory {
     const optsOut = services.some((one) => historyOf(one).sinceAtMs >= appliedAtMs && !isJudged(view, one));
     // The errors may come from old replicas or pruned services, which go only after a success.
     const isPartial = services.some(isCanary) || (release.prunes && this.retiring.length > 0);
-    return optsOut || isPartial ? verdict : (this.findLastingErrors() ?? verdict);
+    return optsOut || isPartial ? verdict : (this.findLastingErrors(this.revisions.slice(1)) ?? verdict);
   }
 
   conclude({ verdict, error, suspectTaskId, failedPaths, staysDeployed }: ReleaseVerdict): void {
@@ -344,11 +344,11 @@ export class RevisionHistory {
     return featureLevelOf(this.view.cluster()) >= LEVEL_OF_REVISION_ORIGINS;
   }
 
-  /** Undefined unless a release since the last success has failed by 5xx answers, and those still go on. */
-  private findLastingErrors(): ReleaseVerdict | undefined {
-    const { view, revisions, answers, nowMs } = this;
+  /** Undefined unless a site has been failing since one of these deploys, and nothing has succeeded since that. */
+  private findLastingErrors(revisions: readonly StackRevision[]): ReleaseVerdict | undefined {
+    const { view, answers, nowMs } = this;
     const goodNumber = revisions.find(({ state }) => state === 'succeeded')?.number ?? 0;
-    const first = revisions.findLast(({ number, failedPaths }) => number > goodNumber && failedPaths !== undefined);
+    const first = revisions.findLast(({ number, cause }) => number > goodNumber && cause === 'deploy');
     return first && answers && judgeFix(view, this.services, answers, { brokenAtMs: first.meta.createdAtMs, nowMs });
   }
 

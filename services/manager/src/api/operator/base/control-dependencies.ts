@@ -39,7 +39,7 @@ export interface ControlDependencies {
     signal: AbortSignal,
   ) => Promise<NodeAnswer>;
   /** Adds what the leader's traffic figures say about a verdict. */
-  readonly withAnswersWarning?: (state: ServiceState) => ServiceState;
+  readonly withAnswersWarnings?: (states: readonly ServiceState[]) => readonly ServiceState[];
   /** Those figures themselves, while this manager leads. */
   readonly answers?: () => AnswerSource | undefined;
 }

@@ -85,7 +85,7 @@ const JUDGED_CHANGES_MAX = 10_000;
 /** Services: what users ask for. Tasks follow from them, made by the orchestrator. */
 export function serviceHandlers(
   access: StoreAccess,
-  { random, clock, withAnswersWarning }: ControlDependencies,
+  { random, clock, withAnswersWarnings }: ControlDependencies,
 ): RpcHandlers<Pick<ControlMethods, ServiceMethod>> {
   return {
     createService: ({ spec, registryCredentials, checkIndex, restore, deployedWith }, context: ReviewedContext) => {
@@ -141,7 +141,7 @@ export function serviceHandlers(
         throw new RpcError('invalid-argument', `A verdict needs ${wanted}.`);
       }
       const judged = judgeChanges(await access.read(context), request, clock.wallTimeMs());
-      return { ...judged, states: judged.states.map((state) => withAnswersWarning?.(state) ?? state) };
+      return { ...judged, states: withAnswersWarnings?.(judged.states) ?? judged.states };
     },
   };
 }
