@@ -133,6 +133,16 @@ export default tseslint.config(
     },
   },
   {
+    files: ['services/**', 'libs/adapters/**', 'libs/helper-containers/**'],
+    ignores: tests,
+    rules: {
+      'no-restricted-properties': [
+        'error',
+        { object: 'AbortSignal', property: 'timeout', message: 'It can leak: use timeoutSignal of @skep/ports.' },
+      ],
+    },
+  },
+  {
     // The second fence around the core; the first is Nx tags above, the third each library's tsconfig with types: [].
     // The data plane's plans and renderers are pure too, and have only this fence.
     files: pureCode,

@@ -2,6 +2,7 @@ import { type Duplex, PassThrough, type Readable, type Writable } from 'node:str
 import { json } from 'node:stream/consumers';
 import { messageOf } from '@skep/base';
 import { DockerError } from '@skep/docker-api/error';
+import { timeoutSignal } from '@skep/ports';
 import type { HelperEngine } from './helper-engine.ts';
 import { Interruption, OperationFailure } from './helper-errors.ts';
 import { createHelper, removeHelper } from './helper-creation.ts';
@@ -58,7 +59,7 @@ export async function startHelper(engine: HelperEngine, spec: HelperSpec, option
     abandoned.abort(new OperationFailure(`${problem}. Check the node's disk and network.`));
   }, deadlineMs);
   const signal = AbortSignal.any([options.signal, abandoned.signal]);
-  const starting = AbortSignal.any([signal, AbortSignal.timeout(START_DEADLINE_MS)]);
+  const starting = AbortSignal.any([signal, timeoutSignal(START_DEADLINE_MS)]);
   let id: string | undefined;
   const abandon = async (error: unknown): Promise<never> => {
     const reason: unknown = signal.aborted ? signal.reason : error;

@@ -1,4 +1,5 @@
 import { DockerError } from '@skep/docker-api/error';
+import { timeoutSignal } from '@skep/ports';
 import type { HelperEngine } from './helper-engine.ts';
 import { Interruption, OperationFailure } from './helper-errors.ts';
 import { ensureHelperImage } from './helper-image.ts';
@@ -23,7 +24,7 @@ export async function createHelper(
     const json = toContainerBody(spec, spec.image ?? (await ensureHelperImage(engine, signal)), binds);
     try {
       // The engine finishes a creation that is cancelled, and nobody would know the container to remove.
-      const within = AbortSignal.timeout(CREATE_DEADLINE_MS);
+      const within = timeoutSignal(CREATE_DEADLINE_MS);
       const request = { method: 'POST', path: '/containers/create', query: { name }, json, signal: within };
       return (await engine.json<{ Id: string }>(request)).Id;
     } catch (error) {
@@ -47,7 +48,7 @@ export async function createHelper(
 
 /** Kills a helper, and resolves when it is gone. */
 export async function removeHelper(engine: HelperEngine, id: string): Promise<void> {
-  const signal = AbortSignal.timeout(REMOVAL_DEADLINE_MS);
+  const signal = timeoutSignal(REMOVAL_DEADLINE_MS);
   try {
     await engine.find({ method: 'DELETE', path: `/containers/${id}`, query: { force: '1', v: '1' }, signal });
   } catch (error) {

@@ -69,3 +69,4 @@ export type {
 export type { Runnable } from './runnable.ts';
 export type { CertificateSubject, KeyAndCertificate, Signer } from './signer.ts';
 export { ownCall } from './rpc.ts';
+export { timeoutSignal } from './timeout-signal.ts';

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { type HttpClient, HttpError } from '@skep/ports';
+import { type HttpClient, HttpError, timeoutSignal } from '@skep/ports';
 
 const CHECK_DEADLINE_MS = 5_000;
 const RESPONSE_BYTES_MAX = 1024 * 1024;
@@ -19,7 +19,7 @@ export async function checkHost(
 ): Promise<string | undefined> {
   const token = randomBytes(32).toString('base64url');
   const path = `/.well-known/acme-challenge/${token}`;
-  const deadline = AbortSignal.timeout(CHECK_DEADLINE_MS);
+  const deadline = timeoutSignal(CHECK_DEADLINE_MS);
   // A forward proxy has its own view of DNS, and its error page would pass for another server.
   const request = { method: 'GET', trust: 'any', direct: 'all', responseBytesMax: RESPONSE_BYTES_MAX } as const;
   const limits = { deadlineMs: CHECK_DEADLINE_MS, signal: AbortSignal.any([signal, deadline]) };

@@ -1,6 +1,7 @@
 import { createSocket } from 'node:dgram';
 import { createConnection, isIPv6 } from 'node:net';
 import { randomInt } from 'node:crypto';
+import { timeoutSignal } from '@skep/ports';
 
 /** How long one server may take; glibc gives up on us after 5 s, so two servers get their turn. */
 const SERVER_TIMEOUT_MS = 2_000;
@@ -59,7 +60,7 @@ async function askOne(
   // Our own id: the client's could be guessed by whoever made it ask.
   const asked = Buffer.from(query);
   asked.writeUInt16BE(randomInt(65_536), 0);
-  const deadline = AbortSignal.any([signal, AbortSignal.timeout(SERVER_TIMEOUT_MS)]);
+  const deadline = AbortSignal.any([signal, timeoutSignal(SERVER_TIMEOUT_MS)]);
   const answer = protocol === 'udp' ? await askByUdp(asked, server, deadline) : await askByTcp(asked, server, deadline);
   if (answer === undefined) return undefined;
   const returned = Buffer.from(answer);

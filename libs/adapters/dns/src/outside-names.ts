@@ -1,3 +1,4 @@
+import { timeoutSignal } from '@skep/ports';
 import { Forwarder } from './forwarder.ts';
 import { type DnsQuestion, encodeQuery, hasRecords } from './message.ts';
 
@@ -27,7 +28,7 @@ export class OutsideNames {
     if (last !== undefined && nowMs - last.atMs < KEPT_MS) return last.exists;
     // Other askers use the last answer meanwhile, so that silent servers delay only this one.
     if (last !== undefined) this.findings.set(key, { ...last, atMs: nowMs });
-    const deadline = AbortSignal.timeout(DEADLINE_MS);
+    const deadline = timeoutSignal(DEADLINE_MS);
     const reply = await this.forwarder.forward(encodeQuery(name, type), 'udp', servers, deadline);
     const exists = (reply && hasRecords(reply)) ?? last?.exists ?? false;
     if (this.findings.size >= FINDINGS_MAX) this.findings.clear();

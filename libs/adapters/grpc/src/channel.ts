@@ -6,7 +6,7 @@ import {
   type ChannelCredentials as GrpcChannelCredentials,
 } from '@grpc/grpc-js';
 import { assert } from '@skep/base';
-import { type RpcClient, RpcError } from '@skep/ports';
+import { type RpcClient, RpcError, timeoutSignal } from '@skep/ports';
 import { tuneBulkWindows } from './bulk-windows.ts';
 import { CallPipe } from './call-pipe.ts';
 import type { CallTarget } from './call-target.ts';
@@ -122,7 +122,7 @@ export class RpcChannel {
   async whenReady(options: { readonly deadlineMs: number; readonly signal?: AbortSignal }): Promise<void> {
     if (this.currentState === 'ready') return;
     this.mustBeOpen().getChannel().getConnectivityState(true);
-    const timeout = AbortSignal.timeout(options.deadlineMs);
+    const timeout = timeoutSignal(options.deadlineMs);
     const signal = options.signal ? AbortSignal.any([timeout, options.signal]) : timeout;
     await new Promise<void>((resolve, reject) => {
       const settle = (error?: RpcError) => {

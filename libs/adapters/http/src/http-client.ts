@@ -1,6 +1,13 @@
 import { unescape } from 'node:querystring';
 import { type ConnectionOptions, createSecureContext, type SecureContext } from 'node:tls';
-import { type HttpClient, HttpError, type HttpFailure, type HttpRequest, type HttpResponse } from '@skep/ports';
+import {
+  type HttpClient,
+  HttpError,
+  type HttpFailure,
+  type HttpRequest,
+  type HttpResponse,
+  timeoutSignal,
+} from '@skep/ports';
 import type { Dispatcher } from 'undici';
 import { type ChosenProxy, chooseProxy, type Environment } from './choose-proxy.ts';
 
@@ -28,7 +35,7 @@ const secureContexts = new WeakMap<readonly string[], SecureContext>();
 /** Each request has a connection of its own. undici is loaded for the first one. */
 export function createHttpClient(userAgent: string, environment: Environment = process.env): HttpClient {
   return async (request) => {
-    const deadline = AbortSignal.timeout(request.deadlineMs);
+    const deadline = timeoutSignal(request.deadlineMs);
     const signal = AbortSignal.any([request.signal, deadline]);
     let proxy: ChosenProxy | undefined;
     let dispatcher: Dispatcher | undefined;

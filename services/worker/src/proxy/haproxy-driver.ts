@@ -1,5 +1,6 @@
 import { Permits } from '@skep/adapter-system';
 import { backOffMs, messageOf } from '@skep/base';
+import { timeoutSignal } from '@skep/ports';
 import { checkPlan } from './checked-plan.ts';
 import { HaproxyInstance } from './haproxy-instance.ts';
 import type { NodeProxyOptions } from './proxy-options.ts';
@@ -122,7 +123,7 @@ export class HaproxyDriver implements NodeProxy {
 
   private sampleMetrics(): Promise<void> {
     this.sampling ??= this.turn
-      .hold(AbortSignal.timeout(SCRAPE_WAIT_MS), () => this.instance.sampleMetrics())
+      .hold(timeoutSignal(SCRAPE_WAIT_MS), () => this.instance.sampleMetrics())
       .catch((error: unknown) => this.options.logger.debug('proxy.sample-failed', { error: messageOf(error) }))
       .finally(() => {
         this.sampling = undefined;

@@ -1,6 +1,7 @@
 import { mustExist } from '@skep/base';
 import type { ImageComparison, ResolveImageResponse } from '@skep/contracts';
 import { parseImageReference, registryOf } from '@skep/objects';
+import { timeoutSignal } from '@skep/ports';
 import { EngineApi, parseReply } from '../api/engine-api.ts';
 import { toEngineError } from '../api/engine-failure.ts';
 import { pathSegment } from '../api/engine-http.ts';
@@ -52,7 +53,7 @@ async function compareImages(
   { image, registryAuth, signal: cancelled }: ImageResolutionOptions,
   comparison: ImageComparison,
 ): Promise<ResolveImageResponse> {
-  const signal = AbortSignal.any([cancelled, AbortSignal.timeout(DEADLINE_MS)]);
+  const signal = AbortSignal.any([cancelled, timeoutSignal(DEADLINE_MS)]);
   const { path, digest } = mustExist(parseImageReference(image), 'the image reference');
   const registry = registryOf(image);
   const repository = registry === 'docker.io' && !path.includes('/') ? `library/${path}` : path;

@@ -1,4 +1,5 @@
 import { hostname } from 'node:os';
+import { timeoutSignal } from '@skep/ports';
 import type { CreatedJson, InfoJson } from '../api/engine-json.ts';
 import type { TransferEngine } from './transfer-engine.ts';
 
@@ -67,7 +68,7 @@ export class StoreContainer {
 
   /** If this fails, a later transfer removes it. */
   async remove(): Promise<void> {
-    const signal = AbortSignal.timeout(REMOVE_DEADLINE_MS);
+    const signal = timeoutSignal(REMOVE_DEADLINE_MS);
     const request = { method: 'DELETE', path: `/containers/${this.id}`, query: { v: '1' }, signal } as const;
     await this.source.engine.json('remove a container', request).catch(() => undefined);
   }

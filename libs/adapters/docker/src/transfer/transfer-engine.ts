@@ -1,4 +1,5 @@
 import type { Duplex } from 'node:stream';
+import { timeoutSignal } from '@skep/ports';
 import { parseReply } from '../api/engine-api.ts';
 import { toEngineError } from '../api/engine-failure.ts';
 import { EngineHttp, type PooledRequest, pathSegment } from '../api/engine-http.ts';
@@ -46,7 +47,7 @@ export class TransferEngine {
 
   async *stream(action: string, request: Request): AsyncGenerator<Uint8Array> {
     const deadlineMs = ARCHIVE_DEADLINE_MS;
-    const signal = AbortSignal.any([request.signal, AbortSignal.timeout(deadlineMs)]);
+    const signal = AbortSignal.any([request.signal, timeoutSignal(deadlineMs)]);
     const { status, chunks } = await this.http.stream({
       method: 'GET',
       ...request,
@@ -62,6 +63,6 @@ export class TransferEngine {
 
   /** A connection to the gRPC services of the engine's BuildKit. */
   dialGrpc(signal: AbortSignal): Promise<Duplex> {
-    return this.http.upgrade('/grpc', 'h2c', AbortSignal.any([signal, AbortSignal.timeout(CALL_DEADLINE_MS)]));
+    return this.http.upgrade('/grpc', 'h2c', AbortSignal.any([signal, timeoutSignal(CALL_DEADLINE_MS)]));
   }
 }

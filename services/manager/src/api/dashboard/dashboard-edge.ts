@@ -2,7 +2,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { isIPv4, type Socket } from 'node:net';
 import { json } from 'node:stream/consumers';
 import { BASE_PATH, LOGGED_OUT, LOGIN_PATH, SOCKET_PATH, SUBPROTOCOL } from '@skep/dashboard-model';
-import { RpcError } from '@skep/ports';
+import { RpcError, timeoutSignal } from '@skep/ports';
 import { WebSocketServer } from 'ws';
 import { toRpcError } from '../operator/base/errors.ts';
 import type { Backend } from '../docker/backend.ts';
@@ -69,7 +69,7 @@ export async function createDashboardEdge(
     const visitor = {
       origin: request.headers.origin ?? 'none',
       remoteAddress,
-      signal: AbortSignal.timeout(LOGIN_DEADLINE_MS),
+      signal: timeoutSignal(LOGIN_DEADLINE_MS),
     };
     if (path === SOCKET_PATH && upgraded !== undefined) return connect(request, upgraded as Socket, visitor);
     if (path === LOGIN_PATH && request.method === 'POST') {

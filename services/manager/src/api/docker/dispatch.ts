@@ -6,6 +6,7 @@ import { Module } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
 import { FastifyAdapter, type NestFastifyApplication } from '@nestjs/platform-fastify';
 import { API_MINOR_MAX, DockerError } from '@skep/docker-api';
+import { timeoutSignal } from '@skep/ports';
 import { auditCall, recordResult } from './access/call-audit.ts';
 import { AccessDenied } from './access/denial.ts';
 import { OpenCalls } from './access/open-calls.ts';
@@ -134,7 +135,7 @@ async function readUpgrade(request: IncomingMessage, socket: Duplex): Promise<Up
   }
   const length = Number(request.headers['content-length'] ?? 0);
   if (length > JSON_BODY_BYTES_MAX) throw bodyTooLarge();
-  const signal = AbortSignal.timeout(UPGRADE_BODY_DEADLINE_MS);
+  const signal = timeoutSignal(UPGRADE_BODY_DEADLINE_MS);
   let body = length === 0 ? Buffer.alloc(0) : (socket.read(length) as Buffer | null);
   while (body === null) {
     await once(socket, 'readable', { signal }).catch(() => socket.destroy());

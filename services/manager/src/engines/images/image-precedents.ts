@@ -1,5 +1,6 @@
 import type { Task } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api';
+import { timeoutSignal } from '@skep/ports';
 import { inspectImage } from '../pool/engine-images.ts';
 import type { NodeEngine } from '../pool/node-engine.ts';
 
@@ -29,7 +30,7 @@ export async function findPrecedentImage(
   reference: string,
   outer: AbortSignal,
 ): Promise<string | undefined> {
-  const signal = AbortSignal.any([outer, AbortSignal.timeout(ANSWER_DEADLINE_MS)]);
+  const signal = AbortSignal.any([outer, timeoutSignal(ANSWER_DEADLINE_MS)]);
   const asked = candidates.slice(0, NODES_ASKED_MAX).map(async ({ engine, containerId }) => {
     try {
       // The container knows the image even if the name has moved on, or the node ran a copy without a name.

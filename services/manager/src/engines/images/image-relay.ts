@@ -3,7 +3,7 @@ import { addAbortSignal, type Duplex, Transform } from 'node:stream';
 import { readLoadOutput, relayTransfer, TransferError } from '@skep/adapter-docker/transfer';
 import type { FetchImageResponse, TransferEnd, TunnelTarget } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api';
-import { type Clock, type Logger, RpcError } from '@skep/ports';
+import { type Clock, type Logger, RpcError, timeoutSignal } from '@skep/ports';
 import { deleteImage, imagePath, progressOf, unlessInUse } from '../pool/engine-images.ts';
 import type { NodeEngine } from '../pool/node-engine.ts';
 
@@ -77,7 +77,7 @@ async function sendLayers({ dial }: RelayDependencies, request: RelayRequest, fl
   const open = async ({ nodeId }: NodeEngine, transfer: TransferEnd): Promise<Duplex> =>
     addAbortSignal(
       signal,
-      await dial({ nodeId, transfer }, AbortSignal.any([signal, AbortSignal.timeout(DIAL_DEADLINE_MS)])),
+      await dial({ nodeId, transfer }, AbortSignal.any([signal, timeoutSignal(DIAL_DEADLINE_MS)])),
     );
   const [sender, receiver] = await Promise.all([open(source, { sentImageId: sourceId }), open(target, {})]);
   const relayed = relayTransfer(sender, receiver, (transfer) => {
@@ -122,7 +122,7 @@ async function watch(clock: Clock, { source, target, signal }: RelayRequest, flo
     const before = flow.sizeBytes;
     await clock.sleep(IDLE_CHECK_MS, signal);
     try {
-      const within = AbortSignal.any([signal, AbortSignal.timeout(PING_DEADLINE_MS)]);
+      const within = AbortSignal.any([signal, timeoutSignal(PING_DEADLINE_MS)]);
       const idle = flow.sizeBytes !== before ? [] : flow.isSent ? [target] : [source, target];
       await Promise.all(idle.map((engine) => engine.json({ method: 'HEAD', path: '/_ping', signal: within })));
       failures = 0;

@@ -2,6 +2,7 @@ import { compareText } from '@skep/base';
 import type { LoneImage, MachineUsage, Node } from '@skep/contracts';
 import { DockerError, type ImageSummary, keptIdsOf } from '@skep/docker-api';
 import { deepEqual, formerVersions, hostnameOf } from '@skep/objects';
+import { timeoutSignal } from '@skep/ports';
 import { featureLevelOf, LEVEL_OF_SAFE_IMAGES, updateOf } from '@skep/store';
 import { KeyedJobs, type LoopDependencies } from '../../state/reconcile/keyed-jobs.ts';
 import { proposeUntilApplied } from '../../state/reconcile/propose-changes.ts';
@@ -169,7 +170,7 @@ export class ImageReplicator extends KeyedJobs<ImageReplicatorDependencies> {
       const problem = roomBytes === undefined ? 'does not report its free disk space' : 'has too little disk space';
       return { reason: `node ${hostnameOf(node)} ${problem}`, wasTried: false };
     }
-    const signal = AbortSignal.any([within, AbortSignal.timeout(COPY_DEADLINE_MS)]);
+    const signal = AbortSignal.any([within, timeoutSignal(COPY_DEADLINE_MS)]);
     try {
       await images.copyPinned(pool.engine(node.id), use.image, use.imageId, { signal, isLowPriority: true });
       this.recentCopies.push({ nodeId: node.id, sizeBytes, atMs: clock.monotonicMs() });
@@ -222,7 +223,7 @@ export class ImageReplicator extends KeyedJobs<ImageReplicatorDependencies> {
 
   /** From the list, because an inspection in the containerd store gives only the compressed size. */
   private async measure(imageId: string, holder: Node, within: AbortSignal): Promise<number | undefined> {
-    const signal = AbortSignal.any([within, AbortSignal.timeout(LIST_DEADLINE_MS)]);
+    const signal = AbortSignal.any([within, timeoutSignal(LIST_DEADLINE_MS)]);
     try {
       const request = { path: '/images/json', query: { all: '1' }, signal };
       const listed = await this.dependencies.pool.engine(holder.id).json<ImageSummary[]>(request);

@@ -2,6 +2,7 @@ import { Permits } from '@skep/adapter-system';
 import type { ImageName } from '@skep/contracts';
 import { DockerError, type InventoryImage, repositoryOf } from '@skep/docker-api';
 import { type Artifact, keepNameOf, listedImageName, parseImageReference } from '@skep/objects';
+import { timeoutSignal } from '@skep/ports';
 import { completeOperation, inspectImage, keepImages, tagImage } from '../pool/engine-images.ts';
 import type { EnginePool } from '../pool/engine-pool.ts';
 import { ImageCatalog, type ImageCatalogDependencies, type ImageScan } from './image-catalog.ts';
@@ -183,9 +184,7 @@ export class ImageSupply {
   private sharedLookUp(reference: string): Promise<ImageScan> {
     const lookUp =
       this.lookUps.get(reference) ??
-      this.catalog
-        .lookUp(reference, AbortSignal.timeout(LOOK_UP_DEADLINE_MS))
-        .finally(() => this.lookUps.delete(reference));
+      this.catalog.lookUp(reference, timeoutSignal(LOOK_UP_DEADLINE_MS)).finally(() => this.lookUps.delete(reference));
     this.lookUps.set(reference, lookUp);
     return lookUp;
   }

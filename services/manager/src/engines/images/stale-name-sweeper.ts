@@ -1,6 +1,7 @@
 import type { ImageName } from '@skep/contracts';
 import { keptIdsOf } from '@skep/docker-api';
 import { claimantsOf, keepNameOf } from '@skep/objects';
+import { timeoutSignal } from '@skep/ports';
 import { type ChangeEvent, removalOf, updateOf } from '@skep/store';
 import { KeyedJobs, type LoopDependencies } from '../../state/reconcile/keyed-jobs.ts';
 import { proposeChanges } from '../../state/reconcile/propose-changes.ts';
@@ -57,7 +58,7 @@ export class StaleNameSweeper extends KeyedJobs<StaleNameSweeperDependencies> {
     const { store, pool, clock, logger } = this.dependencies;
     const leftMs = record.meta.updatedAtMs + CLAIM_MS - clock.wallTimeMs();
     if (leftMs > 0) return Math.min(leftMs, CLAIM_MS);
-    const signal = AbortSignal.any([within, AbortSignal.timeout(REMOVAL_DEADLINE_MS)]);
+    const signal = AbortSignal.any([within, timeoutSignal(REMOVAL_DEADLINE_MS)]);
     const answers = await Promise.allSettled(pool.engines().map((engine) => inspectImage(engine, record.id, signal)));
     const lackingCount = answers.filter((one) => one.status === 'fulfilled' && one.value === undefined).length;
     const engineCount = store.view.list('node').filter(({ description }) => description?.opensTunnels).length;
@@ -72,7 +73,7 @@ export class StaleNameSweeper extends KeyedJobs<StaleNameSweeperDependencies> {
     if (store.view.get('node', nodeId) === undefined) return;
     const engine = pool.engines().find((candidate) => candidate.nodeId === nodeId);
     if (engine === undefined) throw new Error(`node ${nodeId} cannot be asked`);
-    const signal = AbortSignal.any([within, AbortSignal.timeout(REMOVAL_DEADLINE_MS)]);
+    const signal = AbortSignal.any([within, timeoutSignal(REMOVAL_DEADLINE_MS)]);
     const image = await inspectImage(engine, record.id, signal);
     if (image === undefined || store.view.get('image', record.id) !== record) return;
     // The image may have another name in the cluster, and must then outlive this one.

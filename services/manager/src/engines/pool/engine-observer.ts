@@ -7,6 +7,7 @@ import {
 } from '@skep/docker-api';
 import { definitionOf } from '@skep/objects';
 import type { EngineVolumes, ObservedContainer } from '@skep/orchestration';
+import { timeoutSignal } from '@skep/ports';
 import type { EnginePool } from './engine-pool.ts';
 import { volumePath, isUnused, volumeUsage } from './engine-volumes.ts';
 import type { EngineRequest } from './node-engine.ts';
@@ -116,7 +117,7 @@ async function observe<T>(ask: () => Promise<T>): Promise<Observation<T>> {
 }
 
 function within(signal: AbortSignal, deadlineMs: number): AbortSignal {
-  return AbortSignal.any([signal, AbortSignal.timeout(deadlineMs)]);
+  return AbortSignal.any([signal, timeoutSignal(deadlineMs)]);
 }
 
 function stateOf(status: string): ObservedContainer['state'] {

@@ -3,6 +3,7 @@ import { evictOldest } from '@skep/base';
 import type { Node, TunnelTarget } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api';
 import { hostnameOf } from '@skep/objects';
+import { timeoutSignal } from '@skep/ports';
 import type { NodeArrivals } from './node-arrivals.ts';
 import { NodeEngine } from './node-engine.ts';
 
@@ -113,7 +114,7 @@ export class EnginePool {
     const work = async (): Promise<void> => {
       for (const [index, engine] of queue) {
         try {
-          const value = await ask(engine, AbortSignal.any([signal, AbortSignal.timeout(deadlineMs)]));
+          const value = await ask(engine, AbortSignal.any([signal, timeoutSignal(deadlineMs)]));
           answers[index] = { engine, value };
         } catch (error) {
           if (!(error instanceof DockerError) || error.status < 500) throw error;

@@ -9,7 +9,7 @@ import {
 import type { Node } from '@skep/contracts';
 import { DockerError, findNewerFeature, parseApiVersion, parseExactJson } from '@skep/docker-api';
 import { hostnameOf } from '@skep/objects';
-import { RpcError } from '@skep/ports';
+import { RpcError, timeoutSignal } from '@skep/ports';
 
 const DIAL_DEADLINE_MS = 10_000;
 const IDLE_TUNNELS_MAX = 8;
@@ -46,7 +46,7 @@ export class NodeEngine extends EngineClient<EngineRequest> {
     super();
     this.node = node;
     this.agent.createConnection = (_options, done) => {
-      dial(AbortSignal.timeout(DIAL_DEADLINE_MS)).then(
+      dial(timeoutSignal(DIAL_DEADLINE_MS)).then(
         (socket) =>
           done?.(
             null,

@@ -4,6 +4,7 @@ import { FileChannel, relayTransfer } from '@skep/adapter-docker/transfer';
 import { messageOf } from '@skep/base';
 import type { FilesEnd, SpreadFilesResponse } from '@skep/contracts';
 import { filesKeyOf, type SentFilesKey } from '@skep/objects';
+import { timeoutSignal } from '@skep/ports';
 import type { EnginePool } from '../pool/engine-pool.ts';
 
 const COPIES_MIN = 2;
@@ -67,7 +68,7 @@ async function copyFromAny(
     targetId,
     sourceIds: [nodeId = '', ...sourceIds],
   } = copy;
-  const within = AbortSignal.any([signal, AbortSignal.timeout(COPY_MS_MAX)]);
+  const within = AbortSignal.any([signal, timeoutSignal(COPY_MS_MAX)]);
   try {
     const storedId = await withEnd(pool, { nodeId: targetId, stack }, within, (target) =>
       withEnd(pool, { nodeId, stack, sentFilesId: filesId }, within, (source) =>

@@ -8,6 +8,7 @@ import {
   type Clock,
   comparePositions,
   type Logger,
+  timeoutSignal,
 } from '@skep/ports';
 import {
   type ChangeEvent,
@@ -183,7 +184,7 @@ export class ArchiveFeeds {
     const { external } = archives;
     const isDue = (): boolean => archives.external === external && store.leadership().isReadyLeader;
     if (external === undefined || !isDue()) return;
-    const inTime = (): AbortSignal => AbortSignal.any([signal, AbortSignal.timeout(APPEND_DEADLINE_MS)]);
+    const inTime = (): AbortSignal => AbortSignal.any([signal, timeoutSignal(APPEND_DEADLINE_MS)]);
     for (const stream of [AUDIT, EVENTS]) {
       const [newest] = await external.read(stream, { newestFirst: true, limit: 1 }, inTime());
       let after = newest?.position;

@@ -9,6 +9,7 @@ import {
   type ArchiveStream,
   comparePositions,
   isFullRead,
+  timeoutSignal,
 } from '@skep/ports';
 import { EVENTS, PAGE_LIMITS } from './entry-codecs.ts';
 import { parseEvents, type PastEvent } from './event-entries.ts';
@@ -124,7 +125,7 @@ export class HistoryReader {
     const source = this.sources.get(name);
     if (source === undefined) return [];
     // The embedded archive may be busy loading its index, and there is nothing to fall back to.
-    const deadline = name === 'external' ? [AbortSignal.timeout(READ_DEADLINE_MS)] : [];
+    const deadline = name === 'external' ? [timeoutSignal(READ_DEADLINE_MS)] : [];
     try {
       return await question(source, AbortSignal.any([this.signal, ...deadline]));
     } catch {

@@ -8,6 +8,7 @@ import {
   comparePositions,
   RpcError,
   type RpcHandlers,
+  timeoutSignal,
 } from '@skep/ports';
 import { DirtyKeys } from '../../state/reconcile/dirty-keys.ts';
 import { APPEND_DEADLINE_MS, type ArchiveFeedsDependencies } from './archive-feeds.ts';
@@ -110,7 +111,7 @@ export class OutputIntake {
   private async useExternal<T>(use: (archive: Archive, signal: AbortSignal) => Promise<T>): Promise<T> {
     const { external } = this.parts.archives;
     if (external === undefined) throw new RpcError('unavailable', 'The cluster has no external archive.');
-    return this.limited('external', () => use(external, AbortSignal.timeout(APPEND_DEADLINE_MS)));
+    return this.limited('external', () => use(external, timeoutSignal(APPEND_DEADLINE_MS)));
   }
 
   private async limited<T>(name: 'embedded' | 'external', act: () => Promise<T>): Promise<T> {

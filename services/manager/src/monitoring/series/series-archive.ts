@@ -1,5 +1,12 @@
 import type { OutputCopiesMethods, SeriesSpan } from '@skep/contracts';
-import { type ArchiveBatch, type ArchiveEntry, type RpcClient, RpcError, type RpcHandlers } from '@skep/ports';
+import {
+  type ArchiveBatch,
+  type ArchiveEntry,
+  type RpcClient,
+  RpcError,
+  type RpcHandlers,
+  timeoutSignal,
+} from '@skep/ports';
 import { DirtyKeys } from '../../state/reconcile/dirty-keys.ts';
 import { APPEND_DEADLINE_MS, type ArchiveFeedsDependencies } from '../history/archive-feeds.ts';
 import { encodeJson, PAGE_LIMITS } from '../history/entry-codecs.ts';
@@ -107,7 +114,7 @@ export class SeriesArchive {
     if (span !== 'week') return;
     // It is not sent again, because readers fill a gap in the external archive from the embedded one.
     await archives.external
-      ?.append([batch], AbortSignal.any([signal, AbortSignal.timeout(APPEND_DEADLINE_MS)]))
+      ?.append([batch], AbortSignal.any([signal, timeoutSignal(APPEND_DEADLINE_MS)]))
       .catch((error: unknown) => logger.debug('series-not-copied', { error }));
   }
 

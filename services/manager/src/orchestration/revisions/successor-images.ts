@@ -12,7 +12,7 @@ import {
   STACK_LABEL,
 } from '@skep/objects';
 import { urgentSuccessors } from '@skep/orchestration';
-import { RpcError } from '@skep/ports';
+import { RpcError, timeoutSignal } from '@skep/ports';
 import { hasAnyPlatform } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 import { candidatesFor, findMisfit } from '../../engines/images/image-fit.ts';
@@ -41,7 +41,7 @@ export async function checkRestoredImages(
   steps: RestoreSteps,
   signal: AbortSignal,
 ): Promise<void> {
-  const within = AbortSignal.any([signal, AbortSignal.timeout(ROLLBACK_CHECK_MS_MAX)]);
+  const within = AbortSignal.any([signal, timeoutSignal(ROLLBACK_CHECK_MS_MAX)]);
   const successors = successorsOf(view, steps);
   const urgent = urgentSuccessors(steps.removed, successors);
   for (const successor of successors) {
@@ -63,7 +63,7 @@ export async function prepareRestoredImages(
   signal: AbortSignal,
 ): Promise<void> {
   for (const successor of urgentSuccessors(steps.removed, successorsOf(view, steps))) {
-    const within = AbortSignal.any([signal, AbortSignal.timeout(ROLLBACK_PULL_MS_MAX)]);
+    const within = AbortSignal.any([signal, timeoutSignal(ROLLBACK_PULL_MS_MAX)]);
     const problem = await findImageProblem(parts, view, successor, within);
     if (signal.aborted) throw new RpcError('aborted', 'This manager has stopped leading.');
     if (problem !== undefined) throw refusedRollback(successor.spec, problem);

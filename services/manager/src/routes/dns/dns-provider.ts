@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { mustExist } from '@skep/base';
 import type { DnsSettings } from '@skep/contracts';
 import { dnsZoneOf } from '@skep/objects';
-import { AcmeError, type DnsLookups, type TxtRecord } from '@skep/ports';
+import { AcmeError, type DnsLookups, type TxtRecord, timeoutSignal } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import type { AcmeAdapter } from '../certificate-context.ts';
 
@@ -40,11 +40,11 @@ export async function testProvider(
 ): Promise<string | undefined> {
   const provider = adapter.dnsProviderOf({ provider: dns.provider, credentials });
   const testZone = async (zone: string): Promise<string | undefined> => {
-    const deadline = AbortSignal.timeout(TEST_DEADLINE_MS.add);
+    const deadline = timeoutSignal(TEST_DEADLINE_MS.add);
     const record = await locateRecord(adapter.dnsLookups, dns, { host: zone, keyAuthorization: `test.${zone}` });
     const adding = await failureOf(provider.add(record, deadline));
     // A request that has failed may have had its effect.
-    const removing = await failureOf(provider.remove(record, AbortSignal.timeout(TEST_DEADLINE_MS.remove)));
+    const removing = await failureOf(provider.remove(record, timeoutSignal(TEST_DEADLINE_MS.remove)));
     return adding ?? (removing && `${removing} The test record ${record.name} may be left in the zone.`);
   };
   return (await Promise.all(dns.zones.map(testZone))).find((failure) => failure !== undefined);

@@ -1,4 +1,5 @@
 import type { Task, VolumeSnapshot } from '@skep/contracts';
+import { timeoutSignal } from '@skep/ports';
 import { Interruption, OperationFailure } from '../local-volumes/operation-errors.ts';
 import type { OperationRun } from '../local-volumes/operations/operation-run.ts';
 import { TrailedCommand, writeChunk } from './trailed-command.ts';
@@ -16,7 +17,7 @@ export async function loadDump(
   { dump, task, command }: { readonly dump: VolumeSnapshot; readonly task: Task; readonly command: readonly string[] },
 ): Promise<void> {
   const over = new AbortController();
-  const signal = AbortSignal.any([run.signal, over.signal, AbortSignal.timeout(LOAD_DEADLINE_MS)]);
+  const signal = AbortSignal.any([run.signal, over.signal, timeoutSignal(LOAD_DEADLINE_MS)]);
   try {
     const exec = await execInContainer(restic.engine, task.status.container?.containerId ?? '', command, signal);
     exec.stdout.resume();

@@ -1,3 +1,4 @@
+import { timeoutSignal } from '@skep/ports';
 import type { NodeEngine } from '../../engines/pool/node-engine.ts';
 import { Interruption } from '../local-volumes/operation-errors.ts';
 import type { OperationRun } from '../local-volumes/operations/operation-run.ts';
@@ -45,7 +46,7 @@ export async function unpauseUsers(run: OperationRun): Promise<void> {
 }
 
 async function isPaused(engine: NodeEngine, id: string): Promise<boolean> {
-  const request = { path: `/containers/${id}/json`, signal: AbortSignal.timeout(ANSWER_DEADLINE_MS) };
+  const request = { path: `/containers/${id}/json`, signal: timeoutSignal(ANSWER_DEADLINE_MS) };
   return (await engine.find<{ State: { Paused: boolean } }>(request))?.State.Paused === true;
 }
 
@@ -53,6 +54,6 @@ async function post(engine: NodeEngine, id: string, verb: 'pause' | 'unpause'): 
   await engine.find({
     method: 'POST',
     path: `/containers/${id}/${verb}`,
-    signal: AbortSignal.timeout(ANSWER_DEADLINE_MS),
+    signal: timeoutSignal(ANSWER_DEADLINE_MS),
   });
 }

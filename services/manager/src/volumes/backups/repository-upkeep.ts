@@ -9,6 +9,7 @@ import type {
   VolumePin,
 } from '@skep/contracts';
 import { computeScheduleStep, repositoryDirectoryOf } from '@skep/objects';
+import { timeoutSignal } from '@skep/ports';
 import { type ChangeEvent, updateOf, writeOf } from '@skep/store';
 import type { NodeEngine } from '../../engines/pool/node-engine.ts';
 import { CLUSTER_KEY, KeyedJobs } from '../../state/reconcile/keyed-jobs.ts';
@@ -67,8 +68,8 @@ export class RepositoryUpkeep extends KeyedJobs<ClusterBackupContext & LockConte
   ): Promise<readonly BackUpArtifactsResponse[]> {
     const { store, pool } = this.dependencies;
     const { id } = mustExist(store.view.cluster(), 'the cluster');
-    const signal = AbortSignal.any([within, AbortSignal.timeout(STATE_DEADLINE_MS)]);
-    const deadline = AbortSignal.timeout(ARTIFACTS_DEADLINE_MS);
+    const signal = AbortSignal.any([within, timeoutSignal(STATE_DEADLINE_MS)]);
+    const deadline = timeoutSignal(ARTIFACTS_DEADLINE_MS);
     return onAnyNode(pool.engines(), async (engine) => {
       const results = await this.write(engine, { signal, deadline }, (writers) =>
         saveArtifacts(id, writers, artifacts),
@@ -102,7 +103,7 @@ export class RepositoryUpkeep extends KeyedJobs<ClusterBackupContext & LockConte
     if (step.kind === 'wait') return step.untilMs;
     let result: StateResult | undefined = step.kind === 'miss' ? { snapshotId: '', error: step.error } : undefined;
     if (step.kind === 'run') {
-      result = await this.backUpState(state, AbortSignal.any([signal, AbortSignal.timeout(STATE_DEADLINE_MS)])).catch(
+      result = await this.backUpState(state, AbortSignal.any([signal, timeoutSignal(STATE_DEADLINE_MS)])).catch(
         (error: unknown) => ({ snapshotId: '', error: messageOf(error).slice(0, ERROR_LENGTH_MAX) }),
       );
     }
@@ -116,7 +117,7 @@ export class RepositoryUpkeep extends KeyedJobs<ClusterBackupContext & LockConte
 
   private async backUpState({ passphraseSecretId }: StateBackups, signal: AbortSignal): Promise<StateResult> {
     const passphrase = readPassword(this.dependencies.store.view, passphraseSecretId);
-    const deadline = AbortSignal.timeout(ARTIFACTS_DEADLINE_MS);
+    const deadline = timeoutSignal(ARTIFACTS_DEADLINE_MS);
     const saveOn = async (engine: NodeEngine): Promise<StateResult> => {
       const { snapshotId, unsaved } = await this.write(engine, { signal, deadline }, (writers) =>
         saveState(this.dependencies, writers, passphrase),
@@ -198,7 +199,7 @@ export class RepositoryUpkeep extends KeyedJobs<ClusterBackupContext & LockConte
     if (dueAtMs > clock.wallTimeMs() || clock.monotonicMs() < this.notBeforeMs.prune) return;
     const pruneError = await turns.tryAlone(signal, async () => {
       this.notBeforeMs.prune = clock.monotonicMs() + PRUNE_RETRY_MS;
-      const pruning = this.prune(AbortSignal.any([signal, AbortSignal.timeout(PRUNE_DEADLINE_MS)]));
+      const pruning = this.prune(AbortSignal.any([signal, timeoutSignal(PRUNE_DEADLINE_MS)]));
       return pruning.then((isDone) => (isDone ? '' : undefined), messageOf);
     });
     signal.throwIfAborted();

@@ -2,6 +2,7 @@ import { type Duplex, PassThrough, type Readable } from 'node:stream';
 import { messageOf } from '@skep/base';
 import { DockerError } from '@skep/docker-api';
 import { demultiplex, ErrorLines } from '@skep/helper-containers';
+import { timeoutSignal } from '@skep/ports';
 import type { NodeEngine } from '../../engines/pool/node-engine.ts';
 import { Interruption } from '../local-volumes/operation-errors.ts';
 
@@ -27,7 +28,7 @@ export async function execInContainer(
   command: readonly string[],
   signal: AbortSignal,
 ): Promise<TaskExec> {
-  const soon = (): AbortSignal => AbortSignal.any([signal, AbortSignal.timeout(ANSWER_DEADLINE_MS)]);
+  const soon = (): AbortSignal => AbortSignal.any([signal, timeoutSignal(ANSWER_DEADLINE_MS)]);
   const { Id: id } = await engine.json<{ Id: string }>({
     method: 'POST',
     path: `/containers/${containerId}/exec`,

@@ -2,6 +2,7 @@ import { DockerError, isPlainVolume, type VolumeJson } from '@skep/docker-api';
 import { readFrames } from '@skep/docker-api/stream-frames';
 import { hostPinLabelOf, isSwarmContainer, KEPT_VOLUMES_LABEL, OPERATION_LABEL, TASK_ID_LABEL } from '@skep/objects';
 import { removeHelper } from '@skep/helper-containers';
+import { timeoutSignal } from '@skep/ports';
 import { volumePath } from '../../engines/pool/engine-volumes.ts';
 import type { EngineRequest, NodeEngine } from '../../engines/pool/node-engine.ts';
 
@@ -153,7 +154,7 @@ export class VolumeNode {
 
   /** The end of a container's log, as one line. Empty if the engine does not give it. */
   async lastLinesOf(id: string): Promise<string> {
-    const signal = AbortSignal.any([this.signal, AbortSignal.timeout(ANSWER_DEADLINE_MS)]);
+    const signal = AbortSignal.any([this.signal, timeoutSignal(ANSWER_DEADLINE_MS)]);
     const query = { stdout: '1', stderr: '1', tail: String(LOG_LINES_MAX) };
     let text = '';
     try {
@@ -194,7 +195,7 @@ export class VolumeNode {
   }
 
   private ask<T>(request: Omit<EngineRequest, 'signal'>, deadlineMs = ANSWER_DEADLINE_MS): Promise<T | undefined> {
-    return this.engine.find<T>({ ...request, signal: AbortSignal.any([this.signal, AbortSignal.timeout(deadlineMs)]) });
+    return this.engine.find<T>({ ...request, signal: AbortSignal.any([this.signal, timeoutSignal(deadlineMs)]) });
   }
 }
 

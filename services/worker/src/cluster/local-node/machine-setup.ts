@@ -1,6 +1,6 @@
 import { messageOf } from '@skep/base';
 import type { JoinResponse, NodeRole } from '@skep/contracts';
-import { type Clock, type ContainerEngine, RpcError } from '@skep/ports';
+import { type Clock, type ContainerEngine, RpcError, timeoutSignal } from '@skep/ports';
 import { LISTEN_TIMEOUT_MS, type LocalManager, untilListening } from '../manager-process/local-manager.ts';
 import type { ManagerControl } from '../manager-process/manager-control.ts';
 
@@ -64,7 +64,7 @@ export class MachineSetup {
   private async checkEngine(): Promise<void> {
     const { engine, signal } = this.parts;
     try {
-      await engine.describe(AbortSignal.any([signal, AbortSignal.timeout(ENGINE_TIMEOUT_MS)]));
+      await engine.describe(AbortSignal.any([signal, timeoutSignal(ENGINE_TIMEOUT_MS)]));
     } catch (cause) {
       throw new Error(
         `This node cannot run tasks, because its Docker Engine is unusable: ${reasonOf(cause)}. ` +

@@ -16,7 +16,7 @@ import type {
   SessionResponse,
   Task,
 } from '@skep/contracts';
-import { type Clock, type Logger, RpcError } from '@skep/ports';
+import { type Clock, type Logger, RpcError, timeoutSignal } from '@skep/ports';
 import type { Reporter } from '../../tasks/reporter.ts';
 import type { Contact, ContactMark } from '../../tasks/fencing/contact.ts';
 import { WakeSignal } from '../../base/wake-signal.ts';
@@ -302,7 +302,7 @@ export class Session {
       return say({ error: `the node already has ${QUESTIONS_MAX} pending requests` });
     this.openQuestions += 1;
     try {
-      const within = AbortSignal.any([this.over.signal, AbortSignal.timeout(deadlineMs)]);
+      const within = AbortSignal.any([this.over.signal, timeoutSignal(deadlineMs)]);
       say(await this.parts.nodeRequests.answer({ questionId, inquiry, deadlineMs }, within));
     } catch (error) {
       say({ error: messageOf(error) });

@@ -2,6 +2,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { Socket } from 'node:net';
+import { timeoutSignal } from '@skep/ports';
 
 /** How often the watchdog checks that its container runs. One that never starts would keep it forever. */
 const CHECK_PERIOD_MS = 60_000;
@@ -47,8 +48,7 @@ export async function startWatchdog(socket: Socket, enginePath: string, containe
     },
     release: async () => {
       child.stdin?.end();
-      if (!isComplete)
-        await once(child, 'exit', { signal: AbortSignal.timeout(RELEASE_MS_MAX) }).catch(() => undefined);
+      if (!isComplete) await once(child, 'exit', { signal: timeoutSignal(RELEASE_MS_MAX) }).catch(() => undefined);
       child.unref();
     },
   };

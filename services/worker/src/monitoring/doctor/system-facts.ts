@@ -1,7 +1,7 @@
 import type { NodeCertificates, StateDirectory } from '@skep/adapter-state-dir';
 import { validityOf } from '@skep/adapter-x509';
 import { messageOf } from '@skep/base';
-import type { Clock, CommandRunner, ContainerEngine, DiskUsage } from '@skep/ports';
+import { type Clock, type CommandRunner, type ContainerEngine, type DiskUsage, timeoutSignal } from '@skep/ports';
 import type { BoundedChecks } from '../../network/doctor/bounded-checks.ts';
 import { readMachineFacts } from './machine-facts.ts';
 import type { SystemFacts } from './system-findings.ts';
@@ -23,7 +23,7 @@ export async function readSystemFacts(
   checks: BoundedChecks,
 ): Promise<SystemFacts> {
   const { engine, state, commands, clock } = dependencies;
-  const soon = (signal: AbortSignal): AbortSignal => AbortSignal.any([signal, AbortSignal.timeout(ENGINE_TIMEOUT_MS)]);
+  const soon = (signal: AbortSignal): AbortSignal => AbortSignal.any([signal, timeoutSignal(ENGINE_TIMEOUT_MS)]);
   const [machine, described = NO_ANSWER, stateDisk = NO_ANSWER, imageDisk = NO_ANSWER] = await Promise.all([
     readMachineFacts(commands, checks),
     checks.run('the engine', (signal) =>

@@ -1,6 +1,6 @@
 import { Permits } from '@skep/adapter-system';
 import type { OutputLine } from '@skep/contracts';
-import { type ContainerEngine, EngineError, type Logger } from '@skep/ports';
+import { type ContainerEngine, EngineError, type Logger, timeoutSignal } from '@skep/ports';
 import { lineBytes, LinePositions } from './output-lines.ts';
 
 const LAST_LINES_MAX = 1_000;
@@ -37,7 +37,7 @@ export class LastOutputs {
 
   /** Reads and queues a container's last lines. Never rejects. Returns false if a retry might succeed. */
   async capture(taskId: string, containerId: string): Promise<boolean> {
-    const signal = AbortSignal.timeout(CAPTURE_DEADLINE_MS);
+    const signal = timeoutSignal(CAPTURE_DEADLINE_MS);
     try {
       const output = await this.permits.hold(signal, () => this.read(containerId, signal));
       if (output.lines.length > 0) this.enqueue(taskId, output);

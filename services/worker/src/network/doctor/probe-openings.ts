@@ -1,5 +1,5 @@
 import type { ChainRule, IprouteHost } from '@skep/adapter-iproute';
-import type { Logger } from '@skep/ports';
+import { type Logger, timeoutSignal } from '@skep/ports';
 import { mayDropPackets } from '../host/firewall-failures.ts';
 import { PROBE_RULE_PREFIX } from '../host/firewall-rules.ts';
 import { MESH_DEVICE, WIREGUARD_PREFIX } from '../model/data-plane-names.ts';
@@ -43,7 +43,7 @@ export class ProbeOpenings {
     return this.inTurn(async () => {
       for (let attempt = 1; attempt <= REMOVAL_ATTEMPTS_MAX && this.userCount === 0; attempt += 1) {
         try {
-          return await host.removeChainRules(INPUT_CHAIN, PROBE_RULE_PREFIX, AbortSignal.timeout(REMOVAL_TIMEOUT_MS));
+          return await host.removeChainRules(INPUT_CHAIN, PROBE_RULE_PREFIX, timeoutSignal(REMOVAL_TIMEOUT_MS));
         } catch (error) {
           logger.warn('network.probe-rules-not-removed', { attempt, error: String(error) });
         }

@@ -1,5 +1,5 @@
 import type { GenericResource, NodeDescription } from '@skep/contracts';
-import { type ContainerEngine, EngineError, type Logger } from '@skep/ports';
+import { type ContainerEngine, EngineError, type Logger, timeoutSignal } from '@skep/ports';
 
 /** An engine that takes longer than this to describe itself is reported as unusable. */
 const DESCRIBE_DEADLINE_MS = 5_000;
@@ -35,7 +35,7 @@ export class NodeDescriber {
 
   /** Never rejects because of the engine; a node whose engine has never answered is described by its problem alone. */
   async describe(signal: AbortSignal): Promise<NodeDescription> {
-    const deadline = AbortSignal.any([signal, AbortSignal.timeout(DESCRIBE_DEADLINE_MS)]);
+    const deadline = AbortSignal.any([signal, timeoutSignal(DESCRIBE_DEADLINE_MS)]);
     try {
       const { resources, ...said } = await this.options.engine.describe(deadline);
       const pids = await this.processesMax();

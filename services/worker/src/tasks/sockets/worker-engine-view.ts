@@ -8,6 +8,7 @@ import { exchange, readReply } from '@skep/adapter-docker/client';
 import { splice } from '@skep/adapter-grpc';
 import { messageOf } from '@skep/base';
 import { isObjectId } from '@skep/objects';
+import { timeoutSignal } from '@skep/ports';
 import { NETWORK_LABEL } from '../../network/model/data-plane-names.ts';
 
 /** The engine's own limit. It refuses a longer head. */
@@ -89,7 +90,7 @@ async function amendedAnswer(
   { engineSocketPath: socketPath }: WorkerEngineViewOptions,
 ): Promise<string> {
   try {
-    const signal = AbortSignal.timeout(ANSWER_DEADLINE_MS);
+    const signal = timeoutSignal(ANSWER_DEADLINE_MS);
     const { message: response } = await exchange({ socketPath, agent: false }, { path, signal });
     const { statusCode = 502, headers } = response;
     const body = await readReply(response);

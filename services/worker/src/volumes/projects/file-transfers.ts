@@ -2,6 +2,7 @@ import { type Duplex, duplexPair } from 'node:stream';
 import { FileChannel, fileReaderOf, type Message, sendFiles, toTransferError } from '@skep/adapter-docker/transfer';
 import type { FilesEnd } from '@skep/contracts';
 import { findSetProblem } from '@skep/objects';
+import { timeoutSignal } from '@skep/ports';
 import type { FileStore } from './file-store.ts';
 import type { ProjectVolumes } from './project-volumes.ts';
 
@@ -43,7 +44,7 @@ async function serve(
     return { held: await store.keys() };
   }
   if (listSet !== undefined) return { fileSet: await store.read({ stack, filesId: listSet }) };
-  const signal = AbortSignal.any([channel.signal, AbortSignal.timeout(COMPARE_MS_MAX)]);
+  const signal = AbortSignal.any([channel.signal, timeoutSignal(COMPARE_MS_MAX)]);
   if (listVolume !== undefined) {
     const volumeFiles = await volumes.list({ stack, volume: listVolume }, signal);
     return volumeFiles ? { volumeFiles } : {};

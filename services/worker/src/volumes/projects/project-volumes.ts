@@ -3,7 +3,7 @@ import { posix } from 'node:path';
 import type { Mount, ProjectMount, Task } from '@skep/contracts';
 import type { HelperEngine } from '@skep/helper-containers';
 import { STACK_LABEL, type Unapplied, type VolumeFiles } from '@skep/objects';
-import type { FileOwner } from '@skep/ports';
+import { type FileOwner, timeoutSignal } from '@skep/ports';
 import type { FileStore } from './file-store.ts';
 import { linkScript } from './fill-scripts.ts';
 import { SHELL_DIRECTORY, withShell } from './helper-shell.ts';
@@ -67,7 +67,7 @@ export class ProjectVolumes {
       const known = this.mountpoints.get(volume);
       const answer = known === undefined ? undefined : await isFileWritten(known, clusterId).catch(() => undefined);
       if (answer !== undefined) return answer;
-      const signal = AbortSignal.timeout(INSPECT_MS_MAX);
+      const signal = timeoutSignal(INSPECT_MS_MAX);
       const found = await local.find<VolumeJson>({ path: `/volumes/${encodeURIComponent(volume)}`, signal });
       if (found === undefined) return false;
       this.mountpoints.set(volume, found.Mountpoint);

@@ -3,6 +3,7 @@ import { framed, messagesOf } from '@skep/adapter-docker/grpc-frames';
 import { messageOf } from '@skep/base';
 import { DockerError } from '@skep/docker-api';
 import protobuf from 'protobufjs';
+import { timeoutSignal } from '@skep/ports';
 import { DOCKERFILE_BYTES_MAX } from './base-images.ts';
 
 export const CONTROL_SOLVE = '/moby.buildkit.v1.Control/Solve';
@@ -110,7 +111,7 @@ export async function readDockerfiles(
   client: ClientHttp2Session,
   headers: OutgoingHttpHeaders,
 ): Promise<readonly string[]> {
-  const call = client.request(headers, { endStream: false, signal: AbortSignal.timeout(READ_DEADLINE_MS) });
+  const call = client.request(headers, { endStream: false, signal: timeoutSignal(READ_DEADLINE_MS) });
   const send = (packet: object): void => void call.write(framedPacket(packet));
   const unread = new Map<number, Buffer>();
   const texts: string[] = [];

@@ -1,5 +1,6 @@
 import { Controller, Get, Param } from '@nestjs/common';
 import { DockerError } from '@skep/docker-api';
+import { timeoutSignal } from '@skep/ports';
 import { isOwnName } from '../../../engines/images/image-supply.ts';
 import { Call, DockerCall } from '../docker-call.ts';
 
@@ -21,7 +22,7 @@ export class DistributionController {
     const manager = pool.engines().find(({ node }) => node.role === 'manager');
     const auth = call.headers['x-registry-auth'];
     const headers = manager === undefined || auth === undefined ? {} : { 'x-registry-auth': auth };
-    const signal = AbortSignal.any([call.signal, AbortSignal.timeout(DEADLINE_MS)]);
+    const signal = AbortSignal.any([call.signal, timeoutSignal(DEADLINE_MS)]);
     call.reply(200, await (manager ?? fallback).json({ path: call.path, headers, signal }));
   }
 }

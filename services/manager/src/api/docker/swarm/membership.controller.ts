@@ -8,7 +8,7 @@ import { messageOf } from '@skep/base';
 import type { InitRequest, LocalNodeMethods, NodeAvailability } from '@skep/contracts';
 import { type ClusterChange, DockerError, parseSwarmInit, parseSwarmJoin, swarmLocked } from '@skep/docker-api';
 import { defaultClusterSpec, describeProblems, validateClusterSpec } from '@skep/objects';
-import type { RpcClient } from '@skep/ports';
+import { type RpcClient, timeoutSignal } from '@skep/ports';
 import { Call, DockerCall } from '../docker-call.ts';
 import { hasCode } from './errors.ts';
 
@@ -55,7 +55,7 @@ export class MembershipController {
     call.reply(200);
     if (role === 'manager') return;
     // A worker that controls this process stops it as soon as it has joined.
-    await once(socket, 'close', { signal: AbortSignal.timeout(FAREWELL_MS) }).catch(() => undefined);
+    await once(socket, 'close', { signal: timeoutSignal(FAREWELL_MS) }).catch(() => undefined);
     await this.joinWorker(call, request.managerAddresses).catch((error) =>
       logger.error('worker-not-joined', { error }),
     );

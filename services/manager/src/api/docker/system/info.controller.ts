@@ -10,6 +10,7 @@ import {
   sumEngineInfo,
 } from '@skep/docker-api';
 import { canonicalArchitecture } from '@skep/objects';
+import { timeoutSignal } from '@skep/ports';
 import { listNodes } from '../../engine-operations/lists.ts';
 import { Call, DockerCall } from '../docker-call.ts';
 import { hasCode } from '../swarm/errors.ts';
@@ -91,7 +92,7 @@ export class InfoController {
 
   private async engineVersion(call: DockerCall): Promise<EngineVersion | undefined> {
     const [engine] = call.isInCluster ? call.cluster.pool.engines() : [];
-    const signal = AbortSignal.any([call.signal, AbortSignal.timeout(ENGINE_DEADLINE_MS)]);
+    const signal = AbortSignal.any([call.signal, timeoutSignal(ENGINE_DEADLINE_MS)]);
     try {
       return await engine?.json<EngineVersion>({ path: '/version', signal });
     } catch (error) {

@@ -1,6 +1,6 @@
 import { buffer } from 'node:stream/consumers';
 import { DockerError } from '@skep/docker-api';
-import type { Clock } from '@skep/ports';
+import { type Clock, timeoutSignal } from '@skep/ports';
 import { ensureHelperImage } from '@skep/helper-containers';
 import { execInContainer } from '../../../volumes/backups/task-exec.ts';
 import type { NodeEngine } from '../../../engines/pool/node-engine.ts';
@@ -27,7 +27,7 @@ export async function readSwarmSecret(
   { manager, reader, clock }: { readonly manager: NodeEngine; readonly reader: NodeEngine; readonly clock: Clock },
   cancelled: AbortSignal,
 ): Promise<Buffer> {
-  const signal = AbortSignal.any([cancelled, AbortSignal.timeout(READ_DEADLINE_MS)]);
+  const signal = AbortSignal.any([cancelled, timeoutSignal(READ_DEADLINE_MS)]);
   const { ID } = await manager.json<{ ID: string }>({ path: `/secrets/${encodeURIComponent(name)}`, signal });
   const info = await reader.json<{ Architecture: string; Swarm: { NodeID: string } }>({ path: '/info', signal });
   const paths = ['/usr', '/bin', '/lib', ...(info.Architecture === 'x86_64' ? ['/lib64'] : [])];
@@ -48,7 +48,7 @@ export async function readSwarmSecret(
     },
   };
   const remove = (): Promise<unknown> =>
-    manager.find({ method: 'DELETE', path: `/services/${service}`, signal: AbortSignal.timeout(REMOVAL_DEADLINE_MS) });
+    manager.find({ method: 'DELETE', path: `/services/${service}`, signal: timeoutSignal(REMOVAL_DEADLINE_MS) });
   // A manager that failed during an earlier attempt has left it.
   await remove();
   try {

@@ -2,7 +2,7 @@ import { type Principal, volumeScopeDenial } from '@skep/access';
 import type { Node, RemoveVolumeCopyRequest, VolumePin } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api';
 import { isTerminal, OPERATION_LABEL } from '@skep/objects';
-import { RpcError } from '@skep/ports';
+import { RpcError, timeoutSignal } from '@skep/ports';
 import { placeOfPin } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 import type { EnginePool } from '../../../engines/pool/engine-pool.ts';
@@ -31,7 +31,7 @@ export async function removeCopy(
   { name, force }: RemoveVolumeCopyRequest,
   within: AbortSignal,
 ): Promise<void> {
-  const signal = AbortSignal.any([within, AbortSignal.timeout(REMOVAL_DEADLINE_MS)]);
+  const signal = AbortSignal.any([within, timeoutSignal(REMOVAL_DEADLINE_MS)]);
   const copy = await mustFindCopy(pool, node, name, signal);
   const engine = pool.engine(node.id);
   const check = (view: StoreView): VolumePin | undefined => {

@@ -1,5 +1,6 @@
 import type { ContainerSpec } from '@skep/contracts';
 import { anonymousVolumeWarning, listedImageName } from '@skep/objects';
+import { timeoutSignal } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import { imagePath } from '../../../engines/pool/engine-images.ts';
 import type { EnginePool } from '../../../engines/pool/engine-pool.ts';
@@ -21,7 +22,7 @@ export async function findImageVolumeWarnings(
   // A target with placeholders is known only on the task's node.
   if (mounts.some(({ target }) => target.includes('{{'))) return [];
   const path = imagePath(view.get('image', listedImageName(image) ?? '')?.imageId || image, '/json');
-  const signal = AbortSignal.timeout(DEADLINE_MS);
+  const signal = timeoutSignal(DEADLINE_MS);
   const engines = pool.engines().slice(0, ENGINES_MAX);
   // The service has been written, so no failure here may fail the call.
   const found = await Promise.any(engines.map((engine) => engine.json<ImageJson | undefined>({ path, signal }))).catch(

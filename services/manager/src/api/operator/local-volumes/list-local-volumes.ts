@@ -1,6 +1,7 @@
 import type { Principal } from '@skep/access';
 import type { ListLocalVolumesRequest, ListLocalVolumesResponse, LocalVolume } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api';
+import { timeoutSignal } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import type { EnginePool } from '../../../engines/pool/engine-pool.ts';
 import { volumeUsage } from '../../../engines/pool/engine-volumes.ts';
@@ -51,7 +52,7 @@ async function measured(
       // An old engine refuses a second measurement while one is running.
       return nodeIds.has(engine.nodeId) ? volumeUsage(engine, within).catch(unmeasured) : undefined;
     },
-    AbortSignal.any([signal, AbortSignal.timeout(SIZE_DEADLINE_MS)]),
+    AbortSignal.any([signal, timeoutSignal(SIZE_DEADLINE_MS)]),
   );
   const usage = new Map(answers.map(({ engine, value }) => [engine.nodeId, value]));
   return volumes.map((volume) => ({

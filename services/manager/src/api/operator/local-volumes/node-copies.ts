@@ -1,7 +1,7 @@
 import type { Node } from '@skep/contracts';
 import { DockerError, type VolumeJson } from '@skep/docker-api';
 import { hostnameOf, isSwarmContainer, TASK_ID_LABEL } from '@skep/objects';
-import { RpcError } from '@skep/ports';
+import { RpcError, timeoutSignal } from '@skep/ports';
 import type { EnginePool } from '../../../engines/pool/engine-pool.ts';
 import { volumePath } from '../../../engines/pool/engine-volumes.ts';
 import type { NodeEngine } from '../../../engines/pool/node-engine.ts';
@@ -23,7 +23,7 @@ export function findCopy(
   name: string,
   within: AbortSignal,
 ): Promise<VolumeJson | undefined> {
-  const signal = AbortSignal.any([within, AbortSignal.timeout(LOOK_UP_DEADLINE_MS)]);
+  const signal = AbortSignal.any([within, timeoutSignal(LOOK_UP_DEADLINE_MS)]);
   return pool.engine(nodeId).find<VolumeJson>({ path: volumePath(name), signal });
 }
 

@@ -1,6 +1,6 @@
 import type { Principal } from '@skep/access';
 import type { LocalVolume, LocalVolumeCopy, RemoveLocalVolumeResponse, VolumePin } from '@skep/contracts';
-import { type CallContext, RpcError } from '@skep/ports';
+import { type CallContext, RpcError, timeoutSignal } from '@skep/ports';
 import { servicesMounting } from '@skep/scheduling';
 import { removalOf, type StoreView } from '@skep/store';
 import type { EnginePool } from '../../../engines/pool/engine-pool.ts';
@@ -88,7 +88,7 @@ function refuseSilentNodes({ name, state, hostname, copies }: LocalVolume): void
 
 /** The stopped containers of tasks are removed with the copy. */
 async function refuseContainers(pool: EnginePool, copy: LocalVolumeCopy, within: AbortSignal): Promise<void> {
-  const signal = AbortSignal.any([within, AbortSignal.timeout(LOOK_UP_DEADLINE_MS)]);
+  const signal = AbortSignal.any([within, timeoutSignal(LOOK_UP_DEADLINE_MS)]);
   const containers = await listUsers(pool.engine(copy.nodeId), copy.name, signal);
   const user = containers.find((container) => stoppedTaskIdOf(container) === undefined);
   if (user === undefined) return;

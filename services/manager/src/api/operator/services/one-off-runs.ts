@@ -15,7 +15,7 @@ import {
   validateServiceSpec,
 } from '@skep/objects';
 import { hasCompleted, hasFailed } from '@skep/orchestration';
-import { RpcError, type RpcHandlers } from '@skep/ports';
+import { RpcError, type RpcHandlers, timeoutSignal } from '@skep/ports';
 import { LEVEL_OF_ONE_OFFS, type StoreView } from '@skep/store';
 import { redactService } from '../../../state/presentation.ts';
 import { resolveService } from '../../../state/references.ts';
@@ -61,7 +61,7 @@ async function readCommand(pool: Dependencies['pool'], task: Task | undefined): 
       .json<{ readonly Config: { readonly Cmd: readonly string[] | null } }>({
         method: 'GET',
         path,
-        signal: AbortSignal.timeout(INSPECTION_MS_MAX),
+        signal: timeoutSignal(INSPECTION_MS_MAX),
       });
     return found?.Config.Cmd ?? [];
   } catch {

@@ -1,6 +1,6 @@
 import type { PrepareImageRequest } from '@skep/contracts';
 import { STACK_LABEL } from '@skep/objects';
-import { RpcError } from '@skep/ports';
+import { RpcError, timeoutSignal } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 import { findImageProblem, type SuccessorDependencies } from '../../../orchestration/revisions/successor-images.ts';
 import type { ReviewedContext } from '../base/store-access.ts';
@@ -23,7 +23,7 @@ export async function prepareImage(
     );
   }
   const spec = withCheckedImage(view, request.spec, before, review?.principal());
-  const within = AbortSignal.any([signal, AbortSignal.timeout(PREPARE_MS_MAX)]);
+  const within = AbortSignal.any([signal, timeoutSignal(PREPARE_MS_MAX)]);
   const problem = await findImageProblem(parts, view, { ...request, spec }, within);
   if (problem === undefined) return;
   throw new RpcError('failed-precondition', `${problem} Correct that, and deploy again.`);

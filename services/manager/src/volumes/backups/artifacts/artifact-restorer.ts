@@ -4,6 +4,7 @@ import { Permits } from '@skep/adapter-system';
 import { evictOldest, messageOf } from '@skep/base';
 import { DockerError } from '@skep/docker-api';
 import { type Artifact, ARTIFACT_TAG, artifactTag, runTagOf, savedArtifacts } from '@skep/objects';
+import { timeoutSignal } from '@skep/ports';
 import type { CopyOptions } from '../../../engines/images/image-copier.ts';
 import type { NodeEngine } from '../../../engines/pool/node-engine.ts';
 import type { VolumeDataContext } from '../../local-volumes/volume-data-context.ts';
@@ -42,7 +43,7 @@ export class ArtifactRestorer {
     const settings = store.view.cluster()?.backups;
     if (settings === undefined) return undefined;
     const key = `${settings.repository} ${artifactTag(artifact)}`;
-    const signal = AbortSignal.any([options.signal, AbortSignal.timeout(RESTORE_DEADLINE_MS)]);
+    const signal = AbortSignal.any([options.signal, timeoutSignal(RESTORE_DEADLINE_MS)]);
     try {
       return await this.permits.hold(signal, async () => {
         if (clock.monotonicMs() < (this.missedUntilMs.get(key) ?? 0)) return undefined;

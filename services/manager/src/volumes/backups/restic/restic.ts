@@ -2,6 +2,7 @@ import { createInterface } from 'node:readline';
 import type { Writable } from 'node:stream';
 import type { RepositorySnapshot } from '@skep/objects';
 import { type Helper, type HelperOptions, type HelperSpec, startHelper } from '@skep/helper-containers';
+import { timeoutSignal } from '@skep/ports';
 import type { NodeEngine } from '../../../engines/pool/node-engine.ts';
 import { OperationFailure } from '../../local-volumes/operation-errors.ts';
 import type { Repository } from './repository.ts';
@@ -117,7 +118,7 @@ export class Restic {
     options: Partial<HelperOptions>,
   ): Promise<Helper> {
     const { environment, binds, isDirectory } = this.repository;
-    const signal = AbortSignal.any([this.options.signal, AbortSignal.timeout(QUERY_DEADLINE_MS)]);
+    const signal = AbortSignal.any([this.options.signal, timeoutSignal(QUERY_DEADLINE_MS)]);
     this.dataRoot ??= (await this.engine.json<{ DockerRootDir: string }>({ path: '/info', signal })).DockerRootDir;
     const cache = { source: `${this.dataRoot}/${CACHE_DIRECTORY}`, target: CACHE_PATH, isCreated: true };
     const spec: HelperSpec = {

@@ -2,6 +2,7 @@
 import { DockerError } from '@skep/docker-api';
 import { credentialsFor } from '@skep/objects';
 import { membersOf } from '@skep/orchestration';
+import { timeoutSignal } from '@skep/ports';
 import { obtainServiceImage } from '../../../engines/images/obtain-service-image.ts';
 import { OperationFailure } from '../operation-errors.ts';
 import type { OperationRun } from '../operations/operation-run.ts';
@@ -40,7 +41,7 @@ async function supplyImages(run: OperationRun, nodeId: string): Promise<readonly
     const { image } = service.spec.task.container;
     run.reportWait(`node ${engine.name} to check or fetch the image ${image}`);
     try {
-      const signal = AbortSignal.any([run.signal, AbortSignal.timeout(SUPPLY_DEADLINE_MS)]);
+      const signal = AbortSignal.any([run.signal, timeoutSignal(SUPPLY_DEADLINE_MS)]);
       const need = {
         spec: service.spec,
         credentials: credentialsFor(service, image),

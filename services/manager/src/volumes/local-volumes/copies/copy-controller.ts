@@ -9,6 +9,7 @@ import {
   withCopyRecords,
   withIdentifiedCopy,
 } from '@skep/objects';
+import { timeoutSignal } from '@skep/ports';
 import { type FoundCopy, resolveDoubt } from '@skep/scheduling';
 import { type ChangeEvent, featureLevelOf, LEVEL_OF_VOLUME_COPIES, writeOf } from '@skep/store';
 import { runHelper } from '@skep/helper-containers';
@@ -231,7 +232,7 @@ export class CopyController extends KeyedJobs<VolumeDataContext> {
   ): Promise<readonly T[]> {
     const results = await Promise.all(
       engines.map((engine) =>
-        work(engine, AbortSignal.any([signal, AbortSignal.timeout(NODE_DEADLINE_MS)])).then(
+        work(engine, AbortSignal.any([signal, timeoutSignal(NODE_DEADLINE_MS)])).then(
           (value) => [value],
           (error: unknown) => {
             if (!signal.aborted) this.dependencies.logger.warn('volume-stamps-failed', { node: engine.name, error });
