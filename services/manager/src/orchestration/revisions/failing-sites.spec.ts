@@ -135,6 +135,11 @@ describe('the answers before an update', () => {
     await site.api.Control.steerUpdate({ reference: 'shop_web', steering: 'promote' }, aCall());
     await site.pass(60);
     expect(site.images).toBe('front:1 web:1');
+    await site.release(behind(1, canary), { seconds: 1 });
+    expect(site.revisions.slice(0, 2)).toMatchObject([
+      { cause: 'found', origin: { message: 'after the automatic rollback of shop_web' } },
+      { state: 'failed', error: expect.stringContaining('5xx') },
+    ]);
   });
 });
 

@@ -167,7 +167,11 @@ export class RevisionHistory {
     const recording = recordStack(view, this.stack, '');
     if (recording.content === '') return;
     const late = isRecorded && newest !== undefined && newest.cause !== 'found' && { restoredNumber: newest.number };
-    const origin = isRecorded ? normaliseOrigin({ commit: newest?.origin?.commit }) : undefined;
+    const undone = services.filter(
+      (one) => hasUndoneUpdate(one) && historyOf(one).sinceAtMs > (newest?.meta.createdAtMs ?? 0),
+    );
+    const message = undone.length > 0 ? `after the automatic rollback of ${undone.map(nameOf).join(', ')}` : undefined;
+    const origin = normaliseOrigin(isRecorded ? { commit: newest?.origin?.commit } : { message });
     this.add({ cause: 'found', user: '', ...recording, ...late, state: 'superseded' }, origin);
     this.closeOlder();
     if (isRunning) this.succeed();
@@ -273,12 +277,14 @@ export class RevisionHistory {
     this.end({ state: 'succeeded', completedServices, ...(unpromoted && { unpromoted }) });
   }
 
-  /** Settles the newest revision once its canaries have been rolled out, aborted or replaced. */
+  /** Settles the newest revision once its canaries have been rolled out, rolled back or replaced. */
   followCanaries(): void {
     const canaries = this.newest?.unpromoted?.services ?? [];
     const serviceOf = ({ serviceId }: ReleasedService): Service | undefined => this.view.get('service', serviceId);
     const replaced = canaries.find((canary) => serviceOf(canary)?.specVersion !== canary.specVersion);
-    if (replaced !== undefined) this.supersede(`The canary of ${replaced.name} was not rolled out.`);
+    const undone = replaced && serviceOf(replaced);
+    if (undone && hasUndoneUpdate(undone)) this.fail(`Service ${nameOf(undone)}: ${undone.updateStatus?.message}.`);
+    else if (replaced !== undefined) this.supersede(`The canary of ${replaced.name} was not rolled out.`);
     else if (canaries.every((canary) => (serviceOf(canary)?.updateStatus?.state ?? 'completed') === 'completed'))
       this.succeed();
   }
