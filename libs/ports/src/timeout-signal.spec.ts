@@ -9,7 +9,7 @@ const collect = runInNewContext('gc');
 
 it('aborts a combined signal with a TimeoutError, also after a garbage collection', async () => {
   const signal = AbortSignal.any([timeoutSignal(20)]);
-  setImmediate(collect);
+  setImmediate(() => collect());
   await once(signal, 'abort');
   expect(signal.reason.name).toBe('TimeoutError');
 });
