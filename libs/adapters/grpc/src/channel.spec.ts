@@ -1,6 +1,6 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
-import { createServer, type Server, type Socket } from 'node:net';
+import { connect, createServer, type Server, type Socket } from 'node:net';
 import path from 'node:path';
 import type { CaMethods, DispatcherMethods } from '@skep/contracts';
 import { afterEach, describe, expect, it, vi } from 'vitest';
@@ -29,7 +29,7 @@ async function openChannel(port: number, failsFast = false) {
   cleanups.push(() => channel.close());
   const states: ChannelState[] = [];
   channel.onStateChange((state) => states.push(state));
-  return { channel, states };
+  return { channel, states, credentials };
 }
 
 /** Timers that start from now on, those of the pings among them, fire only when the test advances them. */
@@ -108,6 +108,25 @@ describe('a channel', () => {
     await expect.poll(() => silent.sockets.length).toBeGreaterThan(1);
     const waiting = channel.whenReady({ deadlineMs: 50 });
     await expect(waiting).rejects.toMatchObject({ code: 'deadline-exceeded' });
+  });
+
+  it('moves to a certificate that was renewed during its handshake', async () => {
+    const { port } = await startProcess(await pki.issue({ nodeId: 'server' }));
+    const renewed = await pki.issue({ nodeId: 'caller' });
+    const relay = await listenSilently();
+    const pass = (socket) => socket.pipe(connect(port, '127.0.0.1').on('error', () => undefined)).pipe(socket);
+    const { channel, credentials } = await openChannel(relay.port);
+    const onReplacement = vi.fn();
+    channel.onReplacement(onReplacement);
+    const [first] = await once(relay.server, 'connection');
+    await once(first, 'readable');
+
+    credentials.update(renewed);
+    pass(first);
+    await channel.whenReady({ deadlineMs: 60_000 });
+    relay.sockets.slice(1).forEach(pass);
+    relay.server.on('connection', pass);
+    await expect.poll(() => onReplacement).toHaveBeenCalled();
   });
 
   it('refuses calls once it is closed', async () => {

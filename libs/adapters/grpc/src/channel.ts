@@ -90,7 +90,10 @@ export class RpcChannel {
     this.pipe = options.pipelined === false ? undefined : new CallPipe(this.target());
     this.endCredentialUpdates =
       options.credentials instanceof NodeCredentials
-        ? options.credentials.onUpdate(() => this.replaceLink())
+        ? options.credentials.onUpdate(() => {
+            this.link.isOutdated = true;
+            this.replaceLink();
+          })
         : () => {};
     this.observe(this.link);
   }
@@ -177,7 +180,7 @@ export class RpcChannel {
       if (this.currentState === 'closed') return;
       if (link === this.successor && state === 'ready') this.adoptSuccessor();
       if (link !== this.link) return;
-      if (state === 'ready') this.dropSuccessor();
+      if (state === 'ready' && !link.isOutdated) this.dropSuccessor();
       this.report(state);
       this.watchForSilence();
     });
@@ -250,6 +253,8 @@ class Link {
   readonly client: Client;
   /** What a node trusted when it opened the link. */
   readonly rootsPem: string | undefined;
+  /** The credentials have changed since it was opened. A handshake that was under way then still uses the old ones. */
+  isOutdated = false;
   private isObserved = true;
   private callCount = 0;
   /** Present while it drains. */
