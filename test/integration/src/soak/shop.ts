@@ -4,6 +4,8 @@ import type { Run } from './run.ts';
 
 export const STACK = 'shop';
 export const VOLUME = 'shop_pgdata';
+/** A rename switches a service between its two names. */
+export const SERVICE_NAMES = { database: ['shop_db', 'shop_store'], web: ['shop_web', 'shop_front'] };
 export const WEB_PORT = 8080;
 export const WEB_REPLICAS = 2;
 

@@ -1,12 +1,14 @@
-import type { Problem } from '@skep/contracts';
+import type { Activity, Problem, Service } from '@skep/contracts';
 import { type ClusterNode, pause } from '@skep/testing';
 import { PREFIX } from '../postgres-service.ts';
 import { parseRows, type Write } from './history.ts';
 import type { Run } from './run.ts';
-import { STACK, WEB_PORT } from './shop.ts';
+import { SERVICE_NAMES, STACK, WEB_PORT } from './shop.ts';
 
-/** A service that has not served for a minute is a problem. The rest is for noticing it, and for a new leader. */
-const OUTAGE_BOUND_MS = 90_000;
+/** A service that has not served for this long is a problem. */
+const OUTAGE_MS = 60_000;
+/** Leaves time to notice that, and to elect a leader. */
+const OUTAGE_BOUND_MS = OUTAGE_MS + 30_000;
 /** A request that is under way times out, and the next one is answered. */
 const RECOVERY_MS = 5_000;
 const NOTED_OUTAGE_MS = 10_000;
@@ -115,12 +117,19 @@ export class Traffic {
       const sinceMs = this.#servedAtMs[service];
       const outage = `${service} since ${sinceMs}`;
       if (performance.now() - sinceMs < OUTAGE_BOUND_MS || outage === this.#reportedOutage) continue;
+      const askedAtMs = Date.now();
       const { stdout } = await this.#run.swarmctl(['status', '--format', 'json']);
       if (stdout === '' || this.#servedAtMs[service] !== sinceMs) continue;
-      const { problems } = JSON.parse(stdout) as { problems: Problem[] };
+      const { problems, inProgress } = JSON.parse(stdout) as { problems: Problem[]; inProgress: Activity[] };
       // Without a leader, the states of tasks are the last known ones, and that problem says so.
       const problem =
         problems.find(({ stack }) => stack === STACK) ?? problems.find(({ kind }) => kind === 'no-leader');
+      const starting = inProgress.filter(({ title }) => SERVICE_NAMES[service].includes(title));
+      // A rename creates a service, which has its own minute to start.
+      if (problem === undefined && (await this.#hasServiceSince(starting, askedAtMs - OUTAGE_MS))) {
+        this.#run.count('status in a lasting outage: listed a new service as in progress');
+        continue;
+      }
       // The service may have recovered since the last request. Silence is wrong only if the outage goes on.
       if (problem === undefined) await pause(RECOVERY_MS);
       if (this.#servedAtMs[service] !== sinceMs) continue;
@@ -131,5 +140,12 @@ export class Traffic {
       this.#reportedOutage = outage;
       this.#run.violate(`${service} has not served for ${seconds} s, and status has no problem of its stack`);
     }
+  }
+
+  /** Whether one of these services was created after the given time. */
+  async #hasServiceSince(activities: readonly Activity[], sinceMs: number): Promise<boolean> {
+    if (activities.length === 0) return false;
+    const { stdout } = await this.#run.swarmctl(['service', 'inspect', ...activities.map((one) => one.subjectId)]);
+    return (JSON.parse(stdout || '[]') as Service[]).some(({ meta }) => meta.createdAtMs > sinceMs);
   }
 }
