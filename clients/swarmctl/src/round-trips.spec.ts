@@ -151,6 +151,8 @@ it('learns without another call that an unchanged stack still answers errors', a
   await deploy(1);
   const newest = { stack: 'shop', number: 3, state: 'failed', error: '', failedPaths: { items: ['/'] } };
   stubs.advanceDeploy = () => ({ newest });
+  await tripsOf('stack deploy shop', 0);
+  stubs.advanceDeploy = () => ({ newest, stillFails: true });
   expect((await tripsOf('stack deploy shop', 3)).at(-1)).toEqual(['judgeServices']);
 });
 

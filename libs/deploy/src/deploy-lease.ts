@@ -42,8 +42,8 @@ export interface LeaseOptions {
   readonly onBusy: (other: StackRevision, migration?: string) => void;
   /** Gets the stack's newest revision after each step, and the one to which a rollback would return. */
   readonly onRevision?: (newest: StackRevision, fallbackNumber: number | undefined) => void;
-  /** Called with the stack's newest revision if the deploy has changed nothing. */
-  readonly onUnchanged?: (newest: StackRevision) => void;
+  /** Called if the deploy has changed nothing, and the 5xx answers that failed the newest revision continue. */
+  readonly onLastingFailure?: (failed: StackRevision) => void;
 }
 
 /** Keeps other deploys of a stack waiting, and reports this one's steps to the leader. */
@@ -103,13 +103,14 @@ export class DeployLease {
   }
 
   private async advance(step: DeployStep, error = '', written?: WrittenServices): Promise<StackRevision | undefined> {
-    const { stacks, token, onRevision, onUnchanged, warningDigests } = this.options;
+    const { stacks, token, onRevision, onLastingFailure, warningDigests } = this.options;
     const file = step === 'applied' || step === 'failed' ? recordedFile(this.options.file) : '';
     const applied = written && { written, warnings: { items: warningDigests?.() ?? [] } };
-    const { newest } = await stacks.advanceDeploy({ stack: this.stack, token, step, file, error, ...applied }, READ);
+    const request = { stack: this.stack, token, step, file, error, ...applied };
+    const { newest, stillFails } = await stacks.advanceDeploy(request, READ);
     if (newest === undefined || step === 'renew') return newest;
-    if (step === 'unchanged') onUnchanged?.(newest);
-    else onRevision?.(newest, this.fallbackNumber);
+    if (stillFails === true) onLastingFailure?.(newest);
+    if (step !== 'unchanged') onRevision?.(newest, this.fallbackNumber);
     return newest;
   }
 

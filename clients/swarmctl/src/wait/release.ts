@@ -60,18 +60,14 @@ export async function waitForRelease(
   );
 }
 
-/**
- * For a deploy that has changed nothing. Throws NotConverged if the newest revision has failed by 5xx answers: had the
- * site recovered, the leader would have recorded another one when that deploy began.
- */
-export function refuseLastingFailure({ stack, number, error, failedPaths }: StackRevision): void {
-  if (failedPaths === undefined) return;
+/** The error of a deploy that has changed nothing, while the 5xx answers that failed this revision continue. */
+export function lastingFailure({ stack, number, error, failedPaths }: StackRevision): NotConverged {
   const lines = [
     escapeLine(`Nothing has changed since revision ${number}, which failed. ${error}`),
     ...failedPathLines(failedPaths),
     `Deploy a fix, or run "swarmctl stack rollback ${stack}".`,
   ];
-  throw new NotConverged(lines.join('\n'), 'failed');
+  return new NotConverged(lines.join('\n'), 'failed');
 }
 
 function superseded(cause: string, stack: string, why: string): NotConverged {

@@ -19236,10 +19236,24 @@ export const descriptor = {
        }
       },
       "AdvanceDeployResponse": {
+       "oneofs": {
+        "_stillFails": {
+         "oneof": [
+          "stillFails"
+         ]
+        }
+       },
        "fields": {
         "newest": {
          "type": "StackRevision",
          "id": 1
+        },
+        "stillFails": {
+         "type": "bool",
+         "id": 1560,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },

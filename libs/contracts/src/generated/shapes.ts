@@ -810,7 +810,7 @@ export const messages: Readonly<Record<string, MessageShape>> = {
   BeginDeployRequest: {"fields":[{"field":"origin","holder":"one","message":"RevisionOrigin","required":false}]},
   BeginDeployResponse: {"fields":[{"field":"busyWith","holder":"one","message":"StackRevision","required":false},{"field":"fallbackNumber","holder":"one","optional":true},{"field":"migration","holder":"one","optional":true},{"field":"hasOrigin","holder":"one","optional":true}]},
   AdvanceDeployRequest: {"fields":[{"field":"step","holder":"one","enum":"DeployStep","required":true},{"field":"written","holder":"one","message":"WrittenServices","required":false},{"field":"warnings","holder":"one","message":"WarningDigests","required":false}]},
-  AdvanceDeployResponse: {"fields":[{"field":"newest","holder":"one","message":"StackRevision","required":false}]},
+  AdvanceDeployResponse: {"fields":[{"field":"newest","holder":"one","message":"StackRevision","required":false},{"field":"stillFails","holder":"one","optional":true}]},
   RollBackStackRequest: {"fields":[{"field":"toNumber","holder":"one","optional":true},{"field":"timeoutMs","holder":"one","optional":true},{"field":"origin","holder":"one","message":"RevisionOrigin","required":false}]},
   RollBackStackResponse: {"fields":[{"field":"revision","holder":"one","message":"StackRevision","required":false},{"field":"busyWith","holder":"one","message":"StackRevision","required":false},{"field":"warnings","holder":"one","message":"ServiceWarnings","required":false}]},
   ListRevisionsRequest: {"fields":[{"field":"stale","holder":"one","optional":true},{"field":"withWarnings","holder":"one","optional":true}]},

@@ -227,6 +227,8 @@ export interface AdvanceDeployRequest {
 export interface AdvanceDeployResponse {
   /** The stack's newest revision. After FAILED, that may be the rollback that has begun. */
   readonly newest?: StackRevision;
+  /** After UNCHANGED: set if that revision failed because of 5xx answers, and the site has not recovered. */
+  readonly stillFails?: boolean;
 }
 
 export interface RollBackStackRequest {

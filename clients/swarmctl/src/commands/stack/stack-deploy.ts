@@ -10,7 +10,7 @@ import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { READ } from '../../client/listing.ts';
 import { addImageFlags } from '../../registry/image-flags.ts';
 import { addProgressFlags } from '../../spec/service-flags.ts';
-import { refuseLastingFailure, waitForRelease } from '../../wait/release.ts';
+import { lastingFailure, waitForRelease } from '../../wait/release.ts';
 import { isInterruption, type ProgressFlags, readProgressFlags, type WaitOptions } from '../../wait/wait.ts';
 import { printStep, rethrowProblems, waitForApplied } from '../apply/deploy-shell.ts';
 import { RepeatedWarnings } from './repeated-warnings.ts';
@@ -57,8 +57,8 @@ interface Deploy {
 interface Outcome {
   readonly newest?: StackRevision;
   readonly fallbackNumber?: number;
-  /** In place of those, if the deploy has left no revision: the one that is still the newest. */
-  readonly unchanged?: StackRevision;
+  /** In place of those, if the deploy has left no revision: an earlier one whose errors continue. */
+  readonly failed?: StackRevision;
 }
 
 /** `swarmctl stack deploy` */
@@ -72,7 +72,11 @@ export function addStackDeploy(parent: Command, terminal: Terminal): void {
     .option('--build', 'Build the images of services that have "build" in the cluster')
     .option('-m, --message <text>', 'Note to record with the revision, beside the Git commit')
     .option('--prune', 'Remove services that are no longer in the file, once the deploy has succeeded')
-    .option('--rollback-on-failure', 'Roll the stack back if the deploy fails, also if this command has ended');
+    .option(
+      '--rollback-on-failure',
+      'Roll the stack back if the deploy fails, also if this command has ended; ' +
+        'not for 5xx errors that began earlier or come from a backend with data',
+    );
   addProgressFlags(command);
   addImageFlags(command);
   addHostFlag(command);
@@ -123,7 +127,7 @@ async function deploy(
       sleep: (durationMs, signal) => sleep(durationMs, undefined, { signal }).catch(() => undefined),
       onBusy: busyNotice(terminal),
       onRevision: (newest, fallbackNumber) => Object.assign(outcome, { newest, fallbackNumber }),
-      onUnchanged: (unchanged) => Object.assign(outcome, { unchanged }),
+      onLastingFailure: (failed) => Object.assign(outcome, { failed }),
     },
   })
     .catch(rethrowProblems('deploy'))
@@ -133,7 +137,7 @@ async function deploy(
       if (wayBack !== undefined) error.message += `\n${wayBack}`;
       throw error;
     });
-  if (outcome.unchanged !== undefined && !waiting.detach) refuseLastingFailure(outcome.unchanged);
+  if (outcome.failed !== undefined && !waiting.detach) throw lastingFailure(outcome.failed);
   if (outcome.newest !== undefined && !waiting.quiet) {
     const release = `${input.stack} as revision ${outcome.newest.number}.`;
     const result = `For the result, see "swarmctl stack history ${input.stack}".`;

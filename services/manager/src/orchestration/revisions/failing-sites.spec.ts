@@ -207,6 +207,24 @@ describe.each([
     expect(site.revisions[0].restoredNumber).toBe(1);
   });
 
+  it.each([
+    [1, [3]],
+    [0, []],
+  ])('an unchanged deploy during a restart, with a share of %d errors, blames %j', async (share, numbers) => {
+    const site = await aBrokenSite();
+    await site.release(file('500a'));
+    site.failedShare = () => share;
+    await site.pass(20);
+    const [task] = site.tasks;
+    const object = { ...task, status: { ...task.status, state: 'starting' } };
+    site.store.seed({ action: 'update', kind: 'task', object });
+    const blamed = [];
+    const revision = { onLastingFailure: ({ number }) => blamed.push(number) };
+    await site.release(file('500a'), { seconds: 0, revision });
+    expect(site.revisions[0]).toMatchObject({ number: 3, state: 'failed' });
+    expect(blamed).toEqual(numbers);
+  });
+
   it('a fix that works only later becomes a rollback target, even during another outage', async () => {
     const site = await aBrokenSite();
     await site.release(file('500a'));

@@ -108,6 +108,11 @@ export class RevisionHistory {
     return servicesOfStack(this.view, this.stack).length === 0;
   }
 
+  /** Whether the newest revision has failed because of 5xx answers, and the site has not recovered. */
+  get stillFails(): boolean {
+    return this.newest?.failedPaths !== undefined && this.findLastingErrors(this.revisions) !== undefined;
+  }
+
   /** The running migrations, which a deploy and an automatic rollback wait for. */
   get protectedMigrations(): readonly Service[] {
     const { view, nowMs } = this;

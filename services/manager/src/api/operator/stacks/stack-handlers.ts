@@ -117,7 +117,10 @@ export function stackHandlers(
         const history = historyIn(view, request.stack);
         refuseForeignServices(view, request);
         advance(history, request, clock.wallTimeMs());
-        return planOf(history, history.newest === undefined ? {} : { newest: present(history.newest) });
+        return planOf(history, {
+          ...(history.newest && { newest: present(history.newest) }),
+          ...(request.step === 'unchanged' && history.stillFails && { stillFails: true }),
+        });
       }),
 
     prepareImage: async (request, context) => {
