@@ -11,6 +11,9 @@ const FAULT_COMMANDS = new Map([
   ['address fault', 'swarmctl set-address --help'],
 ]);
 
+/** How long a promoted node may take to start its manager. */
+const PROMOTION_MS = 60_000;
+
 /** What one manager knows about the others. */
 export interface Quorum {
   readonly hasLeader: boolean;
@@ -49,6 +52,24 @@ export function quorumProblems(view: StoreView, { hasLeader, members }: Quorum):
     command: 'swarmctl --stale node ls',
   });
   return [leaderless, ...missing];
+}
+
+/** For a node that is to be a manager, but is no Raft member. One that is not ready has a problem of its own. */
+export function promotionProblem(node: Node, { hasLeader, members }: Quorum, nowMs: number): Problem | undefined {
+  const { id, spec, status, manager, meta } = node;
+  if (!hasLeader || spec.role !== 'manager' || status.state !== 'ready') return undefined;
+  if (manager !== undefined || members.some(({ nodeId }) => nodeId === id)) return undefined;
+  const report = managerProblemOf(node);
+  if (report === '' && nowMs - meta.updatedAtMs < PROMOTION_MS) return undefined;
+  return toProblem({
+    kind: 'quorum',
+    severity: 'warning',
+    subject: 'node',
+    subjectId: id,
+    title: `Manager ${hostnameOf(node)} has not joined the other managers`,
+    reason: `Check that its manager process runs, and run "swarmctl cluster rejoin" there, or demote it.${report}`,
+    command: `swarmctl node inspect --pretty ${id.slice(0, 12)}`,
+  });
 }
 
 /** What a node without a session last said may be out of date. */

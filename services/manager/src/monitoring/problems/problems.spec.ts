@@ -373,3 +373,13 @@ it("shows a viewer only its stacks' problems, without hidden values", async () =
   }
   await expect(judge('s2')).rejects.toMatchObject({ code: 'permission-denied' });
 });
+
+it.each([
+  ['was just promoted', {}, {}, 0],
+  ['has not joined for a minute', {}, { laterMs: MINUTE }, 1],
+  ['says why it has not joined', { managerProblem: 'It was removed.' }, {}, 1],
+  ['has joined', {}, { laterMs: MINUTE, quorum: { ...CALM, members: [{ nodeId: 'n1', reachable: true }] } }, 0],
+])('judges a manager that %s', (_, description, options, count) => {
+  const titles = problemsIn([node({ spec: { role: 'manager' }, description })], options).map(({ title }) => title);
+  expect(titles).toEqual(Array(count).fill('Manager alpha has not joined the other managers'));
+});

@@ -8,7 +8,7 @@ import { backupProblems, certificateProblems, dnsRecordProblems } from './data-p
 import { encryptionProblems } from './encryption-problems.ts';
 import { imageProblems } from './image-problems.ts';
 import { memberProblems } from './member-problems.ts';
-import { nodeProblems, type Quorum, quorumProblems } from './node-problems.ts';
+import { nodeProblems, promotionProblem, type Quorum, quorumProblems } from './node-problems.ts';
 import { pathProblems } from './path-problems.ts';
 import { receiverProblems } from './receiver-problems.ts';
 import { routeProblems } from './route-problems.ts';
@@ -30,6 +30,7 @@ export function computeProblems(view: StoreView, quorum: Quorum, nowMs: number):
   const problems = [
     ...quorumProblems(view, quorum),
     ...nodes.flatMap((node) => nodeProblems(view, node, quorum.members)),
+    ...nodes.flatMap((node) => promotionProblem(node, quorum, nowMs) ?? []),
     ...nodes.flatMap((node) => stallProblem(view, node, nowMs) ?? []),
     ...pathProblems(view),
     ...encryptionProblems(view, nowMs),
