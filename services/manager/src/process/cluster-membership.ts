@@ -4,7 +4,7 @@ import { LOCKED_MESSAGE, type NodeState } from '@skep/adapter-state-dir';
 import { LogStoreError } from '@skep/ports';
 import { type Change, FeatureLevelError, StoreFormatError } from '@skep/store';
 import { isMemberRefusal } from '../cluster/recovery/ask-to-join.ts';
-import { becomeWorker, type FormerMemberOptions, untilRemoved } from '../cluster/recovery/former-member.ts';
+import { becomeWorker, type FormerMemberOptions, joinAgain, untilRemoved } from '../cluster/recovery/former-member.ts';
 import { describeLossOfManager } from '../cluster/recovery/loss-of-manager.ts';
 import { chooseClusterPort, isAddressTaken } from '../cluster/local-node/cluster-port.ts';
 import type { Joined } from '../cluster/raft/membership.ts';
@@ -49,7 +49,7 @@ export class ClusterMembership {
         readonly address: string;
       }
     | undefined;
-  private resuming: { readonly end: AbortController; readonly done: Promise<void> } | undefined;
+  private transition: { readonly end: AbortController; readonly done: Promise<void> } | undefined;
   private readonly failed = Promise.withResolvers<void>();
   private why = '';
 
@@ -103,16 +103,20 @@ export class ClusterMembership {
    * start of the process and a call on its socket may ask for it at the same time: it happens once.
    */
   async resume(state: NodeState): Promise<void> {
-    if (this.present !== undefined) return;
-    if (this.resuming === undefined) {
+    if (this.present === undefined) await this.runTransition((signal) => this.resumeOnce(state, signal));
+  }
+
+  /** Runs `work`, unless a transition is in progress: then it only waits for that one. `halt` aborts either. */
+  private async runTransition(work: (signal: AbortSignal) => Promise<void>): Promise<void> {
+    if (this.transition === undefined) {
       const end = new AbortController();
-      this.resuming = { end, done: this.resumeOnce(state, AbortSignal.any([this.stop, end.signal])) };
+      this.transition = { end, done: work(AbortSignal.any([this.stop, end.signal])) };
     }
-    const { resuming } = this;
+    const { transition } = this;
     try {
-      await resuming.done;
+      await transition.done;
     } finally {
-      if (this.resuming === resuming) this.resuming = undefined;
+      if (this.transition === transition) this.transition = undefined;
     }
   }
 
@@ -147,8 +151,12 @@ export class ClusterMembership {
 
   /** Ends the part in the cluster; resolves when nothing of it runs. */
   async halt(why: string): Promise<void> {
-    this.resuming?.end.abort();
-    await this.resuming?.done.catch(() => undefined);
+    this.transition?.end.abort();
+    await this.transition?.done.catch(() => undefined);
+    await this.stopRuntime(why);
+  }
+
+  private async stopRuntime(why: string): Promise<void> {
     this.setRefusal(why);
     const halted = this.present;
     this.present = undefined;
@@ -175,7 +183,7 @@ export class ClusterMembership {
     running.catch((error: unknown) => {
       if (!signal.aborted) this.failed.reject(error);
     });
-    void this.leaveWhenRemoved(runtime, state, signal);
+    this.leaveWhenRemoved(runtime, state, signal).catch((error: unknown) => this.failed.reject(error));
   }
 
   private async leaveWhenRemoved(runtime: ClusterRuntime, state: NodeState, signal: AbortSignal): Promise<void> {
@@ -195,8 +203,15 @@ export class ClusterMembership {
     const reason = await untilRemoved(former, signal);
     if (reason === undefined || signal.aborted) return;
     logger.warn('removed-from-raft', { reason });
-    await this.halt(`This manager is no longer a member of its cluster: ${reason}`);
-    if (runtime.store.view.get('node', nodeId)?.spec.role === 'worker') await becomeWorker(former, this.stop);
+    await this.runTransition(async (leaving) => {
+      await this.stopRuntime(`This manager is no longer a member of its cluster: ${reason}`);
+      // Only a demotion gives up the log. After a recovery it may hold changes that the cluster has lost.
+      if (runtime.store.view.get('node', nodeId)?.spec.role !== 'worker') return;
+      if ((await becomeWorker(former, leaving)) || leaving.aborted) return;
+      const joined = await joinAgain(former, leaving);
+      if (joined === undefined || leaving.aborted) return;
+      await this.startJoined({ ...state, certificates: runtime.credentials.identity }, joined);
+    });
   }
 
   private runtimeOptions(state: NodeState): ClusterRuntimeOptions {

@@ -49,6 +49,14 @@ describe('a promoted worker', () => {
     expect(await managersBy(w2.promoted)).toEqual(['m1', 'w2']);
     await must(m1, 'node', 'promote', 'w1');
     await inTime('w1 serves again', async () => expect(await managersBy(w1.promoted)).toEqual(['m1', 'w1', 'w2']));
+
+    // The second time, the worker hears of neither change, and the manager must join again by itself.
+    for (const isWorkerAway of [false, true]) {
+      if (isWorkerAway) await w1.kill();
+      for (const verb of ['demote', 'promote']) await must(m1, 'node', verb, 'w1');
+      await inTime('w1 is back', async () => expect(await managersBy(w1.promoted)).toEqual(['m1', 'w1', 'w2']));
+    }
+    await w1.start();
     for (const name of ['w1', 'w2']) await must(m1, 'node', 'demote', name);
     await inTime('both are workers', async () => expect([roleOf(w1), roleOf(w2)]).toEqual(['worker', 'worker']));
   });

@@ -2,6 +2,7 @@ import { type NodeCredentials, renewCertificate } from '@skep/adapter-grpc';
 import type { StateDirectory } from '@skep/adapter-state-dir';
 import type { Clock, Logger, Signer } from '@skep/ports';
 import type { ReplicatedStore } from '../../state/replicated-store.ts';
+import type { Joined } from '../raft/membership.ts';
 import { askToJoinOnce, isMemberRefusal } from './ask-to-join.ts';
 
 /** How often a member that has no leader, or is not listed, asks whether it still is one. */
@@ -51,9 +52,9 @@ export async function untilRemoved(options: FormerMemberOptions, signal: AbortSi
 /**
  * Gets a demoted node the certificate of a worker, so that it does not come back as a manager, and then removes its
  * log, which holds the cluster's keys. The log must be closed. Never rejects: what is left undone here, the worker
- * does.
+ * does. Returns whether the node has become a worker.
  */
-export async function becomeWorker(options: FormerMemberOptions, signal: AbortSignal): Promise<void> {
+export async function becomeWorker(options: FormerMemberOptions, signal: AbortSignal): Promise<boolean> {
   const { credentials, stateDirectory, signer, clock, logger } = options;
   for (let tries = 1; tries <= RENEWAL_TRIES_MAX && !signal.aborted; tries += 1) {
     try {
@@ -70,14 +71,30 @@ export async function becomeWorker(options: FormerMemberOptions, signal: AbortSi
         // Last: from here on the machine may be promoted again, and begin another log.
         await stateDirectory.updateSettings({ role: 'worker', managerAddresses: renewed.managerAddresses });
         logger.info('node-demoted', { nodeId: renewed.nodeId });
-        return;
+        return true;
       }
     } catch (error) {
       logger.warn('certificate-not-renewed', { error });
-      return;
+      return false;
     }
     await clock.sleep(RENEWAL_PAUSE_MS, signal);
   }
+  return false;
+}
+
+/**
+ * For a node that may have been promoted again before it became a worker. If the leader adds it as a new member, this
+ * removes the old member's log, which must be closed. Otherwise it returns undefined, and the log stays.
+ */
+export async function joinAgain(options: FormerMemberOptions, signal: AbortSignal): Promise<Joined | undefined> {
+  const { credentials, advertiseAddress, stateDirectory, logger } = options;
+  const wish = { credentials, managerAddresses: otherAddresses(options), advertiseAddress, raftId: '' };
+  const joined = await askToJoinOnce(wish, signal).catch((error: unknown) => {
+    logger.warn('raft-join-failed', { error });
+    return undefined;
+  });
+  if (joined !== undefined) await stateDirectory.removeLog();
+  return joined;
 }
 
 function otherAddresses({ store, nodeId }: FormerMemberOptions): readonly string[] {

@@ -142,7 +142,8 @@ export class CertificateRenewal implements Runnable {
   async takeRole(role: NodeRole, signal: AbortSignal): Promise<void> {
     const { credentials, state } = this.parts;
     await this.turn.hold(signal, async () => {
-      if (credentials.subject.role !== role) await this.takeUpNewer();
+      // The manager process may have saved a certificate of the other role.
+      await this.takeUpNewer();
       if (credentials.subject.role !== role) await this.renew(signal);
       if (credentials.subject.role !== role) throw new Error(`the managers have not made this node a ${role} yet`);
       if ((await state.loadSettings())?.role !== role) await state.updateSettings({ role });

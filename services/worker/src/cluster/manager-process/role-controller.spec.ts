@@ -130,6 +130,23 @@ describe('a worker whose node is promoted', () => {
     expect([machine.journal, machine.isRunning]).toEqual([PROMOTION, false]);
   });
 
+  it.each([
+    ['manager', 'worker', false],
+    ['manager', 'worker', true],
+    ['worker', 'manager', false],
+    ['worker', 'manager', true],
+  ])('becomes a %s again after half a change to a %s (restart: %s)', async (role, other, restarts) => {
+    const isManager = role === 'manager';
+    await machine.state.updateSettings({ role });
+    Object.assign(machine, { isRunning: isManager, broken: isManager ? 'certificate of a worker' : 'take up' });
+    const keeper = machine.begin();
+    keeper.follow(other);
+    await expect.poll(() => machine.isRunning).toBe(!isManager);
+    if (restarts) await machine.end();
+    (restarts ? machine.begin() : keeper).follow(role);
+    await expect.poll(() => machine.isRunning).toBe(isManager);
+  });
+
   it('waits for a manager process that it can not start, and for its leaving', async () => {
     machine.isControlled = false;
     const keeper = machine.begin();

@@ -23,8 +23,8 @@ export interface RoleControllerDependencies {
  * Brings this machine to its node's desired role. A promoted node gets a manager certificate and then starts its
  * manager process. A demoted node, which has already left the Raft group, stops the process and removes the certificate
  * and the log, in this order.
- * The role is saved only when the change is complete. An interrupted change therefore restarts from the beginning, and
- * a manager that an operator has stopped stays stopped.
+ * Until a change is complete, the machine counts as having neither role. A change that is interrupted or reversed
+ * therefore runs every step of the desired role, while a manager that an operator has stopped stays stopped.
  */
 export class RoleController implements Runnable {
   readonly name = 'role-keeper';
@@ -55,10 +55,12 @@ export class RoleController implements Runnable {
         await this.news.wait(IDLE_MS, signal);
         continue;
       }
+      if (present !== undefined) await this.trySave({ role: present, isChanging: true });
+      present = undefined;
       try {
         if (wanted === 'manager') await this.becomeManager(signal);
         else await this.becomeWorker(signal);
-        await this.save(wanted);
+        await this.save({ role: wanted });
         present = wanted;
         failures = 0;
         this.parts.logger.info('role-changed', { role: wanted });
@@ -73,12 +75,13 @@ export class RoleController implements Runnable {
   }
 
   private async becomeManager(signal: AbortSignal): Promise<void> {
-    const { certificates, control, manager, clock } = this.parts;
+    const { state, certificates, control, manager, clock } = this.parts;
     // The certificate comes first, because the manager process reads its role from it when it starts.
     await certificates.takeRole('manager', signal);
     await control.start(signal);
     await untilListening(manager, { clock, timeoutMs: control.isGiven ? LISTEN_TIMEOUT_MS : 0, signal });
     await manager.takeUp(signal);
+    if ((await state.loadSettings())?.role !== 'manager') throw new Error('the manager process was still leaving');
   }
 
   private async becomeWorker(signal: AbortSignal): Promise<void> {
@@ -95,24 +98,34 @@ export class RoleController implements Runnable {
     await state.removeLog();
   }
 
-  /** Without a file the machine has the role that it joined with, and the join has set up its processes. */
-  private async load(): Promise<NodeRole> {
+  /**
+   * Undefined if a change was interrupted. Without a file the machine has the role that it joined with, and the join
+   * has set up its processes.
+   */
+  private async load(): Promise<NodeRole | undefined> {
     const saved = await readJson(this.file, isSavedRole);
-    if (saved !== undefined) return saved.role;
+    if (saved !== undefined) return saved.isChanging === true ? undefined : saved.role;
     const role = (await this.parts.state.loadSettings())?.role ?? 'worker';
-    // A full disk must not keep the worker from starting; the next start reads the same role from the settings.
-    await this.save(role).catch((error: unknown) => this.parts.logger.warn('role-not-saved', { error: String(error) }));
+    await this.trySave({ role });
     return role;
   }
 
-  private async save(role: NodeRole): Promise<void> {
-    await writeJson(this.file, { format: 1, role } satisfies SavedRole, 0o600);
+  /** A full disk must not keep the worker from starting, or from stopping its manager. */
+  private async trySave(saved: SavedRole): Promise<void> {
+    await this.save(saved).catch((error: unknown) =>
+      this.parts.logger.warn('role-not-saved', { error: String(error) }),
+    );
+  }
+
+  private async save(saved: SavedRole): Promise<void> {
+    await writeJson(this.file, { format: 1, ...saved }, 0o600);
   }
 }
 
 interface SavedRole {
-  readonly format: 1;
   readonly role: NodeRole;
+  /** Set once the machine has begun to leave that role. Earlier releases ignore it. */
+  readonly isChanging?: true;
 }
 
 function isSavedRole(value: unknown): value is SavedRole {
