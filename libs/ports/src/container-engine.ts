@@ -212,8 +212,15 @@ export interface ContainerEngine {
    */
   ensureNetwork(network: EngineNetwork, signal: AbortSignal): Promise<void>;
   removeNetwork(name: string, signal: AbortSignal): Promise<void>;
-  /** Ids of the running containers on a network; none on one that is not there. */
-  networkContainers(name: string, signal: AbortSignal): Promise<readonly string[]>;
+  /**
+   * Ids of the running containers on a network; none on one that is not there. `withJoining` adds a placeholder for
+   * each endpoint that has no container yet.
+   */
+  networkContainers(
+    name: string,
+    signal: AbortSignal,
+    options?: { readonly withJoining: boolean },
+  ): Promise<readonly string[]>;
   /** Joins a container, running or not, to a network. The engine chooses the address. */
   connectContainer(network: string, container: string, aliases: readonly string[], signal: AbortSignal): Promise<void>;
   /** Takes a container out of a network. */

@@ -291,8 +291,12 @@ export class DockerEngine implements ContainerEngine {
     await this.networks.remove(name, signal);
   }
 
-  async networkContainers(name: string, signal: AbortSignal): Promise<readonly string[]> {
-    return await this.networks.containers(name, signal);
+  async networkContainers(
+    name: string,
+    signal: AbortSignal,
+    { withJoining } = { withJoining: false },
+  ): Promise<readonly string[]> {
+    return await this.networks.containers(name, signal, withJoining);
   }
 
   async connectContainer(

@@ -10,6 +10,8 @@ export interface ObservedLink {
   readonly isUp: boolean;
   /** The bridge it is a port of. */
   readonly master?: string;
+  /** Set for a veth device whose other end is in another network namespace. */
+  readonly isPeerElsewhere?: true;
   readonly vxlan?: {
     readonly vni: number;
     readonly local: string;

@@ -28,6 +28,7 @@ export function parseLinks(json: string): ObservedLink[] {
       mtuBytes: numberOf(link['mtu']),
       isUp: Array.isArray(link['flags']) && link['flags'].includes('UP'),
       ...(master === '' ? {} : { master }),
+      ...(kind === 'veth' && link['link_netnsid'] !== undefined ? { isPeerElsewhere: true } : {}),
       ...(kind === 'vxlan' ? { vxlan: parseVxlan(data) } : {}),
       ...(kind === 'bridge' ? parseBridge(data) : {}),
       ...(info['info_slave_kind'] === 'bridge' ? { port: parseBridgePort(slave) } : {}),

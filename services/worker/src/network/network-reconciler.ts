@@ -219,6 +219,7 @@ export class NetworkReconciler {
       await this.noteApplied(remaining);
       this.noteProgress(remaining);
     }
+    await interruptible(this.parts.hostPlane.detachOrphanedPorts(signal), removeDeparted);
     // Clean up last, so that it delays no task. Anything that conflicted with the new state is already gone.
     if (hadStructure === this.structure && !checksDrift) return;
     await interruptible(this.parts.hostPlane.removeObsolete(state, checksDrift, signal), removeDeparted);

@@ -66,10 +66,10 @@ export class EngineNetworks {
   }
 
   /** Ids of the running containers on it. */
-  async containers(name: string, signal: AbortSignal): Promise<readonly string[]> {
+  async containers(name: string, signal: AbortSignal, withJoining = false): Promise<readonly string[]> {
     const found = await this.find(name, signal);
     // The engine also lists endpoints without a container, as "ep-…".
-    return Object.keys(found?.Containers ?? {}).filter((id) => !id.startsWith('ep-'));
+    return Object.keys(found?.Containers ?? {}).filter((id) => withJoining || !id.startsWith('ep-'));
   }
 
   async connect(name: string, container: string, aliases: readonly string[], signal: AbortSignal): Promise<void> {

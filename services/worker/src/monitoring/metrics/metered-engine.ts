@@ -89,8 +89,8 @@ export class MeteredEngine implements ContainerEngine {
     return this.metrics.observe('measure', () => this.engine.measureContainer(id, signal));
   }
 
-  networkContainers(name: string, signal: AbortSignal): Promise<readonly string[]> {
-    return this.engine.networkContainers(name, signal);
+  networkContainers(...call: Parameters<ContainerEngine['networkContainers']>): Promise<readonly string[]> {
+    return this.engine.networkContainers(...call);
   }
 
   connectContainer(network: string, id: string, aliases: readonly string[], signal: AbortSignal): Promise<void> {

@@ -1,9 +1,10 @@
-import type { ContainerDevice, IprouteHost, ObservedLink } from '@skep/adapter-iproute';
+import type { ContainerDevice, ObservedLink } from '@skep/adapter-iproute';
 import { DUAL_GATEWAY_BRIDGE, GATEWAY_BRIDGE } from '../model/data-plane-names.ts';
 import type { HostPlan } from './host-plan.ts';
 import { inParallel } from '../model/in-parallel.ts';
 import type { DesiredBridge } from './link-plan.ts';
-import type { LocalContainer, LocalContainers } from '../model/local-containers.ts';
+import type { LocalContainer } from '../model/local-containers.ts';
+import { containerPortsOf, findOrphanedPorts, type PortDependencies } from './orphaned-ports.ts';
 
 /** How many namespaces are inspected concurrently. See FilterPlane. */
 const CONTAINERS_AT_ONCE = 16;
@@ -78,12 +79,12 @@ export function planGatewayPorts(links: readonly ObservedLink[], isIsolated: boo
 
 /** Repairs the bridge ports of containers. The engine creates them once, and never checks them again. */
 export class ContainerPorts {
-  private readonly host: IprouteHost;
-  private readonly containers: LocalContainers;
+  private readonly parts: PortDependencies;
+  /** The devices that `reconcile` last read, until `detachOrphans` has checked them. */
+  private unchecked: readonly ObservedLink[] = [];
 
-  constructor(dependencies: { readonly host: IprouteHost; readonly containers: LocalContainers }) {
-    this.host = dependencies.host;
-    this.containers = dependencies.containers;
+  constructor(parts: PortDependencies) {
+    this.parts = parts;
   }
 
   /**
@@ -92,22 +93,41 @@ export class ContainerPorts {
    */
   async reconcile(plan: HostPlan, lacksBridgeNetfilter: boolean, signal: AbortSignal): Promise<boolean> {
     const bridges = bridgesByNetwork(plan);
-    const running = this.containers.running();
-    let links = await this.host.links(signal);
+    const running = this.parts.containers.running();
+    let links = await this.parts.host.links(signal);
     const lines: string[] = [];
     if (needsResync(bridges, links, running)) {
       const failures = await inParallel(running, CONTAINERS_AT_ONCE, async (container) => {
-        const devices = await this.host.containerDevices(container.pid, signal);
+        const devices = await this.parts.host.containerDevices(container.pid, signal);
         const { host, inside } = planPorts(bridges, links, container, devices);
-        await this.host.runIpBatchIn(container.pid, inside, signal);
+        await this.parts.host.runIpBatchIn(container.pid, inside, signal);
         lines.push(...host);
       });
-      await this.host.runIpBatch(lines, signal);
+      await this.parts.host.runIpBatch(lines, signal);
       if (failures.length > 0) throw failures[0];
-      if (lines.length > 0) links = await this.host.links(signal);
+      if (lines.length > 0) links = await this.parts.host.links(signal);
     }
-    await this.host.runBridgeBatch(planGatewayPorts(links, lacksBridgeNetfilter), signal);
+    await this.parts.host.runBridgeBatch(planGatewayPorts(links, lacksBridgeNetfilter), signal);
+    this.unchecked = links;
     return lines.some((line) => !/ mtu \d+$/.test(line));
+  }
+
+  /** Takes the ports of former containers off their bridges. Returns whether there were any. */
+  async detachOrphans(plan: HostPlan, signal: AbortSignal): Promise<boolean> {
+    const links = this.unchecked;
+    if (links.length === 0) return false;
+    const orphans: ObservedLink[] = [];
+    for (const [network, { name }] of bridgesByNetwork(plan)) {
+      orphans.push(...(await findOrphanedPorts(this.parts, network, containerPortsOf(links, name), signal)));
+    }
+    // The port of a container that has just stopped is gone by now.
+    const present = orphans.length === 0 ? [] : await this.parts.host.links(signal);
+    const lines = orphans
+      .filter(({ index }) => present.some((link) => link.index === index && link.isPeerElsewhere === true))
+      .flatMap(({ name, master }) => [`link set ${name} nomaster`, `neigh flush dev ${master}`]);
+    await this.parts.host.runIpBatch(lines, signal);
+    this.unchecked = [];
+    return lines.length > 0;
   }
 }
 

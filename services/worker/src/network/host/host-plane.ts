@@ -254,6 +254,11 @@ export class HostPlane {
     this.checkedCount = registeredCount;
   }
 
+  /** Follows `reconcilePorts`. It is a step of its own, because it may wait for the engine. */
+  async detachOrphanedPorts(signal: AbortSignal): Promise<void> {
+    if (this.usable !== undefined && (await this.ports.detachOrphans(this.usable, signal))) this.onDrift('port');
+  }
+
   /**
    * Removes the networks that the state no longer has, once no container runs on them. It checks only if the set of
    * networks has changed, a removal is pending, or `isDriftCheck` is set.
