@@ -219,11 +219,13 @@ export class NetworkReconciler {
       await this.noteApplied(remaining);
       this.noteProgress(remaining);
     }
-    await interruptible(this.parts.hostPlane.detachOrphanedPorts(signal), removeDeparted);
+    await attemptSlow(() => this.parts.hostPlane.detachOrphanedPorts(signal));
     // Clean up last, so that it delays no task. Anything that conflicted with the new state is already gone.
-    if (hadStructure === this.structure && !checksDrift) return;
-    await interruptible(this.parts.hostPlane.removeObsolete(state, checksDrift, signal), removeDeparted);
-    await interruptible(this.parts.encryption.removeObsolete(state, signal), removeDeparted);
+    if (hadStructure !== this.structure || checksDrift) {
+      await interruptible(this.parts.hostPlane.removeObsolete(state, checksDrift, signal), removeDeparted);
+      await interruptible(this.parts.encryption.removeObsolete(state, signal), removeDeparted);
+    }
+    if (failures.length > 0) throw failures[0];
   }
 
   /** Takes backends out of the tables that were removed since the tables were loaded. */
