@@ -108,6 +108,12 @@ describe('a network that the engine is not to filter', () => {
   });
 });
 
+it('lists an endpoint without a container only on request', async () => {
+  const { engine } = await engineThat(reply(200, { Name: 'gw', Containers: { c0ffee: {}, 'ep-5eed': {} } }));
+  expect(await engine.networkContainers('gw', signal)).toEqual(['c0ffee']);
+  expect(await engine.networkContainers('gw', signal, { withJoining: true })).toEqual(['c0ffee', 'ep-5eed']);
+});
+
 describe('an engine that misbehaves', () => {
   it('is unavailable, and worth another try, when its socket is not there', async () => {
     const engine = new DockerEngine({ socketPath: '/nowhere/docker.sock', clock });

@@ -3,7 +3,7 @@ import { DUAL_GATEWAY_BRIDGE, GATEWAY_BRIDGE } from '../model/data-plane-names.t
 import type { HostPlan } from './host-plan.ts';
 import { inParallel } from '../model/in-parallel.ts';
 import type { DesiredBridge } from './link-plan.ts';
-import type { LocalContainer } from '../model/local-containers.ts';
+import { isOnNetwork, type LocalContainer } from '../model/local-containers.ts';
 import { containerPortsOf, findOrphanedPorts, type PortDependencies } from './orphaned-ports.ts';
 
 /** How many namespaces are inspected concurrently. See FilterPlane. */
@@ -39,7 +39,7 @@ export function needsResync(
 ): boolean {
   return [...bridges].some(([network, { name, mtuBytes }]) => {
     const ports = links.filter((link) => link.master === name && link.kind === 'veth');
-    const expected = containers.filter(({ addresses }) => (addresses[network] ?? '') !== '').length;
+    const expected = containers.filter((container) => isOnNetwork(container, network)).length;
     return ports.length < expected || ports.some((port) => port.mtuBytes !== mtuBytes);
   });
 }

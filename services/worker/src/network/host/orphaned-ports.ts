@@ -3,7 +3,7 @@
 // take the traffic of the next container that gets the same address.
 import type { IprouteHost, ObservedLink } from '@skep/adapter-iproute';
 import type { ContainerEngine } from '@skep/ports';
-import type { LocalContainers } from '../model/local-containers.ts';
+import { isOnNetwork, type LocalContainers } from '../model/local-containers.ts';
 
 const ENGINE_PORT_NAME = /^veth[\da-f]{7}$/;
 
@@ -22,7 +22,8 @@ export function containerPortsOf(links: readonly ObservedLink[], bridge: string)
 
 /**
  * Those of a network's ports that belong to no container. Empty while a container starts or stops, because its port
- * cannot be identified then. `ports` must have been read before this call, so that the engine knows all their owners.
+ * cannot be identified then. A crash leaves no endpoint in that state: the engine removes stale ones when it starts.
+ * `ports` must have been read before this call, so that the engine knows all their owners.
  */
 export async function findOrphanedPorts(
   { engine, host, containers }: PortDependencies,
@@ -30,7 +31,7 @@ export async function findOrphanedPorts(
   ports: readonly ObservedLink[],
   signal: AbortSignal,
 ): Promise<readonly ObservedLink[]> {
-  const known = containers.running().filter(({ addresses }) => (addresses[network] ?? '') !== '');
+  const known = containers.running().filter((container) => isOnNetwork(container, network));
   if (ports.length <= known.length) return [];
   const pids = new Map(known.map(({ containerId, pid }) => [containerId, pid]));
   const ids = new Set([...pids.keys(), ...(await engine.networkContainers(network, signal, { withJoining: true }))]);

@@ -52,9 +52,13 @@ export function namespaceOf({ pid, namespace }: LocalContainer): FilterNamespace
   return { kind: 'process', pid, namespace };
 }
 
+export function isOnNetwork({ addresses }: LocalContainer, engineNetwork: string): boolean {
+  return (addresses[engineNetwork] ?? '') !== '';
+}
+
 /** The cluster networks that a container is on. */
 export function networksOf(container: LocalContainer, networks: readonly NodeNetwork[]): NodeNetwork[] {
-  return networks.filter((network) => (container.addresses[engineNetworkOf(network)] ?? '') !== '');
+  return networks.filter((network) => isOnNetwork(container, engineNetworkOf(network)));
 }
 
 /** The timer needs a finite duration. Waiters are really woken by changes. */
