@@ -8,7 +8,7 @@ import { KeyedJobs, type LoopDependencies } from '../../state/reconcile/keyed-jo
 import { proposeChanges } from '../../state/reconcile/propose-changes.ts';
 import { computeRestoreSteps, type RestoreSteps, successorsOf } from './restore-steps.ts';
 import { contentOf } from './revision-content.ts';
-import { isLeased, RevisionHistory } from './revision-history.ts';
+import { isLeased, LEASE_MS, RevisionHistory } from './revision-history.ts';
 import { revisionsOf } from '../../state/stack-revisions.ts';
 
 const CHECK_PERIOD_MS = 250;
@@ -31,6 +31,11 @@ export class RevisionController extends KeyedJobs<RevisionControllerDependencies
   readonly name = 'revision-controller';
   /** By stack, its last check, and since when its checks have been regular. */
   private readonly checks = new Map<string, { readonly atMs: number; readonly sinceMs: number }>();
+  /**
+   * By stack, the monotonic time at which a lease that this leader granted ends. The stored end is a wall time, and a
+   * step of the clock must not take the lease from a client that is still deploying.
+   */
+  private readonly leaseEndsMs = new Map<string, number>();
 
   constructor(dependencies: RevisionControllerDependencies) {
     super(dependencies, { parallelMax: PARALLEL_STACKS_MAX });
@@ -44,10 +49,26 @@ export class RevisionController extends KeyedJobs<RevisionControllerDependencies
     return new Set(open.map(({ stack }) => stack));
   }
 
-  protected override follow({ kind, action, object }: ChangeEvent): void {
+  protected override follow(event: ChangeEvent): void {
+    const { kind, action, object } = event;
+    if (event.kind === 'revision' && action !== 'removed') {
+      this.noteLease(event.object, event.action === 'updated' ? event.previous : undefined);
+    }
     const stack =
       kind === 'revision' ? object.stack : kind === 'service' && action === 'removed' && stackOfSpec(object.spec);
     if (stack) this.mark(stack);
+  }
+
+  private noteLease({ stack, watch }: StackRevision, previous: StackRevision | undefined): void {
+    if (!watch?.leasedUntilMs || watch.leasedUntilMs === previous?.watch?.leasedUntilMs) return;
+    this.leaseEndsMs.set(stack, this.dependencies.clock.monotonicMs() + LEASE_MS);
+  }
+
+  private hasClient(revision: StackRevision): boolean {
+    const { clock } = this.dependencies;
+    if (!revision.watch?.leasedUntilMs) return false;
+    const endMs = this.leaseEndsMs.get(revision.stack);
+    return endMs === undefined ? isLeased(revision, clock.wallTimeMs()) : clock.monotonicMs() < endMs;
   }
 
   protected async runJob(stack: string, signal: AbortSignal): Promise<number | undefined> {
@@ -56,6 +77,7 @@ export class RevisionController extends KeyedJobs<RevisionControllerDependencies
     const isDeployed = (): boolean => store.view.list('service').some((service) => stackOfSpec(service.spec) === stack);
     if (revisions.length === 0 || (!revisions.some(isOpen) && isDeployed())) {
       this.checks.delete(stack);
+      this.leaseEndsMs.delete(stack);
       return undefined;
     }
     const [last, atMs] = [this.checks.get(stack), clock.monotonicMs()];
@@ -73,7 +95,7 @@ export class RevisionController extends KeyedJobs<RevisionControllerDependencies
     const { newest } = history;
     if (newest === undefined) return;
     const { watch } = newest;
-    if (isLeased(newest, clock.wallTimeMs()) && watch?.release?.awaitsClient !== false) return;
+    if (this.hasClient(newest) && watch?.release?.awaitsClient !== false) return;
     if (newest.state === 'applying' && newest.cause === 'rollback') {
       const target = history.revisions.find(({ number }) => number === newest.restoredNumber);
       const obstacle = target && (await this.restore(target, history, signal).catch(asRpcError));
