@@ -80,6 +80,7 @@ export class VolumeUser {
   }
 
   async #backUp(method: string): Promise<void> {
+    const askedAtMs = Date.now();
     const { outcome, stdout, stderr, startMs, endMs } = await this.#operate('back up', [
       'backup',
       '--method',
@@ -90,7 +91,7 @@ export class VolumeUser {
     if (outcome === 'unknown') return;
     const listed = await this.#run.read<VolumeSnapshot[]>('volume', 'backups', VOLUME);
     if (outcome === 'failed') {
-      const taken = listed.find(({ takenAtMs }) => takenAtMs >= performance.timeOrigin + startMs);
+      const taken = listed.find(({ takenAtMs }) => takenAtMs >= askedAtMs);
       if (taken !== undefined) throw new Error(`a backup was reported as failed, but is listed as ${taken.id}`);
       return;
     }
