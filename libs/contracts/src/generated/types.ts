@@ -228,7 +228,8 @@ export interface NodeStatus {
   readonly ipv6Address?: string;
   /**
    * Set during the first minute of a node that is down only because it fell silent. Its tasks stay in load balancing
-   * if their service has no others. Needs feature level 10.
+   * if their service has no others. Needs feature level 10. From level 11, it is also set from 10 s after a planned
+   * stop of the worker, until the node has been down for a minute.
    */
   readonly mayBeStalled?: boolean;
   /**

@@ -168,6 +168,8 @@ export function reachOf(view: StoreView, task: Task, exposures: Exposures): Reac
     return { virtualIps: false, ports: isOrderedToStop(task) ? 'lost' : untilReplaced };
   }
   if (isPrematureStandIn(view, task)) return { virtualIps: false, ports: 'nowhere' };
+  // The node is not down, so its worker is stopped.
+  if (node?.status.mayBeStalled === true && !isOrderedToStop(task)) return { virtualIps: false, ports: 'last-resort' };
   // One that was told to stop leaves by stages, as on any node.
   if (node !== undefined && isShuttingDown(node) && !isOrderedToStop(task)) return reachAt(undefined, false);
   return reachAt(exposures.byTask.get(task.id)?.stage, task.desiredState === 'running');

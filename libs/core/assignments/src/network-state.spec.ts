@@ -263,15 +263,17 @@ describe('the network state of a node', () => {
     expect(backendsOf(given)?.includes('10.64.0.11')).toBe(backend);
   });
 
-  it("keeps a stalled node's task behind the name and the ports only while no other task runs", () => {
-    const reached = (state, mayBeStalled) => {
-      const nodes = { n1: {}, n2: { status: { state: 'down', mayBeStalled } } };
+  it("keeps a stalled or stopped worker's task behind the name and the ports only while no other task runs", () => {
+    const reached = (state, mayBeStalled, nodeState = 'down') => {
+      const nodes = { n1: {}, n2: { status: { state: nodeState, mayBeStalled } } };
       const { networks, ports } = stateOf('n1', { nodes, tasks: { ...two, a: { ...two.a, status: { state } } } });
       return [networks[0].services[0].backends, ports[0].backends.map(({ taskId }) => taskId[0])];
     };
     expect(reached('starting', true)).toEqual([['10.64.0.11'], ['b']]);
     expect(reached('running', true)).toEqual([['10.64.0.10'], ['a']]);
     expect(reached('starting', undefined)).toEqual([[], []]);
+    expect(reached('starting', true, 'disconnected')).toEqual([['10.64.0.11'], ['b']]);
+    expect(reached('running', true, 'disconnected')).toEqual([['10.64.0.10'], ['a']]);
   });
 
   it("keeps a stalled node's task behind the ports while its stand-in is known not to listen", () => {

@@ -208,6 +208,9 @@ export const LEVEL_OF_TRAFFIC = 11;
 /** From this level on operations on volumes record the output that they quote, which an older manager would drop. */
 export const LEVEL_OF_QUOTED_OUTPUT = 11;
 
+/** From this level on load balancing avoids the tasks of a node whose worker stays stopped. */
+export const LEVEL_OF_STOPPED_WORKERS = 11;
+
 /** The level assumed for a member that reports none. Managers at level 1 did not report their level. */
 export const FEATURE_LEVEL_UNSAID = 1;
 

@@ -11,6 +11,8 @@ const FAULT_COMMANDS = new Map([
   ['address fault', 'swarmctl set-address --help'],
 ]);
 
+const STOPPED_WORKER_REASON = 'Its containers cannot resolve names, so requests may fail. Start skep-worker there.';
+
 /** How long a promoted node may take to start its manager. */
 const PROMOTION_MS = 60_000;
 
@@ -93,7 +95,8 @@ export function nodeProblems(view: StoreView, node: Node, members: Quorum['membe
   }
   // A manager that has never run a worker is neither ready nor down.
   if (status.address === '' && manager !== undefined && status.state !== 'ready') return [];
-  if (status.state === 'down' || status.state === 'disconnected') {
+  const staysStopped = status.state !== 'down' && status.mayBeStalled === true;
+  if (status.state === 'down' || status.state === 'disconnected' || staysStopped) {
     const isDown = status.state === 'down';
     const isMaintenance = spec.availability === 'drain' || (!isDown && description?.plannedStop !== undefined);
     const cause = status.message || 'Its worker has no connection to the leader.';
@@ -104,7 +107,10 @@ export function nodeProblems(view: StoreView, node: Node, members: Quorum['membe
     if (!isMaintenance) return [toProblem({ ...about, kind: 'node-down', severity, title, reason })];
     // The proxy of a stopped worker still serves, which is expected until it misses a change.
     const isBehind = !isDown && status.proxyBehind === true && haveRoutesChanged(view, status.sinceAtMs);
-    return isBehind ? proxyProblems(view, node) : [];
+    const ofProxy = isBehind ? proxyProblems(view, node) : [];
+    if (!staysStopped || spec.availability === 'drain') return ofProxy;
+    const stopped = { title: `The worker of node ${name} is stopped`, reason: STOPPED_WORKER_REASON };
+    return [toProblem({ ...about, ...stopped, kind: 'node-down', severity }), ...ofProxy];
   }
   const engine = description?.engine.problem;
   const faults = [

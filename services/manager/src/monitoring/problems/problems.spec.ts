@@ -78,6 +78,11 @@ describe('a node', () => {
     [{ status: { state: 'down', message: 'no heartbeat' } }, ['error: Node alpha is down: no heartbeat']],
     [{ status: { state: 'down' }, spec: { availability: 'drain' } }, []],
     [{ status: { state: 'disconnected' }, description: { plannedStop: 'worker' } }, []],
+    ...['disconnected', 'unknown'].map((state) => [
+      { status: { state, mayBeStalled: true }, description: { plannedStop: 'worker' } },
+      [expect.stringMatching(/^warning: The worker of node alpha is stopped: Its containers cannot resolve names/)],
+    ]),
+    [{ status: { state: 'disconnected', mayBeStalled: true }, spec: { availability: 'drain' } }, []],
     [{ status: { state: 'down', address: '' }, manager: {} }, []],
     [faults({ kind: 'disk filling', message: 'Free it.' }), ['warning: Node alpha: disk filling: Free it.']],
     [faults({ kind: 'disk full', message: 'Free it.', blocksTasks: true }), ['error: Node alpha: disk full: Free it.']],

@@ -1,5 +1,5 @@
 import type { Node, NodeState, NodeStatus } from '@skep/contracts';
-import { type Change, type StoreView, updateOf } from '@skep/store';
+import { type Change, featureLevelOf, LEVEL_OF_STOPPED_WORKERS, type StoreView, updateOf } from '@skep/store';
 import { computeDownStatuses, isSilent, type LostNode } from './down-nodes.ts';
 import { computeEvacuationExpiry } from './evacuation-end.ts';
 import { heartbeatPeriodMs, heartbeatStretchMs } from './heartbeat-period.ts';
@@ -23,6 +23,8 @@ const NEW_LEADER_GRACE_FACTOR = 2;
 
 /** How long a node keeps its tasks after its worker has announced that it stops. */
 const PLANNED_STOP_GRACE_MS = 120_000;
+/** A worker that only restarts is back within this time. */
+const RESTART_MS_MAX = 10_000;
 
 export interface LivenessPlan {
   readonly changes: readonly Change[];
@@ -69,7 +71,9 @@ export function computeLiveness(view: StoreView, observations: LivenessObservati
     const next = stateWithoutSession(node, graceMs, nowMs - sinceMs);
     if (next?.state === 'down') lost.push({ node, message: next.message });
     else if (next !== undefined) changes.push(changeState(node, next.state, next.message, wallTimeMs));
-    else if (isSilent(node) && node.status.state !== 'down' && nowMs - sinceMs >= graceMs / 2) fadingCount += 1;
+    else if (staysStopped(view, node, nowMs - sinceMs)) {
+      if (node.status.mayBeStalled !== true) changes.push(withStatus(node, { ...node.status, mayBeStalled: true }));
+    } else if (isSilent(node) && node.status.state !== 'down' && nowMs - sinceMs >= graceMs / 2) fadingCount += 1;
   }
   const ofDownNodes = computeDownStatuses(view, { lost, fadingCount, wallTimeMs });
   return {
@@ -81,6 +85,12 @@ export function computeLiveness(view: StoreView, observations: LivenessObservati
     expired,
     missedSinceMs,
   };
+}
+
+/** Without their worker, containers resolve no names and nothing acts on their health, so others should serve. */
+function staysStopped(view: StoreView, { status, description }: Node, missedMs: number): boolean {
+  if (description?.plannedStop !== 'worker' || status.state === 'down') return false;
+  return missedMs >= RESTART_MS_MAX && featureLevelOf(view.cluster()) >= LEVEL_OF_STOPPED_WORKERS;
 }
 
 const STOP_MESSAGES = { worker: 'the worker was stopped', machine: 'the machine was shut down' } as const;
