@@ -55,6 +55,7 @@ import type { UsageMonitor } from '../monitoring/usage/usage-monitor.ts';
 import { ArtifactRestorer } from '../volumes/backups/artifacts/artifact-restorer.ts';
 import type { RepositoryUpkeep } from '../volumes/backups/repository-upkeep.ts';
 import { OperationProgress } from '../volumes/local-volumes/operation-progress.ts';
+import type { TimestampClock } from '../state/reconcile/timestamp-clock.ts';
 import { createHealthHandlers } from './health.ts';
 import { LeaderLink } from './leader-link.ts';
 import type { ClusterRuntimeOptions } from './runtime-options.ts';
@@ -64,6 +65,8 @@ import { WhileLeading } from './while-leading.ts';
 /** Connects the handlers that a member serves to operators, workers and other managers. Starts nothing. */
 export class ApiWiring {
   readonly store: RaftNode;
+  /** For stored times. Certificates use the machine's clock instead, because TLS checks them against that. */
+  readonly clock: TimestampClock;
   /** For the edges that the process serves itself: the local socket. */
   readonly api: OperatorApi;
   readonly pool: EnginePool;
@@ -88,7 +91,13 @@ export class ApiWiring {
   };
   private readonly options: ClusterRuntimeOptions;
 
-  constructor(options: ClusterRuntimeOptions, store: RaftNode, transport: GrpcRaftTransport) {
+  constructor(
+    options: ClusterRuntimeOptions,
+    store: RaftNode,
+    transport: GrpcRaftTransport,
+    timestamps: TimestampClock,
+  ) {
+    this.clock = timestamps;
     this.options = options;
     this.store = store;
     this.leaderLink = new LeaderLink(store, options.credentials);
@@ -158,7 +167,7 @@ export class ApiWiring {
       proxyIndexes: () => this.leading.dispatcher.current()?.proxyIndexes(),
       isNetworkApplied: () => this.leading.dispatcher.current()?.isNetworkApplied ?? true,
       store,
-      clock,
+      clock: timestamps,
       random,
       selfNodeId: this.nodeId,
       productVersion: options.productVersion,

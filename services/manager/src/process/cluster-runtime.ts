@@ -21,6 +21,7 @@ import { RaftNode } from '../cluster/raft/raft-node.ts';
 import { PROPOSAL_DEADLINE_MS } from '../state/reconcile/propose-changes.ts';
 import { ApiWiring } from './api-wiring.ts';
 import { managerHealth } from './health.ts';
+import { TimestampClock } from '../state/reconcile/timestamp-clock.ts';
 import { createLeaderComponents } from './leader-components.ts';
 import { LeaderDuties, untilLeading } from './leader-duties.ts';
 import type { ClusterRuntimeOptions } from './runtime-options.ts';
@@ -40,10 +41,10 @@ export class ClusterRuntime implements Runnable {
   readonly wiring: ApiWiring;
   private readonly options: ClusterRuntimeOptions;
 
-  private constructor(options: ClusterRuntimeOptions, store: RaftNode, transport: GrpcRaftTransport) {
+  private constructor(options: ClusterRuntimeOptions, wiring: ApiWiring) {
     this.options = options;
-    this.store = store;
-    this.wiring = new ApiWiring(options, store, transport);
+    this.store = wiring.store;
+    this.wiring = wiring;
   }
 
   /** As they are now: the certificate is renewed while this manager runs. */
@@ -77,7 +78,8 @@ export class ClusterRuntime implements Runnable {
     options: ClusterRuntimeOptions,
     open: (raft: RaftNodeOptions) => Promise<RaftNode>,
   ): Promise<ClusterRuntime> {
-    const { stateDirectory, state, credentials, clock, random, logger, metrics } = options;
+    const { stateDirectory, state, credentials, random, logger, metrics } = options;
+    const clock = new TimestampClock(options);
     let transport: GrpcRaftTransport | undefined;
     await stateDirectory.ensureDataKey();
     const store = await open({
@@ -99,7 +101,10 @@ export class ClusterRuntime implements Runnable {
       observer: metrics,
       ...options.snapshots,
     });
-    return new ClusterRuntime(options, store, mustExist(transport, "raft's transport"));
+    const followLeadership = (): void => clock.steady.setLeading(store.leadership().isReadyLeader);
+    followLeadership();
+    store.onLeadershipChange(followLeadership);
+    return new ClusterRuntime(options, new ApiWiring(options, store, mustExist(transport, "raft's transport"), clock));
   }
 
   /** Serves and takes part until the signal aborts. Rejects when a part fails; the process must end then. */

@@ -21,7 +21,7 @@ import { ImageReplicator } from '../engines/images/image-replicator.ts';
 import { StaleNameSweeper } from '../engines/images/stale-name-sweeper.ts';
 import { failingRoutesRecorder } from '../monitoring/problems/failing-routes.ts';
 import { KeyedController } from '../state/reconcile/keyed-controller.ts';
-import { SteadyClock } from '../state/reconcile/steady-clock.ts';
+import type { TimestampClock } from '../state/reconcile/timestamp-clock.ts';
 import { TimeRepairer } from '../state/reconcile/future-timestamps.ts';
 import { RevisionController } from '../orchestration/revisions/revision-controller.ts';
 import { CertificateController } from '../routes/certificate-controller.ts';
@@ -37,7 +37,7 @@ import type { ClusterRuntimeOptions } from './runtime-options.ts';
 import { FileKeeper } from '../engines/projects/file-keeper.ts';
 import { contentOf } from '../orchestration/revisions/revision-content.ts';
 
-interface LeaderOptions extends Pick<ClusterRuntimeOptions, 'clock' | 'random' | 'logger' | 'signer'> {
+interface LeaderOptions extends Pick<ClusterRuntimeOptions, 'random' | 'logger' | 'signer'> {
   readonly metrics: Pick<
     ClusterRuntimeOptions['metrics'],
     `observe${'Autoscaling' | 'AutoscaleQuery' | 'VolumeStep' | 'AcmeAttempt' | 'Controllers' | 'ControllerError'}`
@@ -46,18 +46,19 @@ interface LeaderOptions extends Pick<ClusterRuntimeOptions, 'clock' | 'random' |
 
 interface LeaderWiring extends Pick<ApiWiring, 'api' | 'pool' | 'leading' | 'nodeId' | 'ownPorts' | 'volumeProgress'> {
   readonly store: ReplicatedStore & Pick<ApiWiring['store'], 'captureState'>;
+  readonly clock: TimestampClock;
   readonly history: Pick<UsageMonitorDependencies, 'series'>;
   readonly images: Pick<ApiWiring['images'], 'ensure' | 'copyPinned' | 'copyPrecedent'>;
 }
 
 /** Creates everything that only the leader runs, for one term. */
 export function createLeaderComponents(options: LeaderOptions, wiring: LeaderWiring): readonly Runnable[] {
-  const { clock, random, logger, signer, metrics: observer } = options;
-  const { store, pool, leading } = wiring;
+  const { random, logger, signer, metrics: observer } = options;
+  const { store, pool, leading, clock } = wiring;
   const { series } = wiring.history;
   const failures = new ControllerFailures({ store, clock, logger, observer });
   const dependencies = { store, clock, random, logger, failures };
-  const steady = { ...dependencies, clock: new SteadyClock(dependencies) };
+  const steady = { ...dependencies, clock: clock.steady };
   const usages = new UsageBoard(dependencies);
   const traffic = new TrafficBoard(dependencies);
   const dispatcher = new Dispatcher({ ...dependencies, usages, traffic, ownPorts: wiring.ownPorts });
@@ -68,7 +69,7 @@ export function createLeaderComponents(options: LeaderOptions, wiring: LeaderWir
     new KeyedController({ ...steady, decision: auditReaper() }),
     new KeyedController({ ...steady, decision: failingRoutesRecorder(traffic) }),
     new TimeRepairer(steady),
-    new RootRotator({ ...dependencies, signer }),
+    new RootRotator({ ...dependencies, clock: clock.machine, signer }),
     new EncryptionGuard({ ...dependencies, control: wiring.api.Control }),
     new Autoscaler({ ...steady, usages, query: queryPrometheus, observer }),
     leading.usageMonitor.hold(new UsageMonitor({ store, clock, usages, traffic, series, selfNodeId: wiring.nodeId })),
@@ -94,7 +95,7 @@ export function createLeaderComponents(options: LeaderOptions, wiring: LeaderWir
     new FileKeeper({ ...dependencies, pool, servicesOf: (revision) => contentOf(revision)?.services ?? [] }),
     new StaleNameSweeper({ ...dependencies, pool }),
     leading.dispatcher.hold(dispatcher),
-    leading.logBroker.hold(new LogBroker(dependencies)),
+    leading.logBroker.hold(new LogBroker({ ...dependencies, clock: clock.machine })),
   ];
   observer.observeControllers(components.map(({ name }) => name));
   return components;

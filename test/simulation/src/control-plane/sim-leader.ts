@@ -9,6 +9,7 @@ import {
   listEngineVolumes,
   OperationProgress,
   type OperatorApi,
+  TimestampClock,
   WhileLeading,
 } from '@skep/manager/leadership';
 import { type Clock, type Logger, ownCall, type Random, type Runnable, type Signer } from '@skep/ports';
@@ -68,7 +69,8 @@ export function createLeader({ process, machineOf, ...parts }: SimLeaderDependen
     repositoryUpkeep: new WhileLeading<never>(),
   };
   const dispatcher = (): Dispatcher => mustExist(leading.dispatcher.current(), 'a running dispatcher');
-  const shared = { ...parts, pool, selfNodeId: NODE_ID, ownPorts: [], volumeProgress: new OperationProgress() };
+  const clock = new TimestampClock(parts);
+  const shared = { ...parts, clock, pool, selfNodeId: NODE_ID, ownPorts: [], volumeProgress: new OperationProgress() };
   const audit = new AuditLog({
     ...shared,
     append: (records, signal) => api.Audit.appendAuditRecords({ records }, ownCall(signal)),

@@ -14,6 +14,7 @@ export { createControllers } from '../../orchestration/controllers.ts';
 export { Dispatcher } from '../../orchestration/dispatcher/dispatcher.ts';
 export { RevisionHistory } from '../../orchestration/revisions/revision-history.ts';
 export { ControllerFailures } from '../../state/reconcile/controller-failures.ts';
+export { TimestampClock } from '../../state/reconcile/timestamp-clock.ts';
 export type { Leadership, ManagerMember, RaftPosition, ReplicatedStore } from '../../state/replicated-store.ts';
 export { ReplicationError } from '../../state/replicated-store.ts';
 export { Restic } from '../../volumes/backups/restic/restic.ts';

@@ -7,6 +7,7 @@ import { silentLogger } from '../../../testing/silent-logger.ts';
 import { KeyedController } from './keyed-controller.ts';
 import { SteadyClock } from './steady-clock.ts';
 import { TimeRepairer } from './future-timestamps.ts';
+import { TimestampClock } from './timestamp-clock.ts';
 
 const HOURS_MS = 8 * 3_600_000;
 const logger = silentLogger();
@@ -74,4 +75,25 @@ it.each([
   clock.jump(-bootsWith);
   await clock.advance(120_000);
   expect(store.view.get('node', node.id).drainStartedAtMs - startMs).toBe(wantMs);
+});
+
+it('ignores only the steps of its own term as leader', () => {
+  const clock = new VirtualClock();
+  const steady = new SteadyClock({ clock, logger });
+  const lags = [false, true, true, false].map((isLeading) => {
+    clock.jump(HOURS_MS);
+    steady.setLeading(isLeading);
+    return clock.wallTimeMs() - steady.wallTimeMs();
+  });
+  expect(lags).toEqual([0, 0, HOURS_MS, 0]);
+});
+
+it.each([HOURS_MS, -HOURS_MS])("never overstates a timestamp's age after a step of %i ms", async (stepMs) => {
+  const clock = new VirtualClock();
+  const timestamps = new TimestampClock({ clock, logger });
+  clock.jump(stepMs);
+  const atMs = timestamps.wallTimeMs();
+  expect(timestamps.steady.wallTimeMs() - atMs).toBe(Math.min(0, -stepMs));
+  await clock.advance(60_000);
+  expect(timestamps.steady.wallTimeMs() - atMs).toBe(60_000 + Math.min(0, stepMs));
 });

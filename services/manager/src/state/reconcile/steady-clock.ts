@@ -15,11 +15,19 @@ export class SteadyClock implements Clock {
   /** Wall time minus monotonic time. */
   private offsetMs: number;
   private steppedAtMs: number | undefined;
+  private isLeading = true;
 
   constructor({ clock, logger }: { readonly clock: Clock; readonly logger: Logger }) {
     this.clock = clock;
     this.logger = logger;
     this.offsetMs = clock.wallTimeMs() - clock.monotonicMs();
+  }
+
+  /** Only a leader ignores steps, and only those of its own term. A follower reads the time too rarely to date one. */
+  setLeading(isLeading: boolean): void {
+    // Reading the time takes over any step from before the term.
+    if (!this.isLeading) this.wallTimeMs();
+    this.isLeading = isLeading;
   }
 
   monotonicMs(): number {
@@ -33,7 +41,7 @@ export class SteadyClock implements Clock {
   wallTimeMs(): number {
     const [wallMs, monotonicMs] = [this.clock.wallTimeMs(), this.clock.monotonicMs()];
     const stepMs = Math.round(wallMs - monotonicMs - this.offsetMs);
-    if (Math.abs(stepMs) > STEP_MS_MIN) {
+    if (this.isLeading && Math.abs(stepMs) > STEP_MS_MIN) {
       if (this.steppedAtMs === undefined) this.logger.warn('clock-stepped', { stepMs });
       this.steppedAtMs ??= monotonicMs;
       if (monotonicMs - this.steppedAtMs < STEP_HOLD_MS) return wallMs - stepMs;

@@ -11,6 +11,7 @@ import {
   type StoredObjects,
   type StoreView,
 } from '@skep/store';
+import { machineTimeMs } from '../../../state/reconcile/timestamp-clock.ts';
 import { type ReplicatedStore, ReplicationError } from '../../../state/replicated-store.ts';
 import { fromRefusal, fromReplicationError } from './errors.ts';
 import { PagedView, type PageRequest } from './paging.ts';
@@ -139,7 +140,7 @@ export class StoreAccess {
 
   /** What is left of the caller's patience, within our own. */
   deadlineMs(context: CallContext): number {
-    const left = (context.deadlineAtMs ?? Number.POSITIVE_INFINITY) - this.clock.wallTimeMs();
+    const left = (context.deadlineAtMs ?? Number.POSITIVE_INFINITY) - machineTimeMs(this.clock);
     if (left <= 0) throw new RpcError('deadline-exceeded', 'The deadline passed before the request was processed.');
     return Math.min(left, REQUEST_DEADLINE_MS_MAX);
   }

@@ -3,6 +3,7 @@ import { isProxyNode, vxlanPortOf } from '@skep/assignments';
 import type { ControlMethods, NetworkPeer, Node } from '@skep/contracts';
 import { RpcError, type RpcHandlers } from '@skep/ports';
 import type { StoreView } from '@skep/store';
+import { machineTimeMs } from '../../../state/reconcile/timestamp-clock.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { withEncryptionFindings } from './encryption-findings.ts';
 import { computeFindings, type NodeAnswered } from './network-findings.ts';
@@ -61,7 +62,7 @@ export function networkDiagnosisHandlers(
       };
       const answers = await Promise.all(
         nodes.map(async (node): Promise<NodeAnswered> => {
-          const askedAtMs = clock.wallTimeMs();
+          const askedAtMs = machineTimeMs(clock);
           try {
             const targets = targetsOf(peers, node.id);
             const { error, networkProbe } = await askNode(
@@ -71,7 +72,7 @@ export function networkDiagnosisHandlers(
               context.signal,
             );
             const silence = networkProbe === undefined ? error || 'it sent no report' : '';
-            const times = { askedAtMs, answeredAtMs: clock.wallTimeMs() };
+            const times = { askedAtMs, answeredAtMs: machineTimeMs(clock) };
             return {
               node,
               targets,
@@ -81,7 +82,7 @@ export function networkDiagnosisHandlers(
             };
           } catch (error) {
             if (!(error instanceof RpcError) || context.signal.aborted) throw error;
-            return { node, targets: [], silence: error.message, askedAtMs, answeredAtMs: clock.wallTimeMs() };
+            return { node, targets: [], silence: error.message, askedAtMs, answeredAtMs: machineTimeMs(clock) };
           }
         }),
       );

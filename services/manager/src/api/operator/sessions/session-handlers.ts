@@ -3,6 +3,7 @@ import { BASE_PATH } from '@skep/dashboard-model';
 import { EMPTY_META } from '@skep/objects';
 import { type Clock, RpcError, type RpcHandlers } from '@skep/ports';
 import { LEVEL_OF_USERS, type StoreAction, type StoreView } from '@skep/store';
+import { machineTimeMs } from '../../../state/reconcile/timestamp-clock.ts';
 import { certificateStatusOf } from '../../../routes/certificate-status.ts';
 import { refuseBelowLevel } from '../base/errors.ts';
 import { createSessionToken } from '../base/session-tokens.ts';
@@ -30,14 +31,14 @@ export function sessionHandlers(access: StoreAccess, dependencies: SessionDepend
       }
       const view = await access.read(context);
       refuseBelowLevel(view, LEVEL_OF_USERS, 'open the dashboard');
-      const address = routedHostOf(view, clock.wallTimeMs()) ?? (await dependencies.openDashboardPort());
+      const address = routedHostOf(view, machineTimeMs(clock)) ?? (await dependencies.openDashboardPort());
       const { token, id } = createSessionToken();
       const added: DashboardSession = {
         id,
         meta: EMPTY_META,
         userId: caller.kind === 'user' ? caller.userId : '',
         certificateFingerprint: caller.kind === 'user' ? caller.fingerprint : '',
-        expiresAtMs: clock.wallTimeMs() + LINK_VALIDITY_MS,
+        expiresAtMs: machineTimeMs(clock) + LINK_VALIDITY_MS,
         origin: '',
       };
       await dependencies.replaceSession({ added }, context.signal);
@@ -46,7 +47,7 @@ export function sessionHandlers(access: StoreAccess, dependencies: SessionDepend
     },
 
     replaceSession: (request, context) =>
-      access.write(context, (view) => planReplacement(view, request, clock.wallTimeMs())),
+      access.write(context, (view) => planReplacement(view, request, machineTimeMs(clock))),
   };
 }
 

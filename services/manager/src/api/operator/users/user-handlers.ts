@@ -5,6 +5,7 @@ import type { User, UserCredentials, UserSpec, UsersMethods } from '@skep/contra
 import { EMPTY_META } from '@skep/objects';
 import { type CallContext, RpcError, type RpcHandlers, type Signer } from '@skep/ports';
 import { LEVEL_OF_USERS, type StoreView, writeOf } from '@skep/store';
+import { machineTimeMs } from '../../../state/reconcile/timestamp-clock.ts';
 import { bundleRootsOf, signingRootOf } from '../../../cluster/ca/trust.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { refuseBelowLevel, versionMismatch } from '../base/errors.ts';
@@ -62,7 +63,7 @@ export function userHandlers(access: StoreAccess, dependencies: UserDependencies
     getCaller: async (request, context) => {
       const { caller } = context;
       const view = await access.read(context, request);
-      const principal = principalOf(view, caller, clock.wallTimeMs());
+      const principal = principalOf(view, caller, machineTimeMs(clock));
       if (typeof principal === 'string') throw new RpcError('permission-denied', principal);
       const expiresAtMs = caller.kind === 'user' ? view.get('user', caller.userId)?.spec.expiresAtMs : undefined;
       const managerAddresses = managerAddressesOf(dependencies);
@@ -84,7 +85,7 @@ async function certifyUser(
   const cluster = mustExist(view.cluster(), 'the cluster');
   const subject = { userId, clusterId: cluster.id };
   const { certificatePem, fingerprint } = await dependencies.signer
-    .issueForUser(signingRootOf(cluster), publicKey, subject, dependencies.clock.wallTimeMs())
+    .issueForUser(signingRootOf(cluster), publicKey, subject, machineTimeMs(dependencies.clock))
     .catch((error: unknown) => {
       if (!(error instanceof CertificateError && error.code === 'invalid-request')) throw error;
       throw new RpcError('invalid-argument', error.message, { cause: error });
