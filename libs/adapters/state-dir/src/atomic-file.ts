@@ -36,7 +36,7 @@ export async function writeFileAtomic(
   const temporary = path.join(path.dirname(file), `.${path.basename(file)}.${randomBytes(4).toString('hex')}`);
   try {
     await writeFileSynced(temporary, data, mode);
-    await ((await mayReplace?.()) === false ? rm(temporary) : rename(temporary, file));
+    await ((await mayReplace?.()) === false ? rm(temporary, { force: true }) : rename(temporary, file));
   } catch (error) {
     await rm(temporary, { force: true });
     throw error;

@@ -9,7 +9,7 @@ import {
   writeFileAtomic,
   writeFileSynced,
 } from './atomic-file.ts';
-import type { DiskLock } from './disk-lock.ts';
+import { type DiskLock, writeKeyFile } from './disk-lock.ts';
 
 /** A node's certificate, its key, and the root they hang on; all PEM. */
 export interface NodeCertificates {
@@ -19,7 +19,6 @@ export interface NodeCertificates {
 }
 
 const PUBLIC_MODE = 0o644;
-const SECRET_MODE = 0o600;
 
 /**
  * The three files of a node's identity. Certificate and key must fit each other after a crash at any moment, and two
@@ -57,7 +56,7 @@ export class CertificateFiles {
     const key = Buffer.from(certificates.privateKeyPem);
     // A worker's key is never encrypted: after a demotion no process could open it.
     const isManager = isOfManager(certificates.certificatePem);
-    await writeFileAtomic(this.keyFile, isManager ? await this.lock.seal(key) : key, SECRET_MODE);
+    await writeKeyFile(this.keyFile, async () => (isManager ? this.lock.seal(key) : key));
     await this.completeRename();
     // The directory may have been locked during the write.
     if (isManager) await this.lock.rewrite(this.keyFile);

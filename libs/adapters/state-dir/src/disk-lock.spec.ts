@@ -15,6 +15,7 @@ const crash = vi.hoisted(() => {
   vi.resetModules();
   return { stepsLeft: Infinity };
 });
+const race = vi.hoisted(() => ({}));
 vi.mock('node:fs/promises', async (original) => {
   const real = await original();
   const counted =
@@ -24,7 +25,11 @@ vi.mock('node:fs/promises', async (original) => {
       if (crash.stepsLeft < 0) throw new Error('crashed');
       return call(...parameters);
     };
-  return { ...real, open: counted(real.open), rename: counted(real.rename), rm: counted(real.rm) };
+  const rename = async (from, to) => {
+    await race.beforeRename?.(to);
+    await real.rename(from, to);
+  };
+  return { ...real, open: counted(real.open), rename: counted(rename), rm: counted(real.rm) };
 });
 
 afterAll(() => void vi.resetModules());
@@ -166,4 +171,19 @@ it.each(['node.crt', 'node.key'])('refuses a damaged %s, or loads an identity', 
     expect((await state.loadIdentity()).certificates.privateKeyPem).toBe(manager.privateKeyPem);
   };
   await checkParser(malformedText(readFileSync(file, 'utf8')), load, StateError);
+});
+
+it.each([
+  ['locked', undefined, NEW],
+  ['unlocked', OLD, undefined],
+])('saves a key although the directory is %s during the write', async (_name, from, to) => {
+  const state = await createManager(from);
+  race.beforeRename = async (file) => {
+    if (!file.endsWith('node.key')) return;
+    race.beforeRename = undefined;
+    await follow(state, to);
+  };
+  await state.saveCertificates(renewed);
+  expect((await state.loadIdentity()).certificates).toEqual(renewed);
+  expect(contentsOf(state).includes('PRIVATE KEY')).toBe(to === undefined);
 });

@@ -127,7 +127,8 @@ export class DiskLock {
     if (bytes === undefined || isEnvelope(bytes) === isEnvelope(await this.seal(new Uint8Array()))) return;
     // The other process of the machine may renew the node's key meanwhile.
     const isUnchanged = async (): Promise<boolean> => (await readBytes(file))?.equals(bytes) === true;
-    await writeFileAtomic(file, await this.seal(await this.open(bytes, file)), SECRET_MODE, isUnchanged);
+    const plain = await this.open(bytes, file);
+    await writeKeyFile(file, () => this.seal(plain), isUnchanged);
   }
 
   private async rewriteKeyFiles(): Promise<void> {
@@ -187,6 +188,23 @@ function mustParse(unlockKey: string): Uint8Array {
 
 function opens(unlockKey: string, lock: LockFile): boolean {
   return decrypt(mustParse(unlockKey), Buffer.from(lock.privateKey, 'base64')) !== undefined;
+}
+
+/**
+ * Replaces a key file. Locking or unlocking the directory removes temporary files, including that of a write in
+ * progress. The write is then repeated, in the form that `encode` gives by then.
+ */
+export async function writeKeyFile(
+  file: string,
+  encode: () => Promise<Uint8Array>,
+  mayReplace?: () => Promise<boolean>,
+): Promise<void> {
+  try {
+    await writeFileAtomic(file, await encode(), SECRET_MODE, mayReplace);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
+    await writeFileAtomic(file, await encode(), SECRET_MODE, mayReplace);
+  }
 }
 
 /** Removes the temporary files that interrupted writes of `file` have left, which may hold a plain key. */
