@@ -78,6 +78,8 @@ export class TrafficBoard {
   private readonly heard = new Map<string, { atMs: number; sequence: number; gapAtMs: number }>();
   /** The latest stretch of time in which reports have kept coming. */
   private measured = { fromMs: 0, toMs: Number.NEGATIVE_INFINITY };
+  /** Wall time minus monotonic time when reports arrived, oldest first. Each step of the clock adds an entry. */
+  private offsets: { readonly offsetMs: number; readonly untilMs: number }[] = [];
 
   constructor({ store, clock }: { store: Pick<ReplicatedStore, 'view'>; clock: BoardClock }) {
     this.store = store;
@@ -90,6 +92,7 @@ export class TrafficBoard {
     const node = view.get('node', nodeId);
     if (node === undefined || !isProxyNode(view.cluster()?.proxy, node) || !isValidReport(report)) return;
     const nowMs = this.clock.monotonicMs();
+    this.noteOffset(nowMs);
     const fromMs = this.isMeasuring ? this.measured.fromMs : nowMs - Math.min(report.spanMs, PROXY_SILENCE_MS);
     this.untaken.spanMs += nowMs - Math.max(fromMs, this.measured.toMs);
     const last = this.heard.get(nodeId);
@@ -152,9 +155,12 @@ export class TrafficBoard {
   answersOf(serviceId: string): TaskAnswers[] {
     const nowMs = this.clock.monotonicMs();
     const offsetMs = Math.round(this.clock.wallTimeMs() - nowMs);
+    // A step forward does not move the stored start of an update, so earlier answers must keep their times too.
+    const dateOf = (startMs: number): number =>
+      startMs + Math.min(offsetMs, this.offsets.find(({ untilMs }) => startMs <= untilMs)?.offsetMs ?? offsetMs);
     return [...(this.tasks.get(serviceId)?.values() ?? [])].flatMap(({ task, recent }) =>
       recent.since(nowMs - TASK_STEPS.keptMs).map(({ startMs, counts: [count = 0, failedCount = 0] }) => ({
-        atMs: startMs + offsetMs,
+        atMs: dateOf(startMs),
         taskId: task.id,
         specVersion: task.specVersion,
         count,
@@ -185,6 +191,7 @@ export class TrafficBoard {
     const existing = new Set(listCountedRoutes(this.store.view).map(textOf));
     for (const key of this.routes.keys()) if (!existing.has(key)) this.routes.delete(key);
     for (const id of this.heard.keys()) if (this.store.view.get('node', id) === undefined) this.heard.delete(id);
+    this.offsets = this.offsets.filter(({ untilMs }) => nowMs - untilMs <= TASK_STEPS.keptMs);
     this.taskCount = 0;
     for (const [serviceId, records] of this.tasks) {
       for (const [id, { lastMs }] of records) if (nowMs - lastMs > TASK_STEPS.keptMs) records.delete(id);
@@ -209,6 +216,13 @@ export class TrafficBoard {
 
   private isSilent(nodeId: string): boolean {
     return this.clock.monotonicMs() - (this.heard.get(nodeId)?.atMs ?? -Infinity) > PROXY_SILENCE_MS;
+  }
+
+  private noteOffset(nowMs: number): void {
+    const offsetMs = Math.round(this.clock.wallTimeMs() - nowMs);
+    const stepMs = offsetMs - (this.offsets.at(-1)?.offsetMs ?? offsetMs);
+    if (Math.abs(stepMs) < TASK_STEPS.stepMs) this.offsets.pop();
+    this.offsets.push({ offsetMs, untilMs: nowMs });
   }
 
   private noteRoute(key: RouteKey, sample: TrafficSample, nowMs: number): void {
