@@ -62,7 +62,7 @@ export function createLeaderComponents(options: LeaderOptions, wiring: LeaderWir
   const usages = new UsageBoard(dependencies);
   const traffic = new TrafficBoard(dependencies);
   const dispatcher = new Dispatcher({ ...dependencies, usages, traffic, ownPorts: wiring.ownPorts });
-  const volumeData = { ...dependencies, pool, images: wiring.images, progress: wiring.volumeProgress };
+  const volumeData = { ...steady, pool, images: wiring.images, progress: wiring.volumeProgress };
   const components = [
     failures,
     ...createControllers({ ...steady, answers: traffic }),
@@ -77,7 +77,7 @@ export function createLeaderComponents(options: LeaderOptions, wiring: LeaderWir
     new VolumeController({ ...dependencies, ask: async (...question) => dispatcher.ask(...question), observer }),
     new ContainerController({ ...dependencies, engines: new EngineObserver(pool) }),
     ...createMoveComponents(volumeData),
-    ...createBackupComponents({ ...volumeData, ...steady, captureState: () => store.captureState() }, (upkeep) =>
+    ...createBackupComponents({ ...volumeData, captureState: () => store.captureState() }, (upkeep) =>
       leading.repositoryUpkeep.hold(upkeep),
     ),
     new RevisionController({

@@ -32,3 +32,8 @@ export class TimestampClock implements Clock {
 export function machineTimeMs(clock: Clock): number {
   return (clock instanceof TimestampClock ? clock.machine : clock).wallTimeMs();
 }
+
+/** The time to compare timestamps with, so that a step forward does not end a lease or a stability check at once. */
+export function steadyTimeMs(clock: Clock): number {
+  return (clock instanceof TimestampClock ? clock.steady : clock).wallTimeMs();
+}

@@ -22,6 +22,7 @@ import { contentOf, type RecordedService } from '../../../orchestration/revision
 import { isLeased, LEASE_MS, RevisionHistory } from '../../../orchestration/revisions/revision-history.ts';
 import { revisionsOf } from '../../../state/stack-revisions.ts';
 import { checkRestoredImages, type SuccessorDependencies } from '../../../orchestration/revisions/successor-images.ts';
+import { steadyTimeMs } from '../../../state/reconcile/timestamp-clock.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { refuseBelowLevel } from '../base/errors.ts';
 import type { StoreAccess, WritePlan } from '../base/store-access.ts';
@@ -77,7 +78,8 @@ export function stackHandlers(
         if (
           newest &&
           (newest.state === 'applying' ||
-            isLeased(newest, clock.wallTimeMs()) ||
+            // The lease may date from before or after a step of the clock.
+            [steadyTimeMs(clock), clock.wallTimeMs()].some((nowMs) => isLeased(newest, nowMs)) ||
             history.protectedMigrations.length > 0)
         ) {
           return { history, busyWith: newest };
