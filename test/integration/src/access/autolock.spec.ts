@@ -169,8 +169,10 @@ describe('autolock', needsPrograms({ docker: DOCKER }), () => {
     await ctl('leave --force', m2);
     expect(existsSync(`${m2.stateDirectory}/lock.json`)).toBe(false);
     await withPassphrase(`cluster restore --yes ${backup} ${advertise}`, m2);
-    await lockedWith('m2', key);
     expectNoPlainKey('m2');
+    await restart('m2');
+    expect(await unlock(m2, key)).toMatchObject({ code: 0 });
+    await until('m2 serves the restored state', async () => expect(await ctl('service ls', m2)).toContain('web'));
     await ctl('leave --force', m2);
     await lockedWith('m2', KEY.exec(await ctl(`init --autolock ${advertise}`, m2))[0]);
     await ctl('leave --force', m2);

@@ -57,6 +57,8 @@ export async function restoreCluster(
   };
   // What an attempt that was cut off has left would be in the way.
   await stateDirectory.removeIdentity();
+  // Locking comes before any key is written, so none is ever stored plain and there is no data key to rotate.
+  if (cluster.autolock?.enabled === true) await stateDirectory.lock.follow(cluster.autolock.unlockKey, async () => {});
   await stateDirectory.ensureDataKey();
   await writeLoneMember({
     raftDirectory: stateDirectory.raftPath,
