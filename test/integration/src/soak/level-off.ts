@@ -9,7 +9,8 @@ const ALLOWANCES = {
   // The history of three slots, which is empty after a removal of the stack.
   tasks: 15,
   volumes: 3,
-  'rules and links': 10,
+  // The number at rest varies by up to 29 with the placement of the tasks.
+  'rules and links': 30,
   'state on disk (MiB)': 16,
   'engine on disk (MiB)': 64,
 };
