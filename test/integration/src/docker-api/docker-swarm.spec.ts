@@ -72,9 +72,11 @@ describe("the docker CLI's swarm commands", needsPrograms({ docker: DOCKER }), (
   });
 
   it('lists, filters and updates nodes', async () => {
-    expect(await lines('node ls --format', '{{.Hostname}} {{.Self}} {{.ManagerStatus}}')).toEqual(
-      ['m1 false Leader', 'w1 true Reachable', 'w2 false', 'w3 false'].map((line) => expect.stringContaining(line)),
-    );
+    const nodes = await lines('node ls --format', '{{.Hostname}} {{.Self}} {{.ManagerStatus}}');
+    expect(nodes.map((line) => line.trim())).toBeOneOf([
+      ['m1 false Leader', 'w1 true Reachable', 'w2 false', 'w3 false'],
+      ['m1 false Reachable', 'w1 true Leader', 'w2 false', 'w3 false'],
+    ]);
     await docker('node update --label-add zone=b --availability pause w2');
     expect(await lines('node ls --filter node.label=zone=b --filter role=worker --format', '{{.Hostname}}')).toEqual([
       'w2',
