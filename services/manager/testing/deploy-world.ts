@@ -4,6 +4,7 @@ import { deployStack, planStack } from '@skep/deploy';
 import type { Control } from '@skep/deploy/control';
 import { emptyServiceSpec, isTerminal, STACK_LABEL } from '@skep/objects';
 import { aCluster, aNode, anId } from '@skep/objects/testing';
+import type { Clock } from '@skep/ports';
 import { FEATURE_LEVEL_SUPPORTED } from '@skep/store';
 import { resolveService } from '../src/state/references.ts';
 import { serviceStatus } from '../src/state/service-status.ts';
@@ -29,6 +30,7 @@ export function member(name: string, image: string, parts: Partial<ServiceSpec> 
 export class DeployWorld {
   readonly fixture = controlFixture();
   readonly store = this.fixture.store;
+  controllerClock: Clock = this.fixture.clock;
   readonly traffic = new TrafficBoard(this.fixture);
   readonly dependencies = {
     ...this.fixture.dependencies,
@@ -100,7 +102,7 @@ export class DeployWorld {
   /** Returns when the controllers want to run again. */
   private async decide(): Promise<number> {
     const { view } = this.store;
-    const { nowMs } = this.fixture.clock;
+    const nowMs = this.controllerClock.wallTimeMs();
     let nextMs = Number.POSITIVE_INFINITY;
     for (const decision of createDecisions(() => this.newId(), this.traffic)) {
       const keys = decision.allKeys(view);
@@ -111,12 +113,12 @@ export class DeployWorld {
         nextMs = Math.min(nextMs, changes.length > 0 ? nowMs : requeueAtMs);
       }
     }
-    return nextMs;
+    return this.fixture.clock.nowMs + nextMs - nowMs;
   }
 
   /** Returns whether any worker had something to do. */
   private work(): boolean {
-    const { nowMs } = this.fixture.clock;
+    const nowMs = this.fixture.clock.wallTimeMs();
     let isBusy = false;
     for (const task of this.store.view.list('task')) {
       const state = this.nextState(task);

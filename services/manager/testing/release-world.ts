@@ -11,13 +11,17 @@ export class ReleaseWorld extends DeployWorld {
   readonly logger = silentLogger();
   readonly api = operatorApiOf(this.dependencies);
   prepareImages = async () => {};
-  private readonly controller = new RevisionController({
-    ...this.fixture,
-    logger: this.logger,
-    answers: this.traffic,
-    control: this.api.Control,
-    prepareImages: () => this.prepareImages(),
-  });
+
+  private get controller() {
+    return new RevisionController({
+      ...this.fixture,
+      clock: this.controllerClock,
+      logger: this.logger,
+      answers: this.traffic,
+      control: this.api.Control,
+      prepareImages: () => this.prepareImages(),
+    });
+  }
 
   get revisions() {
     return revisionsOf(this.store.view, 'shop');

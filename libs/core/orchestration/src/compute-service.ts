@@ -18,6 +18,7 @@ import {
   stoppedAtMs,
 } from './node-loss/unknown-outcome.ts';
 import { stepUpdate } from './updates/update.ts';
+import { wallTimeline } from './time-repair/timeline.ts';
 import type { AnswerSource } from './verdicts/observed-answers.ts';
 
 /**
@@ -53,7 +54,9 @@ export function* computeServiceInSteps(
 ): Steps<ServicePlan> {
   const service = view.get('service', serviceId);
   if (service === undefined) return yield* computeRemovedService(view, serviceId, now);
-  const context = new ServiceContext(view, service, now, newId, computeDependencyHold(view, service));
+  const timeline = answers?.timeline ?? wallTimeline(() => now);
+  const dependencyHold = computeDependencyHold(timeline.convertView(view), timeline.convert(service));
+  const context = new ServiceContext(view, service, now, newId, { dependencyHold, timeline });
   const plan = awaitsReturnedCopy(context)
     ? new PlanBuilder().build()
     : (computeUnknownOutcomes(context) ??

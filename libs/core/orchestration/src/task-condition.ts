@@ -40,6 +40,7 @@ import { awaitsProxies, isRouted } from './serving.ts';
 import { hasExclusiveVolume, lostVolumeReason } from './volumes/lost-volume.ts';
 import { pinnedVolumeReason } from './volumes/pinned-volumes.ts';
 import { mustRunOnce } from './node-loss/run-once.ts';
+import { type Timeline, wallTimeline } from './time-repair/timeline.ts';
 
 const DRAINED = 'its node is drained';
 
@@ -130,6 +131,8 @@ export class ServiceContext {
   readonly newId: () => string;
   /** The hold reason if the first start and updates must wait for other services. Otherwise undefined. */
   readonly dependencyHold: string | undefined;
+  private readonly timeline: Timeline;
+  private readonly timelineNowMs: number;
   private inDoubt: boolean | undefined;
   private wakeMs: number | undefined;
   private readiness: RouteReadiness | undefined;
@@ -146,16 +149,29 @@ export class ServiceContext {
   /** Caches `isEvacuated`, by task ID. */
   private readonly evacuated = new Map<string, boolean>();
 
-  constructor(view: StoreView, service: Service, now: number, newId: () => string, dependencyHold?: string) {
+  constructor(
+    view: StoreView,
+    service: Service,
+    now: number,
+    newId: () => string,
+    options: { readonly dependencyHold?: string | undefined; readonly timeline?: Timeline } = {},
+  ) {
     this.view = view;
     this.service = service;
     this.now = now;
     this.newId = newId;
-    this.dependencyHold = dependencyHold;
+    this.dependencyHold = options.dependencyHold;
+    this.timeline = options.timeline ?? wallTimeline(() => now);
+    this.timelineNowMs = this.timeline.nowMs();
     this.presentSpec = new PresentSpec(service, {
       tasks: () => view.tasksOfService(service.id),
       nodeOf: (task) => this.nodeOf(task),
     });
+  }
+
+  /** When the event that `read` picks happened, as `now` minus its age. A step of the clock does not change that age. */
+  timeOf<T extends Task | Service>(object: T, read: (object: T) => number): number {
+    return this.now - (this.timelineNowMs - read(this.timeline.convert(object)));
   }
 
   /** The earliest time at which a result of this context can change without a change in the store. */

@@ -93,3 +93,4 @@ export { labelFilterOf, watchFilterOf } from './watch-selection.ts';
 export { isWrittenAlike } from './written-alike.ts';
 export { timeOfCommit } from './commit-time.ts';
 export { isUnconfirmed, isProbed, RouteReadiness, waitsForPorts } from './route-readiness.ts';
+export { mapView } from './map-view.ts';

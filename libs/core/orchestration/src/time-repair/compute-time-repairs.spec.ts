@@ -29,6 +29,7 @@ function objectsAt(atMs, featureLevel = 9) {
     service,
     task: aTask({ serviceId: service.id, ...task }),
     container: aContainer({ leasedUntilMs: atMs }),
+    revision: { id: 'shop.1', meta: service.meta, watch: { leasedUntilMs: atMs, release: { appliedAtMs: atMs } } },
     pin: {
       id: 'data',
       meta: service.meta,
@@ -64,7 +65,7 @@ const repairsOf = (store) => atOnce(computeTimeRepairs(store, NOW));
 it('repairs every future timestamp that drives a timer, in one pass', () => {
   const store = storeOf([NOW, objectsAt(WRONG)]);
   const changes = repairsOf(store);
-  expect(changes).toHaveLength(7);
+  expect(changes).toHaveLength(8);
   expect(JSON.stringify(changes)).toContain(`"orderedAtMs":[${NOW}]`);
   expect(JSON.stringify(changes).match(new RegExp(`"\\w+":${WRONG}`, 'g'))).toEqual([`"rewoundFromMs":${WRONG}`]);
   changes.forEach((change, index) => store.apply(index + 2, { ...change, atMs: NOW }));

@@ -17,9 +17,10 @@ import { isInFuture } from './future-times.ts';
 import {
   repairCertificate,
   repairCluster,
-  repairContainer,
+  repairLease,
   repairNode,
   repairPin,
+  repairRevision,
   repairService,
   repairTask,
 } from './object-times.ts';
@@ -40,7 +41,8 @@ export function* computeTimeRepairs(view: StoreView, now: number): Steps<readonl
   yield* inSteps(view.capture('node'), (node) => update('node', node, repairNode(node, now)));
   yield* inSteps(view.capture('service'), (service) => update('service', service, repairService(service, now)));
   yield* inSteps(view.capture('pin'), (pin) => update('pin', pin, repairPin(pin, now)));
-  yield* inSteps(view.capture('container'), (record) => update('container', record, repairContainer(record, now)));
+  yield* inSteps(view.capture('container'), (record) => update('container', record, repairLease(record, now)));
+  yield* inSteps(view.capture('revision'), (one) => update('revision', one, repairRevision(one, now)));
   yield* inSteps(view.capture('certificate'), (one) => update('certificate', one, repairCertificate(one, now)));
   yield* inSteps(view.capture('task'), (task) => {
     if (hidesSuccessor(view, task, now)) {

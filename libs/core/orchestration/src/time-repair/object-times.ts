@@ -6,7 +6,7 @@ import type {
   Node,
   RouteCertificate,
   Service,
-  StandaloneContainer,
+  StackRevision,
   Task,
   VolumePin,
 } from '@skep/contracts';
@@ -15,7 +15,7 @@ import { BACK_OFF_MS_MAX } from '../slots/back-off.ts';
 import { isInFuture, withPastTimes, withRepaired } from './future-times.ts';
 import { repairBackupSchedule, repairJobSchedule } from './schedule-times.ts';
 
-/** Longer than any lease that the API takes on a container's record. */
+/** Longer than any lease that the API takes on a container's record or a stack. */
 const LEASE_MS_MAX = 60_000;
 
 /** Rebalancing, state backups and the pruning of the backup repository. */
@@ -78,7 +78,14 @@ export function repairPin(pin: VolumePin, now: number): VolumePin {
   );
 }
 
-export function repairContainer(record: StandaloneContainer, now: number): StandaloneContainer {
+/** The lease of a deploy's client, and the stability check and timeout of its release. */
+export function repairRevision(revision: StackRevision, now: number): StackRevision {
+  return withRepaired(revision, 'watch', (watch) =>
+    withRepaired(repairLease(watch, now), 'release', (release) => withPastTimes(release, now, 'appliedAtMs')),
+  );
+}
+
+export function repairLease<T extends { readonly leasedUntilMs: number }>(record: T, now: number): T {
   const latestMs = now + LEASE_MS_MAX;
   return isInFuture(record.leasedUntilMs, latestMs) ? { ...record, leasedUntilMs: latestMs } : record;
 }

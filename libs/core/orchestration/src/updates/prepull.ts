@@ -1,5 +1,5 @@
 import type { Task } from '@skep/contracts';
-import { durationText, hasFormerImage, hostnameIn } from '@skep/objects';
+import { attemptStartedAtMs, durationText, hasFormerImage, hostnameIn } from '@skep/objects';
 import { hasAnyPlatform } from '@skep/scheduling';
 import { featureLevelOf, LEVEL_OF_KEPT_IMAGES, LEVEL_OF_PREPULLS } from '@skep/store';
 import { OverlapRoom } from './overlap-room.ts';
@@ -44,7 +44,9 @@ export function stepPrepull(context: ServiceContext, rollout: Rollout, plan: Pla
       : fail(`before any task was stopped: ${tasks[0]?.status.prepull?.error}`);
   }
   if (progressDeadlineMs === 0) return undefined;
-  const progressAtMs = tasks.reduce((latest, { meta }) => Math.max(latest, meta.updatedAtMs), rollout.resumedAtMs);
+  const progressAtMs = tasks
+    .map((task) => context.timeOf(task, ({ meta }) => meta.updatedAtMs))
+    .reduce((a, b) => Math.max(a, b), rollout.resumedAtMs);
   if (now < progressAtMs + progressDeadlineMs) {
     plan.requeueAt(progressAtMs + progressDeadlineMs);
     return undefined;
@@ -59,7 +61,9 @@ function reportersByNode(context: ServiceContext, rollout: Rollout): Map<string,
   const reporters = new Map<string, Task | undefined>();
   for (const task of pullingTasks(context, rollout)) reporters.set(task.nodeId, undefined);
   for (const task of context.view.tasksOfService(context.service.id)) {
-    const isReport = task.status.prepull?.orderedAtMs === rollout.resumedAtMs && hasFormerImage(context.service, task);
+    const isReport =
+      task.status.prepull?.orderedAtMs === attemptStartedAtMs(context.service.updateStatus) &&
+      hasFormerImage(context.service, task);
     const isOpen = reporters.has(task.nodeId) && reporters.get(task.nodeId)?.status.prepull?.done !== true;
     if (isReport && isOpen) reporters.set(task.nodeId, task);
   }

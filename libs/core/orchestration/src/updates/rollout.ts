@@ -49,8 +49,8 @@ export class Rollout {
     this.due = filled.filter((condition) => isDue(context, condition)).sort((a, b) => worthOf(a) - worthOf(b));
     this.isRollback = updateStatus?.state === 'rollback-started';
     this.config = resolveUpdateConfig(this.isRollback ? spec.rollback : spec.update);
-    this.startedAtMs = updateStatus?.startedAtMs ?? 0;
-    this.resumedAtMs = attemptStartedAtMs(updateStatus);
+    this.startedAtMs = startOfUpdateMs(context);
+    this.resumedAtMs = context.timeOf(context.service, (one) => attemptStartedAtMs(one.updateStatus));
   }
 
   /** Whether the update is limited to its canaries because it has not been promoted yet. */
@@ -85,7 +85,9 @@ export class Rollout {
   private mayStartAgain(task: Task): boolean {
     const { view, service } = this.context;
     if (volumeObstacleOf(view, task) === undefined) return true;
-    return task.meta.createdAtMs > this.startedAtMs && !deepEqual(task.spec.placement, service.spec.task.placement);
+    return (
+      creationMs(this.context, task) > this.startedAtMs && !deepEqual(task.spec.placement, service.spec.task.placement)
+    );
   }
 
   /** The hold that is to blame if the update misses its progress deadline. */
@@ -113,7 +115,7 @@ export class Rollout {
       return undefined;
     const progressAtMs = Math.max(
       this.resumedAtMs,
-      this.context.service.updateStatus?.prepulledAtMs ?? 0,
+      this.context.timeOf(this.context.service, (one) => one.updateStatus?.prepulledAtMs ?? 0),
       ...this.updatedSlots()
         .filter((condition) => !this.hasFailed(condition))
         .flatMap(({ current }) => {
@@ -183,7 +185,9 @@ export class Rollout {
   }
 
   private updatedSlots(): readonly SlotCondition[] {
-    return this.filled.filter(({ current }) => current !== undefined && current.meta.createdAtMs >= this.startedAtMs);
+    return this.filled.filter(
+      ({ current }) => current !== undefined && creationMs(this.context, current) >= this.startedAtMs,
+    );
   }
 
   /** Whether this update created a task in the slot. An older task that already matches the spec does not count. */
@@ -191,7 +195,7 @@ export class Rollout {
     const { specVersion } = this.context.service;
     return this.context
       .historyAmong(slot.tasks)
-      .some((task) => task.specVersion === specVersion && task.meta.createdAtMs >= this.startedAtMs);
+      .some((task) => task.specVersion === specVersion && creationMs(this.context, task) >= this.startedAtMs);
   }
 
   /** Whether the slot lets the update continue: its new task has run for `delay`, or its failure is tolerated. */
@@ -203,7 +207,7 @@ export class Rollout {
     // A slot whose first task cannot be scheduled was no better before the update, so it does not block it.
     if (isUnassigned(current) && slot.tasks.length === 1) return true;
     if (!this.context.isServing(current)) return false;
-    if (current.meta.createdAtMs < this.startedAtMs) return true;
+    if (creationMs(this.context, current) < this.startedAtMs) return true;
     const settledAtMs = this.sinceMs(current) + this.config.delayMs;
     if (settledAtMs <= this.context.now) return true;
     this.plan.requeueAt(settledAtMs);
@@ -219,7 +223,7 @@ export class Rollout {
     if (progressDeadlineMs === 0 || current === undefined || this.context.isServing(current)) return false;
     const pulledAtMs = isPulling(current) ? this.sinceMs(current) : 0;
     // A wrong clock may have dated the task in the future, and creation times are never repaired.
-    const createdAtMs = Math.min(current.meta.createdAtMs, this.sinceMs(current));
+    const createdAtMs = Math.min(creationMs(this.context, current), this.sinceMs(current));
     const deadlineMs = Math.max(createdAtMs, this.resumedAtMs, pulledAtMs) + progressDeadlineMs;
     if (deadlineMs <= this.context.now) return true;
     this.plan.requeueAt(deadlineMs);
@@ -231,9 +235,25 @@ export class Rollout {
   }
 
   private sinceMs(task: Task): number {
-    const { now } = this.context;
-    return Math.max(stateSinceMs(task, now), Math.min(now, task.status.routePorts?.changedAtMs ?? 0));
+    const { context } = this;
+    const portsChangedMs = context.timeOf(task, ({ status }) => status.routePorts?.changedAtMs ?? 0);
+    return Math.max(lastChangeMs(context, task), Math.min(context.now, portsChangedMs));
   }
+}
+
+function startOfUpdateMs(context: ServiceContext): number {
+  return context.timeOf(context.service, ({ updateStatus }) => updateStatus?.startedAtMs ?? 0);
+}
+
+function creationMs(context: ServiceContext, task: Task): number {
+  return context.timeOf(task, ({ meta }) => meta.createdAtMs);
+}
+
+function lastChangeMs(context: ServiceContext, task: Task): number {
+  return Math.min(
+    context.now,
+    context.timeOf(task, (one) => stateSinceMs(one, Infinity)),
+  );
 }
 
 /** Whether the slot needs updating: it may be updated now, and has an outdated task but no current one. */
@@ -270,9 +290,8 @@ function describeStuck({ view, service }: ServiceContext, condition: SlotConditi
  */
 export function isFailure(context: ServiceContext, task: Task): boolean {
   const { service } = context;
-  const status = service.updateStatus;
-  if (status === undefined || task.specVersion !== service.specVersion) return false;
-  if (task.meta.createdAtMs < status.startedAtMs || !endedByItself(task)) return false;
-  if (stateSinceMs(task, context.now) < (status.resumedAtMs ?? 0)) return false;
+  if (service.updateStatus === undefined || task.specVersion !== service.specVersion) return false;
+  if (!endedByItself(task) || creationMs(context, task) < startOfUpdateMs(context)) return false;
+  if (lastChangeMs(context, task) < context.timeOf(service, (one) => one.updateStatus?.resumedAtMs ?? 0)) return false;
   return task.status.state !== 'complete' || resolveRestartPolicy(service.spec.task).condition === 'any';
 }

@@ -59,7 +59,7 @@ export function* stepUpdate(
   const { isRollback } = rollout;
   const failure = rollout.failure();
   if (failure !== undefined) return failUpdate(context, rollsBack(context, rollout), failure);
-  const verdict = answers && judgeAnswers(context.view, service, answers, context.now);
+  const verdict = answers && judgeAnswers(context.view, service, answers);
   if (verdict?.kind === 'failed') return failByAnswers(context, rollsBack(context, rollout), verdict);
   if (verdict !== undefined) plan.requeueAt(context.now + ANSWERS_CHECK_MS);
   if (state === 'canary') return undefined;

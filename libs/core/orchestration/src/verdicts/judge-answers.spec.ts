@@ -2,6 +2,7 @@ import { EMPTY_META, STACK_LABEL } from '@skep/objects';
 import { anId } from '@skep/objects/testing';
 import { LEVEL_OF_TRAFFIC } from '@skep/store';
 import { describe, expect, it } from 'vitest';
+import { wallTimeline } from '../time-repair/timeline.ts';
 import { ServiceWorld } from '../../testing/service-world.ts';
 import { isRolledOut } from '../updates/rolled-out.ts';
 import { rollbackTarget } from '../updates/service-versions.ts';
@@ -31,6 +32,7 @@ class Site extends ServiceWorld {
   /** Requests a second for a path that always fails. */
   hammering = () => 0;
   answers = {
+    timeline: wallTimeline(() => this.now),
     answersOf: (id) => (id === this.front ? this.samples : []),
     baselineOf: () => [],
     failedPathsOf: (id, version) => (id === this.front ? [...(this.paths.get(version)?.values() ?? [])] : []),

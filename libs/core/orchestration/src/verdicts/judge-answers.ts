@@ -50,7 +50,15 @@ const MISSED_ANSWERS_MAX = 3;
 const PASSING: AnswerVerdict = { kind: 'passing' };
 
 /** For a service whose update is in progress or waits for promotion. Undefined if that update is not judged at all. */
-export function judgeAnswers(
+export function judgeAnswers(view: StoreView, service: Service, source: AnswerSource): AnswerVerdict | undefined {
+  const { timeline } = source;
+  const verdict = judgeConverted(timeline.convertView(view), timeline.convert(service), source, timeline.nowMs());
+  if (verdict?.kind !== 'failed') return verdict;
+  // The caller changes and stores the culprits.
+  return { ...verdict, culprits: verdict.culprits.flatMap(({ id }) => view.get('service', id) ?? []) };
+}
+
+function judgeConverted(
   view: StoreView,
   service: Service,
   source: AnswerSource,

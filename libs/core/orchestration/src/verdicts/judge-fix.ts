@@ -1,6 +1,6 @@
 // Judges the release that follows one that has broken a site. Its updates have no working version to be compared with,
 // so they go through. The release must still not pass for a good one while the same errors go on.
-import type { Service } from '@skep/contracts';
+import type { Service, StackRevision } from '@skep/contracts';
 import { stackOfSpec } from '@skep/objects';
 import { featureLevelOf, LEVEL_OF_TRAFFIC, type StoreView } from '@skep/store';
 import { historyOf } from '../updates/service-versions.ts';
@@ -18,12 +18,6 @@ const ANSWERS_MIN = 5;
 /** A failure counts as going on if it came this shortly before the site's last answer. */
 const PRESENT_MS = 10_000;
 
-interface Breakage {
-  /** When the release that broke the site began. */
-  readonly brokenAtMs: number;
-  readonly nowMs: number;
-}
-
 /**
  * For a stack whose services have converged. Undefined unless a site mostly answers 5xx, on paths that worked until it
  * was broken. The verdict is `progressing` while a task may be starting, or a front may be avoiding its backend.
@@ -32,10 +26,13 @@ export function judgeFix(
   view: StoreView,
   services: readonly Service[],
   source: AnswerSource,
-  { brokenAtMs, nowMs }: Breakage,
+  breakingRelease: StackRevision,
 ): ReleaseVerdict | undefined {
   if (featureLevelOf(view.cluster()) < LEVEL_OF_TRAFFIC) return undefined;
-  const changedAtMs = latest(services, (one) => one.updateStatus?.completedAtMs ?? historyOf(one).sinceAtMs);
+  const { timeline } = source;
+  const [nowMs, brokenAtMs] = [timeline.nowMs(), timeline.convert(breakingRelease).meta.createdAtMs];
+  const converted = services.map((one) => timeline.convert(one));
+  const changedAtMs = latest(converted, (one) => one.updateStatus?.completedAtMs ?? historyOf(one).sinceAtMs);
   for (const front of services.filter(isFront)) {
     if (view.get('maintenance', stackOfSpec(front.spec) ?? '') !== undefined) continue;
     const samples = samplesOf(source, front).filter(({ count }) => count > 0);

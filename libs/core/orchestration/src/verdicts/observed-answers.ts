@@ -6,6 +6,7 @@ import type { StoreView } from '@skep/store';
 import { dependenciesOf } from '../dependencies/dependency.ts';
 import { servingSinceMs } from '../serving.ts';
 import { isUp } from '../task-condition.ts';
+import type { Timeline } from '../time-repair/timeline.ts';
 import type { Chain } from './backends.ts';
 import { concurrentWith, firstTaskAtMs, replacedCanariesOf } from './baselines.ts';
 import { changedAtMs, latest } from './census.ts';
@@ -16,6 +17,8 @@ import { isUpdating } from './find-wait.ts';
 
 /** What the proxies have reported to the leader. */
 export interface AnswerSource {
+  /** The scale of the answers' times. Convert stored times to it before comparing them. */
+  readonly timeline: Timeline;
   /** Those of the last minutes, in any order. */
   answersOf(serviceId: string): readonly AnswerSample[];
   /** Older ones that open updates still need. See `listBaselines`. */

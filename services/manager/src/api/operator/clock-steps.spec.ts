@@ -37,3 +37,32 @@ it('makes a second deploy wait for the first across a step forward', async () =>
   await advance('renew');
   expect((await begin('second')).busyWith).toMatchObject({ state: 'converging' });
 });
+
+it('makes a second deploy wait for the first when a step back is followed', async () => {
+  const { world, api } = setUp();
+  const { clock } = world.fixture;
+  const begin = (token) =>
+    api.Stacks.beginDeploy({ stack: 'shop', token, timeoutMs: 0, rollbackOnFailure: false }, aCall());
+  await begin('first');
+  await world.deploy([member('web', 'web:1')], 90_000);
+  clock.wallTimeMs = () => clock.nowMs - 59_000;
+  for (const step of ['applied', 'renew', 'renew']) {
+    await api.Stacks.advanceDeploy({ stack: 'shop', token: 'first', step, file: '' }, aCall());
+    clock.pass(20_000);
+  }
+  expect((await begin('second')).busyWith).toMatchObject({ state: 'converging' });
+});
+
+it('restarts the timeout of a change after a step forward', async () => {
+  const { world, api, stepForward } = setUp();
+  await world.deploy([member('web', 'web:1')], 0);
+  const { id: serviceId, specVersion } = world.service('web');
+  const request = { changes: [{ serviceId, specVersion }], timeoutMs: 100_000, sinceAtMs: 0 };
+  stepForward();
+  const verdicts = [];
+  for (const waitMs of [0, 60_000, 100_000]) {
+    world.fixture.clock.pass(waitMs);
+    verdicts.push((await api.Control.judgeServices(request, aCall())).states[0].verdict);
+  }
+  expect(verdicts).toEqual(['progressing', 'progressing', 'failed']);
+});

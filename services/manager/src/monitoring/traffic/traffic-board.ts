@@ -3,6 +3,7 @@ import type { FailureSample, Node, Task, TrafficReport, TrafficSample } from '@s
 import { PROXY_SILENCE_MS, TIME_BUCKETS_MS } from '@skep/objects';
 import { type FailedPath, listBaselines } from '@skep/orchestration';
 import type { Clock } from '@skep/ports';
+import { TermTimeline } from '../../state/reconcile/term-timeline.ts';
 import type { ReplicatedStore } from '../../state/replicated-store.ts';
 import { type CountedRoute, findRouteKey, listCountedRoutes, type RouteKey } from './counted-routes.ts';
 import { addCounts, RecentCounts } from './recent-counts.ts';
@@ -40,7 +41,7 @@ export interface Increments {
 
 /** What a task has answered in one second, on all routes and proxies. */
 export interface TaskAnswers {
-  /** The start of the second in which the reports arrived, on the wall clock. */
+  /** The start of the second in which the reports arrived, on the timeline. */
   readonly atMs: number;
   readonly taskId: string;
   readonly specVersion: number;
@@ -63,6 +64,7 @@ type BoardClock = Pick<Clock, 'wallTimeMs' | 'monotonicMs'>;
 
 /** What the proxies have answered lately, by route and by task. In memory only, so a new leader starts empty. */
 export class TrafficBoard {
+  readonly timeline: TermTimeline;
   private readonly store: Pick<ReplicatedStore, 'view'>;
   private readonly clock: BoardClock;
   private readonly routes = new Map<string, { readonly recent: RecentCounts; untaken: number[] }>();
@@ -78,12 +80,11 @@ export class TrafficBoard {
   private readonly heard = new Map<string, { atMs: number; sequence: number; gapAtMs: number }>();
   /** The latest stretch of time in which reports have kept coming. */
   private measured = { fromMs: 0, toMs: Number.NEGATIVE_INFINITY };
-  /** Wall time minus monotonic time when reports arrived, oldest first. Each step of the clock adds an entry. */
-  private offsets: { readonly offsetMs: number; readonly untilMs: number }[] = [];
 
   constructor({ store, clock }: { store: Pick<ReplicatedStore, 'view'>; clock: BoardClock }) {
     this.store = store;
     this.clock = clock;
+    this.timeline = new TermTimeline(clock);
   }
 
   /** Takes a proxy node's report, unless it is invalid. Drops the samples of routes that do not exist. */
@@ -92,7 +93,6 @@ export class TrafficBoard {
     const node = view.get('node', nodeId);
     if (node === undefined || !isProxyNode(view.cluster()?.proxy, node) || !isValidReport(report)) return;
     const nowMs = this.clock.monotonicMs();
-    this.noteOffset(nowMs);
     const fromMs = this.isMeasuring ? this.measured.fromMs : nowMs - Math.min(report.spanMs, PROXY_SILENCE_MS);
     this.untaken.spanMs += nowMs - Math.max(fromMs, this.measured.toMs);
     const last = this.heard.get(nodeId);
@@ -154,13 +154,10 @@ export class TrafficBoard {
   /** The last 5 minutes of a service's tasks, including those that are gone. */
   answersOf(serviceId: string): TaskAnswers[] {
     const nowMs = this.clock.monotonicMs();
-    const offsetMs = Math.round(this.clock.wallTimeMs() - nowMs);
-    // A step forward does not move the stored start of an update, so earlier answers must keep their times too.
-    const dateOf = (startMs: number): number =>
-      startMs + Math.min(offsetMs, this.offsets.find(({ untilMs }) => startMs <= untilMs)?.offsetMs ?? offsetMs);
+    const offsetMs = Math.round(this.timeline.nowMs() - nowMs);
     return [...(this.tasks.get(serviceId)?.values() ?? [])].flatMap(({ task, recent }) =>
       recent.since(nowMs - TASK_STEPS.keptMs).map(({ startMs, counts: [count = 0, failedCount = 0] }) => ({
-        atMs: dateOf(startMs),
+        atMs: startMs + offsetMs,
         taskId: task.id,
         specVersion: task.specVersion,
         count,
@@ -171,7 +168,7 @@ export class TrafficBoard {
 
   /** The kept answers that are too old for `answersOf`. */
   baselineOf(serviceId: string): TaskAnswers[] {
-    const untilMs = this.clock.wallTimeMs() - TASK_STEPS.keptMs;
+    const untilMs = this.timeline.nowMs() - TASK_STEPS.keptMs;
     return this.baselines.get(serviceId)?.filter(({ atMs }) => atMs < untilMs) ?? [];
   }
 
@@ -191,20 +188,20 @@ export class TrafficBoard {
     const existing = new Set(listCountedRoutes(this.store.view).map(textOf));
     for (const key of this.routes.keys()) if (!existing.has(key)) this.routes.delete(key);
     for (const id of this.heard.keys()) if (this.store.view.get('node', id) === undefined) this.heard.delete(id);
-    this.offsets = this.offsets.filter(({ untilMs }) => nowMs - untilMs <= TASK_STEPS.keptMs);
     this.taskCount = 0;
     for (const [serviceId, records] of this.tasks) {
       for (const [id, { lastMs }] of records) if (nowMs - lastMs > TASK_STEPS.keptMs) records.delete(id);
       if (records.size === 0) this.tasks.delete(serviceId);
       this.taskCount += records.size;
     }
-    const sinceMs = this.clock.wallTimeMs() - FAILURES_KEPT_MS;
-    this.failures.keepOnly(({ atMs }) => atMs >= sinceMs);
-    this.paths.keepOnly(({ lastAtMs }) => lastAtMs >= sinceMs);
+    const [wallMs, timelineMs] = [this.clock.wallTimeMs(), this.timeline.nowMs()];
+    this.failures.keepOnly(({ atMs }) => wallMs - atMs <= FAILURES_KEPT_MS);
+    this.paths.keepOnly(({ lastAtMs }) => timelineMs - lastAtMs <= FAILURES_KEPT_MS);
   }
 
   private keepBaselines(): void {
-    const wanted = Map.groupBy(listBaselines(this.store.view, this.clock.wallTimeMs()), ({ serviceId }) => serviceId);
+    const baselines = listBaselines(this.timeline.convertView(this.store.view), this.timeline.nowMs());
+    const wanted = Map.groupBy(baselines, ({ serviceId }) => serviceId);
     const kept = new Map<string, readonly TaskAnswers[]>();
     for (const [id, spans] of wanted) {
       const isWanted = ({ atMs }: TaskAnswers): boolean =>
@@ -216,13 +213,6 @@ export class TrafficBoard {
 
   private isSilent(nodeId: string): boolean {
     return this.clock.monotonicMs() - (this.heard.get(nodeId)?.atMs ?? -Infinity) > PROXY_SILENCE_MS;
-  }
-
-  private noteOffset(nowMs: number): void {
-    const offsetMs = Math.round(this.clock.wallTimeMs() - nowMs);
-    const stepMs = offsetMs - (this.offsets.at(-1)?.offsetMs ?? offsetMs);
-    if (Math.abs(stepMs) < TASK_STEPS.stepMs) this.offsets.pop();
-    this.offsets.push({ offsetMs, untilMs: nowMs });
   }
 
   private noteRoute(key: RouteKey, sample: TrafficSample, nowMs: number): void {
@@ -259,10 +249,12 @@ export class TrafficBoard {
     const kind = [method, path, status, task?.id].join(' ');
     this.failures.update(textOf(key), kind, (before) => ({ method, path, status, task, atMs, count: sum(before) }));
     if (task === undefined) return;
+    const nowMs = this.timeline.nowMs();
     this.paths.update(`${task.serviceId} ${task.specVersion}`, `${method} ${path} ${status}`, (before) => {
-      const workedAtMs = Math.max(before?.workedAtMs ?? 0, workedAgoMs === undefined ? 0 : atMs - workedAgoMs);
-      const failingSinceMs = before !== undefined && before.failingSinceMs >= workedAtMs ? before.failingSinceMs : atMs;
-      return { method, path, status, count: sum(before), workedAtMs, failingSinceMs, lastAtMs: atMs };
+      const workedAtMs = Math.max(before?.workedAtMs ?? 0, workedAgoMs === undefined ? 0 : nowMs - workedAgoMs);
+      const failingSinceMs =
+        before !== undefined && before.failingSinceMs >= workedAtMs ? before.failingSinceMs : nowMs;
+      return { method, path, status, count: sum(before), workedAtMs, failingSinceMs, lastAtMs: nowMs };
     });
   }
 }

@@ -182,20 +182,6 @@ it("keeps the answers of a service's own tasks for five minutes, also when they 
   expect(traffic.answersOf(SHOP)).toEqual([]);
 });
 
-it('keeps the times of earlier answers after a step forward, and dates none in the future after one back', async () => {
-  const { clock, traffic, report } = aWorld();
-  const startMs = clock.wallTimeMs();
-  const times = () => traffic.answersOf(SHOP).map(({ atMs }) => atMs - startMs);
-  report('na', {});
-  await clock.advance(1_000);
-  clock.jump(59_000);
-  report('na', {});
-  traffic.dropStale();
-  expect(times()).toEqual([0, 60_000]);
-  clock.jump(-59_000);
-  expect(times()).toEqual([0, 1_000]);
-});
-
 describe('failed requests', () => {
   it("are shown for the caller's stacks, and the dashboard's only to admins", () => {
     const { report, paths } = aWorld();

@@ -32,7 +32,7 @@ const NODES_NAMED_MAX = 5;
 const WARNING = { windowsMs: [15_000, 5_000], failuresMin: 3 };
 
 interface TrafficMonitorDependencies {
-  readonly store: Pick<ReplicatedStore, 'view'>;
+  readonly store: Pick<ReplicatedStore, 'view' | 'subscribe'>;
   readonly clock: Clock;
   readonly traffic: TrafficBoard;
 }
@@ -52,12 +52,14 @@ export class TrafficMonitor implements Runnable {
   }
 
   async run(signal: AbortSignal): Promise<void> {
+    const unsubscribe = this.parts.store.subscribe((commit) => this.parts.traffic.timeline.follow(commit));
     try {
       while (!signal.aborted) {
         this.parts.traffic.dropStale();
         await this.parts.clock.sleep(TIDY_PERIOD_MS, signal);
       }
     } finally {
+      unsubscribe();
       this.ended.abort();
     }
   }
@@ -117,8 +119,8 @@ export class TrafficMonitor implements Runnable {
 
   /** Undefined unless most of the service's answers in one of the windows were 5xx, and the errors go on. */
   private describeErrors({ id, specVersion }: Service): string | undefined {
-    const { clock, traffic } = this.parts;
-    const startsMs = WARNING.windowsMs.map((windowMs) => clock.wallTimeMs() - windowMs);
+    const { traffic } = this.parts;
+    const startsMs = WARNING.windowsMs.map((windowMs) => traffic.timeline.nowMs() - windowMs);
     if (!traffic.failedPathsOf(id, specVersion).some((one) => one.lastAtMs >= Math.min(...startsMs))) return undefined;
     const answers = traffic.answersOf(id).filter((one) => one.specVersion === specVersion && one.count > 0);
     const sumSince = (sinceMs: number): AnswerCounts => sumOf(answers.filter(({ atMs }) => atMs >= sinceMs));

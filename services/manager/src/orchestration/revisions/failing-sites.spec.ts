@@ -1,73 +1,8 @@
 // Whole releases under traffic, from the proxy's reports to the stack's history.
-import { anId } from '@skep/objects/testing';
 import { describe, expect, it } from 'vitest';
 import { aCall } from '../../../testing/control-fixture.ts';
-import { StackWorld } from '../../../testing/stack-world.ts';
+import { behind, DATA, front, ROLLBACK, Site, updating } from '../../../testing/site-world.ts';
 import { TrafficMonitor } from '../../monitoring/traffic/traffic-monitor.ts';
-
-/** A stack whose service "front" gets ten requests a second. They fail on the tasks of an image tagged "500…". */
-class Site extends StackWorld {
-  sequence = 0;
-  failedShare = () => {
-    const services = Map.groupBy(this.tasks, ({ serviceId }) => serviceId).values();
-    const isBroken = ({ spec }) => spec.container.image.includes(':500');
-    return Math.max(...[...services].map((tasks) => tasks.filter(isBroken).length / tasks.length));
-  };
-
-  static async serving(file, options) {
-    const site = new Site();
-    const object = { ...site.store.view.cluster(), proxy: { enabled: true, constraints: [] } };
-    site.store.seed({ action: 'update', kind: 'cluster', object });
-    await site.release(file, options);
-    return site;
-  }
-
-  get tasks() {
-    return this.store.view.list('task').filter(({ status }) => status.state === 'running');
-  }
-
-  get images() {
-    return [...new Set(this.tasks.map(({ spec }) => spec.container.image))].sort().join(' ');
-  }
-
-  get history() {
-    return this.revisions.map(({ cause, state }) => `${cause} ${state}`).reverse();
-  }
-
-  stateOf(name) {
-    return this.service(`shop_${name}`).updateStatus?.state;
-  }
-
-  release(file, options) {
-    return super.release(file, { seconds: 90, ...options });
-  }
-
-  async run(forMs) {
-    await super.run(forMs);
-    const front = this.tasks.find(({ serviceName }) => serviceName === 'shop_front');
-    if (front === undefined) return;
-    const { nowMs } = this.fixture.clock;
-    const count = Math.round(10 * this.failedShare());
-    if (count < 10) this.workedAtMs = nowMs;
-    const failure = { method: 'GET', path: '/', status: 500, count, workedAgoMs: nowMs - this.workedAtMs };
-    const sample = {
-      ...{ route: 'shop.test', serviceName: 'shop_front', taskId: front.id, timeCounts: [] },
-      ...{ requestCount: 10, clientErrorCount: 0, serverErrorCount: count },
-      failures: count === 0 ? [] : [{ ...failure, ...this.failure }],
-    };
-    this.traffic.note(anId('wa'), { spanMs: 1_000, sequence: (this.sequence += 1), samples: [sample] });
-    if (this.sequence % 15 === 0) this.traffic.dropStale();
-  }
-}
-
-const updating = (update_config, replicas) => ({ deploy: { update_config, replicas } });
-const ROLLBACK = updating({ failure_action: 'rollback' });
-const front = (tag, more) => ({ image: `front:${tag}`, 'x-routes': ['shop.test:80,tls=off'], ...more });
-const behind = (tag, more, frontTag = 1) => ({
-  web: { image: `web:${tag}`, ...more },
-  front: front(frontTag, { depends_on: ['web'], ...ROLLBACK }),
-});
-const DATA = { volumes: ['data:/data'], ...ROLLBACK };
 
 describe('a backend with data', () => {
   it.each([1, 2])('fails its release beside front:%d, and only a user rolls it back', async (frontTag) => {

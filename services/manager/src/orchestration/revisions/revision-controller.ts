@@ -6,6 +6,7 @@ import { isTransient, ownCall, RpcError, type RpcHandlers } from '@skep/ports';
 import type { ChangeEvent } from '@skep/store';
 import { KeyedJobs, type LoopDependencies } from '../../state/reconcile/keyed-jobs.ts';
 import { proposeChanges } from '../../state/reconcile/propose-changes.ts';
+import { timeoutSinceStepMs } from '../../state/reconcile/timestamp-clock.ts';
 import { computeRestoreSteps, type RestoreSteps, successorsOf } from './restore-steps.ts';
 import { contentOf } from './revision-content.ts';
 import { isLeased, LEASE_MS, RevisionHistory } from './revision-history.ts';
@@ -110,7 +111,7 @@ export class RevisionController extends KeyedJobs<RevisionControllerDependencies
     else if (history.isRemoved) history.recordPresent();
     else if (newest.unpromoted !== undefined) history.followCanaries();
     else if (watch !== undefined) {
-      const verdict = history.judge(watchedMs < watch.timeoutMs ? 0 : watch.timeoutMs);
+      const verdict = history.judge(watchedMs < watch.timeoutMs ? 0 : timeoutSinceStepMs(clock, watch.timeoutMs));
       if (verdict.verdict === 'progressing') return this.makeRoom(history, signal);
       history.conclude(verdict);
     }

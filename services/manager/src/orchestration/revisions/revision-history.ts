@@ -61,9 +61,9 @@ const ERROR_LENGTH_MAX = 2_000;
 const WARNINGS_MAX = 500;
 const WARNING_DIGEST = /^[\da-f]{16}$/;
 
-/** A time far ahead comes from a wrong clock, and must not block the stack. */
+/** A lease that a wrong clock has made too long counts too, until the TimeRepairer shortens it. */
 export function isLeased({ watch }: StackRevision, nowMs: number): boolean {
-  return watch !== undefined && watch.leasedUntilMs > nowMs && watch.leasedUntilMs <= nowMs + 2 * LEASE_MS;
+  return watch !== undefined && watch.leasedUntilMs > nowMs;
 }
 
 /** Whether a deploy or rollback is writing the services of this one's stack. */
@@ -357,10 +357,10 @@ export class RevisionHistory {
 
   /** Undefined unless a site has been failing since one of these deploys, and nothing has succeeded since that. */
   private findLastingErrors(revisions: readonly StackRevision[]): ReleaseVerdict | undefined {
-    const { view, answers, nowMs } = this;
+    const { view, answers } = this;
     const goodNumber = revisions.find(({ state }) => state === 'succeeded')?.number ?? 0;
     const first = revisions.findLast(({ number, cause }) => number > goodNumber && cause === 'deploy');
-    return first && answers && judgeFix(view, this.services, answers, { brokenAtMs: first.meta.createdAtMs, nowMs });
+    return first && answers && judgeFix(view, this.services, answers, first);
   }
 
   private releaseOf(

@@ -15,6 +15,8 @@ export class SteadyClock implements Clock {
   /** Wall time minus monotonic time. */
   private offsetMs: number;
   private steppedAtMs: number | undefined;
+  /** The monotonic time at which a step was last seen. */
+  private disputedAtMs = Number.NEGATIVE_INFINITY;
   private isLeading = true;
 
   constructor({ clock, logger }: { readonly clock: Clock; readonly logger: Logger }) {
@@ -43,12 +45,19 @@ export class SteadyClock implements Clock {
     const stepMs = Math.round(wallMs - monotonicMs - this.offsetMs);
     if (this.isLeading && Math.abs(stepMs) > STEP_MS_MIN) {
       if (this.steppedAtMs === undefined) this.logger.warn('clock-stepped', { stepMs });
+      this.disputedAtMs = monotonicMs;
       this.steppedAtMs ??= monotonicMs;
       if (monotonicMs - this.steppedAtMs < STEP_HOLD_MS) return wallMs - stepMs;
     }
     this.steppedAtMs = undefined;
     this.offsetMs = wallMs - monotonicMs;
     return wallMs;
+  }
+
+  /** For how long the wall time has been free of steps. An age that is computed from it may be wrong if it is longer. */
+  steadyForMs(): number {
+    this.wallTimeMs();
+    return this.monotonicMs() - this.disputedAtMs;
   }
 
   /** The wall time, unless a step leaves open which time is right. */

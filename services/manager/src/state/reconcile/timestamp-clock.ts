@@ -37,3 +37,9 @@ export function machineTimeMs(clock: Clock): number {
 export function steadyTimeMs(clock: Clock): number {
   return (clock instanceof TimestampClock ? clock.steady : clock).wallTimeMs();
 }
+
+/** The timeout to judge by. It is 0, for none, until a whole one has passed since the last step of the clock. */
+export function timeoutSinceStepMs(clock: Clock, timeoutMs: number): number {
+  const steady = clock instanceof TimestampClock ? clock.steady : clock;
+  return steady instanceof SteadyClock && steady.steadyForMs() < timeoutMs ? 0 : timeoutMs;
+}

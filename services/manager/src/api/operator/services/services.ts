@@ -47,7 +47,7 @@ import {
 } from '@skep/store';
 import { redactService } from '../../../state/presentation.ts';
 import { filesPresent } from '../files/container-files.ts';
-import { steadyTimeMs } from '../../../state/reconcile/timestamp-clock.ts';
+import { steadyTimeMs, timeoutSinceStepMs } from '../../../state/reconcile/timestamp-clock.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { refuseBelowLevel, versionMismatch } from '../base/errors.ts';
 import { mergeById } from '../base/paging.ts';
@@ -141,7 +141,9 @@ export function serviceHandlers(
         const wanted = `at most ${JUDGED_CHANGES_MAX} changes, one for each service, and a timeout of 0 or more`;
         throw new RpcError('invalid-argument', `A verdict needs ${wanted}.`);
       }
-      const judged = judgeChanges(await access.read(context), request, steadyTimeMs(clock));
+      const view = await access.read(context);
+      const nowMs = steadyTimeMs(clock);
+      const judged = judgeChanges(view, { ...request, timeoutMs: timeoutSinceStepMs(clock, timeoutMs) }, nowMs);
       return { ...judged, states: withAnswersWarnings?.(judged.states) ?? judged.states };
     },
   };

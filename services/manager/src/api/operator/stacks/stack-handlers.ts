@@ -78,8 +78,7 @@ export function stackHandlers(
         if (
           newest &&
           (newest.state === 'applying' ||
-            // The lease may date from before or after a step of the clock.
-            [steadyTimeMs(clock), clock.wallTimeMs()].some((nowMs) => isLeased(newest, nowMs)) ||
+            isLeased(newest, steadyTimeMs(clock)) ||
             history.protectedMigrations.length > 0)
         ) {
           return { history, busyWith: newest };

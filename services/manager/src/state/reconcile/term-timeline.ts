@@ -1,0 +1,128 @@
+import { deepEqual } from '@skep/objects';
+import type { Timeline } from '@skep/orchestration';
+import type { Clock } from '@skep/ports';
+import { type ChangeEvent, type CommitEvent, mapView, type StoreView } from '@skep/store';
+
+/** A smaller difference between the two clocks changes no verdict, since answers are counted by the second. */
+const STEP_MS_MIN = 500;
+const DATED_KINDS = new Set(['task', 'service', 'node', 'pin', 'revision']);
+/** The fields of those objects that say when something happened. Deadlines are not among them. */
+const TIME_FIELDS = new Set([
+  'createdAtMs',
+  'updatedAtMs',
+  'timestampMs',
+  'appliedAtMs',
+  'runningSinceMs',
+  'changedAtMs',
+  'sinceAtMs',
+  'startedAtMs',
+  'prepulledAtMs',
+  'resumedAtMs',
+  'completedAtMs',
+  'stoppedAtMs',
+  'endedAtMs',
+]);
+
+type TermClock = Pick<Clock, 'wallTimeMs' | 'monotonicMs'>;
+
+/**
+ * A time scale without steps, for one leader's term: it starts at the wall time, and follows the monotonic clock.
+ * Until the wall clock steps, stored times are on this scale already. From then on, the timeline notes when each new
+ * timestamp is committed, so that events from before and after the step keep their order and distance.
+ */
+export class TermTimeline implements Timeline {
+  private readonly clock: TermClock;
+  private readonly offsetMs: number;
+  private steppedAtMs: number | undefined;
+  /** By object ID, and by the `keyOf` each timestamp, for the objects that were written since the first step. */
+  private readonly times = new Map<string, ReadonlyMap<string, number>>();
+  /** Callers compare objects by identity, so each is converted only once. */
+  private readonly converted = new WeakMap<object, unknown>();
+
+  /** `clock` must be the one that dates the commits. */
+  constructor(clock: TermClock) {
+    this.clock = clock;
+    this.offsetMs = clock.wallTimeMs() - clock.monotonicMs();
+  }
+
+  nowMs(): number {
+    return Math.round(this.clock.monotonicMs() + this.offsetMs);
+  }
+
+  /** Must get every commit of the term. */
+  follow({ events }: CommitEvent): void {
+    const nowMs = this.nowMs();
+    if (Math.abs(this.clock.wallTimeMs() - nowMs) > STEP_MS_MIN) this.steppedAtMs ??= nowMs;
+    if (this.steppedAtMs === undefined) return;
+    for (const event of events.filter(({ kind }) => DATED_KINDS.has(kind))) {
+      if (event.action === 'removed') this.times.delete(event.object.id);
+      else this.times.set(event.object.id, this.timesAfter(event, nowMs));
+    }
+  }
+
+  convert<T extends { readonly id: string }>(object: T): T {
+    if (this.steppedAtMs === undefined) return object;
+    if (!this.converted.has(object)) {
+      this.converted.set(
+        object,
+        mapTimestamps(object, (timestamp) => this.timeOf(object.id, timestamp)),
+      );
+    }
+    return this.converted.get(object) as T;
+  }
+
+  convertView(view: StoreView): StoreView {
+    return this.steppedAtMs === undefined ? view : mapView(view, (object) => this.convert(object));
+  }
+
+  /** A timestamp that was not noted is from before the first step, even if an earlier leader's clock was ahead. */
+  private timeOf(id: string, timestamp: Timestamp): number {
+    return this.times.get(id)?.get(keyOf(timestamp)) ?? Math.min(timestamp.atMs, this.steppedAtMs ?? Infinity);
+  }
+
+  private timesAfter(event: ChangeEvent, nowMs: number): ReadonlyMap<string, number> {
+    const { object } = event;
+    const previous = event.action === 'updated' ? event.previous : {};
+    const [before, after] = [timestampsOf(previous), timestampsOf(object)];
+    const known = new Map(before.map((timestamp) => [keyOf(timestamp), timestamp]));
+    // A write that only moves timestamps back repairs them. It records no new event.
+    const isRepair =
+      after.some(({ atMs }, index) => atMs < (before[index]?.atMs ?? 0)) &&
+      deepEqual(withoutTimes(previous), withoutTimes(object));
+    return new Map(
+      after.map((timestamp, index) => {
+        const earlier = known.get(keyOf(timestamp)) ?? (isRepair ? before[index] : undefined);
+        return [keyOf(timestamp), earlier === undefined ? nowMs : this.timeOf(object.id, earlier)];
+      }),
+    );
+  }
+}
+
+interface Timestamp {
+  readonly field: string;
+  readonly atMs: number;
+}
+
+/** Has no path, because a timestamp can move within its object, as an update's status does into the history. */
+function keyOf({ field, atMs }: Timestamp): string {
+  return `${field} ${atMs}`;
+}
+
+/** Copies a stored value with each timestamp replaced, in the order of their names. Specs have none, and are shared. */
+function mapTimestamps(value: unknown, replace: (timestamp: Timestamp) => number, field = ''): unknown {
+  if (typeof value === 'number') return value > 0 && TIME_FIELDS.has(field) ? replace({ field, atMs: value }) : value;
+  if (typeof value !== 'object' || value === null || value instanceof Uint8Array || field === 'spec') return value;
+  if (Array.isArray(value)) return value.map((item) => mapTimestamps(item, replace));
+  const entries = Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1));
+  return Object.fromEntries(entries.map(([name, part]) => [name, mapTimestamps(part, replace, name)]));
+}
+
+function timestampsOf(object: object): readonly Timestamp[] {
+  const found: Timestamp[] = [];
+  mapTimestamps(object, (timestamp) => found.push(timestamp));
+  return found;
+}
+
+function withoutTimes(object: object): unknown {
+  return mapTimestamps({ ...object, meta: undefined }, () => 1);
+}
