@@ -9,7 +9,7 @@ const ALLOWANCES = {
   // The history of three slots, which is empty after a removal of the stack.
   tasks: 15,
   volumes: 3,
-  // The number at rest varies by up to 29 with the placement of the tasks.
+  // The number at rest varies: the same tasks need 21 more lines on three workers than on two.
   'rules and links': 30,
   'state on disk (MiB)': 16,
   'engine on disk (MiB)': 64,
