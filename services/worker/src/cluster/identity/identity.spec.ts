@@ -346,3 +346,13 @@ describe('addresses', () => {
     await expect(sourceAddressTowards('127.255.255.255:2377')).rejects.toThrow('EACCES');
   });
 });
+
+it('joins without the lock that an interrupted restore has left', async () => {
+  const { address, token } = await startAuthority();
+  const { state, membership } = await createMachine();
+  const restoring = await StateDirectory.open(state.path);
+  await restoring.lock.follow(`SWMKEY-1-${'A'.repeat(43)}`, async () => {});
+  await restoring.ensureDataKey();
+  await membership.join(joinRequest({ managerAddresses: [address], token }), 5_000, signal);
+  expect(await state.lock.isLocked()).toBe(false);
+});
