@@ -169,7 +169,7 @@ export class ServiceContext {
     });
   }
 
-  /** When the event that `read` picks happened, as `now` minus its age. A step of the clock does not change that age. */
+  /** The time of the event that `read` picks, as `now` minus its age. A step of the clock does not change that age. */
   timeOf<T extends Task | Service>(object: T, read: (object: T) => number): number {
     return this.now - (this.timelineNowMs - read(this.timeline.convert(object)));
   }

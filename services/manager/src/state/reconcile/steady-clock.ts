@@ -54,7 +54,7 @@ export class SteadyClock implements Clock {
     return wallMs;
   }
 
-  /** For how long the wall time has been free of steps. An age that is computed from it may be wrong if it is longer. */
+  /** For how long the wall time has been free of steps. The age of anything older may be wrong. */
   steadyForMs(): number {
     this.wallTimeMs();
     return this.monotonicMs() - this.disputedAtMs;

@@ -34,8 +34,8 @@ export class TermTimeline implements Timeline {
   private readonly clock: TermClock;
   private readonly offsetMs: number;
   private steppedAtMs: number | undefined;
-  /** By object ID, and by the `keyOf` each timestamp, for the objects that were written since the first step. */
-  private readonly times = new Map<string, ReadonlyMap<string, number>>();
+  /** For each version of an object that was written since the first step, its times by `keyOf`. */
+  private readonly times = new WeakMap<object, ReadonlyMap<string, number>>();
   /** Callers compare objects by identity, so each is converted only once. */
   private readonly converted = new WeakMap<object, unknown>();
 
@@ -55,8 +55,7 @@ export class TermTimeline implements Timeline {
     if (Math.abs(this.clock.wallTimeMs() - nowMs) > STEP_MS_MIN) this.steppedAtMs ??= nowMs;
     if (this.steppedAtMs === undefined) return;
     for (const event of events.filter(({ kind }) => DATED_KINDS.has(kind))) {
-      if (event.action === 'removed') this.times.delete(event.object.id);
-      else this.times.set(event.object.id, this.timesAfter(event, nowMs));
+      if (event.action !== 'removed') this.times.set(event.object, this.timesAfter(event, nowMs));
     }
   }
 
@@ -65,7 +64,7 @@ export class TermTimeline implements Timeline {
     if (!this.converted.has(object)) {
       this.converted.set(
         object,
-        mapTimestamps(object, (timestamp) => this.timeOf(object.id, timestamp)),
+        mapTimestamps(object, (timestamp) => this.timeOf(object, timestamp)),
       );
     }
     return this.converted.get(object) as T;
@@ -76,8 +75,8 @@ export class TermTimeline implements Timeline {
   }
 
   /** A timestamp that was not noted is from before the first step, even if an earlier leader's clock was ahead. */
-  private timeOf(id: string, timestamp: Timestamp): number {
-    return this.times.get(id)?.get(keyOf(timestamp)) ?? Math.min(timestamp.atMs, this.steppedAtMs ?? Infinity);
+  private timeOf(object: object, timestamp: Timestamp): number {
+    return this.times.get(object)?.get(keyOf(timestamp)) ?? Math.min(timestamp.atMs, this.steppedAtMs ?? Infinity);
   }
 
   private timesAfter(event: ChangeEvent, nowMs: number): ReadonlyMap<string, number> {
@@ -92,7 +91,7 @@ export class TermTimeline implements Timeline {
     return new Map(
       after.map((timestamp, index) => {
         const earlier = known.get(keyOf(timestamp)) ?? (isRepair ? before[index] : undefined);
-        return [keyOf(timestamp), earlier === undefined ? nowMs : this.timeOf(object.id, earlier)];
+        return [keyOf(timestamp), earlier === undefined ? nowMs : this.timeOf(previous, earlier)];
       }),
     );
   }
