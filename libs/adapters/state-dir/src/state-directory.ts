@@ -128,6 +128,13 @@ export class StateDirectory {
     if (problem !== undefined) throw new RpcError('failed-precondition', problem);
   }
 
+  /** Removes the log and lock that an interrupted init or restore has left. A new manager would take them over. */
+  async removeUnfinishedCluster(): Promise<void> {
+    if (!existsSync(path.join(this.raftPath, 'log')) && !(await this.lock.isLocked())) return;
+    this.refuseUnusedState();
+    await this.removeIdentity();
+  }
+
   /** Makes the node a member of a cluster, or replaces what it is. node.json comes last: it is what counts. */
   async saveIdentity(state: NodeState): Promise<void> {
     await this.saveCertificates(state.certificates);

@@ -1,4 +1,4 @@
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { NodeCredentials, RpcServer } from '@skep/adapter-grpc';
@@ -347,12 +347,13 @@ describe('addresses', () => {
   });
 });
 
-it('joins without the lock that an interrupted restore has left', async () => {
+it.each(['lock', 'log'])('joins without the %s that an interrupted restore has left', async (part) => {
   const { address, token } = await startAuthority();
   const { state, membership } = await createMachine();
   const restoring = await StateDirectory.open(state.path);
-  await restoring.lock.follow(`SWMKEY-1-${'A'.repeat(43)}`, async () => {});
+  if (part === 'log') await mkdir(join(state.raftPath, 'log'));
+  else await restoring.lock.follow(`SWMKEY-1-${'A'.repeat(43)}`, async () => {});
   await restoring.ensureDataKey();
   await membership.join(joinRequest({ managerAddresses: [address], token }), 5_000, signal);
-  expect(await state.lock.isLocked()).toBe(false);
+  expect([await state.lock.isLocked(), await readdir(state.raftPath)]).toEqual([false, []]);
 });

@@ -132,8 +132,6 @@ export class Membership {
       if (await this.resume()) return this.mustBeMember();
       if (this.lockedNode !== undefined) throw new RpcError('failed-precondition', LOCKED_MESSAGE);
       this.parts.state.refuseUnusedState();
-      // An interrupted restore can leave a lock, which would encrypt the new keys with another cluster's unlock key.
-      if (await this.parts.state.lock.isLocked()) await this.parts.state.removeIdentity();
       return await this.joinWithToken(request, deadlineMs, signal);
     });
   }
@@ -253,6 +251,7 @@ export class Membership {
       },
       certificates: issued.identity,
     };
+    await state.removeUnfinishedCluster();
     await state.saveIdentity(member);
     this.unansweredToken = token;
     this.begin(member);
