@@ -72,11 +72,15 @@ describe("the docker CLI's swarm commands", needsPrograms({ docker: DOCKER }), (
   });
 
   it('lists, filters and updates nodes', async () => {
-    const nodes = await lines('node ls --format', '{{.Hostname}} {{.Self}} {{.ManagerStatus}}');
-    expect(nodes.map((line) => line.trim())).toBeOneOf([
-      ['m1 false Leader', 'w1 true Reachable', 'w2 false', 'w3 false'],
-      ['m1 false Reachable', 'w1 true Leader', 'w2 false', 'w3 false'],
-    ]);
+    await eventually(
+      async () => {
+        const { role } = await pool.status(pool.cluster.node('m1'));
+        const [m1, w1] = role === 'leader' ? ['Leader', 'Reachable'] : ['Reachable', 'Leader'];
+        const nodes = await lines('node ls --format', '{{.Hostname}} {{.Self}} {{.ManagerStatus}}');
+        expect(nodes.map((line) => line.trim())).toEqual([`m1 false ${m1}`, `w1 true ${w1}`, 'w2 false', 'w3 false']);
+      },
+      { timeoutMs: SETTLE_TIMEOUT_MS, what: 'a list that names the leader' },
+    );
     await docker('node update --label-add zone=b --availability pause w2');
     expect(await lines('node ls --filter node.label=zone=b --filter role=worker --format', '{{.Hostname}}')).toEqual([
       'w2',
