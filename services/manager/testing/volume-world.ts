@@ -5,6 +5,7 @@ import { aCluster, anId, aNode, aService, aTask, SimRandom, VirtualClock } from 
 import type { HelperSpec } from '@skep/helper-containers';
 import type { EnginePool } from '../src/engines/pool/engine-pool.ts';
 import type { EngineRequest } from '../src/engines/pool/node-engine.ts';
+import { TermTimeline } from '../src/state/reconcile/term-timeline.ts';
 import { CopyController } from '../src/volumes/local-volumes/copies/copy-controller.ts';
 import { OperationProgress } from '../src/volumes/local-volumes/operation-progress.ts';
 import { OperationController } from '../src/volumes/local-volumes/operations/operation-controller.ts';
@@ -110,6 +111,7 @@ export class VolumeWorld {
   worksWith = (_data: string | undefined, _node: string): boolean => true;
   private readonly runners: readonly OperationRunner[];
   private readonly random = new SimRandom(1);
+  private readonly timeline = new TermTimeline(this.clock);
   private readonly leaders: Promise<void>[] = [];
   private readonly ended = new AbortController();
   private leading = new AbortController();
@@ -117,6 +119,7 @@ export class VolumeWorld {
 
   constructor(...runners: OperationRunner[]) {
     this.runners = runners;
+    this.store.subscribe((commit) => this.timeline.follow(commit));
     this.put('cluster', aCluster({ featureLevel: 10 }));
     for (const { name, nodeId } of [this.source, this.target]) {
       this.put('node', aNode({ id: nodeId, description: { hostname: name }, status: { state: 'ready' } }));
@@ -181,7 +184,7 @@ export class VolumeWorld {
       engine: (id: string) => this.engine(id),
       askAll: () => Promise.resolve({ answers: [] }),
     } as unknown as EnginePool;
-    const { store, clock, random } = this;
+    const { store, clock, random, timeline } = this;
     const images = { ensure: () => Promise.resolve(true) };
     const parts = {
       failures: NO_FAILURES,
@@ -190,6 +193,7 @@ export class VolumeWorld {
       random,
       pool,
       images,
+      timeline,
       logger: silentLogger(),
       progress: new OperationProgress(),
     };
@@ -269,7 +273,8 @@ export class VolumeWorld {
       this.put('task', { ...live, desiredState: 'shutdown', status: { ...live.status, state: 'shutdown' } } as Task);
     }
     const mayRestart = spec.task.restart?.condition !== 'none' || tasks.length === 0;
-    const isBackingOff = tasks.some(({ status }) => status.state === 'failed' && nowMs - status.timestampMs < 5_000);
+    const ageMs = (one: Task): number => this.timeline.nowMs() - this.timeline.convert(one).status.timestampMs;
+    const isBackingOff = tasks.some((one) => one.status.state === 'failed' && ageMs(one) < 5_000);
     // A new service has a slot before it can start.
     if (isHeld && tasks.length === 0)
       this.put('task', { ...task, desiredState: 'shutdown', status: { ...task.status, state: 'shutdown' } } as Task);

@@ -62,7 +62,8 @@ export function createLeaderComponents(options: LeaderOptions, wiring: LeaderWir
   const usages = new UsageBoard(dependencies);
   const traffic = new TrafficBoard(dependencies);
   const dispatcher = new Dispatcher({ ...dependencies, usages, traffic, ownPorts: wiring.ownPorts });
-  const volumeData = { ...steady, pool, images: wiring.images, progress: wiring.volumeProgress };
+  const { timeline } = traffic;
+  const volumeData = { ...steady, timeline, pool, images: wiring.images, progress: wiring.volumeProgress };
   const components = [
     failures,
     ...createControllers({ ...steady, answers: traffic }),

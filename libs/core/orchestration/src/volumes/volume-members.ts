@@ -5,6 +5,7 @@ import { bindingHostDataOf, servicesMounting, VolumeNeeds } from '@skep/scheduli
 import type { StoreView } from '@skep/store';
 import { closedPortsOf, servingSinceMs } from '../serving.ts';
 import { compareNewestFirst, isUp } from '../task-condition.ts';
+import { type Timeline, wallTimeline } from '../time-repair/timeline.ts';
 import { changedAtMs } from '../verdicts/census.ts';
 import { describeExit } from '../verdicts/find-wait.ts';
 import { judgeService } from '../verdicts/judge-service.ts';
@@ -69,20 +70,29 @@ export function findAbsentPeer(view: StoreView, members: readonly Member[]): str
   return undefined;
 }
 
-/** `sinceMs` is when its task could start again. With `isMonitored` it must also last its service's monitor period. */
+interface MemberTrial {
+  readonly timeline?: Timeline;
+  /** When the member's task could start again, on the timeline. */
+  readonly sinceMs: number;
+  /** The wall time, which restart delays follow. */
+  readonly nowMs: number;
+  /** Whether the task must also last its service's monitor period. */
+  readonly isMonitored: boolean;
+}
+
 export function judgeMember(
   view: StoreView,
   { serviceId, slot, wasServing }: Member,
-  { sinceMs, nowMs, isMonitored }: { readonly sinceMs: number; readonly nowMs: number; readonly isMonitored: boolean },
+  { sinceMs, nowMs, isMonitored, timeline = wallTimeline(() => nowMs) }: MemberTrial,
 ): MemberVerdict {
   const service = view.get('service', serviceId);
-  const tasks = (service && slotsOf(view, service).get(slot)) ?? [];
+  const tasks = (service && slotsOf(timeline.convertView(view), service).get(slot)) ?? [];
   const [newest] = tasks;
   if (service === undefined || newest === undefined) return { kind: 'healthy' };
   const serving = tasks.find((task) => isServing(view, service, task));
   if (serving !== undefined) {
     const monitorMs = isMonitored ? Math.min(resolveUpdateConfig(service.spec.update).monitorMs, MONITOR_MS_MAX) : 0;
-    return { kind: nowMs - servingSinceMs(serving) >= monitorMs ? 'healthy' : 'pending' };
+    return { kind: timeline.nowMs() - servingSinceMs(serving) >= monitorMs ? 'healthy' : 'pending' };
   }
   const { wait, verdict, failure, message } = judgeService(view, service, nowMs);
   if (verdict === 'succeeded' && newest.status.state === 'complete') return { kind: 'healthy' };
@@ -92,7 +102,7 @@ export function judgeMember(
   if (!wasServing && (taken !== undefined || wait?.cause === 'dependency' || lacksVolume(view, newest)))
     return { ...about, kind: 'excused' };
   const exits = tasks.filter((task) => isExit(task) && changedAtMs(task) >= sinceMs);
-  const elapsedMs = nowMs - sinceMs;
+  const elapsedMs = timeline.nowMs() - sinceMs;
   const isUnderWay =
     ['preparing', 'starting'].includes(newest.status.state) ||
     (exits.length === 0 && (newest.startNotBeforeMs ?? 0) + EXITS_PERIOD_MS > nowMs);

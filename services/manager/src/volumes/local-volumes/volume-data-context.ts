@@ -1,3 +1,4 @@
+import type { Timeline } from '@skep/orchestration';
 import type { Random } from '@skep/ports';
 import type { LoopDependencies } from '../../state/reconcile/keyed-jobs.ts';
 import type { EnginePool } from '../../engines/pool/engine-pool.ts';
@@ -10,4 +11,6 @@ export interface VolumeDataContext extends LoopDependencies {
   readonly pool: EnginePool;
   readonly images: Pick<ImageSupply, 'ensure' | 'copyPinned' | 'copyPrecedent'>;
   readonly progress: OperationProgress;
+  /** Waits and verdicts read stored times through this, so that a step of the clock changes neither. */
+  readonly timeline: Timeline;
 }

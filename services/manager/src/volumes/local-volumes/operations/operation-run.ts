@@ -74,9 +74,19 @@ export class OperationRun {
 
   /** As it is stored now. */
   get operation(): VolumeOperation {
-    const { id, volumes } = this.initial;
-    const stored = volumes.flatMap((name) => operationsOf(this.view.get('pin', name)));
-    return stored.find((one) => one.id === id) ?? this.initial;
+    return this.operationIn(this.view);
+  }
+
+  /** The view and the operation with their times on the context's timeline. They are for reading only. */
+  get timed(): Pick<OperationRun, 'view' | 'operation'> {
+    const view = this.context.timeline.convertView(this.view);
+    return { view, operation: this.operationIn(view) };
+  }
+
+  /** For how long the users have been stopped or paused. Undefined if they are not. */
+  get heldMs(): number | undefined {
+    const sinceMs = holdsUsersSinceMs(this.timed.operation);
+    return sinceMs === undefined ? undefined : this.context.timeline.nowMs() - sinceMs;
   }
 
   /** False while an older manager may have to continue the operation. */
@@ -218,6 +228,12 @@ export class OperationRun {
       if (clock.monotonicMs() >= endsAtMs) return false;
       await clock.sleep(periodMs, this.signal);
     }
+  }
+
+  private operationIn(view: StoreView): VolumeOperation {
+    const { id, volumes } = this.initial;
+    const stored = volumes.flatMap((name) => operationsOf(view.get('pin', name)));
+    return stored.find((one) => one.id === id) ?? this.initial;
   }
 
   private updated({ holdsUsers: given, ...update }: OperationUpdate, nowMs: number): VolumeOperation {

@@ -39,7 +39,7 @@ export async function revert(run: OperationRun): Promise<void> {
     if (!hasTarget) return leaveWrittenCopy(run);
     const isUndo = kind === 'restore' && RESTORE_STATE.read(run.operation).copies.length > 0;
     const isKept = isUndo || (await hasChangedSinceInstall(run));
-    if (isKept && kind === 'move' && hasServedOnTarget(run)) return failForReturnMove(run);
+    if (isKept && kind === 'move' && hasServedOnTarget(run.timed)) return failForReturnMove(run);
     if (isKept && !isInPlace && !isUndo) return leaveWrittenCopy(run);
     await run.save({
       parameters: INSTALLATION_STATE.write({ isWritten: isKept, isUnchanged: !isKept }),
@@ -96,7 +96,8 @@ function formerPin({ view, operation }: OperationRun, pin: VolumePin): VolumePin
 }
 
 /** Whether a client may have been told that a write was stored there. Without the tasks' history, it may. */
-function hasServedOnTarget({ view, operation: { volumes, targetNodeId, startedAtMs } }: OperationRun): boolean {
+function hasServedOnTarget({ view, operation }: OperationRun['timed']): boolean {
+  const { volumes, targetNodeId, startedAtMs } = operation;
   const tasks = volumes
     .flatMap((name) => tasksMounting(view, name, targetNodeId))
     .filter(({ meta }) => meta.createdAtMs >= startedAtMs);

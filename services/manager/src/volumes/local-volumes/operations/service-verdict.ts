@@ -18,20 +18,20 @@ export interface ServiceVerdict {
 
 /** Resolves when every replica that the operation stopped is healthy, one is broken, or their node stays away. */
 export async function awaitServices(run: OperationRun, isMonitored: boolean): Promise<ServiceVerdict> {
-  const { clock } = run.context;
+  const { clock, timeline } = run.context;
   // After an absence of the node or the leader, the replicas get their whole time again.
-  let sinceMs = clock.wallTimeMs();
+  let sinceMs = timeline.nowMs();
   let reachedAtMs = sinceMs;
   const staysAway = (): boolean => sinceMs - reachedAtMs >= NODE_AWAY_MS_MAX;
   let verdicts: readonly (MemberVerdict & { readonly member: Member })[] = [];
   const isDecided = (): boolean => {
-    const nowMs = clock.wallTimeMs();
+    const nowMs = timeline.nowMs();
     if (run.operation.volumes.some((name) => !run.isReachable(run.view.get('pin', name)?.nodeId ?? '')))
       sinceMs = nowMs;
     else reachedAtMs = nowMs;
     if (staysAway()) return true;
     verdicts = membersNow(run).map((member) => ({
-      ...judgeMember(run.view, member, { sinceMs, nowMs, isMonitored }),
+      ...judgeMember(run.view, member, { timeline, sinceMs, nowMs: clock.wallTimeMs(), isMonitored }),
       member,
     }));
     return verdicts.some(({ kind }) => kind === 'broken') || verdicts.every(({ kind }) => kind !== 'pending');

@@ -3,7 +3,7 @@ import { hostnameIn } from '@skep/objects';
 import { isInterruption, OperationFailure } from '../operation-errors.ts';
 import { nodesOf, removeHelpers } from './leftovers.ts';
 import { Cancellation, type OperationRun, type OperationRunner } from './operation-run.ts';
-import { holdsUsersSinceMs, isInPhase, mustFinish, NODE_AWAY_MS_MAX, rulesOf } from './phases.ts';
+import { isInPhase, mustFinish, NODE_AWAY_MS_MAX, rulesOf } from './phases.ts';
 import { resumeUsers } from './volume-users.ts';
 
 /** Users that have been stopped for this long do not wait for another node. They are stopped again when it is back. */
@@ -44,10 +44,10 @@ export async function attemptOperation(run: OperationRun, runner: OperationRunne
 async function awaitNodes(run: OperationRun): Promise<void> {
   const poll = async (): Promise<boolean> => {
     if (run.findAbsentNode() === undefined) return true;
-    const { operation, context } = run;
-    const { stopsUsers, stoppedAtMs = 0, sourceNodeId } = operation;
+    const { operation, heldMs = Number.POSITIVE_INFINITY } = run;
+    const { stopsUsers, sourceNodeId } = operation;
     const canResume = stopsUsers && rulesOf(operation).stage === 'open' && run.isReachable(sourceNodeId);
-    if (canResume && context.clock.wallTimeMs() - stoppedAtMs >= STOP_FOR_ABSENT_NODE_MS_MAX) await resumeUsers(run);
+    if (canResume && heldMs >= STOP_FOR_ABSENT_NODE_MS_MAX) await resumeUsers(run);
     return false;
   };
   await run.waitUntil(poll, Number.POSITIVE_INFINITY, WATCH_PERIOD_MS);
@@ -95,17 +95,18 @@ function findAbsence({ view, operation }: OperationRun, nodeId: string, awayMs: 
   return `${problem}. Try again when "swarmctl node ls" shows it as ready.`;
 }
 
-function findStall({ operation, context }: OperationRun, idleMs: number): string | undefined {
+function findStall(run: OperationRun, idleMs: number): string | undefined {
+  const { operation, context } = run;
   const { stage, silenceMsMax = Number.POSITIVE_INFINITY } = rulesOf(operation);
-  const heldSinceMs = stage === 'open' ? holdsUsersSinceMs(operation) : undefined;
-  const outcome = heldSinceMs === undefined ? '' : ', so its services were let run again';
+  const heldMs = stage === 'open' ? run.heldMs : undefined;
+  const outcome = heldMs === undefined ? '' : ', so its services were let run again';
   const suspects =
     operation.kind === 'backup' ? "the backup storage, the node's disk and any dump command" : 'the nodes';
   if (idleMs >= silenceMsMax && context.progress.of(operation.id).awaited === '') {
     const problem = `It made no progress for ${silenceMsMax / 60_000} minutes in the phase ${operation.phase}`;
     return `${problem}${outcome}. Check ${suspects}.`;
   }
-  if (heldSinceMs === undefined || context.clock.wallTimeMs() - heldSinceMs < STOP_MS_MAX) return undefined;
+  if (heldMs === undefined || heldMs < STOP_MS_MAX) return undefined;
   const problem = `Copying the changed files took more than ${STOP_MS_MAX / 60_000} minutes${outcome}`;
   return `${problem}. Check ${suspects}, and try again when less is being written.`;
 }
