@@ -4,10 +4,11 @@ import { compareTaskStates, isTerminal } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { contextOf } from './dependencies/completion.ts';
 import { computeServiceInSteps } from './compute-service.ts';
-import { replacementDueAtMs } from './node-loss/lost-node.ts';
+import { replacementDelayMs } from './node-loss/lost-node.ts';
 import { ChangeDraft, PlanBuilder, type ServicePlan } from './plan.ts';
 import { servedUntilOf } from './serving.ts';
 import { isOrderedToStop } from './task-condition.ts';
+import { type Timeline, wallTimeline } from './time-repair/timeline.ts';
 
 /**
  * How long a node must be down before its tasks count as ended, which frees their addresses. Long, because a node that
@@ -28,7 +29,12 @@ export function computeOrphans(view: StoreView, now: number, ownerIds = atOnce(f
 }
 
 /** The same in steps; see computeServiceInSteps. */
-export function* computeOrphansInSteps(view: StoreView, now: number, ownerIds: readonly string[]): Steps<ServicePlan> {
+export function* computeOrphansInSteps(
+  view: StoreView,
+  now: number,
+  ownerIds: readonly string[],
+  timeline: Timeline = wallTimeline(() => now),
+): Steps<ServicePlan> {
   const plan = new PlanBuilder();
   for (const id of ownerIds) {
     if (view.get('service', id) === undefined && view.tasksOfService(id).length > 0) {
@@ -37,7 +43,7 @@ export function* computeOrphansInSteps(view: StoreView, now: number, ownerIds: r
     }
     for (const task of view.tasksOnNode(id)) {
       const service = view.get('service', task.serviceId);
-      if (service !== undefined) maybeOrphan(view, service, task, { now, plan });
+      if (service !== undefined) maybeOrphan(view, service, task, { now, plan, timeline });
     }
   }
   return plan.build();
@@ -59,6 +65,7 @@ export function* findLostOwners(view: StoreView): Steps<readonly string[]> {
 interface Run {
   readonly now: number;
   readonly plan: PlanBuilder;
+  readonly timeline: Timeline;
 }
 
 function maybeOrphan(view: StoreView, service: Service, task: Task, run: Run): void {
@@ -74,12 +81,14 @@ function maybeOrphan(view: StoreView, service: Service, task: Task, run: Run): v
   );
 }
 
-function orphanReason(service: Service, task: Task, node: Node | undefined, { now, plan }: Run): string | undefined {
+function orphanReason(service: Service, task: Task, node: Node | undefined, run: Run): string | undefined {
+  const { now, plan, timeline } = run;
   if (node === undefined) return 'its node was removed';
   if (node.status.state !== 'down') return undefined;
   // If the service lets a down node keep its tasks, they are not orphaned before they may be replaced.
-  const keptUntilMs = isOrderedToStop(task) ? 0 : replacementDueAtMs(service, node, task);
-  const dueAtMs = Math.max(node.status.sinceAtMs + ORPHAN_AFTER_MS, keptUntilMs);
+  const keptMs = isOrderedToStop(task) ? 0 : replacementDelayMs(service, node, task);
+  const downMs = timeline.nowMs() - timeline.convert(node).status.sinceAtMs;
+  const dueAtMs = now - downMs + Math.max(ORPHAN_AFTER_MS, keptMs);
   if (dueAtMs <= now) return 'its node has been down for too long';
   if (dueAtMs !== Number.POSITIVE_INFINITY) plan.requeueAt(dueAtMs);
   return undefined;

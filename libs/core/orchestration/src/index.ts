@@ -73,7 +73,7 @@ export { ANSWERS_HOLD_MS_MAX, isJudged } from './verdicts/judge-answers.ts';
 export { chainsOf } from './verdicts/backends.ts';
 export { listBaselines } from './verdicts/baselines.ts';
 export { judgeFix } from './verdicts/judge-fix.ts';
-export type { Timeline } from './time-repair/timeline.ts';
+export { type Timeline, wallTimeline } from './time-repair/timeline.ts';
 export type { AnswerSource } from './verdicts/observed-answers.ts';
 export { type AnswerCounts, sumOf } from './verdicts/compare-answers.ts';
 export type { FailedPath } from './verdicts/failure-shares.ts';

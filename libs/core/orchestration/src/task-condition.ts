@@ -31,7 +31,7 @@ import {
   fenceHorizonMs,
   leavesAtShutdown,
   NODE_DOWN,
-  replacementDueAtMs,
+  replacementDelayMs,
   SHUTTING_DOWN,
 } from './node-loss/lost-node.ts';
 import { isPlacedSinceLastChange, tasksWithoutRoom } from './node-room.ts';
@@ -170,7 +170,7 @@ export class ServiceContext {
   }
 
   /** The time of the event that `read` picks, as `now` minus its age. A step of the clock does not change that age. */
-  timeOf<T extends Task | Service>(object: T, read: (object: T) => number): number {
+  timeOf<T extends Node | Service | Task>(object: T, read: (object: T) => number): number {
     return this.now - (this.timelineNowMs - read(this.timeline.convert(object)));
   }
 
@@ -199,7 +199,7 @@ export class ServiceContext {
     this.once ??=
       resolveRestartPolicy(this.service.spec.task).condition !== 'any' &&
       featureLevelOf(this.view.cluster()) >= LEVEL_OF_SINGLE_RUNS &&
-      mustRunOnce(this.view, this.service, this.now);
+      mustRunOnce(this.timeline.convertView(this.view), this.service, this.timelineNowMs);
     return this.once;
   }
 
@@ -345,14 +345,19 @@ export class ServiceContext {
     if (task.nodeId === '' || this.awaitsOutcome(task)) return false;
     const node = this.nodeOf(task);
     if (node === undefined) return true;
-    return node.status.state === 'down' && this.hasPassed(node.status.sinceAtMs + fenceHorizonMs(task));
+    return node.status.state === 'down' && this.hasBeenDownFor(node, fenceHorizonMs(task));
+  }
+
+  /** Counts from the stored time, so a change of leader does not restart the wait. */
+  hasBeenDownFor(node: Node, durationMs: number): boolean {
+    return this.hasPassed(this.timeOf(node, ({ status }) => status.sinceAtMs) + durationMs);
   }
 
   /** Whether the service lets a node that is down keep its tasks for now. */
   keepsDownNode(node: Node, task?: Task): boolean {
     const isAwaited = (one: Task): boolean => one.serviceId === this.service.id && this.awaitsOutcome(one);
     if (this.runsOnce && (task === undefined ? this.view.tasksOnNode(node.id) : [task]).some(isAwaited)) return true;
-    return !this.hasPassed(replacementDueAtMs(this.service, node, task));
+    return !this.hasBeenDownFor(node, replacementDelayMs(this.service, node, task));
   }
 
   /**

@@ -51,7 +51,13 @@ export function createControllers(dependencies: ControllerDependencies): readonl
  * each store: some remember what they have seen of it. Only the real store has `answers`.
  */
 export function createDecisions(newId: () => string, answers?: AnswerSource): readonly KeyedDecision[] {
-  return [volumePinner(), dependencyRestarter(), orchestrator(newId, answers), orphanReaper(), new SchedulerDecision()];
+  return [
+    volumePinner(),
+    dependencyRestarter(),
+    orchestrator(newId, answers),
+    orphanReaper(answers),
+    new SchedulerDecision(),
+  ];
 }
 
 function wholeView(
@@ -147,7 +153,7 @@ function mayHaveData({ container }: TaskSpec): boolean {
 }
 
 /** By service and node: reading all tasks for each node that registers would keep a new leader busy. */
-function orphanReaper(): KeyedDecision {
+function orphanReaper(answers: AnswerSource | undefined): KeyedDecision {
   return {
     name: 'orphan-keeper',
     keysOf: (event, view) => {
@@ -156,7 +162,7 @@ function orphanReaper(): KeyedDecision {
     },
     allKeys: () => [],
     initialSync: findLostOwners,
-    compute: (view, ownerId, nowMs) => computeOrphansInSteps(view, nowMs, [ownerId]),
+    compute: (view, ownerId, nowMs) => computeOrphansInSteps(view, nowMs, [ownerId], answers?.timeline),
   };
 }
 

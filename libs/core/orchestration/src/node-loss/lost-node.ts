@@ -20,15 +20,13 @@ export function fenceHorizonMs(task: Task): number {
 }
 
 /**
- * When a service's tasks on a down node are to be replaced, by the leader's wall clock. Infinity means never. It counts
- * from the stored time, so a leader change does not restart it. If `task` is given, the result is not before that task
- * is certain to have been fenced.
+ * How long after a node was marked down a service's tasks there are to be replaced. Infinity means never. If `task` is
+ * given, it is long enough for that task to be certain to have been fenced.
  */
-export function replacementDueAtMs(service: Service, node: Node, task?: Task): number {
+export function replacementDelayMs(service: Service, node: Node, task?: Task): number {
   const { action, delayMs } = resolveNodeDownPolicy(service.spec);
   if (action === 'keep') return Number.POSITIVE_INFINITY;
-  const { sinceAtMs, evictionDelayMs = 0 } = node.status;
-  return sinceAtMs + Math.max(delayMs, evictionDelayMs, task === undefined ? 0 : fenceHorizonMs(task));
+  return Math.max(delayMs, node.status.evictionDelayMs ?? 0, task === undefined ? 0 : fenceHorizonMs(task));
 }
 
 export const NODE_DOWN = 'its node is down';

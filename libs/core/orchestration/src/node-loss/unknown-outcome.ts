@@ -56,7 +56,7 @@ export function computeUnknownOutcomes(context: ServiceContext): ServicePlan | u
   const unstarted = silent.filter(wasNeverReleased);
   const isOverdue = (task: Task): boolean => {
     const node = context.nodeOf(task);
-    return node === undefined || context.hasPassed(node.status.sinceAtMs + OUTCOME_WAIT_MS);
+    return node === undefined || context.hasBeenDownFor(node, OUTCOME_WAIT_MS);
   };
   const due = unstarted.length > 0 ? unstarted : [...silent.filter(isOverdue), ...lostAtStart(context)];
   if (due.length === 0) return undefined;

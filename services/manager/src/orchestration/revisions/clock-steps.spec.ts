@@ -5,6 +5,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { behind, DATA, front, ROLLBACK, Site, updating } from '../../../testing/site-world.ts';
 import { TrafficMonitor } from '../../monitoring/traffic/traffic-monitor.ts';
 import { TimestampClock } from '../../state/reconcile/timestamp-clock.ts';
+import { RevisionHistory } from './revision-history.ts';
 
 const HOUR = 3_600;
 
@@ -105,4 +106,20 @@ it("keeps the stored times of a database that another update's verdict blames", 
   await site.release(behind(500, DATA, 2));
   const { state, startedAtMs } = site.service('shop_web').updateStatus;
   expect([state, startedAtMs]).toEqual(['paused', startMs]);
+});
+
+it('protects a running migration across a step forward', async () => {
+  const site = await SteppingSite.serving(behind(1));
+  const awaiting = { depends_on: { mig: { condition: 'service_completed_successfully' } } };
+  await site.release({ mig: { image: 'mig:1', restart: 'no' }, ...behind(2, awaiting) }, { seconds: 5 });
+  await site.step({ by: HOUR, at: -70 });
+  const history = new RevisionHistory(site.store.view, 'shop', site.clock.wallTimeMs(), site.traffic);
+  expect(history.protectedMigrations).toEqual([site.service('shop_mig')]);
+});
+
+it('names an automatic rollback that follows a step forward', async () => {
+  const site = await SteppingSite.serving(behind(1, ROLLBACK));
+  await site.step({ by: HOUR, at: -3 });
+  for (const tag of [500, 2]) await site.release(behind(tag, ROLLBACK));
+  expect(site.revisions[1].origin).toEqual({ message: 'after the automatic rollback of shop_web' });
 });

@@ -19,8 +19,10 @@ import {
   judgeRelease,
   type ReleaseVerdict,
   runningMigrationOf,
+  type Timeline,
   toReleasedService,
   updateFailureOf,
+  wallTimeline,
   withResumedBackend,
 } from '@skep/orchestration';
 import {
@@ -81,11 +83,13 @@ export class RevisionHistory {
   private readonly stack: string;
   private readonly nowMs: number;
   private readonly answers: AnswerSource | undefined;
+  private readonly timeline: Timeline;
   private retired: readonly Service[] = [];
   private resumed: readonly Service[] = [];
 
   constructor(view: StoreView, stack: string, nowMs: number, answers?: AnswerSource) {
     this.answers = answers;
+    this.timeline = answers?.timeline ?? wallTimeline(() => nowMs);
     this.view = view;
     this.stack = stack;
     this.nowMs = nowMs;
@@ -115,10 +119,12 @@ export class RevisionHistory {
 
   /** The running migrations, which a deploy and an automatic rollback wait for. */
   get protectedMigrations(): readonly Service[] {
-    const { view, nowMs } = this;
+    const { view, timeline } = this;
     if (featureLevelOf(view.cluster()) < LEVEL_OF_VERDICTS) return [];
+    const nowMs = timeline.nowMs();
     return servicesOfStack(view, this.stack).filter((service) => {
-      const status = runningMigrationOf(view, service)?.status;
+      const task = runningMigrationOf(view, service);
+      const status = task && timeline.convert(task).status;
       return status !== undefined && nowMs - (status.appliedAtMs ?? status.timestampMs) < MIGRATION_PROTECTED_MS;
     });
   }
@@ -172,8 +178,10 @@ export class RevisionHistory {
     const recording = recordStack(view, this.stack, '');
     if (recording.content === '') return;
     const late = isRecorded && newest !== undefined && newest.cause !== 'found' && { restoredNumber: newest.number };
+    const { timeline } = this;
+    const recordedAtMs = newest === undefined ? 0 : timeline.convert(newest).meta.createdAtMs;
     const undone = services.filter(
-      (one) => hasUndoneUpdate(one) && historyOf(one).sinceAtMs > (newest?.meta.createdAtMs ?? 0),
+      (one) => hasUndoneUpdate(one) && historyOf(timeline.convert(one)).sinceAtMs > recordedAtMs,
     );
     const message = undone.length > 0 ? `after the automatic rollback of ${undone.map(nameOf).join(', ')}` : undefined;
     const origin = normaliseOrigin(isRecorded ? { commit: newest?.origin?.commit } : { message });
