@@ -49,6 +49,7 @@ describe('spans of time', () => {
 
   it('are told as ages', () => {
     expect(describeAge(0, 61_000)).toBe('about a minute ago');
+    expect([describeAge(5_000, 0), describeAge(61_000, 0)]).toEqual(['less than a second ago', 'at a future date']);
   });
 });
 

@@ -27,8 +27,9 @@ export function describeComing(atMs: number, nowMs: number): string {
   return `in ${span.charAt(0).toLowerCase()}${span.slice(1)}`;
 }
 
-/** How long ago something was, in lower case: "about a minute ago". */
+/** How long ago something was, in lower case: "about a minute ago". A wrong clock can have dated it in the future. */
 export function describeAge(atMs: number, nowMs: number): string {
+  if (atMs - nowMs > MINUTE_S * 1000) return 'at a future date';
   const span = describeSpan(nowMs - atMs);
   return `${span.charAt(0).toLowerCase()}${span.slice(1)} ago`;
 }
