@@ -9,9 +9,17 @@ export function findNewerCopy(
   pin: VolumePin | undefined,
   backedUpAtMs = lastBackupOf(view.cluster(), pin).atMs ?? 0,
 ): VolumeCopyRecord | undefined {
+  if (pin !== undefined && isBackedUpSinceMove(view, pin)) return undefined;
   return copiesNewerThan(pin, backedUpAtMs).find(({ nodeId, name }) =>
     holdersOf(view, name).some(({ id, status }) => id === nodeId && status.state === 'ready'),
   );
+}
+
+/** Goes by the order of the operations, because the times of a move and a backup may come from different clocks. */
+function isBackedUpSinceMove(view: StoreView, pin: VolumePin): boolean {
+  const { atMs } = lastBackupOf(view.cluster(), pin);
+  if (atMs === undefined || pin.backup?.nodeId !== pin.nodeId || pin.operation?.kind === 'move') return false;
+  return pin.history?.items.find(({ kind, endedAtMs }) => kind === 'move' || endedAtMs === atMs)?.kind === 'backup';
 }
 
 /** For a volume whose pinned copy is lost: sentences that offer such a copy, and a space. Empty if there is none. */
