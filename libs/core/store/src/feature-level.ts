@@ -38,6 +38,7 @@ import type { Cluster } from '@skep/contracts';
  *    Certificates can be ordered with DNS-01, and a stack can be in maintenance.
  *    Answers with 5xx can fail an update, and a service records its failing routes.
  *    Operations on volumes record which output their messages quote.
+ *    A container on an internal network starts with a fallback DNS server.
  */
 export const FEATURE_LEVEL_SUPPORTED = 11;
 
@@ -210,6 +211,9 @@ export const LEVEL_OF_QUOTED_OUTPUT = 11;
 
 /** From this level on load balancing avoids the tasks of a node whose worker stays stopped. */
 export const LEVEL_OF_STOPPED_WORKERS = 11;
+
+/** From this level on a container can have a fallback DNS server, which an older node would take for the user's. */
+export const LEVEL_OF_DNS_FALLBACK = 11;
 
 /** The level assumed for a member that reports none. Managers at level 1 did not report their level. */
 export const FEATURE_LEVEL_UNSAID = 1;

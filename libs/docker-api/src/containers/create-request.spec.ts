@@ -1,3 +1,4 @@
+import { withoutStartupDns } from '@skep/objects';
 import { aNetwork, anId } from '@skep/objects/testing';
 import { describe, expect, it } from 'vitest';
 import { NetworkNames } from './container-networks.ts';
@@ -34,7 +35,7 @@ describe('a create request', () => {
     const more = { NetworkingConfig: { EndpointsConfig }, Env: ['A=1', 'constraint:node==a'], Future: 1 };
     const request = read({ NetworkMode: anId('front'), Dns: ['192.0.2.1'] }, more);
     expect(request.endpoints.map(({ name }) => name)).toEqual(['shop_front', 'shop_back']);
-    expect(request.engineBody([], 41)).toEqual({
+    expect(request.engineBody([], 41, true)).toEqual({
       Image: 'web',
       Env: ['A=1'],
       Future: 1,
@@ -49,12 +50,28 @@ describe('a create request', () => {
     });
   });
 
+  it.each([
+    [41, true, ['10.64.0.1', '::ffff:a40:1', '192.0.2.1']],
+    [41, false, ['10.64.0.1', '192.0.2.1']],
+    [45, true, ['10.64.0.1', '192.0.2.1']],
+  ])('on an internal network, with API 1.%i and fallback %s, has the DNS servers %j', (api, allows, nameservers) => {
+    const network = aNetwork({ spec: { annotations: { name: 'inner' }, attachable: true, internal: true } });
+    const request = new CreateRequest({ Image: 'web', HostConfig: { NetworkMode: 'inner', Dns: ['192.0.2.1'] } }, [
+      network,
+    ]);
+    const { Dns, DnsSearch, DnsOptions } = request.engineBody([], api, allows).HostConfig;
+    expect(Dns).toEqual(nameservers);
+    expect(withoutStartupDns({ nameservers: Dns, search: DnsSearch, options: DnsOptions }).nameservers).toEqual([
+      '192.0.2.1',
+    ]);
+  });
+
   it("gives the engine a network's private name, and the client its own", () => {
     const spec = { annotations: { name: 'proxy' }, attachable: true };
     const network = aNetwork({ id: anId('proxy'), spec, privateEngineName: true });
     const engineName = `skep-${network.id.slice(0, 12)}`;
     const request = new CreateRequest({ Image: 'web', HostConfig: { NetworkMode: 'proxy' } }, [network]);
-    const body = request.engineBody([], 44);
+    const body = request.engineBody([], 44, true);
     expect(body).toMatchObject({
       HostConfig: { NetworkMode: engineName },
       NetworkingConfig: { EndpointsConfig: { [engineName]: {} } },
@@ -79,7 +96,7 @@ describe('a create request', () => {
     const ports = request
       .spec(['80/tcp', '443/tcp'])
       .ports.map((port, at) => ({ ...port, publishedPort: 61_000 + at }));
-    expect(request.engineBody(ports, 47)['HostConfig']).toEqual({
+    expect(request.engineBody(ports, 47, true)['HostConfig']).toEqual({
       PublishAllPorts: true,
       PortBindings: {
         '80/tcp': [{ HostIp: '0.0.0.0', HostPort: '61000' }],

@@ -10,6 +10,8 @@ const NAME = /^\/?([a-zA-Z0-9][a-zA-Z0-9_.-]+)$/;
 const PLACEMENT_VARIABLE = /^(constraint|affinity):(.*)$/s;
 /** From this API version on, a MAC address belongs to an endpoint and not to the container. */
 const ENDPOINT_MAC_API = 44;
+/** Before this API version, an engine may forward no DNS queries from internal networks. See `withStartupDns`. */
+const INTERNAL_DNS_API = 45;
 /** Each is searched for a free port. */
 const HOST_RANGES_MAX = 32;
 const LABELS_MAX = 10_000;
@@ -103,8 +105,11 @@ export class CreateRequest {
     };
   }
 
-  /** For an engine that serves API 1.`apiMinor`. It has the first endpoint only; the caller connects the others. */
-  engineBody(ports: readonly StandalonePort[], apiMinor: number): JsonObject {
+  /**
+   * For an engine that serves API 1.`apiMinor`. It has the first endpoint only; the caller connects the others.
+   * `allowsDnsFallback` says whether all nodes can tell the fallback server of `withStartupDns` from the user's servers.
+   */
+  engineBody(ports: readonly StandalonePort[], apiMinor: number, allowsDnsFallback: boolean): JsonObject {
     const { body, hostConfig } = this;
     const [first] = this.endpoints;
     const env = body.texts('Env');
@@ -118,19 +123,20 @@ export class CreateRequest {
         ...hostConfig.json,
         ...(this.mode.name !== '' && { NetworkMode: this.mode.name }),
         ...(ports.length > 0 && { PortBindings: engineBindings(hostConfig, ports) }),
-        ...this.startupDns(),
+        ...this.startupDns(allowsDnsFallback && apiMinor < INTERNAL_DNS_API),
       },
       NetworkingConfig: { EndpointsConfig: first === undefined ? {} : { [first.name]: first.settings } },
     };
   }
 
-  private startupDns(): HostConfigJson {
+  private startupDns(mayNeedFallback: boolean): HostConfigJson {
     const gateway = this.endpoints.find(({ network }) => network !== undefined)?.network?.gateway;
     if (gateway === undefined) return {};
     const [nameservers = [], search = [], options = []] = ['Dns', 'DnsSearch', 'DnsOptions'].map((key) =>
       this.hostConfig.texts(key),
     );
-    const dns = withStartupDns({ nameservers, search, options }, gateway);
+    const isInternal = this.endpoints.some(({ network }) => network?.spec.internal === true);
+    const dns = withStartupDns({ nameservers, search, options }, gateway, mayNeedFallback && isInternal);
     return { Dns: dns.nameservers, DnsSearch: dns.search, DnsOptions: dns.options };
   }
 }

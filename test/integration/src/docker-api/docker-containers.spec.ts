@@ -202,6 +202,8 @@ describe('standalone containers on the pool', needsPrograms({ docker: DOCKER }),
     expect(await docker(`run --rm --network right.side ${on('w3')} ${IMAGE} wget -qO- both.right.side`)).toContain(
       '"both"',
     );
+    expect(await docker(`run --rm --network right.side ${on('w3')} ${IMAGE} wget -qO- both`)).toContain('"both"');
+    expect((await inspect('both')).HostConfig.Dns).toEqual([]);
     await docker(`run -d --name late -h late ${on('w3')} ${IMAGE}`);
     await docker('network connect --alias extra left late');
     expect(await docker('exec both wget -qO- extra')).toContain('"late"');
