@@ -1,14 +1,13 @@
-import { assert, atOnce, inSteps, type Steps } from '@skep/base';
-import type { Node, Service, Task } from '@skep/contracts';
+import { atOnce, inSteps, type Steps } from '@skep/base';
+import type { Node, Task } from '@skep/contracts';
 import { compareTaskStates, isTerminal } from '@skep/objects';
 import type { StoreView } from '@skep/store';
-import { contextOf } from './dependencies/completion.ts';
-import { computeServiceInSteps } from './compute-service.ts';
+import { computeRemovedService } from './compute-service.ts';
 import { replacementDelayMs } from './node-loss/lost-node.ts';
 import { ChangeDraft, PlanBuilder, type ServicePlan } from './plan.ts';
 import { servedUntilOf } from './serving.ts';
-import { isOrderedToStop } from './task-condition.ts';
-import { type Timeline, wallTimeline } from './time-repair/timeline.ts';
+import { isOrderedToStop, ServiceContext } from './task-condition.ts';
+import { Moment, type Timeline } from './time-repair/timeline.ts';
 
 /**
  * How long a node must be down before its tasks count as ended, which frees their addresses. Long, because a node that
@@ -25,7 +24,7 @@ export const ORPHAN_AFTER_MS = 24 * 60 * 60 * 1000;
  * removed or goes down, and at `requeueAtMs`.
  */
 export function computeOrphans(view: StoreView, now: number, ownerIds = atOnce(findLostOwners(view))): ServicePlan {
-  return atOnce(computeOrphansInSteps(view, now, ownerIds));
+  return atOnce(computeOrphansInSteps(view, now, ownerIds, undefined));
 }
 
 /** The same in steps; see computeServiceInSteps. */
@@ -33,17 +32,18 @@ export function* computeOrphansInSteps(
   view: StoreView,
   now: number,
   ownerIds: readonly string[],
-  timeline: Timeline = wallTimeline(() => now),
+  timeline: Timeline | undefined,
 ): Steps<ServicePlan> {
   const plan = new PlanBuilder();
   for (const id of ownerIds) {
     if (view.get('service', id) === undefined && view.tasksOfService(id).length > 0) {
-      const { changes, facts } = yield* computeServiceInSteps(view, id, now, neverNewId);
+      const { changes, facts } = yield* computeRemovedService(view, id, new Moment(now, timeline));
       plan.addAll(changes, facts);
     }
     for (const task of view.tasksOnNode(id)) {
       const service = view.get('service', task.serviceId);
-      if (service !== undefined) maybeOrphan(view, service, task, { now, plan, timeline });
+      if (service !== undefined)
+        maybeOrphan(new ServiceContext(view, service, now, () => '', { timeline }), task, plan);
     }
   }
   return plan.build();
@@ -62,38 +62,25 @@ export function* findLostOwners(view: StoreView): Steps<readonly string[]> {
   return [...ids];
 }
 
-interface Run {
-  readonly now: number;
-  readonly plan: PlanBuilder;
-  readonly timeline: Timeline;
-}
-
-function maybeOrphan(view: StoreView, service: Service, task: Task, run: Run): void {
+function maybeOrphan(context: ServiceContext, task: Task, plan: PlanBuilder): void {
   if (task.nodeId === '' || isTerminal(task.status.state)) return;
   // A task that was never assigned cannot be running on the node. The scheduler or the orchestrator handles it.
   if (compareTaskStates(task.status.state, 'assigned') < 0) return;
-  const node = view.get('node', task.nodeId);
-  const reason = orphanReason(service, task, node, run);
+  const { view, now } = context;
+  const node = context.nodeOf(task);
+  const reason = orphanReason(context, task, node);
+  if (context.wakeAtMs !== undefined) plan.requeueAt(context.wakeAtMs);
   // An orphan is replaced, so work that runs once is left for the orchestrator to fail.
-  if (reason === undefined || contextOf(view, service).awaitsOutcome(task)) return;
-  run.plan.add(
-    new ChangeDraft().requireNode(task.nodeId, node).orphan(task, reason, run.now, servedUntilOf(view, task)),
-  );
+  if (reason === undefined || context.awaitsOutcome(task)) return;
+  plan.add(new ChangeDraft().requireNode(task.nodeId, node).orphan(task, reason, now, servedUntilOf(view, task)));
 }
 
-function orphanReason(service: Service, task: Task, node: Node | undefined, run: Run): string | undefined {
-  const { now, plan, timeline } = run;
+function orphanReason(context: ServiceContext, task: Task, node: Node | undefined): string | undefined {
   if (node === undefined) return 'its node was removed';
   if (node.status.state !== 'down') return undefined;
   // If the service lets a down node keep its tasks, they are not orphaned before they may be replaced.
-  const keptMs = isOrderedToStop(task) ? 0 : replacementDelayMs(service, node, task);
-  const downMs = timeline.nowMs() - timeline.convert(node).status.sinceAtMs;
-  const dueAtMs = now - downMs + Math.max(ORPHAN_AFTER_MS, keptMs);
-  if (dueAtMs <= now) return 'its node has been down for too long';
-  if (dueAtMs !== Number.POSITIVE_INFINITY) plan.requeueAt(dueAtMs);
-  return undefined;
-}
-
-function neverNewId(): string {
-  assert(false, 'a service that is gone gets no new tasks');
+  const keptMs = isOrderedToStop(task) ? 0 : replacementDelayMs(context.service, node, task);
+  return context.hasBeenDownFor(node, Math.max(ORPHAN_AFTER_MS, keptMs))
+    ? 'its node has been down for too long'
+    : undefined;
 }

@@ -18,7 +18,7 @@ import {
   stoppedAtMs,
 } from './node-loss/unknown-outcome.ts';
 import { stepUpdate } from './updates/update.ts';
-import { wallTimeline } from './time-repair/timeline.ts';
+import { Moment } from './time-repair/timeline.ts';
 import type { AnswerSource } from './verdicts/observed-answers.ts';
 
 /**
@@ -53,8 +53,9 @@ export function* computeServiceInSteps(
   answers?: AnswerSource,
 ): Steps<ServicePlan> {
   const service = view.get('service', serviceId);
-  if (service === undefined) return yield* computeRemovedService(view, serviceId, now);
-  const timeline = answers?.timeline ?? wallTimeline(() => now);
+  const moment = new Moment(now, answers?.timeline);
+  if (service === undefined) return yield* computeRemovedService(view, serviceId, moment);
+  const { timeline } = moment;
   const dependencyHold = computeDependencyHold(timeline.convertView(view), timeline.convert(service));
   const context = new ServiceContext(view, service, now, newId, { dependencyHold, timeline });
   const plan = awaitsReturnedCopy(context)
@@ -102,13 +103,15 @@ function* addSlotDrafts(conditions: readonly SlotCondition[], serviceChanges: bo
   plan.add(fresh);
 }
 
-function* computeRemovedService(view: StoreView, serviceId: string, now: number): Steps<ServicePlan> {
+/** Stops and deletes the tasks that a removed service has left. */
+export function* computeRemovedService(view: StoreView, serviceId: string, moment: Moment): Steps<ServicePlan> {
   const plan = new PlanBuilder();
   yield* inSteps(view.tasksOfService(serviceId), (task) => {
     const draft = new ChangeDraft();
     // It stays until its node is back or removed, so that a new service of its name is refused.
-    if (isUnresolved(view, task) || failRemovedTask(view, task, draft, now)) return plan.add(draft);
-    if (stoppedAtMs(view, task) > now) return plan.requeueAt(stoppedAtMs(view, task));
+    if (isUnresolved(view, task) || failRemovedTask(view, task, draft, moment)) return plan.add(draft);
+    const dueAtMs = stoppedAtMs(view, task, moment);
+    if (dueAtMs > moment.now) return plan.requeueAt(dueAtMs);
     const node = task.nodeId === '' ? undefined : view.get('node', task.nodeId);
     const lost = task.nodeId !== '' && (node === undefined || node.status.state === 'down');
     const reason = 'its service was removed';

@@ -40,7 +40,7 @@ import { awaitsProxies, isRouted } from './serving.ts';
 import { hasExclusiveVolume, lostVolumeReason } from './volumes/lost-volume.ts';
 import { pinnedVolumeReason } from './volumes/pinned-volumes.ts';
 import { mustRunOnce } from './node-loss/run-once.ts';
-import { type Timeline, wallTimeline } from './time-repair/timeline.ts';
+import { Moment, type Timeline } from './time-repair/timeline.ts';
 
 const DRAINED = 'its node is drained';
 
@@ -124,15 +124,12 @@ export function specOf(task: Task): TaskVersion {
 }
 
 /** The input of one orchestrator run for a service: the object, the nodes of its tasks, and the time. */
-export class ServiceContext {
+export class ServiceContext extends Moment {
   readonly view: StoreView;
   readonly service: Service;
-  readonly now: number;
   readonly newId: () => string;
   /** The hold reason if the first start and updates must wait for other services. Otherwise undefined. */
   readonly dependencyHold: string | undefined;
-  private readonly timeline: Timeline;
-  private readonly timelineNowMs: number;
   private inDoubt: boolean | undefined;
   private wakeMs: number | undefined;
   private readiness: RouteReadiness | undefined;
@@ -154,24 +151,17 @@ export class ServiceContext {
     service: Service,
     now: number,
     newId: () => string,
-    options: { readonly dependencyHold?: string | undefined; readonly timeline?: Timeline } = {},
+    options: { readonly dependencyHold?: string | undefined; readonly timeline?: Timeline | undefined } = {},
   ) {
+    super(now, options.timeline);
     this.view = view;
     this.service = service;
-    this.now = now;
     this.newId = newId;
     this.dependencyHold = options.dependencyHold;
-    this.timeline = options.timeline ?? wallTimeline(() => now);
-    this.timelineNowMs = this.timeline.nowMs();
     this.presentSpec = new PresentSpec(service, {
       tasks: () => view.tasksOfService(service.id),
       nodeOf: (task) => this.nodeOf(task),
     });
-  }
-
-  /** The time of the event that `read` picks, as `now` minus its age. A step of the clock does not change that age. */
-  timeOf<T extends Node | Service | Task>(object: T, read: (object: T) => number): number {
-    return this.now - (this.timelineNowMs - read(this.timeline.convert(object)));
   }
 
   /** The earliest time at which a result of this context can change without a change in the store. */
@@ -350,7 +340,7 @@ export class ServiceContext {
 
   /** Counts from the stored time, so a change of leader does not restart the wait. */
   hasBeenDownFor(node: Node, durationMs: number): boolean {
-    return this.hasPassed(this.timeOf(node, ({ status }) => status.sinceAtMs) + durationMs);
+    return this.hasPassed(this.stateSinceMs(node) + durationMs);
   }
 
   /** Whether the service lets a node that is down keep its tasks for now. */

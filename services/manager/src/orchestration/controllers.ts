@@ -53,7 +53,7 @@ export function createControllers(dependencies: ControllerDependencies): readonl
 export function createDecisions(newId: () => string, answers?: AnswerSource): readonly KeyedDecision[] {
   return [
     volumePinner(),
-    dependencyRestarter(),
+    dependencyRestarter(answers?.timeline),
     orchestrator(newId, answers),
     orphanReaper(answers),
     new SchedulerDecision(),

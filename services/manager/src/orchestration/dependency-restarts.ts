@@ -1,6 +1,6 @@
 import type { Service } from '@skep/contracts';
 import { stackOfSpec } from '@skep/objects';
-import { computeDependencyHold, withDueRestart, withSpec } from '@skep/orchestration';
+import { computeDependencyHold, type Timeline, withDueRestart, withSpec } from '@skep/orchestration';
 import { type StoreView, updateOf } from '@skep/store';
 import type { KeyedDecision } from '../state/reconcile/keyed-controller.ts';
 import { revisionsOf } from '../state/stack-revisions.ts';
@@ -8,7 +8,7 @@ import { revisionsOf } from '../state/stack-revisions.ts';
 const RECHECK_MS = 5_000;
 
 /** Carries out `depends_on.restart` after updates and rollbacks. A deploy's own writes include those restarts. */
-export function dependencyRestarter(): KeyedDecision {
+export function dependencyRestarter(timeline: Timeline | undefined): KeyedDecision {
   let ids = new Set<string>();
   return {
     name: 'dependency-restarter',
@@ -25,7 +25,7 @@ export function dependencyRestarter(): KeyedDecision {
     compute: (view, id, now) => {
       const service = view.get('service', id);
       if (service === undefined || hasOpenRelease(view, service)) return { changes: [] };
-      const spec = withDueRestart(view, service, service.spec, now);
+      const spec = withDueRestart(view, service, service.spec, now, timeline);
       if (spec === service.spec) return { changes: [] };
       // An update that waited for a broken dependency would miss its deadline and pause.
       if (computeDependencyHold(view, service) !== undefined) return { changes: [], requeueAtMs: now + RECHECK_MS };

@@ -1,4 +1,4 @@
-import { judgeMember, membersOf } from '@skep/orchestration';
+import { judgeMember, membersOf, wallTimeline } from '@skep/orchestration';
 import { PlacementIndex } from '@skep/scheduling';
 import { expect, it, vi } from 'vitest';
 import { StackWorld } from '../../testing/stack-world.ts';
@@ -127,7 +127,12 @@ it('does not hold up the restore of its volume on another node', async () => {
   world.store.seed({ action: 'update', kind: 'pin', object: { ...view.get('pin', 'shop_data'), nodeId: other.id } });
   await world.pass(15);
   const { nowMs } = world.fixture.clock;
-  const verdict = judgeMember(view, membersOf(view, ['shop_data'])[0], { sinceMs: nowMs, nowMs, isMonitored: false });
+  const verdict = judgeMember(view, membersOf(view, ['shop_data'])[0], {
+    timeline: wallTimeline(() => nowMs),
+    sinceMs: nowMs,
+    nowMs,
+    isMonitored: false,
+  });
   expect(verdict).toMatchObject({ kind: 'excused', reason: expect.stringContaining('/srv/data stays on node') });
 });
 

@@ -3,12 +3,19 @@
 import type { Service, ServiceSpec } from '@skep/contracts';
 import { formerVersions, isJob, resolveDependencies, sameApartFromPlacement } from '@skep/objects';
 import type { StoreView } from '@skep/store';
+import type { Timeline } from '../time-repair/timeline.ts';
 import { forced } from '../updates/retry.ts';
 import { historyOf } from '../updates/service-versions.ts';
 import { isSkipped, ServiceContext } from '../task-condition.ts';
 
 /** `spec` with a forced update if one is due, and if the spec would not replace the service's tasks by itself. */
-export function withDueRestart(view: StoreView, service: Service, spec: ServiceSpec, now: number): ServiceSpec {
+export function withDueRestart(
+  view: StoreView,
+  service: Service,
+  spec: ServiceSpec,
+  now: number,
+  timeline?: Timeline,
+): ServiceSpec {
   const isDue = resolveDependencies(spec).some(({ service: name, restart }) => {
     const other = restart && view.byName('service', name);
     if (other === undefined || isSkipped(other)) return false;
@@ -16,7 +23,9 @@ export function withDueRestart(view: StoreView, service: Service, spec: ServiceS
     // A change that is dated in the future would stay newer than every restart, and so cause them endlessly.
     return change.isKnown && change.atMs <= now && change.atMs > lastChangeOf(service).atMs;
   });
-  return isDue && sameApartFromPlacement(service.spec.task, spec.task) && mayRestart(view, service, now)
+  return isDue &&
+    sameApartFromPlacement(service.spec.task, spec.task) &&
+    mayRestart(new ServiceContext(view, service, now, () => '', { timeline }))
     ? forced(spec)
     : spec;
 }
@@ -35,9 +44,10 @@ function lastChangeOf(service: Service): { readonly atMs: number; readonly isKno
 }
 
 /** Work that runs once is not repeated, and an update that is under way or halted is not disturbed. */
-function mayRestart(view: StoreView, service: Service, now: number): boolean {
+function mayRestart(context: ServiceContext): boolean {
+  const { view, service } = context;
   const state = service.updateStatus?.state ?? 'completed';
   if (isJob(service.spec.mode) || (state !== 'completed' && state !== 'rollback-completed')) return false;
   const isRunning = view.tasksOfService(service.id).some(({ status }) => status.state === 'running');
-  return isRunning && service.retiring !== true && !new ServiceContext(view, service, now, () => '').runsOnce;
+  return isRunning && service.retiring !== true && !context.runsOnce;
 }

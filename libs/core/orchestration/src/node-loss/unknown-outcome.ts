@@ -24,6 +24,7 @@ import { NODE_DOWN } from './lost-node.ts';
 import { ChangeDraft, type Failure, PlanBuilder, type ServicePlan, toFailed } from '../plan.ts';
 import { isOnDownNode, isUnassigned, ServiceContext, wasReplaced } from '../task-condition.ts';
 import { makeTask } from '../slots/new-task.ts';
+import type { Moment } from '../time-repair/timeline.ts';
 import { OUTCOME_WAIT_MS } from './run-once.ts';
 
 /** Time beyond the grace period for a returned node to get its assignments, and for its engine to kill a container. */
@@ -76,19 +77,20 @@ export function computeUnknownOutcomes(context: ServiceContext): ServicePlan | u
  * Marks a removed service's task on a down node as failed with an unknown outcome, if it may be work that runs once.
  * Tasks that wait for it, in a new service of the same name, fail too. Returns false if none of this applies.
  */
-export function failRemovedTask(view: StoreView, task: Task, draft: ChangeDraft, now: number): boolean {
+export function failRemovedTask(view: StoreView, task: Task, draft: ChangeDraft, { now, timeline }: Moment): boolean {
   const { condition } = resolveRestartPolicy(task.spec);
   if (condition === 'any' || task.slot === 0 || featureLevelOf(view.cluster()) < LEVEL_OF_SINGLE_RUNS) return false;
   if (!isOnDownNode(view, task) || isTerminal(task.status.state)) return false;
   if (isUnassigned(task) || wasNeverReleased(task) || task.stranded === true || wasReplaced(view, task)) return false;
   const namesake = view.byName('service', task.serviceName);
-  const isAwaited = namesake !== undefined && new ServiceContext(view, namesake, now, () => '').awaitsOutcome(task);
+  const isAwaited =
+    namesake !== undefined && new ServiceContext(view, namesake, now, () => '', { timeline }).awaitsOutcome(task);
   // A server's task would have been stranded or stopped.
   if (!isAwaited && condition !== 'none' && task.desiredState !== 'running') return false;
   const failure = failureOf(view, task, 'is down');
   const waiting = isAwaited ? view.tasksOfService(namesake.id).filter(isUnassigned) : [];
   for (const one of [task, ...waiting.filter(({ slot }) => slot === task.slot)])
-    draft.fail({ ...one, nodeId: task.nodeId }, failure, now);
+    draft.fail({ ...one, nodeId: task.nodeId }, failure, givenUpAtMs(view, task, now));
   return true;
 }
 
@@ -115,10 +117,10 @@ export function withLateCompletion(task: Task): Task | undefined {
  * The time by which a returned node must have stopped a task with an unknown outcome; 0 if it has not returned. This is
  * an estimate, because a task that is already failed gets no further status.
  */
-export function stoppedAtMs(view: StoreView, task: Task): number {
-  const status = hasUnknownOutcome(task) ? view.get('node', task.nodeId)?.status : undefined;
-  if (status === undefined || status.state === 'down' || status.sinceAtMs <= task.status.timestampMs) return 0;
-  return status.sinceAtMs + resolveStopGracePeriodMs(task.spec) + STOP_MARGIN_MS;
+export function stoppedAtMs(view: StoreView, task: Task, moment: Moment): number {
+  const node = hasUnknownOutcome(task) ? view.get('node', task.nodeId) : undefined;
+  if (node === undefined || node.status.state === 'down') return 0;
+  return moment.stateSinceMs(node) + resolveStopGracePeriodMs(task.spec) + STOP_MARGIN_MS;
 }
 
 /** Whether a returned node may still be stopping a task of this service, or of a removed one with the same name. */
@@ -128,8 +130,9 @@ export function awaitsReturnedCopy(context: ServiceContext): boolean {
   const sinceMs = now - resolveStopGracePeriodMs(service.spec.task) - STOP_MARGIN_MS;
   return view
     .list('node')
-    .flatMap(({ id, status }) => (status.sinceAtMs > sinceMs ? view.tasksOnNode(id) : []))
-    .some((task) => task.serviceName === service.spec.annotations.name && !context.hasPassed(stoppedAtMs(view, task)));
+    .flatMap((node) => (context.stateSinceMs(node) > sinceMs ? view.tasksOnNode(node.id) : []))
+    .filter(({ serviceName }) => serviceName === service.spec.annotations.name)
+    .some((task) => !context.hasPassed(stoppedAtMs(view, task, context)));
 }
 
 /** Why a schedule whose runs may not overlap must skip its times. Undefined if it may go on. */
@@ -152,6 +155,11 @@ function lostAtStart(context: ServiceContext): readonly Task[] {
       context.nodeOf(task)?.description?.engine.problem !== undefined
     );
   });
+}
+
+/** Never before its node went down, even after a step of the clock. `isUnresolved` would take that for a return. */
+function givenUpAtMs(view: StoreView, { nodeId }: Task, now: number): number {
+  return Math.max(now, view.get('node', nodeId)?.status.sinceAtMs ?? 0);
 }
 
 function fateOf(node: Node | undefined): string {
@@ -191,7 +199,7 @@ function giveUp(context: ServiceContext, lost: Task, draft: ChangeDraft): void {
   const isQueued = ({ slot, desiredState, status }: Task): boolean =>
     slot !== 0 && slot === lost.slot && desiredState === 'ready' && !isTerminal(status.state);
   const queued = tasks.filter(isQueued);
-  for (const task of [lost, ...queued]) draft.fail(task, failure, now);
+  for (const task of [lost, ...queued]) draft.fail(task, failure, givenUpAtMs(view, lost, now));
   if (queued.length === 0 && awaitsUpdate(context, lost)) {
     const slot = { number: lost.slot, nodeId: '', tasks: [lost] };
     const next = makeTask(context, { slot, desiredState: 'ready', replaces: lost });

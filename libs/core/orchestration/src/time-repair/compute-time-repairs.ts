@@ -23,6 +23,7 @@ import {
   repairRevision,
   repairService,
   repairTask,
+  repairUnknownOutcome,
 } from './object-times.ts';
 
 /**
@@ -47,7 +48,10 @@ export function* computeTimeRepairs(view: StoreView, now: number): Steps<readonl
   yield* inSteps(view.capture('task'), (task) => {
     if (hidesSuccessor(view, task, now)) {
       changes.push(new ChangeDraft().delete(task, 'a wrong clock dated it in the future').finish().change);
-    } else update('task', task, repairTask(task, view.get('service', task.serviceId), now));
+    } else {
+      const repaired = repairTask(task, view.get('service', task.serviceId), now);
+      update('task', task, repairUnknownOutcome(repaired, view.get('node', task.nodeId), now));
+    }
   });
   return changes;
 }

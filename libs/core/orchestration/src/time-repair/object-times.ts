@@ -11,6 +11,7 @@ import type {
   VolumePin,
 } from '@skep/contracts';
 import { resolveRestartPolicy } from '@skep/objects';
+import { hasUnknownOutcome } from '../hold.ts';
 import { BACK_OFF_MS_MAX } from '../slots/back-off.ts';
 import { isInFuture, withPastTimes, withRepaired } from './future-times.ts';
 import { repairBackupSchedule, repairJobSchedule } from './schedule-times.ts';
@@ -67,6 +68,15 @@ export function repairTask(task: Task, service: Service | undefined, now: number
   const delayMs = Math.max(...[task.spec, service?.spec.task ?? task.spec].map((s) => resolveRestartPolicy(s).delayMs));
   const isPossible = !isInFuture(startsAtMs, now + Math.max(delayMs, BACK_OFF_MS_MAX));
   return isPossible ? repaired : { ...repaired, startNotBeforeMs: now + delayMs };
+}
+
+/**
+ * The time at which a task was given up, which tells whether its node has been back since. It must not move to before
+ * the time at which the node went down, so it waits for that one's repair.
+ */
+export function repairUnknownOutcome(task: Task, node: Node | undefined, now: number): Task {
+  if (!hasUnknownOutcome(task) || node === undefined || node.status.sinceAtMs > now) return task;
+  return withRepaired(task, 'status', (status) => withPastTimes(status, now, 'timestampMs'));
 }
 
 export function repairPin(pin: VolumePin, now: number): VolumePin {

@@ -5,7 +5,7 @@ import { bindingHostDataOf, servicesMounting, VolumeNeeds } from '@skep/scheduli
 import type { StoreView } from '@skep/store';
 import { closedPortsOf, servingSinceMs } from '../serving.ts';
 import { compareNewestFirst, isUp } from '../task-condition.ts';
-import { type Timeline, wallTimeline } from '../time-repair/timeline.ts';
+import type { Timeline } from '../time-repair/timeline.ts';
 import { changedAtMs } from '../verdicts/census.ts';
 import { describeExit } from '../verdicts/find-wait.ts';
 import { judgeService } from '../verdicts/judge-service.ts';
@@ -71,7 +71,7 @@ export function findAbsentPeer(view: StoreView, members: readonly Member[]): str
 }
 
 interface MemberTrial {
-  readonly timeline?: Timeline;
+  readonly timeline: Timeline;
   /** When the member's task could start again, on the timeline. */
   readonly sinceMs: number;
   /** The wall time, which restart delays follow. */
@@ -83,7 +83,7 @@ interface MemberTrial {
 export function judgeMember(
   view: StoreView,
   { serviceId, slot, wasServing }: Member,
-  { sinceMs, nowMs, isMonitored, timeline = wallTimeline(() => nowMs) }: MemberTrial,
+  { sinceMs, nowMs, isMonitored, timeline }: MemberTrial,
 ): MemberVerdict {
   const service = view.get('service', serviceId);
   const tasks = (service && slotsOf(timeline.convertView(view), service).get(slot)) ?? [];

@@ -1,5 +1,5 @@
 import { SHARE_VOLUMES_LABEL, STACK_LABEL } from '@skep/objects';
-import { judgeMember, judgeService, membersOf } from '@skep/orchestration';
+import { judgeMember, judgeService, membersOf, wallTimeline } from '@skep/orchestration';
 import { describe, expect, it } from 'vitest';
 import { aCall } from '../../../../testing/control-fixture.ts';
 import { server, StackWorld } from '../../../../testing/stack-world.ts';
@@ -117,7 +117,8 @@ describe('a second server of a data directory', () => {
 
   it('is not awaited by a backup, move or restore', async () => {
     const { store, fixture } = await worldAfter(RENAME);
-    const times = { sinceMs: fixture.clock.nowMs, nowMs: fixture.clock.nowMs, isMonitored: false };
+    const { nowMs } = fixture.clock;
+    const times = { timeline: wallTimeline(() => nowMs), sinceMs: nowMs, nowMs, isMonitored: false };
     const verdicts = membersOf(store.view, ['shop_data']).map((member) => judgeMember(store.view, member, times).kind);
     expect(verdicts.sort()).toEqual(['excused', 'healthy']);
   });
