@@ -584,13 +584,34 @@ describe('an undo', () => {
 
   it('of an undo says that the data is that of the backup', async () => {
     const world = await aBackedUpWorld();
-    const facts = { principal: { role: 'admin', stacks: [] }, id: 'plan', nowMs: 0 };
-    const warnings = () => planUndo(world.store.view, 'data', facts).result().warnings;
+    const facts = { principal: { role: 'admin', stacks: [] }, id: 'plan' };
+    const warnings = () =>
+      planUndo(world.store.view, 'data', { ...facts, nowMs: world.clock.wallTimeMs() }).result().warnings;
     await world.restore().settle();
     expect(warnings()).toEqual([]);
     await world.undo().finish();
     const [{ takenAtMs }] = world.backups('data');
     expect(warnings()).toEqual([expect.stringContaining(`lacks what was written from ${minuteOf(takenAtMs)}`)]);
+  });
+
+  it.each([
+    ['1-2 4-5', 'from 00:01 to 00:02, and from 00:04 to 00:05'],
+    ['1-62', 'in a period that is unknown, because a clock was wrong'],
+    ['62-3', 'in a period that is unknown, because a clock was wrong'],
+    ['1-8 4-5', 'in a period that is unknown, because a clock was wrong'],
+  ])('of data from 00:10 with gaps in the minutes %s says "%s"', async (text, periods) => {
+    const minutes = text.split(' ').map((gap) => gap.split('-'));
+    const world = await aBackedUpWorld();
+    await world.restore().settle();
+    const gaps = { items: minutes.map(([from, until]) => ({ fromMs: from * 60_000, untilMs: until * 60_000 })) };
+    for (const pin of world.pins) {
+      const items = pin.copies.items.map((one) => (one.replacedBy ? { ...one, retiredAtMs: 600_000, gaps } : one));
+      world.put('pin', { ...pin, copies: { items } });
+    }
+    const facts = { principal: { role: 'admin', stacks: [] }, id: 'plan', nowMs: 7_200_000 };
+    const [warning] = planUndo(world.store.view, 'data', facts).result().warnings;
+    expect(warning.replaceAll(/1970-01-01 | UTC/g, '')).toContain(`lacks what was written ${periods}.`);
+    await world.stop();
   });
 
   it('is refused if one of the volumes has been restored alone since', async () => {

@@ -15,6 +15,9 @@ import type { OperationFacts } from './backup-plan.ts';
 import { migrationWarnings } from './migration-warnings.ts';
 import { separationWarnings } from './restore-target.ts';
 
+/** How far the clocks of two nodes may differ without either counting as wrong. */
+const CLOCK_SKEW_MS = 10_000;
+
 /** The change that starts to swap back what a restore replaced, in all of its volumes. Throws RpcError if it cannot. */
 export function planUndo(
   view: StoreView,
@@ -45,7 +48,7 @@ export function planUndo(
   });
   const { operation, change } = startOperation(pins, { id, kind: 'restore', nowMs, targetNodeId, parameters });
   const warnings = [
-    ...(gaps ? [describeGaps(gaps)] : []),
+    ...(gaps ? [describeGaps(gaps, Math.min(replacedAtMs, nowMs))] : []),
     ...separationWarnings(view, volumes, targetNodeId),
     ...migrationWarnings(view, pins, replacedAtMs, gaps?.items),
   ];
@@ -76,9 +79,15 @@ function mustFindReplaced(view: StoreView, pin: VolumePin, pins: readonly Volume
   return copy;
 }
 
-function describeGaps({ items }: DataGaps): string {
+/** Each gap ended before the next one did, and the last by `latestMs`. Dates in another order are not shown. */
+function describeGaps({ items }: DataGaps, latestMs: number): string {
+  const isInOrder = items.every(
+    ({ fromMs, untilMs }, index) =>
+      fromMs <= untilMs + CLOCK_SKEW_MS && untilMs <= (items[index + 1]?.untilMs ?? latestMs) + CLOCK_SKEW_MS,
+  );
   const periods = items.map(({ fromMs, untilMs }) => `from ${minuteOf(fromMs)} to ${minuteOf(untilMs)}`);
-  return `That data came from a restore or an undo, so it lacks what was written ${periods.join(', and ')}.`;
+  const when = isInOrder ? periods.join(', and ') : 'in a period that is unknown, because a clock was wrong';
+  return `That data came from a restore or an undo, so it lacks what was written ${when}.`;
 }
 
 function cannotUndo(name: string, reason: string): RpcError {
