@@ -10,6 +10,7 @@ import { resolveService } from '../src/state/references.ts';
 import { serviceStatus } from '../src/state/service-status.ts';
 import { createControlHandlers } from '../src/api/operator/control-handlers.ts';
 import { TrafficBoard } from '../src/monitoring/traffic/traffic-board.ts';
+import { TermTimeline } from '../src/state/reconcile/term-timeline.ts';
 import { createDecisions } from '../src/orchestration/controllers.ts';
 import { planOf } from '../src/state/reconcile/keyed-controller.ts';
 import { aCall, controlFixture } from './control-fixture.ts';
@@ -31,7 +32,8 @@ export class DeployWorld {
   readonly fixture = controlFixture();
   readonly store = this.fixture.store;
   controllerClock: Clock = this.fixture.clock;
-  readonly traffic = new TrafficBoard(this.fixture);
+  readonly timeline = new TermTimeline(this.fixture.clock);
+  readonly traffic = new TrafficBoard({ ...this.fixture, timeline: this.timeline });
   readonly dependencies = {
     ...this.fixture.dependencies,
     answers: () => this.traffic,

@@ -21,6 +21,7 @@ import { ImageReplicator } from '../engines/images/image-replicator.ts';
 import { StaleNameSweeper } from '../engines/images/stale-name-sweeper.ts';
 import { failingRoutesRecorder } from '../monitoring/problems/failing-routes.ts';
 import { KeyedController } from '../state/reconcile/keyed-controller.ts';
+import { TermTimeline } from '../state/reconcile/term-timeline.ts';
 import type { TimestampClock } from '../state/reconcile/timestamp-clock.ts';
 import { TimeRepairer } from '../state/reconcile/future-timestamps.ts';
 import { RevisionController } from '../orchestration/revisions/revision-controller.ts';
@@ -60,11 +61,12 @@ export function createLeaderComponents(options: LeaderOptions, wiring: LeaderWir
   const dependencies = { store, clock, random, logger, failures };
   const steady = { ...dependencies, clock: clock.steady };
   const usages = new UsageBoard(dependencies);
-  const traffic = new TrafficBoard(dependencies);
+  const timeline = new TermTimeline(clock);
+  const traffic = new TrafficBoard({ ...dependencies, timeline });
   const dispatcher = new Dispatcher({ ...dependencies, usages, traffic, ownPorts: wiring.ownPorts });
-  const { timeline } = traffic;
   const volumeData = { ...steady, timeline, pool, images: wiring.images, progress: wiring.volumeProgress };
   const components = [
+    timeline.follower(store),
     failures,
     ...createControllers({ ...steady, answers: traffic }),
     new KeyedController({ ...steady, decision: auditReaper() }),

@@ -1,9 +1,8 @@
 import { isProxyNode } from '@skep/assignments';
 import type { FailureSample, Node, Task, TrafficReport, TrafficSample } from '@skep/contracts';
 import { PROXY_SILENCE_MS, TIME_BUCKETS_MS } from '@skep/objects';
-import { type FailedPath, listBaselines } from '@skep/orchestration';
+import { type FailedPath, listBaselines, type Timeline } from '@skep/orchestration';
 import type { Clock } from '@skep/ports';
-import { TermTimeline } from '../../state/reconcile/term-timeline.ts';
 import type { ReplicatedStore } from '../../state/replicated-store.ts';
 import { type CountedRoute, findRouteKey, listCountedRoutes, type RouteKey } from './counted-routes.ts';
 import { addCounts, RecentCounts } from './recent-counts.ts';
@@ -64,7 +63,7 @@ type BoardClock = Pick<Clock, 'wallTimeMs' | 'monotonicMs'>;
 
 /** What the proxies have answered lately, by route and by task. In memory only, so a new leader starts empty. */
 export class TrafficBoard {
-  readonly timeline: TermTimeline;
+  readonly timeline: Timeline;
   private readonly store: Pick<ReplicatedStore, 'view'>;
   private readonly clock: BoardClock;
   private readonly routes = new Map<string, { readonly recent: RecentCounts; untaken: number[] }>();
@@ -81,10 +80,14 @@ export class TrafficBoard {
   /** The latest stretch of time in which reports have kept coming. */
   private measured = { fromMs: 0, toMs: Number.NEGATIVE_INFINITY };
 
-  constructor({ store, clock }: { store: Pick<ReplicatedStore, 'view'>; clock: BoardClock }) {
+  constructor({
+    store,
+    clock,
+    timeline,
+  }: { store: Pick<ReplicatedStore, 'view'>; clock: BoardClock; timeline: Timeline }) {
     this.store = store;
     this.clock = clock;
-    this.timeline = new TermTimeline(clock);
+    this.timeline = timeline;
   }
 
   /** Takes a proxy node's report, unless it is invalid. Drops the samples of routes that do not exist. */

@@ -5,6 +5,7 @@ import { MemoryReplicatedStore } from '../../../testing/memory-replicated-store.
 import { recordStack } from '../../orchestration/revisions/revision-content.ts';
 import { RecentGroups } from './recent-groups.ts';
 import { revisionFinder } from './task-revisions.ts';
+import { TermTimeline } from '../../state/reconcile/term-timeline.ts';
 import { TrafficBoard } from './traffic-board.ts';
 import { TrafficMonitor } from './traffic-monitor.ts';
 
@@ -29,7 +30,7 @@ function aWorld() {
     add('service', aService({ id: anId(name), spec }));
     add('task', aTask({ id: anId(`t${name}`), serviceId: anId(name), serviceName: name, specVersion: 3 }));
   }
-  const traffic = new TrafficBoard({ store, clock });
+  const traffic = new TrafficBoard({ store, clock, timeline: new TermTimeline(clock) });
   const monitor = new TrafficMonitor({ store, clock, traffic });
   const sequences = { na: 0, nb: 0, nc: 0 };
   const report = (node, ...samples) => {

@@ -32,7 +32,7 @@ const NODES_NAMED_MAX = 5;
 const WARNING = { windowsMs: [15_000, 5_000], failuresMin: 3 };
 
 interface TrafficMonitorDependencies {
-  readonly store: Pick<ReplicatedStore, 'view' | 'subscribe'>;
+  readonly store: Pick<ReplicatedStore, 'view'>;
   readonly clock: Clock;
   readonly traffic: TrafficBoard;
 }
@@ -52,14 +52,12 @@ export class TrafficMonitor implements Runnable {
   }
 
   async run(signal: AbortSignal): Promise<void> {
-    const unsubscribe = this.parts.store.subscribe((commit) => this.parts.traffic.timeline.follow(commit));
     try {
       while (!signal.aborted) {
         this.parts.traffic.dropStale();
         await this.parts.clock.sleep(TIDY_PERIOD_MS, signal);
       }
     } finally {
-      unsubscribe();
       this.ended.abort();
     }
   }

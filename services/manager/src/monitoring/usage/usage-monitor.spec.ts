@@ -7,6 +7,7 @@ import { memoryArchive } from '../../../testing/memory-archive.ts';
 import { MemoryReplicatedStore } from '../../../testing/memory-replicated-store.ts';
 import { UsageBoard } from '../../orchestration/autoscaling/usage-board.ts';
 import { SeriesArchive } from '../series/series-archive.ts';
+import { TermTimeline } from '../../state/reconcile/term-timeline.ts';
 import { TrafficBoard } from '../traffic/traffic-board.ts';
 import { UsageMonitor } from './usage-monitor.ts';
 
@@ -34,7 +35,7 @@ function aWorld() {
     { taskId: anId('tb'), nanoCpus: 20, memoryBytes: 200, forStats: true },
   ]);
   const series = new SeriesArchive({ embedded: memoryArchive(), archives: {}, clock });
-  const traffic = new TrafficBoard({ store, clock });
+  const traffic = new TrafficBoard({ store, clock, timeline: new TermTimeline(clock) });
   const monitor = new UsageMonitor({ store, clock, usages, traffic, series, selfNodeId: N1 });
   const leading = new AbortController();
   onTestFinished(() => leading.abort());

@@ -1,7 +1,9 @@
+import { once } from 'node:events';
 import { deepEqual } from '@skep/objects';
 import type { Timeline } from '@skep/orchestration';
-import type { Clock } from '@skep/ports';
+import type { Clock, Runnable } from '@skep/ports';
 import { type ChangeEvent, type CommitEvent, mapView, type StoreView } from '@skep/store';
+import type { ReplicatedStore } from '../replicated-store.ts';
 
 /** A smaller difference between the two clocks changes no verdict, since answers are counted by the second. */
 const STEP_MS_MIN = 500;
@@ -47,6 +49,18 @@ export class TermTimeline implements Timeline {
 
   nowMs(): number {
     return Math.round(this.clock.monotonicMs() + this.offsetMs);
+  }
+
+  /** The leader's component that passes it the store's commits. */
+  follower(store: Pick<ReplicatedStore, 'subscribe'>): Runnable {
+    return {
+      name: 'term-timeline',
+      run: async (signal) => {
+        const unsubscribe = store.subscribe((commit) => this.follow(commit));
+        if (!signal.aborted) await once(signal, 'abort');
+        unsubscribe();
+      },
+    };
   }
 
   /** Must get every commit of the term. */
