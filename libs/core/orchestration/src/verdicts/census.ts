@@ -14,7 +14,6 @@ import { STABLE_RUN_MS } from '../slots/back-off.ts';
 import { contextOf } from '../dependencies/completion.ts';
 import { purposeOf } from '../slots/global.ts';
 import { isAwaitedToComplete } from '../dependencies/migrations.ts';
-import { servingSinceMs } from '../serving.ts';
 import { hasUnknownOutcome } from '../hold.ts';
 import {
   compareNewestFirst,
@@ -40,8 +39,6 @@ export interface Census {
   readonly warnings: readonly string[];
   /** The tasks that report on a copy of their own image, or of the next one. */
   readonly withTransfers: readonly Task[];
-  /** When the youngest settled task began to serve. */
-  readonly settledAtMs: number;
   readonly progressAtMs: number;
   /** When a task last served, or else when the first was created. Set while none serves. */
   readonly servedUntilMs: number | undefined;
@@ -125,9 +122,6 @@ function takeCensus(rules: SlotRules, run: JobRun | undefined): Census {
     withExits: slots.filter(({ exits, isCompleted }) => exits.length > 0 && !isCompleted),
     warnings: [...warnings],
     withTransfers: tasks.filter(({ status }) => (status.transfer ?? status.prepull?.transfer) !== undefined),
-    settledAtMs: latest(slots, ({ current, isSettled }) =>
-      isSettled && current ? servingSinceMs(current) : -Infinity,
-    ),
     progressAtMs: latest(slots, (slot) => latest(slot.tasks, (task) => progressOf(rules, slot, task))),
     servedUntilMs: servingCount > 0 ? undefined : servedUntilMs(context, tasks),
   };

@@ -1,6 +1,7 @@
 import type { FailedPaths, Release, ReleasedService, Service, ServiceState, Verdict } from '@skep/contracts';
 import { isJob, resolveReplicas } from '@skep/objects';
 import type { StoreView } from '@skep/store';
+import type { Timeline } from '../time-repair/timeline.ts';
 import { historyOf } from '../updates/service-versions.ts';
 import { updateFailureOf } from '../updates/update-reasons.ts';
 import { mayBeDatabase } from './backends.ts';
@@ -40,12 +41,12 @@ export function judgeRelease(
   view: StoreView,
   { services, appliedAtMs }: Release,
   present: readonly Service[],
-  { nowMs, timeoutMs }: { readonly nowMs: number; readonly timeoutMs: number },
+  { nowMs, timeoutMs, timeline }: { readonly nowMs: number; readonly timeoutMs: number; readonly timeline: Timeline },
 ): ReleaseVerdict {
   const interference = findInterference(view, services, present);
   if (interference !== undefined) return { verdict: 'superseded', error: interference };
   const changes = services.filter(({ unlisted }) => unlisted !== true);
-  const { states } = judgeChanges(view, { changes, sinceAtMs: appliedAtMs, timeoutMs }, nowMs);
+  const { states } = judgeChanges(view, { changes, sinceAtMs: appliedAtMs, timeoutMs }, nowMs, timeline);
   const ended = states
     .filter(({ verdict }) => verdict === 'failed' || verdict === 'superseded')
     .sort((a, b) => Number(a.failure === 'blocked') - Number(b.failure === 'blocked'))

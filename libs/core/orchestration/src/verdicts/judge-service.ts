@@ -19,7 +19,9 @@ import {
 import type { StoreView } from '@skep/store';
 import { hasHoldCode } from '../hold.ts';
 import { startingPeersHint } from '../dependencies/starting-peers.ts';
+import { servingSinceMs } from '../serving.ts';
 import { isUp } from '../task-condition.ts';
+import { Moment, type Timeline } from '../time-repair/timeline.ts';
 import { silentTasks } from '../node-loss/unknown-outcome.ts';
 import { type Census, censusOf, latest, SLOTS_LISTED_MAX } from './census.ts';
 import { type Failure, findFailure, findSuspect, isUnstable, lastExitOf, RECENT_MS } from './find-failure.ts';
@@ -41,6 +43,8 @@ type Ruling = Pick<ServiceState, 'verdict' | 'failure' | 'message'>;
 interface Trial {
   readonly view: StoreView;
   readonly nowMs: number;
+  /** Tells how long tasks have been stable. */
+  readonly timeline?: Timeline | undefined;
   /** Earlier exits do not count, and the timeout runs from here. */
   readonly sinceMs: number;
   readonly timeoutMs: number;
@@ -62,16 +66,17 @@ export function judgeService(view: StoreView, service: Service, nowMs: number): 
   return judge(trial, service, asItIs(service)).state;
 }
 
-/** What has become of changes that were made at `sinceAtMs`. */
+/** What has become of changes that were made at `sinceAtMs`. Only the leader has a `timeline`. */
 export function judgeChanges(
   view: StoreView,
   { changes, timeoutMs, sinceAtMs }: JudgeServicesRequest,
   nowMs: number,
+  timeline?: Timeline,
 ): JudgeServicesResponse {
   const sinceMs = Math.min(sinceAtMs ?? nowMs, nowMs);
   const slotsMax = Math.floor(SLOTS_LISTED_MAX / changes.length);
   const heldUntilMs = latest(changes, ({ serviceId }) => stoppedUntilMs(view, serviceId, nowMs));
-  const trial = { view, nowMs, sinceMs, timeoutMs, heldUntilMs, slotsMax, dependencies: new Map() };
+  const trial = { view, nowMs, timeline, sinceMs, timeoutMs, heldUntilMs, slotsMax, dependencies: new Map() };
   let adviceCount = 0;
   const states = changes.map((change) => {
     const service = view.get('service', change.serviceId);
@@ -168,11 +173,15 @@ function ruleOnRun(
  * service does not count as stalled. `wait` describes what remains once every slot has its task.
  */
 function monitorOf(
-  { sinceMs, nowMs }: Trial,
-  { rules, settledAtMs, counts }: Census,
+  { sinceMs, nowMs, timeline }: Trial,
+  { rules, slots, counts }: Census,
   { unchanged }: WatchedChange,
 ): { readonly endsAtMs: number; readonly wait?: ServiceWait } {
   const { spec, updateStatus: update } = rules.context.service;
+  const moment = new Moment(nowMs, timeline);
+  const settledAtMs = latest(slots, ({ current, isSettled }) =>
+    isSettled && current ? moment.timeOf(current, servingSinceMs) : -Infinity,
+  );
   const sinceAtMs = Math.max(sinceMs, settledAtMs);
   if (isJob(spec.mode)) return { endsAtMs: 0, wait: { cause: 'starting', text: 'waiting for its run', sinceAtMs } };
   const isRollback = update?.state === 'rollback-started' || update?.state === 'rollback-completed';

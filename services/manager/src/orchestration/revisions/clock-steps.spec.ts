@@ -2,8 +2,8 @@
 import { atOnce } from '@skep/base';
 import { computeTimeRepairs } from '@skep/orchestration';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { aCall, operatorApiOf } from '../../../testing/control-fixture.ts';
 import { behind, DATA, front, ROLLBACK, Site, updating } from '../../../testing/site-world.ts';
-import { TrafficMonitor } from '../../monitoring/traffic/traffic-monitor.ts';
 import { TimestampClock } from '../../state/reconcile/timestamp-clock.ts';
 import { RevisionHistory } from './revision-history.ts';
 
@@ -24,7 +24,7 @@ class SteppingSite extends Site {
     clock.wallTimeMs = () => this.clock.wallTimeMs();
     this.controllerClock = this.clock.steady;
     const stop = new AbortController();
-    const running = new TrafficMonitor({ ...this.fixture, traffic: this.traffic }).run(stop.signal);
+    const running = this.timeline.follower(this.store).run(stop.signal);
     onTestFinished(() => (stop.abort(), running));
   }
 
@@ -90,6 +90,22 @@ it.each([HOUR, -HOUR])('monitors an update for its whole period across a step by
   expect(site.stateOf('web')).toBe('updating');
   await site.pass(3);
   expect(site.stateOf('web')).toBe('completed');
+});
+
+it.each([HOUR, -HOUR])('checks that a new service is stable for its whole period across a step by %d s', async (by) => {
+  const site = await SteppingSite.serving(behind(1));
+  await site.step({ by, at: 5 });
+  await site.release({ ...behind(1), added: { image: 'added:1', ...updating({ monitor: '2m' }) } }, { seconds: 119 });
+  const { id: serviceId, specVersion } = site.service('shop_added');
+  const request = { changes: [{ serviceId, specVersion }], timeoutMs: 0, sinceAtMs: 0 };
+  const api = operatorApiOf({ ...site.dependencies, clock: site.clock });
+  const verdicts = async () => [
+    site.revisions[0].state,
+    (await api.Control.judgeServices(request, aCall())).states[0].verdict,
+  ];
+  expect(await verdicts()).toEqual(['converging', 'progressing']);
+  await site.pass(5);
+  expect(await verdicts()).toEqual(['succeeded', 'succeeded']);
 });
 
 it('fails a fix that does not help, with a step back since the site broke', async () => {

@@ -152,10 +152,10 @@ export class RevisionHistory {
 
   /** Judges the newest revision by what runs now, and adds one if its services were changed in another way. */
   recordPresent(): void {
-    const { services, newest, view, nowMs } = this;
+    const { services, newest, view, nowMs, timeline } = this;
     // The stack was removed, with the secrets and networks that its revisions need.
     if (this.isRemoved) return void (this.revisions = []);
-    const { states } = judgeChanges(view, { changes: services.map(toReleasedService), timeoutMs: 0 }, nowMs);
+    const { states } = judgeChanges(view, { changes: services.map(toReleasedService), timeoutMs: 0 }, nowMs, timeline);
     // The next change cuts a monitor period short.
     const isRunning =
       !services.some(isCanary) &&
@@ -178,7 +178,6 @@ export class RevisionHistory {
     const recording = recordStack(view, this.stack, '');
     if (recording.content === '') return;
     const late = isRecorded && newest !== undefined && newest.cause !== 'found' && { restoredNumber: newest.number };
-    const { timeline } = this;
     const recordedAtMs = newest === undefined ? 0 : timeline.convert(newest).meta.createdAtMs;
     const undone = services.filter(
       (one) => hasUndoneUpdate(one) && historyOf(timeline.convert(one)).sinceAtMs > recordedAtMs,
@@ -224,7 +223,7 @@ export class RevisionHistory {
 
   /** The verdict on the newest revision, which has been applied. */
   judge(timeoutMs: number): ReleaseVerdict {
-    const { view, newest, services, nowMs } = this;
+    const { view, newest, services, nowMs, timeline } = this;
     const appliedAtMs = newest?.meta.createdAtMs ?? nowMs;
     // Below feature level 10, what the revision wrote is not stored, except that a rollback has since replaced it.
     const asWritten = (service: Service): ReleasedService => {
@@ -240,7 +239,7 @@ export class RevisionHistory {
     };
     const fixed = this.retiring.find((one) => historyOf(one).sinceAtMs > release.appliedAtMs && !hasUndoneUpdate(one));
     if (fixed !== undefined) return { verdict: 'superseded', error: `Service ${nameOf(fixed)} was changed meanwhile.` };
-    const verdict = judgeRelease(view, release, services, { nowMs, timeoutMs });
+    const verdict = judgeRelease(view, release, services, { nowMs, timeoutMs, timeline });
     if (verdict.verdict !== 'succeeded' || newest?.cause !== 'deploy') return verdict;
     const optsOut = services.some((one) => historyOf(one).sinceAtMs >= appliedAtMs && !isJudged(view, one));
     // The errors may come from old replicas or pruned services, which go only after a success.

@@ -86,7 +86,7 @@ const JUDGED_CHANGES_MAX = 10_000;
 /** Services: what users ask for. Tasks follow from them, made by the orchestrator. */
 export function serviceHandlers(
   access: StoreAccess,
-  { random, clock, withAnswersWarnings }: ControlDependencies,
+  { random, clock, answers, withAnswersWarnings }: ControlDependencies,
 ): RpcHandlers<Pick<ControlMethods, ServiceMethod>> {
   return {
     createService: ({ spec, registryCredentials, checkIndex, restore, deployedWith }, context: ReviewedContext) => {
@@ -142,8 +142,8 @@ export function serviceHandlers(
         throw new RpcError('invalid-argument', `A verdict needs ${wanted}.`);
       }
       const view = await access.read(context);
-      const nowMs = steadyTimeMs(clock);
-      const judged = judgeChanges(view, { ...request, timeoutMs: timeoutSinceStepMs(clock, timeoutMs) }, nowMs);
+      const trial = { ...request, timeoutMs: timeoutSinceStepMs(clock, timeoutMs) };
+      const judged = judgeChanges(view, trial, steadyTimeMs(clock), answers?.()?.timeline);
       return { ...judged, states: withAnswersWarnings?.(judged.states) ?? judged.states };
     },
   };
