@@ -38,7 +38,7 @@ import type { Cluster } from '@skep/contracts';
  *    Certificates can be ordered with DNS-01, and a stack can be in maintenance.
  *    Answers with 5xx can fail an update, and a service records its failing routes.
  *    Operations on volumes record which output their messages quote.
- *    A container on an internal network starts with a fallback DNS server.
+ *    A standalone container on an older engine starts with a fallback DNS server.
  */
 export const FEATURE_LEVEL_SUPPORTED = 11;
 

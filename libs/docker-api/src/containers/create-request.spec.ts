@@ -35,7 +35,7 @@ describe('a create request', () => {
     const more = { NetworkingConfig: { EndpointsConfig }, Env: ['A=1', 'constraint:node==a'], Future: 1 };
     const request = read({ NetworkMode: anId('front'), Dns: ['192.0.2.1'] }, more);
     expect(request.endpoints.map(({ name }) => name)).toEqual(['shop_front', 'shop_back']);
-    expect(request.engineBody([], 41, true)).toEqual({
+    expect(request.engineBody([], 41, false)).toEqual({
       Image: 'web',
       Env: ['A=1'],
       Future: 1,
@@ -54,11 +54,8 @@ describe('a create request', () => {
     [41, true, ['10.64.0.1', '::ffff:a40:1', '192.0.2.1']],
     [41, false, ['10.64.0.1', '192.0.2.1']],
     [45, true, ['10.64.0.1', '192.0.2.1']],
-  ])('on an internal network, with API 1.%i and fallback %s, has the DNS servers %j', (api, allows, nameservers) => {
-    const network = aNetwork({ spec: { annotations: { name: 'inner' }, attachable: true, internal: true } });
-    const request = new CreateRequest({ Image: 'web', HostConfig: { NetworkMode: 'inner', Dns: ['192.0.2.1'] } }, [
-      network,
-    ]);
+  ])('with API 1.%i and fallback %s has the DNS servers %j', (api, allows, nameservers) => {
+    const request = read({ NetworkMode: 'shop_front', Dns: ['192.0.2.1'] });
     const { Dns, DnsSearch, DnsOptions } = request.engineBody([], api, allows).HostConfig;
     expect(Dns).toEqual(nameservers);
     expect(withoutStartupDns({ nameservers: Dns, search: DnsSearch, options: DnsOptions }).nameservers).toEqual([

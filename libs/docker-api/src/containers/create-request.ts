@@ -129,14 +129,13 @@ export class CreateRequest {
     };
   }
 
-  private startupDns(mayNeedFallback: boolean): HostConfigJson {
+  private startupDns(hasFallback: boolean): HostConfigJson {
     const gateway = this.endpoints.find(({ network }) => network !== undefined)?.network?.gateway;
     if (gateway === undefined) return {};
     const [nameservers = [], search = [], options = []] = ['Dns', 'DnsSearch', 'DnsOptions'].map((key) =>
       this.hostConfig.texts(key),
     );
-    const isInternal = this.endpoints.some(({ network }) => network?.spec.internal === true);
-    const dns = withStartupDns({ nameservers, search, options }, gateway, mayNeedFallback && isInternal);
+    const dns = withStartupDns({ nameservers, search, options }, gateway, hasFallback);
     return { Dns: dns.nameservers, DnsSearch: dns.search, DnsOptions: dns.options };
   }
 }

@@ -202,7 +202,11 @@ describe('standalone containers on the pool', needsPrograms({ docker: DOCKER }),
     expect(await docker(`run --rm --network right.side ${on('w3')} ${IMAGE} wget -qO- both.right.side`)).toContain(
       '"both"',
     );
-    expect(await docker(`run --rm --network right.side ${on('w3')} ${IMAGE} wget -qO- both`)).toContain('"both"');
+    await docker(`create --name moved --network left ${on('w3')} ${IMAGE} wget -qO- both`);
+    await docker('network connect right.side moved');
+    await docker('network disconnect left moved');
+    expect(await docker('start -a moved')).toContain('"both"');
+    await docker('rm moved');
     expect((await inspect('both')).HostConfig.Dns).toEqual([]);
     await docker(`run -d --name late -h late ${on('w3')} ${IMAGE}`);
     await docker('network connect --alias extra left late');

@@ -12,7 +12,7 @@ const IPV4_MAPPED_PREFIX = 0xffffn << 32n;
  * network's gateway until then. The search domain keeps it from answering short names itself: it knows only the
  * containers of one node, and prefers their addresses on the gateway bridge, where they cannot reach each other.
  *
- * Engines before 26 with the fix for CVE-2024-29018 forward nothing for a container that has only internal networks.
+ * Engines before 26 with the fix for CVE-2024-29018 forward nothing while a container has only internal networks.
  * They do list IPv6 servers in its resolv.conf, after their own (`rebuildDNS` in libnetwork). So `hasFallback` adds the
  * gateway again as an IPv4-mapped address, which the container then asks directly.
  */
