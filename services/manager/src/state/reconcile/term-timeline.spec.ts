@@ -1,4 +1,7 @@
-import { aTask } from '@skep/objects/testing';
+import { atOnce } from '@skep/base';
+import { aCluster, aNode, aTask } from '@skep/objects/testing';
+import { computeTimeRepairs } from '@skep/orchestration';
+import { LEVEL_OF_TIME_REPAIR } from '@skep/store';
 import { VirtualClock } from '@skep/testing';
 import { expect, it } from 'vitest';
 import { MemoryReplicatedStore } from '../../../testing/memory-replicated-store.ts';
@@ -44,4 +47,18 @@ it('keeps the age of a timestamp that is repaired', async () => {
   await report('running');
   clock.jump(-60_000);
   expect(ageOf(await report('running'))).toBe(2_000);
+});
+
+it("keeps the time since a node's return when its times are repaired", async () => {
+  const { clock, store, timeline } = setUp();
+  const atMs = clock.wallTimeMs();
+  const node = aNode({ status: { sinceAtMs: atMs }, usableSinceAtMs: atMs, drainStartedAtMs: atMs });
+  store.seed({ action: 'create', kind: 'cluster', object: aCluster({ featureLevel: LEVEL_OF_TIME_REPAIR }) });
+  store.seed({ action: 'create', kind: 'node', object: node });
+  await clock.advance(5_000);
+  clock.jump(-60_000);
+  for (const { actions } of atOnce(computeTimeRepairs(store.view, clock.wallTimeMs()))) store.seed(...actions);
+  const repaired = store.view.get('node', node.id);
+  expect(repaired.status.sinceAtMs).toBe(clock.wallTimeMs());
+  expect(timeline.nowMs() - timeline.convert(repaired).status.sinceAtMs).toBe(5_000);
 });

@@ -17,6 +17,8 @@ const TIME_FIELDS = new Set([
   'runningSinceMs',
   'changedAtMs',
   'sinceAtMs',
+  'usableSinceAtMs',
+  'drainStartedAtMs',
   'startedAtMs',
   'prepulledAtMs',
   'resumedAtMs',
