@@ -107,7 +107,7 @@ export class CreateRequest {
 
   /**
    * For an engine that serves API 1.`apiMinor`. It has the first endpoint only; the caller connects the others.
-   * `allowsDnsFallback` says whether all nodes can tell the fallback server of `withStartupDns` from the user's servers.
+   * `allowsDnsFallback` says whether all nodes can tell the fallback of `withStartupDns` from the user's servers.
    */
   engineBody(ports: readonly StandalonePort[], apiMinor: number, allowsDnsFallback: boolean): JsonObject {
     const { body, hostConfig } = this;
