@@ -7,7 +7,7 @@ import {
   withDockerSocket,
 } from '@skep/docker-api';
 import { RpcError } from '@skep/ports';
-import { featureLevelOf, LEVEL_OF_DNS_FALLBACK } from '@skep/store';
+import { allowsDnsFallback } from '../../../engines/containers/dns-fallback.ts';
 import type { Located } from '../../../engines/pool/engine-pool.ts';
 import { volumePath } from '../../../engines/pool/engine-volumes.ts';
 import { refuseLost } from '../../../engines/images/image-supply.ts';
@@ -173,8 +173,8 @@ async function createOn(
 ): Promise<Created> {
   const { apiMinor } = call;
   const { cluster } = await call.cluster.api.Control.getCluster({ stale: true }, asManager(call));
-  const allowsDnsFallback = featureLevelOf(cluster) >= LEVEL_OF_DNS_FALLBACK;
-  const json = request.engineBody(record.spec.ports, (await engine.apiRange(call.signal)).max, allowsDnsFallback);
+  const engineApi = await engine.apiRange(call.signal);
+  const json = request.engineBody(record.spec.ports, engineApi.max, allowsDnsFallback(cluster));
   const query = { name: record.name, platform };
   const create = (body: object): Promise<Created> =>
     engine.json<Created>({ method: 'POST', path: '/containers/create', query, json: body, apiMinor, signal });
