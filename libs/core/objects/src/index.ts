@@ -306,6 +306,8 @@ export {
   GOOD_TAG,
   isSnapshot,
   latestSnapshot,
+  oldestFirst,
+  orderTag,
   RECEIPT_TAG,
   type RepositorySnapshot,
   runTagOf,

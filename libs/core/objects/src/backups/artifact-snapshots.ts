@@ -3,7 +3,7 @@
 import type { BackupRetention } from '@skep/contracts';
 import { filesKeyOf, type SentFilesKey } from '../projects/project-mounts.ts';
 import { findExpired } from './snapshot-tidying.ts';
-import { GOOD_TAG, type RepositorySnapshot, snapshotTag, withConfirmedTags } from './volume-snapshots.ts';
+import { GOOD_TAG, oldestFirst, type RepositorySnapshot, snapshotTag, withConfirmedTags } from './volume-snapshots.ts';
 
 export const ARTIFACT_TAG = 'artifact';
 /** On a small snapshot that keeps the artifacts of a backup that was written to a file. */
@@ -39,7 +39,7 @@ export function findUnneededArtifacts(
   kept: readonly RepositorySnapshot[],
   cluster: { readonly id: string; readonly retention: BackupRetention; readonly inUse: readonly Artifact[] },
 ): readonly string[] {
-  const expired = findExpired(completeOf(kept, cluster.id, FILE_BACKUP_TAG), cluster.retention);
+  const expired = findExpired(oldestFirst(completeOf(kept, cluster.id, FILE_BACKUP_TAG)), cluster.retention);
   const backups = kept.filter(({ id }) => !expired.includes(id));
   const needs = new Set([...cluster.inUse.map(needTag), ...backups.flatMap(({ tags }) => tags)]);
   const unneeded = savedArtifacts(kept, cluster.id).filter(({ tags }) => !tags.some((tag) => needs.has(toNeed(tag))));

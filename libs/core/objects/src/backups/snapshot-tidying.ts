@@ -67,9 +67,12 @@ export function findDebris(snapshots: readonly RepositorySnapshot[], clusterId: 
     .map(({ id }) => id);
 }
 
-/** The snapshots of one series that a retention does not keep. As in restic, only periods with a snapshot count. */
+/**
+ * The snapshots that a retention does not keep. As in restic, only periods with a snapshot count. `series` is oldest
+ * first.
+ */
 export function findExpired(series: readonly Dated[], retention: BackupRetention): readonly string[] {
-  const newestFirst = series.toSorted((a, b) => b.takenAtMs - a.takenAtMs);
+  const newestFirst = series.toReversed();
   const kept = RETENTION_PERIODS.flatMap((period) =>
     [...Map.groupBy(newestFirst, PERIOD_OF[period]).values()].slice(0, retention[period]).map(([last]) => last),
   );

@@ -90,20 +90,39 @@ export function withConfirmedTags(snapshots: readonly RepositorySnapshot[]): rea
   return snapshots.map((one) => ({ ...one, tags: [...one.tags, ...(confirmations.get(runTagOf(one)) ?? [])] }));
 }
 
+/** The tag that puts a new snapshot after the cluster's `earlier` ones, whatever its node's clock says. */
+export function orderTag(earlier: readonly RepositorySnapshot[], clusterId: string): string {
+  const own = earlier.filter(({ tags }) => tags.includes(snapshotTag('cluster', clusterId)));
+  const last = own.reduce((max, one) => Math.max(max, positionOf(one)), 0);
+  return snapshotTag('after', last);
+}
+
+/** In the order in which they were taken. See decision 55. */
+export function oldestFirst(snapshots: readonly RepositorySnapshot[]): readonly RepositorySnapshot[] {
+  return snapshots
+    .map((snapshot) => ({ snapshot, position: positionOf(snapshot) }))
+    .sort((a, b) => a.position - b.position)
+    .map(({ snapshot }) => snapshot);
+}
+
+/** Its date, unless that would put it before a snapshot that already existed. */
+function positionOf({ takenAtMs, tags }: RepositorySnapshot): number {
+  const after = tags.find((tag) => /^after=\d{1,15}$/.test(tag))?.slice('after='.length);
+  return after === undefined ? takenAtMs : Math.max(takenAtMs, Number(after) + 1);
+}
+
 /** The complete backups of volumes, oldest first. */
 export function toVolumeSnapshots(snapshots: readonly RepositorySnapshot[]): readonly VolumeSnapshot[] {
-  const verdicts = snapshots
-    .filter(({ tags }) => VERDICT_KINDS.some((kind) => tags.includes(kind)))
-    .sort((a, b) => a.takenAtMs - b.takenAtMs);
+  const sorted = oldestFirst(snapshots);
+  const verdicts = sorted.filter(({ tags }) => VERDICT_KINDS.some((kind) => tags.includes(kind)));
   const positions = new Map(verdicts.flatMap(({ tags }, position) => tags.map((tag) => [tag, position] as const)));
   const withLatestVerdict = (one: VolumeSnapshot): VolumeSnapshot => {
     const [proof = -1, rejection = -1] = VERDICT_KINDS.map((kind) => positions.get(verdictTag(kind, one)));
     return proof === rejection ? one : { ...one, verified: proof > rejection };
   };
-  return withConfirmedTags(snapshots)
+  return withConfirmedTags(sorted)
     .flatMap((one) => toVolumeSnapshot(one) ?? [])
-    .map(withLatestVerdict)
-    .sort((a, b) => a.takenAtMs - b.takenAtMs);
+    .map(withLatestVerdict);
 }
 
 function toVolumeSnapshot({ id, formerId, takenAtMs, tags }: RepositorySnapshot): VolumeSnapshot | undefined {
@@ -153,11 +172,14 @@ export function isSnapshot(
 /**
  * The snapshot and those that were taken in the same stop. A backup that was interrupted and started over can have
  * several stops with one set ID. They are counted from the newest, because retention removes the oldest first.
+ * `snapshots` are oldest first.
  */
 export function setOf(snapshots: readonly VolumeSnapshot[], snapshot: VolumeSnapshot): readonly VolumeSnapshot[] {
   const members = snapshots.filter(({ setId }) => setId !== undefined && setId === snapshot.setId);
-  const laterStopsOf = ({ volume, takenAtMs }: VolumeSnapshot): number =>
-    new Set(members.flatMap((one) => (one.volume === volume && one.takenAtMs > takenAtMs ? one.takenAtMs : []))).size;
+  const laterStopsOf = ({ volume, takenAtMs }: VolumeSnapshot): number => {
+    const stops = new Set(members.flatMap((one) => (one.volume === volume ? one.takenAtMs : [])));
+    return [...stops].reverse().indexOf(takenAtMs);
+  };
   const others = members.filter(
     (one) => one.volume !== snapshot.volume && laterStopsOf(one) === laterStopsOf(snapshot),
   );

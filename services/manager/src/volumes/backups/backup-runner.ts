@@ -97,8 +97,8 @@ async function backUp(run: OperationRun, turns: RepositoryTurns): Promise<void> 
   const request = BACKUP_STATE.read(operation);
   await run.save({ phase: 'preparing' });
   const restic = resticOf(run, operation.sourceNodeId);
-  const writer = new SnapshotWriter({ ...run.context, turns }, restic, (awaited) => run.reportWait(awaited));
   const [found] = await Promise.all([openRepository(view, restic), identifyCopies(run)]);
+  const writer = new SnapshotWriter({ ...run.context, turns }, restic, found ?? [], run.reportWait.bind(run));
   const parts = await planParts(run, restic, toVolumeSnapshots(found ?? []), request);
   const notes = found === undefined ? [`Created the repository ${restic.repository.address}.`] : [];
   const drafts = request.method === 'dump' ? [await saveDump(run, writer, parts)] : await saveFiles(run, writer, parts);

@@ -1,6 +1,6 @@
 // Records which backups have passed or failed a verification, in the repository and in the pins.
 import type { VerifiedBackup, VolumeSnapshot } from '@skep/contracts';
-import { isSnapshot, toVolumeSnapshots, type VerdictKind } from '@skep/objects';
+import { isSnapshot, type RepositorySnapshot, toVolumeSnapshots, type VerdictKind } from '@skep/objects';
 import type { OperationRun } from '../local-volumes/operations/operation-run.ts';
 import { VERIFICATION_STATE } from '../local-volumes/operations/operation-state.ts';
 import type { RepositoryTurns } from './repository-turns.ts';
@@ -17,22 +17,25 @@ export async function recordProof(
   passed: readonly VolumeSnapshot[],
   proof: Proof,
 ): Promise<void> {
-  await write(
-    run,
-    turns,
-    'proof',
-    passed.filter(({ verified }) => verified !== true),
-  );
-  const judged = (await list(run)).map((one) => withVerdict(run.view, one)).filter((one) => one.verified !== undefined);
-  const newerRejected = passed.flatMap(({ volume, clusterId, takenAtMs }) => {
-    const newest = judged.findLast((one) => one.volume === volume && one.clusterId === clusterId);
-    return newest?.verified === false && newest.takenAtMs > takenAtMs ? [[volume, newest.id] as const] : [];
+  const listed = await list(run);
+  const unproven = passed.filter(({ verified }) => verified !== true);
+  await write(run, turns, 'proof', unproven, listed);
+  const backups = toVolumeSnapshots(listed).map((one) => withVerdict(run.view, one));
+  const newerThan = ({ id, volume }: VolumeSnapshot): readonly VolumeSnapshot[] =>
+    backups.slice(backups.findLastIndex((one) => isSnapshot(one, id)) + 1).filter((one) => one.volume === volume);
+  const newerRejected = passed.flatMap((own) => {
+    const newest = newerThan(own).findLast((one) => one.clusterId === own.clusterId && one.verified !== undefined);
+    return newest?.verified === false ? [[own.volume, newest.id] as const] : [];
+  });
+  const newerVerified = passed.flatMap((own) => {
+    const id = run.view.get('pin', own.volume)?.backup?.verification?.verified?.snapshotId;
+    return newerThan(own).some((one) => isSnapshot(one, id)) ? [own.volume] : [];
   });
   const result = { ...proof, verifiedAtMs: run.context.clock.wallTimeMs() };
   const verified = passed.map(
     ({ id, volume, takenAtMs }) => [volume, { snapshotId: id, takenAtMs, ...result }] as const,
   );
-  await run.save({ parameters: VERIFICATION_STATE.write({ verified, newerRejected }) }, (pin) => {
+  await run.save({ parameters: VERIFICATION_STATE.write({ verified, newerRejected, newerVerified }) }, (pin) => {
     const own = passed.find(({ volume }) => volume === pin.id);
     return own === undefined ? pin : withoutRejection(pin, own);
   });
@@ -47,23 +50,20 @@ export async function recordRejection(run: OperationRun, turns: RepositoryTurns,
     await run.save({ notes: [`Only this cluster knows that the backup has failed. ${error.message}`] });
     return [];
   };
-  const failed = (await list(run).catch(noteFailure)).filter((one) => snapshotIds.some((id) => isSnapshot(one, id)));
+  const listed = await list(run).catch(noteFailure);
+  const failed = toVolumeSnapshots(listed).filter((one) => snapshotIds.some((id) => isSnapshot(one, id)));
   await run.save({ parameters: VERIFICATION_STATE.write({ isRejected: true }) }, (pin) => {
     const id = snapshotIds[operation.volumes.indexOf(pin.id)];
     if (!id) return pin;
     const signed = run.keepsRestoreRecords ? withVerification(pin, { ...pin.backup?.verification, rejectedBy }) : pin;
     return withRejection(signed, failed.find((one) => isSnapshot(one, id)) ?? { id }, run.keepsRestoreRecords);
   });
-  await write(
-    run,
-    turns,
-    'rejection',
-    failed.filter(({ verified }) => verified !== false),
-  ).catch(noteFailure);
+  const unrejected = failed.filter(({ verified }) => verified !== false);
+  await write(run, turns, 'rejection', unrejected, listed).catch(noteFailure);
 }
 
-async function list(run: OperationRun): Promise<readonly VolumeSnapshot[]> {
-  return toVolumeSnapshots(await resticOf(run, run.operation.targetNodeId).snapshots());
+async function list(run: OperationRun): Promise<readonly RepositorySnapshot[]> {
+  return resticOf(run, run.operation.targetNodeId).snapshots();
 }
 
 async function write(
@@ -71,9 +71,10 @@ async function write(
   turns: RepositoryTurns,
   kind: VerdictKind,
   snapshots: readonly VolumeSnapshot[],
+  earlier: readonly RepositorySnapshot[],
 ): Promise<void> {
   if (snapshots.length === 0) return;
   const restic = resticOf(run, run.operation.targetNodeId);
-  const writer = new SnapshotWriter({ ...run.context, turns }, restic, (awaited) => run.reportWait(awaited));
+  const writer = new SnapshotWriter({ ...run.context, turns }, restic, earlier, (awaited) => run.reportWait(awaited));
   await turns.share(run.signal, () => writer.recordVerdict(run.view.cluster()?.id ?? '', kind, snapshots));
 }

@@ -145,7 +145,7 @@ export class RepositoryUpkeep extends KeyedJobs<ClusterBackupContext & LockConte
       const snapshots = (await openRepository(context.store.view, restic)) ?? [];
       const limited = this.resticOn(engine, AbortSignal.any([signal, deadline]), STATE_ID);
       return work({
-        writer: new SnapshotWriter(context, restic),
+        writer: new SnapshotWriter(context, restic, snapshots),
         saver: new ArtifactSaver(context, limited, snapshots),
       });
     };

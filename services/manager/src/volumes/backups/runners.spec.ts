@@ -543,6 +543,44 @@ it.each([
   expect(world.pins[0].backup.verification).toEqual(want);
 });
 
+describe.each([
+  ['ahead', 86_400_000],
+  ['behind', -86_400_000],
+])('with a clock that is a day %s for a while', (_, offsetMs) => {
+  /** Runs the steps in turn. The clock is wrong during the one at `index`. */
+  async function inTurn(world, index, ...steps) {
+    for (const [at, step] of steps.entries()) {
+      if (at === index) world.clock.jump(offsetMs);
+      await step();
+      if (at === index) world.clock.jump(-offsetMs);
+    }
+  }
+  const backUp = (world, number) => () => (world.write(number), world.backUp().settle());
+
+  it.each([
+    [0, 'keeps all', {}],
+    [1, 'keeps all', {}],
+    [0, 'keeps one', policy()],
+    [1, 'keeps one', policy()],
+  ])('in backup %i, a restore takes the last one if retention %s', async (index, _name, spec) => {
+    const world = aWorld(spec);
+    await inTurn(world, index, backUp(world, 1), backUp(world, 2));
+    world.write(3);
+    await world.restore().finish();
+    expectServing(world, 2);
+  });
+
+  it.each([0, 1])('in backup %i, the last one stays the verified one', async (index) => {
+    const world = aWorld();
+    await inTurn(world, index, backUp(world, 1), backUp(world, 2));
+    const [older, newer] = world.backups('data');
+    for (const snapshot of [older, newer, older]) await world.verify(snapshot).settle();
+    const { snapshotId } = world.pins[0].backup.verification.verified;
+    expect(world.repository.snapshots.find(({ id }) => id === snapshotId).data).toBe('data 2');
+    await world.stop();
+  });
+});
+
 describe('an undo', () => {
   /** Restores version 1 over version 2, and then over version 3 as `change` leaves it. */
   async function restoredTwice(change, level = 11) {

@@ -33,14 +33,14 @@ export function withoutRejection(pin: VolumePin, snapshot: Identified): VolumePi
 /** Notes an ended verification in the volume's status. A cancelled one changes nothing. */
 export function withVerificationResult(pin: VolumePin, operation: VolumeOperation): VolumePin {
   const { state, error, quoted, endedAtMs, volumes } = operation;
-  const { volume, snapshotIds, verified: results, newerRejected } = VERIFICATION_STATE.read(operation);
+  const { volume, snapshotIds, verified: results, newerRejected, newerVerified } = VERIFICATION_STATE.read(operation);
   const { error: _, quoted: __, ...status } = pin.backup?.verification ?? {};
   const wasStaged = Boolean(snapshotIds[volumes.indexOf(pin.id)]);
   if (state === 'failed' && (wasStaged || volume === pin.id))
     return withVerification(pin, { ...status, error, ...(quoted && { quoted }) });
   const result = new Map(results).get(pin.id);
   if (state !== 'succeeded' || result === undefined) return pin;
-  const verified = status.verified && status.verified.takenAtMs > result.takenAtMs ? status.verified : result;
+  const verified = status.verified && newerVerified.includes(pin.id) ? status.verified : result;
   const rejectedId = new Map(newerRejected).get(pin.id);
   const standing = rejectedId !== undefined && { error: describeNewerRejection(rejectedId) };
   return withVerification(pin, { ...status, verified, succeededAtMs: endedAtMs, ...standing });

@@ -32,7 +32,7 @@ export class ArtifactSaver {
   /** `snapshots` are those in the repository. */
   constructor(context: LockContext, restic: Restic, snapshots: readonly RepositorySnapshot[]) {
     this.context = context;
-    this.writer = new SnapshotWriter(context, restic);
+    this.writer = new SnapshotWriter(context, restic, snapshots);
     this.signal = restic.options.signal;
     this.clusterId = context.store.view.cluster()?.id ?? '';
     this.errors = new Map(

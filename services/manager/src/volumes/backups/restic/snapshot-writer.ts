@@ -1,5 +1,13 @@
 import type { VolumeSnapshot } from '@skep/contracts';
-import { confirmationTag, RECEIPT_TAG, snapshotTag, type VerdictKind, verdictTag } from '@skep/objects';
+import {
+  confirmationTag,
+  orderTag,
+  RECEIPT_TAG,
+  type RepositorySnapshot,
+  snapshotTag,
+  type VerdictKind,
+  verdictTag,
+} from '@skep/objects';
 import { ALL_XATTRS, READ_CAPABILITIES } from '@skep/helper-containers';
 import { Interruption } from '../../local-volumes/operation-errors.ts';
 import { writeChunk } from '../trailed-command.ts';
@@ -54,11 +62,19 @@ export type VolumePass =
 export class SnapshotWriter {
   private readonly context: LockContext;
   private readonly restic: Restic;
+  private readonly orderTag: string;
   private readonly onWait: (awaited: string | undefined) => void;
 
-  constructor(context: LockContext, restic: Restic, onWait: SnapshotWriter['onWait'] = () => undefined) {
+  /** Its snapshots count as newer than `earlier`, which are those in the repository. */
+  constructor(
+    context: LockContext,
+    restic: Restic,
+    earlier: readonly RepositorySnapshot[],
+    onWait: SnapshotWriter['onWait'] = () => undefined,
+  ) {
     this.context = context;
     this.restic = restic;
+    this.orderTag = orderTag(earlier, context.store.view.cluster()?.id ?? '');
     this.onWait = onWait;
   }
 
@@ -126,7 +142,7 @@ export class SnapshotWriter {
   /** `call.command` goes before restic's. */
   private async save(source: readonly string[], { tags, onProgress }: SaveOptions, call: ResticCall): Promise<Draft> {
     const runId = this.context.random.objectId();
-    const tagFlags = [...tags, snapshotTag('run', runId)].flatMap((tag) => ['--tag', tag]);
+    const tagFlags = [...tags, this.orderTag, snapshotTag('run', runId)].flatMap((tag) => ['--tag', tag]);
     const command = [...call.command, 'restic', 'backup', '--json', '--host', HOST, ...tagFlags, ...source];
     const lines = await this.restic.run({ ...call, command, ...(onProgress && { onProgress }) });
     const summary = lines.map(parseSummary).find((one) => one !== undefined);

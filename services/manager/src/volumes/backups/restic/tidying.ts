@@ -7,6 +7,7 @@ import {
   findUnneededArtifacts,
   findUntagged,
   GOOD_TAG,
+  oldestFirst,
   type RepositorySnapshot,
   type RetentionRule,
   snapshotTag,
@@ -78,6 +79,6 @@ function expiredIn(
   const states = snapshots.filter(({ tags }) => stateTags.every((tag) => tags.includes(tag)));
   return [
     ...findExpiredBackups(own, new Map(rules)),
-    ...(backups?.state === undefined ? [] : findExpired(states, backups.state.retention)),
+    ...(backups?.state === undefined ? [] : findExpired(oldestFirst(states), backups.state.retention)),
   ];
 }

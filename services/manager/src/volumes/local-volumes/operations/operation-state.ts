@@ -125,6 +125,8 @@ export const VERIFICATION_STATE = new StateCodec({
   verified: json<readonly (readonly [string, VerifiedBackup])[]>('verified', []),
   /** Those of them that have a newer backup which is rejected, with its ID. */
   newerRejected: json<readonly (readonly [string, string])[]>('newerRejected', []),
+  /** Those of them whose pin names a newer backup as verified. */
+  newerVerified: words('newerVerified'),
   /** The data is to blame for its failure. */
   isRejected: latch('rejected'),
 });
