@@ -236,6 +236,20 @@ export interface VolumeSnapshot {
   readonly allocatedBytes?: number;
   /** Whether its data passed its latest verification. Unset if it has had none. */
   readonly verified?: boolean;
+  /** For each one-shot service of its stack, the last run that the data includes. Unset in backups of older releases. */
+  readonly runs?: CompletedRuns;
+}
+
+export interface CompletedRuns {
+  readonly items: readonly CompletedRun[];
+}
+
+/** A successful run of a one-shot service or a job, such as a migration. */
+export interface CompletedRun {
+  readonly serviceId: string;
+  /** A job's iteration, or the spec version of a service's task. */
+  readonly number: number;
+  readonly endedAtMs: number;
 }
 
 /** Unset fields keep their values. Secrets are given by name or ID. */

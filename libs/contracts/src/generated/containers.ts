@@ -1,7 +1,7 @@
 // Generated from proto/ by `npm run contracts`. Do not edit.
 
 import type { Rpc } from '../rpc.ts';
-import type { FoundBackups, StoredBackupPolicy, VolumeBackupStatus } from './backups.ts';
+import type { CompletedRun, FoundBackups, StoredBackupPolicy, VolumeBackupStatus } from './backups.ts';
 import type { Meta, Platform, PortProtocol, VolumeOptions } from './types.ts';
 import type { VolumeOperation, VolumeOperationHistory } from './volume_operations.ts';
 
@@ -172,6 +172,8 @@ export interface DataGaps {
 export interface DataGap {
   readonly fromMs: number;
   readonly untilMs: number;
+  /** Set if it lasted from this backup to its restore. Otherwise the data was set aside, and an undo brought it back. */
+  readonly snapshotId?: string;
 }
 
 /** The latest restore, undo or move back that replaced a volume's data. */
@@ -181,6 +183,16 @@ export interface RestoreRecord {
   readonly volumes: readonly string[];
   /** False if this volume did not exist before. */
   readonly hadCopy: boolean;
+  readonly runs?: RestoreRuns;
+}
+
+/** The last runs of the stack's one-shot services when a restore replaced the data. */
+export interface RestoreRuns {
+  readonly completed: readonly CompletedRun[];
+  /** The last ones that the restored data includes. */
+  readonly restored: readonly CompletedRun[];
+  /** The last ones that the replaced data includes. */
+  readonly replaced: readonly CompletedRun[];
 }
 
 export interface PinDoubt {

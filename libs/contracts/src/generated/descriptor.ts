@@ -5921,6 +5921,35 @@ export const descriptor = {
          "options": {
           "proto3_optional": true
          }
+        },
+        "runs": {
+         "type": "CompletedRuns",
+         "id": 16
+        }
+       }
+      },
+      "CompletedRuns": {
+       "fields": {
+        "items": {
+         "rule": "repeated",
+         "type": "CompletedRun",
+         "id": 1
+        }
+       }
+      },
+      "CompletedRun": {
+       "fields": {
+        "serviceId": {
+         "type": "string",
+         "id": 1
+        },
+        "number": {
+         "type": "uint64",
+         "id": 2
+        },
+        "endedAtMs": {
+         "type": "int64",
+         "id": 3
         }
        }
       },
@@ -12155,6 +12184,13 @@ export const descriptor = {
        }
       },
       "DataGap": {
+       "oneofs": {
+        "_snapshotId": {
+         "oneof": [
+          "snapshotId"
+         ]
+        }
+       },
        "fields": {
         "fromMs": {
          "type": "int64",
@@ -12163,6 +12199,13 @@ export const descriptor = {
         "untilMs": {
          "type": "int64",
          "id": 2
+        },
+        "snapshotId": {
+         "type": "string",
+         "id": 3,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -12179,6 +12222,29 @@ export const descriptor = {
         },
         "hadCopy": {
          "type": "bool",
+         "id": 3
+        },
+        "runs": {
+         "type": "RestoreRuns",
+         "id": 4
+        }
+       }
+      },
+      "RestoreRuns": {
+       "fields": {
+        "completed": {
+         "rule": "repeated",
+         "type": "CompletedRun",
+         "id": 1
+        },
+        "restored": {
+         "rule": "repeated",
+         "type": "CompletedRun",
+         "id": 2
+        },
+        "replaced": {
+         "rule": "repeated",
+         "type": "CompletedRun",
          "id": 3
         }
        }

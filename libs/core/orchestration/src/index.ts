@@ -59,6 +59,14 @@ export {
   withResumedWait,
   withRetry,
 } from './updates/retry.ts';
+export {
+  completedRunsOf,
+  includesRun,
+  lastRunsOf,
+  oneShotServicesOf,
+  runsInBackup,
+  runsInVolume,
+} from './dependencies/included-runs.ts';
 export { withSkippedRun } from './dependencies/skip-run.ts';
 export { updateFailureOf, updateHoldOf } from './updates/update-reasons.ts';
 export { MIGRATION_STOPPED, runningMigrationOf } from './dependencies/migrations.ts';

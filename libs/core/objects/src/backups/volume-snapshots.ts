@@ -1,4 +1,4 @@
-import type { BackupMethod, VolumeSnapshot } from '@skep/contracts';
+import type { BackupMethod, CompletedRun, VolumeSnapshot } from '@skep/contracts';
 import { minuteOf } from '../volumes/volume-copies.ts';
 import { BACKUP_METHODS } from './backup-policy.ts';
 
@@ -42,7 +42,8 @@ export function volumeTags(
   facts: Omit<VolumeSnapshot, 'id' | 'takenAtMs' | 'sizeBytes' | 'fileCount'>,
 ): readonly string[] {
   const { volume, clusterId: cluster, stack = '', method, identity, generation, setId: set } = facts;
-  const values = { volume, cluster, stack, method, identity, generation, set, allocated: facts.allocatedBytes };
+  const ran = facts.runs?.items.map((run) => `${run.serviceId}-${run.number}-${Math.ceil(run.endedAtMs)}`).join('.');
+  const values = { volume, cluster, stack, method, identity, generation, set, ran, allocated: facts.allocatedBytes };
   return [
     ...Object.entries(values).flatMap(([name, value]) => (value === undefined ? [] : [snapshotTag(name, value)])),
     ...Object.entries(facts.labels).map(([key, value]) => snapshotTag(`label:${encodeURIComponent(key)}`, value)),
@@ -131,7 +132,7 @@ function toVolumeSnapshot({ id, formerId, takenAtMs, tags }: RepositorySnapshot)
   const method: BackupMethod | undefined = BACKUP_METHODS.find((one) => one === values.get('method'));
   if (!tags.includes(GOOD_TAG) || volume === undefined || method === undefined) return undefined;
   const count = (name: string): number => Number(/^\d{1,15}$/.exec(values.get(name) ?? '')?.[0] ?? 0);
-  const [identity, setId] = [values.get('identity'), values.get('set')];
+  const [identity, setId, ran] = [values.get('identity'), values.get('set'), values.get('ran')];
   const labels = [...values].filter(([name]) => name.startsWith('label:'));
   return {
     id,
@@ -148,7 +149,13 @@ function toVolumeSnapshot({ id, formerId, takenAtMs, tags }: RepositorySnapshot)
     ...(setId !== undefined && { setId }),
     ...(formerId !== undefined && { formerId }),
     ...(values.has('allocated') && { allocatedBytes: count('allocated') }),
+    ...(ran !== undefined && { runs: { items: ran.split('.').flatMap(parseRun) } }),
   };
+}
+
+function parseRun(text: string): readonly CompletedRun[] {
+  const [, serviceId, number, endedAtMs] = /^(\w+)-(\d{1,15})-(\d{1,15})$/.exec(text) ?? [];
+  return serviceId === undefined ? [] : [{ serviceId, number: Number(number), endedAtMs: Number(endedAtMs) }];
 }
 
 /** Users may add tags of their own, in any form. */

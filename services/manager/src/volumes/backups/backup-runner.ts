@@ -9,6 +9,7 @@ import {
   toVolumeSnapshots,
   volumeTags,
 } from '@skep/objects';
+import { runsInVolume } from '@skep/orchestration';
 import { findAnonymousData } from '../local-volumes/checks/anonymous-volumes.ts';
 import { measureVolumes } from '../local-volumes/checks/free-space.ts';
 import { secureImages } from '../local-volumes/checks/service-images.ts';
@@ -160,7 +161,7 @@ async function planParts(
       ...(sizes[index] !== undefined && { allocatedBytes: sizes[index] }),
     };
     const optionsFor = (method: BackupMethod): SaveOptions => ({
-      tags: volumeTags({ ...facts, method }),
+      tags: volumeTags({ ...facts, method, runs: { items: runsInVolume(view, pin) } }),
       onProgress: run.report.bind(run),
     });
     return { volume, isRequested, latest: latestSnapshot(snapshots, query), parent, optionsFor };

@@ -1,3 +1,4 @@
+import { runsInBackup } from '@skep/orchestration';
 import { findAnonymousData } from '../local-volumes/checks/anonymous-volumes.ts';
 import { secureImages } from '../local-volumes/checks/service-images.ts';
 import { identifyCopies } from '../local-volumes/copies/identify.ts';
@@ -51,7 +52,8 @@ async function prepare(run: OperationRun, turns: RepositoryTurns): Promise<void>
     const labels = name === named ? planned : restoredLabels(view.get('pin', name), snapshot);
     // A backup of another volume starts a new history. A dump continues that of each volume which it fills.
     const identity = isOwn ? (snapshot.identity ?? '') : name === named ? operation.id : undefined;
-    return { labels, identity, dataAtMs: snapshot.takenAtMs };
+    const runs = runsInBackup(view, view.get('pin', name)?.stack, snapshot);
+    return { labels, identity, dataAtMs: snapshot.takenAtMs, snapshotId: snapshot.id, runs };
   });
   await run.save({ phase: 'stopping', parameters: RESTORE_STATE.write({ staged }) });
 }

@@ -1,7 +1,7 @@
 import { visibleFindings, visiblePin } from '@skep/access';
 import { DockerError } from '@skep/docker-api';
 import { currentCopyOf, minuteOf, toBackupRetention, toVolumeSnapshots, validateServiceSpec } from '@skep/objects';
-import { aCluster, anId, aSecret } from '@skep/objects/testing';
+import { aCluster, anId, aSecret, aService, aTask } from '@skep/objects/testing';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { FakeRestic } from '../../../testing/fake-restic.ts';
 import { failAtEveryStep, VolumeWorld } from '../../../testing/volume-world.ts';
@@ -579,6 +579,40 @@ describe.each([
     expect(world.repository.snapshots.find(({ id }) => id === snapshotId).data).toBe('data 2');
     await world.stop();
   });
+
+  it.each([0, 1, 2, 3, 4, 5, 6, 7])('in step %i, restores and undos name just the missing migration', async (index) => {
+    const world = aWorld();
+    for (const pin of world.pins) world.put('pin', { ...pin, stack: 'shop' });
+    const annotations = { name: 'migrate', labels: { 'com.docker.stack.namespace': 'shop' } };
+    const service = aService({ id: anId('migrate'), spec: { annotations, task: { restart: { condition: 'none' } } } });
+    world.put('service', service);
+    const migrate = (specVersion) => () => {
+      const status = { state: 'complete', timestampMs: world.clock.wallTimeMs() };
+      world.put('task', aTask({ id: anId(`run${specVersion}`), serviceId: service.id, specVersion, status }));
+    };
+    const expecting = (isNamed, start) => async () => {
+      expect(start().result().warnings.join().includes('job run migrate')).toBe(isNamed);
+      await world.settle();
+    };
+    await inTurn(
+      world,
+      index,
+      migrate(1),
+      backUp(world, 1),
+      expecting(false, world.restore),
+      migrate(2),
+      expecting(true, world.undo),
+      expecting(false, world.undo),
+      expecting(true, world.restore),
+      // A later backup of that data lacks the migration too, until it has run again.
+      backUp(world, 2),
+      expecting(true, world.restore),
+      migrate(3),
+      backUp(world, 3),
+      expecting(false, world.restore),
+    );
+    await world.stop();
+  });
 });
 
 describe('an undo', () => {
@@ -627,29 +661,12 @@ describe('an undo', () => {
       planUndo(world.store.view, 'data', { ...facts, nowMs: world.clock.wallTimeMs() }).result().warnings;
     await world.restore().settle();
     expect(warnings()).toEqual([]);
+    await world.undo().settle();
+    const [{ id, takenAtMs }] = world.backups('data');
+    const period = `between the backup ${id.slice(0, 8)} (dated ${minuteOf(takenAtMs)}) and its restore`;
+    expect(warnings()).toEqual([expect.stringContaining(period)]);
     await world.undo().finish();
-    const [{ takenAtMs }] = world.backups('data');
-    expect(warnings()).toEqual([expect.stringContaining(`lacks what was written from ${minuteOf(takenAtMs)}`)]);
-  });
-
-  it.each([
-    ['1-2 4-5', 'from 00:01 to 00:02, and from 00:04 to 00:05'],
-    ['1-62', 'in a period that is unknown, because a clock was wrong'],
-    ['62-3', 'in a period that is unknown, because a clock was wrong'],
-    ['1-8 4-5', 'in a period that is unknown, because a clock was wrong'],
-  ])('of data from 00:10 with gaps in the minutes %s says "%s"', async (text, periods) => {
-    const minutes = text.split(' ').map((gap) => gap.split('-'));
-    const world = await aBackedUpWorld();
-    await world.restore().settle();
-    const gaps = { items: minutes.map(([from, until]) => ({ fromMs: from * 60_000, untilMs: until * 60_000 })) };
-    for (const pin of world.pins) {
-      const items = pin.copies.items.map((one) => (one.replacedBy ? { ...one, retiredAtMs: 600_000, gaps } : one));
-      world.put('pin', { ...pin, copies: { items } });
-    }
-    const facts = { principal: { role: 'admin', stacks: [] }, id: 'plan', nowMs: 7_200_000 };
-    const [warning] = planUndo(world.store.view, 'data', facts).result().warnings;
-    expect(warning.replaceAll(/1970-01-01 | UTC/g, '')).toContain(`lacks what was written ${periods}.`);
-    await world.stop();
+    expect(warnings()).toEqual([expect.stringMatching(/written between its replacement .* and the undo/)]);
   });
 
   it('is refused if one of the volumes has been restored alone since', async () => {

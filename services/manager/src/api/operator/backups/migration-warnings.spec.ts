@@ -1,9 +1,12 @@
 import { anId, aService, aTask } from '@skep/objects/testing';
+import { lastRunsOf, runsInBackup } from '@skep/orchestration';
 import { expect, it } from 'vitest';
 import { VolumeWorld } from '../../../../testing/volume-world.ts';
 import { migrationWarnings } from './migration-warnings.ts';
 
 const ONCE = { restart: { condition: 'none' } };
+const ROWS = [{ id: 'rows', stack: 'shop' }];
+const namesIn = (warnings) => warnings.map((text) => /"swarmctl job run (\w+)"/.exec(text)[1]);
 const after = (service) => ({ dependsOn: { services: [{ service }] } });
 const mounting = (source) => ({ container: { mounts: [{ type: 'volume', source, target: '/data' }] } });
 
@@ -20,8 +23,8 @@ function aShop(world = new VolumeWorld()) {
   add('migrate', { task: ONCE, ...after('db') }, { timestampMs: 20 });
   add('foreign', { task: ONCE }, { timestampMs: 90, stack: 'blog' });
   const runs = [
-    { state: 'succeeded', endedAtMs: 10 },
-    { state: 'succeeded', endedAtMs: 90, skipped: true },
+    { iteration: 1, state: 'succeeded', endedAtMs: 10 },
+    { iteration: 2, state: 'succeeded', endedAtMs: 90, skipped: true },
   ];
   add('job', { mode: { kind: 'replicated-job' } }, { jobStatus: { iteration: 2, runs } });
   return world.store.view;
@@ -34,19 +37,32 @@ it.each([
   ['uploads', 5, ['job']],
   ['unused', 5, []],
 ])('a restore of %s from time %i says to run %j', (id, takenAtMs, names) => {
-  const warnings = migrationWarnings(aShop(), [{ id, stack: 'shop' }], takenAtMs);
-  expect(warnings.map((text) => /"swarmctl job run (\w+)"/.exec(text)[1])).toEqual(names);
+  const view = aShop();
+  const warnings = migrationWarnings(view, [{ id, stack: 'shop' }], lastRunsOf(view, 'shop', takenAtMs));
+  expect(namesIn(warnings)).toEqual(names);
 });
 
-it('an undo to restored data names the migrations that this has missed', () => {
-  const warnings = migrationWarnings(aShop(), [{ id: 'rows', stack: 'shop' }], 99, [{ fromMs: 15, untilMs: 25 }]);
-  expect(warnings).toEqual([expect.stringContaining('job run migrate')]);
+it.each([
+  ['its own record', {}, []],
+  ['its date if an older release took it', { runs: undefined }, ['seed']],
+  ['its date if another cluster took it', { clusterId: 'other' }, ['seed']],
+  ['its date if it is of another stack', { stack: 'blog' }, ['seed']],
+])('judges a backup by %s', (_, facts, names) => {
+  const view = aShop();
+  const own = { clusterId: view.cluster().id, stack: 'shop', takenAtMs: 25, runs: { items: lastRunsOf(view, 'shop') } };
+  expect(namesIn(migrationWarnings(view, ROWS, runsInBackup(view, 'shop', { ...own, ...facts })))).toEqual(names);
+});
+
+it('names a later run whose number a restored cluster has given out again', () => {
+  const view = aShop();
+  const included = lastRunsOf(view, 'shop').map((run) => ({ ...run, endedAtMs: Math.min(run.endedAtMs, 25) }));
+  expect(namesIn(migrationWarnings(view, ROWS, included))).toEqual(['seed']);
 });
 
 it('says when the same version has already run on the data', () => {
   const world = new VolumeWorld();
   const view = aShop(world);
-  const warning = () => migrationWarnings(view, [{ id: 'rows', stack: 'shop' }], 25)[0];
+  const warning = () => migrationWarnings(view, ROWS, lastRunsOf(view, 'shop', 25))[0];
   expect(warning()).not.toContain('The same version also ran');
   const { id: serviceId, spec } = view.byName('service', 'seed');
   world.put('task', aTask({ serviceId, spec: spec.task, status: { state: 'complete', timestampMs: 22 } }));

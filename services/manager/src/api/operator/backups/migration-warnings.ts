@@ -1,35 +1,34 @@
 // A migration counts as completed whatever becomes of its data, so no deploy runs it again after a restore.
-import type { DataGap, Service, VolumePin } from '@skep/contracts';
-import { deepEqual, isJob, isOneOff, minuteOf, stackOfSpec } from '@skep/objects';
-import { dependenciesOf, isOneShot } from '@skep/orchestration';
+import type { CompletedRun, Service, VolumePin } from '@skep/contracts';
+import { deepEqual, isJob, minuteOf } from '@skep/objects';
+import { completedRunsOf, dependenciesOf, includesRun, oneShotServicesOf } from '@skep/orchestration';
 import { servicesMounting } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 
-/** For the one-shot services of the volumes' stack that ran after `dataAtMs` or in one of the gaps, in their order. */
+/** For the one-shot services of the volumes' stack that have run since the `included` runs, in their order. */
 export function migrationWarnings(
   view: StoreView,
   pins: readonly VolumePin[],
-  dataAtMs: number,
-  gaps: readonly DataGap[] = [],
+  included: readonly CompletedRun[],
 ): readonly string[] {
   const users = new Set(pins.flatMap(({ id }) => servicesMounting(view, id)).map(({ service }) => service.id));
-  const stacks = new Set<string | undefined>(pins.flatMap(({ stack }) => stack ?? []));
-  const isMissed = (atMs: number): boolean =>
-    atMs > dataAtMs || gaps.some(({ fromMs, untilMs }) => fromMs < atMs && atMs < untilMs);
-  return view
-    .list('service')
-    .filter((service) => users.size > 0 && stacks.has(stackOfSpec(service.spec)) && isOneShot(service))
-    .filter((service) => service.retiring !== true && !isOneOff(service) && mayReach(view, service, users))
-    .map((service) => ({ service, name: service.spec.annotations.name, atMs: completedAtMs(view, service) }))
-    .filter(({ atMs }) => isMissed(atMs))
+  if (users.size === 0) return [];
+  return oneShotServicesOf(view, pins[0]?.stack)
+    .filter((service) => service.retiring !== true && !isServing(view, service) && mayReach(view, service, users))
+    .flatMap((service) => {
+      const last = completedRunsOf(view, service).at(-1);
+      return last === undefined || includesRun(included, last) ? [] : [{ service, atMs: last.endedAtMs }];
+    })
     .sort((a, b) => a.atMs - b.atMs)
-    .map(({ service, name, atMs }) => {
-      const fact = `The data is older than the last run of ${name}, at ${minuteOf(atMs)}.`;
-      const earlierAtMs = runsOfPresentSpec(view, service).find((one) => !isMissed(one));
+    .map(({ service, atMs }) => {
+      const { name } = service.spec.annotations;
+      const fact = `The data does not include the last run of ${name}, at ${minuteOf(atMs)}.`;
+      const earlier = runsOfPresentSpec(view, service).findLast((run) => includesRun(included, run));
       const condition =
-        earlierAtMs === undefined
+        earlier === undefined
           ? 'If that is a migration of this data'
-          : `The same version also ran at ${minuteOf(earlierAtMs)}, before that data. Only if the data lacks its work`;
+          : `The same version also ran at ${minuteOf(earlier.endedAtMs)}, before that data. ` +
+            'Only if the data lacks its work';
       return `${fact} ${condition}, run "swarmctl job run ${name}" after the restore. A deploy does not run it again.`;
     });
 }
@@ -40,20 +39,16 @@ function mayReach(view: StoreView, service: Service, users: ReadonlySet<string>)
   return dependencies.length === 0 || [service, ...dependencies].some(({ id }) => users.has(id));
 }
 
-/** 0 if it has never completed, or is a server that runs now. */
-function completedAtMs(view: StoreView, { id, spec, jobStatus }: Service): number {
-  if (isJob(spec.mode)) {
-    return jobStatus?.runs.findLast(({ state, skipped }) => state === 'succeeded' && skipped !== true)?.endedAtMs ?? 0;
-  }
-  const statuses = view.tasksOfService(id).map(({ status }) => status);
-  if (statuses.some(({ state }) => state === 'running')) return 0;
-  return Math.max(0, ...statuses.filter(({ state }) => state === 'complete').map(({ timestampMs }) => timestampMs));
+/** A server with the restart condition `on-failure` can have completed tasks too. */
+function isServing(view: StoreView, { id, spec }: Service): boolean {
+  return !isJob(spec.mode) && view.tasksOfService(id).some(({ status }) => status.state === 'running');
 }
 
-/** When tasks with the service's present container completed. */
-function runsOfPresentSpec(view: StoreView, { id, spec }: Service): readonly number[] {
-  return view
-    .tasksOfService(id)
-    .filter((task) => task.status.state === 'complete' && deepEqual(task.spec.container, spec.task.container))
-    .map(({ status }) => status.timestampMs);
+/** The completed runs whose tasks had the service's present container. */
+function runsOfPresentSpec(view: StoreView, service: Service): readonly CompletedRun[] {
+  const numbers = view
+    .tasksOfService(service.id)
+    .filter(({ spec }) => deepEqual(spec.container, service.spec.task.container))
+    .map(({ jobIteration, specVersion }) => jobIteration ?? specVersion);
+  return completedRunsOf(view, service).filter(({ number }) => numbers.includes(number));
 }

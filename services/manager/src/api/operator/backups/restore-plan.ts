@@ -17,6 +17,7 @@ import {
   shortSnapshotId,
   STACK_LABEL,
 } from '@skep/objects';
+import { runsInBackup } from '@skep/orchestration';
 import { RpcError } from '@skep/ports';
 import { newerCopyOffer, servicesMounting } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
@@ -184,7 +185,7 @@ export function planRestore(
     ...(loader === undefined ? setWarnings(view, pin, operation.volumes) : loaderWarnings(loader, operation.volumes)),
     ...(targetNodeId === pin.nodeId ? [] : memberWarnings(view, operation.volumes, targetNodeId)),
     ...separationWarnings(view, operation.volumes, targetNodeId),
-    ...migrationWarnings(view, [pin, ...others], snapshot.takenAtMs),
+    ...migrationWarnings(view, [pin, ...others], runsInBackup(view, pin.stack, snapshot)),
   ];
   return { kind: 'change', change, result: () => ({ operation, snapshot, warnings }) };
 }

@@ -1,6 +1,7 @@
 import { compareText } from '@skep/base';
-import type { DataGaps, UndoVolumeRestoreResponse, VolumeCopyRecord, VolumePin } from '@skep/contracts';
-import { hostnameIn, minuteOf, replacedCopyOf, restoredTogether } from '@skep/objects';
+import type { CompletedRun, DataGaps, UndoVolumeRestoreResponse, VolumeCopyRecord, VolumePin } from '@skep/contracts';
+import { hostnameIn, minuteOf, replacedCopyOf, restoredTogether, shortSnapshotId } from '@skep/objects';
+import { lastRunsOf } from '@skep/orchestration';
 import { RpcError } from '@skep/ports';
 import { LEVEL_OF_VOLUME_COPIES, type StoreView } from '@skep/store';
 import { restoredLabels } from '../../../volumes/backups/restored-labels.ts';
@@ -14,9 +15,6 @@ import { resolvePin } from '../local-volumes/resolve-pin.ts';
 import type { OperationFacts } from './backup-plan.ts';
 import { migrationWarnings } from './migration-warnings.ts';
 import { separationWarnings } from './restore-target.ts';
-
-/** How far the clocks of two nodes may differ without either counting as wrong. */
-const CLOCK_SKEW_MS = 10_000;
 
 /** The change that starts to swap back what a restore replaced, in all of its volumes. Throws RpcError if it cannot. */
 export function planUndo(
@@ -35,6 +33,8 @@ export function planUndo(
   const node = view.get('node', targetNodeId);
   if (node === undefined) throw cannotUndo(name, 'the node with the replaced data has left the cluster');
   if (targetNodeId !== pin.nodeId) refuse(standaloneRefusal(view, volumes) ?? targetRefusal(view, volumes, node));
+  const runsOf = ({ lastRestore, stack }: VolumePin): readonly CompletedRun[] =>
+    lastRestore?.runs?.replaced ?? lastRunsOf(view, stack, replacedAtMs);
   const parameters = RESTORE_STATE.write({
     volume: name,
     // A volume that did not exist becomes empty.
@@ -44,13 +44,14 @@ export function planUndo(
       identity: replacedCopyOf(one)?.identity,
       dataAtMs: replacedAtMs,
       gaps: replacedCopyOf(one)?.gaps?.items,
+      runs: runsOf(one),
     })),
   });
   const { operation, change } = startOperation(pins, { id, kind: 'restore', nowMs, targetNodeId, parameters });
   const warnings = [
-    ...(gaps ? [describeGaps(gaps, Math.min(replacedAtMs, nowMs))] : []),
+    ...(gaps ? [describeGaps(gaps)] : []),
     ...separationWarnings(view, volumes, targetNodeId),
-    ...migrationWarnings(view, pins, replacedAtMs, gaps?.items),
+    ...migrationWarnings(view, pins, runsOf(pin)),
   ];
   return { kind: 'change', change, result: () => ({ operation, replacedAtMs, warnings }) };
 }
@@ -79,15 +80,16 @@ function mustFindReplaced(view: StoreView, pin: VolumePin, pins: readonly Volume
   return copy;
 }
 
-/** Each gap ended before the next one did, and the last by `latestMs`. Dates in another order are not shown. */
-function describeGaps({ items }: DataGaps, latestMs: number): string {
-  const isInOrder = items.every(
-    ({ fromMs, untilMs }, index) =>
-      fromMs <= untilMs + CLOCK_SKEW_MS && untilMs <= (items[index + 1]?.untilMs ?? latestMs) + CLOCK_SKEW_MS,
-  );
-  const periods = items.map(({ fromMs, untilMs }) => `from ${minuteOf(fromMs)} to ${minuteOf(untilMs)}`);
-  const when = isInOrder ? periods.join(', and ') : 'in a period that is unknown, because a clock was wrong';
-  return `That data came from a restore or an undo, so it lacks what was written ${when}.`;
+/** Names the events that bound each gap, since their dates are only as right as the clocks were. */
+function describeGaps({ items }: DataGaps): string {
+  const periods = items.map(({ fromMs, untilMs, snapshotId }) => {
+    const [from, until] =
+      snapshotId === undefined
+        ? ['its replacement', 'the undo that brought it back']
+        : [`the backup ${shortSnapshotId(snapshotId)}`, 'its restore'];
+    return `between ${from} (dated ${minuteOf(fromMs)}) and ${until} (dated ${minuteOf(untilMs)})`;
+  });
+  return `That data lacks what was written ${periods.join(', and ')}.`;
 }
 
 function cannotUndo(name: string, reason: string): RpcError {

@@ -2,6 +2,7 @@
 
 import type { DataGaps, VolumePin } from '@skep/contracts';
 import { copyRecordsOf, currentCopyOf, hostnameIn, succeededRecords, withCopyRecords } from '@skep/objects';
+import { lastRunsOf, runsInVolume } from '@skep/orchestration';
 import { pinAt } from '@skep/scheduling';
 import { OperationFailure } from '../operation-errors.ts';
 import type { OperationRun } from './operation-run.ts';
@@ -76,14 +77,28 @@ async function switchPins(
       gaps: run.keepsRestoreRecords ? gapsOf(pin, staged(pin.id), nowMs) : undefined,
     });
     const isUndoable = run.keepsRestoreRecords && (kind === 'restore' || isReturnMove(operation));
-    const lastRestore = { operationId: id, volumes, hadCopy: records.some(({ replacedBy }) => replacedBy === id) };
-    return withCopyRecords(isUndoable ? { ...switched, lastRestore } : switched, records);
+    if (!isUndoable) return withCopyRecords(switched, records);
+    const replaced = records.find(({ replacedBy }) => replacedBy === id);
+    const present = runsInVolume(view, pin);
+    const runs = {
+      completed: lastRunsOf(view, pin.stack),
+      restored: staged(pin.id).runs ?? present,
+      // A move back replaces the copy that the failed move left behind, and not the present data.
+      replaced: kind === 'restore' ? present : present.filter((one) => one.endedAtMs <= (replaced?.retiredAtMs ?? 0)),
+    };
+    const lastRestore = { operationId: id, volumes, hadCopy: replaced !== undefined, runs };
+    return withCopyRecords({ ...switched, lastRestore }, records);
   });
 }
 
-function gapsOf(pin: VolumePin, { dataAtMs, gaps = [] }: StagedVolume, nowMs: number): DataGaps | undefined {
+function gapsOf(
+  pin: VolumePin,
+  { dataAtMs, snapshotId, gaps = [] }: StagedVolume,
+  nowMs: number,
+): DataGaps | undefined {
   if (dataAtMs === undefined) return currentCopyOf(pin)?.gaps;
-  return { items: [...gaps, { fromMs: dataAtMs, untilMs: nowMs }].slice(-GAPS_MAX) };
+  const gap = { fromMs: dataAtMs, untilMs: nowMs, ...(snapshotId !== undefined && { snapshotId }) };
+  return { items: [...gaps, gap].slice(-GAPS_MAX) };
 }
 
 async function judge(run: OperationRun): Promise<void> {

@@ -1,5 +1,5 @@
 // What each kind of operation stores between its steps. A list with an item for each volume has the operation's order.
-import type { BackupMethod, DataGap, VerifiedBackup, VolumePin } from '@skep/contracts';
+import type { BackupMethod, CompletedRun, DataGap, VerifiedBackup, VolumePin } from '@skep/contracts';
 import { BACKUP_METHODS } from '@skep/objects';
 import type { Member } from '@skep/orchestration';
 import { type Field, flag, integer, json, latch, StateCodec, text, words } from './state-codec.ts';
@@ -18,6 +18,10 @@ export interface StagedVolume {
   /** It has the writes until this time, except those in `gaps`. Unset for a copy of the current data. */
   readonly dataAtMs?: number;
   readonly gaps?: readonly DataGap[] | undefined;
+  /** The backup that it comes from. Unset in a move or an undo. */
+  readonly snapshotId?: string;
+  /** The last runs of one-shot services that it includes. Default: those of the data which it replaces. */
+  readonly runs?: readonly CompletedRun[];
 }
 
 /** The volume that was named, or whose schedule was due. */
