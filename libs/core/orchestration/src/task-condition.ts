@@ -340,7 +340,7 @@ export class ServiceContext extends Moment {
 
   /** Counts from the stored time, so a change of leader does not restart the wait. */
   hasBeenDownFor(node: Node, durationMs: number): boolean {
-    return this.hasPassed(this.stateSinceMs(node) + durationMs);
+    return this.hasPassed(this.nodeStateSinceMs(node) + durationMs);
   }
 
   /** Whether the service lets a node that is down keep its tasks for now. */

@@ -120,7 +120,7 @@ export function withLateCompletion(task: Task): Task | undefined {
 export function stoppedAtMs(view: StoreView, task: Task, moment: Moment): number {
   const node = hasUnknownOutcome(task) ? view.get('node', task.nodeId) : undefined;
   if (node === undefined || node.status.state === 'down') return 0;
-  return moment.stateSinceMs(node) + resolveStopGracePeriodMs(task.spec) + STOP_MARGIN_MS;
+  return moment.nodeStateSinceMs(node) + resolveStopGracePeriodMs(task.spec) + STOP_MARGIN_MS;
 }
 
 /** Whether a returned node may still be stopping a task of this service, or of a removed one with the same name. */
@@ -130,7 +130,7 @@ export function awaitsReturnedCopy(context: ServiceContext): boolean {
   const sinceMs = now - resolveStopGracePeriodMs(service.spec.task) - STOP_MARGIN_MS;
   return view
     .list('node')
-    .flatMap((node) => (context.stateSinceMs(node) > sinceMs ? view.tasksOnNode(node.id) : []))
+    .flatMap((node) => (context.nodeStateSinceMs(node) > sinceMs ? view.tasksOnNode(node.id) : []))
     .filter(({ serviceName }) => serviceName === service.spec.annotations.name)
     .some((task) => !context.hasPassed(stoppedAtMs(view, task, context)));
 }

@@ -32,7 +32,7 @@ export class Moment {
   }
 
   /** When the node reached its present state. */
-  stateSinceMs(node: Node): number {
+  nodeStateSinceMs(node: Node): number {
     return this.timeOf(node, ({ status }) => status.sinceAtMs);
   }
 }
