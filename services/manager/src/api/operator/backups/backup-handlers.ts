@@ -1,6 +1,6 @@
 import { isInScope, volumeScopeDenial } from '@skep/access';
 import { nameSome } from '@skep/base';
-import type { BackupSettings, BackupsMethods, Node, VolumeOperation } from '@skep/contracts';
+import type { BackupSettings, BackupsMethods, Node, VolumeOperation, VolumePin } from '@skep/contracts';
 import { lastBackupOf, repositoryDirectoryOf, shortSnapshotId } from '@skep/objects';
 import { type CallContext, RpcError, type RpcHandlers } from '@skep/ports';
 import { LEVEL_OF_TASK_PINS, LEVEL_OF_VOLUME_COPIES, type StoreView } from '@skep/store';
@@ -73,11 +73,9 @@ export function backupHandlers(
       const pin = view.get('pin', name);
       const { snapshots } = await queries.list(name, enginesFor(pool, pin), context.signal);
       const principal = guard.principalOf(context);
-      const isFailure = (one: VolumeOperation): boolean =>
-        kindOf(one) === 'backup' && one.state === 'failed' && one.endedAtMs > (pin?.backup?.succeededAtMs ?? 0);
       return {
         snapshots: snapshots.filter(({ stack }) => isInScope(principal, stack)).map((one) => withVerdict(view, one)),
-        failures: isInScope(principal, pin?.stack) ? (pin?.history?.items ?? []).filter(isFailure) : [],
+        failures: isInScope(principal, pin?.stack) ? failuresSinceBackup(pin) : [],
       };
     }),
 
@@ -164,4 +162,12 @@ function settingsWarnings(
     ...(unsaved.length === 0 ? [] : [elsewhere]),
     ...(repositoryDirectoryOf(settings.repository) === undefined ? [] : [local]),
   ];
+}
+
+/** The backups that have failed since the last one succeeded. Dates decide only once that has left the history. */
+function failuresSinceBackup(pin: VolumePin | undefined): readonly VolumeOperation[] {
+  const backups = (pin?.history?.items ?? []).filter((one) => kindOf(one) === 'backup' && one.state !== 'cancelled');
+  const count = backups.findIndex(({ state }) => state === 'succeeded');
+  if (count !== -1) return backups.slice(0, count);
+  return backups.filter(({ endedAtMs }) => endedAtMs > (pin?.backup?.succeededAtMs ?? 0));
 }
