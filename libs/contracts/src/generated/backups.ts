@@ -172,6 +172,8 @@ export interface VolumeBackupStatus {
   /** Retention has yet to be applied for the same reason. */
   readonly retentionDue?: boolean;
   readonly verification?: VerificationStatus;
+  /** That of the copy which was last backed up. Needs feature level 11. */
+  readonly generation?: number;
   /** What `error` quotes. Needs feature level 11. */
   readonly quoted?: QuotedOutput;
 }

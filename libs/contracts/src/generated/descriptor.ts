@@ -5632,6 +5632,11 @@ export const descriptor = {
          "oneof": [
           "retentionDue"
          ]
+        },
+        "_generation": {
+         "oneof": [
+          "generation"
+         ]
         }
        },
        "fields": {
@@ -5684,6 +5689,13 @@ export const descriptor = {
         "verification": {
          "type": "VerificationStatus",
          "id": 8
+        },
+        "generation": {
+         "type": "int64",
+         "id": 9,
+         "options": {
+          "proto3_optional": true
+         }
         },
         "quoted": {
          "type": "QuotedOutput",

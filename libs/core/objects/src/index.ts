@@ -284,12 +284,14 @@ export {
 } from './backups/artifact-snapshots.ts';
 export {
   ADOPTION,
+  type BackupPoint,
   copiesNewerThan,
   copyRecordsOf,
   type CopyStamp,
   currentCopyOf,
   formatStamp,
   formerCopiesOf,
+  isNewerThanBackup,
   minuteOf,
   parseStamp,
   retiredRecords,

@@ -1,10 +1,9 @@
 import type { Cluster, VerifiedBackup, VolumePin, VolumeSnapshot } from '@skep/contracts';
+import type { BackupPoint } from '../volumes/volume-copies.ts';
 import { isSnapshot } from './volume-snapshots.ts';
 
-interface LastBackup {
-  /** Undefined if the present repository has none. */
-  readonly atMs: number | undefined;
-  /** The newest one there that has passed a verification. */
+interface LastBackup extends BackupPoint {
+  /** The newest one in the present repository that has passed a verification. */
   readonly verified: VerifiedBackup | undefined;
   /** The volume has been backed up, but only to former repositories. */
   readonly isElsewhere: boolean;
@@ -12,15 +11,17 @@ interface LastBackup {
 
 /** A volume's last backup that a restore can find. The pin's own status also counts those in former repositories. */
 export function lastBackupOf(cluster: Cluster | undefined, pin: VolumePin | undefined): LastBackup {
-  const { succeededAtMs, verification: { verified } = {} } = pin?.backup ?? {};
+  const { succeededAtMs, generation, verification: { verified } = {} } = pin?.backup ?? {};
   const found = cluster?.backups && pin?.foundBackups;
   const isRecent = (atMs: number): boolean => isInRepository(cluster, atMs) && atMs > (found?.checkedAtMs ?? -1);
   // A backup that is running when the repository changes still goes to the former one.
   const operation = pin?.history?.items.find(({ endedAtMs }) => endedAtMs === succeededAtMs);
   const startedAtMs = operation?.startedAtMs ?? succeededAtMs;
-  const atMs = startedAtMs !== undefined && isRecent(startedAtMs) ? succeededAtMs : found?.takenAtMs;
+  const isHere = startedAtMs !== undefined && isRecent(startedAtMs);
+  const atMs = isHere ? succeededAtMs : found?.takenAtMs;
   return {
     atMs,
+    generation: isHere ? generation : undefined,
     verified: verified && (found?.hasVerified === true || isRecent(verified.verifiedAtMs)) ? verified : undefined,
     isElsewhere: succeededAtMs !== undefined && atMs === undefined,
   };

@@ -24,6 +24,14 @@ export interface Succession {
   readonly gaps?: VolumeCopyRecord['gaps'];
 }
 
+/** A backup's place in its volume's history. */
+export interface BackupPoint {
+  /** Undefined if there is no backup. */
+  readonly atMs: number | undefined;
+  /** That of the copy which it was taken of, if that is known. */
+  readonly generation: number | undefined;
+}
+
 export function copyRecordsOf(pin: VolumePin | undefined): readonly VolumeCopyRecord[] {
   return pin?.copies?.items ?? [];
 }
@@ -105,13 +113,23 @@ function nextGeneration(pin: VolumePin, nowMs: number): number {
   return Math.max(Math.floor(nowMs), ...copyRecordsOf(pin).map(({ generation }) => generation + 1));
 }
 
-/** The copies that a move has left behind after `sinceMs`, the latest first. `volume adopt` can use them. */
-export function copiesNewerThan(pin: VolumePin | undefined, sinceMs: number): readonly VolumeCopyRecord[] {
+/** Whether a former copy was still the current one when the backup was taken, or became it later. */
+export function isNewerThanBackup(pin: VolumePin | undefined, copy: VolumeCopyRecord, backup: BackupPoint): boolean {
+  // An adopted copy keeps its generation, and a copy that was never identified has none.
+  const isInOrder = copyRecordsOf(pin).every((one, index, all) => one.generation > (all[index + 1]?.generation ?? 0));
+  if (isInOrder && backup.generation !== undefined) return copy.generation >= backup.generation;
+  return (copy.retiredAtMs ?? 0) > (backup.atMs ?? 0);
+}
+
+/** The copies that a move has left behind since the backup, the latest first. `volume adopt` can use them. */
+export function copiesNewerThan(pin: VolumePin | undefined, backup: BackupPoint): readonly VolumeCopyRecord[] {
   const current = currentCopyOf(pin);
-  return formerCopiesOf(pin).filter(
-    ({ name, identity, replacedBy, retiredAtMs = 0 }) =>
-      name === pin?.id && identity === current?.identity && replacedBy === undefined && retiredAtMs > sinceMs,
-  );
+  return formerCopiesOf(pin)
+    .filter(
+      ({ name, identity, replacedBy }) =>
+        name === pin?.id && identity === current?.identity && replacedBy === undefined,
+    )
+    .filter((copy) => isNewerThanBackup(pin, copy, backup));
 }
 
 export function formatStamp({ identity, generation, retiredAtMs, replacedBy }: CopyStamp): string {

@@ -1,5 +1,5 @@
 import type { Node, VolumeCopyRecord, VolumePin } from '@skep/contracts';
-import { copiesNewerThan, formerCopiesOf, hostnameIn, lastBackupOf, minuteOf } from '@skep/objects';
+import { type BackupPoint, copiesNewerThan, formerCopiesOf, hostnameIn, lastBackupOf, minuteOf } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { holdersOf } from './volume-site.ts';
 
@@ -7,24 +7,16 @@ import { holdersOf } from './volume-site.ts';
 export function findNewerCopy(
   view: StoreView,
   pin: VolumePin | undefined,
-  backedUpAtMs = lastBackupOf(view.cluster(), pin).atMs ?? 0,
+  backup: BackupPoint = lastBackupOf(view.cluster(), pin),
 ): VolumeCopyRecord | undefined {
-  if (pin !== undefined && isBackedUpSinceMove(view, pin)) return undefined;
-  return copiesNewerThan(pin, backedUpAtMs).find(({ nodeId, name }) =>
+  return copiesNewerThan(pin, backup).find(({ nodeId, name }) =>
     holdersOf(view, name).some(({ id, status }) => id === nodeId && status.state === 'ready'),
   );
 }
 
-/** Goes by the order of the operations, because the times of a move and a backup may come from different clocks. */
-function isBackedUpSinceMove(view: StoreView, pin: VolumePin): boolean {
-  const { atMs } = lastBackupOf(view.cluster(), pin);
-  if (atMs === undefined || pin.backup?.nodeId !== pin.nodeId || pin.operation?.kind === 'move') return false;
-  return pin.history?.items.find(({ kind, endedAtMs }) => kind === 'move' || endedAtMs === atMs)?.kind === 'backup';
-}
-
 /** For a volume whose pinned copy is lost: sentences that offer such a copy, and a space. Empty if there is none. */
-export function newerCopyOffer(view: StoreView, pin: VolumePin | undefined, backedUpAtMs?: number): string {
-  const copy = findNewerCopy(view, pin, backedUpAtMs);
+export function newerCopyOffer(view: StoreView, pin: VolumePin | undefined, backup?: BackupPoint): string {
+  const copy = findNewerCopy(view, pin, backup);
   if (copy === undefined) return '';
   const node = hostnameIn(view, copy.nodeId);
   return (

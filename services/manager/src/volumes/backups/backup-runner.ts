@@ -116,11 +116,19 @@ async function backUp(run: OperationRun, turns: RepositoryTurns): Promise<void> 
   const appliesRetention =
     request.isScheduled || parts.every(({ volume }) => policyOf(view, volume)?.policy.schedule === undefined);
   const others = operation.volumes.filter((volume) => volume !== request.volume);
-  await run.save({
-    ...(run.keepsCopyRecords && { phase: 'tidying' }),
-    parameters: BACKUP_STATE.write({ snapshotId, sizeBytes, isUntagged: true, isUntidy: true, appliesRetention }),
-    notes: [...notes, ...others.map((volume) => `The volume "${volume}" was saved in the same stop.`)],
-  });
+  await run.save(
+    {
+      ...(run.keepsCopyRecords && { phase: 'tidying' }),
+      parameters: BACKUP_STATE.write({ snapshotId, sizeBytes, isUntagged: true, isUntidy: true, appliesRetention }),
+      notes: [...notes, ...others.map((volume) => `The volume "${volume}" was saved in the same stop.`)],
+    },
+    run.keepsRestoreRecords ? withBackedUpCopy : undefined,
+  );
+}
+
+function withBackedUpCopy(pin: VolumePin): VolumePin {
+  const copy = currentCopyOf(pin);
+  return copy === undefined ? pin : { ...pin, backup: { ...pin.backup, generation: copy.generation } };
 }
 
 /** Fails if a backup would hide that earlier data or backups are gone. */

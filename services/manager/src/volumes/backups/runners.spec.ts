@@ -1,6 +1,15 @@
 import { visibleFindings, visiblePin } from '@skep/access';
 import { DockerError } from '@skep/docker-api';
-import { currentCopyOf, minuteOf, toBackupRetention, toVolumeSnapshots, validateServiceSpec } from '@skep/objects';
+import {
+  currentCopyOf,
+  isNewerThanBackup,
+  lastBackupOf,
+  minuteOf,
+  replacedCopyOf,
+  toBackupRetention,
+  toVolumeSnapshots,
+  validateServiceSpec,
+} from '@skep/objects';
 import { aCluster, anId, aSecret, aService, aTask } from '@skep/objects/testing';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { FakeRestic } from '../../../testing/fake-restic.ts';
@@ -577,6 +586,19 @@ describe.each([
     for (const snapshot of [older, newer, older]) await world.verify(snapshot).settle();
     const { snapshotId } = world.pins[0].backup.verification.verified;
     expect(world.repository.snapshots.find(({ id }) => id === snapshotId).data).toBe('data 2');
+    await world.stop();
+  });
+
+  it.each([0, 1, 2])('in step %i, replaced data counts as newer until the next backup', async (index) => {
+    const world = aWorld();
+    const isNewer = ([pin]) =>
+      isNewerThanBackup(pin, replacedCopyOf(pin), lastBackupOf(world.store.view.cluster(), pin));
+    const restore = async () => {
+      await world.restore().settle();
+      expect(isNewer(world.pins)).toBe(true);
+    };
+    await inTurn(world, index, backUp(world, 1), restore, backUp(world, 2));
+    expect(isNewer(world.pins)).toBe(false);
     await world.stop();
   });
 

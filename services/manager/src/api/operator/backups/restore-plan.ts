@@ -106,7 +106,7 @@ export function refuseDoubtfulDefault(
   const offer = pin.doubt?.conflict
     ? `${pin.doubt.conflict} `
     : isLost
-      ? newerCopyOffer(view, pin, snapshot.takenAtMs)
+      ? newerCopyOffer(view, pin, { atMs: snapshot.takenAtMs, generation: snapshot.generation })
       : '';
   if (offer === '') return;
   throw new RpcError('failed-precondition', `The volume "${name}" has newer data than its backup. ${offer}${remedy}`);

@@ -15,6 +15,7 @@ import {
   formerCopiesOf,
   isAnonymousName,
   isOnNodeDisk,
+  isNewerThanBackup,
   lastBackupOf,
   replacedCopyOf,
   STACK_LABEL,
@@ -195,7 +196,7 @@ function ageOf(
   const replacedByRestore = record === replacedCopyOf(pin);
   const isLatest = replacedBy === ADOPTION || replacedByRestore;
   const newer =
-    (isLatest && retiredAtMs > (lastBackupOf(view.cluster(), pin).atMs ?? 0)) ||
+    (isLatest && isNewerThanBackup(pin, record, lastBackupOf(view.cluster(), pin))) ||
     (isLost(state) && record === findNewerCopy(view, pin));
   return {
     ...(record.generation > 0 && { currentUntilMs: retiredAtMs }),
