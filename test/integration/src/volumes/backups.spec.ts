@@ -174,6 +174,19 @@ describe('backups', needsPrograms({ rclone: RCLONE }), () => {
     expect((await taskOf('shop_web')).id).toBe(before.id);
   });
 
+  it('follow a snapshot that a wrong clock has dated in the future, and let it expire', async () => {
+    const [{ tags }] = JSON.parse((await restic('restic snapshots --json --tag volume=shop_files')).stdout);
+    const copied = [...tags.filter((tag) => !tag.startsWith('run=')), 'run=future'].join();
+    await restic(`echo old | restic backup --stdin --host skep --time '2099-01-01 00:00:00' --tag '${copied}'`);
+    const backUp = async () => (await must('volume', 'backup', '--method', 'live', 'shop_files')).trim();
+    const withId = (id) => ({ id: expect.stringContaining(id) });
+    const first = await backUp();
+    expect(await backups('shop_files')).toMatchObject([{}, withId(first)]);
+    expect((await restic('restic snapshots --tag run=future')).stdout).toContain('2099-01-01');
+    const second = await backUp();
+    expect(await backups('shop_files')).toMatchObject([withId(first), withId(second)]);
+  });
+
   it('save a dump only if it is complete, and keep the data in service if it cannot be loaded', async () => {
     await inside('shop_db', 'touch /data/rows');
     expect(await swarmctl('volume', 'backup', 'shop_rows')).toMatchObject(failed('printed nothing'));
