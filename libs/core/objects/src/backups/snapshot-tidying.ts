@@ -4,6 +4,7 @@ import { RETENTION_PERIODS } from './backup-policy.ts';
 import {
   confirmationsIn,
   GOOD_TAG,
+  isVerdict,
   RECEIPT_TAG,
   type RepositorySnapshot,
   runTagOf,
@@ -58,7 +59,7 @@ export function findDebris(snapshots: readonly RepositorySnapshot[], clusterId: 
   const untagged = new Set(own.filter(({ tags }) => !tags.includes(GOOD_TAG)).map(runTagOf));
   const needed = new Set(snapshots.flatMap((one) => VERDICT_KINDS.map((kind) => verdictTag(kind, one))));
   const isDebris = (one: RepositorySnapshot): boolean => {
-    if (VERDICT_KINDS.some((kind) => one.tags.includes(kind))) return !one.tags.some((tag) => needed.has(tag));
+    if (isVerdict(one)) return !one.tags.some((tag) => needed.has(tag));
     if (one.tags.includes(RECEIPT_TAG)) return ![...confirmationsIn([one]).keys()].some((run) => untagged.has(run));
     return !one.tags.includes(GOOD_TAG);
   };

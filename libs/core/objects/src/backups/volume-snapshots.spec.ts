@@ -43,8 +43,11 @@ it.each([[[]], [['after=lunch']]])('places a snapshot with the tags %j by its da
   expect(oldestFirst(snapshots).map(({ id }) => id)).toEqual(['s0', 'other', 's1']);
 });
 
-it("is not moved by another cluster's dates", () => {
-  expect(orderTag([{ takenAtMs: 900, tags: ['cluster=b'] }, ...written([10])], 'a')).toBe('after=10');
+it.each([
+  ['good', 'after=10'],
+  ['proof', 'after=900'],
+])("answers another cluster's later snapshot that is tagged %s with %s", (kind, tag) => {
+  expect(orderTag([{ takenAtMs: 900, tags: [kind, 'cluster=b'] }, ...written([10])], 'a')).toBe(tag);
 });
 
 it('lets a rejection overrule an earlier proof that is dated in the future', () => {

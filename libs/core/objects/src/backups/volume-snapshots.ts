@@ -60,6 +60,10 @@ export function confirmationTag(runId: string, sizeBytes: number, fileCount: num
   return `confirms=${runId}:${sizeBytes}:${fileCount}`;
 }
 
+export function isVerdict({ tags }: RepositorySnapshot): boolean {
+  return VERDICT_KINDS.some((kind) => tags.includes(kind));
+}
+
 /** A verdict's tag for one snapshot. Tagging the snapshot does not change it. */
 export function verdictTag(
   kind: VerdictKind,
@@ -91,10 +95,13 @@ export function withConfirmedTags(snapshots: readonly RepositorySnapshot[]): rea
   return snapshots.map((one) => ({ ...one, tags: [...one.tags, ...(confirmations.get(runTagOf(one)) ?? [])] }));
 }
 
-/** The tag that puts a new snapshot after the cluster's `earlier` ones, whatever its node's clock says. */
+/**
+ * The tag that puts a new snapshot after the cluster's `earlier` ones, whatever its node's clock says. Other clusters'
+ * verdicts count too, because they can be about the same backups.
+ */
 export function orderTag(earlier: readonly RepositorySnapshot[], clusterId: string): string {
-  const own = earlier.filter(({ tags }) => tags.includes(snapshotTag('cluster', clusterId)));
-  const last = own.reduce((max, one) => Math.max(max, positionOf(one)), 0);
+  const related = earlier.filter((one) => isVerdict(one) || one.tags.includes(snapshotTag('cluster', clusterId)));
+  const last = related.reduce((max, one) => Math.max(max, positionOf(one)), 0);
   return snapshotTag('after', last);
 }
 
@@ -115,7 +122,7 @@ function positionOf({ takenAtMs, tags }: RepositorySnapshot): number {
 /** The complete backups of volumes, oldest first. */
 export function toVolumeSnapshots(snapshots: readonly RepositorySnapshot[]): readonly VolumeSnapshot[] {
   const sorted = oldestFirst(snapshots);
-  const verdicts = sorted.filter(({ tags }) => VERDICT_KINDS.some((kind) => tags.includes(kind)));
+  const verdicts = sorted.filter(isVerdict);
   const positions = new Map(verdicts.flatMap(({ tags }, position) => tags.map((tag) => [tag, position] as const)));
   const withLatestVerdict = (one: VolumeSnapshot): VolumeSnapshot => {
     const [proof = -1, rejection = -1] = VERDICT_KINDS.map((kind) => positions.get(verdictTag(kind, one)));
