@@ -115,9 +115,13 @@ function nextGeneration(pin: VolumePin, nowMs: number): number {
 
 /** Whether a former copy was still the current one when the backup was taken, or became it later. */
 export function isNewerThanBackup(pin: VolumePin | undefined, copy: VolumeCopyRecord, backup: BackupPoint): boolean {
+  const generations = copyRecordsOf(pin).map(({ generation }) => generation);
   // An adopted copy keeps its generation, and a copy that was never identified has none.
-  const isInOrder = copyRecordsOf(pin).every((one, index, all) => one.generation > (all[index + 1]?.generation ?? 0));
-  if (isInOrder && backup.generation !== undefined) return copy.generation >= backup.generation;
+  const isInOrder = generations.every((one, index) => one > (generations[index + 1] ?? 0));
+  if (isInOrder && backup.generation !== undefined) {
+    if (copy.generation >= backup.generation) return true;
+    if (generations.includes(backup.generation)) return false;
+  }
   return (copy.retiredAtMs ?? 0) > (backup.atMs ?? 0);
 }
 

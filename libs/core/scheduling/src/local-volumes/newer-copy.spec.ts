@@ -31,6 +31,11 @@ it.each([
   ['the move came after the backup', { succeededAtMs: 2_000, generation: 2 }],
   ['the volume has moved twice since the backup', { succeededAtMs: 2_000, generation: 1 }],
   ['a wrong clock has dated the backup after the move', { succeededAtMs: 9_000, generation: 2 }],
+  [
+    'it was adopted after the backup of another copy',
+    { succeededAtMs: 2_000, generation: 3 },
+    { currentGeneration: 4 },
+  ],
   ['an older release took the backup before the move', { succeededAtMs: 2_000 }],
   ['the later backup is in a former repository', { succeededAtMs: 6_000, generation: 3 }, { emptyAtMs: 7_000 }],
 ])('offers the stale copy if %s', (_, backup, facts = {}) => {
