@@ -1,6 +1,6 @@
 // A Compose file's `platform` becomes a constraint, unless the service could then not run or would repeat its work.
 import type { Node, Service, ServiceSpec, Task } from '@skep/contracts';
-import { canonicalArchitecture, emptyPlacement, isJob, meetsConstraintsOf } from '@skep/objects';
+import { canonicalArchitecture, emptyPlacement, isJob, meetsConstraintsOf, positionOfTask } from '@skep/objects';
 import type { Control } from './control/control.ts';
 import { listNodes, listTasks } from './control/listing.ts';
 import type { DesiredService } from './desired-state.ts';
@@ -47,7 +47,7 @@ function whyIgnored(
   const hasData = spec.task.container.mounts.some(({ source }) => source !== '');
   const [last] = tasks
     .filter(({ serviceId, nodeId }) => serviceId === current.id && nodeId !== '')
-    .sort((a, b) => b.meta.createdAtMs - a.meta.createdAtMs);
+    .sort((a, b) => positionOfTask(b) - positionOfTask(a));
   const home = hasData ? others.find(({ id }) => id === last?.nodeId) : undefined;
   return home && `its data is on node ${home.description?.hostname}, which is not ${architecture}`;
 }

@@ -1,7 +1,7 @@
 // What the reboot of one node means for services, from the cluster's objects and the plan for the loss of that node.
 import { compareText } from '@skep/base';
 import type { PlanChangesResponse, PlannedTask, Service, Task } from '@skep/contracts';
-import { compareTaskStates, isJob, isTerminal } from '@skep/objects';
+import { compareTaskStates, isJob, isTerminal, positionOfTask } from '@skep/objects';
 import { whyNotEvacuated } from '@skep/orchestration';
 import { olderObstacleOf } from './older-wording.ts';
 
@@ -53,7 +53,7 @@ export function computeOutages({ nodeId, services, tasks }: Survey, plan: LossPl
 /** The tasks on the node that may move, whether or not another node has room. Includes those that are stopping. */
 export function computeDepartures({ nodeId, services, tasks }: Survey): readonly Departure[] {
   const byId = new Map(services.map((service) => [service.id, service]));
-  const oldestFirst = tasks.toSorted((a, b) => a.meta.createdAtMs - b.meta.createdAtMs);
+  const oldestFirst = tasks.toSorted((a, b) => positionOfTask(a) - positionOfTask(b));
   const successors = new Map(oldestFirst.map((task) => [task.replacesTaskId, task]));
   return tasks.flatMap((task): Departure[] => {
     const service = byId.get(task.serviceId);

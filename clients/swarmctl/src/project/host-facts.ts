@@ -1,7 +1,14 @@
 import path from 'node:path';
 import type { HostMount } from '@skep/compose';
 import type { HostPathFinding, Node } from '@skep/contracts';
-import { hostnameOf, isCheckablePath, meetsConstraintsOf, nodeOfHostPath, pinningOf } from '@skep/objects';
+import {
+  hostnameOf,
+  isCheckablePath,
+  meetsConstraintsOf,
+  nodeOfHostPath,
+  pinningOf,
+  positionOfTask,
+} from '@skep/objects';
 import { nameSome } from '@skep/base';
 import type { MountPlan } from './mount-plan.ts';
 
@@ -38,7 +45,7 @@ export class HostFacts {
   nodesRunning({ service, source }: HostMount): readonly string[] {
     const tasks = this.plan.facts.tasks
       .filter((task) => task.serviceName === service && nodeOfHostPath(task, source))
-      .sort((a, b) => b.meta.createdAtMs - a.meta.createdAtMs);
+      .sort((a, b) => positionOfTask(b) - positionOfTask(a));
     const live = tasks.filter(({ desiredState }) => desiredState === 'running');
     return [
       ...new Set((live.length > 0 ? live : tasks.slice(0, 1)).flatMap((task) => nodeOfHostPath(task, source) ?? [])),

@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { JobRun, SubscribeLogsRequest, Task } from '@skep/contracts';
-import { watchOf } from '@skep/objects';
+import { positionOfTask, watchOf } from '@skep/objects';
 import { CliError, isFailedCall } from '../cli/cli-error.ts';
 import type { Connection } from '../client/connection.ts';
 import { listTasks, READ } from '../client/listing.ts';
@@ -113,7 +113,7 @@ export class OneOffRun {
 
   private async tasks(): Promise<readonly Task[]> {
     const tasks = await listTasks(this.connection.control, { services: [this.serviceId] });
-    return tasks.toSorted((a, b) => b.meta.createdAtMs - a.meta.createdAtMs);
+    return tasks.toSorted((a, b) => positionOfTask(b) - positionOfTask(a));
   }
 }
 

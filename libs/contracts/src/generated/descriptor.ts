@@ -4525,6 +4525,11 @@ export const descriptor = {
          "oneof": [
           "completedLate"
          ]
+        },
+        "_createdAfterMs": {
+         "oneof": [
+          "createdAfterMs"
+         ]
         }
        },
        "fields": {
@@ -4661,6 +4666,13 @@ export const descriptor = {
         "completedLate": {
          "type": "bool",
          "id": 1101,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "createdAfterMs": {
+         "type": "int64",
+         "id": 1102,
          "options": {
           "proto3_optional": true
          }

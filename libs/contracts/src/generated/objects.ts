@@ -360,6 +360,11 @@ export interface Task {
   readonly hostData?: HostData;
   /** It was failed because its outcome was unknown, and its node has since reported that it completed. */
   readonly completedLate?: boolean;
+  /**
+   * It sorts as if it was created after this time, and so after the earlier tasks of its slot, even if the leader's
+   * clock has stepped back. Needs feature level 11.
+   */
+  readonly createdAfterMs?: number;
 }
 
 /** The bind sources without a pin in which a slot's previous task had data. */

@@ -485,3 +485,4 @@ export {
 } from './services/side-task.ts';
 export { DEFAULT_MAX_ERROR_RATIO, withRequestedErrorRatio } from './services/error-ratio.ts';
 export { describeFailingRoutes } from './services/failing-routes.ts';
+export { positionOfTask } from './services/task-order.ts';

@@ -8,6 +8,7 @@ import {
   meetsConstraint,
   parseConstraint,
   type ParsedConstraint,
+  positionOfTask,
   PresentSpec,
   resolveDependencies,
   resolveRestartPolicy,
@@ -82,7 +83,8 @@ export function stateSinceMs(task: Task, now: number): number {
 
 /** Newest first. Of two tasks created in the same millisecond, the one that replaces the other is newer. */
 export function compareNewestFirst(a: Task, b: Task): number {
-  if (a.meta.createdAtMs !== b.meta.createdAtMs) return b.meta.createdAtMs - a.meta.createdAtMs;
+  const difference = positionOfTask(b) - positionOfTask(a);
+  if (difference !== 0) return difference;
   if (a.replacesTaskId === b.id) return -1;
   if (b.replacesTaskId === a.id) return 1;
   return compareText(a.id, b.id);

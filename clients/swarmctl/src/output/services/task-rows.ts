@@ -1,7 +1,7 @@
 import { formatPort } from '@skep/compose/values';
 import { compareText } from '@skep/base';
 import type { Task } from '@skep/contracts';
-import { compareTaskStates, isTerminal } from '@skep/objects';
+import { compareTaskStates, isTerminal, positionOfTask } from '@skep/objects';
 import { describeAge } from '../formatting/age.ts';
 import { capitalise, shortId, truncate } from '../formatting/format.ts';
 import { withoutDigest } from './service-rows.ts';
@@ -74,7 +74,7 @@ export function sortTasks(tasks: readonly Task[]): readonly Task[] {
       compareText(a.serviceId, b.serviceId) ||
       a.slot - b.slot ||
       (a.slot === 0 ? compareText(a.nodeId, b.nodeId) : 0) ||
-      b.meta.createdAtMs - a.meta.createdAtMs ||
+      positionOfTask(b) - positionOfTask(a) ||
       compareText(b.id, a.id),
   );
 }

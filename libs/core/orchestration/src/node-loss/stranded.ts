@@ -8,7 +8,7 @@
  * A stranded task is not live, so the rest of the orchestrator treats it like any other evicted task.
  */
 import type { Task } from '@skep/contracts';
-import { compareTaskStates, isJob, isTerminal, resolveRestartPolicy } from '@skep/objects';
+import { compareTaskStates, isJob, isTerminal, positionOfTask, resolveRestartPolicy } from '@skep/objects';
 import { hasReturned } from '@skep/scheduling';
 import { NODE_DOWN } from './lost-node.ts';
 import { isAwaitedToComplete } from '../dependencies/migrations.ts';
@@ -37,7 +37,7 @@ export function maybeStrand(context: ServiceContext, slot: Slot, task: Task, dra
 /** Whether `other` does, or has done, what the task did. A job or a migration does so only by completing. */
 function relieves(context: ServiceContext, other: Task, task: Task): boolean {
   if (other === task || other.desiredState === 'remove') return false;
-  if (other.standsInFor !== undefined && isDone(context, other)) return other.meta.createdAtMs >= task.meta.createdAtMs;
+  if (other.standsInFor !== undefined && isDone(context, other)) return positionOfTask(other) >= positionOfTask(task);
   if (!isRunning(other) || worksToCompletion(context)) return false;
   // Of two that have returned together, the one that runs is better than the one that is starting.
   const isPresent = context.isLive(other) || (hasReturned(context.view, other) && !isRunning(task));

@@ -1,6 +1,6 @@
 import type { RestartRecord, Task } from '@skep/contracts';
-import { isJob, mayAskForLabels, stackOfSpec } from '@skep/objects';
-import { featureLevelOf, LEVEL_OF_PROJECT_MOUNTS } from '@skep/store';
+import { isJob, mayAskForLabels, positionOfTask, stackOfSpec } from '@skep/objects';
+import { featureLevelOf, LEVEL_OF_PROJECT_MOUNTS, LEVEL_OF_SINGLE_RUNS } from '@skep/store';
 import type { Slot } from './slot.ts';
 import type { ServiceContext, TaskVersion } from '../task-condition.ts';
 import { hostDataOf } from '../volumes/host-data.ts';
@@ -46,10 +46,17 @@ export function makeTask(context: ServiceContext, options: NewTaskOptions): Task
     ...(keepsAnonymousVolumes(context, options) && { keepsAnonymousVolumes: true }),
     ...hostDataOf(context.view, { ...service.spec, task: spec }, options.slot.tasks),
     ...standInOf(context, options.slot),
+    ...orderOf(context, options.slot),
     ...(options.startNotBeforeMs === undefined ? {} : { startNotBeforeMs: options.startNotBeforeMs }),
     ...(options.restarts === undefined ? {} : { restarts: options.restarts }),
     ...(options.holdReason === undefined ? {} : { holdReason: options.holdReason }),
   };
+}
+
+/** The slot's newest task decides whether another one starts, so a new task must never look older than the others. */
+function orderOf({ view }: ServiceContext, { tasks }: Pick<Slot, 'tasks'>): Pick<Task, 'createdAfterMs'> {
+  if (tasks.length === 0 || featureLevelOf(view.cluster()) < LEVEL_OF_SINGLE_RUNS) return {};
+  return { createdAfterMs: tasks.reduce((last, task) => Math.max(last, positionOfTask(task)), 0) };
 }
 
 /** The `standsInFor` field for a task that is created or promoted while its slot has a stranded one. */

@@ -116,9 +116,15 @@ it.each([
   { what: 'is the last of its slot', state: 'failed', successors: 0, isRemoved: false },
   { what: 'is still stopping', state: 'running', successors: 1, isRemoved: false },
   { what: 'completed for a job', state: 'complete', jobIteration: 1, successors: 1, isRemoved: false },
-])('removes a task from the future that $what: $isRemoved', ({ state, jobIteration, successors, isRemoved }) => {
+  { what: 'completed, and hides its successor', state: 'complete', successors: 1, isRemoved: true },
+  { what: 'completed, and hides none', state: 'complete', createdAfterMs: WRONG, successors: 1, isRemoved: false },
+])('removes a task from the future that $what: $isRemoved', (given) => {
+  const { state, jobIteration, createdAfterMs, successors, isRemoved } = given;
   const early = aTask({ id: 'early', desiredState: 'shutdown', jobIteration, status: { state } });
-  const next = [['task', aTask({ id: 'next', replacesTaskId: 'early', jobIteration })]].slice(0, successors);
+  const next = [['task', aTask({ id: 'next', replacesTaskId: 'early', jobIteration, createdAfterMs })]].slice(
+    0,
+    successors,
+  );
   const changes = repairsOf(storeOf(CLUSTER, [WRONG, [['task', early]]], [NOW, next]));
   expect(changes.flatMap(({ actions }) => actions)).toEqual(
     isRemoved ? [{ action: 'remove', kind: 'task', id: 'early' }] : [],

@@ -58,8 +58,8 @@ export function* computeTimeRepairs(view: StoreView, now: number): Steps<readonl
 
 /**
  * Whether to delete an ended task that is dated in the future. Its creation time cannot be changed, so it would look
- * like the newest of its slot, and its successors' restarts would be neither delayed nor counted. A job's completed
- * task is kept, because it is the record of its work.
+ * recent, and newer than a successor without `createdAfterMs`. A completed task is the record of its work, so it is
+ * deleted only for such a successor, and never in a job.
  */
 function hidesSuccessor(view: StoreView, task: Task, now: number): boolean {
   if (!isInFuture(task.meta.createdAtMs, now) || !isTerminal(task.status.state) || !isOrderedToStop(task)) return false;
@@ -68,6 +68,7 @@ function hidesSuccessor(view: StoreView, task: Task, now: number): boolean {
     other.slot === task.slot &&
     (task.slot !== 0 || other.nodeId === task.nodeId) &&
     other.jobIteration === task.jobIteration &&
+    (task.status.state !== 'complete' || other.createdAfterMs === undefined) &&
     !isInFuture(other.meta.createdAtMs, now) &&
     (other.replacesTaskId === task.id || !isOrderedToStop(other));
   return view.tasksOfService(task.serviceId).some(isSuccessor);

@@ -1,6 +1,14 @@
 // Remembers where a service's bind mounts without a pin have data, so that no later task starts without it.
 import type { HostData, ServiceSpec, Task, TaskState } from '@skep/contracts';
-import { deepEqual, guardedPathsOf, hostDataOn, hostnameIn, stackOfSpec, unpinnedBindsOf } from '@skep/objects';
+import {
+  deepEqual,
+  guardedPathsOf,
+  hostDataOn,
+  hostnameIn,
+  positionOfTask,
+  stackOfSpec,
+  unpinnedBindsOf,
+} from '@skep/objects';
 import { type Change, type StoreView, updateOf } from '@skep/store';
 import { hostDataFor } from '@skep/scheduling';
 import { isUp } from '../task-condition.ts';
@@ -21,7 +29,7 @@ export function computeHostDataRecords(view: StoreView, serviceId: string): read
   const tasks = view
     .tasksOfService(serviceId)
     .filter(mayHaveRun)
-    .sort((a, b) => b.meta.createdAtMs - a.meta.createdAtMs);
+    .sort((a, b) => positionOfTask(b) - positionOfTask(a));
   const task = tasks.find((one) => isUp(view, one)) ?? tasks[0];
   if (spec === undefined || task === undefined) return [];
   const { serviceName, nodeId } = task;

@@ -7,6 +7,7 @@ import {
   localVolumesOf,
   pinningOf,
   pinSettingOf,
+  positionOfTask,
   STACK_LABEL,
   volumeNameOf,
 } from '@skep/objects';
@@ -51,7 +52,7 @@ function pinWrittenFiles(view: StoreView, { spec }: Service): readonly Change[] 
       .map(({ task }) => task)
       .filter(({ desiredState }) => desiredState !== 'remove')
       .filter(({ nodeId }) => view.get('node', nodeId)?.description?.writtenVolumes?.names.includes(name))
-      .sort((a, b) => b.meta.createdAtMs - a.meta.createdAtMs);
+      .sort((a, b) => positionOfTask(b) - positionOfTask(a));
     const facts = { created: true, stack: spec.annotations.labels[STACK_LABEL] };
     return writer ? [writeOf('pin', pinAt(view, name, writer.nodeId, facts))] : [];
   });

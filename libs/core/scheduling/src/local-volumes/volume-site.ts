@@ -9,6 +9,7 @@ import {
   nodeOfHostPath,
   pinningOf,
   pinSettingOf,
+  positionOfTask,
   runsOneTask,
 } from '@skep/objects';
 import type { StoreView } from '@skep/store';
@@ -116,7 +117,7 @@ function unpinnedNodeOf(view: StoreView, name: string): string | undefined {
     .flatMap(({ service, mount }) =>
       view.tasksOfService(service.id).map((task) => ({ task, nodeId: nodeOfHostPath(task, mount.source) })),
     )
-    .sort((a, b) => b.task.meta.createdAtMs - a.task.meta.createdAtMs)
+    .sort((a, b) => positionOfTask(b.task) - positionOfTask(a.task))
     .find(({ nodeId }) => nodeId)?.nodeId;
 }
 
@@ -138,7 +139,7 @@ export function lastUserOf(view: StoreView, name: string, serviceName?: string):
       ({ service, task }) =>
         (serviceName ?? service.spec.annotations.name) === service.spec.annotations.name && isEvidence(task),
     )
-    .sort((a, b) => weightOf(b) - weightOf(a) || b.task.meta.createdAtMs - a.task.meta.createdAtMs)[0];
+    .sort((a, b) => weightOf(b) - weightOf(a) || positionOfTask(b.task) - positionOfTask(a.task))[0];
 }
 
 /** A cache keyed by the store's node list, which stays the same array until a node changes. */

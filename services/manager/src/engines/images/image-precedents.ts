@@ -1,4 +1,5 @@
 import type { Task } from '@skep/contracts';
+import { positionOfTask } from '@skep/objects';
 import { DockerError } from '@skep/docker-api';
 import { timeoutSignal } from '@skep/ports';
 import { inspectImage } from '../pool/engine-images.ts';
@@ -16,7 +17,7 @@ export interface Precedent {
 /** The youngest container of the image on each node, youngest first. `tasks` are those of one service. */
 export function computePrecedents(tasks: readonly Task[], image: string): readonly Precedent[] {
   const byNode = new Map<string, Precedent>();
-  for (const { nodeId, spec, status } of tasks.toSorted((a, b) => b.meta.createdAtMs - a.meta.createdAtMs)) {
+  for (const { nodeId, spec, status } of tasks.toSorted((a, b) => positionOfTask(b) - positionOfTask(a))) {
     const containerId = status.container?.containerId ?? '';
     if (containerId === '' || spec.container.image !== image || byNode.has(nodeId)) continue;
     byNode.set(nodeId, { nodeId, containerId });

@@ -1,5 +1,5 @@
 import type { Task } from '@skep/contracts';
-import { isTerminal, sameTaskSpec } from '@skep/objects';
+import { isTerminal, positionOfTask, sameTaskSpec } from '@skep/objects';
 import { hasLog } from './log-selection.ts';
 
 /** For this long after a crash, the task that runs may be just the next round of a crash loop. */
@@ -16,7 +16,7 @@ export function currentTasks(tasks: readonly Task[], nowMs: number): readonly Ta
     );
     const last = ended
       .filter(hasLog)
-      .sort((a, b) => a.meta.createdAtMs - b.meta.createdAtMs)
+      .sort((a, b) => positionOfTask(a) - positionOfTask(b))
       .at(-1);
     if (last === undefined) return live;
     const hasJustCrashed = last.status.state !== 'shutdown' && nowMs - last.status.timestampMs < CRASH_SHOWN_MS;

@@ -1,5 +1,5 @@
 import { Counter, Gauge, type Registry } from '@skep/adapter-prometheus';
-import { STACK_LABEL } from '@skep/objects';
+import { positionOfTask, STACK_LABEL } from '@skep/objects';
 import type { MeasuredTask } from '../usage/usage-meter.ts';
 
 const NANOS_PER_SECOND = 1_000_000_000;
@@ -71,6 +71,6 @@ export function registerTaskSeries(registry: Registry, measure: () => Promise<re
  * failed, its counters would jump.
  */
 function oldestPerSlot(tasks: readonly MeasuredTask[]): readonly MeasuredTask[] {
-  const newestFirst = tasks.toSorted((a, b) => b.task.meta.createdAtMs - a.task.meta.createdAtMs);
+  const newestFirst = tasks.toSorted((a, b) => positionOfTask(b.task) - positionOfTask(a.task));
   return [...new Map(newestFirst.map((one) => [`${one.task.serviceName}.${one.task.slot}`, one])).values()];
 }

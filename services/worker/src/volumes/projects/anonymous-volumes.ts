@@ -2,7 +2,7 @@
 import { posix } from 'node:path';
 import type { Mount, Task } from '@skep/contracts';
 import type { HelperEngine } from '@skep/helper-containers';
-import { KEPT_VOLUMES_LABEL } from '@skep/objects';
+import { KEPT_VOLUMES_LABEL, positionOfTask } from '@skep/objects';
 import type { ContainerCreation, ContainerEngine, ContainerInspection } from '@skep/ports';
 import { hasFilesAt, inspectImage } from './image-files.ts';
 
@@ -55,7 +55,7 @@ async function formerVolumesOf(
       ({ id, serviceId, slot, status }) =>
         id !== task.id && serviceId === task.serviceId && slot === task.slot && status.container,
     )
-    .sort((a, b) => b.meta.createdAtMs - a.meta.createdAtMs);
+    .sort((a, b) => positionOfTask(b) - positionOfTask(a));
   const volumes = new Map<string, string>();
   for (const { spec, status } of earlier) {
     const container = await engine.inspectContainer(status.container?.containerId ?? '', signal);

@@ -9,6 +9,7 @@ import {
   ONE_OFF_LABEL,
   pinningOf,
   pinSettingOf,
+  positionOfTask,
   STACK_LABEL,
   stackOfSpec,
   toSideTask,
@@ -78,7 +79,7 @@ export function toOneOffSpec(view: StoreView, service: Service, request: RunOneO
 /** Undefined if the service has no data, or if the scheduler finds it through the volumes. */
 function findDataNode(view: StoreView, { id, spec }: Service, model: Task | undefined): string | undefined {
   if (model !== undefined) return model.spec.container.mounts.some(({ source }) => source) ? model.nodeId : undefined;
-  const history = view.tasksOfService(id).toSorted((a, b) => b.meta.createdAtMs - a.meta.createdAtMs);
+  const history = view.tasksOfService(id).toSorted((a, b) => positionOfTask(b) - positionOfTask(a));
   const [holder] = spec.task.container.mounts
     .filter((mount) => pinSettingOf(mount) === false)
     .flatMap(({ source }) => holdersOf(view, source))
