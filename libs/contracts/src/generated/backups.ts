@@ -59,6 +59,8 @@ export interface StateBackups {
   readonly runs: readonly StateBackupRun[];
   /** The repository that has the last successful backup, if another was set since. Needs feature level 11. */
   readonly succeededIn?: string;
+  /** As in VolumeBackupStatus. Needs feature level 11. */
+  readonly repositorySinceMs?: number;
 }
 
 export interface StateBackupRun {
@@ -174,6 +176,11 @@ export interface VolumeBackupStatus {
   readonly verification?: VerificationStatus;
   /** That of the copy which was last backed up. Needs feature level 11. */
   readonly generation?: number;
+  /**
+   * When the repository had last been set or found empty, as of that backup. Unlike the backup's date, it tells on any
+   * clock whether the repository has changed since. Needs feature level 11.
+   */
+  readonly repositorySinceMs?: number;
   /** What `error` quotes. Needs feature level 11. */
   readonly quoted?: QuotedOutput;
 }
@@ -210,6 +217,8 @@ export interface VerifiedBackup {
   readonly passedHealthCheck: boolean;
   /** The policy's check command succeeded in that copy. */
   readonly passedCheckCommand: boolean;
+  /** As in VolumeBackupStatus. Needs feature level 11. */
+  readonly repositorySinceMs?: number;
 }
 
 /** A complete backup of a volume. */

@@ -5371,6 +5371,11 @@ export const descriptor = {
          "oneof": [
           "succeededIn"
          ]
+        },
+        "_repositorySinceMs": {
+         "oneof": [
+          "repositorySinceMs"
+         ]
         }
        },
        "fields": {
@@ -5407,6 +5412,13 @@ export const descriptor = {
         "succeededIn": {
          "type": "string",
          "id": 7,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "repositorySinceMs": {
+         "type": "int64",
+         "id": 8,
          "options": {
           "proto3_optional": true
          }
@@ -5649,6 +5661,11 @@ export const descriptor = {
          "oneof": [
           "generation"
          ]
+        },
+        "_repositorySinceMs": {
+         "oneof": [
+          "repositorySinceMs"
+         ]
         }
        },
        "fields": {
@@ -5705,6 +5722,13 @@ export const descriptor = {
         "generation": {
          "type": "int64",
          "id": 9,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "repositorySinceMs": {
+         "type": "int64",
+         "id": 10,
          "options": {
           "proto3_optional": true
          }
@@ -5802,6 +5826,13 @@ export const descriptor = {
        }
       },
       "VerifiedBackup": {
+       "oneofs": {
+        "_repositorySinceMs": {
+         "oneof": [
+          "repositorySinceMs"
+         ]
+        }
+       },
        "fields": {
         "snapshotId": {
          "type": "string",
@@ -5822,6 +5853,13 @@ export const descriptor = {
         "passedCheckCommand": {
          "type": "bool",
          "id": 5
+        },
+        "repositorySinceMs": {
+         "type": "int64",
+         "id": 6,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },

@@ -256,7 +256,13 @@ export {
   withLatestPolicies,
   withoutPolicies,
 } from './backups/policy-rollback.ts';
-export { isStateBackupElsewhere, lastBackupOf, withFoundBackups } from './backups/last-backup.ts';
+export {
+  isStateBackupElsewhere,
+  lastBackupOf,
+  positionOfSuccess,
+  repositorySinceMs,
+  withFoundBackups,
+} from './backups/last-backup.ts';
 export { computeScheduleStep, isBackupOverdue } from './backups/backup-schedule.ts';
 export {
   findRepositoryProblem,

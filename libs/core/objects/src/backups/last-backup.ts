@@ -1,4 +1,4 @@
-import type { Cluster, VerifiedBackup, VolumePin, VolumeSnapshot } from '@skep/contracts';
+import type { Cluster, VerifiedBackup, VolumeBackupStatus, VolumePin, VolumeSnapshot } from '@skep/contracts';
 import type { BackupPoint } from '../volumes/volume-copies.ts';
 import { isSnapshot } from './volume-snapshots.ts';
 
@@ -17,12 +17,14 @@ export function lastBackupOf(cluster: Cluster | undefined, pin: VolumePin | unde
   // A backup that is running when the repository changes still goes to the former one.
   const operation = pin?.history?.items.find(({ endedAtMs }) => endedAtMs === succeededAtMs);
   const startedAtMs = operation?.startedAtMs ?? succeededAtMs;
-  const isHere = startedAtMs !== undefined && isRecent(startedAtMs);
+  const isHere = startedAtMs !== undefined && isRecent(positionOfSuccess(pin?.backup, startedAtMs));
+  const isVerifiedHere =
+    verified && (found?.hasVerified === true || isRecent(positionOfSuccess(verified, verified.verifiedAtMs)));
   const atMs = isHere ? succeededAtMs : found?.takenAtMs;
   return {
     atMs,
     generation: isHere ? generation : undefined,
-    verified: verified && (found?.hasVerified === true || isRecent(verified.verifiedAtMs)) ? verified : undefined,
+    verified: isVerifiedHere ? verified : undefined,
     isElsewhere: succeededAtMs !== undefined && atMs === undefined,
   };
 }
@@ -31,7 +33,23 @@ export function lastBackupOf(cluster: Cluster | undefined, pin: VolumePin | unde
 export function isStateBackupElsewhere(cluster: Cluster): boolean {
   const { repository, state } = cluster.backups ?? {};
   if (state?.succeededAtMs === undefined) return false;
-  return (state.succeededIn ?? repository) !== repository || !isInRepository(cluster, state.succeededAtMs);
+  return (state.succeededIn ?? repository) !== repository || !isInRepository(cluster, positionOfSuccess(state));
+}
+
+/** When the repository was last set or found empty. Each such change is dated after the one before. */
+export function repositorySinceMs(cluster: Cluster | undefined): number {
+  return Math.max(cluster?.backups?.setAtMs ?? 0, cluster?.backups?.emptyAtMs ?? 0);
+}
+
+/**
+ * The time by which a backup or a verification is compared with changes of the repository: just after the last change
+ * that it knew of. For the record of an older release, it is `atMs`.
+ */
+export function positionOfSuccess(
+  success: Pick<VolumeBackupStatus, 'succeededAtMs' | 'repositorySinceMs'> | undefined,
+  atMs = success?.succeededAtMs ?? 0,
+): number {
+  return success?.repositorySinceMs === undefined ? atMs : success.repositorySinceMs + 1;
 }
 
 /** Whether a backup of this time can be in the present repository. */

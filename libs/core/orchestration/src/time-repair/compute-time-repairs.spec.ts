@@ -1,5 +1,5 @@
 import { atOnce } from '@skep/base';
-import { computeScheduleStep, isStateBackupElsewhere, lastBackupOf } from '@skep/objects';
+import { computeScheduleStep } from '@skep/objects';
 import { aCluster, aContainer, aNode, aService, aTask } from '@skep/objects/testing';
 import { Store } from '@skep/store';
 import { expect, it } from 'vitest';
@@ -75,26 +75,6 @@ it('repairs every future timestamp that drives a timer, in one pass', () => {
 it("changes nothing for managers' ordinary skew, or below feature level 9", () => {
   expect(repairsOf(storeOf([NOW, objectsAt(NOW + 5_000)]))).toEqual([]);
   expect(repairsOf(storeOf([NOW, objectsAt(WRONG, 8)]))).toEqual([]);
-});
-
-it.each([
-  ['before', -1_000, false],
-  ['after', 1_000, true],
-])('keeps a backup %s the change of repository when both are dated in the future', (_, offsetMs, counts) => {
-  const succeededAtMs = WRONG + offsetMs;
-  const backups = { repository: '/new', setAtMs: WRONG, emptyAtMs: WRONG, state: { succeededAtMs } };
-  const cluster = aCluster({ featureLevel: 11, backups });
-  const backup = { succeededAtMs, verification: { succeededAtMs, verified: { verifiedAtMs: succeededAtMs } } };
-  const pin = { id: 'data', meta: cluster.meta, nodeId: 'n', backup, foundBackups: { checkedAtMs: WRONG } };
-  const store = storeOf([NOW, Object.entries({ cluster, pin })]);
-  repairsOf(store).forEach((change, index) => store.apply(index + 2, { ...change, atMs: NOW }));
-
-  const repaired = store.get('pin', 'data');
-  const { atMs, verified } = lastBackupOf(store.cluster(), repaired);
-  expect([atMs, verified?.verifiedAtMs]).toEqual(counts ? [NOW + 1, NOW + 1] : [undefined, undefined]);
-  expect(isStateBackupElsewhere(store.cluster())).toBe(!counts);
-  const next = { ...repaired, backup: { succeededAtMs: NOW + 60_000 } };
-  expect(lastBackupOf(store.cluster(), next).atMs).toBe(NOW + 60_000);
 });
 
 const CLUSTER = [NOW, [['cluster', aCluster({ featureLevel: 9 })]]];

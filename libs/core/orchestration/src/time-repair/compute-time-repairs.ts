@@ -41,7 +41,7 @@ export function* computeTimeRepairs(view: StoreView, now: number): Steps<readonl
   yield* inSteps(view.capture('cluster'), (cluster) => update('cluster', cluster, repairCluster(cluster, now)));
   yield* inSteps(view.capture('node'), (node) => update('node', node, repairNode(node, now)));
   yield* inSteps(view.capture('service'), (service) => update('service', service, repairService(service, now)));
-  yield* inSteps(view.capture('pin'), (pin) => update('pin', pin, repairPin(pin, view.cluster(), now)));
+  yield* inSteps(view.capture('pin'), (pin) => update('pin', pin, repairPin(pin, now)));
   yield* inSteps(view.capture('container'), (record) => update('container', record, repairLease(record, now)));
   yield* inSteps(view.capture('revision'), (one) => update('revision', one, repairRevision(one, now)));
   yield* inSteps(view.capture('certificate'), (one) => update('certificate', one, repairCertificate(one, now)));

@@ -13,7 +13,6 @@ import type {
 import { resolveRestartPolicy } from '@skep/objects';
 import { hasUnknownOutcome } from '../hold.ts';
 import { BACK_OFF_MS_MAX } from '../slots/back-off.ts';
-import { repairBackupTimes, repairRepositoryTimes } from './backup-times.ts';
 import { isInFuture, withPastTimes, withRepaired } from './future-times.ts';
 import { repairBackupSchedule, repairJobSchedule } from './schedule-times.ts';
 
@@ -22,8 +21,7 @@ const LEASE_MS_MAX = 60_000;
 
 /** Rebalancing, state backups and the pruning of the backup repository. */
 export function repairCluster(cluster: Cluster, now: number): Cluster {
-  const repaired = repairRepositoryTimes(cluster, now);
-  return withRepaired(withPastTimes(repaired, now, 'rebalanceRequestedAtMs'), 'backups', (backups) =>
+  return withRepaired(withPastTimes(cluster, now, 'rebalanceRequestedAtMs'), 'backups', (backups) =>
     withRepaired(withPastTimes(backups, now, 'prunedAtMs'), 'state', (state) =>
       withRepaired(state, 'status', (status) => repairBackupSchedule(status, now)),
     ),
@@ -81,10 +79,9 @@ export function repairUnknownOutcome(task: Task, node: Node | undefined, now: nu
   return withRepaired(task, 'status', (status) => withPastTimes(status, now, 'timestampMs'));
 }
 
-export function repairPin(pin: VolumePin, cluster: Cluster | undefined, now: number): VolumePin {
+export function repairPin(pin: VolumePin, now: number): VolumePin {
   const repair = (status: BackupScheduleStatus): BackupScheduleStatus => repairBackupSchedule(status, now);
-  const repaired = repairBackupTimes(pin.unused ? rewrittenIfInFuture(pin, now) : pin, cluster, now);
-  return withRepaired(repaired, 'backup', (backup) =>
+  return withRepaired(pin.unused ? rewrittenIfInFuture(pin, now) : pin, 'backup', (backup) =>
     withRepaired(withRepaired(backup, 'schedule', repair), 'verification', (verification) =>
       withRepaired(verification, 'schedule', repair),
     ),

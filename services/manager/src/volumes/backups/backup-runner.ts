@@ -6,6 +6,7 @@ import {
   findUntagged,
   latestSnapshot,
   minuteOf,
+  repositorySinceMs,
   toVolumeSnapshots,
   volumeTags,
 } from '@skep/objects';
@@ -98,6 +99,7 @@ async function backUp(run: OperationRun, turns: RepositoryTurns): Promise<void> 
   const request = BACKUP_STATE.read(operation);
   await run.save({ phase: 'preparing' });
   const restic = resticOf(run, operation.sourceNodeId);
+  const sinceMs = repositorySinceMs(view.cluster());
   const [found] = await Promise.all([openRepository(view, restic), identifyCopies(run)]);
   const writer = new SnapshotWriter({ ...run.context, turns }, restic, found ?? [], run.reportWait.bind(run));
   const parts = await planParts(run, restic, toVolumeSnapshots(found ?? []), request);
@@ -122,13 +124,17 @@ async function backUp(run: OperationRun, turns: RepositoryTurns): Promise<void> 
       parameters: BACKUP_STATE.write({ snapshotId, sizeBytes, isUntagged: true, isUntidy: true, appliesRetention }),
       notes: [...notes, ...others.map((volume) => `The volume "${volume}" was saved in the same stop.`)],
     },
-    run.keepsRestoreRecords ? withBackedUpCopy : undefined,
+    (pin) => (run.keepsRestoreRecords ? withOrigin(pin, sinceMs) : pin),
   );
 }
 
-function withBackedUpCopy(pin: VolumePin): VolumePin {
+/** Notes which copy was saved, and in which repository. */
+function withOrigin(pin: VolumePin, sinceMs: number): VolumePin {
   const copy = currentCopyOf(pin);
-  return copy === undefined ? pin : { ...pin, backup: { ...pin.backup, generation: copy.generation } };
+  return {
+    ...pin,
+    backup: { ...pin.backup, repositorySinceMs: sinceMs, ...(copy && { generation: copy.generation }) },
+  };
 }
 
 /** Fails if a backup would hide that earlier data or backups are gone. */

@@ -1,6 +1,12 @@
 // Records which backups have passed or failed a verification, in the repository and in the pins.
 import type { VerifiedBackup, VolumeSnapshot } from '@skep/contracts';
-import { isSnapshot, type RepositorySnapshot, toVolumeSnapshots, type VerdictKind } from '@skep/objects';
+import {
+  isSnapshot,
+  repositorySinceMs,
+  type RepositorySnapshot,
+  toVolumeSnapshots,
+  type VerdictKind,
+} from '@skep/objects';
 import type { OperationRun } from '../local-volumes/operations/operation-run.ts';
 import { VERIFICATION_STATE } from '../local-volumes/operations/operation-state.ts';
 import type { RepositoryTurns } from './repository-turns.ts';
@@ -31,7 +37,8 @@ export async function recordProof(
     const id = run.view.get('pin', own.volume)?.backup?.verification?.verified?.snapshotId;
     return newerThan(own).some((one) => isSnapshot(one, id)) ? [own.volume] : [];
   });
-  const result = { ...proof, verifiedAtMs: run.context.clock.wallTimeMs() };
+  const origin = run.keepsRestoreRecords && { repositorySinceMs: repositorySinceMs(run.view.cluster()) };
+  const result = { ...proof, ...origin, verifiedAtMs: run.context.clock.wallTimeMs() };
   const verified = passed.map(
     ({ id, volume, takenAtMs }) => [volume, { snapshotId: id, takenAtMs, ...result }] as const,
   );

@@ -8,9 +8,9 @@ import type {
   StateBackups,
   VolumePin,
 } from '@skep/contracts';
-import { computeScheduleStep, repositoryDirectoryOf } from '@skep/objects';
+import { computeScheduleStep, repositoryDirectoryOf, repositorySinceMs } from '@skep/objects';
 import { timeoutSignal } from '@skep/ports';
-import { type ChangeEvent, updateOf, writeOf } from '@skep/store';
+import { type ChangeEvent, featureLevelOf, LEVEL_OF_STORED_POLICIES, updateOf, writeOf } from '@skep/store';
 import type { NodeEngine } from '../../engines/pool/node-engine.ts';
 import { CLUSTER_KEY, KeyedJobs } from '../../state/reconcile/keyed-jobs.ts';
 import { proposeChanges, proposeUntilApplied } from '../../state/reconcile/propose-changes.ts';
@@ -97,7 +97,8 @@ export class RepositoryUpkeep extends KeyedJobs<ClusterBackupContext & LockConte
   /** Returns when the next backup is due. A run is recorded at its end, so that the next leader repeats a lost one. */
   private async reconcileState(signal: AbortSignal): Promise<number | undefined> {
     const { store, clock, logger } = this.dependencies;
-    const state = store.view.cluster()?.backups?.state;
+    const cluster = store.view.cluster();
+    const state = cluster?.backups?.state;
     if (state === undefined) return undefined;
     const step = computeScheduleStep(state.schedule, state.status, clock.wallTimeMs());
     if (step.kind === 'wait') return step.untilMs;
@@ -111,7 +112,12 @@ export class RepositoryUpkeep extends KeyedJobs<ClusterBackupContext & LockConte
     if (result !== undefined) logger[result.error || result.unsaved ? 'warn' : 'info']('state-backup-ended', result);
     const endedAtMs = clock.wallTimeMs();
     const [status, run] = [{ ...step.status, handledUntilMs: endedAtMs }, result && { ...result, endedAtMs }];
-    await this.update(signal, (now) => ({ ...now, ...(now.state && { state: withRun(now.state, status, run) }) }));
+    const isRecorded = run?.error === '' && featureLevelOf(cluster) >= LEVEL_OF_STORED_POLICIES;
+    const origin = isRecorded && { repositorySinceMs: repositorySinceMs(cluster) };
+    await this.update(signal, (now) => ({
+      ...now,
+      ...(now.state && { state: { ...withRun(now.state, status, run), ...origin } }),
+    }));
     return undefined;
   }
 

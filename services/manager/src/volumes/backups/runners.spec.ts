@@ -16,6 +16,7 @@ import { FakeRestic } from '../../../testing/fake-restic.ts';
 import { failAtEveryStep, VolumeWorld } from '../../../testing/volume-world.ts';
 import { planBackup } from '../../api/operator/backups/backup-plan.ts';
 import { planRestore, refuseDoubtfulDefault } from '../../api/operator/backups/restore-plan.ts';
+import { computeSettings, planSettings } from '../../api/operator/backups/settings-plan.ts';
 import { planUndo } from '../../api/operator/backups/undo-plan.ts';
 import { planVerification } from '../../api/operator/backups/verification-plan.ts';
 import { computeProblems } from '../../monitoring/problems/problems.ts';
@@ -599,6 +600,30 @@ describe.each([
     };
     await inTurn(world, index, backUp(world, 1), restore, backUp(world, 2));
     expect(isNewer(world.pins)).toBe(false);
+    await world.stop();
+  });
+
+  it.each([0, 1, 2, 3])('in step %i, a backup counts for the repository that has it', async (index) => {
+    const world = aWorld();
+    const { view } = world.store;
+    const last = () => lastBackupOf(view.cluster(), world.pins[0]);
+    const changeTo = (repository) => () => {
+      const request = { repository, passwordSecret: SETTINGS.passwordSecretId };
+      world.store.seed(
+        ...planSettings(view, computeSettings(view, request, world.clock.wallTimeMs(), true), []).change.actions,
+      );
+      world.repository.snapshots = [];
+      expect(last()).toMatchObject({ atMs: undefined, verified: undefined });
+    };
+    const prove = async () => {
+      await world.backUp().settle();
+      await world.verify().settle();
+      expect(last()).toMatchObject({
+        atMs: expect.any(Number),
+        verified: expect.objectContaining({ snapshotId: world.backups('data')[0].id }),
+      });
+    };
+    await inTurn(world, index, changeTo('s3:host/a'), prove, changeTo('s3:host/b'), prove);
     await world.stop();
   });
 

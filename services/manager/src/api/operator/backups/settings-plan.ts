@@ -4,7 +4,9 @@ import {
   findRepositoryProblem,
   isBackupSecret,
   isDnsSecret,
+  positionOfSuccess,
   repositoryDirectoryOf,
+  repositorySinceMs,
   toBackupRetention,
   validateStateBackups,
   withFoundBackups,
@@ -50,10 +52,11 @@ export function computeSettings(
   const passwordSecretId = secretIdOf(view, request.passwordSecret ?? kept?.passwordSecretId);
   if (passwordSecretId === '') throw invalid('A repository needs a password. Add --backup-password-secret NAME.');
   const state = computeState(view, request, kept ? kept.state : stateOnLeaving(view, before));
-  const setAtMs = request.repository === undefined ? kept?.setAtMs : nowMs;
+  const atMs = changeTimeMs(view, nowMs);
+  const setAtMs = request.repository === undefined ? kept?.setAtMs : atMs;
   // Another node may have backups in the same directory.
   const isFreshStart = isEmpty && (kept === undefined || repositoryDirectoryOf(repository) === undefined);
-  const emptyAtMs = isFreshStart && featureLevelOf(view.cluster()) >= LEVEL_OF_VOLUME_COPIES ? nowMs : kept?.emptyAtMs;
+  const emptyAtMs = isFreshStart && featureLevelOf(view.cluster()) >= LEVEL_OF_VOLUME_COPIES ? atMs : kept?.emptyAtMs;
   const settings = {
     repository,
     passwordSecretId,
@@ -72,6 +75,12 @@ export function computeSettings(
     );
   }
   return settings;
+}
+
+/** The date for a change of the repository: now, unless that would put it before an earlier change or backup. */
+function changeTimeMs(view: StoreView, nowMs: number): number {
+  const atMs = Math.max(nowMs, repositorySinceMs(view.cluster()) + 1);
+  return view.list('pin').reduce((latest, { backup }) => Math.max(latest, positionOfSuccess(backup, 0)), atMs);
 }
 
 function stateOnLeaving(view: StoreView, before: BackupSettings | undefined): StateBackups | undefined {

@@ -1,6 +1,6 @@
 // restic cannot tell a repository that was never created from one whose share is not mounted. The cluster can.
 import type { VolumePin } from '@skep/contracts';
-import { minuteOf, type RepositorySnapshot } from '@skep/objects';
+import { minuteOf, positionOfSuccess, type RepositorySnapshot } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { OperationFailure } from '../../local-volumes/operation-errors.ts';
 import { type Restic, ResticFailure } from './restic.ts';
@@ -13,9 +13,10 @@ export async function openRepository(
   restic: Restic,
 ): Promise<readonly RepositorySnapshot[] | undefined> {
   const { setAtMs = 0, state } = view.cluster()?.backups ?? {};
-  const stateAtMs = restic.repository.isDirectory ? 0 : (state?.succeededAtMs ?? 0);
+  const stateAtMs =
+    restic.repository.isDirectory || positionOfSuccess(state) <= setAtMs ? 0 : (state?.succeededAtMs ?? 0);
   const lastAtMs = view.list('pin').reduce((last, pin) => Math.max(last, savedAtMs(view, restic, pin) ?? 0), stateAtMs);
-  if (lastAtMs <= setAtMs) return restic.open();
+  if (lastAtMs === 0) return restic.open();
   try {
     return await restic.snapshots();
   } catch (error) {
@@ -26,9 +27,9 @@ export async function openRepository(
 
 /** When the volume was last saved in the repository that this restic sees. Undefined if it never was. */
 export function savedAtMs(view: StoreView, { repository, engine }: Restic, pin: VolumePin): number | undefined {
-  const { succeededAtMs = 0, nodeId = pin.nodeId } = pin.backup ?? {};
+  const { succeededAtMs, nodeId = pin.nodeId } = pin.backup ?? {};
   const isSeen = !repository.isDirectory || nodeId === engine.nodeId;
-  return isSeen && succeededAtMs > (view.cluster()?.backups?.setAtMs ?? 0) ? succeededAtMs : undefined;
+  return isSeen && positionOfSuccess(pin.backup) > (view.cluster()?.backups?.setAtMs ?? 0) ? succeededAtMs : undefined;
 }
 
 /** `problem` continues a sentence about the repository, and ends it. */
