@@ -50,7 +50,7 @@ export function toPolicy(volume: string, document: BackupDocument, report: Repor
   }
   for (const [key, command] of Object.entries({ dump, check })) {
     if (typeof command !== 'string' || !/[^|]\|[^|]/.test(command) || command.includes('pipefail')) continue;
-    const problem = 'has a pipe, which hides the failure of every command but the last';
+    const problem = 'has a pipe, which can hide the failure of every command but the last';
     report.warn([KEY, key], `${problem}. Remove it, or start with "set -o pipefail;".`);
   }
   const scheduleOf = (cron: string | undefined): Pick<VolumeBackupPolicy, 'schedule'> =>

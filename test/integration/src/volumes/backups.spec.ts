@@ -37,7 +37,7 @@ volumes:
   files: { labels: { tier: "a,b" }, x-backup: ${filesPolicy} }
   rows:
     x-backup:
-      dump: 'cat /data/rows; [ ! -e /data/broken ] || { echo no such table >&2; exit 7; }'
+      dump: 'cat /data/rows; [ ! -e /data/broken ] || { echo no such table >&2; exit 7; } | cat'
       restore: 'test -s /run/secrets/key && cat > /data/rows && ! grep bad /data/rows >&2'
       check: '! grep wrong /data/rows >&2'
 `;

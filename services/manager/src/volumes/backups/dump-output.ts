@@ -3,6 +3,7 @@ import { fullTaskName } from '@skep/objects';
 import { tasksMounting } from '@skep/scheduling';
 import { Interruption, OperationFailure } from '../local-volumes/operation-errors.ts';
 import type { OperationRun } from '../local-volumes/operations/operation-run.ts';
+import { withPipefail } from './pipefail.ts';
 import { TrailedCommand } from './trailed-command.ts';
 import { execInContainer } from './task-exec.ts';
 import type { ServicePolicy } from './volume-policies.ts';
@@ -35,7 +36,7 @@ export async function* dumpOutput(
   command: readonly string[],
   signal: AbortSignal,
 ): AsyncGenerator<Buffer> {
-  const trailed = new TrailedCommand(command);
+  const trailed = new TrailedCommand(withPipefail(command));
   const exec = await execInContainer(
     run.context.pool.engine(task.nodeId),
     task.status.container?.containerId ?? '',
