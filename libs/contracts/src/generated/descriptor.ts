@@ -4166,6 +4166,10 @@ export const descriptor = {
         "schedule": {
          "type": "JobScheduleStatus",
          "id": 3
+        },
+        "formerSuccess": {
+         "type": "JobRun",
+         "id": 4
         }
        }
       },

@@ -145,6 +145,8 @@ export interface JobStatus {
   readonly runs: readonly JobRun[];
   /** Unset without a schedule. */
   readonly schedule?: JobScheduleStatus;
+  /** The last of the successful runs that have left `runs`. Only without a schedule. Needs feature level 11. */
+  readonly formerSuccess?: JobRun;
 }
 
 /** A changed field of an object. */

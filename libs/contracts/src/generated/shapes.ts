@@ -269,7 +269,7 @@ export const messages: Readonly<Record<string, MessageShape>> = {
   NodeStall: {"fields":[]},
   JobRun: {"fields":[{"field":"cause","holder":"one","enum":"JobRunCause","required":true},{"field":"scheduledAtMs","holder":"one","optional":true},{"field":"endedAtMs","holder":"one","optional":true},{"field":"state","holder":"one","enum":"JobRunState","required":true},{"field":"skipped","holder":"one","optional":true},{"field":"abandoned","holder":"one","optional":true}]},
   JobScheduleStatus: {"fields":[{"field":"skippedAtMs","holder":"one","optional":true},{"field":"rewoundFromMs","holder":"one","optional":true}]},
-  JobStatus: {"fields":[{"field":"runs","holder":"list","message":"JobRun","required":false},{"field":"schedule","holder":"one","message":"JobScheduleStatus","required":false}]},
+  JobStatus: {"fields":[{"field":"runs","holder":"list","message":"JobRun","required":false},{"field":"schedule","holder":"one","message":"JobScheduleStatus","required":false},{"field":"formerSuccess","holder":"one","message":"JobRun","required":false}]},
   FieldChange: {"fields":[{"field":"value","holder":"one","optional":true}]},
   ServiceVersion: {"fields":[{"field":"changes","holder":"list","message":"FieldChange","required":false},{"field":"rolledBackTo","holder":"one","optional":true},{"field":"updateStatus","holder":"one","message":"UpdateStatus","required":false}]},
   ServiceHistory: {"fields":[{"field":"rolledBackTo","holder":"one","optional":true},{"field":"former","holder":"list","message":"ServiceVersion","required":false}]},

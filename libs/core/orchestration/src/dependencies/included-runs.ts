@@ -2,6 +2,7 @@
 import type { CompletedRun, Service, VolumePin, VolumeSnapshot } from '@skep/contracts';
 import { currentCopyOf, isJob, isOneOff, stackOfSpec } from '@skep/objects';
 import type { StoreView } from '@skep/store';
+import { isSuccess, NO_RUNS } from '../jobs/job-status.ts';
 import { isOneShot } from './completion.ts';
 
 export function oneShotServicesOf(view: StoreView, stack: string | undefined): readonly Service[] {
@@ -12,9 +13,10 @@ export function oneShotServicesOf(view: StoreView, stack: string | undefined): r
 /** The successful runs that are still in the service's history, oldest first. */
 export function completedRunsOf(view: StoreView, { id: serviceId, spec, jobStatus }: Service): readonly CompletedRun[] {
   if (isJob(spec.mode)) {
-    return (jobStatus?.runs ?? [])
-      .filter(({ state, skipped }) => state === 'succeeded' && skipped !== true)
-      .map(({ iteration, endedAtMs = 0 }) => ({ serviceId, number: iteration, endedAtMs }));
+    const { formerSuccess, runs } = jobStatus ?? NO_RUNS;
+    return [...(formerSuccess ? [formerSuccess] : []), ...runs.filter(isSuccess)].map(
+      ({ iteration, endedAtMs = 0 }) => ({ serviceId, number: iteration, endedAtMs }),
+    );
   }
   return view
     .tasksOfService(serviceId)

@@ -1,6 +1,7 @@
 import { inSteps, type Steps } from '@skep/base';
 import type { JobRun, JobStatus, Task } from '@skep/contracts';
 import { deepEqual, isOneOff, isTerminal } from '@skep/objects';
+import { featureLevelOf, LEVEL_OF_SINGLE_RUNS } from '@skep/store';
 import { ChangeDraft, PlanBuilder, type ServicePlan } from '../plan.ts';
 import { isOrderedToStop, isUnassigned, type ServiceContext } from '../task-condition.ts';
 import { stepSchedule } from './due-run.ts';
@@ -9,6 +10,7 @@ import {
   endRun,
   holdRun,
   isActive,
+  isSuccess,
   latestRun,
   NO_RUNS,
   pruneRuns,
@@ -107,7 +109,11 @@ function stepStatus(context: ServiceContext, summaries: readonly RunSummary[], p
     status = step.status;
     if (!schedule.suspend) plan.requeueAt(Math.min(step.nextAtMs ?? Number.POSITIVE_INFINITY, now + REQUEUE_MS_MAX));
   }
-  return pruneRuns(status, service);
+  const pruned = pruneRuns(status, service);
+  if (schedule !== undefined || featureLevelOf(context.view.cluster()) < LEVEL_OF_SINGLE_RUNS) return pruned;
+  // A restore must know of a migration's last success, also after a failed run or a rollback.
+  const success = status.runs.findLast(isSuccess);
+  return success === undefined || pruned.runs.includes(success) ? pruned : { ...pruned, formerSuccess: success };
 }
 
 /** Fails the active runs that must not hold up a scheduled one. */

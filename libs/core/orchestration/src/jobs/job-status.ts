@@ -21,6 +21,11 @@ export function isActive(run: JobRun): boolean {
   return run.state === 'running';
 }
 
+/** Whether the run did its work. A rollback also records runs as succeeded that it has skipped. */
+export function isSuccess({ state, skipped }: JobRun): boolean {
+  return state === 'succeeded' && skipped !== true;
+}
+
 export function activeRuns(status: JobStatus): readonly JobRun[] {
   return status.runs.filter(isActive);
 }

@@ -63,8 +63,8 @@ it('says when the same version has already run on the data', () => {
   const world = new VolumeWorld();
   const view = aShop(world);
   const warning = () => migrationWarnings(view, ROWS, lastRunsOf(view, 'shop', 25))[0];
-  expect(warning()).not.toContain('The same version also ran');
+  expect(warning()).not.toContain('Its present version ran');
   const { id: serviceId, spec } = view.byName('service', 'seed');
   world.put('task', aTask({ serviceId, spec: spec.task, status: { state: 'complete', timestampMs: 22 } }));
-  expect(warning()).toContain('The same version also ran');
+  expect(warning()).toContain('Its present version ran');
 });

@@ -27,7 +27,7 @@ export function migrationWarnings(
       const condition =
         earlier === undefined
           ? 'If that is a migration of this data'
-          : `The same version also ran at ${minuteOf(earlier.endedAtMs)}, before that data. ` +
+          : `Its present version ran at ${minuteOf(earlier.endedAtMs)}, before that data. ` +
             'Only if the data lacks its work';
       return `${fact} ${condition}, run "swarmctl job run ${name}" after the restore. A deploy does not run it again.`;
     });
