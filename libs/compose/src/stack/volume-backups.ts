@@ -51,7 +51,7 @@ export function toPolicy(volume: string, document: BackupDocument, report: Repor
   for (const [key, command] of Object.entries({ dump, check })) {
     if (typeof command !== 'string' || !/[^|]\|[^|]/.test(command) || command.includes('pipefail')) continue;
     const problem = 'has a pipe, which can hide the failure of every command but the last';
-    report.warn([KEY, key], `${problem}. Remove it, or start with "set -o pipefail;".`);
+    report.warn([KEY, key], `${problem}. Remove it, or name a shell with pipefail: [bash, -o, pipefail, -c, SCRIPT].`);
   }
   const scheduleOf = (cron: string | undefined): Pick<VolumeBackupPolicy, 'schedule'> =>
     cron === undefined ? {} : { schedule: { cron, timeZone: timeZone ?? '' } };
