@@ -68,3 +68,9 @@ it('says when the same version has already run on the data', () => {
   world.put('task', aTask({ serviceId, spec: spec.task, status: { state: 'complete', timestampMs: 22 } }));
   expect(warning()).toContain('Its present version ran');
 });
+
+it('does not plainly advise another run of a job that has been rolled back', () => {
+  const [job, migrate] = migrationWarnings(aShop(), ROWS, []);
+  expect(job).toContain('rolled back since. Only if');
+  expect(migrate).toContain('If that is a migration');
+});

@@ -23,14 +23,22 @@ export function migrationWarnings(
     .map(({ service, atMs }) => {
       const { name } = service.spec.annotations;
       const fact = `The data does not include the last run of ${name}, at ${minuteOf(atMs)}.`;
-      const earlier = runsOfPresentSpec(view, service).findLast((run) => includesRun(included, run));
-      const condition =
-        earlier === undefined
-          ? 'If that is a migration of this data'
-          : `Its present version ran at ${minuteOf(earlier.endedAtMs)}, before that data. ` +
-            'Only if the data lacks its work';
+      const condition = rerunCondition(view, service, included);
       return `${fact} ${condition}, run "swarmctl job run ${name}" after the restore. A deploy does not run it again.`;
     });
+}
+
+/** When the user should run it again. That runs its present version, whose work the data may already have. */
+function rerunCondition(view: StoreView, service: Service, included: readonly CompletedRun[]): string {
+  const earlier = runsOfPresentSpec(view, service).findLast((run) => includesRun(included, run));
+  if (earlier !== undefined) {
+    const time = minuteOf(earlier.endedAtMs);
+    return `Its present version ran at ${time}, before that data. Only if the data lacks its work`;
+  }
+  const isRolledBack = service.jobStatus?.runs.at(-1)?.skipped ?? service.skippedSpecVersion === service.specVersion;
+  return isRolledBack
+    ? 'It has been rolled back since. Only if the data lacks the work of its present version'
+    : 'If that is a migration of this data';
 }
 
 /** Whether it is one of the users or depends on one. Without any dependency, it may use whichever service. */

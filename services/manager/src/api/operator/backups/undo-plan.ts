@@ -89,7 +89,7 @@ function describeGaps({ items }: DataGaps): string {
         : [`the backup ${shortSnapshotId(snapshotId)}`, 'its restore'];
     return `between ${from} (dated ${minuteOf(fromMs)}) and ${until} (dated ${minuteOf(untilMs)})`;
   });
-  return `That data lacks what was written ${periods.join(', and ')}.`;
+  return `That data came from an earlier restore or undo, so it lacks what was written ${periods.join(', and ')}.`;
 }
 
 function cannotUndo(name: string, reason: string): RpcError {
