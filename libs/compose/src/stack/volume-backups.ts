@@ -1,5 +1,5 @@
 import type { ServiceSpec, VolumeBackupPolicy } from '@skep/contracts';
-import { isExternalVolume, pinningOf, toBackupRetention, validateBackupPolicy } from '@skep/objects';
+import { hasPipe, isExternalVolume, pinningOf, toBackupRetention, validateBackupPolicy } from '@skep/objects';
 import { type DocumentPath, invalidValue } from '../document-path.ts';
 import type { BackupDocument, NormalResource } from './stack-document.ts';
 import type { Report } from './stack-report.ts';
@@ -49,7 +49,7 @@ export function toPolicy(volume: string, document: BackupDocument, report: Repor
     report.ignore([KEY, 'time_zone'], 'There is no schedule');
   }
   for (const [key, command] of Object.entries({ dump, check })) {
-    if (typeof command !== 'string' || !/[^|]\|[^|]/.test(command) || command.includes('pipefail')) continue;
+    if (typeof command !== 'string' || !hasPipe(command) || command.includes('pipefail')) continue;
     const problem = 'has a pipe, which can hide the failure of every command but the last';
     report.warn([KEY, key], `${problem}. Remove it, or name a shell with pipefail: [bash, -o, pipefail, -c, SCRIPT].`);
   }

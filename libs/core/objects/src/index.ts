@@ -243,6 +243,7 @@ export {
 } from './volumes/local-volumes.ts';
 export {
   BACKUP_METHODS,
+  hasPipe,
   RETENTION_PERIODS,
   toBackupRetention,
   validateBackupPolicy,

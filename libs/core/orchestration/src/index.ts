@@ -71,7 +71,7 @@ export { withSkippedRun } from './dependencies/skip-run.ts';
 export { updateFailureOf, updateHoldOf } from './updates/update-reasons.ts';
 export { MIGRATION_STOPPED, runningMigrationOf } from './dependencies/migrations.ts';
 export { findAbsentPeer, judgeMember, type Member, type MemberVerdict, membersOf } from './volumes/volume-members.ts';
-export { isOnDownNode, isUp, ServiceContext } from './task-condition.ts';
+export { isOnDownNode, isSkipped, isUp, ServiceContext } from './task-condition.ts';
 export { servedUntilOf } from './serving.ts';
 export { awaitsSilentNode, isUnresolved, withLateCompletion } from './node-loss/unknown-outcome.ts';
 export { computeHostDataRecords, hostDataOf } from './volumes/host-data.ts';

@@ -1,3 +1,5 @@
+import { hasPipe } from '@skep/objects';
+
 /** The exit code of a program that SIGPIPE has ended. */
 const BROKEN_PIPE = 141;
 
@@ -13,7 +15,7 @@ else /bin/sh -c "$1"; fi`;
  */
 export function withPipefail(command: readonly string[]): readonly string[] {
   const [shell, flag, script = ''] = command;
-  if (shell !== '/bin/sh' || flag !== '-c' || command.length !== 3 || !/[^|]\|[^|]/.test(script)) return command;
+  if (shell !== '/bin/sh' || flag !== '-c' || command.length !== 3 || !hasPipe(script)) return command;
   // A reader such as `head` may end early on purpose. In a longer script, that failure may have skipped other commands.
   const isOnePipeline = !/[;\n]|&&|\|\|/.test(script.trim());
   const ending = isOnePipeline ? `\ncode=$?; [ $code = ${BROKEN_PIPE} ] || exit $code` : '';

@@ -1,7 +1,7 @@
 // A migration counts as completed whatever becomes of its data, so no deploy runs it again after a restore.
 import type { CompletedRun, Service, VolumePin } from '@skep/contracts';
 import { deepEqual, isJob, minuteOf } from '@skep/objects';
-import { completedRunsOf, dependenciesOf, includesRun, oneShotServicesOf } from '@skep/orchestration';
+import { completedRunsOf, dependenciesOf, includesRun, isSkipped, oneShotServicesOf } from '@skep/orchestration';
 import { servicesMounting } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 
@@ -35,7 +35,7 @@ function rerunCondition(view: StoreView, service: Service, included: readonly Co
     const time = minuteOf(earlier.endedAtMs);
     return `Its present version ran at ${time}, before that data. Only if the data lacks its work`;
   }
-  const isRolledBack = service.jobStatus?.runs.at(-1)?.skipped ?? service.skippedSpecVersion === service.specVersion;
+  const isRolledBack = service.jobStatus?.runs.at(-1)?.skipped ?? isSkipped(service);
   return isRolledBack
     ? 'It has been rolled back since. Only if the data lacks the work of its present version'
     : 'If that is a migration of this data';
