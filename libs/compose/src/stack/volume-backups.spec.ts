@@ -42,8 +42,18 @@ describe('x-backup', () => {
     expect(specsOf(stack)[0].backups.items).toMatchObject([
       { method: 'dump', dumpCommand: ['/bin/sh', '-c', 'dump $USER | gzip'], restoreCommand: ['load', 'a b'] },
     ]);
-    expect(stack.warnings).toEqual([expect.stringContaining('x-backup.dump has a pipe')]);
+    expect(stack.warnings).toEqual([]);
     expect(specsOf(readText(JSON.stringify(stack.config)))).toEqual(specsOf(stack));
+  });
+
+  it.each([
+    ['su - postgres -c "pg_dump | gzip"', true],
+    ["sh -ec 'cd /a || exit; dump | gzip'", true],
+    ["sh -c 'dump || exit' | gzip", false],
+    ["psql -c 'select a | b'", false],
+  ])('warns of a pipe in another shell: %s', (dump, warns) => {
+    const { warnings } = read(`x-backup: ${JSON.stringify({ dump })}`);
+    expect(warnings).toEqual(warns ? [expect.stringContaining('x-backup.dump passes a pipe')] : []);
   });
 
   it('verifies in the time zone of the policy, also without a schedule of backups', () => {

@@ -1,10 +1,12 @@
 import type { ServiceSpec, VolumeBackupPolicy } from '@skep/contracts';
-import { hasPipe, isExternalVolume, pinningOf, toBackupRetention, validateBackupPolicy } from '@skep/objects';
+import { isExternalVolume, pinningOf, toBackupRetention, validateBackupPolicy } from '@skep/objects';
 import { type DocumentPath, invalidValue } from '../document-path.ts';
 import type { BackupDocument, NormalResource } from './stack-document.ts';
 import type { Report } from './stack-report.ts';
 
 const KEY = 'x-backup';
+/** A script that passes a pipeline to another shell, where the managers cannot see a command's failure. */
+const NESTED_PIPE = /\b(?:(?:ba|da|a)?sh|su)(?: [\w-]+){0,4} -[a-z]{0,4}c (['"])(?:(?!\1)[^|]|\|\|)*\|(?!\|)/;
 
 /** The keys that the fields of a policy come from. */
 const ORIGINS: Readonly<Record<string, DocumentPath>> = {
@@ -48,10 +50,10 @@ export function toPolicy(volume: string, document: BackupDocument, report: Repor
   if ((schedule ?? verify) === undefined && timeZone !== undefined) {
     report.ignore([KEY, 'time_zone'], 'There is no schedule');
   }
-  for (const [key, command] of Object.entries({ dump, check })) {
-    if (typeof command !== 'string' || !hasPipe(command) || command.includes('pipefail')) continue;
-    const problem = 'has a pipe, which can hide the failure of every command but the last';
-    report.warn([KEY, key], `${problem}. Remove it, or name a shell with pipefail: [bash, -o, pipefail, -c, SCRIPT].`);
+  for (const [key, command] of Object.entries({ dump, restore, check })) {
+    if (typeof command !== 'string' || !NESTED_PIPE.test(command) || command.includes('pipefail')) continue;
+    const problem = 'passes a pipe to another shell, which hides the failure of every command but the last';
+    report.warn([KEY, key], `${problem}. Move the pipe out of the quotes.`);
   }
   const scheduleOf = (cron: string | undefined): Pick<VolumeBackupPolicy, 'schedule'> =>
     cron === undefined ? {} : { schedule: { cron, timeZone: timeZone ?? '' } };

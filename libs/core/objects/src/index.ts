@@ -243,7 +243,6 @@ export {
 } from './volumes/local-volumes.ts';
 export {
   BACKUP_METHODS,
-  hasPipe,
   RETENTION_PERIODS,
   toBackupRetention,
   validateBackupPolicy,

@@ -38,8 +38,8 @@ volumes:
   rows:
     x-backup:
       dump: 'cat /data/rows; [ ! -e /data/broken ] || { echo no such table >&2; exit 7; } | cat'
-      restore: 'test -s /run/secrets/key && cat > /data/rows && ! grep bad /data/rows >&2'
-      check: '! grep wrong /data/rows >&2'
+      restore: 'test -s /run/secrets/key && cat > /data/rows && (! grep bad /data/rows) | cat >&2'
+      check: [sh, -c, '(! grep wrong /data/rows) | cat >&2']
 `;
 
 describe('backups', needsPrograms({ rclone: RCLONE }), () => {

@@ -88,8 +88,3 @@ export function withRequestedPolicies(spec: ServiceSpec, stored: ServiceSpec | u
   const items = backups.items.filter(({ volume }) => mounts(spec, volume) || !mounts(stored, volume));
   return items.length === 0 ? rest : { ...rest, backups: { items } };
 }
-
-/** Whether a shell script seems to have a pipe. A quoted `|` counts too. */
-export function hasPipe(script: string): boolean {
-  return /[^|]\|[^|]/.test(script);
-}

@@ -2,6 +2,7 @@ import type { Task, VolumeSnapshot } from '@skep/contracts';
 import { timeoutSignal } from '@skep/ports';
 import { Interruption, OperationFailure } from '../local-volumes/operation-errors.ts';
 import type { OperationRun } from '../local-volumes/operations/operation-run.ts';
+import { toPolicyCommand } from './policy-command.ts';
 import { TrailedCommand, writeChunk } from './trailed-command.ts';
 import type { Restic } from './restic/restic.ts';
 import { DUMP_FILE } from './restic/snapshot-writer.ts';
@@ -16,10 +17,11 @@ export async function loadDump(
   restic: Restic,
   { dump, task, command }: { readonly dump: VolumeSnapshot; readonly task: Task; readonly command: readonly string[] },
 ): Promise<void> {
+  const { words, hint } = toPolicyCommand(run, command);
   const over = new AbortController();
   const signal = AbortSignal.any([run.signal, over.signal, timeoutSignal(LOAD_DEADLINE_MS)]);
   try {
-    const exec = await execInContainer(restic.engine, task.status.container?.containerId ?? '', command, signal);
+    const exec = await execInContainer(restic.engine, task.status.container?.containerId ?? '', words, signal);
     exec.stdout.resume();
     const isComplete = await sendDump(run, restic, { dump, exec }, signal);
     exec.stdin.end();
@@ -33,8 +35,8 @@ export async function loadDump(
     const problem = exitCode === 0 ? 'did not read the whole dump' : `exited with code ${exitCode}`;
     const errors = run.quote(exec.errors().replace(/[.;]$/, ''));
     throw new OperationFailure(
-      `The restore command ${problem}${errors && `: ${errors}`}. ` +
-        'The live data has not changed. Either the dump is damaged, or the command in x-backup is wrong. Check both.',
+      `The restore command ${problem}${errors && `: ${errors}`}. The live data has not changed. ` +
+        `Either the dump is damaged, or the command in x-backup is wrong. Check both.${hint}`,
     );
   } finally {
     over.abort();

@@ -3,7 +3,8 @@ import { fullTaskName } from '@skep/objects';
 import { tasksMounting } from '@skep/scheduling';
 import { Interruption, OperationFailure } from '../local-volumes/operation-errors.ts';
 import type { OperationRun } from '../local-volumes/operations/operation-run.ts';
-import { withPipefail } from './pipefail.ts';
+import { HEAD_BYTES, isEmptyDump } from './empty-dump.ts';
+import { toPolicyCommand } from './policy-command.ts';
 import { TrailedCommand } from './trailed-command.ts';
 import { execInContainer } from './task-exec.ts';
 import type { ServicePolicy } from './volume-policies.ts';
@@ -36,7 +37,8 @@ export async function* dumpOutput(
   command: readonly string[],
   signal: AbortSignal,
 ): AsyncGenerator<Buffer> {
-  const trailed = new TrailedCommand(withPipefail(command));
+  const { words, hint } = toPolicyCommand(run, command);
+  const trailed = new TrailedCommand(words);
   const exec = await execInContainer(
     run.context.pool.engine(task.nodeId),
     task.status.container?.containerId ?? '',
@@ -44,10 +46,10 @@ export async function* dumpOutput(
     signal,
   );
   const subject = `The dump command in task ${fullTaskName(task)}`;
-  let sizeBytes = 0;
+  let head = Buffer.alloc(0);
   try {
     for await (const chunk of trailed.output(exec.stdout.iterator({ destroyOnReturn: false }))) {
-      sizeBytes += chunk.length;
+      if (head.length < HEAD_BYTES) head = Buffer.concat([head, chunk.subarray(0, HEAD_BYTES)]);
       run.reportActivity();
       yield chunk;
     }
@@ -62,8 +64,9 @@ export async function* dumpOutput(
   } finally {
     exec.stdin.destroy();
   }
-  if (trailed.exitCode === 0 && sizeBytes > 0) return;
-  const problem = trailed.exitCode === 0 ? 'printed nothing' : `exited with code ${trailed.exitCode}`;
+  if (trailed.exitCode === 0 && !(run.keepsRestoreRecords ? isEmptyDump(head) : head.length === 0)) return;
+  const output = head.length === 0 ? 'nothing' : 'an empty archive';
+  const problem = trailed.exitCode === 0 ? `printed ${output}` : `exited with code ${trailed.exitCode}`;
   const errors = run.quote(exec.errors().replace(/\.$/, ''));
-  throw new OperationFailure(`${subject} ${problem}${errors && `: ${errors}`}. Try it with "swarmctl exec".`);
+  throw new OperationFailure(`${subject} ${problem}${errors && `: ${errors}`}. Try it with "swarmctl exec".${hint}`);
 }

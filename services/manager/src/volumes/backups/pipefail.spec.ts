@@ -1,22 +1,70 @@
 import { spawnSync } from 'node:child_process';
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { withPipefail } from './pipefail.ts';
 
-it.each([
-  ['echo rows | cat', 0, 'rows\n'],
-  ["sh -c 'exit 7' | cat", 7, ''],
-  ['cd / && { echo half; exit 7; } | cat', 7, 'half\n'],
-  ['{ echo rows; false || true; } | cat', 0, 'rows\n'],
-  ['set -o pipefail; echo rows | cat', 0, 'rows\n'],
-  ['set +o pipefail; false | cat', 0, ''],
-  ['yes | head -1', 0, 'y\n'],
-  ['yes | head -1 && echo rest', 141, 'y\n'],
-  [`printf %s '$(id) "$1" *' | cat`, 0, '$(id) "$1" *'],
-])('runs %s with the exit code %i', (script, status, stdout) => {
-  const [program, ...args] = withPipefail(['/bin/sh', '-c', script]);
-  expect(spawnSync(program, args, { encoding: 'utf8' })).toMatchObject({ status, stdout });
+function run([program, ...args]) {
+  const { status, stdout } = spawnSync(program, args, { encoding: 'utf8', input: 'input\n', timeout: 10_000 });
+  return { status, stdout };
+}
+
+const SHELLS = ['/bin/sh', 'bash', 'busybox sh'].filter((shell) => run([...shell.split(' '), '-c', ':']).status === 0);
+
+describe.each(SHELLS)('in %s', (shell) => {
+  const commandOf = (script) => [...shell.split(' '), '-c', script];
+
+  it.each([
+    ["sh -c 'exit 7' | cat", 7, ''],
+    ['no-such-program|cat', 127, ''],
+    ["sh -c 'kill -9 $$' | cat", 137, ''],
+    ["sh -c 'kill -PIPE $$' | cat", 141, ''],
+    ['cd / && { echo half; exit 7; } | cat | cat && echo rest', 7, 'half\n'],
+    ['yes | (exit 7) | cat', 7, ''],
+    ['false | cat || exit 3', 3, ''],
+    ['set -eux; { false; echo no; } | cat; echo rest', 1, ''],
+    ['set -e; for db in a b; do (echo $db; exit 7) | cat; done', 7, 'a\n'],
+    ['dump() { false | cat; }; (dump|cat) | cat # a comment', 1, ''],
+    ['if false; then :; elif :; then case a in a|b) false |\n cat;; esac; fi', 1, ''],
+    ['sh <<EOF | cat\necho é😀 | cat; exit 7\nEOF\n', 7, 'é😀\n'],
+    ['IFS=01; echo 😀; false | cat', 1, '😀\n'],
+    ['grep rows /no/such/file | cat', 2, ''],
+    ['(echo rows; exit 7) | grep -v comment', 7, 'rows\n'],
+  ])('%j fails, although the shell alone hides that', (script, status, stdout) => {
+    expect(run(commandOf(script)).status).toBe(0);
+    expect(run(withPipefail(commandOf(script)))).toEqual({ status, stdout });
+  });
+
+  it.each([
+    'cat | tr a-z A-Z',
+    'echo rows | (cat; exit 5)',
+    'echo rows | grep other',
+    'yes | cat | head -1 && echo rest',
+    '(trap "" PIPE; yes) | head -1 && echo rest',
+    '{ false || true; } | cat',
+    'false | cat; echo rest',
+    'echo rows | grep error | wc -l',
+    '(echo ok; exit 1) | sort | grep -q ok',
+    '! false | cat',
+    'count=$(false | wc -l) && echo $count',
+    'false; echo $? | cat',
+    'false | cat & wait $!',
+    'exec 9>&1 8>&1; { echo a >&9; echo b >&8; } | wc -l',
+    'trap "echo end" EXIT; set -- a b; code=c; echo "$@" | cat; echo $code',
+    'echo a | cat <<EOF && echo c\nb | $(echo d | cat)\nEOF',
+    'echo a | while read -r line; do echo "$line"; done 2>&1 | cat >&2',
+    `#!/bin/sh\nprintf %s '$(id) | "$1" *' {a,b} \\\n | cat`,
+    'echo a | | cat',
+  ])('%j keeps its result', (script) => expect(run(withPipefail(commandOf(script)))).toEqual(run(commandOf(script))));
 });
 
-it.each([[['sh', '-c', 'a | b']], [['/bin/sh', '-c', 'a || b']]])('leaves %j as it is', (command) =>
-  expect(withPipefail(command)).toBe(command),
-);
+it('finds the script after a wrapper and options, and keeps its arguments', () => {
+  const command = ['env', 'A=b', 'sh', '-u', '-ec', '(echo "$1"; exit 7) | cat', 'name', 'a | b'];
+  expect(run(withPipefail(command))).toEqual({ status: 7, stdout: 'a | b\n' });
+});
+
+it.each([
+  [['psql', '-c', 'select a | b']],
+  [['sh', 'dump.sh', '-c', 'a | b']],
+  [['bash', '-o', 'pipefail', '-c', 'a | b']],
+  [['bash', '-c', 'a | b; exit $PIPESTATUS']],
+  [['/bin/sh', '-c', 'a "|" || b']],
+])('leaves %j as it is', (command) => expect(withPipefail(command)).toBe(command));

@@ -1,23 +1,90 @@
-import { hasPipe } from '@skep/objects';
+// Makes `pg_dump | gzip` fail if pg_dump does. The shell's own option cannot do that: Debian 12's dash lacks it, and it
+// also fails `yes | tool`. So each command of a pipeline reports its exit code while a subshell holds its pipes open.
+// A command that reports after its reader has only lost that reader, and one that reports before has ended the data.
+import { type CommandNode, type Pipeline, parse, type SyntaxNode } from 'unbash';
 
-/** The exit code of a program that SIGPIPE has ended. */
-const BROKEN_PIPE = 141;
-
-/** Arguments: the script. Debian 12's dash has no pipefail, so there bash runs it, with similar braces and `echo`. */
-const WITH_PIPEFAIL = `
-if (set -o pipefail) 2>/dev/null; then /bin/sh -o pipefail -c "$1"
-elif command -v bash >/dev/null; then bash +B -O xpg_echo -o pipefail -c "$1"
-else /bin/sh -c "$1"; fi`;
+const SHELL = /(^|\/)(ba|da|a)?sh$/;
+/** Such a script deals with its pipes itself. */
+const OWN_HANDLING = /pipefail|PIPESTATUS|lastpipe/;
+/** POSIX guarantees none above 9. */
+const DESCRIPTORS = [9, 8, 7, 6, 5, 4, 3];
+/** Linux takes no longer argument. */
+const SCRIPT_BYTES_MAX = 128 * 1024 - 1;
 
 /**
- * Makes a command such as `pg_dump | gzip` fail if any of its programs does. Otherwise an empty archive would pass for
- * a backup, and retention would remove the good ones. It changes only what a string in a stack file becomes.
+ * `set -e` and `set -x` must apply to the user's commands alone. The last function takes the number of commands, and
+ * reads for each its position, its exit code and the highest one that is no failure. They all share one line, so that
+ * the shell's errors keep their line numbers.
  */
+const FUNCTIONS = `skep_clear_options() { skep_options=$-; set +ex; };
+skep_restore_options() { case $skep_options in *e*) set -e ;; esac; case $skep_options in *x*) set -x ;; esac; };
+skep_pipe_status() {
+  left=$1 ended=, result=0;
+  while IFS=' ' read -r position code allowed; do
+    case $ended in *,$((position + 1)),*) ;; *) [ "$code" -le "$allowed" ] || result=$code ;; esac;
+    left=$((left - 1)) ended=$ended$position,;
+  done;
+  return "$((left == 0 ? result : 1))";
+}; `.replace(/\n\s*/g, ' ');
+
+type Insertion = readonly [offset: number, text: string];
+
+/** Returns the same array unless the command passes a script with a pipeline to a shell. */
 export function withPipefail(command: readonly string[]): readonly string[] {
-  const [shell, flag, script = ''] = command;
-  if (shell !== '/bin/sh' || flag !== '-c' || command.length !== 3 || !hasPipe(script)) return command;
-  // A reader such as `head` may end early on purpose. In a longer script, that failure may have skipped other commands.
-  const isOnePipeline = !/[;\n]|&&|\|\|/.test(script.trim());
-  const ending = isOnePipeline ? `\ncode=$?; [ $code = ${BROKEN_PIPE} ] || exit $code` : '';
-  return [shell, flag, `${WITH_PIPEFAIL}${ending}`, 'sh', script];
+  const shellAt = command.findIndex((word) => SHELL.test(word));
+  const scriptAt = command.findIndex((word, at) => at > shellAt && !word.startsWith('-'));
+  const isScript = shellAt !== -1 && command.slice(shellAt, scriptAt).some((word) => /^-\w*c/.test(word));
+  const script = command[scriptAt];
+  if (!isScript || script === undefined || OWN_HANDLING.test(script)) return command;
+  const tree = parse(script);
+  const [reports, output] = DESCRIPTORS.filter((fd) => !new RegExp(`\\b${fd}[<>]`).test(script));
+  if ((tree.errors?.length ?? 0) > 0 || reports === undefined || output === undefined) return command;
+  const insertions = pipelinesIn(tree)
+    // The subshells would reset the exit code of the command before.
+    .filter(({ pos, end }) => !script.slice(pos, end).includes('$?'))
+    .flatMap((pipeline) => insertionsFor(pipeline, reports, output))
+    .toSorted(([a], [b]) => a - b);
+  if (insertions.length === 0) return command;
+  const pieces = insertions.map(([at, text], index) => `${text}${script.slice(at, insertions[index + 1]?.[0])}`);
+  const rewritten = `${FUNCTIONS}${script.slice(0, insertions[0]?.[0])}${pieces.join('')}`;
+  return Buffer.byteLength(rewritten) > SCRIPT_BYTES_MAX ? command : command.with(scriptAt, rewritten);
+}
+
+/** Leaves out those in the background, and those whose output or failure the script tests. */
+function pipelinesIn(node: SyntaxNode): readonly Pipeline[] {
+  if (node.type === 'Command' || node.type === 'Word' || node.type === 'HereDoc') return [];
+  if ((node.type === 'Statement' && node.background === true) || (node.type === 'Pipeline' && isTest(node))) return [];
+  const inner = Object.values(node).flat().filter(isNode).flatMap(pipelinesIn);
+  return node.type === 'Pipeline' && node.commands.length > 1 ? [node, ...inner] : inner;
+}
+
+function isNode(value: unknown): value is SyntaxNode {
+  return typeof value === 'object' && value !== null && 'type' in value;
+}
+
+function isTest({ prefixes, commands }: Pipeline): boolean {
+  const isQuiet = grepArgumentsOf(commands.at(-1))?.some((word) => /^(-\w*q|--quiet$)/.test(word)) === true;
+  return isQuiet || prefixes.some(({ type }) => type === 'Negation');
+}
+
+/** Undefined for another program. */
+function grepArgumentsOf(node: CommandNode | undefined): readonly string[] | undefined {
+  const isGrep = node?.type === 'Command' && node.name?.value.endsWith('grep') === true;
+  return isGrep ? node.args.map(({ text }) => text) : undefined;
+}
+
+/** `reports` and `output` are file descriptors that the script does not use. */
+function insertionsFor({ pos, commands }: Pipeline, reports: number, output: number): readonly Insertion[] {
+  const start = ' ( { skep_clear_options; } 2>/dev/null; {';
+  const end = `; } ${reports}>&1 >&${output} | skep_pipe_status ${commands.length} ) ${output}>&1`;
+  return commands.flatMap((command, index): readonly Insertion[] => {
+    const [isFirst, isLast] = [index === 0, index === commands.length - 1];
+    // As a filter, grep may find nothing.
+    const allowed = !isLast && grepArgumentsOf(command) !== undefined ? 1 : 0;
+    const report = `echo "${index} $? ${allowed}" >&${reports}`;
+    return [
+      [isFirst ? pos : command.pos, `${isFirst ? start : ''} { ( skep_restore_options; `],
+      [command.end, ` ) ${reports}>&- ${output}>&-; ${report}; }${isLast ? end : ''} `],
+    ];
+  });
 }

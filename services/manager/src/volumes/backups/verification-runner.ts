@@ -9,6 +9,7 @@ import type { OperationRun, OperationRunner } from '../local-volumes/operations/
 import { VERIFICATION_STATE } from '../local-volumes/operations/operation-state.ts';
 import { isInPhase } from '../local-volumes/operations/phases.ts';
 import { type Proof, recordProof, recordRejection } from './backup-verdicts.ts';
+import { toPolicyCommand } from './policy-command.ts';
 import type { RepositoryTurns } from './repository-turns.ts';
 import { ResticFailure } from './restic/restic.ts';
 import {
@@ -173,7 +174,8 @@ async function tryEmptyVolumes(run: OperationRun, service: Service): Promise<str
 
 async function check(run: OperationRun, task: Task, command: readonly string[]): Promise<void> {
   const engine = run.context.pool.engine(task.nodeId);
-  const exec = await execInContainer(engine, task.status.container?.containerId ?? '', command, run.signal);
+  const { words, hint } = toPolicyCommand(run, command);
+  const exec = await execInContainer(engine, task.status.container?.containerId ?? '', words, run.signal);
   let loss: Interruption | undefined;
   let hasEnded = false;
   void exec.ended.then((reason) => ([loss, hasEnded] = [reason, true]));
@@ -191,7 +193,7 @@ async function check(run: OperationRun, task: Task, command: readonly string[]):
     const errors = run.quote(exec.errors().replace(/\.$/, ''));
     throw new OperationFailure(
       `The check command exited with code ${exitCode} on the restored data${errors && `: ${errors}`}. ` +
-        'Check the command in x-backup and the live data, and take another backup.',
+        `Check the command in x-backup and the live data, and take another backup.${hint}`,
     );
   } finally {
     exec.stdin.destroy();
