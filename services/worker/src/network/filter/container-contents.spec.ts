@@ -11,6 +11,18 @@ function aContainer(taskId: string): LocalContainer {
 }
 
 describe("the contents of containers' tables", () => {
+  it.each([
+    ['', true],
+    ['dnat ip to 10.0.0.2', false],
+  ])('with a chain that is first listed as %j have changed: %s', async (listed, hasChanged) => {
+    const filter = { replaceTables: async () => {}, tableContents: async () => new Map([['chain service', listed]]) };
+    const [contents, container] = [new ContainerContents(filter), aContainer('a')];
+    const table = { expectedContents: new Map([['chain service', 'dnat to 10.0.0.2']]) };
+    await contents.replace(container, [table], [], signal);
+    await contents.note(container, signal);
+    expect(await contents.haveChanged(container, signal)).toBe(hasChanged);
+  });
+
   it('are compared in every second drift check of each container, as other containers come and go', async () => {
     const compared: string[] = [];
     const filter = {

@@ -98,7 +98,7 @@ export class ContainerContents {
     return contents !== undefined && !(await this.matchesBaseline(container, contents, signal));
   }
 
-  /** Whether the tables match the baseline. The first call records the baseline, provided the revision marks match. */
+  /** Whether the tables match the baseline. The first call records the baseline, unless they are visibly damaged. */
   private async matchesBaseline(container: LocalContainer, contents: Contents, signal: AbortSignal): Promise<boolean> {
     const found: ReadonlyMap<string, string>[] = [];
     for (const table of contents.tables) {
@@ -108,6 +108,7 @@ export class ContainerContents {
     }
     const expected = contents.tables.map((table) => table.expectedContents);
     if (contents.baseline === undefined) {
+      if (found.some((one, index) => hasFlushedChain(one, expected[index]))) return false;
       contents.isPredictable = found.every((one, index) => isWithin(expected[index], one));
       contents.baseline = contents.isPredictable ? found.map((one, index) => without(one, expected[index])) : found;
       return true;
@@ -119,6 +120,14 @@ export class ContainerContents {
       return one.size === baseline.size + wanted.size && isWithin(baseline, one) && isWithin(wanted, one);
     });
   }
+}
+
+/** Versions of nft differ in how they list a rule, but none leaves it out. */
+function hasFlushedChain(
+  found: ReadonlyMap<string, string>,
+  expected: ReadonlyMap<string, string> = new Map(),
+): boolean {
+  return [...expected].some(([name, content]) => content !== '' && found.get(name) === '');
 }
 
 function isWithin(some: ReadonlyMap<string, string> = new Map(), all: ReadonlyMap<string, string>): boolean {
