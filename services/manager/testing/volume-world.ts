@@ -42,6 +42,7 @@ class FakeVolumeEngine {
   readonly written = new Set<string>();
   roomBytes = 1e9;
   isUp = true;
+  clockSkewMs = 0;
   private readonly world: VolumeWorld;
 
   constructor(world: VolumeWorld, name: string) {
@@ -85,6 +86,7 @@ class FakeVolumeEngine {
       ...{ Name, Driver: 'local', Mountpoint: `/volumes/${Name}/_data` },
       ...(Name.startsWith('skep-staging-') && { Labels: { [OPERATION_LABEL]: Name.split('-')[2] } }),
     });
+    if (path === '/info') return { SystemTime: new Date(this.world.clock.wallTimeMs() + this.clockSkewMs).toJSON() };
     if (path === '/volumes/create') return this.volumes.set((json as { Name: string }).Name, '');
     if (path === '/volumes') return { Volumes: [...this.volumes.keys()].map(describe) };
     if (kind === 'volumes' && method === 'DELETE') return this.volumes.delete(id) && this.stamps.delete(id);

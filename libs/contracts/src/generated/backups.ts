@@ -181,6 +181,11 @@ export interface VolumeBackupStatus {
    * clock whether the repository has changed since. Needs feature level 11.
    */
   readonly repositorySinceMs?: number;
+  /**
+   * How far that node's clock was ahead of the leader's, which dated the backup. Unset if they differed by less than
+   * five minutes. Needs feature level 11.
+   */
+  readonly clockSkewMs?: number;
   /** What `error` quotes. Needs feature level 11. */
   readonly quoted?: QuotedOutput;
 }

@@ -5670,6 +5670,11 @@ export const descriptor = {
          "oneof": [
           "repositorySinceMs"
          ]
+        },
+        "_clockSkewMs": {
+         "oneof": [
+          "clockSkewMs"
+         ]
         }
        },
        "fields": {
@@ -5733,6 +5738,13 @@ export const descriptor = {
         "repositorySinceMs": {
          "type": "int64",
          "id": 10,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "clockSkewMs": {
+         "type": "int64",
+         "id": 11,
          "options": {
           "proto3_optional": true
          }
@@ -20018,6 +20030,11 @@ export const descriptor = {
          "oneof": [
           "verificationFailed"
          ]
+        },
+        "_backedUpAtNodeMs": {
+         "oneof": [
+          "backedUpAtNodeMs"
+         ]
         }
        },
        "fields": {
@@ -20110,6 +20127,13 @@ export const descriptor = {
         "verificationFailed": {
          "type": "bool",
          "id": 19,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "backedUpAtNodeMs": {
+         "type": "int64",
+         "id": 20,
          "options": {
           "proto3_optional": true
          }

@@ -72,6 +72,8 @@ export interface LocalVolume {
   readonly doubt?: string;
   /** Its latest verification failed. */
   readonly verificationFailed?: boolean;
+  /** When the last backup ended by its node's clock. Set only if that contradicts `backed_up_at_ms`. */
+  readonly backedUpAtNodeMs?: number;
 }
 
 export interface LocalVolumeCopy {

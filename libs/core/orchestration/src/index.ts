@@ -24,6 +24,7 @@ export {
 } from './updates/service-versions.ts';
 export { steerUpdate } from './updates/steering.ts';
 export { computeTimeRepairs } from './time-repair/compute-time-repairs.ts';
+export { isInFuture } from './time-repair/future-times.ts';
 export { servicesLosingVolume } from './volumes/lost-volume.ts';
 export { type EngineVolumes, forgetPins, pinsInTheWay, reconcilePins, unpin } from './volumes/pin-upkeep.ts';
 export { pinsOf, servicesOfPin } from './volumes/pinned-volumes.ts';

@@ -8,6 +8,7 @@ import { Badge } from '../../components/status.tsx';
 import { Table } from '../../components/table.tsx';
 import { useCall } from '../../session/hooks.ts';
 import { call } from '../../session/socket.ts';
+import { describeLastBackup } from './volumes.tsx';
 
 interface CopiesProps {
   readonly volume: LocalVolume;
@@ -85,7 +86,7 @@ function RemoveAction({ volume, copy, sizeBytes, onRemoved }: RemoveProps): VNod
         {currentUntilMs !== undefined && `It held the volume's data until ${formatTime(currentUntilMs)}. `}
         {volume.backedUpAtMs === undefined
           ? 'No backup of the volume is known.'
-          : `The volume's last backup is from ${formatTime(volume.backedUpAtMs)}, and is kept.`}
+          : `The volume's last backup is from ${describeLastBackup(volume)}, and is kept.`}
       </p>
       {(volume.doubt !== undefined || volume.remedy !== '') && (
         <p>

@@ -133,8 +133,9 @@ export function VolumeUsers({ volume: { services, containers } }: { readonly vol
   );
 }
 
-export function describeLastBackup({ backedUpAtMs }: LocalVolume): string {
-  return backedUpAtMs === undefined ? 'never' : formatTime(backedUpAtMs);
+export function describeLastBackup({ backedUpAtMs, backedUpAtNodeMs }: LocalVolume): string {
+  const doubt = backedUpAtNodeMs === undefined ? '' : ` or ${formatTime(backedUpAtNodeMs)} (clocks differed)`;
+  return backedUpAtMs === undefined ? 'never' : `${formatTime(backedUpAtMs)}${doubt}`;
 }
 
 /** When the backup was taken, and how much its verification proved. */

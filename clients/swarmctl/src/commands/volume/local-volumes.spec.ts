@@ -51,6 +51,11 @@ beforeEach(async () => {
 });
 afterEach(() => manager.stop());
 
+it('lists both ages of a backup whose clocks differed', async () => {
+  list({ ...DB, backedUpAtNodeMs: DB.backedUpAtMs + 3_600_000 });
+  expect((await swarmctl('volume', 'ls')).out).toContain(' ago or at a future date (clocks differed)');
+});
+
 describe('local volumes', () => {
   it('give an empty table its columns', async () => {
     manager.operations.listVolumes = async () => ({ volumes: [], nextPageToken: '' });

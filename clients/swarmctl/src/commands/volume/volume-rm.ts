@@ -9,8 +9,7 @@ import { type Connection, withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { READ } from '../../client/listing.ts';
 import { listLocalVolumes } from '../../client/local-volumes.ts';
-import { describeAge } from '../../output/formatting/age.ts';
-import { placeOfCopy } from '../../output/volumes/local-volume-description.ts';
+import { describeLastBackup, placeOfCopy } from '../../output/volumes/local-volume-description.ts';
 
 /** An engine deletes a volume's files before it answers. */
 const COPY_REMOVAL = { deadlineMs: 10 * 60_000 } as const;
@@ -104,7 +103,7 @@ function describeLoss(volume: LocalVolume, nowMs: number): string {
   const backup =
     backedUpAtMs === undefined
       ? 'No backup of it is known.'
-      : `Its last backup was taken ${describeAge(backedUpAtMs, nowMs)}, and is kept.`;
+      : `Its last backup was taken ${describeLastBackup(volume, nowMs)}, and is kept.`;
   return `This deletes the local volume "${name}"${data}. ${backup}`;
 }
 

@@ -29,7 +29,7 @@ export function localVolumeRow(volume: LocalVolume, nowMs: number): readonly str
     totalSize(current),
     someOf([...services, ...containers]),
     someOf(copies.filter(({ stale }) => stale).map((copy) => placeOfCopy(volume, copy))),
-    lastBackup(volume, nowMs),
+    describeLastBackup(volume, nowMs),
     volume.backupSchedule?.cron ?? '-',
     withFailure(
       volume,
@@ -49,7 +49,7 @@ export function describeLocalVolume(volume: LocalVolume, nowMs: number): string 
     ['Labels', texts(volume.labels)],
     ['Services', volume.services.join(', ')],
     ['Containers', volume.containers.join(', ')],
-    ['Last backup', lastBackup(volume, nowMs)],
+    ['Last backup', describeLastBackup(volume, nowMs)],
     ['Backup schedule', describeSchedule(volume.backupSchedule) ?? 'none'],
     ['Verified backup', withFailure(volume, lastVerified(volume, nowMs))],
     ['Verify schedule', describeSchedule(volume.verifySchedule)],
@@ -108,8 +108,11 @@ function totalSize(copies: readonly LocalVolumeCopy[]): string {
   return formatCompactBytes(copies.reduce((sum, { sizeBytes = 0 }) => sum + sizeBytes, 0));
 }
 
-function lastBackup({ backedUpAtMs }: LocalVolume, nowMs: number): string {
-  return backedUpAtMs === undefined ? 'never' : describeAge(backedUpAtMs, nowMs);
+export function describeLastBackup({ backedUpAtMs, backedUpAtNodeMs }: LocalVolume, nowMs: number): string {
+  if (backedUpAtMs === undefined) return 'never';
+  const byLeader = describeAge(backedUpAtMs, nowMs);
+  const byNode = describeAge(backedUpAtNodeMs ?? backedUpAtMs, nowMs);
+  return byLeader === byNode ? byLeader : `${byLeader} or ${byNode} (clocks differed)`;
 }
 
 function someOf(names: readonly string[]): string {

@@ -3,6 +3,8 @@ import type { BackupPoint } from '../volumes/volume-copies.ts';
 import { isSnapshot } from './volume-snapshots.ts';
 
 interface LastBackup extends BackupPoint {
+  /** Its date by the clock of its node, if that contradicts the leader's. */
+  readonly nodeAtMs: number | undefined;
   /** The newest one in the present repository that has passed a verification. */
   readonly verified: VerifiedBackup | undefined;
   /** The volume has been backed up, but only to former repositories. */
@@ -11,7 +13,7 @@ interface LastBackup extends BackupPoint {
 
 /** A volume's last backup that a restore can find. The pin's own status also counts those in former repositories. */
 export function lastBackupOf(cluster: Cluster | undefined, pin: VolumePin | undefined): LastBackup {
-  const { succeededAtMs, generation, verification: { verified } = {} } = pin?.backup ?? {};
+  const { succeededAtMs, generation, clockSkewMs, verification: { verified } = {} } = pin?.backup ?? {};
   const found = cluster?.backups && pin?.foundBackups;
   const isRecent = (atMs: number): boolean => isInRepository(cluster, atMs) && atMs > (found?.checkedAtMs ?? -1);
   // A backup that is running when the repository changes still goes to the former one.
@@ -23,6 +25,7 @@ export function lastBackupOf(cluster: Cluster | undefined, pin: VolumePin | unde
   const atMs = isHere ? succeededAtMs : found?.takenAtMs;
   return {
     atMs,
+    nodeAtMs: isHere && atMs !== undefined && clockSkewMs !== undefined ? atMs + clockSkewMs : undefined,
     generation: isHere ? generation : undefined,
     verified: isVerifiedHere ? verified : undefined,
     isElsewhere: succeededAtMs !== undefined && atMs === undefined,

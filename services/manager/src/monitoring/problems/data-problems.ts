@@ -1,5 +1,6 @@
 import type { Problem, Route, VolumePin } from '@skep/contracts';
 import { hostnameIn, minuteOf, NO_BACKUP_REPOSITORY, routesOf, STACK_LABEL } from '@skep/objects';
+import { isInFuture } from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
 import { divergedNodesOf } from '@skep/scheduling';
 import {
@@ -26,7 +27,7 @@ export function backupProblems(view: StoreView, nowMs: number): readonly Problem
     const pin = view.get('pin', name);
     const about = { subject: 'volume', subjectId: name, stack: pin?.stack ?? '' } as const;
     const next = { command: `swarmctl volume backups ${name}`, causeId: nodeDownId(pin?.nodeId ?? '') };
-    const [finding] = findingsOf(health, `backup of volume ${name}`);
+    const [finding] = findingsOf(health, `backup of volume ${name}`, nowMs);
     if (finding !== undefined) return toProblem({ ...about, ...next, ...finding });
     if (pin?.backup?.schedule === undefined || !health.isElsewhere) return [];
     const title = `Volume ${name} has no backup in the repository`;
@@ -35,7 +36,7 @@ export function backupProblems(view: StoreView, nowMs: number): readonly Problem
     return toProblem({ ...about, ...next, kind: 'backup', severity: 'warning', title, reason, command });
   });
   const state = stateBackupHealth(view, nowMs)
-    .flatMap((health) => findingsOf(health, "backup of the cluster's state"))
+    .flatMap((health) => findingsOf(health, "backup of the cluster's state", nowMs))
     .map((finding) => toProblem({ subject: 'cluster', command: 'swarmctl cluster inspect --pretty', ...finding }));
   const verifications = verificationHealth(view, nowMs).flatMap((health) => {
     const { name } = health;
@@ -43,9 +44,9 @@ export function backupProblems(view: StoreView, nowMs: number): readonly Problem
     const next = { key: 'verification', command: `swarmctl volume verify ${name}` };
     // The error of a rejected backup outlasts the success of an older one.
     const latest = view.get('pin', name)?.history?.items.find(({ verifies }) => verifies === true);
-    const isEarlier = latest?.state !== 'failed' && !health.isOverdue;
+    const isEarlier = health.error !== undefined && latest?.state !== 'failed' && !health.isOverdue;
     const earlier = isEarlier && { title: `A verification of volume ${name} has failed` };
-    const findings = findingsOf(health, `verification of volume ${name}`);
+    const findings = findingsOf(health, `verification of volume ${name}`, nowMs);
     return findings.map((one) => toProblem({ ...about, ...next, ...one, ...earlier }));
   });
   const pins = view
@@ -132,16 +133,29 @@ function pinProblems(
 }
 
 function findingsOf(
-  { error, quoted, isOverdue, isElsewhere, succeededAtMs }: BackupHealth,
+  health: BackupHealth,
   what: string,
+  nowMs: number,
 ): readonly Pick<Problem, 'kind' | 'severity' | 'title' | 'reason' | 'quoted'>[] {
-  if (error === undefined && !isOverdue) return [];
+  const { error, quoted, isOverdue, isElsewhere, succeededAtMs } = health;
+  const doubt = doubtAboutDate(health, nowMs);
+  if (error === undefined && !isOverdue && doubt === '') return [];
   const none = isElsewhere ? 'The good ones were in a former repository.' : 'None has succeeded.';
-  const last = succeededAtMs === undefined ? none : `The last good one ended at ${minuteOf(succeededAtMs)}.`;
+  const last = succeededAtMs === undefined ? none : `The last good one ended at ${minuteOf(succeededAtMs)}${doubt}.`;
+  if (error === undefined && !isOverdue) {
+    const reason = `${last} Check the nodes' clocks. Once they are right, the next one clears this warning.`;
+    return [{ kind: 'backup', severity: 'warning', title: `The age of the last ${what} is not known`, reason }];
+  }
   const failure = error === NO_BACKUP_REPOSITORY ? `The ${what} cannot start` : `The last ${what} failed`;
   const title = isOverdue ? `The ${what} is overdue` : failure;
   const reason = [error, last].filter(Boolean).join(' ');
   return [{ kind: 'backup', severity: isOverdue ? 'error' : 'warning', title, reason, ...(quoted && { quoted }) }];
+}
+
+/** A clause to follow the date of the last success. Empty if nothing contradicts that date. */
+function doubtAboutDate({ succeededAtMs = 0, nodeAtMs }: BackupHealth, nowMs: number): string {
+  if (nodeAtMs !== undefined) return ` by the leader's clock, but at ${minuteOf(nodeAtMs)} by its node's`;
+  return isInFuture(succeededAtMs, nowMs) ? ', which is in the future' : '';
 }
 
 export function certificateProblems(view: StoreView, nowMs: number): readonly Problem[] {

@@ -1,5 +1,6 @@
 import type { BackupSchedule, QuotedOutput } from '@skep/contracts';
 import { isBackupOverdue, isStateBackupElsewhere, lastBackupOf } from '@skep/objects';
+import { isInFuture } from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
 import { volumesWithPolicies } from './volume-policies.ts';
 
@@ -11,6 +12,8 @@ export interface BackupHealth {
   readonly quoted?: QuotedOutput | undefined;
   /** Counts only the present repository. */
   readonly succeededAtMs: number | undefined;
+  /** The same by the clock of the volume's node, if that contradicts it. */
+  readonly nodeAtMs?: number | undefined;
   /** All successes were in former repositories. */
   readonly isElsewhere: boolean;
   /** A change of the repository does not make a schedule late. */
@@ -24,11 +27,11 @@ export function volumeBackupHealth(view: StoreView, nowMs: number): readonly Bac
   return [...new Set([...policies.keys(), ...backedUp.map(({ id }) => id)])].map((name) => {
     const pin = view.get('pin', name);
     const { error, quoted, succeededAtMs, schedule } = pin?.backup ?? {};
-    const { atMs, isElsewhere } = lastBackupOf(view.cluster(), pin);
+    const { atMs, nodeAtMs, isElsewhere } = lastBackupOf(view.cluster(), pin);
     const { service, policy } = policies.get(name) ?? {};
     const sinceMs = schedule?.sinceMs ?? service?.meta.updatedAtMs ?? 0;
-    const isOverdue = isLate(policy?.schedule, [succeededAtMs, sinceMs], nowMs);
-    return { name, error, quoted, succeededAtMs: atMs, isElsewhere, isOverdue };
+    const isOverdue = isLate(policy?.schedule, { succeededAtMs, nodeAtMs, error }, sinceMs, nowMs);
+    return { name, error, quoted, succeededAtMs: atMs, nodeAtMs, isElsewhere, isOverdue };
   });
 }
 
@@ -42,7 +45,7 @@ export function verificationHealth(view: StoreView, nowMs: number): readonly Bac
     const schedule = atMs === undefined ? undefined : status?.schedule;
     const isElsewhere = verified !== pin.backup?.verification?.verified;
     const passedAtMs = isElsewhere ? undefined : succeededAtMs;
-    const isOverdue = isLate(schedule, [passedAtMs ?? atMs, status?.sinceMs ?? 0], nowMs);
+    const isOverdue = isLate(schedule, { succeededAtMs: passedAtMs ?? atMs, error }, status?.sinceMs ?? 0, nowMs);
     return [{ name: pin.id, error, quoted, succeededAtMs: passedAtMs, isElsewhere, isOverdue }];
   });
 }
@@ -52,17 +55,24 @@ export function stateBackupHealth(view: StoreView, nowMs: number): readonly Back
   const cluster = view.cluster();
   if (cluster?.backups?.state === undefined) return [];
   const { runs, succeededAtMs, schedule, status } = cluster.backups.state;
-  const isOverdue = isLate(schedule, [succeededAtMs, status?.sinceMs ?? cluster.meta.updatedAtMs], nowMs);
+  const error = runs[0]?.error || undefined;
+  const isOverdue = isLate(schedule, { succeededAtMs, error }, status?.sinceMs ?? cluster.meta.updatedAtMs, nowMs);
   const isElsewhere = isStateBackupElsewhere(cluster);
   const last = { succeededAtMs: isElsewhere ? undefined : succeededAtMs, isElsewhere };
-  return [{ name: cluster.spec.annotations.name, error: runs[0]?.error || undefined, ...last, isOverdue }];
+  return [{ name: cluster.spec.annotations.name, error, ...last, isOverdue }];
 }
 
-/** Counts from the last success, or from when the schedule took effect if that is later. */
+/**
+ * Counts from the last success, or from when the schedule took effect if that is later. Of two dates in the past, the
+ * later one counts. The leader's date in the future counts until a run fails.
+ */
 function isLate(
   schedule: BackupSchedule | undefined,
-  [succeededAtMs = 0, sinceMs]: readonly [number | undefined, number],
+  { succeededAtMs = 0, nodeAtMs = 0, error }: Pick<BackupHealth, 'succeededAtMs' | 'nodeAtMs' | 'error'>,
+  sinceMs: number,
   nowMs: number,
 ): boolean {
-  return schedule !== undefined && isBackupOverdue(schedule, Math.max(succeededAtMs, sinceMs), nowMs);
+  const ifPast = (atMs: number): number => (isInFuture(atMs, nowMs) ? 0 : atMs);
+  const lastAtMs = Math.max(error === undefined ? succeededAtMs : ifPast(succeededAtMs), ifPast(nodeAtMs));
+  return schedule !== undefined && isBackupOverdue(schedule, Math.max(lastAtMs, sinceMs), nowMs);
 }

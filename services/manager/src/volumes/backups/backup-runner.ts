@@ -1,5 +1,6 @@
 import { mustExist } from '@skep/base';
 import type { BackupMethod, VolumeOperation, VolumePin, VolumeSnapshot } from '@skep/contracts';
+import { DockerError } from '@skep/docker-api';
 import {
   currentCopyOf,
   findTakeoverProblem,
@@ -35,6 +36,8 @@ import { policyOf } from './volume-policies.ts';
 /** While an older manager could take an untagged snapshot for an unfinished one, a backup must tag its own. */
 const TAG_WAIT_MS_MAX = 10 * 60_000;
 const TAG_RETRY_MS = 5_000;
+/** A smaller difference does not matter for the age of a backup. */
+const CLOCK_SKEW_MS_MIN = 5 * 60_000;
 const UNTAGGED = 'The backup is complete. It may be listed under a new ID later. Both IDs work.';
 
 /** One volume of a backup. */
@@ -59,10 +62,8 @@ export function backupRunner(turns: RepositoryTurns): OperationRunner {
         await turns.share(run.signal, () => backUp(run, turns));
       }
       if (!isInPhase(run.operation, 'starting')) await tidy(run, turns);
-      if (run.operation.stoppedAtMs === undefined) return;
-      await run.save({ phase: 'starting' });
-      const { unhealthy } = await awaitServices(run, false);
-      await run.save({ parameters: BACKUP_STATE.write({ isJudged: true }), ...(unhealthy !== '' && { unhealthy }) });
+      if (run.operation.stoppedAtMs !== undefined) await judgeServices(run);
+      if (run.keepsRestoreRecords) await compareClocks(run);
     },
     cleanUp: unpauseUsers,
     conclude: (pin, operation) => withBackupResult(withIdNote(pin, operation), operation),
@@ -75,9 +76,11 @@ export function withBackupResult(pin: VolumePin, operation: VolumeOperation): Vo
   const { error: _, quoted: __, ...status } = pin.backup ?? {};
   if (state === 'cancelled') return pin;
   if (state === 'failed') return { ...pin, backup: { ...status, error, ...(quoted && { quoted }) } };
-  const { isUntidy, appliesRetention } = BACKUP_STATE.read(operation);
+  const { isUntidy, appliesRetention, clockSkewMs } = BACKUP_STATE.read(operation);
   const leftOver = isUntidy && { untidy: true, ...(appliesRetention && { retentionDue: true }) };
-  return { ...pin, backup: { ...status, succeededAtMs: endedAtMs, nodeId, ...leftOver } };
+  const { clockSkewMs: _formerSkewMs, ...undated } = status;
+  const date = { succeededAtMs: endedAtMs, ...(clockSkewMs !== 0 && { clockSkewMs }) };
+  return { ...pin, backup: { ...undated, ...date, nodeId, ...leftOver } };
 }
 
 /** Tagging gives a snapshot a new ID. The node may be lost before the backup has learnt it. */
@@ -85,6 +88,24 @@ function withIdNote(pin: VolumePin, ended: VolumeOperation): VolumePin {
   if (ended.state !== 'succeeded' || !BACKUP_STATE.read(ended).isUntagged) return pin;
   const earlier = pin.history?.items.slice(1) ?? [];
   return { ...pin, history: { items: [{ ...ended, notes: [...ended.notes, UNTAGGED] }, ...earlier] } };
+}
+
+async function judgeServices(run: OperationRun): Promise<void> {
+  await run.save({ phase: 'starting' });
+  const { unhealthy } = await awaitServices(run, false);
+  await run.save({ parameters: BACKUP_STATE.write({ isJudged: true }), ...(unhealthy !== '' && { unhealthy }) });
+}
+
+/** The leader dates the backup, and the node its snapshot. Nothing tells which is right, so both dates are kept. */
+async function compareClocks(run: OperationRun): Promise<void> {
+  try {
+    const nodeTimeMs = await run.node(run.operation.sourceNodeId).wallTimeMs();
+    const clockSkewMs = Math.round(nodeTimeMs - run.context.clock.wallTimeMs());
+    if (Math.abs(clockSkewMs) >= CLOCK_SKEW_MS_MIN) await run.save({ parameters: BACKUP_STATE.write({ clockSkewMs }) });
+  } catch (error) {
+    // The backup is complete, and does not wait for a lost node.
+    if (!(error instanceof DockerError)) throw error;
+  }
 }
 
 async function releaseUsers(run: OperationRun): Promise<void> {

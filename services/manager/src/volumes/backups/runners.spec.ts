@@ -580,6 +580,31 @@ describe.each([
     expectServing(world, 2);
   });
 
+  it("on the leader alone, a backup has both clocks' dates and a warning, until the next one", async () => {
+    const world = aWorld(policy({ schedule: { cron: '0 * * * *', timeZone: '' } }));
+    const last = () => lastBackupOf(world.store.view.cluster(), world.pins[0]);
+    world.clock.jump(3 * Math.abs(offsetMs));
+    world.source.clockSkewMs = -offsetMs;
+    await inTurn(world, 0, backUp(world, 1));
+    expect(Math.abs(last().nodeAtMs - world.clock.wallTimeMs())).toBeLessThan(60_000);
+    expect(world.problems()).toEqual(VOLUMES.map((one) => `The age of the last backup of volume ${one} is not known`));
+    world.source.clockSkewMs = 60_000;
+    await backUp(world, 2)();
+    expect([last().nodeAtMs, world.problems()]).toEqual([undefined, []]);
+    await world.stop();
+  });
+
+  it('on all nodes, a backup does not delay the overdue warning', async () => {
+    const world = aWorld(policy({ schedule: { cron: '0 * * * *', timeZone: '' } }));
+    await inTurn(world, 0, backUp(world, 1));
+    expect(world.problems().includes('The age of the last backup of volume data is not known')).toBe(offsetMs > 0);
+    world.clock.jump(8 * 3_600_000);
+    world.source.volumes.delete('data');
+    await world.backUp().settle();
+    expect(world.problems()).toContain('The backup of volume data is overdue');
+    await world.stop();
+  });
+
   it.each([0, 1])('in backup %i, the last one stays the verified one', async (index) => {
     const world = aWorld();
     await inTurn(world, index, backUp(world, 1), backUp(world, 2));

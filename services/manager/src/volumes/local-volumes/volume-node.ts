@@ -74,6 +74,11 @@ export class VolumeNode {
     return this.engine.name;
   }
 
+  /** NaN if the engine does not say. */
+  async wallTimeMs(): Promise<number> {
+    return Date.parse((await this.ask<{ SystemTime?: string }>({ path: '/info' }))?.SystemTime ?? '');
+  }
+
   async inspect(name: string): Promise<NodeVolume | undefined> {
     const found = await this.ask<ListedVolume>({ path: volumePath(name) });
     return found && toNodeVolume(found);

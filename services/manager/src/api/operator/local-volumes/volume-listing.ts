@@ -123,7 +123,7 @@ function toLocalVolume(view: StoreView, engines: EngineVolumes, caller: Principa
     .filter(({ service }) => isInScope(caller, stackOf(view, { kind: 'service', object: service })))
     .map(({ service }) => service.spec.annotations.name);
   const policy = policyOf(view, name)?.policy;
-  const { atMs: backedUpAtMs, verified } = lastBackupOf(view.cluster(), stored);
+  const { atMs: backedUpAtMs, nodeAtMs, verified } = lastBackupOf(view.cluster(), stored);
   return {
     name,
     state,
@@ -142,6 +142,7 @@ function toLocalVolume(view: StoreView, engines: EngineVolumes, caller: Principa
       .filter((object) => isInScope(caller, stackOf(view, { kind: 'container', object })))
       .map((container) => container.name || container.id),
     ...(backedUpAtMs === undefined ? {} : { backedUpAtMs }),
+    ...(nodeAtMs === undefined ? {} : { backedUpAtNodeMs: nodeAtMs }),
     remedy: isLost(state) ? `${newerCopyOffer(view, stored)}${remedyFor(name, state, stored)}` : '',
     ...(policy?.schedule && { backupSchedule: policy.schedule }),
     ...(policy?.verification?.schedule && { verifySchedule: policy.verification.schedule }),

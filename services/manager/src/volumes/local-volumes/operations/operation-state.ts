@@ -102,6 +102,8 @@ export const BACKUP_STATE = new StateCodec({
   /** The repository has yet to be tidied. */
   isUntidy: flag('untidy'),
   appliesRetention: flag('expires'),
+  /** How far the node's clock was ahead of the leader's at the end. 0 if they agreed. */
+  clockSkewMs: integer('skew'),
 });
 
 export type BackupRequest = Pick<
