@@ -57,12 +57,13 @@ describe.each(SHELLS)('in %s', (shell) => {
 });
 
 it('finds the script after a wrapper and options, and keeps its arguments', () => {
-  const command = ['env', 'A=b', 'sh', '-u', '-ec', '(echo "$1"; exit 7) | cat', 'name', 'a | b'];
+  const command = ['env', 'A=b', 'sh', '-uo', 'noglob', '+x', '-ec', '(echo "$1"; exit 7) | cat', 'name', 'a | b'];
   expect(run(withPipefail(command))).toEqual({ status: 7, stdout: 'a | b\n' });
 });
 
 it.each([
   [['psql', '-c', 'select a | b']],
+  [['psql', '-d', 'dash', '-c', 'select a | b']],
   [['sh', 'dump.sh', '-c', 'a | b']],
   [['bash', '-o', 'pipefail', '-c', 'a | b']],
   [['bash', '-c', 'a | b; exit $PIPESTATUS']],

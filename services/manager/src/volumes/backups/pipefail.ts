@@ -4,6 +4,8 @@
 import { type CommandNode, type Pipeline, parse, type SyntaxNode } from 'unbash';
 
 const SHELL = /(^|\/)(ba|da|a)?sh$/;
+/** As another program's argument, these more likely name a database or a user. */
+const AMBIGUOUS_SHELLS = ['dash', 'ash'];
 /** Such a script deals with its pipes itself. */
 const OWN_HANDLING = /pipefail|PIPESTATUS|lastpipe/;
 /** POSIX guarantees none above 9. */
@@ -31,11 +33,9 @@ type Insertion = readonly [offset: number, text: string];
 
 /** Returns the same array unless the command passes a script with a pipeline to a shell. */
 export function withPipefail(command: readonly string[]): readonly string[] {
-  const shellAt = command.findIndex((word) => SHELL.test(word));
-  const scriptAt = command.findIndex((word, at) => at > shellAt && !word.startsWith('-'));
-  const isScript = shellAt !== -1 && command.slice(shellAt, scriptAt).some((word) => /^-\w*c/.test(word));
+  const scriptAt = findScript(command);
   const script = command[scriptAt];
-  if (!isScript || script === undefined || OWN_HANDLING.test(script)) return command;
+  if (script === undefined || command.slice(0, scriptAt + 1).some((word) => OWN_HANDLING.test(word))) return command;
   const tree = parse(script);
   const [reports, output] = DESCRIPTORS.filter((fd) => !new RegExp(`\\b${fd}[<>]`).test(script));
   if ((tree.errors?.length ?? 0) > 0 || reports === undefined || output === undefined) return command;
@@ -48,6 +48,15 @@ export function withPipefail(command: readonly string[]): readonly string[] {
   const pieces = insertions.map(([at, text], index) => `${text}${script.slice(at, insertions[index + 1]?.[0])}`);
   const rewritten = `${FUNCTIONS}${script.slice(0, insertions[0]?.[0])}${pieces.join('')}`;
   return Buffer.byteLength(rewritten) > SCRIPT_BYTES_MAX ? command : command.with(scriptAt, rewritten);
+}
+
+/** The index of the operand of a shell's `-c`, or -1. */
+function findScript(command: readonly string[]): number {
+  const shellAt = command.findIndex((word, at) => SHELL.test(word) && (at === 0 || !AMBIGUOUS_SHELLS.includes(word)));
+  const isOption = (word: string, at: number): boolean =>
+    /^[-+]/.test(word) || /^[-+]\w*o$/i.test(command[at - 1] ?? '');
+  const scriptAt = command.findIndex((word, at) => at > shellAt && !isOption(word, at));
+  return shellAt !== -1 && command.slice(shellAt, scriptAt).some((word) => /^-\w*c/.test(word)) ? scriptAt : -1;
 }
 
 /** Leaves out those in the background, and those whose output or failure the script tests. */
