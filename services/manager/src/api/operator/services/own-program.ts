@@ -1,4 +1,4 @@
-// Whether a one-off command starts the program of its service. It guards against mistakes: a shell can start anything.
+// Tells which program a service or a one-off command runs. It guards against mistakes: a shell can start anything.
 import type { ContainerSpec } from '@skep/contracts';
 
 type Words = readonly string[];
@@ -6,9 +6,19 @@ type Program = Pick<ContainerSpec, 'command' | 'args'>;
 
 /** These serve their data directory, whatever arguments and wrappers they get. */
 const SERVER = /^(postgres|postmaster|mysqld(_safe)?|mariadbd(-safe)?|mongod|(redis|valkey|rabbitmq)-server|etcd)$/;
+const SERVER_IMAGE =
+  /(^|\/)(postgres(ql)?|postgis|pgvector|timescaledb|mysql|mariadb|percona|mongo(db)?|redis|valkey)(-server)?(:[^/]*)?$/;
+const SERVER_CHECK = /\b(pg_isready|mysqladmin|mariadb-admin|mongosh|(redis|valkey)-cli)\b/;
 const WRAPPER = /^(exec |\S*entrypoint\S* |(gosu|su-exec) \S+ |(\S*\/)?(ba)?sh -\w*c )+/;
 /** As an image's whole command, these are the default of a base image. */
 const INTERPRETER = /^((ba)?sh|python3?|node|irb)$/;
+
+/** Whether its image, command or health check is that of a well-known database. */
+export function runsDatabase({ image, command, args, health }: ContainerSpec): boolean {
+  const [program = ''] = lineOf([...command, ...args]).split(' ', 1);
+  const check = health?.test.join(' ') ?? '';
+  return SERVER_IMAGE.test(image.replace(/@.*/, '')) || SERVER.test(program) || SERVER_CHECK.test(check);
+}
 
 /** `imageArgs` is the command that the service has from its image. */
 export function startsOwnProgram(run: Program, own: Program, imageArgs: Words): boolean {

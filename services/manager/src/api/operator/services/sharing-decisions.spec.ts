@@ -191,6 +191,25 @@ describe('a second replica on a pinned volume', () => {
     expect(world.running).toBe('db tool');
   });
 
+  it.each([
+    ['its image', 'postgres:16', {}, {}],
+    ['its command', 'own', { command: 'redis-server --appendonly yes' }, {}],
+    ['its health check', 'own', { healthcheck: { test: 'pg_isready -U shop' } }, {}],
+    ['its image, with an explicit pin', 'bitnami/redis', {}, { 'x-pin': true }],
+    ['its image, with start-first', 'mariadb', { deploy: { update_config: { order: 'start-first' } } }, {}],
+  ])('waits beside a tool from the same image, if a database shows in %s', async (_, image, more, data) => {
+    const tool = server(image, 'data:/data', { command: 'backup-loop' });
+    const world = await worldAfter([{ db: server(image, 'data:/data', more), tool }], { data });
+    await world.scale('db', 2);
+    await world.restart('tool');
+    await world.update('db', ({ annotations }) => ({
+      annotations: { ...annotations, labels: { ...annotations.labels, owner: 'shop' } },
+    }));
+    expect(world.running).toBe('db tool');
+    await world.allow('db');
+    expect(world.running).toBe('db db tool');
+  });
+
   it('is announced by a plan', async () => {
     const world = await worldAfter([{ db: server() }]);
     expect(await world.preview({ db: { ...server(), scale: 2 } })).toEqual([expect.stringContaining('replicas wait')]);

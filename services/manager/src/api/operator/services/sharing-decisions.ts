@@ -25,6 +25,7 @@ import {
   type ServiceWrite,
   writesOf,
 } from './fellow-writers.ts';
+import { runsDatabase } from './own-program.ts';
 
 interface Circumstances extends ServiceWrite {
   /** The services of the same file, in lower case. Undefined if the client has named no file. */
@@ -93,19 +94,22 @@ function mayReplicasShare(
   fellows: readonly FellowWriter[],
 ): boolean | undefined {
   if (before === undefined) return undefined;
-  if (holdsReplicas(before)) return expectsWriters(after.spec) || soleVolumesOf(view, after).length === 0 || undefined;
+  const isDatabase = runsDatabase(after.spec.task.container);
+  const isMeant = isDatabase ? sharesVolumes(after.spec) : expectsWriters(after.spec);
+  if (holdsReplicas(before)) return isMeant || soleVolumesOf(view, after).length === 0 || undefined;
   if (runsOneTask(before.spec) === runsOneTask(after.spec)) return undefined;
   // It has had several replicas, and may have them again.
   if (runsOneTask(after.spec)) return true;
-  // A backup tool beside a database shows nothing, but another part of the same application does.
+  // A backup tool beside a database shows nothing, even from its image, but another part of the same application does.
   const showsSharing = ({ other, hasSameTarget }: FellowWriter): boolean =>
+    !isDatabase &&
     hasSameTarget &&
     !isPreStartStep(other) &&
     !isExclusiveRun(other) &&
     sharingBetween(after, other)?.allowed !== false &&
     (hasSameImage(after.spec, other.spec, 'any-tag') || expectsWriters(other.spec) || !isSole(other));
   const isShared = (name: string): boolean => fellows.some((one) => one.volume === name && showsSharing(one));
-  return expectsWriters(after.spec) || soleVolumesOf(view, after).every(isShared) ? undefined : false;
+  return isMeant || soleVolumesOf(view, after).every(isShared) ? undefined : false;
 }
 
 /** Whether the spec shows that the program is a web application, or is meant to run beside a copy of itself. */
@@ -119,7 +123,10 @@ function soleVolumesOf(view: StoreView, service: Service): readonly string[] {
   return writesOf(service).flatMap(({ volume, mount }) => {
     const pin = view.get('pin', volume);
     const isPinned = pin?.hostname !== undefined && pin.perNode !== true && isOnNodeDisk(pin.definition);
-    return isPinned && volumeScopeOf(mount) === 'service' && pinSettingOf(mount) === undefined ? volume : [];
+    // A database is pinned to keep it with its data, not to share that.
+    const setting = pinSettingOf(mount);
+    const isUnasked = setting === undefined || (setting && runsDatabase(service.spec.task.container));
+    return isPinned && volumeScopeOf(mount) === 'service' && isUnasked ? volume : [];
   });
 }
 
