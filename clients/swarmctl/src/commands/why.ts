@@ -18,6 +18,7 @@ import {
   lastFailureOf,
   type ServiceExplanation,
   serviceLines,
+  silentRuns,
   taskLines,
 } from '../output/services/why-service.ts';
 import { printLine, type Terminal } from '../cli/terminal.ts';
@@ -126,7 +127,7 @@ async function explainService(
     lastFailure,
     lastFailureVersion: lastFailure && (await earlierVersionOf(connection, service, lastFailure)),
     lastLogLines: await readLastLogLines(connection, lastFailure),
-    warnings: [...new Set(running.flatMap((task) => task.status.warning ?? []))],
+    warnings: [...new Set([...running.flatMap((task) => task.status.warning ?? []), ...silentRuns(tasks, nodes)])],
     faults: faultsAffecting({ tasks: wanted, answers: waiting }, nodes, nowMs),
   };
 }

@@ -3,7 +3,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { runCommandLine } from '../../../testing/captured-terminal.ts';
 import { FakeManager } from '../../../testing/fake-manager.ts';
 import { nodeRows } from '../cluster/node-rows.ts';
-import { lastFailureOf } from './why-service.ts';
+import { lastFailureOf, silentRuns } from './why-service.ts';
 
 const full = { kind: 'disk full', message: 'The disk is full.', blocksTasks: true };
 const network = { kind: 'network fault', message: 'No network "a".', blocksTasks: false };
@@ -134,4 +134,14 @@ describe('the last failure', () => {
     const rolling = { ...service, updateStatus: { state: 'rollback-started' } };
     expect(lastFailureOf(rolling, [failed({ spec: broken })], true)).toBeDefined();
   });
+});
+
+it.each([
+  ['down', undefined, 1],
+  ['down', true, 0],
+  ['ready', undefined, 0],
+])('warns of an unknown outcome on a node that is %s, with a late completion of %s', (state, completedLate, count) => {
+  const node = aNode({ status: { state } });
+  const task = aTask({ nodeId: node.id, holdReason: 'outcome-unknown: it is not retried', completedLate });
+  expect(silentRuns([task], [node])).toHaveLength(count);
 });

@@ -9,7 +9,7 @@ import type {
   Task,
 } from '@skep/contracts';
 import { describeFailingRoutes, hostnameOf, sameTaskSpec } from '@skep/objects';
-import { hasHoldCode } from '@skep/orchestration';
+import { hasHoldCode, hasUnknownOutcome } from '@skep/orchestration';
 import { describeLogLines } from '../../client/last-log-lines.ts';
 import { describeAge, describeSpan } from '../formatting/age.ts';
 import { asSentence } from '../formatting/format.ts';
@@ -94,6 +94,14 @@ export function lastFailureOf(
     .filter(({ status: { state } }) => state === 'failed' || state === 'rejected')
     .sort((a, b) => b.status.timestampMs - a.status.timestampMs)
     .find((failed) => !isWaiting || !isOver(failed));
+}
+
+/** Warnings that outlast a rollback, after which the service counts as completed. */
+export function silentRuns(tasks: readonly Task[], nodes: readonly Node[]): readonly string[] {
+  const nodeIds = new Set(tasks.filter((one) => hasUnknownOutcome(one) && !one.completedLate).map((one) => one.nodeId));
+  return nodes
+    .filter(({ id, status }) => nodeIds.has(id) && status.state === 'down')
+    .map((node) => `A task may still be running on node ${hostnameOf(node)}, which is down.`);
 }
 
 export function faultLines(faults: readonly FaultOnNode[]): readonly string[] {

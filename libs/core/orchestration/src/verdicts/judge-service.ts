@@ -18,6 +18,7 @@ import {
 } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { hasHoldCode } from '../hold.ts';
+import { hasCompletedLate } from '../dependencies/completion.ts';
 import { startingPeersHint } from '../dependencies/starting-peers.ts';
 import { servingSinceMs } from '../serving.ts';
 import { isUp } from '../task-condition.ts';
@@ -89,6 +90,9 @@ export function judgeChanges(
 
 /** Adds a likely cause to the message. Finding one takes a pass over all services. */
 export function withAdvice(view: StoreView, service: Service, state: ServiceState): ServiceState {
+  if (state.failure === 'given-up' && hasCompletedLate(view, service)) {
+    return { ...state, message: 'it has completed, but its node reported that after the deadline' };
+  }
   const hint = state.wait && startingPeersHint(view, service);
   return hint === undefined ? state : { ...state, message: `${state.message}; ${hint}` };
 }

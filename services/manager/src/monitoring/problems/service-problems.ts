@@ -35,9 +35,10 @@ export function serviceProblems(
     : findShortfall(view, service, state, nowMs);
   const findings = [update, own].filter((finding) => finding !== undefined);
   if (findings.length === 0) return [];
+  const remedy = STACK_LABEL in labels ? 'Deploy again: that does not repeat it.' : 'It need not be repeated.';
   const late = isOneShot(service) &&
     hasCompletedLate(view, service) && {
-      reason: 'It has completed, but its node reported that after the deadline. Deploy again: that does not repeat it.',
+      reason: `It has completed, but its node reported that after the deadline. ${remedy}`,
     };
   const nodeId = findDownNode(view, state);
   const about = { subject: 'service', subjectId: service.id, stack: labels[STACK_LABEL] ?? '' } as const;
