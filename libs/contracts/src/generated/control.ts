@@ -510,6 +510,8 @@ export interface RemoveNodeResponse {
   readonly nodeId: string;
   /** Unset if there are none. */
   readonly imageLosses?: ImageLosses;
+  /** Names the work that runs once, and may still be running on the node. Unset if there is none. */
+  readonly warnings?: ServiceWarnings;
 }
 
 export interface ImageLosses {

@@ -1335,6 +1335,10 @@ export const descriptor = {
         "imageLosses": {
          "type": "ImageLosses",
          "id": 1220
+        },
+        "warnings": {
+         "type": "ServiceWarnings",
+         "id": 2
         }
        }
       },

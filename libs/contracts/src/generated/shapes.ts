@@ -121,7 +121,7 @@ export const messages: Readonly<Record<string, MessageShape>> = {
   DemoteNodeRequest: {"fields":[]},
   DemoteNodeResponse: {"fields":[{"field":"node","holder":"one","message":"Node","required":true}]},
   RemoveNodeRequest: {"fields":[]},
-  RemoveNodeResponse: {"fields":[{"field":"imageLosses","holder":"one","message":"ImageLosses","required":false}]},
+  RemoveNodeResponse: {"fields":[{"field":"imageLosses","holder":"one","message":"ImageLosses","required":false},{"field":"warnings","holder":"one","message":"ServiceWarnings","required":false}]},
   ImageLosses: {"fields":[{"field":"items","holder":"list","message":"ImageLoss","required":false}]},
   ImageLoss: {"fields":[]},
   GetTaskRequest: {"fields":[{"field":"stale","holder":"one","optional":true}]},

@@ -125,7 +125,15 @@ export {
   validateNodeSpec,
 } from './validation/node-spec-check.ts';
 export { resolveNodeDownPolicy } from './nodes/node-loss.ts';
-export { isExposed, isMigration, isServer, isSingleRun, mayBeServer } from './services/single-run.ts';
+export {
+  endsByItself,
+  isExposed,
+  isMigration,
+  isServer,
+  isSingleRun,
+  mayBeServer,
+  mayContinue,
+} from './services/single-run.ts';
 export { resolveRebalance } from './cluster/rebalance.ts';
 export { normaliseServiceSpec } from './specs/normalise.ts';
 export { isObjectId, OBJECT_ID_LENGTH } from './object-id.ts';

@@ -11,7 +11,7 @@ import { reap } from './slots/reaper.ts';
 import { replicatedSlots } from './slots/replicated.ts';
 import { ServiceContext } from './task-condition.ts';
 import {
-  awaitsReturnedCopy,
+  awaitsStoppingCopy,
   computeUnknownOutcomes,
   failRemovedTask,
   isUnresolved,
@@ -58,7 +58,7 @@ export function* computeServiceInSteps(
   const { timeline } = moment;
   const dependencyHold = computeDependencyHold(timeline.convertView(view), timeline.convert(service));
   const context = new ServiceContext(view, service, now, newId, { dependencyHold, timeline });
-  const plan = awaitsReturnedCopy(context)
+  const plan = awaitsStoppingCopy(context)
     ? new PlanBuilder().build()
     : (computeUnknownOutcomes(context) ??
       (yield* isJob(service.spec.mode) ? computeJob(context) : computeSlots(context, answers)));

@@ -76,8 +76,8 @@ export interface FilterContext {
   readonly localVolumes?: { readonly view: StoreView; readonly needs: VolumeNeeds } | undefined;
   /** Undefined unless a bind mount without a pin binds the task to a node. */
   readonly hostData?: HostData | undefined;
-  /** The name of a node on which a removed service may still be doing this task's work. */
-  readonly formerRunOn?: string | undefined;
+  /** A removed service that may still be doing this task's work, and where. */
+  readonly formerRun?: { readonly serviceName: string; readonly hostname: string } | undefined;
 }
 
 /** The lookups that filters need from the placement index. */
@@ -99,7 +99,7 @@ export function filterContextOf(index: FilterIndex, task: Task, view: StoreView)
     volumes: VolumeChooser.for(task, view, index.volumeUses),
     localVolumes: needs && { view, needs },
     hostData: bindingHostDataOf(view, task),
-    formerRunOn: former && hostnameIn(view, former.nodeId),
+    formerRun: former && { serviceName: former.serviceName, hostname: hostnameIn(view, former.nodeId) },
   };
 }
 
@@ -415,9 +415,10 @@ const avoidsEvacuation: FilterMaker = ({ slot }, { localVolumes, hostData }) => 
   };
 };
 
-const followsFormerRun: FilterMaker = (_task, { formerRunOn }) => {
-  if (formerRunOn === undefined) return undefined;
-  const text = `waiting for a removed service of the same name, which may still be running on node ${formerRunOn}`;
+const followsFormerRun: FilterMaker = (_task, { formerRun }) => {
+  if (formerRun === undefined) return undefined;
+  const { serviceName, hostname } = formerRun;
+  const text = `waiting for the removed service ${serviceName}, which may still be running on node ${hostname}`;
   return { code: 'former-run', accepts: () => false, explain: () => text, detail: () => text };
 };
 

@@ -3,6 +3,7 @@ import {
   compareTaskStates,
   isSingleRun,
   isTerminal,
+  mayContinue,
   oneOffNameOf,
   resolveRestartPolicy,
   stackOfSpec,
@@ -10,8 +11,8 @@ import {
 import { featureLevelOf, LEVEL_OF_SINGLE_RUNS, type StoreView } from '@skep/store';
 
 /**
- * For work that runs once, a task of a removed service of the same name that may still be running. `serviceIds` are
- * those that have tasks on nodes.
+ * For work that runs once, a task of a removed service that may still be doing it, under the same name or a former one.
+ * `serviceIds` are those that have tasks on nodes, or failed ones.
  */
 export function findFormerRun(view: StoreView, task: Task, serviceIds: Iterable<string>): Task | undefined {
   if (resolveRestartPolicy(task.spec).condition === 'any') return undefined;
@@ -20,14 +21,24 @@ export function findFormerRun(view: StoreView, task: Task, serviceIds: Iterable<
   // A deploy creates a migration before the service whose dependency makes it one.
   const isDeploying = (): boolean =>
     view.list('revision').some(({ stack, state }) => state === 'applying' && stack === stackOfSpec(service.spec));
-  if (!isSingleRun(service, view.list('service')) && !isDeploying()) return undefined;
+  const services = view.list('service');
+  if (!isSingleRun(service, services) && !isDeploying()) return undefined;
   // A one-off run of the service's own program is a copy of it too.
   const names = [task.serviceName, oneOffNameOf(service.spec)];
-  const mayRun = ({ serviceName, status }: Task): boolean =>
-    names.includes(serviceName) && compareTaskStates(status.state, 'assigned') >= 0 && !isTerminal(status.state);
+  const isNew = !view.tasksOfService(service.id).some(wasAssigned);
+  const mayRun = (former: Task): boolean => {
+    const isRenamed = isNew && mayContinue(service, former, services);
+    // A removed service keeps a failed task only while its outcome is unknown.
+    if (former.status.state === 'failed') return isRenamed && service.spec.onNodeDown === undefined;
+    return (isRenamed || names.includes(former.serviceName)) && wasAssigned(former) && !isTerminal(former.status.state);
+  };
   for (const id of serviceIds) {
     const found = view.get('service', id) === undefined ? view.tasksOfService(id).find(mayRun) : undefined;
     if (found !== undefined) return found;
   }
   return undefined;
+}
+
+function wasAssigned({ status }: Task): boolean {
+  return compareTaskStates(status.state, 'assigned') >= 0;
 }

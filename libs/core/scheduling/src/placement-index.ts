@@ -38,6 +38,7 @@ export class PlacementIndex {
   private readonly failures = new Map<string, Map<string, Failure>>();
   /** By service ID, the number of its tasks that hold resources on nodes. */
   private readonly holders = new Map<string, number>();
+  private readonly failedCounts = new Map<string, number>();
   private readonly nodes = new Map<string, Node>();
   private ordered: readonly Candidate[] | undefined;
   private byId = new Map<string, Candidate>();
@@ -123,9 +124,15 @@ export class PlacementIndex {
     return weights;
   }
 
-  /** The IDs of the services that have a task on any node, including tasks that are stopping. */
+  /** The IDs of the services that have a task on any node, including tasks that are stopping or have failed. */
   get servicesOnNodes(): Iterable<string> {
-    return this.holders.keys();
+    const { holders, failedCounts } = this;
+    return {
+      *[Symbol.iterator]() {
+        yield* holders.keys();
+        yield* failedCounts.keys();
+      },
+    };
   }
 
   follow(event: ChangeEvent): void {
@@ -199,6 +206,7 @@ export class PlacementIndex {
   private countIn(task: Task, sign: 1 | -1): void {
     const hold = holdOf(task);
     if (hold === 'copy' || hold === 'stopping') this.hold(task.nodeId, task, sign, hold === 'copy');
+    if (hold === 'failed') raise(this.failedCounts, task.serviceId, sign);
     if (hold === 'failed' || hold === 'rejected' || hold === 'stuck')
       this.noteFailure(task, sign, FAILURE_WEIGHTS[hold]);
   }

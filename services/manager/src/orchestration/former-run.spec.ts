@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { StackWorld } from '../../testing/stack-world.ts';
 import { computeProblems } from '../monitoring/problems/problems.ts';
 
@@ -53,3 +53,51 @@ it.each([{}, { restart: 'on-failure' }, { restart: 'no', healthcheck: { test: 't
     expect(world.status('shop_work').runningTasks).toBe(1);
   },
 );
+
+describe.each([
+  ['a migration', { restart: 'on-failure', command: 'rake db:migrate' }],
+  ['a job', { restart: 'no', deploy: { mode: 'replicated-job' } }],
+])('%s that is renamed while it runs', (_, more) => {
+  /** The old task does not report its end. */
+  async function renamed(options = {}) {
+    const world = new StackWorld();
+    world.outcome = 'running';
+    await world.release({ before: { image: 'before', ...more } });
+    const [first] = world.started;
+    const nextState = world.nextState.bind(world);
+    world.nextState = (task) => (task.id === first.id ? undefined : nextState(task));
+    await world.release({ after: { image: 'after', ...more } }, { prune: true, ...options });
+    return { world, nodeId: first.nodeId, report: () => Object.assign(world, { nextState }) };
+  }
+
+  it('starts when its first copy has stopped', async () => {
+    const { world, report } = await renamed();
+    const [waiting] = world.store.view.tasksOfService(world.service('shop_after').id);
+    expect([world.started.length, waiting.status.error]).toEqual([1, expect.stringContaining('service shop_before')]);
+    report();
+    await world.pass(5);
+    expect([world.status('shop_after').runningTasks, world.peak]).toEqual([1, 1]);
+  });
+
+  it.each([
+    ['returns', (world, id) => world.setNodeState(id, 'ready')],
+    ['is removed', (world, id) => world.store.seed({ action: 'remove', kind: 'node', id })],
+  ])('waits until a lost node %s', async (_event, resolve) => {
+    const { world, nodeId } = await renamed();
+    world.setNodeState(nodeId, 'down');
+    await world.run(10 * 60_000);
+    await world.pass(2);
+    expect(world.started).toHaveLength(1);
+    resolve(world, nodeId);
+    await world.pass(20);
+    expect(world.started).toHaveLength(2);
+  });
+});
+
+it('lets a pruned server with restart "no" serve until the release has succeeded', async () => {
+  const world = new StackWorld();
+  world.outcome = 'running';
+  await world.release({ api: { image: 'api', restart: 'no' } });
+  await world.release({ backend: { image: 'api', restart: 'no' } }, { prune: true });
+  expect([world.status('shop_backend').runningTasks, world.peak]).toEqual([1, 2]);
+});

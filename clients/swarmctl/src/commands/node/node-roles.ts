@@ -30,10 +30,11 @@ export function addNodeRoles(node: Command, terminal: Terminal): void {
       const { context } = addressFor(remove, terminal);
       // Read now: a manager that has been removed answers no more.
       const nodes = context === undefined ? [] : (await listNodes(connection.control)).nodes;
-      const { imageLosses } = await withFreshRead(() =>
+      const { imageLosses, warnings } = await withFreshRead(() =>
         connection.control.removeNode({ reference, force: force === true }, READ),
       );
-      warn(terminal, ...stranded, ...(imageLosses?.items.map(({ message }) => message) ?? []));
+      const losses = imageLosses?.items.map(({ message }) => message) ?? [];
+      warn(terminal, ...(warnings?.items ?? []), ...stranded, ...losses);
       if (context !== undefined && removed !== undefined) {
         const { forgetNode } = await import('../../context/removed-node.ts');
         warn(terminal, ...forgetNode(context, removed, nodes, connection.address));

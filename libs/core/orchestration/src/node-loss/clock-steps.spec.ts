@@ -122,3 +122,14 @@ it('tells an outage from the next one once a clock that was ahead is corrected',
   ]);
   expect(unresolved()).toBe(false);
 });
+
+it('does not wait for a removed node until a date in the future', () => {
+  const holdReason = 'outcome-unknown: it is not retried automatically';
+  const store = storeOf({
+    cluster: { featureLevel: LEVEL_OF_SINGLE_RUNS },
+    service: { spec: { mode, task: ONCE } },
+    tasks: { a: { on: 'gone', spec: ONCE, holdReason, status: { state: 'failed', timestampMs: STEPPED } } },
+  });
+  const [{ actions }] = atOnce(computeTimeRepairs(store, NOW));
+  expect(actions[0].object.status.timestampMs).toBe(NOW);
+});

@@ -136,6 +136,15 @@ describe('a lost node', () => {
     expect(run.started.size).toBe(2);
   });
 
+  it('that is removed gets the time to stop its copy before the next scheduled run', () => {
+    const run = begin({ ...scheduled('forbid'), task: { ...RETRY, container: { stopGracePeriodMs: 90_000 } } });
+    run.remove();
+    run.pass(90_000);
+    expect(run.world.service(run.id).jobStatus.iteration).toBe(1);
+    run.pass(90_000);
+    expect(run.started.size).toBe(2);
+  });
+
   it('that returns after the deadline gets the time to stop its copy', () => {
     const { world, id, ...run } = begin(ONE_SHOT);
     run.stall();

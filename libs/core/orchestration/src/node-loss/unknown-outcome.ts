@@ -13,6 +13,7 @@ import {
   hostnameIn,
   isOneOffContainer,
   isTerminal,
+  mayContinue,
   resolveJobSchedule,
   resolveRestartPolicy,
   resolveStopGracePeriodMs,
@@ -83,15 +84,23 @@ export function failRemovedTask(view: StoreView, task: Task, draft: ChangeDraft,
   if (!isOnDownNode(view, task) || isTerminal(task.status.state)) return false;
   if (isUnassigned(task) || wasNeverReleased(task) || task.stranded === true || wasReplaced(view, task)) return false;
   const namesake = view.byName('service', task.serviceName);
-  const isAwaited =
-    namesake !== undefined && new ServiceContext(view, namesake, now, () => '', { timeline }).awaitsOutcome(task);
+  const awaits = (service: Service): boolean =>
+    new ServiceContext(view, service, now, () => '', { timeline }).awaitsOutcome(task);
+  const isAwaited = namesake !== undefined && awaits(namesake);
+  const isWanted = isAwaited || condition === 'none' || task.desiredState === 'running';
   // A server's task would have been stranded or stopped.
-  if (!isAwaited && condition !== 'none' && task.desiredState !== 'running') return false;
+  if (!isWanted && !newServicesAfter(view, task).some(awaits)) return false;
   const failure = failureOf(view, task, 'is down');
   const waiting = isAwaited ? view.tasksOfService(namesake.id).filter(isUnassigned) : [];
   for (const one of [task, ...waiting.filter(({ slot }) => slot === task.slot)])
     draft.fail({ ...one, nodeId: task.nodeId }, failure, givenUpAtMs(view, task, now));
   return true;
+}
+
+/** The services that have yet to start, and may be the task's removed service under another name. */
+function newServicesAfter(view: StoreView, task: Task): readonly Service[] {
+  const services = view.list('service');
+  return services.filter((one) => mayContinue(one, task, services) && view.tasksOfService(one.id).every(isUnassigned));
 }
 
 /** Whether the task's outcome is unknown, its node has not been back since, and nobody has run its service again. */
@@ -108,31 +117,46 @@ export function isUnresolved(view: StoreView, task: Task): boolean {
  */
 export function withLateCompletion(task: Task): Task | undefined {
   if (!hasUnknownOutcome(task) || task.completedLate === true) return undefined;
-  const error =
-    'it was given up, but had completed on its silent node. A deploy of the same version does not repeat it';
+  const error = 'it was given up, but had completed on its silent node';
   return { ...task, completedLate: true, status: { ...task.status, error } };
 }
 
 /**
- * The time by which a returned node must have stopped a task with an unknown outcome; 0 if it has not returned. This is
- * an estimate, because a task that is already failed gets no further status.
+ * The time by which a returned or removed node must have stopped a task with an unknown outcome; 0 if it is still down.
+ * This is an estimate, because a task that is already failed gets no further status.
  */
 export function stoppedAtMs(view: StoreView, task: Task, moment: Moment): number {
-  const node = hasUnknownOutcome(task) ? view.get('node', task.nodeId) : undefined;
-  if (node === undefined || node.status.state === 'down') return 0;
-  return moment.nodeStateSinceMs(node) + resolveStopGracePeriodMs(task.spec) + STOP_MARGIN_MS;
+  if (!hasUnknownOutcome(task) || task.nodeId === '' || isOnDownNode(view, task)) return 0;
+  const node = view.get('node', task.nodeId);
+  const sinceMs = node ? moment.nodeStateSinceMs(node) : moment.timeOf(task, ({ status }) => status.timestampMs);
+  return sinceMs + resolveStopGracePeriodMs(task.spec) + STOP_MARGIN_MS;
 }
 
-/** Whether a returned node may still be stopping a task of this service, or of a removed one with the same name. */
-export function awaitsReturnedCopy(context: ServiceContext): boolean {
+/**
+ * Whether a node may still be stopping a task with an unknown outcome: a removed node one of this service, or a
+ * returned node also one of a removed service with the same name.
+ */
+export function awaitsStoppingCopy(context: ServiceContext): boolean {
   const { view, service, now } = context;
   if (resolveRestartPolicy(service.spec.task).condition === 'any') return false;
   const sinceMs = now - resolveStopGracePeriodMs(service.spec.task) - STOP_MARGIN_MS;
-  return view
+  const returned = view
     .list('node')
     .flatMap((node) => (context.nodeStateSinceMs(node) > sinceMs ? view.tasksOnNode(node.id) : []))
-    .filter(({ serviceName }) => serviceName === service.spec.annotations.name)
-    .some((task) => !context.hasPassed(stoppedAtMs(view, task, context)));
+    .filter(({ serviceName }) => serviceName === service.spec.annotations.name);
+  const removed = view.tasksOfService(service.id).filter((task) => task.slot !== 0 && !context.nodeOf(task));
+  return [...returned, ...removed].some((task) => !context.hasPassed(stoppedAtMs(view, task, context)));
+}
+
+/** The names of the work that runs once, and may be running on a node whose reports cannot be awaited any longer. */
+export function unfinishedWorkOn(view: StoreView, nodeId: string, now: number): readonly string[] {
+  const mayRun = (task: Task): boolean => {
+    if (isUnresolved(view, task)) return true;
+    const service = view.get('service', task.serviceId);
+    if (service === undefined || task.slot === 0 || wasNeverReleased(task)) return false;
+    return new ServiceContext(view, service, now, () => '').awaitsOutcome(task);
+  };
+  return [...new Set(view.tasksOnNode(nodeId).flatMap((task) => (mayRun(task) ? task.serviceName : [])))];
 }
 
 /** Why a schedule whose runs may not overlap must skip its times. Undefined if it may go on. */

@@ -75,7 +75,7 @@ export function repairTask(task: Task, service: Service | undefined, now: number
  * the time at which the node went down, so it waits for that one's repair.
  */
 export function repairUnknownOutcome(task: Task, node: Node | undefined, now: number): Task {
-  if (!hasUnknownOutcome(task) || node === undefined || node.status.sinceAtMs > now) return task;
+  if (!hasUnknownOutcome(task) || (node?.status.sinceAtMs ?? 0) > now) return task;
   return withRepaired(task, 'status', (status) => withPastTimes(status, now, 'timestampMs'));
 }
 

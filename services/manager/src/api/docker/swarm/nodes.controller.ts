@@ -73,7 +73,8 @@ export class NodesController {
     const force = call.flag('force');
     try {
       const removed = await about('node', reference, call.api.Control.removeNode({ reference, force }, call.context));
-      call.warn(removed.imageLosses?.items.map(({ message }) => message) ?? []);
+      const losses = removed.imageLosses?.items.map(({ message }) => message) ?? [];
+      call.warn([...(removed.warnings?.items ?? []), ...losses]);
     } catch (error) {
       if (force || !hasCode(error, 'failed-precondition')) throw error;
       const { id, manager, status } = await this.get(call, reference);

@@ -1,5 +1,6 @@
 import type { ControlMethods, Node, NodeRole } from '@skep/contracts';
 import { hostnameIn, hostnameOf } from '@skep/objects';
+import { unfinishedWorkOn } from '@skep/orchestration';
 import { type CallContext, RpcError, type RpcHandlers } from '@skep/ports';
 import { type StoreView, updateOf } from '@skep/store';
 import { presentNode } from '../../../state/presentation.ts';
@@ -46,10 +47,15 @@ export function nodeRoleHandlers(
       const node = resolveNodeToRemove(view, { reference, force }, selfNodeId);
       const isMember = store.members().some((member) => member.nodeId === node.id);
       if (!force) refuseLiveNode(node, isMember);
+      const items = unfinishedWorkOn(view, node.id, dependencies.clock.wallTimeMs()).map(
+        (name) =>
+          `${name} may still be running on node ${hostnameOf(node)}, and can now start again. ` +
+          'Make sure that it has stopped, or switch the machine off.',
+      );
       await leaving.prepare(view, node.id, 'remove');
       await leaving.complete(node.id, context);
       await access.write(context, (now) => planRemoval(now, node.id, force));
-      return { nodeId: node.id };
+      return { nodeId: node.id, ...(items.length > 0 && { warnings: { items } }) };
     },
   };
 }

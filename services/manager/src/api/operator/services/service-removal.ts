@@ -1,6 +1,6 @@
 import type { RemoveServiceRequest, RemoveServiceResponse, Service } from '@skep/contracts';
-import { STACK_LABEL } from '@skep/objects';
-import { featureLevelOf, LEVEL_OF_VERDICTS, type StoreView, updateOf } from '@skep/store';
+import { endsByItself, isSingleRun, STACK_LABEL } from '@skep/objects';
+import { featureLevelOf, LEVEL_OF_SINGLE_RUNS, LEVEL_OF_VERDICTS, type StoreView, updateOf } from '@skep/store';
 import { revisionsOf } from '../../../state/stack-revisions.ts';
 import { resolveService } from '../../../state/references.ts';
 import type { WritePlan } from '../base/store-access.ts';
@@ -12,7 +12,7 @@ export function planRemoval(
 ): WritePlan<RemoveServiceResponse> {
   const service = resolveService(view, reference);
   const { id } = service;
-  if (retire !== true || !mayRetire(view, service)) {
+  if (retire !== true || !mayRetire(view, service) || isAtWork(view, service)) {
     const change = { preconditions: [], actions: [{ action: 'remove', kind: 'service', id }] } as const;
     return { kind: 'change', change, result: () => ({ serviceId: id }) };
   }
@@ -37,4 +37,15 @@ function mayRetire(view: StoreView, { id, spec }: Service): boolean {
 
 export function withoutRetirement({ retiring: _, ...service }: Service): Service {
   return service;
+}
+
+/** Work that runs once serves nobody. It must stop before it starts again under another name. */
+function isAtWork(view: StoreView, service: Service): boolean {
+  const services = view.list('service');
+  if (featureLevelOf(view.cluster()) < LEVEL_OF_SINGLE_RUNS || !isSingleRun(service, services)) return false;
+  const running = view
+    .tasksOfService(service.id)
+    .filter(({ status }) => ['starting', 'running'].includes(status.state));
+  const hasNoPort = running.every(({ status }) => status.observations?.listens === false);
+  return running.length > 0 && (hasNoPort || endsByItself(service, services));
 }

@@ -40,6 +40,23 @@ it('still rolls the stack back after an unknown outcome', async () => {
   const world = await afterUnknownOutcome();
   await world.rollBack();
   expect(world.revisions[0]).toMatchObject({ cause: 'rollback', state: 'succeeded' });
+  await expect(world.release(file('v2'))).rejects.toThrow(/node rm \w+"\.$/m);
+  world.setNodeState(world.nodeId, 'ready');
+  await world.pass(16);
+  expect(await world.release(file('v2'))).toEqual([expect.stringContaining('It runs again')]);
+});
+
+it('refuses a migration under a new name after the old one was removed', async () => {
+  const world = await afterUnknownOutcome(1);
+  await world.remove('shop_migrate');
+  await expect(world.release(file('v3', 'schema'))).rejects.toThrow('outcome of shop_migrate is unknown');
+});
+
+it.each([1, 6])('names the migration when its node is removed after %i minutes', async (minutes) => {
+  const world = await afterUnknownOutcome(minutes);
+  world.store.setMembers(world.store.members().filter(({ nodeId }) => nodeId !== world.nodeId));
+  const { warnings } = await world.control.removeNode({ reference: world.nodeId, force: true });
+  expect(warnings.items).toEqual([expect.stringContaining('shop_migrate may still be running on node')]);
 });
 
 it.each([1, 6])('refuses a stack that was removed after %i minutes, until the node is back', async (minutes) => {
@@ -67,6 +84,9 @@ it.each([
   const report = new Map([[id, { nodeId, status: { ...status, state } }]]);
   for (const { actions } of computeStatusChanges(world.store.view, report, 0)) world.store.seed(...actions);
   await world.pass(16);
+  const listing = { references: ['shop_migrate'], labels: {}, pageSize: 0, pageToken: '', withStates: true };
+  const { statuses } = await world.control.listServices(listing);
+  expect(statuses[0].state.message).toContain(state === 'complete' ? 'it has completed' : 'outcome unknown');
   const warnings = await world.release(file(version));
   expect([world.revisions[0].state, started().length - 2]).toEqual(['succeeded', runs]);
   expect(warnings).toEqual(state === 'complete' ? [] : [expect.stringContaining('It runs again')]);

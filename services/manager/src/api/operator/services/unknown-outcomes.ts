@@ -1,7 +1,7 @@
 // A deploy may be a pipeline's retry, or have been queued, so it is no sign that somebody has checked a lost node.
 import type { Service, Task } from '@skep/contracts';
-import { hostnameIn, isExposed, stackOfSpec } from '@skep/objects';
-import { hasUnknownOutcome, isOneShot, isUnresolved } from '@skep/orchestration';
+import { hostnameIn, isExposed, STACK_LABEL, stackOfSpec } from '@skep/objects';
+import { hasCompleted, hasUnknownOutcome, isOneShot, isUnresolved } from '@skep/orchestration';
 import { RpcError } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 
@@ -14,23 +14,28 @@ export function refuseUnresolvedRun(view: StoreView, service: Service): void {
 export function refuseRecreatedRun(view: StoreView, created: Service): void {
   if (!isGuarded(created)) return;
   const { spec } = created;
-  const services = view.list('service');
   // A migration can have a health check, from a YAML anchor that it shares with the application.
   if (isExposed(spec)) return;
   const lost = view.list('node').flatMap(({ id, status }) => (status.state === 'down' ? view.tasksOnNode(id) : []));
-  const namesakes = lost.filter(({ serviceName }) => serviceName === spec.annotations.name);
-  refuseAmong(view, namesakes);
   const stack = stackOfSpec(spec);
-  if (stack === undefined) return;
-  for (const other of services) if (stackOfSpec(other.spec) === stack) refuseUnresolvedRun(view, other);
+  const isRelated = (task: Task): boolean => {
+    if (task.serviceName === spec.annotations.name) return true;
+    if (stack === undefined) return false;
+    const other = view.get('service', task.serviceId);
+    return other
+      ? stackOfSpec(other.spec) === stack && isGuarded(other)
+      : task.spec.container.labels[STACK_LABEL] === stack;
+  };
+  refuseAmong(view, lost.filter(isRelated));
 }
 
 /** For a change that runs the service again, although nobody may have checked its last run. */
 export function rerunWarnings(view: StoreView, before: Service | undefined, after: Service): readonly string[] {
   if (before === undefined || before.specVersion === after.specVersion || !isGuarded(after)) return [];
-  const isUnknown = view
-    .tasksOfService(before.id)
-    .some((task) => task.specVersion === before.specVersion && hasUnknownOutcome(task) && !task.completedLate);
+  const tasks = view.tasksOfService(before.id);
+  // A rollback adds a version without a task.
+  const version = tasks.reduce((last, { specVersion }) => Math.max(last, specVersion), 0);
+  const isUnknown = tasks.some((one) => one.specVersion === version && hasUnknownOutcome(one) && !one.completedLate);
   const logs = `"swarmctl service logs ${after.spec.annotations.name}"`;
   return isUnknown ? [`It runs again. The outcome of its last run is unknown, so check ${logs}.`] : [];
 }
@@ -43,7 +48,9 @@ function refuseAmong(view: StoreView, tasks: readonly Task[]): void {
   const task = tasks.find((one) => isUnresolved(view, one));
   if (task === undefined) return;
   const host = hostnameIn(view, task.nodeId);
-  const rerun = view.get('service', task.serviceId) ? ` or "swarmctl job run ${task.serviceName}"` : '';
+  const service = view.get('service', task.serviceId);
+  // After a rollback, that command would run the earlier version.
+  const rerun = service && !hasCompleted(view, service) ? ` or "swarmctl job run ${task.serviceName}"` : '';
   throw new RpcError(
     'failed-precondition',
     `The outcome of ${task.serviceName} is unknown, and it may still be running on node ${host}. Deploy again when ` +
