@@ -26,6 +26,9 @@ describe.each(SHELLS)('in %s', (shell) => {
     ['if false; then :; elif :; then case a in a|b) false |\n cat;; esac; fi', 1, ''],
     ['sh <<EOF | cat\necho é😀 | cat; exit 7\nEOF\n', 7, 'é😀\n'],
     ['IFS=01; echo 😀; false | cat', 1, '😀\n'],
+    ['if ! (echo half; exit 7) | cat; then exit 4; fi', 4, 'half\n'],
+    ['# dash has no pipefail\nfalse | cat', 1, ''],
+    ['for db in a b; do [ $db = b ] && (exit 7); done | cat', 7, ''],
     ['grep rows /no/such/file | cat', 2, ''],
     ['(echo rows; exit 7) | grep -v comment', 7, 'rows\n'],
   ])('%j fails, although the shell alone hides that', (script, status, stdout) => {
@@ -43,7 +46,10 @@ describe.each(SHELLS)('in %s', (shell) => {
     'false | cat; echo rest',
     'echo rows | grep error | wc -l',
     '(echo ok; exit 1) | sort | grep -q ok',
-    '! false | cat',
+    '! echo a | cat',
+    '! (echo bad; exit 1) | grep bad',
+    'for db in a b c; do [ $db != b ] && test $db != c && echo $db; done 2>&1 | cat',
+    'while read -r line; do [ $line = other ] && echo $line | cat; done | cat',
     'count=$(false | wc -l) && echo $count',
     'false; echo $? | cat',
     'false | cat & wait $!',
@@ -54,6 +60,11 @@ describe.each(SHELLS)('in %s', (shell) => {
     `#!/bin/sh\nprintf %s '$(id) | "$1" *' {a,b} \\\n | cat`,
     'echo a | | cat',
   ])('%j keeps its result', (script) => expect(run(withPipefail(commandOf(script)))).toEqual(run(commandOf(script))));
+
+  it('fails a script that sets pipefail only if the shell has it', () => {
+    const script = '(set -o pipefail) 2>/dev/null && set -o pipefail; (exit 7) | cat';
+    expect(run(withPipefail(commandOf(script))).status).toBe(7);
+  });
 });
 
 it('finds the script after a wrapper and options, and keeps its arguments', () => {
@@ -61,11 +72,16 @@ it('finds the script after a wrapper and options, and keeps its arguments', () =
   expect(run(withPipefail(command))).toEqual({ status: 7, stdout: 'a | b\n' });
 });
 
+it("is no more lenient than the shell's own option", () => {
+  const command = ['bash', '-o', 'pipefail', '-c', 'echo rows | grep other | cat'];
+  expect(run(withPipefail(command)).status).toBe(1);
+});
+
 it.each([
   [['psql', '-c', 'select a | b']],
   [['psql', '-d', 'dash', '-c', 'select a | b']],
   [['sh', 'dump.sh', '-c', 'a | b']],
-  [['bash', '-o', 'pipefail', '-c', 'a | b']],
+  [['bash', '-c', 'set +o pipefail; a | b']],
   [['bash', '-c', 'a | b; exit $PIPESTATUS']],
   [['/bin/sh', '-c', 'a "|" || b']],
 ])('leaves %j as it is', (command) => expect(withPipefail(command)).toBe(command));

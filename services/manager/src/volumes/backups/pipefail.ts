@@ -7,7 +7,7 @@ const SHELL = /(^|\/)(ba|da|a)?sh$/;
 /** As another program's argument, these more likely name a database or a user. */
 const AMBIGUOUS_SHELLS = ['dash', 'ash'];
 /** Such a script deals with its pipes itself. */
-const OWN_HANDLING = /pipefail|PIPESTATUS|lastpipe/;
+const OWN_HANDLING = /\+o pipefail|\$\{?PIPESTATUS|-s lastpipe/;
 /** POSIX guarantees none above 9. */
 const DESCRIPTORS = [9, 8, 7, 6, 5, 4, 3];
 /** Linux takes no longer argument. */
@@ -35,7 +35,7 @@ type Insertion = readonly [offset: number, text: string];
 export function withPipefail(command: readonly string[]): readonly string[] {
   const scriptAt = findScript(command);
   const script = command[scriptAt];
-  if (script === undefined || command.slice(0, scriptAt + 1).some((word) => OWN_HANDLING.test(word))) return command;
+  if (script === undefined || OWN_HANDLING.test(command.slice(0, scriptAt + 1).join(' '))) return command;
   const tree = parse(script);
   const [reports, output] = DESCRIPTORS.filter((fd) => !new RegExp(`\\b${fd}[<>]`).test(script));
   if ((tree.errors?.length ?? 0) > 0 || reports === undefined || output === undefined) return command;
@@ -59,7 +59,7 @@ function findScript(command: readonly string[]): number {
   return shellAt !== -1 && command.slice(shellAt, scriptAt).some((word) => /^-\w*c/.test(word)) ? scriptAt : -1;
 }
 
-/** Leaves out those in the background, and those whose output or failure the script tests. */
+/** Leaves out those in the background, and those that only test whether grep finds something. */
 function pipelinesIn(node: SyntaxNode): readonly Pipeline[] {
   if (node.type === 'Command' || node.type === 'Word' || node.type === 'HereDoc') return [];
   if ((node.type === 'Statement' && node.background === true) || (node.type === 'Pipeline' && isTest(node))) return [];
@@ -72,8 +72,9 @@ function isNode(value: unknown): value is SyntaxNode {
 }
 
 function isTest({ prefixes, commands }: Pipeline): boolean {
-  const isQuiet = grepArgumentsOf(commands.at(-1))?.some((word) => /^(-\w*q|--quiet$)/.test(word)) === true;
-  return isQuiet || prefixes.some(({ type }) => type === 'Negation');
+  const words = grepArgumentsOf(commands.at(-1));
+  const isNegated = prefixes.some(({ type }) => type === 'Negation');
+  return words !== undefined && (isNegated || words.some((word) => /^(-\w*q|--quiet$)/.test(word)));
 }
 
 /** Undefined for another program. */
@@ -83,17 +84,33 @@ function grepArgumentsOf(node: CommandNode | undefined): readonly string[] | und
 }
 
 /** `reports` and `output` are file descriptors that the script does not use. */
-function insertionsFor({ pos, commands }: Pipeline, reports: number, output: number): readonly Insertion[] {
+function insertionsFor({ pos, prefixes, commands }: Pipeline, reports: number, output: number): readonly Insertion[] {
+  const startAt = prefixes.findLast(({ type }) => type === 'Negation')?.end ?? pos;
   const start = ' ( { skep_clear_options; } 2>/dev/null; {';
   const end = `; } ${reports}>&1 >&${output} | skep_pipe_status ${commands.length} ) ${output}>&1`;
   return commands.flatMap((command, index): readonly Insertion[] => {
     const [isFirst, isLast] = [index === 0, index === commands.length - 1];
     // As a filter, grep may find nothing.
     const allowed = !isLast && grepArgumentsOf(command) !== undefined ? 1 : 0;
-    const report = `echo "${index} $? ${allowed}" >&${reports}`;
+    // It also exits with the code, for a script that has set the shell's own option.
+    const report = `skep_code=$?; echo "${index} $skep_code ${allowed}" >&${reports}; exit $skep_code`;
     return [
-      [isFirst ? pos : command.pos, `${isFirst ? start : ''} { ( skep_restore_options; `],
+      [isFirst ? startAt : command.pos, `${isFirst ? start : ''} { ( skep_restore_options; `],
+      ...(isLast ? [] : loopFiltersIn(command)).map(({ end: at }) => [at, ' || continue; : '] as const),
       [command.end, ` ) ${reports}>&- ${output}>&-; ${report}; }${isLast ? end : ''} `],
     ];
   });
+}
+
+/** In `while read db; do [ $db = shop ] && dump; done`, a false test skips an item, and must not fail the loop. */
+function loopFiltersIn(node: CommandNode): readonly SyntaxNode[] {
+  if (node.type === 'Redirected') return loopFiltersIn(node.command);
+  const last = node.type === 'While' || node.type === 'For' ? node.body.commands.at(-1) : undefined;
+  const list = last?.background === true ? undefined : last?.command;
+  if (list?.type !== 'AndOr' || list.operators.includes('||')) return [];
+  const isFilter = (one: SyntaxNode): boolean =>
+    one.type === 'TestCommand' || (one.type === 'Command' && ['[', 'test'].includes(one.name?.value ?? ''));
+  // After any other command, a false test may mean that this has failed.
+  const count = list.commands.findIndex((one) => !isFilter(one));
+  return list.commands.slice(0, Math.max(0, count));
 }
