@@ -27,8 +27,9 @@ describe.each(SHELLS)('in %s', (shell) => {
     ['sh <<EOF | cat\necho é😀 | cat; exit 7\nEOF\n', 7, 'é😀\n'],
     ['IFS=01; echo 😀; false | cat', 1, '😀\n'],
     ['if ! (echo half; exit 7) | cat; then exit 4; fi', 4, 'half\n'],
-    ['# dash has no pipefail\nfalse | cat', 1, ''],
+    ['# no $PIPESTATUS, and never set +o pipefail\nfalse | cat', 1, ''],
     ['for db in a b; do [ $db = b ] && (exit 7); done | cat', 7, ''],
+    ['for db in a b c; do [ $db = a ] && (echo half; exit 7) | cat; done | cat', 7, 'half\n'],
     ['grep rows /no/such/file | cat', 2, ''],
     ['(echo rows; exit 7) | grep -v comment', 7, 'rows\n'],
   ])('%j fails, although the shell alone hides that', (script, status, stdout) => {

@@ -35,15 +35,16 @@ type Insertion = readonly [offset: number, text: string];
 export function withPipefail(command: readonly string[]): readonly string[] {
   const scriptAt = findScript(command);
   const script = command[scriptAt];
-  if (script === undefined || OWN_HANDLING.test(command.slice(0, scriptAt + 1).join(' '))) return command;
+  if (script === undefined || OWN_HANDLING.test(script.replace(/^[ \t]*#.*/gm, ''))) return command;
   const tree = parse(script);
   const [reports, output] = DESCRIPTORS.filter((fd) => !new RegExp(`\\b${fd}[<>]`).test(script));
   if ((tree.errors?.length ?? 0) > 0 || reports === undefined || output === undefined) return command;
-  const insertions = pipelinesIn(tree)
-    // The subshells would reset the exit code of the command before.
-    .filter(({ pos, end }) => !script.slice(pos, end).includes('$?'))
-    .flatMap((pipeline) => insertionsFor(pipeline, reports, output))
-    .toSorted(([a], [b]) => a - b);
+  // The subshells would reset the exit code of the command before.
+  const pipelines = pipelinesIn(tree).filter(({ pos, end }) => !script.slice(pos, end).includes('$?'));
+  const insertions = [
+    ...pipelines.flatMap((pipeline) => insertionsFor(pipeline, reports, output)),
+    ...pipelines.flatMap(({ commands }) => commands.slice(0, -1).flatMap(loopInsertionsFor)),
+  ].toSorted(([a], [b]) => a - b);
   if (insertions.length === 0) return command;
   const pieces = insertions.map(([at, text], index) => `${text}${script.slice(at, insertions[index + 1]?.[0])}`);
   const rewritten = `${FUNCTIONS}${script.slice(0, insertions[0]?.[0])}${pieces.join('')}`;
@@ -96,15 +97,14 @@ function insertionsFor({ pos, prefixes, commands }: Pipeline, reports: number, o
     const report = `skep_code=$?; echo "${index} $skep_code ${allowed}" >&${reports}; exit $skep_code`;
     return [
       [isFirst ? startAt : command.pos, `${isFirst ? start : ''} { ( skep_restore_options; `],
-      ...(isLast ? [] : loopFiltersIn(command)).map(({ end: at }) => [at, ' || continue; : '] as const),
       [command.end, ` ) ${reports}>&- ${output}>&-; ${report}; }${isLast ? end : ''} `],
     ];
   });
 }
 
-/** In `while read db; do [ $db = shop ] && dump; done`, a false test skips an item, and must not fail the loop. */
-function loopFiltersIn(node: CommandNode): readonly SyntaxNode[] {
-  if (node.type === 'Redirected') return loopFiltersIn(node.command);
+/** In `while read db; do [ $db = shop ] && dump; done`, a false test skips an item, and only `dump` fails the loop. */
+function loopInsertionsFor(node: CommandNode): readonly Insertion[] {
+  if (node.type === 'Redirected') return loopInsertionsFor(node.command);
   const last = node.type === 'While' || node.type === 'For' ? node.body.commands.at(-1) : undefined;
   const list = last?.background === true ? undefined : last?.command;
   if (list?.type !== 'AndOr' || list.operators.includes('||')) return [];
@@ -112,5 +112,7 @@ function loopFiltersIn(node: CommandNode): readonly SyntaxNode[] {
     one.type === 'TestCommand' || (one.type === 'Command' && ['[', 'test'].includes(one.name?.value ?? ''));
   // After any other command, a false test may mean that this has failed.
   const count = list.commands.findIndex((one) => !isFilter(one));
-  return list.commands.slice(0, Math.max(0, count));
+  if (count <= 0) return [];
+  const skips = list.commands.slice(0, count).map(({ end }): Insertion => [end, ' || continue; : ']);
+  return [...skips, [list.end, '; (exit $?) || exit $? ']];
 }
