@@ -6,9 +6,10 @@ type Program = Pick<ContainerSpec, 'command' | 'args'>;
 
 /** These serve their data directory, whatever arguments and wrappers they get. */
 const SERVER = /^(postgres|postmaster|mysqld(_safe)?|mariadbd(-safe)?|mongod|(redis|valkey|rabbitmq)-server|etcd)$/;
-const SERVER_IMAGE =
-  /(^|\/)(postgres(ql)?|postgis|pgvector|timescaledb|mysql|mariadb|percona|mongo(db)?|redis|valkey)(-server)?(:[^/]*)?$/;
+const SERVER_IMAGE = /^(postgres(ql)?|postgis|pgvector|timescaledb|mysql|mariadb|percona|mongo(db)?|redis|valkey)$/;
 const SERVER_CHECK = /\b(pg_isready|mysqladmin|mariadb-admin|mongosh|(redis|valkey)-cli)\b/;
+/** A client's health check may ask its database. */
+const OTHER_HOST = / (-h|--host)[ =]*(?!\S*(localhost|127\.0\.0\.1))\w/;
 const WRAPPER = /^(exec |\S*entrypoint\S* |(gosu|su-exec) \S+ |(\S*\/)?(ba)?sh -\w*c )+/;
 /** As an image's whole command, these are the default of a base image. */
 const INTERPRETER = /^((ba)?sh|python3?|node|irb)$/;
@@ -17,7 +18,8 @@ const INTERPRETER = /^((ba)?sh|python3?|node|irb)$/;
 export function runsDatabase({ image, command, args, health }: ContainerSpec): boolean {
   const [program = ''] = lineOf([...command, ...args]).split(' ', 1);
   const check = health?.test.join(' ') ?? '';
-  return SERVER_IMAGE.test(image.replace(/@.*/, '')) || SERVER.test(program) || SERVER_CHECK.test(check);
+  const name = image.replace(/^.*\/|(-server)?([:@][^/]*)?$/g, '');
+  return SERVER_IMAGE.test(name) || SERVER.test(program) || (SERVER_CHECK.test(check) && !OTHER_HOST.test(check));
 }
 
 /** `imageArgs` is the command that the service has from its image. */

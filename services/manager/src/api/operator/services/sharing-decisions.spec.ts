@@ -194,8 +194,8 @@ describe('a second replica on a pinned volume', () => {
   it.each([
     ['its image', 'postgres:16', {}, {}],
     ['its command', 'own', { command: 'redis-server --appendonly yes' }, {}],
-    ['its health check', 'own', { healthcheck: { test: 'pg_isready -U shop' } }, {}],
-    ['its image, with an explicit pin', 'bitnami/redis', {}, { 'x-pin': true }],
+    ['its health check', 'own', { healthcheck: { test: 'pg_isready -h localhost -U shop' } }, {}],
+    ['its image, with an explicit pin', 'hub.test:5000/mysql/mysql-server:8', {}, { 'x-pin': true }],
     ['its image, with start-first', 'mariadb', { deploy: { update_config: { order: 'start-first' } } }, {}],
   ])('waits beside a tool from the same image, if a database shows in %s', async (_, image, more, data) => {
     const tool = server(image, 'data:/data', { command: 'backup-loop' });
@@ -217,6 +217,7 @@ describe('a second replica on a pinned volume', () => {
 
   it.each([
     ['has had several', { scale: 2 }, {}],
+    ['is pinned, and checks its database', { healthcheck: { test: 'pg_isready -h db' } }, { 'x-pin': true }],
     ['is pinned explicitly', {}, { 'x-pin': true }],
     ['has a volume for each slot', {}, { name: 'data-{{.Task.Slot}}' }],
     ['overlaps in updates', { deploy: { update_config: { order: 'start-first' } } }, {}],
