@@ -37,8 +37,9 @@ export function* computeOrphansInSteps(
   const plan = new PlanBuilder();
   for (const id of ownerIds) {
     if (view.get('service', id) === undefined && view.tasksOfService(id).length > 0) {
-      const { changes, facts } = yield* computeRemovedService(view, id, new Moment(now, timeline));
+      const { changes, facts, requeueAtMs } = yield* computeRemovedService(view, id, new Moment(now, timeline));
       plan.addAll(changes, facts);
+      if (requeueAtMs !== undefined) plan.requeueAt(requeueAtMs);
     }
     for (const task of view.tasksOnNode(id)) {
       const service = view.get('service', task.serviceId);

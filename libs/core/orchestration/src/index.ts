@@ -74,7 +74,13 @@ export { MIGRATION_STOPPED, runningMigrationOf } from './dependencies/migrations
 export { findAbsentPeer, judgeMember, type Member, type MemberVerdict, membersOf } from './volumes/volume-members.ts';
 export { isOnDownNode, isSkipped, isUp, ServiceContext } from './task-condition.ts';
 export { servedUntilOf } from './serving.ts';
-export { awaitsSilentNode, isUnresolved, unfinishedWorkOn, withLateCompletion } from './node-loss/unknown-outcome.ts';
+export {
+  awaitsSilentNode,
+  isAbandoned,
+  isUnresolved,
+  unfinishedWorkOn,
+  withLateCompletion,
+} from './node-loss/unknown-outcome.ts';
 export { computeHostDataRecords, hostDataOf } from './volumes/host-data.ts';
 export { withDueRestart } from './dependencies/dependency-restarts.ts';
 export { computeDependencyHold, dependenciesOf } from './dependencies/dependency.ts';

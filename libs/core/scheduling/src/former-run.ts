@@ -1,6 +1,7 @@
 import type { Task } from '@skep/contracts';
 import {
   compareTaskStates,
+  endsByItself,
   isSingleRun,
   isTerminal,
   mayContinue,
@@ -26,10 +27,12 @@ export function findFormerRun(view: StoreView, task: Task, serviceIds: Iterable<
   // A one-off run of the service's own program is a copy of it too.
   const names = [task.serviceName, oneOffNameOf(service.spec)];
   const isNew = !view.tasksOfService(service.id).some(wasAssigned);
+  // A rollback may bring back a worker, which must not wait for a lost node.
+  const awaitsLostNode = endsByItself(service, services) && service.spec.onNodeDown === undefined;
   const mayRun = (former: Task): boolean => {
     const isRenamed = isNew && mayContinue(service, former, services);
     // A removed service keeps a failed task only while its outcome is unknown.
-    if (former.status.state === 'failed') return isRenamed && service.spec.onNodeDown === undefined;
+    if (former.status.state === 'failed') return isRenamed && awaitsLostNode;
     return (isRenamed || names.includes(former.serviceName)) && wasAssigned(former) && !isTerminal(former.status.state);
   };
   for (const id of serviceIds) {

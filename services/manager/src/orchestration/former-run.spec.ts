@@ -94,6 +94,20 @@ describe.each([
   });
 });
 
+it.each([
+  [{ restart: 'no' }, 1],
+  [{ restart: 'no', healthcheck: { test: 'true' } }, 2],
+  [{ restart: 'on-failure' }, 2],
+])('beside a stopping task of its stack, a new service with %j makes %i starts', async (more, count) => {
+  const world = new StackWorld();
+  await world.release({ before: { image: 'before', command: 'a', ...more } });
+  const nextState = world.nextState.bind(world);
+  world.nextState = (task) => (task.serviceName === 'shop_before' ? undefined : nextState(task));
+  await world.remove('shop_before');
+  await world.release({ after: { image: 'after', command: 'b', ...more } });
+  expect(world.started).toHaveLength(count);
+});
+
 it('lets a pruned server with restart "no" serve until the release has succeeded', async () => {
   const world = new StackWorld();
   world.outcome = 'running';

@@ -1,6 +1,5 @@
 // Which work must never run beside a copy of itself.
 import type { DependencyCondition, Service, ServiceSpec, Task } from '@skep/contracts';
-import { deepEqual } from '../specs/spec-equality.ts';
 import { routesOf } from '../networks/routes.ts';
 import { isJob, resolveDependencies, resolveRestartPolicy } from '../specs/defaults.ts';
 import { OPERATION_LABEL, runsOneTask } from '../volumes/local-volumes.ts';
@@ -24,19 +23,17 @@ export function isSingleRun(service: Service, services: readonly Service[]): boo
   return condition === 'none' || isSetUpStep(service.spec);
 }
 
-/** Whether a service that runs once is known to end. One that merely has `restart: "no"` may be a server or a worker. */
+/** Whether a service that runs once is known to end. One that merely has `restart: "no"` may be a worker. */
 export function endsByItself(service: Service, services: readonly Service[]): boolean {
   return isJob(service.spec.mode) || isMigration(service, services) || isSetUpStep(service.spec);
 }
 
-/** Whether a new service that runs once may do the work of a removed service's task, under another name. */
+/** Whether a new service runs once, and may do the work of a removed service's task, under another name. */
 export function mayContinue(service: Service, { spec: former }: Task, services: readonly Service[]): boolean {
   const [own, other] = [service.spec.task.container, former.container];
   const stack = stackOfSpec(service.spec);
   if (stack === undefined || other.labels[STACK_LABEL] !== stack || [own, other].some(isOneOffContainer)) return false;
-  if (resolveRestartPolicy(former).condition === 'any') return false;
-  const words = [...own.command, ...own.args];
-  return endsByItself(service, services) || (words.length > 0 && deepEqual(words, [...other.command, ...other.args]));
+  return resolveRestartPolicy(former).condition !== 'any' && isSingleRun(service, services);
 }
 
 /** Work that is spread over several tasks is made to run beside itself. */

@@ -88,7 +88,8 @@ describe.each([
     });
     const plan = computeService(store, id, now, () => anId('new'), { timeline: stepped });
     expect([summarise(plan), plan.requeueAtMs]).toEqual([[], now + 15_000]);
-    expect(summarise(atOnce(computeOrphansInSteps(store, now, [id], stepped)))).toEqual([]);
+    const orphans = atOnce(computeOrphansInSteps(store, now, [id], stepped));
+    expect([summarise(orphans), orphans.requeueAtMs]).toEqual([[], now + 15_000]);
   });
 });
 

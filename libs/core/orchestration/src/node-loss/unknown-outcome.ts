@@ -79,22 +79,32 @@ export function computeUnknownOutcomes(context: ServiceContext): ServicePlan | u
  * Tasks that wait for it, in a new service of the same name, fail too. Returns false if none of this applies.
  */
 export function failRemovedTask(view: StoreView, task: Task, draft: ChangeDraft, { now, timeline }: Moment): boolean {
-  const { condition } = resolveRestartPolicy(task.spec);
-  if (condition === 'any' || task.slot === 0 || featureLevelOf(view.cluster()) < LEVEL_OF_SINGLE_RUNS) return false;
-  if (!isOnDownNode(view, task) || isTerminal(task.status.state)) return false;
-  if (isUnassigned(task) || wasNeverReleased(task) || task.stranded === true || wasReplaced(view, task)) return false;
+  if (!isSilentRun(view, task)) return false;
   const namesake = view.byName('service', task.serviceName);
   const awaits = (service: Service): boolean =>
     new ServiceContext(view, service, now, () => '', { timeline }).awaitsOutcome(task);
   const isAwaited = namesake !== undefined && awaits(namesake);
-  const isWanted = isAwaited || condition === 'none' || task.desiredState === 'running';
-  // A server's task would have been stranded or stopped.
-  if (!isWanted && !newServicesAfter(view, task).some(awaits)) return false;
+  if (!isAwaited && !isAbandoned(view, task) && !newServicesAfter(view, task).some(awaits)) return false;
   const failure = failureOf(view, task, 'is down');
   const waiting = isAwaited ? view.tasksOfService(namesake.id).filter(isUnassigned) : [];
   for (const one of [task, ...waiting.filter(({ slot }) => slot === task.slot)])
     draft.fail({ ...one, nodeId: task.nodeId }, failure, givenUpAtMs(view, task, now));
   return true;
+}
+
+/** Whether the task's service is removed, and `failRemovedTask` is certain to fail it. */
+export function isAbandoned(view: StoreView, task: Task): boolean {
+  if (view.get('service', task.serviceId) !== undefined || !isSilentRun(view, task)) return false;
+  // A server's task would have been stranded or stopped.
+  return resolveRestartPolicy(task.spec).condition === 'none' || task.desiredState === 'running';
+}
+
+/** Whether the task is on a down node, where it may be doing work that ends, and has no replacement. */
+function isSilentRun(view: StoreView, task: Task): boolean {
+  const { condition } = resolveRestartPolicy(task.spec);
+  if (condition === 'any' || task.slot === 0 || featureLevelOf(view.cluster()) < LEVEL_OF_SINGLE_RUNS) return false;
+  if (!isOnDownNode(view, task) || isTerminal(task.status.state)) return false;
+  return !isUnassigned(task) && !wasNeverReleased(task) && task.stranded !== true && !wasReplaced(view, task);
 }
 
 /** The services that have yet to start, and may be the task's removed service under another name. */

@@ -46,6 +46,16 @@ it('still rolls the stack back after an unknown outcome', async () => {
   expect(await world.release(file('v2'))).toEqual([expect.stringContaining('It runs again')]);
 });
 
+it('refuses to rename a job on a silent node before it removes anything', async () => {
+  const world = new StackWorld();
+  const job = { image: 'job', restart: 'no', deploy: { mode: 'replicated-job' } };
+  await world.release({ before: job });
+  world.setNodeState(world.started[0].nodeId, 'down');
+  await world.run(1_000);
+  await expect(world.release({ after: job }, { prune: true })).rejects.toThrow('outcome of shop_before is unknown');
+  expect(world.service('shop_before')).toBeDefined();
+});
+
 it('refuses a migration under a new name after the old one was removed', async () => {
   const world = await afterUnknownOutcome(1);
   await world.remove('shop_migrate');

@@ -1,7 +1,7 @@
 // A deploy may be a pipeline's retry, or have been queued, so it is no sign that somebody has checked a lost node.
 import type { Service, Task } from '@skep/contracts';
 import { hostnameIn, isExposed, STACK_LABEL, stackOfSpec } from '@skep/objects';
-import { hasCompleted, hasUnknownOutcome, isOneShot, isUnresolved } from '@skep/orchestration';
+import { hasCompleted, hasUnknownOutcome, isAbandoned, isOneShot, isUnresolved } from '@skep/orchestration';
 import { RpcError } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 
@@ -45,7 +45,7 @@ function isGuarded(service: Service): boolean {
 }
 
 function refuseAmong(view: StoreView, tasks: readonly Task[]): void {
-  const task = tasks.find((one) => isUnresolved(view, one));
+  const task = tasks.find((one) => isUnresolved(view, one) || isAbandoned(view, one));
   if (task === undefined) return;
   const host = hostnameIn(view, task.nodeId);
   const service = view.get('service', task.serviceId);
