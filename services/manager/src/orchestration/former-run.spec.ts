@@ -3,7 +3,7 @@ import { StackWorld } from '../../testing/stack-world.ts';
 import { computeProblems } from '../monitoring/problems/problems.ts';
 
 /** The first task's node does not report, and the service is removed and deployed again. */
-async function recreated(service, nodeState, others = {}) {
+async function recreated(service, nodeState, others = {}, name = 'work') {
   const world = new StackWorld();
   await world.release({ work: service });
   const [first] = world.started;
@@ -17,17 +17,21 @@ async function recreated(service, nodeState, others = {}) {
     await world.run(1_000);
     return createService(...call);
   };
-  await world.release({ work: service, ...others });
+  await world.release({ [name]: service, ...others });
   return { world, nodeId: first.nodeId, report: () => Object.assign(world, { nextState }) };
 }
 
-it.each(['no', 'on-failure'])('starts work with restart %s after its removed namesake has stopped', async (restart) => {
-  const web = { image: 'web', depends_on: { work: { condition: 'service_completed_successfully' } } };
-  const { world, report } = await recreated({ image: 'work', restart }, 'ready', { web });
+it.each([
+  ['no', 'work'],
+  ['on-failure', 'work'],
+  ['on-failure', 'renamed'],
+])('starts work with restart %s and the name %s after the removed one has stopped', async (restart, name) => {
+  const web = { image: 'web', depends_on: { [name]: { condition: 'service_completed_successfully' } } };
+  const { world, report } = await recreated({ image: 'work', restart }, 'ready', { web }, name);
   expect(world.started).toHaveLength(1);
   report();
   await world.pass(5);
-  expect([world.status('shop_work').runningTasks, world.peak]).toEqual([1, 1]);
+  expect([world.status(`shop_${name}`).runningTasks, world.peak]).toEqual([1, 1]);
 });
 
 it.each(['replicated', 'replicated-job'])('fails %s work whose removed namesake loses its node', async (mode) => {

@@ -28,12 +28,13 @@ export function endsByItself(service: Service, services: readonly Service[]): bo
   return isJob(service.spec.mode) || isMigration(service, services) || isSetUpStep(service.spec);
 }
 
-/** Whether a new service runs once, and may do the work of a removed service's task, under another name. */
+/** Whether a new service is no server, and may do the work of a removed service's task, under another name. */
 export function mayContinue(service: Service, { spec: former }: Task, services: readonly Service[]): boolean {
   const [own, other] = [service.spec.task.container, former.container];
   const stack = stackOfSpec(service.spec);
   if (stack === undefined || other.labels[STACK_LABEL] !== stack || [own, other].some(isOneOffContainer)) return false;
-  return resolveRestartPolicy(former).condition !== 'any' && isSingleRun(service, services);
+  if (resolveRestartPolicy(former).condition === 'any') return false;
+  return isSingleRun(service, services) || !isServer(service, services);
 }
 
 /** Work that is spread over several tasks is made to run beside itself. */

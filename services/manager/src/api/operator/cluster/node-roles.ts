@@ -49,7 +49,7 @@ export function nodeRoleHandlers(
       if (!force) refuseLiveNode(node, isMember);
       const items = unfinishedWorkOn(view, node.id, dependencies.clock.wallTimeMs()).map(
         (name) =>
-          `${name} may still be running on node ${hostnameOf(node)}, and can now start again. ` +
+          `${name} may still be running on node ${hostnameOf(node)}, and is no longer kept from starting again. ` +
           'Make sure that it has stopped, or switch the machine off.',
       );
       await leaving.prepare(view, node.id, 'remove');
