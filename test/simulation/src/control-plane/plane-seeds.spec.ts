@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { OBSTACLES } from './placement-rules.ts';
 import { simulateControlPlane } from './plane-run.ts';
 
-const SEED_COUNT = 36;
+const SEED_COUNT = 40;
 const SEEDS_PER_TEST = 4;
 
 /** Without these a simulation says nothing about them. */
