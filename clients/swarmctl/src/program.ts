@@ -1,13 +1,12 @@
 import { type Command, CommanderError } from 'commander';
 import { CliCommand } from './cli/cli-command.ts';
-import { CliError, ContainerExited, EXIT_CODES, isFailedCall } from './cli/cli-error.ts';
+import { CliError, ContainerExited, EXIT_CODES, isFailedCall, toCliError } from './cli/cli-error.ts';
 import { addCommands, type CommandTable } from './cli/command-table.ts';
 import { addCompletion } from './commands/completion.ts';
 import { addVersion, clientVersion } from './commands/version.ts';
 import { warnOfCollisions } from './cli/flag-collisions.ts';
 import { addHostFlag, addStaleFlag, warnOfUnusedStale } from './client/host-flag.ts';
 import { groupCommands, listCommands, OWN_GROUP } from './cli/listed-commands.ts';
-import { escapeLine } from './cli/escape.ts';
 import type { Terminal } from './cli/terminal.ts';
 
 const EXIT_HELP = `
@@ -136,11 +135,10 @@ interface Failure {
 
 function describeFailure(error: unknown): Failure {
   if (error instanceof ContainerExited) return { exitCode: error.exitCode, message: '' };
-  if (error instanceof CliError) return { exitCode: EXIT_CODES[error.code], message: error.message };
   if (error instanceof CommanderError) return describeUsage(error);
-  if (isFailedCall(error)) {
-    const exitCode = EXIT_CODES[error.isUnanswered ? 'unreachable' : error.isUsageError ? 'usage' : 'failed'];
-    return { exitCode, message: escapeLine(error.message) };
+  if (error instanceof CliError || isFailedCall(error)) {
+    const { code, message } = toCliError(error);
+    return { exitCode: EXIT_CODES[code], message };
   }
   return {
     exitCode: EXIT_CODES.failed,

@@ -1,3 +1,6 @@
+import { type FailedCall, isFailedCall } from '@skep/deploy/control';
+import { escapeLine } from './escape.ts';
+
 export { failedWith, isFailedCall } from '@skep/deploy/control';
 
 /** Exit codes by outcome, as listed in `--help`. */
@@ -20,6 +23,13 @@ export class CliError extends Error {
     super(message, options);
     this.code = code;
   }
+}
+
+/** A manager's message stays one line. */
+export function toCliError(error: CliError | FailedCall): CliError {
+  if (!isFailedCall(error)) return error;
+  const code = error.isUnanswered ? 'unreachable' : error.isUsageError ? 'usage' : 'failed';
+  return new CliError(code, escapeLine(error.message), { cause: error });
 }
 
 /** Ends a command with the exit code of the container that it ran, without a message. */

@@ -1,5 +1,5 @@
 /** The shape of RpcError. Matching by shape spares a client from loading the class at startup. */
-interface FailedCall extends Error {
+export interface FailedCall extends Error {
   readonly name: 'RpcError';
   readonly code: string;
   readonly isUnanswered: boolean;

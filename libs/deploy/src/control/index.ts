@@ -1,7 +1,7 @@
 export { mapInBatches } from './batches.ts';
 export { withFreshRead } from './conflict.ts';
 export { type Control, PLAN_DEADLINE_MS, READ } from './control.ts';
-export { failedWith, isFailedCall } from './failed-call.ts';
+export { type FailedCall, failedWith, isFailedCall } from './failed-call.ts';
 export { type FileMethods, fileMethods, type FileObject } from './file-objects.ts';
 export {
   type ListedService,

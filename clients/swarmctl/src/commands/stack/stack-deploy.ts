@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { StackRevision } from '@skep/contracts';
 import { type DeployOptions, deployStack } from '@skep/deploy';
 import type { Command } from 'commander';
-import { CliError, isFailedCall } from '../../cli/cli-error.ts';
+import { CliError, isFailedCall, toCliError } from '../../cli/cli-error.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { type Connection, withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
@@ -134,8 +134,9 @@ async function deploy(
     .catch(async (error: unknown) => {
       if (!(error instanceof CliError || isFailedCall(error))) throw error;
       const wayBack = await goBack(connection, outcome, waiting, terminal);
-      if (wayBack !== undefined) error.message += `\n${wayBack}`;
-      throw error;
+      if (wayBack === undefined) throw error;
+      const { code, message } = toCliError(error);
+      throw new CliError(code, `${message}\n${wayBack}`, { cause: error });
     });
   if (outcome.failed !== undefined && !waiting.detach) throw lastingFailure(outcome.failed);
   if (outcome.newest !== undefined && !waiting.quiet) {
