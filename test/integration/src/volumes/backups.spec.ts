@@ -37,7 +37,7 @@ volumes:
   files: { labels: { tier: "a,b" }, x-backup: ${filesPolicy} }
   rows:
     x-backup:
-      dump: 'cat /data/rows; [ ! -e /data/broken ] || { echo no such table >&2; exit 7; } | cat'
+      dump: 'cat /data/rows; [ ! -e /data/script ] || sh /data/script; [ ! -e /data/broken ] || { echo no such table >&2; exit 7; } | cat'
       restore: 'test -s /run/secrets/key && cat > /data/rows && (! grep bad /data/rows) | cat >&2'
       check: [sh, -c, '(! grep wrong /data/rows) | cat >&2']
 `;
@@ -192,7 +192,11 @@ describe('backups', needsPrograms({ rclone: RCLONE }), () => {
     expect(await swarmctl('volume', 'backup', 'shop_rows')).toMatchObject(failed('printed nothing'));
     await inside('shop_db', 'echo bad > /data/rows');
     await must('volume', 'backup', 'shop_rows');
-    await inside('shop_db', 'seq 500000 > /data/rows; touch /data/broken');
+    await inside('shop_db', 'echo "echo pg_dump: error: query failed >&2 | cat" > /data/script');
+    expect(await swarmctl('volume', 'backup', 'shop_rows')).toMatchObject(
+      failed('a part of it failed: pg_dump: error'),
+    );
+    await inside('shop_db', 'rm /data/script; seq 500000 > /data/rows; touch /data/broken');
     expect(await swarmctl('volume', 'backup', 'shop_rows')).toMatchObject(failed('exited with code 7: no such table'));
     const listed = await swarmctl('volume', 'backups', '-q', 'shop_rows');
     expect(listed).toMatchObject({

@@ -3,6 +3,7 @@ import { fullTaskName } from '@skep/objects';
 import { tasksMounting } from '@skep/scheduling';
 import { Interruption, OperationFailure } from '../local-volumes/operation-errors.ts';
 import type { OperationRun } from '../local-volumes/operations/operation-run.ts';
+import { reportsFailedDump } from './dump-errors.ts';
 import { HEAD_BYTES, isEmptyDump } from './empty-dump.ts';
 import { toPolicyCommand } from './policy-command.ts';
 import { TrailedCommand } from './trailed-command.ts';
@@ -39,11 +40,15 @@ export async function* dumpOutput(
 ): AsyncGenerator<Buffer> {
   const { words, hint } = toPolicyCommand(run, command);
   const trailed = new TrailedCommand(words);
+  let failure: string | undefined;
   const exec = await execInContainer(
     run.context.pool.engine(task.nodeId),
     task.status.container?.containerId ?? '',
     trailed.command,
     signal,
+    (line) => {
+      if (run.keepsRestoreRecords && reportsFailedDump(line)) failure ??= line;
+    },
   );
   const subject = `The dump command in task ${fullTaskName(task)}`;
   let head = Buffer.alloc(0);
@@ -63,6 +68,12 @@ export async function* dumpOutput(
     }
   } finally {
     exec.stdin.destroy();
+  }
+  if (trailed.exitCode === 0 && failure !== undefined) {
+    throw new OperationFailure(
+      `${subject} exited with code 0, but a part of it failed: ${run.quote(failure.replace(/\.$/, ''))}. ` +
+        'Try it with "swarmctl exec". If that failure is expected, add "2>/dev/null" to the command that has it.',
+    );
   }
   if (trailed.exitCode === 0 && !(run.keepsRestoreRecords ? isEmptyDump(head) : head.length === 0)) return;
   const output = head.length === 0 ? 'nothing' : 'an empty archive';

@@ -27,6 +27,7 @@ export async function execInContainer(
   containerId: string,
   command: readonly string[],
   signal: AbortSignal,
+  onErrorLine?: (line: string) => void,
 ): Promise<TaskExec> {
   const soon = (): AbortSignal => AbortSignal.any([signal, timeoutSignal(ANSWER_DEADLINE_MS)]);
   const { Id: id } = await engine.json<{ Id: string }>({
@@ -48,7 +49,10 @@ export async function execInContainer(
   const detach = (): void => void socket.destroy();
   signal.addEventListener('abort', detach, { once: true });
   const stdout = new PassThrough();
-  const stderr = new ErrorLines();
+  const stderr = new ErrorLines((line) => {
+    onErrorLine?.(line);
+    return false;
+  });
   // Writing to a command that has exited fails, and its exit code tells why.
   socket.on('error', () => undefined);
   const ended = demultiplex(socket, { stdout, stderr }, signal)
