@@ -1,7 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import { readStackFile } from '@skep/compose';
 import { deployStack, planStack } from '@skep/deploy';
-import { isTerminal } from '@skep/objects';
+import { isTerminal, STACK_LABEL } from '@skep/objects';
+import { noteServiceList, withinDeploy } from '../src/api/docker/swarm/stack-deploys.ts';
 import { backupSchedules } from '../src/volumes/backups/backup-schedules.ts';
 import { policyOf } from '../src/volumes/backups/volume-policies.ts';
 import { aCall } from './control-fixture.ts';
@@ -43,6 +44,22 @@ export class StackWorld extends ReleaseWorld {
     });
     await this.pass(options.seconds ?? 15);
     return warnings.filter((text) => !text.includes('cannot be backed up'));
+  }
+
+  /** Writes the services one by one, as "docker stack deploy" does. A tool such as Terraform does not list them. */
+  async docker(services, { lists = true, ...options } = {}) {
+    const connection = {};
+    if (lists) noteServiceList(connection, [`${STACK_LABEL}=shop`]);
+    for (const [name, service] of Object.entries(services)) {
+      const [{ spec: read }] = this.request({ [name]: service }, options).desired.services;
+      const spec = { ...read, task: { ...read.task, networks: [] } };
+      const before = this.store.view.byName('service', spec.annotations.name);
+      const target = { serviceId: before?.id, versionIndex: before?.meta.versionIndex };
+      await withinDeploy(connection, spec, (file) =>
+        this.control[before ? 'updateService' : 'createService']({ ...target, ...file, spec }),
+      );
+    }
+    await this.pass(15);
   }
 
   async preview(services, options = {}) {

@@ -1,5 +1,6 @@
 // Tells which program a service or a one-off command runs. It guards against mistakes: a shell can start anything.
-import type { ContainerSpec } from '@skep/contracts';
+import type { ContainerSpec, ServiceSpec } from '@skep/contracts';
+import { STACK_LABEL } from '@skep/objects';
 
 type Words = readonly string[];
 type Program = Pick<ContainerSpec, 'command' | 'args'>;
@@ -10,6 +11,9 @@ const SERVER_IMAGE = /^(postgres(ql)?|postgis|pgvector|timescaledb|mysql|mariadb
 const SERVER_CHECK = /\b(pg_isready|mysqladmin|mariadb-admin|mongosh|(redis|valkey)-cli)\b/;
 /** A client's health check may ask its database. */
 const OTHER_HOST = / (-h|--host)[ =]*(?!\S*(localhost|127\.0\.0\.1))\w/;
+const APPLICATION_NAME = /(^|[-_])(web|www|app|api|frontend|backend|workers?|consumer|queue)[-_\d]*$/;
+const APPLICATION_COMMAND = /\b(gunicorn|uvicorn|uwsgi|puma|php-fpm|celery|sidekiq|rqworker|queue:work|horizon)\b/;
+const BACKUP_TOOL = /backup|dump|snapshot/;
 const WRAPPER = /^(exec |\S*entrypoint\S* |(gosu|su-exec) \S+ |(\S*\/)?(ba)?sh -\w*c )+/;
 /** As an image's whole command, these are the default of a base image. */
 const INTERPRETER = /^((ba)?sh|python3?|node|irb)$/;
@@ -20,6 +24,13 @@ export function runsDatabase({ image, command, args, health }: ContainerSpec): b
   const check = health?.test.join(' ') ?? '';
   const name = image.replace(/^.*\/|(-server)?([:@][^/]*)?$/g, '');
   return SERVER_IMAGE.test(name) || SERVER.test(program) || (SERVER_CHECK.test(check) && !OTHER_HOST.test(check));
+}
+
+/** Whether its name or command is that of a web application or its queue worker, and not that of a backup tool. */
+export function looksLikeWebOrWorker({ annotations, task }: ServiceSpec): boolean {
+  const name = annotations.name.toLowerCase().replace(`${annotations.labels[STACK_LABEL]?.toLowerCase()}_`, '');
+  const line = [...task.container.command, ...task.container.args].join(' ');
+  return (APPLICATION_NAME.test(name) || APPLICATION_COMMAND.test(line)) && !BACKUP_TOOL.test(`${name} ${line}`);
 }
 
 /** `imageArgs` is the command that the service has from its image. */

@@ -1,28 +1,11 @@
-import { SHARE_VOLUMES_LABEL, STACK_LABEL } from '@skep/objects';
+import { SHARE_VOLUMES_LABEL } from '@skep/objects';
 import { judgeMember, judgeService, membersOf, wallTimeline } from '@skep/orchestration';
 import { describe, expect, it } from 'vitest';
 import { aCall } from '../../../../testing/control-fixture.ts';
 import { server, StackWorld } from '../../../../testing/stack-world.ts';
 import { serviceProblems } from '../../../monitoring/problems/service-problems.ts';
-import { noteServiceList, withinDeploy } from '../../docker/swarm/stack-deploys.ts';
 
 class World extends StackWorld {
-  /** Writes the services one by one, as "docker stack deploy" does. A tool such as Terraform does not list them. */
-  async docker(services, { lists = true, ...options } = {}) {
-    const connection = {};
-    if (lists) noteServiceList(connection, [`${STACK_LABEL}=shop`]);
-    for (const [name, service] of Object.entries(services)) {
-      const [{ spec: read }] = this.request({ [name]: service }, options).desired.services;
-      const spec = { ...read, task: { ...read.task, networks: [] } };
-      const before = this.store.view.byName('service', spec.annotations.name);
-      const target = { serviceId: before?.id, versionIndex: before?.meta.versionIndex };
-      await withinDeploy(connection, spec, (file) =>
-        this.control[before ? 'updateService' : 'createService']({ ...target, ...file, spec }),
-      );
-    }
-    await this.pass(15);
-  }
-
   async update(name, fieldsOf) {
     const { id, meta, spec } = this.service(`shop_${name}`);
     const request = { serviceId: id, versionIndex: meta.versionIndex, spec: { ...spec, ...fieldsOf(spec) } };
@@ -208,6 +191,19 @@ describe('a second replica on a pinned volume', () => {
     expect(world.running).toBe('db tool');
     await world.allow('db');
     expect(world.running).toBe('db db tool');
+  });
+
+  it.each([
+    ['db', 'tool', 'copy-loop', 1],
+    ['app-db', 'backup-worker', 'copy-loop', 1],
+    ['events', 'worker', 'clickhouse-backup watch', 1],
+    ['web', 'cron', 'cron', 2],
+    ['shop', 'mail-worker', 'work', 2],
+    ['shop', 'jobs', 'celery -A shop worker', 2],
+  ])('of %s beside %s from the same image, running "%s", makes %i', async (name, other, command, count) => {
+    const world = await worldAfter([{ [name]: server('own'), [other]: server('own', 'data:/data', { command }) }]);
+    await world.scale(name, 2);
+    expect(world.status(`shop_${name}`).runningTasks).toBe(count);
   });
 
   it('is announced by a plan', async () => {

@@ -25,7 +25,7 @@ import {
   type ServiceWrite,
   writesOf,
 } from './fellow-writers.ts';
-import { runsDatabase } from './own-program.ts';
+import { looksLikeWebOrWorker, runsDatabase } from './own-program.ts';
 
 interface Circumstances extends ServiceWrite {
   /** The services of the same file, in lower case. Undefined if the client has named no file. */
@@ -107,9 +107,15 @@ function mayReplicasShare(
     !isPreStartStep(other) &&
     !isExclusiveRun(other) &&
     sharingBetween(after, other)?.allowed !== false &&
-    (hasSameImage(after.spec, other.spec, 'any-tag') || expectsWriters(other.spec) || !isSole(other));
+    (areOneApplication(after.spec, other.spec) || expectsWriters(other.spec) || !isSole(other));
   const isShared = (name: string): boolean => fellows.some((one) => one.volume === name && showsSharing(one));
   return isMeant || soleVolumesOf(view, after).every(isShared) ? undefined : false;
+}
+
+/** A database that is not recognised has its image in common with its backup tool too. */
+function areOneApplication(scaled: ServiceSpec, other: ServiceSpec): boolean {
+  if (!hasSameImage(scaled, other, 'any-tag')) return false;
+  return runsSameProgram(scaled, other, 'any-tag') || [scaled, other].some(looksLikeWebOrWorker);
 }
 
 /** Whether the spec shows that the program is a web application, or is meant to run beside a copy of itself. */
