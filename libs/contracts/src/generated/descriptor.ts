@@ -4420,6 +4420,10 @@ export const descriptor = {
         "failingRoutes": {
          "type": "FailingRoutes",
          "id": 1420
+        },
+        "runOrder": {
+         "type": "RunOrder",
+         "id": 723
         }
        },
        "reserved": [
@@ -4432,6 +4436,20 @@ export const descriptor = {
          6
         ]
        ]
+      },
+      "RunOrder": {
+       "fields": {
+        "afterServiceIds": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 1
+        },
+        "besideServiceIds": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 2
+        }
+       }
       },
       "FailingRoutes": {
        "fields": {

@@ -266,6 +266,15 @@ export interface Service {
   readonly privateContainerName?: boolean;
   /** Set while one of its routes mostly answers with 5xx. Needs feature level 11. */
   readonly failingRoutes?: FailingRoutes;
+  /** For work that runs once: which services of its stack may be the same work under another name. Needs feature level 11. */
+  readonly runOrder?: RunOrder;
+}
+
+export interface RunOrder {
+  /** Services that were at work, and not in its file, when it was created. It does not start while they are at work. */
+  readonly afterServiceIds: readonly string[];
+  /** Services that have it in `after_service_ids`, but have since been deployed with it. They do not wait for it. */
+  readonly besideServiceIds: readonly string[];
 }
 
 /** The counts are those of the minute after which the leader made the record. */

@@ -575,6 +575,7 @@ export type {
   RolledBackImages,
   RootCa,
   RootRotation,
+  RunOrder,
   Secret,
   Service,
   ServiceHistory,

@@ -134,6 +134,8 @@ export {
   mayBeServer,
   mayContinue,
 } from './services/single-run.ts';
+export { looksLikeSetUpStep } from './services/set-up-step.ts';
+export { deployedWithOf, needsDeployedWith } from './services/deployed-with.ts';
 export { resolveRebalance } from './cluster/rebalance.ts';
 export { normaliseServiceSpec } from './specs/normalise.ts';
 export { isObjectId, OBJECT_ID_LENGTH } from './object-id.ts';
@@ -411,7 +413,6 @@ export { findRouteObstacle } from './networks/route-obstacle.ts';
 export { MAINTENANCE_PAGE_BYTES_MAX, validateMaintenance, validateProxySettings } from './validation/route-check.ts';
 export { SAVED_VOLUME_LABEL, withKeptSavedMounts, withSavedMounts } from './volumes/saved-mounts.ts';
 export {
-  deployedWithOf,
   directoryOf,
   SHARE_VOLUMES_LABEL,
   sharesVolumes,

@@ -22,7 +22,7 @@ export class Dependents {
     else this.add(event.object);
   }
 
-  /** Ids of the services that depend on this one, or wait for its volumes. */
+  /** Ids of the services that depend on this one, or wait for its volumes or its work. */
   of(name: string, id: string): readonly string[] {
     return [...(this.byKey.get(keyOf(name)) ?? []), ...(this.byKey.get(id) ?? [])];
   }
@@ -41,11 +41,12 @@ export class Dependents {
   }
 }
 
-function awaitedKeys({ spec, sharing }: Service): readonly string[] {
+function awaitedKeys({ spec, sharing, runOrder }: Service): readonly string[] {
   return [
     ...resolveDependencies(spec).map(({ service }) => keyOf(service)),
     keyOf(oneOffNameOf(spec)),
     ...(sharing?.items ?? []).flatMap(({ serviceId, allowed }) => (allowed ? [] : serviceId)),
+    ...(runOrder?.afterServiceIds ?? []),
   ];
 }
 

@@ -1,6 +1,5 @@
 // Which services may write to one data directory at the same time. See decision 42.
 import type { Mount, Service, ServiceSpec, SharingDecision } from '@skep/contracts';
-import { isLocalVolume } from './local-volumes.ts';
 
 /** A service label. With "true", its tasks may write to a pinned volume beside any others. */
 export const SHARE_VOLUMES_LABEL = 'com.skep.share-volumes';
@@ -27,14 +26,4 @@ export function directoryOf({ volume }: Mount): string {
 export function writesOverlap(a: Mount, b: Mount): boolean {
   const [first, second] = [directoryOf(a), directoryOf(b)];
   return !a.readOnly && !b.readOnly && (first.startsWith(second) || second.startsWith(first));
-}
-
-/** The `deployedWith` of a request that writes `spec`, which is one of a file's `specs`. */
-export function deployedWithOf(
-  spec: ServiceSpec,
-  specs: readonly ServiceSpec[],
-): { readonly deployedWith?: { readonly items: readonly string[] } } {
-  const hasVolumes = ({ task }: ServiceSpec): boolean => task.container.mounts.some(isLocalVolume);
-  if (!hasVolumes(spec)) return {};
-  return { deployedWith: { items: specs.filter(hasVolumes).map(({ annotations }) => annotations.name) } };
 }

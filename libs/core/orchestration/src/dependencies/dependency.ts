@@ -10,6 +10,7 @@ import {
 } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { haveSlotsCompleted } from './completion.ts';
+import { findFormerName } from './former-names.ts';
 import { holdReason } from '../hold.ts';
 import { isOrderedToStop, isSkipped } from '../task-condition.ts';
 
@@ -43,7 +44,8 @@ export function findUnmetDependency(
   const name = oneOffNameOf(service.spec);
   const run = view.byName('service', name);
   const isRunning = run?.spec.oneOffOf === service.spec.annotations.name && !isEndedRun(run);
-  return isRunning ? { service: name, text: `waiting for the one-off run ${name}, which runs its program` } : undefined;
+  if (isRunning) return { service: name, text: `waiting for the one-off run ${name}, which runs its program` };
+  return findFormerName(view, service);
 }
 
 function unmetReason(view: StoreView, { service: name, condition }: ResolvedDependency): string | undefined {

@@ -110,7 +110,9 @@ function isSilentRun(view: StoreView, task: Task): boolean {
 /** The services that have yet to start, and may be the task's removed service under another name. */
 function newServicesAfter(view: StoreView, task: Task): readonly Service[] {
   const services = view.list('service');
-  return services.filter((one) => mayContinue(one, task, services) && view.tasksOfService(one.id).every(isUnassigned));
+  const waits = ({ id, runOrder }: Service): boolean =>
+    runOrder?.afterServiceIds.includes(task.serviceId) === true || view.tasksOfService(id).every(isUnassigned);
+  return services.filter((one) => mayContinue(one, task, services) && waits(one));
 }
 
 /** Whether the task's outcome is unknown, its node has not been back since, and nobody has run its service again. */
@@ -143,18 +145,21 @@ export function stoppedAtMs(view: StoreView, task: Task, moment: Moment): number
 }
 
 /**
- * Whether a node may still be stopping a task with an unknown outcome: a removed node one of this service, or a
- * returned node also one of a removed service with the same name.
+ * Whether a node may still be stopping a task with an unknown outcome: one of this service, or of a service that it
+ * continues under the same name or another.
  */
 export function awaitsStoppingCopy(context: ServiceContext): boolean {
   const { view, service, now } = context;
   if (resolveRestartPolicy(service.spec.task).condition === 'any') return false;
   const sinceMs = now - resolveStopGracePeriodMs(service.spec.task) - STOP_MARGIN_MS;
+  const ids = [service.id, ...(service.runOrder?.afterServiceIds ?? [])];
   const returned = view
     .list('node')
     .flatMap((node) => (context.nodeStateSinceMs(node) > sinceMs ? view.tasksOnNode(node.id) : []))
-    .filter(({ serviceName }) => serviceName === service.spec.annotations.name);
-  const removed = view.tasksOfService(service.id).filter((task) => task.slot !== 0 && !context.nodeOf(task));
+    .filter(({ serviceId, serviceName }) => serviceName === service.spec.annotations.name || ids.includes(serviceId));
+  const removed = ids.flatMap((id) =>
+    view.tasksOfService(id).filter((task) => task.slot !== 0 && !context.nodeOf(task)),
+  );
   return [...returned, ...removed].some((task) => !context.hasPassed(stoppedAtMs(view, task, context)));
 }
 

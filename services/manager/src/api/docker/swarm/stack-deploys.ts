@@ -1,9 +1,9 @@
 // The Engine API has no stacks. "docker stack deploy" lists its stack's services, and then creates or updates every
 // service of the file on the same connection. That shows which services are in one file.
 import type { CreateServiceRequest, ServiceSpec } from '@skep/contracts';
-import { STACK_LABEL, stackOfSpec } from '@skep/objects';
+import { needsDeployedWith, STACK_LABEL, stackOfSpec } from '@skep/objects';
 
-/** By connection: the label filters of its last list of services, and the services with volumes written since. */
+/** By connection: the label filters of its last list of services, and the services written since. */
 const DEPLOYS = new WeakMap<object, { readonly labels: readonly string[]; readonly names: Set<string> }>();
 
 export function noteServiceList(connection: object, labels: readonly string[]): void {
@@ -18,7 +18,7 @@ export async function withinDeploy<T>(
 ): Promise<T> {
   const deploy = DEPLOYS.get(connection);
   const isOfStack = deploy?.labels.includes(`${STACK_LABEL}=${stackOfSpec(spec) ?? ''}`) === true;
-  if (!isOfStack || spec.task.container.mounts.every(({ source }) => source === '')) return write({});
+  if (!isOfStack || !needsDeployedWith(spec)) return write({});
   const result = await write({ deployedWith: { items: [...deploy.names] } });
   deploy.names.add(spec.annotations.name);
   return result;

@@ -35,6 +35,7 @@ import { deny, refuseProblems } from '../base/errors.ts';
 import { planFileCreate, planFileUpdate } from '../files/file-plans.ts';
 import { revisionFinder } from '../../../monitoring/traffic/task-revisions.ts';
 import { timeSliced } from '../../../state/reconcile/time-slice.ts';
+import { runOrderWarnings } from '../services/run-order.ts';
 import { planCreate as planNetwork, planUpdate as planLabels } from '../networks/networks.ts';
 import { planRebalance } from '../cluster/cluster.ts';
 import { withNodeSpec } from '../cluster/nodes.ts';
@@ -116,6 +117,7 @@ export function planHandlers(
       const warnings = [
         ...computeVolumeChangeWarnings(before, serviceChangesOf(before, dryRun.store), file),
         ...backupWarnings(before, dryRun.store),
+        ...runOrderWarnings(dryRun.store, specs),
         ...(file ? failoverWarnings(before, dryRun.store) : []),
         ...(validateOnly && !listRefusals ? specs.flatMap((spec) => writeWarnings(dryRun.store, spec)) : []),
       ];

@@ -1,5 +1,6 @@
 import type { RemoveServiceRequest, RemoveServiceResponse, Service } from '@skep/contracts';
 import { endsByItself, isSingleRun, STACK_LABEL } from '@skep/objects';
+import { isAtWork } from '@skep/orchestration';
 import { featureLevelOf, LEVEL_OF_SINGLE_RUNS, LEVEL_OF_VERDICTS, type StoreView, updateOf } from '@skep/store';
 import { revisionsOf } from '../../../state/stack-revisions.ts';
 import { resolveService } from '../../../state/references.ts';
@@ -12,7 +13,7 @@ export function planRemoval(
 ): WritePlan<RemoveServiceResponse> {
   const service = resolveService(view, reference);
   const { id } = service;
-  if (retire !== true || !mayRetire(view, service) || isAtWork(view, service)) {
+  if (retire !== true || !mayRetire(view, service) || mustStopFirst(view, service)) {
     const change = { preconditions: [], actions: [{ action: 'remove', kind: 'service', id }] } as const;
     return { kind: 'change', change, result: () => ({ serviceId: id }) };
   }
@@ -40,12 +41,12 @@ export function withoutRetirement({ retiring: _, ...service }: Service): Service
 }
 
 /** Work that runs once serves nobody. It must stop before it starts again under another name. */
-function isAtWork(view: StoreView, service: Service): boolean {
+function mustStopFirst(view: StoreView, service: Service): boolean {
   const services = view.list('service');
   if (featureLevelOf(view.cluster()) < LEVEL_OF_SINGLE_RUNS || !isSingleRun(service, services)) return false;
+  if (endsByItself(service, services)) return isAtWork(view, service);
   const running = view
     .tasksOfService(service.id)
     .filter(({ status }) => ['starting', 'running'].includes(status.state));
-  const hasNoPort = running.every(({ status }) => status.observations?.listens === false);
-  return running.length > 0 && (hasNoPort || endsByItself(service, services));
+  return running.length > 0 && running.every(({ status }) => status.observations?.listens === false);
 }

@@ -69,6 +69,7 @@ import {
   type StoreAccess,
   type WritePlan,
 } from '../base/store-access.ts';
+import { withFileFellows, withFormerNames } from './run-order.ts';
 import { withSharingDecisions } from './sharing-decisions.ts';
 import { refuseRecreatedRun, refuseUnresolvedRun, rerunWarnings } from './unknown-outcomes.ts';
 import { containerNameWarnings, withContainerNameClaim } from './container-names.ts';
@@ -184,7 +185,8 @@ export function planCreate(
   };
   refuseVolumeHazards(view, fresh, file);
   if (restore === undefined) refuseRecreatedRun(view, fresh);
-  const decided = withSharingDecisions(view, withContainerNameClaim(view, fresh), request.deployedWith);
+  const ordered = withFormerNames(view, withContainerNameClaim(view, fresh), request.deployedWith);
+  const decided = withSharingDecisions(view, ordered, request.deployedWith);
   const created = restore === undefined ? decided : withImagesRolledBackInStack(view, decided);
   const service = restore?.skipRun === true ? withSkippedRun(view, created, now) : created;
   return {
@@ -250,7 +252,8 @@ export function planUpdate(
     throw new RpcError('failed-precondition', `One of its routes already leads to service "${successor}". ${remedy}.`);
   }
   const finished = (updated: Service): Service => {
-    const decided = withSharingDecisions(view, withContainerNameClaim(view, updated), request.deployedWith);
+    const ordered = withFileFellows(view, withContainerNameClaim(view, updated), request.deployedWith);
+    const decided = withSharingDecisions(view, ordered, request.deployedWith);
     const service = onlyScales || successor !== undefined ? decided : withoutRetirement(decided);
     if (restore?.skipRun === true) return withSkippedRun(view, service, now);
     if (isDone) return withSkippedRun(view, service, now, 'the previous run had completed');

@@ -1,0 +1,80 @@
+// Decides, when a deploy writes a service, whether it may be work that runs once under a new name. See decision 42.
+import type { Service, ServiceNames, ServiceSpec } from '@skep/contracts';
+import {
+  deepEqual,
+  endsByItself,
+  isJob,
+  isOneOff,
+  isServer,
+  isSingleRun,
+  looksLikeSetUpStep,
+  resolveRestartPolicy,
+  stackOfSpec,
+} from '@skep/objects';
+import { findFormerName, isAtWork } from '@skep/orchestration';
+import { featureLevelOf, LEVEL_OF_SINGLE_RUNS, type StoreView } from '@skep/store';
+import { isBeingReleased } from '../../../orchestration/revisions/revision-history.ts';
+import { hasSameImage, runsSameProgram } from './fellow-writers.ts';
+import type { ServiceWarning } from './volume-changes.ts';
+
+/** A new service, which waits for those outside its file that may be doing its work. */
+export function withFormerNames(view: StoreView, created: Service, deployedWith: ServiceNames | undefined): Service {
+  const stack = stackOfSpec(created.spec);
+  if (deployedWith === undefined || stack === undefined) return created;
+  if (featureLevelOf(view.cluster()) < LEVEL_OF_SINGLE_RUNS) return created;
+  const services = view.list('service');
+  const isRestarted = resolveRestartPolicy(created.spec.task).condition === 'any';
+  if (!isJob(created.spec.mode) && isRestarted) return created;
+  if (isServer(created, services) && !endsByItself(created, services)) return created;
+  const hasLeft = (other: Service): boolean =>
+    stackOfSpec(other.spec) === stack &&
+    !isNamed(other, deployedWith) &&
+    // The release would never succeed if it waited for a service that it retires.
+    !(other.retiring === true && isBeingReleased(view, created));
+  const afterServiceIds = services.flatMap((one) => (hasLeft(one) && mayRepeat(view, created, one) ? one.id : []));
+  return afterServiceIds.length === 0 ? created : { ...created, runOrder: { afterServiceIds, besideServiceIds: [] } };
+}
+
+/** An updated service, which neither waits for the others of its file nor holds them back. */
+export function withFileFellows(view: StoreView, service: Service, deployedWith: ServiceNames | undefined): Service {
+  if (deployedWith === undefined) return service;
+  const { afterServiceIds = [], besideServiceIds = [] } = service.runOrder ?? {};
+  const ordered = view.list('service').filter((one) => one.runOrder !== undefined || afterServiceIds.includes(one.id));
+  const fellows = ordered.filter((one) => isNamed(one, deployedWith));
+  const runOrder = {
+    afterServiceIds: afterServiceIds.filter((id) => fellows.every((one) => one.id !== id)),
+    besideServiceIds: ordered
+      .filter((one) => one.runOrder?.afterServiceIds.includes(service.id))
+      .flatMap((one) => (fellows.includes(one) || besideServiceIds.includes(one.id) ? one.id : [])),
+  };
+  return deepEqual(runOrder, { afterServiceIds, besideServiceIds }) ? service : { ...service, runOrder };
+}
+
+/** Says what the services of `specs` will wait for. `view` is the store after their writes. */
+export function runOrderWarnings(view: StoreView, specs: readonly ServiceSpec[]): readonly ServiceWarning[] {
+  return specs.flatMap(({ annotations: { name } }) => {
+    const service = view.byName('service', name);
+    const former = service && findFormerName(view, service);
+    return former === undefined ? [] : { name, text: `It is ${former.text}.` };
+  });
+}
+
+function isNamed({ spec }: Service, { items }: ServiceNames): boolean {
+  return items.some((name) => name.toLowerCase() === spec.annotations.name.toLowerCase());
+}
+
+/** The longer the wait may last, the more alike the two must be. */
+function mayRepeat(view: StoreView, created: Service, former: Service): boolean {
+  const services = view.list('service');
+  if (isOneOff(former) || !isSingleRun(former, services)) return false;
+  const [own, other] = [created.spec, former.spec];
+  const isSameProgram = runsSameProgram(own, other, 'any-tag');
+  const isCopy = isSameProgram && deepEqual(own.task.container.env.toSorted(), other.task.container.env.toSorted());
+  if (own.schedule !== undefined && other.schedule !== undefined) return isCopy;
+  if (!isAtWork(view, former)) return false;
+  if (!endsByItself(former, services))
+    return isCopy && view.tasksOfService(former.id).every(({ status }) => status.observations?.listens !== true);
+  // A migration's command may change with its name, but a job with another name and command is another job.
+  if (isJob(other.mode) && !looksLikeSetUpStep(other)) return isSameProgram;
+  return hasSameImage(own, other, 'any-tag') || looksLikeSetUpStep(own);
+}
