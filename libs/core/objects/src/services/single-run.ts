@@ -8,7 +8,8 @@ import { looksLikeSetUpStep } from './set-up-step.ts';
 import { isOneOffContainer } from './side-task.ts';
 import { STACK_LABEL, stackOfSpec } from './stack.ts';
 
-type AwaitedNames = Readonly<Record<DependencyCondition, ReadonlySet<string>>>;
+/** `renamed` has the services that another one waits for, because it may be their work under a new name. */
+type AwaitedNames = Readonly<Record<DependencyCondition | 'renamed', ReadonlySet<string>>>;
 
 /** The store gives the same list of services until one of them changes. */
 const AWAITED_NAMES = new WeakMap<readonly Service[], AwaitedNames>();
@@ -19,6 +20,8 @@ export function isSingleRun(service: Service, services: readonly Service[]): boo
   if (schedule !== undefined && resolveJobSchedule(schedule).concurrency !== 'allow') return true;
   if (isMigration(service, services)) return true;
   const { condition } = resolveRestartPolicy(task);
+  // Its dependents now wait for the new name.
+  if (condition !== 'any' && awaitedNames(services).renamed.has(service.spec.annotations.name)) return true;
   if (condition === 'any' || (!isJob(mode) && isServer(service, services))) return false;
   return condition === 'none' || isSetUpStep(service.spec);
 }
@@ -75,7 +78,9 @@ export function isExposed(spec: ServiceSpec): boolean {
 function awaitedNames(services: readonly Service[]): AwaitedNames {
   const known = AWAITED_NAMES.get(services);
   if (known !== undefined) return known;
-  const names = { started: new Set<string>(), healthy: new Set<string>(), completed: new Set<string>() };
+  const formerIds = new Set(services.flatMap(({ runOrder }) => runOrder?.afterServiceIds ?? []));
+  const renamed = new Set(services.flatMap(({ id, spec }) => (formerIds.has(id) ? spec.annotations.name : [])));
+  const names = { started: new Set<string>(), healthy: new Set<string>(), completed: new Set<string>(), renamed };
   for (const { service, condition } of services.flatMap(({ spec }) => resolveDependencies(spec))) {
     names[condition].add(service);
   }

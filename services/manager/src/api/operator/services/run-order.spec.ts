@@ -1,3 +1,4 @@
+import { deployStack } from '@skep/deploy';
 import { describe, expect, it } from 'vitest';
 import { StackWorld } from '../../../../testing/stack-world.ts';
 import { computeProblems } from '../../../monitoring/problems/problems.ts';
@@ -117,4 +118,36 @@ it('removes a pruned migration first, also between two of its attempts', async (
   world.outcome = 'running';
   await world.release({ new: migration }, { prune: true, seconds: 90 });
   expect([startsOf(world), world.peak]).toEqual([1, 1]);
+});
+
+describe('a migration that only its dependent has shown to be one', () => {
+  const step = { image: 'app:1', restart: 'on-failure', command: 'backfill' };
+  const fileWith = (name) => ({
+    [name]: step,
+    web: { image: 'web', depends_on: { [name]: { condition: 'service_completed_successfully' } } },
+  });
+  async function renamedTo(...names) {
+    const world = new StackWorld(2);
+    world.outcome = 'running';
+    // Without a revision, because a release would wait for the one before it.
+    for (const name of ['old', ...names]) {
+      await deployStack(world.client('Control'), world.request(fileWith(name), {}), { onStep() {} });
+      await world.pass(15);
+    }
+    return world;
+  }
+
+  it('is not replaced on a lost node after its dependent has turned to the new name', async () => {
+    const world = await renamedTo('new');
+    world.setNodeState(world.started[0].nodeId, 'down');
+    await world.pass(90);
+    expect(world.started.map(({ serviceName }) => serviceName)).toEqual(['shop_old']);
+  });
+
+  it('holds a third name after the second is removed', async () => {
+    const world = await renamedTo('second', 'new');
+    await world.remove('shop_second');
+    await world.pass(15);
+    expect(world.started.map(({ serviceName }) => serviceName)).toEqual(['shop_old']);
+  });
 });
