@@ -4,7 +4,8 @@ import path from 'node:path';
 import { STACK_LABEL } from '@skep/objects';
 import { aNetwork, anId } from '@skep/objects/testing';
 import { RpcError } from '@skep/ports';
-import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { RpcChannel } from '@skep/adapter-grpc';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { runCommandLine } from '../../../testing/captured-terminal.ts';
 import { FakeManager } from '../../../testing/fake-manager.ts';
 
@@ -72,6 +73,25 @@ describe('stack deploy', () => {
     const { out, err } = await run();
     expect(err).toMatch(/ {2}port 8080\/tcp +shop_web +on every node.*\n$/);
     expect(out).not.toContain('8080');
+  });
+
+  it('prints a refusal on one line, and the way back on the next', async () => {
+    const revision = { stack: 'shop', number: 2, state: 'failed', fileIds: [] };
+    const stubs = {
+      beginDeploy: async () => ({ fallbackNumber: 1 }),
+      advanceDeploy: async () => ({ newest: revision }),
+      listRevisions: async () => ({ revisions: [revision] }),
+      createService: () => Promise.reject(new RpcError('failed-precondition', 'Not\nnow.')),
+    };
+    const { client } = RpcChannel.prototype;
+    const spy = vi.spyOn(RpcChannel.prototype, 'client').mockImplementation(function (service) {
+      return { ...client.call(this, service), ...stubs };
+    });
+    onTestFinished(() => spy.mockRestore());
+    expect(await deploy(COMPOSE)).toMatchObject({
+      code: 1,
+      err: expect.stringContaining('Not\\nnow.\nTo go back to revision 1'),
+    });
   });
 
   it('reads a network again that changes during the deploy', async () => {
