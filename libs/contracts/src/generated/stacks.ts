@@ -165,7 +165,7 @@ export interface ReleasedService {
   readonly specVersion: number;
   /** Unset for a service that has no replica count, or is autoscaled. */
   readonly replicas?: number;
-  /** It is in the stack but not in the deployed file, so its state does not count. */
+  /** It is not in the deployed file, or is a job whose run a rollback has left alone, so its state does not count. */
   readonly unlisted?: boolean;
 }
 

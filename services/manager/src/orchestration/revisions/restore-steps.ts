@@ -8,7 +8,7 @@ import {
   runningMigrationOf,
   withRestoredSpec,
 } from '@skep/orchestration';
-import type { StoreView } from '@skep/store';
+import { featureLevelOf, LEVEL_OF_SINGLE_RUNS, type StoreView } from '@skep/store';
 import {
   areSameServices,
   contentOf,
@@ -19,6 +19,8 @@ import {
 import { revisionsOf } from '../../state/stack-revisions.ts';
 import { withPresentPolicies } from './restored-policies.ts';
 import { withScalings } from './scalings.ts';
+
+const RUN_STOPPED = 'Its run is in progress, and is stopped. Check for work that is half done.';
 
 interface RestoredService extends RecordedService {
   /** It ran to completion, as a migration does, and must not run again. */
@@ -56,6 +58,7 @@ export function computeRestoreSteps(
   const isAutomatic = later[0]?.state === 'applying' && later[0].user === '';
   const wasPruned = ({ spec }: Service): boolean => replacedSpecs.size > 0 && !replacedSpecs.has(spec.annotations.name);
   const hotfixed = unrecordedAmong(isAutomatic ? present.filter(wasPruned) : [], revisions);
+  const keepsRuns = featureLevelOf(view.cluster()) >= LEVEL_OF_SINGLE_RUNS;
   const restored = recorded.flatMap((one) => {
     const { name } = one.spec.annotations;
     const current = kept.get(name);
@@ -63,12 +66,14 @@ export function computeRestoreSteps(
     const spec = current ? withScaleOf(wanted, current.spec, replacedSpecs.get(name)?.spec) : wanted;
     const skipRun = spec.schedule === undefined && (isJob(spec.mode) || oneShots.has(name));
     const isPaused = current && (current.updateStatus?.state === 'rollback-paused' || isPausedByWait(current));
+    // Marking it as completed would stop its run or hide its failure, and would release nobody.
+    const staysAsItIs = keepsRuns && awaited.every(({ service }) => service !== name);
     const isDone =
       current &&
       !current.retiring &&
       !isPaused &&
       deepEqual(spec, current.spec) &&
-      (!skipRun || hasCompleted(view, current));
+      (!skipRun || staysAsItIs || hasCompleted(view, current));
     return isDone ? [] : [{ ...one, spec, skipRun }];
   });
   // A migration that counts as completed releases the updates that wait for it, so those are rolled back first.
@@ -88,7 +93,7 @@ function unrecordedAmong(services: readonly Service[], revisions: readonly Stack
   );
 }
 
-/** The migrations and routes that the steps interrupt, and the migrations that they skip without proof. */
+/** The migrations, jobs and routes that the steps interrupt, and the migrations that they skip without proof. */
 export function restoreWarnings(
   view: StoreView,
   target: StackRevision,
@@ -99,9 +104,12 @@ export function restoreWarnings(
   const interrupted = [...specs].flatMap(([name, { spec }]) => {
     const current = view.byName('service', name);
     if (current === undefined) return [];
-    const warning = runningMigrationOf(view, current)
-      ? MIGRATION_STOPPED
-      : downtimeWarning(view, withRestoredSpec(current, spec, nowMs));
+    if (runningMigrationOf(view, current)) return `service ${name}: ${MIGRATION_STOPPED}`;
+    const endsRun = removed.includes(current)
+      ? isJob(spec.mode)
+      : restored.some((one) => one.spec === spec && one.skipRun);
+    const isStopped = endsRun && view.tasksOfService(current.id).some(({ status }) => status.state === 'running');
+    const warning = isStopped ? RUN_STOPPED : downtimeWarning(view, withRestoredSpec(current, spec, nowMs));
     return warning === undefined ? [] : `service ${name}: ${warning}`;
   });
   const skipped = restored

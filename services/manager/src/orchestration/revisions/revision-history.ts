@@ -8,12 +8,13 @@ import type {
   StackRevision,
   WrittenServices,
 } from '@skep/contracts';
-import { EMPTY_META, isPreStartStep, normaliseOrigin, stackOfSpec } from '@skep/objects';
+import { EMPTY_META, isJob, isPreStartStep, normaliseOrigin, stackOfSpec } from '@skep/objects';
 import {
   type AnswerSource,
   hasCompleted,
   historyOf,
   isJudged,
+  isOneShot,
   judgeChanges,
   judgeFix,
   judgeRelease,
@@ -196,8 +197,10 @@ export class RevisionHistory {
   /** Records the services that the newest revision has written. Without `written`, that is all of the stack's. */
   markApplied(file: string, written?: WrittenServices): void {
     const own = new Set(written?.items.map(({ serviceId }) => serviceId));
-    const others = this.services.filter(({ id }) => !own.has(id)).map(toReleasedService);
-    const services = written ? [...written.items, ...others.map((one) => ({ ...one, unlisted: true }))] : others;
+    const others = this.services
+      .filter(({ id }) => !own.has(id))
+      .map((one) => ({ ...toReleasedService(one), ...((written || this.hasKeptRun(one)) && { unlisted: true }) }));
+    const services = [...(written?.items ?? []), ...others];
     const prunes = written?.prunes ?? this.newest?.cause === 'rollback';
     this.change(({ watch, scalings }) => ({
       ...recordStack(this.view, this.stack, file),
@@ -206,6 +209,13 @@ export class RevisionHistory {
       ...(watch && { watch: { ...watch, ...this.releaseOf(services, written === undefined, prunes) } }),
     }));
     this.closeOlder();
+  }
+
+  /** Whether the rollback has left the service's run alone, so that its outcome is not the rollback's. */
+  private hasKeptRun(service: Service): boolean {
+    const target = this.revisions.find(({ number }) => number === this.newest?.restoredNumber);
+    if (target === undefined || !isOneShot(service) || hasCompleted(this.view, service)) return false;
+    return isJob(service.spec.mode) || target.completedServices.includes(nameOf(service));
   }
 
   /** Any change to the stack may be the fix for errors that have paused a backend's update. */

@@ -1,0 +1,48 @@
+import { hasFailed } from '@skep/orchestration';
+import { describe, expect, it } from 'vitest';
+import { StackWorld } from '../../../testing/stack-world.ts';
+import { revisionsOf } from '../../state/stack-revisions.ts';
+
+describe.each([
+  ['a job', { image: 'export', restart: 'no', deploy: { mode: 'replicated-job' } }],
+  ['a one-shot service', { image: 'export', restart: 'no' }],
+])('%s that is run again before a rollback', (_, work) => {
+  /** The run by hand ends as `outcome`. */
+  async function rolledBack(outcome, changed = {}) {
+    const world = new StackWorld();
+    const nextState = world.nextState.bind(world);
+    let end = 'complete';
+    world.nextState = (task) => {
+      const isAtWork = task.serviceName === 'shop_work' && task.status.state === 'running';
+      if (isAtWork && task.desiredState === 'running') return end;
+      return nextState(task);
+    };
+    world.outcome = 'running';
+    await world.release({ web: { image: 'web:1' }, work });
+    await world.release({ web: { image: 'web:2' }, work: { ...work, ...changed } });
+    end = outcome;
+    await world.control.runJob({ reference: 'shop_work' });
+    await world.pass(5);
+    const warnings = await world.rollBack();
+    await world.pass(30);
+    const last = world.started.findLast(({ serviceName }) => serviceName === 'shop_work');
+    const [{ state }] = revisionsOf(world.store.view, 'shop');
+    return { world, warnings, state, task: world.store.view.get('task', last.id) };
+  }
+
+  it('goes on, and the rollback does not wait for it', async () => {
+    const { world, warnings, state, task } = await rolledBack(undefined);
+    expect([warnings, state, task?.desiredState]).toEqual([[], 'succeeded', 'running']);
+    expect(world.service('shop_web').spec.task.container.image).toContain('web:1');
+  });
+
+  it('stays failed, and does not fail the rollback', async () => {
+    const { world, state } = await rolledBack('failed');
+    expect([state, hasFailed(world.store.view, world.service('shop_work'))]).toEqual(['succeeded', true]);
+  });
+
+  it('is stopped with a warning if the rollback changes it', async () => {
+    const { warnings, state } = await rolledBack(undefined, { command: 'all' });
+    expect([warnings, state]).toEqual([[expect.stringContaining('shop_work: Its run is in progress')], 'succeeded']);
+  });
+});
