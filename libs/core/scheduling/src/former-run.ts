@@ -30,9 +30,9 @@ export function findFormerRun(view: StoreView, task: Task, serviceIds: Iterable<
   // A rollback may bring back a worker, which must not wait for a lost node.
   const awaitsLostNode = endsByItself(service, services) && service.spec.onNodeDown === undefined;
   const mayRun = (former: Task): boolean => {
-    const isRenamed = isNew && mayContinue(service, former, services);
+    const isRenamed = mayContinue(service, former, services);
     // A removed service keeps a failed task only while its outcome is unknown.
-    if (former.status.state === 'failed') return isRenamed && awaitsLostNode;
+    if (former.status.state === 'failed') return isRenamed && isNew && awaitsLostNode;
     return (isRenamed || names.includes(former.serviceName)) && wasAssigned(former) && !isTerminal(former.status.state);
   };
   for (const id of serviceIds) {

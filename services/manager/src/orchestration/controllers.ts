@@ -1,10 +1,11 @@
-import type { NodeDescription, TaskSpec } from '@skep/contracts';
+import type { NodeDescription, Task, TaskSpec } from '@skep/contracts';
 import {
   type AnswerSource,
   computeHostDataRecords,
   computeOrphansInSteps,
   computeServiceInSteps,
   findLostOwners,
+  hasUnknownOutcome,
   isStepOfFirstStart,
   servicesLosingVolume,
   servicesOfPin,
@@ -82,9 +83,10 @@ function orchestrator(newId: () => string, answers: AnswerSource | undefined): K
     keysOf: (event, view) => {
       dependents.note(event);
       globals.note(event);
-      return [...servicesConcerned(event, view, globals), ...dependentsConcerned(event, dependents)];
+      return [...servicesConcerned(event, view, globals), ...dependentsConcerned(event, view, dependents)];
     },
-    isUrgent: (event, view) => !isStepOfFirstStart(event, view) || dependentsConcerned(event, dependents).length > 0,
+    isUrgent: (event, view) =>
+      !isStepOfFirstStart(event, view) || dependentsConcerned(event, view, dependents).length > 0,
     allKeys: (view) => {
       dependents.fill(view);
       globals.fill(view);
@@ -111,11 +113,19 @@ const servicesConcerned = followKinds<Iterable<string>, [StoreView, GlobalServic
 );
 
 /** Services that may have waited for what has just happened to another. */
-function dependentsConcerned(event: ChangeEvent, dependents: Dependents): readonly string[] {
-  if (event.kind === 'service') return dependents.of(event.object.spec.annotations.name, event.object.id);
-  return event.kind === 'task' && stateChanged(event)
-    ? dependents.of(event.object.serviceName, event.object.serviceId)
-    : [];
+function dependentsConcerned(event: ChangeEvent, view: StoreView, dependents: Dependents): readonly string[] {
+  const ofTask = ({ serviceName, serviceId }: Task): readonly string[] => [
+    ...dependents.of(serviceName, serviceId),
+    ...(view.get('service', serviceId)?.runOrder?.afterServiceIds ?? []),
+  ];
+  if (event.kind === 'service') {
+    const { id, spec, runOrder } = event.action === 'updated' ? event.previous : event.object;
+    return [...dependents.of(spec.annotations.name, id), ...(runOrder?.afterServiceIds ?? [])];
+  }
+  // A task with an unknown outcome stays as it is when its node returns or is removed.
+  if (event.kind === 'node' && nodeMattersToTasks(event))
+    return view.tasksOnNode(event.object.id).filter(hasUnknownOutcome).flatMap(ofTask);
+  return event.kind === 'task' && stateChanged(event) ? ofTask(event.object) : [];
 }
 
 /** A node's own services, and all global ones and global jobs, which may want to be there or must not any longer. */

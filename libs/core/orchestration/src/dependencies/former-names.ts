@@ -1,29 +1,38 @@
-// A deploy without pruning leaves a renamed service under both names. The API stores which one waits: see decision 42.
+// A deploy without pruning leaves a renamed service under both names. The API stores their order: see decision 42.
 import type { Service, Task } from '@skep/contracts';
-import { isTerminal, resolveRestartPolicy } from '@skep/objects';
+import { endsByItself, isJob, isTerminal, resolveRestartPolicy } from '@skep/objects';
 import type { StoreView } from '@skep/store';
+import { hasHoldCode } from '../hold.ts';
 import { activeRuns, NO_RUNS } from '../jobs/job-status.ts';
 import { isUnresolved } from '../node-loss/unknown-outcome.ts';
 
-/** The service that may be doing this one's work under a former name, and what to do about that. */
-export function findFormerName(
+/** The service that may be doing this one's work under another name, and what to do about that. */
+export function findOtherName(
   view: StoreView,
   service: Service,
 ): { readonly service: string; readonly text: string } | undefined {
-  for (const id of service.runOrder?.afterServiceIds ?? []) {
-    const former = view.get('service', id);
-    if (former === undefined) {
-      const name = view.tasksOfService(id).find((task) => isUnfinished(view, task))?.serviceName;
-      if (name) return { service: name, text: `waiting for the removed service ${name}, which may still be running` };
-    } else if (!former.runOrder?.besideServiceIds.includes(service.id) && hasWorkLeft(view, former, service)) {
-      const { name } = former.spec.annotations;
-      const text =
-        `waiting for service ${name}, which is not in its file and may be doing the same work. If this service ` +
-        `replaces it, run "swarmctl service rm ${name}". To run both at once, deploy them from one file`;
-      return { service: name, text };
-    }
-  }
-  return undefined;
+  if (!isJob(service.spec.mode) && resolveRestartPolicy(service.spec.task).condition === 'any') return undefined;
+  const formerIds = service.runOrder?.afterServiceIds ?? [];
+  const removed = formerIds
+    .flatMap((id) => (view.get('service', id) === undefined ? view.tasksOfService(id) : []))
+    .find((task) => isUnfinished(view, task))?.serviceName;
+  if (removed)
+    return { service: removed, text: `waiting for the removed service ${removed}, which may still be running` };
+  const other =
+    formerIds
+      .flatMap((id) => view.get('service', id) ?? [])
+      .find((former) => comesAfter(service, former) && hasWorkLeft(view, former, service)) ??
+    view.list('service').find((later) => comesAfter(later, service) && hasBegunWork(view, later, service));
+  if (other === undefined) return undefined;
+  const { name } = other.spec.annotations;
+  const text =
+    `waiting for service ${name}, which may be the same work under another name. To end the wait, remove one of ` +
+    'the two with "swarmctl service rm", or deploy both from one file';
+  return { service: name, text };
+}
+
+function comesAfter({ id, runOrder }: Service, former: Service): boolean {
+  return runOrder?.afterServiceIds.includes(former.id) === true && !former.runOrder?.besideServiceIds.includes(id);
 }
 
 /** Two schedules would repeat the work each time, even if their runs took turns. */
@@ -32,12 +41,22 @@ function hasWorkLeft(view: StoreView, former: Service, { spec }: Service): boole
   return (spec.schedule !== undefined && schedule !== undefined && !schedule.suspend) || isAtWork(view, former);
 }
 
+/** The former service goes first, so it waits only for work that has begun, and a migration never for a worker. */
+function hasBegunWork(view: StoreView, later: Service, former: Service): boolean {
+  const services = view.list('service');
+  if (endsByItself(former, services) && !endsByItself(later, services)) return false;
+  return view
+    .tasksOfService(later.id)
+    .some((task) => isUnfinished(view, task) && !hasHoldCode('dependency', task.holdReason));
+}
+
 /** Whether work that ends is running, is about to run, or may be running on a lost node. */
 export function isAtWork(view: StoreView, { id, jobStatus = NO_RUNS }: Service): boolean {
   return activeRuns(jobStatus).length > 0 || view.tasksOfService(id).some((task) => isUnfinished(view, task));
 }
 
 function isUnfinished(view: StoreView, task: Task): boolean {
-  if (resolveRestartPolicy(task.spec).condition === 'any' || task.stranded === true) return false;
-  return !isTerminal(task.status.state) || isUnresolved(view, task);
+  if (task.stranded === true) return false;
+  const ends = task.jobIteration !== undefined || resolveRestartPolicy(task.spec).condition !== 'any';
+  return ends && (!isTerminal(task.status.state) || isUnresolved(view, task));
 }

@@ -145,14 +145,15 @@ export function stoppedAtMs(view: StoreView, task: Task, moment: Moment): number
 }
 
 /**
- * Whether a node may still be stopping a task with an unknown outcome: one of this service, or of a service that it
- * continues under the same name or another.
+ * Whether a node may still be stopping a task with an unknown outcome: one of this service, or of a service that may
+ * be the same work, under its name or another.
  */
 export function awaitsStoppingCopy(context: ServiceContext): boolean {
   const { view, service, now } = context;
   if (resolveRestartPolicy(service.spec.task).condition === 'any') return false;
   const sinceMs = now - resolveStopGracePeriodMs(service.spec.task) - STOP_MARGIN_MS;
-  const ids = [service.id, ...(service.runOrder?.afterServiceIds ?? [])];
+  const later = view.list('service').filter(({ runOrder }) => runOrder?.afterServiceIds.includes(service.id));
+  const ids = [service.id, ...(service.runOrder?.afterServiceIds ?? []), ...later.map(({ id }) => id)];
   const returned = view
     .list('node')
     .flatMap((node) => (context.nodeStateSinceMs(node) > sinceMs ? view.tasksOnNode(node.id) : []))

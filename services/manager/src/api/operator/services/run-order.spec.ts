@@ -2,6 +2,7 @@ import { deployStack } from '@skep/deploy';
 import { describe, expect, it } from 'vitest';
 import { StackWorld } from '../../../../testing/stack-world.ts';
 import { computeProblems } from '../../../monitoring/problems/problems.ts';
+import { createDecisions } from '../../../orchestration/controllers.ts';
 
 const migration = { image: 'app:1', restart: 'on-failure', command: 'rake db:migrate' };
 const job = { image: 'app:1', restart: 'no', command: 'bill', deploy: { mode: 'replicated-job' } };
@@ -33,7 +34,7 @@ const reasonsOf = (world) =>
 
 describe.each([
   ['a migration', migration, { ...migration, image: 'app:2', command: 'rails db:prepare' }],
-  ['a job', job, { ...job, image: 'app:2', environment: { NEW: '1' } }],
+  ['a job', job, { ...job, image: 'app:2', command: 'bill --all' }],
   ['a service without retries', oneShot, { ...oneShot, image: 'app:2' }],
 ])('%s that is renamed without pruning', (_, old, renamed) => {
   it.each(['docker', 'release'])('starts when its first copy has ended, deployed by %s', async (deploy) => {
@@ -41,7 +42,7 @@ describe.each([
     await world[deploy]({ new: renamed });
     await world.run(10 * 60_000);
     expect(startsOf(world)).toBe(0);
-    expect(reasonsOf(world)).toContainEqual(expect.stringContaining('"swarmctl service rm shop_old"'));
+    expect(reasonsOf(world)).toContainEqual(expect.stringContaining('waiting for service shop_old'));
     await finish();
     expect([startsOf(world), world.peak]).toEqual([1, 1]);
   });
@@ -77,6 +78,17 @@ describe.each([
     expect(startsOf((await afterRename(old, file)).world)).toBe(1);
   });
 
+  it('holds the old name in turn, and not for ever', async () => {
+    const { world, finish } = await afterRename(old, { new: renamed });
+    await finish();
+    await world.control.runJob({ reference: 'shop_old' });
+    await world.pass(15);
+    expect(world.started).toHaveLength(2);
+    await world.remove('shop_new');
+    await world.pass(30);
+    expect([world.started.length, world.peak]).toEqual([3, 1]);
+  });
+
   it('is announced by a plan', async () => {
     const { world } = await afterRename(old, {});
     expect(await world.preview({ new: renamed })).toContainEqual(
@@ -91,7 +103,7 @@ describe.each([
 });
 
 it.each([
-  ['another job', job, { ...job, command: 'report' }],
+  ['a job with another image', job, { ...job, image: 'report' }],
   ['a worker for another queue', oneShot, { ...oneShot, environment: { QUEUE: 'mail' } }],
   ['a copy of a job that may be retried', { ...job, restart: 'on-failure' }, job],
   ['a server beside a migration', migration, { image: 'app:1', restart: 'no', healthcheck: { test: 'true' } }],
@@ -103,7 +115,7 @@ it('holds a renamed schedule until the old one is removed', async () => {
   const nightly = { image: 'app:1', command: 'bill', 'x-schedule': '* * * * *' };
   const world = new StackWorld();
   await world.release({ old: nightly });
-  await world.release({ new: nightly });
+  await world.release({ new: { ...nightly, environment: { RELEASE: '2' } } });
   await world.pass(130);
   expect([world.started.length > 0, startsOf(world)]).toEqual([true, 0]);
   await world.remove('shop_old');
@@ -150,4 +162,17 @@ describe('a migration that only its dependent has shown to be one', () => {
     await world.pass(15);
     expect(world.started.map(({ serviceName }) => serviceName)).toEqual(['shop_old']);
   });
+});
+
+it("reconciles the new name when the old one's node returns", async () => {
+  const { world, nodeId } = await afterRename(job, { new: job });
+  world.setNodeState(nodeId, 'down');
+  for (const _minute of Array(10)) await world.run(60_000);
+  const { view } = world.store;
+  const orchestrator = createDecisions(() => '').find(({ name }) => name === 'orchestrator');
+  orchestrator.allKeys(view);
+  const previous = view.get('node', nodeId);
+  const object = { ...previous, status: { ...previous.status, state: 'ready' } };
+  const keys = orchestrator.keysOf({ action: 'updated', kind: 'node', object, previous }, view);
+  expect([...keys]).toContain(world.service('shop_new').id);
 });

@@ -11,7 +11,7 @@ import {
   resolveRestartPolicy,
   stackOfSpec,
 } from '@skep/objects';
-import { findFormerName, isAtWork } from '@skep/orchestration';
+import { findOtherName, isAtWork } from '@skep/orchestration';
 import { featureLevelOf, LEVEL_OF_SINGLE_RUNS, type StoreView } from '@skep/store';
 import { isBeingReleased } from '../../../orchestration/revisions/revision-history.ts';
 import { hasSameImage, runsSameProgram } from './fellow-writers.ts';
@@ -54,8 +54,8 @@ export function withFileFellows(view: StoreView, service: Service, deployedWith:
 export function runOrderWarnings(view: StoreView, specs: readonly ServiceSpec[]): readonly ServiceWarning[] {
   return specs.flatMap(({ annotations: { name } }) => {
     const service = view.byName('service', name);
-    const former = service && findFormerName(view, service);
-    return former === undefined ? [] : { name, text: `It is ${former.text}.` };
+    const other = service && findOtherName(view, service);
+    return other === undefined ? [] : { name, text: `It is ${other.text}.` };
   });
 }
 
@@ -70,11 +70,9 @@ function mayRepeat(view: StoreView, created: Service, former: Service): boolean 
   const [own, other] = [created.spec, former.spec];
   const isSameProgram = runsSameProgram(own, other, 'any-tag');
   const isCopy = isSameProgram && deepEqual(own.task.container.env.toSorted(), other.task.container.env.toSorted());
-  if (own.schedule !== undefined && other.schedule !== undefined) return isCopy;
+  if (own.schedule && other.schedule) return isCopy || (isSameProgram && own.schedule.cron === other.schedule.cron);
   if (!isAtWork(view, former)) return false;
   if (!endsByItself(former, services))
     return isCopy && view.tasksOfService(former.id).every(({ status }) => status.observations?.listens !== true);
-  // A migration's command may change with its name, but a job with another name and command is another job.
-  if (isJob(other.mode) && !looksLikeSetUpStep(other)) return isSameProgram;
   return hasSameImage(own, other, 'any-tag') || looksLikeSetUpStep(own);
 }
