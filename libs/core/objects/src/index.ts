@@ -345,6 +345,7 @@ export {
   findNodesBehind,
   findUnfitNodes,
   isBrokenPath,
+  keepsTunnels,
 } from './cluster/cluster-encryption.ts';
 export { blockingFaultOf, isShuttingDown } from './nodes/node-condition.ts';
 export {

@@ -33,6 +33,11 @@ async function lead({ store, clock }, probe) {
   return store.view.cluster();
 }
 
+function confirmTunnels(store, id) {
+  const description = { encryptionProgress: { stage: 1, unreachedNodeIds: [], problem: '' } };
+  store.seed({ action: 'update', kind: 'node', object: aNode({ id, description }) });
+}
+
 function turnOff({ store, handlers }) {
   const { meta, spec } = store.view.cluster();
   return handlers.updateCluster({ versionIndex: meta.versionIndex, spec, encrypt: false }, aCall());
@@ -59,6 +64,24 @@ describe('refusing clear text', () => {
     expect(encryptionProblems(fixture.store.view, 0)).toMatchObject([{ reason: expect.stringContaining(text) }]);
     await turnOff(fixture);
     expect(encryptionProblems(fixture.store.view, 0)).toEqual([]);
+  });
+
+  it.each([
+    ['it returns', ({ store }) => confirmTunnels(store, anId('other'))],
+    ['the user turns encryption off', turnOff],
+  ])('keeps the tunnels to a down node after giving up, until %s', async (_, end) => {
+    const fixture = sending({ state: 'down' });
+    const { store } = fixture;
+    const step = () => {
+      for (const { actions } of computeStageChange(store.view)) store.seed(...actions);
+      return store.view.cluster().encryption?.stage;
+    };
+    await lead(fixture, () => []);
+    step();
+    confirmTunnels(store, anId('self'));
+    expect(step()).toBe(1);
+    await end(fixture);
+    expect(step()).toBeUndefined();
   });
 
   it('yields to a user who turns encryption off during the probe', async () => {

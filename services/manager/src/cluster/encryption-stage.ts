@@ -1,10 +1,10 @@
-import { computeEncryptionStep, ENCRYPTION_STAGE } from '@skep/objects';
+import { computeEncryptionStep, ENCRYPTION_STAGE, keepsTunnels } from '@skep/objects';
 import { type Change, featureLevelOf, LEVEL_OF_ENCRYPTION_PROBES, type StoreView, updateOf } from '@skep/store';
 
 /** Moves the cluster's encryption one stage towards what was asked for, once all nodes have confirmed theirs. */
 export function computeStageChange(view: StoreView): readonly Change[] {
   const cluster = view.cluster();
-  if (cluster?.encryption === undefined || awaitsProbe(view)) return [];
+  if (cluster?.encryption === undefined || awaitsProbe(view) || keepsTunnels(cluster, view.list('node'))) return [];
   const { encryption: before, ...rest } = cluster;
   const encryption = computeEncryptionStep(before, view.list('node'));
   if (encryption === before) return [];

@@ -7,6 +7,7 @@ import {
   findNodesBehind,
   hostnameOf,
   isBrokenPath,
+  keepsTunnels,
 } from '@skep/objects';
 import { CliError } from '../../cli/cli-error.ts';
 import { repeat } from '../../cli/repeat.ts';
@@ -59,7 +60,7 @@ function awaitSwitch(
     }
     const stage = encryption?.stage ?? ENCRYPTION_STAGE.off;
     const behind = findNodesBehind(encryption, nodes);
-    if (stage === goal && behind.length === 0) return { cluster, nodes };
+    if ((stage === goal || keepsTunnels(cluster, nodes)) && behind.length === 0) return { cluster, nodes };
     if (stage !== seen.stage) seen = { stage, atMs: terminal.now() };
     const deadlineMs = enabled && stage === ENCRYPTION_STAGE.sending ? PROBING_DEADLINE_MS : STAGE_DEADLINE_MS;
     if (terminal.now() - seen.atMs < deadlineMs) return undefined;

@@ -1,5 +1,5 @@
 import { compareText } from '@skep/base';
-import type { ClusterEncryption, NetworkFinding, Node } from '@skep/contracts';
+import type { Cluster, ClusterEncryption, NetworkFinding, Node } from '@skep/contracts';
 import { hostnameOf } from '../nodes/node-names.ts';
 
 /**
@@ -62,6 +62,15 @@ export function computeEncryptionStep(
   }
   if (enabled) return { enabled, stage: stage + 1 };
   return stage > ENCRYPTION_STAGE.tunnels ? { enabled, stage: stage - 1 } : undefined;
+}
+
+/**
+ * Whether a switch that the leader has given up must stay at its first stage. A node whose worker is away may still
+ * send only through the tunnels, and removing them would cut off its containers.
+ */
+export function keepsTunnels({ encryption, encryptionFailure }: Cluster, nodes: readonly Node[]): boolean {
+  const isWithdrawn = encryptionFailure !== undefined && encryption?.stage === ENCRYPTION_STAGE.tunnels;
+  return isWithdrawn && findAwayNodes(nodes).length > 0;
 }
 
 /** Whether a probe has found that one node's traffic does not reach another. */
