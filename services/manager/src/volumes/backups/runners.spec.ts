@@ -386,7 +386,7 @@ describe('a restore', () => {
 
   it.each([
     [false, [expect.stringMatching(/^Node source did not answer, so db may still be running there/)]],
-    [true, []],
+    [true, ['data', 'files'].map(() => expect.stringContaining('replaced stays on node'))],
   ])('on another node warns of a server that it could not stop; the former node is up: %s', async (isUp, notes) => {
     const world = await aBackedUpWorld();
     world.source.isUp = isUp;

@@ -1,7 +1,14 @@
 // The end of a move or a restore: the staged data goes into service, and stays only if the services work with it.
 
 import type { DataGaps, VolumePin } from '@skep/contracts';
-import { copyRecordsOf, currentCopyOf, hostnameIn, succeededRecords, withCopyRecords } from '@skep/objects';
+import {
+  copyRecordsOf,
+  currentCopyOf,
+  hostnameIn,
+  replacedCopyOf,
+  succeededRecords,
+  withCopyRecords,
+} from '@skep/objects';
 import { lastRunsOf, runsInVolume } from '@skep/orchestration';
 import { pinAt } from '@skep/scheduling';
 import { OperationFailure } from '../operation-errors.ts';
@@ -123,8 +130,18 @@ async function judge(run: OperationRun): Promise<void> {
       : `The data that node ${host} had in "${name}" is kept there as ${copy}.`;
   });
   await run.save({
-    notes: [...asideNotes, ...unstoppedNotes(run), ...notes],
+    notes: [...asideNotes, ...leftBehindNotes(run), ...unstoppedNotes(run), ...notes],
     parameters: INSTALLATION_STATE.write({ isJudged: true, before: undefined }),
     ...(unhealthy !== '' && { unhealthy }),
   });
+}
+
+/** A node that is away may have lost its copy. */
+function leftBehindNotes(run: OperationRun): readonly string[] {
+  const { kind, sourceNodeId, targetNodeId, volumes } = run.operation;
+  if (kind !== 'restore' || sourceNodeId === targetNodeId || !run.isReachable(sourceNodeId)) return [];
+  const host = hostnameIn(run.view, sourceNodeId);
+  return volumes
+    .filter((name) => replacedCopyOf(run.view.get('pin', name))?.nodeId === sourceNodeId)
+    .map((name) => `The data that was replaced stays on node ${host}, in its stale copy of "${name}".`);
 }

@@ -43,7 +43,7 @@ export async function revert(run: OperationRun): Promise<void> {
     if (isKept && !isInPlace && !isUndo) return leaveWrittenCopy(run);
     await run.save({
       parameters: INSTALLATION_STATE.write({ isWritten: isKept, isUnchanged: !isKept }),
-      notes: isKept ? keptNotes(run, (name) => rescuedNameOf(run.operation, name)) : [],
+      notes: isKept ? keptNotes(run, (name) => rescuedNameOf(run.operation, name), isUndo) : [],
     });
   }
   if (hasTarget) {
@@ -129,9 +129,14 @@ async function leaveWrittenCopy(run: OperationRun): Promise<void> {
   await resumeUsers(run);
 }
 
-function keptNotes({ view, operation }: OperationRun, copyOf: (volume: string) => string): readonly string[] {
+function keptNotes(
+  { view, operation }: OperationRun,
+  copyOf: (volume: string) => string,
+  isUndo = false,
+): readonly string[] {
   const host = hostnameIn(view, operation.targetNodeId);
-  return operation.volumes.map(
-    (name) => `What was written to "${name}" meanwhile stays in a stale copy, "${copyOf(name)}" on node ${host}.`,
-  );
+  return operation.volumes.map((name) => {
+    const data = isUndo ? `The data that the undo had put in "${name}"` : `What was written to "${name}" meanwhile`;
+    return `${data} stays in a stale copy, "${copyOf(name)}" on node ${host}.`;
+  });
 }
