@@ -196,6 +196,8 @@ describe('backups', needsPrograms({ rclone: RCLONE }), () => {
     expect(await swarmctl('volume', 'backup', 'shop_rows')).toMatchObject(
       failed('a part of it failed: pg_dump: error'),
     );
+    await inside('shop_db', String.raw`echo 'printf -- "--\n-- PostgreSQL database dump\n--\n"' > /data/script`);
+    expect(await swarmctl('volume', 'backup', 'shop_rows')).toMatchObject(failed('an SQL dump that lacks its end'));
     await inside('shop_db', 'rm /data/script; seq 500000 > /data/rows; touch /data/broken');
     expect(await swarmctl('volume', 'backup', 'shop_rows')).toMatchObject(failed('exited with code 7: no such table'));
     const listed = await swarmctl('volume', 'backups', '-q', 'shop_rows');

@@ -8,6 +8,13 @@ it.each([
   '/usr/bin/mysqldump: Error 2013: Lost connection to server during query when dumping table `notes` at row: 9',
   "mysqldump: Couldn't execute 'show events': Access denied (1044)",
   '2027-01-04T04:07:32.350+0000\tFailed: error writing data for collection `shop.notes` to disk',
+  'pg_dump: terminated by user',
+  '\x1b[01mpg_dump: \x1b[0m\x1b[01;31merror: \x1b[0mquery failed',
+  'psql: error: connection to server failed: FATAL:  role "nobody" does not exist',
+  "ERROR 1045 (28000): Access denied for user 'root'@'localhost'",
+  "mariadb-dump: unknown variable 'column-statistics=0'",
+  "/usr/lib/postgresql/15/bin/pg_dump: unrecognized option '--bogus'",
+  './dump.sh: 2: pgdump: not found',
   'Killed',
   'Segmentation fault (core dumped)',
   './dump.sh: line 3:    41 Killed                  pg_dump shop',
@@ -21,6 +28,7 @@ it.each([
   'pg_dump: warning: there are circular foreign-key constraints on this table:',
   'pg_dump: dumping contents of table "public.Killed"',
   '2027-01-04T04:07:32.350+0000\tdone dumping shop.Failed (3 documents)',
+  '/root/.profile: line 9: mesg: command not found',
   'Killed 3 idle connections',
 ])('takes "%s" for none', (line) => {
   expect(reportsFailedDump(line)).toBe(false);

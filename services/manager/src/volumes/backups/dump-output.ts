@@ -6,6 +6,7 @@ import type { OperationRun } from '../local-volumes/operations/operation-run.ts'
 import { reportsFailedDump } from './dump-errors.ts';
 import { HEAD_BYTES, isEmptyDump } from './empty-dump.ts';
 import { toPolicyCommand } from './policy-command.ts';
+import { SqlDumpCheck } from './sql-dump-check.ts';
 import { TrailedCommand } from './trailed-command.ts';
 import { execInContainer } from './task-exec.ts';
 import type { ServicePolicy } from './volume-policies.ts';
@@ -51,13 +52,17 @@ export async function* dumpOutput(
     },
   );
   const subject = `The dump command in task ${fullTaskName(task)}`;
+  const check = run.keepsRestoreRecords ? new SqlDumpCheck() : undefined;
   let head = Buffer.alloc(0);
+  let isIncomplete: boolean | undefined;
   try {
     for await (const chunk of trailed.output(exec.stdout.iterator({ destroyOnReturn: false }))) {
       if (head.length < HEAD_BYTES) head = Buffer.concat([head, chunk.subarray(0, HEAD_BYTES)]);
       run.reportActivity();
+      await check?.write(chunk);
       yield chunk;
     }
+    isIncomplete = await check?.isIncomplete();
     // The shell now exits, after the last of the error output.
     exec.stdin.end();
     const loss = await exec.ended;
@@ -67,6 +72,7 @@ export async function* dumpOutput(
       throw new OperationFailure(`${subject} needs /bin/sh. Add a shell to the image, or choose another method.`);
     }
   } finally {
+    check?.destroy();
     exec.stdin.destroy();
   }
   if (trailed.exitCode === 0 && failure !== undefined) {
@@ -75,8 +81,9 @@ export async function* dumpOutput(
         'Try it with "swarmctl exec". If that failure is expected, add "2>/dev/null" to the command that has it.',
     );
   }
-  if (trailed.exitCode === 0 && !(run.keepsRestoreRecords ? isEmptyDump(head) : head.length === 0)) return;
-  const output = head.length === 0 ? 'nothing' : 'an empty archive';
+  const isEmpty = run.keepsRestoreRecords ? isEmptyDump(head) : head.length === 0;
+  if (trailed.exitCode === 0 && !isEmpty && !isIncomplete) return;
+  const output = head.length === 0 ? 'nothing' : isEmpty ? 'an empty archive' : 'an SQL dump that lacks its end';
   const problem = trailed.exitCode === 0 ? `printed ${output}` : `exited with code ${trailed.exitCode}`;
   const errors = run.quote(exec.errors().replace(/\.$/, ''));
   throw new OperationFailure(`${subject} ${problem}${errors && `: ${errors}`}. Try it with "swarmctl exec".${hint}`);

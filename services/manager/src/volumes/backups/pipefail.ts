@@ -31,7 +31,7 @@ skep_pipe_status() {
 
 type Insertion = readonly [offset: number, text: string];
 
-/** Returns the same array unless the command passes a script with a pipeline to a shell. */
+/** Returns the same array unless the command passes a script with a pipeline or a loop to a shell. */
 export function withPipefail(command: readonly string[]): readonly string[] {
   const scriptAt = findScript(command);
   const script = command[scriptAt];
@@ -41,9 +41,16 @@ export function withPipefail(command: readonly string[]): readonly string[] {
   if ((tree.errors?.length ?? 0) > 0 || reports === undefined || output === undefined) return command;
   // The subshells would reset the exit code of the command before.
   const pipelines = pipelinesIn(tree).filter(({ pos, end }) => !script.slice(pos, end).includes('$?'));
+  const loops = itemLoopsIn(tree, script);
+  // At one offset, this order keeps a loop inside its pipeline, and a pipeline inside its loop.
   const insertions = [
+    ...loops.map(({ loop }): Insertion => [loop.end, `; (exit $skep_loop_${loop.pos}); } `]),
     ...pipelines.flatMap((pipeline) => insertionsFor(pipeline, reports, output)),
     ...pipelines.flatMap(({ commands }) => commands.slice(0, -1).flatMap(loopInsertionsFor)),
+    ...loops.flatMap(({ loop: { pos }, last }): readonly Insertion[] => [
+      [pos, `{ skep_loop_${pos}=0; `],
+      [last.end, `; skep_code=$?; { [ $skep_code = 0 ] || skep_loop_${pos}=$skep_code; } `],
+    ]),
   ].toSorted(([a], [b]) => a - b);
   if (insertions.length === 0) return command;
   const pieces = insertions.map(([at, text], index) => `${text}${script.slice(at, insertions[index + 1]?.[0])}`);
@@ -66,6 +73,34 @@ function pipelinesIn(node: SyntaxNode): readonly Pipeline[] {
   if ((node.type === 'Statement' && node.background === true) || (node.type === 'Pipeline' && isTest(node))) return [];
   const inner = Object.values(node).flat().filter(isNode).flatMap(pipelinesIn);
   return node.type === 'Pipeline' && node.commands.length > 1 ? [node, ...inner] : inner;
+}
+
+/** The loops whose last command does each item's work. The shell would report only its result for the last item. */
+function itemLoopsIn(
+  node: SyntaxNode,
+  script: string,
+): readonly { readonly loop: SyntaxNode; readonly last: SyntaxNode }[] {
+  if (node.type === 'Command' || node.type === 'Word' || node.type === 'HereDoc') return [];
+  const inner = Object.values(node)
+    .flat()
+    .filter(isNode)
+    .flatMap((one) => itemLoopsIn(one, script));
+  const last = node.type === 'While' || node.type === 'For' ? node.body.commands.at(-1) : undefined;
+  // A loop that ends early retries or searches.
+  if (last === undefined || last.background === true || /\bbreak\b|\$\?/.test(script.slice(node.pos, node.end)))
+    return inner;
+  const isCounted = node.type === 'For' || /^while\s+(\w+=\S*\s+)?read\b/.test(script.slice(node.pos));
+  return isCounted && doesWork(last.command) ? [...inner, { loop: node, last: last.command }] : inner;
+}
+
+/** Not a test, whose failure may only skip an item. */
+function doesWork(node: SyntaxNode): boolean {
+  if (node.type === 'Pipeline') return node.prefixes.length === 0 && node.commands.slice(-1).every(doesWork);
+  return node.type !== 'AndOr' && !isFilter(node) && !(node.type === 'Command' && grepArgumentsOf(node));
+}
+
+function isFilter(node: SyntaxNode): boolean {
+  return node.type === 'TestCommand' || (node.type === 'Command' && ['[', 'test'].includes(node.name?.value ?? ''));
 }
 
 function isNode(value: unknown): value is SyntaxNode {
@@ -108,8 +143,6 @@ function loopInsertionsFor(node: CommandNode): readonly Insertion[] {
   const last = node.type === 'While' || node.type === 'For' ? node.body.commands.at(-1) : undefined;
   const list = last?.background === true ? undefined : last?.command;
   if (list?.type !== 'AndOr' || list.operators.includes('||')) return [];
-  const isFilter = (one: SyntaxNode): boolean =>
-    one.type === 'TestCommand' || (one.type === 'Command' && ['[', 'test'].includes(one.name?.value ?? ''));
   // After any other command, a false test may mean that this has failed.
   const count = list.commands.findIndex((one) => !isFilter(one));
   if (count <= 0) return [];

@@ -1,7 +1,7 @@
 import type { OperationRun } from '../local-volumes/operations/operation-run.ts';
 import { withPipefail } from './pipefail.ts';
 
-const PIPE_HINT = ' A failure inside a pipe counts, unless you write "{ COMMAND || true; } | ...".';
+const PIPE_HINT = ' A failure inside a pipe or a loop counts, unless you write "{ COMMAND || true; }".';
 
 interface PolicyCommand {
   readonly words: readonly string[];

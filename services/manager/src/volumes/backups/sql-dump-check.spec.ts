@@ -1,0 +1,47 @@
+import { gzipSync } from 'node:zlib';
+import { describe, expect, it } from 'vitest';
+import { SqlDumpCheck } from './sql-dump-check.ts';
+
+const comment = (text) => `--\n-- ${text}\n--\n\n`;
+const ROWS = `COPY public.notes (id) FROM stdin;\n${'1234567\n'.repeat(700)}`;
+const PG_HALF = `${comment('PostgreSQL database dump')}${ROWS}12`;
+const PG = `${PG_HALF}\n\\.\n\n${comment('PostgreSQL database dump complete')}`;
+const CLUSTER_HALF = `${comment('PostgreSQL database cluster dump')}CREATE ROLE shop;\n${PG}`;
+const MYSQL_HALF = `-- MariaDB dump 10.19\n/*!40101 SET @OLD_SQL_MODE=@@SQL_MODE, SQL_MODE='NO_AUTO_VALUE_ON_ZERO' */;
+INSERT INTO notes VALUES\n(1),`;
+const MYSQL = `${MYSQL_HALF}(2);\n/*!40101 SET SQL_MODE=@OLD_SQL_MODE */;\n`;
+const QUOTING = PG.replace(ROWS, `INSERT INTO notes VALUES ('\n${comment('PostgreSQL database dump')}');\n`);
+
+async function isIncomplete(output, chunkBytes) {
+  const check = new SqlDumpCheck();
+  for (let at = 0; at < output.length; at += chunkBytes) await check.write(output.subarray(at, at + chunkBytes));
+  return check.isIncomplete();
+}
+
+describe.each([
+  ['plain', (parts) => Buffer.from(parts.join(''))],
+  ['in one gzip stream', (parts) => gzipSync(parts.join(''))],
+  ['in a gzip stream each', (parts) => Buffer.concat(parts.map((part) => gzipSync(part)))],
+])('dumps that are %s', (_, pack) => {
+  it.each([
+    ['half of one', [PG_HALF], true],
+    ['half of the first', [PG_HALF, PG], true],
+    ['half of the last', [MYSQL, MYSQL_HALF], true],
+    ["half of MySQL's first", [MYSQL_HALF, MYSQL], true],
+    ['half of a cluster', [CLUSTER_HALF], true],
+    ['whole ones', [PG, PG, MYSQL], false],
+    ['a whole cluster', [CLUSTER_HALF, comment('PostgreSQL database cluster dump complete')], false],
+    ['a row that quotes a dump', [QUOTING], false],
+    ['an archive with half a dump in it', ['old.sql\0\0\0', PG_HALF], false],
+    ['other text', [ROWS, PG_HALF], false],
+  ])('with %s', async (_name, parts, wanted) => {
+    for (const chunkBytes of [1, 50, 65_536]) expect(await isIncomplete(pack(parts), chunkBytes)).toBe(wanted);
+  });
+});
+
+it('judges a damaged gzip stream by what it could read', async () => {
+  const packed = gzipSync(PG);
+  expect(await isIncomplete(packed.subarray(0, -30), 10)).toBe(true);
+  expect(await isIncomplete(Buffer.concat([packed, Buffer.from(ROWS)]), 10)).toBe(false);
+  expect(await isIncomplete(Buffer.concat([packed.subarray(0, 2), Buffer.from(ROWS)]), 10)).toBe(false);
+});
