@@ -46,3 +46,21 @@ describe.each([
     expect([warnings, state]).toEqual([[expect.stringContaining('shop_work: Its run is in progress')], 'succeeded']);
   });
 });
+
+it("names in a failed deploy's error the jobs that its rollback stops", async () => {
+  const job = (image) => ({ image, restart: 'no', deploy: { mode: 'replicated-job' } });
+  const world = new StackWorld();
+  const nextState = world.nextState.bind(world);
+  world.outcome = 'running';
+  world.nextState = (task) => {
+    const end = { 'batch:1': 'complete', 'web:2': 'failed' }[task.spec.container.image];
+    return end && task.status.state === 'running' ? end : nextState(task);
+  };
+  await world.release({ web: { image: 'web:1' }, batch: job('batch:1') });
+  const failing = { web: { image: 'web:2' }, batch: job('batch:2'), extra: job('extra') };
+  await world.release(failing, { rollbackOnFailure: true, seconds: 60 });
+  expect(revisionsOf(world.store.view, 'shop').slice(0, 2)).toMatchObject([
+    { cause: 'rollback', state: 'succeeded' },
+    { error: expect.stringContaining('The rollback stops the unfinished work of shop_extra, shop_batch.') },
+  ]);
+});

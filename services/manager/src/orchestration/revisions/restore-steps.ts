@@ -93,6 +93,16 @@ function unrecordedAmong(services: readonly Service[], revisions: readonly Stack
   );
 }
 
+/** The names of the jobs and one-shot services, other than migrations, that the steps stop in the middle of a run. */
+export function stoppedRunsOf(view: StoreView, { removed, restored }: RestoreSteps): readonly string[] {
+  const skipped = restored.flatMap(
+    ({ spec, skipRun }) => (skipRun && view.byName('service', spec.annotations.name)) || [],
+  );
+  return [...new Set([...removed.filter(({ spec }) => isJob(spec.mode)), ...skipped])]
+    .filter((one) => view.tasksOfService(one.id).some(({ status }) => status.state === 'running'))
+    .flatMap((one) => (runningMigrationOf(view, one) ? [] : one.spec.annotations.name));
+}
+
 /** The migrations, jobs and routes that the steps interrupt, and the migrations that they skip without proof. */
 export function restoreWarnings(
   view: StoreView,
@@ -101,15 +111,14 @@ export function restoreWarnings(
   nowMs: number,
 ): readonly string[] {
   const specs = byName([...removed, ...restored]);
+  const stopped = stoppedRunsOf(view, { removed, restored });
   const interrupted = [...specs].flatMap(([name, { spec }]) => {
     const current = view.byName('service', name);
     if (current === undefined) return [];
     if (runningMigrationOf(view, current)) return `service ${name}: ${MIGRATION_STOPPED}`;
-    const endsRun = removed.includes(current)
-      ? isJob(spec.mode)
-      : restored.some((one) => one.spec === spec && one.skipRun);
-    const isStopped = endsRun && view.tasksOfService(current.id).some(({ status }) => status.state === 'running');
-    const warning = isStopped ? RUN_STOPPED : downtimeWarning(view, withRestoredSpec(current, spec, nowMs));
+    const warning = stopped.includes(name)
+      ? RUN_STOPPED
+      : downtimeWarning(view, withRestoredSpec(current, spec, nowMs));
     return warning === undefined ? [] : `service ${name}: ${warning}`;
   });
   const skipped = restored

@@ -45,6 +45,7 @@ import {
   servicesOfStack,
   stayingServices,
 } from './revision-content.ts';
+import { computeRestoreSteps, stoppedRunsOf } from './restore-steps.ts';
 import { isInForce, scalingsSince } from './scalings.ts';
 
 /** Clients renew a lease well within this time. A client that crashes holds up other deploys for at most this long. */
@@ -320,8 +321,11 @@ export class RevisionHistory {
       this.markApplied(file);
       if (newest.cause === 'deploy' && this.recordsOrigins) this.change(() => ({ incomplete: true }));
     }
-    this.end({ state: 'failed', error: shortened(error) });
     const target = newest?.watch?.rollbackOnFailure === true ? this.lastGood() : undefined;
+    // Nobody asks for this rollback, so nobody would get its warnings.
+    const stopped = target ? stoppedRunsOf(this.view, computeRestoreSteps(this.view, target, this.newest)) : [];
+    const note = stopped.length === 0 ? '' : ` The rollback stops the unfinished work of ${stopped.join(', ')}.`;
+    this.end({ state: 'failed', error: shortened(`${error}${note}`) });
     if (target !== undefined)
       this.beginRollback('', target, Math.max(ROLLBACK_TIMEOUT_MS, newest?.watch?.timeoutMs ?? 0));
   }
