@@ -271,7 +271,7 @@ export interface Service {
 }
 
 export interface RunOrder {
-  /** Services that were at work, and not in its file, when it was created. It does not start while they are at work. */
+  /** Services that were like it, and not in its file, when it was created. It does not start while they are at work. */
   readonly afterServiceIds: readonly string[];
   /** Services that have it in `after_service_ids`, but have since been deployed with it. They do not wait for it. */
   readonly besideServiceIds: readonly string[];

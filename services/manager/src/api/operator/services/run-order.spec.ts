@@ -89,6 +89,15 @@ describe.each([
     expect([world.started.length, world.peak]).toEqual([3, 1]);
   });
 
+  it('holds the old name also if that had ended before the rename', async () => {
+    const { world, finish } = await afterRename(old, {});
+    await finish();
+    await world.docker({ new: renamed });
+    await world.control.runJob({ reference: 'shop_old' });
+    await world.pass(15);
+    expect([startsOf(world), world.started.length]).toEqual([1, 2]);
+  });
+
   it('is announced by a plan', async () => {
     const { world } = await afterRename(old, {});
     expect(await world.preview({ new: renamed })).toContainEqual(

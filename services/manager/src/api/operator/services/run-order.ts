@@ -17,6 +17,9 @@ import { isBeingReleased } from '../../../orchestration/revisions/revision-histo
 import { hasSameImage, runsSameProgram } from './fellow-writers.ts';
 import type { ServiceWarning } from './volume-changes.ts';
 
+/** An idle service may be run again. A pipeline that names each job anew leaves many, so only the latest count. */
+const IDLE_NAMES_MAX = 10;
+
 /** A new service, which waits for those outside its file that may be doing its work. */
 export function withFormerNames(view: StoreView, created: Service, deployedWith: ServiceNames | undefined): Service {
   const stack = stackOfSpec(created.spec);
@@ -31,7 +34,10 @@ export function withFormerNames(view: StoreView, created: Service, deployedWith:
     !isNamed(other, deployedWith) &&
     // The release would never succeed if it waited for a service that it retires.
     !(other.retiring === true && isBeingReleased(view, created));
-  const afterServiceIds = services.flatMap((one) => (hasLeft(one) && mayRepeat(view, created, one) ? one.id : []));
+  const afterServiceIds = services
+    .filter((one) => hasLeft(one) && mayRepeat(view, created, one))
+    .toSorted((a, b) => b.meta.createdAtMs - a.meta.createdAtMs)
+    .flatMap((one, at) => (at < IDLE_NAMES_MAX || one.spec.schedule || isAtWork(view, one) ? one.id : []));
   return afterServiceIds.length === 0 ? created : { ...created, runOrder: { afterServiceIds, besideServiceIds: [] } };
 }
 
@@ -71,7 +77,6 @@ function mayRepeat(view: StoreView, created: Service, former: Service): boolean 
   const isSameProgram = runsSameProgram(own, other, 'any-tag');
   const isCopy = isSameProgram && deepEqual(own.task.container.env.toSorted(), other.task.container.env.toSorted());
   if (own.schedule && other.schedule) return isCopy || (isSameProgram && own.schedule.cron === other.schedule.cron);
-  if (!isAtWork(view, former)) return false;
   if (!endsByItself(former, services))
     return isCopy && view.tasksOfService(former.id).every(({ status }) => status.observations?.listens !== true);
   return hasSameImage(own, other, 'any-tag') || looksLikeSetUpStep(own);
