@@ -12,7 +12,9 @@ const ABOUT = { kind: 'node-fault', key: 'encryption', subject: 'cluster' } as c
 export function encryptionProblems(view: StoreView, nowMs: number): readonly Problem[] {
   const cluster = view.cluster();
   if (cluster?.encryptionFailure !== undefined) {
-    const reason = `${cluster.encryptionFailure} To do without encryption, run "swarmctl cluster update --no-encrypt".`;
+    const reason =
+      `The last attempt reported this, which may have changed since: ${cluster.encryptionFailure} ` +
+      'To do without encryption, run "swarmctl cluster update --no-encrypt".';
     const command = 'swarmctl cluster update --encrypt';
     return [toProblem({ ...ABOUT, severity: 'error', title: 'Encryption could not be turned on', reason, command })];
   }
