@@ -11,6 +11,9 @@ const MYSQL_HALF = `-- MariaDB dump 10.19\n/*!40101 SET @OLD_SQL_MODE=@@SQL_MODE
 INSERT INTO notes VALUES\n(1),`;
 const MYSQL = `${MYSQL_HALF}(2);\n/*!40101 SET SQL_MODE=@OLD_SQL_MODE */;\n`;
 const QUOTING = PG.replace(ROWS, `INSERT INTO notes VALUES ('\n${comment('PostgreSQL database dump')}');\n`);
+const ROUTINE = `CREATE FUNCTION g() AS $$\n${comment('PostgreSQL database dump')}$$;\n`;
+const withRoutine = (dump) => dump.replace(ROWS, () => `${ROUTINE}${ROWS}`);
+const XML_HALF = '<?xml version="1.0"?>\n<mysqldump xmlns:xsi="">\n<database name="a">';
 
 async function isIncomplete(output, chunkBytes) {
   const check = new SqlDumpCheck();
@@ -29,6 +32,10 @@ describe.each([
     ['half of the last', [MYSQL, MYSQL_HALF], true],
     ["half of MySQL's first", [MYSQL_HALF, MYSQL], true],
     ['half of a cluster', [CLUSTER_HALF], true],
+    ['half of the first, after a routine', [withRoutine(PG_HALF), PG], true],
+    ['half of an XML dump', [XML_HALF], true],
+    ['a whole XML dump', [XML_HALF, '</database>\n</mysqldump>\n'], false],
+    ['a routine that quotes a dump', [withRoutine(PG)], false],
     ['whole ones', [PG, PG, MYSQL], false],
     ['a whole cluster', [CLUSTER_HALF, comment('PostgreSQL database cluster dump complete')], false],
     ['a row that quotes a dump', [QUOTING], false],

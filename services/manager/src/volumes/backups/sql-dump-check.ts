@@ -10,10 +10,15 @@ const FRAMES = [
     start: "\n/*!40101 SET @OLD_SQL_MODE=@@SQL_MODE, SQL_MODE='NO_AUTO_VALUE_ON_ZERO' */;\n",
     end: '\n/*!40101 SET SQL_MODE=@OLD_SQL_MODE */;\n',
   },
+  { start: '\n<mysqldump xmlns:', end: '\n</mysqldump>\n' },
 ] as const;
 /** In "pg_dump --inserts", a row's text keeps its line breaks, so it can look like the start of another dump. */
 const ROW = '\nINSERT INTO ';
-const OVERLAP = Math.max(...FRAMES.map(({ start }) => start.length));
+/** So can the body of a routine. Routines come before the first table's data. */
+const ROUTINES = ['\nCREATE FUNCTION ', '\nCREATE PROCEDURE '];
+const DATA = '\nCOPY ';
+const MARKS = [...FRAMES.flatMap(({ start, end }) => [start, end]), ...ROUTINES, DATA];
+const OVERLAP = Math.max(...MARKS.map(({ length }) => length));
 /** Output that has not begun a dump by then is something else, and is not read further. */
 const PREAMBLE_MAX = 4_096;
 
@@ -30,6 +35,7 @@ export class SqlDumpCheck {
   private preamble: string | undefined = '';
   private isOther = false;
   private hasRows = false;
+  private mayBeRoutine = false;
   private isCut = false;
 
   async write(data: Buffer): Promise<void> {
@@ -71,16 +77,21 @@ export class SqlDumpCheck {
     if (this.preamble !== undefined) this.classify(this.preamble + chunk.toString('latin1', 0, PREAMBLE_MAX));
     if (this.isOther) return this.destroy();
     this.hasRows ||= text.includes(ROW);
-    for (const frame of FRAMES) {
-      const marks = [frame.start, frame.end].flatMap((mark) => this.find(text, mark)).toSorted((a, b) => a.at - b.at);
-      for (const { mark } of marks) {
-        const mayBeRow = this.hasRows && frame.start.includes('PostgreSQL');
-        this.isCut ||= mark === frame.start && this.open.has(frame) && !mayBeRow;
-        if (mark === frame.start) this.open.add(frame);
-        else this.open.delete(frame);
-      }
-    }
+    for (const { mark } of MARKS.flatMap((one) => this.find(text, one)).toSorted((a, b) => a.at - b.at))
+      this.pass(mark);
     this.tail = text.slice(-OVERLAP);
+  }
+
+  private pass(mark: string): void {
+    const frame = FRAMES.find(({ start, end }) => mark === start || mark === end);
+    if (frame === undefined || mark === frame.end) {
+      this.mayBeRoutine = ROUTINES.includes(mark);
+      if (frame !== undefined) this.open.delete(frame);
+      return;
+    }
+    const mayBeQuoted = (this.hasRows || this.mayBeRoutine) && mark.includes('PostgreSQL');
+    this.isCut ||= this.open.has(frame) && !mayBeQuoted;
+    this.open.add(frame);
   }
 
   /** An archive or a binary dump may contain SQL files, which are not its own. */
