@@ -37,7 +37,8 @@ volumes:
   files: { labels: { tier: "a,b" }, x-backup: ${filesPolicy} }
   rows:
     x-backup:
-      dump: 'cat /data/rows; [ ! -e /data/script ] || sh /data/script; [ ! -e /data/broken ] || { echo no such table >&2; exit 7; } | cat'
+      dump: 'cat /data/rows; [ ! -e /data/script ] || sh /data/script;
+        [ ! -e /data/broken ] || { echo no such table >&2; exit 7; } | cat'
       restore: 'test -s /run/secrets/key && cat > /data/rows && (! grep bad /data/rows) | cat >&2'
       check: [sh, -c, '(! grep wrong /data/rows) | cat >&2']
 `;

@@ -1,4 +1,4 @@
-// A script that the managers cannot rewrite may exit with 0 although a dump in it has failed. Its error output shows that.
+// A script that the managers cannot rewrite may exit with 0 after a failed dump. Its error output shows the failure.
 import { stripVTControlCharacters } from 'node:util';
 
 /** Only what ends a dump. MySQL's error about tablespaces, for one, leaves it whole. */
