@@ -83,7 +83,7 @@ describe('stack deploy', () => {
       listRevisions: async () => ({ revisions: [revision] }),
       createService: () => Promise.reject(new RpcError('failed-precondition', 'Not\nnow.')),
     };
-    const { client } = RpcChannel.prototype;
+    const client = Object.getOwnPropertyDescriptor(RpcChannel.prototype, 'client').value;
     const spy = vi.spyOn(RpcChannel.prototype, 'client').mockImplementation(function (service) {
       return { ...client.call(this, service), ...stubs };
     });
