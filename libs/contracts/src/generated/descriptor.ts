@@ -14993,6 +14993,13 @@ export const descriptor = {
        }
       },
       "PathProbe": {
+       "oneofs": {
+        "_heardTunnelled": {
+         "oneof": [
+          "heardTunnelled"
+         ]
+        }
+       },
        "fields": {
         "nodeId": {
          "type": "string",
@@ -15025,6 +15032,13 @@ export const descriptor = {
         "tcpError": {
          "type": "string",
          "id": 8
+        },
+        "heardTunnelled": {
+         "type": "uint32",
+         "id": 9,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },

@@ -744,6 +744,11 @@ export interface PathProbe {
   /** Whether a TCP connection transferred data in both directions, and the error if not. */
   readonly tcp: boolean;
   readonly tcpError: string;
+  /**
+   * The number of VXLAN probes received from the other node through a WireGuard tunnel that traffic does not use yet.
+   * Set only by a node that has sent such probes itself.
+   */
+  readonly heardTunnelled?: number;
 }
 
 /** Whether the node can open a TCP connection to a manager. */

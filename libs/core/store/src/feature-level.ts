@@ -30,7 +30,7 @@ import type { Cluster } from '@skep/contracts';
  *    All traffic between nodes can be encrypted.
  * 11. A volume stores its backup policy, its rejected backups and what an undo of its last restore swaps back.
  *    Work that must run once waits for its lost node. Removals of nodes are recorded.
- *    The leader requires a probe of the tunnels before clear text is refused.
+ *    The leader requires a probe of the tunnels before each step that relies on them.
  *    A second server of a data directory waits. A copy of a volume records which writes it lacks.
  *    Mounts can have a project's files or a pinned host path. Tasks keep anonymous volumes and find their host data.
  *    There are one-off runs of services, container names, host namespaces, runtimes and restarts after dependencies.
@@ -176,7 +176,7 @@ export const LEVEL_OF_SINGLE_RUNS = 11;
 /** From this level on a second server of a data directory waits for the first. */
 export const LEVEL_OF_SHARING_DECISIONS = 11;
 
-/** From this level on the leader requires a probe of the tunnels before clear text is refused. */
+/** From this level on the leader requires a probe of the tunnels before each step that relies on them. */
 export const LEVEL_OF_ENCRYPTION_PROBES = 11;
 
 /** From this level on a mount can have a project's files or a pinned host path, and anonymous volumes are kept. */

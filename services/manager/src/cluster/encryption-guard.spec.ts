@@ -8,6 +8,7 @@ import { EncryptionGuard } from './encryption-guard.ts';
 import { computeStageChange } from './encryption-stage.ts';
 
 const BROKEN = { code: 'path-broken', message: 'Nothing arrives.', remedy: 'Open it.' };
+const BLOCKED = { code: 'tunnel-blocked', message: 'No test packets.', remedy: 'Let them pass.' };
 const SILENT = { code: 'node-silent', message: 'No report.', remedy: 'Start it.' };
 
 /** A cluster of two nodes that have been told to send through the tunnels. */
@@ -42,6 +43,41 @@ function turnOff({ store, handlers }) {
   const { meta, spec } = store.view.cluster();
   return handlers.updateCluster({ versionIndex: meta.versionIndex, spec, encrypt: false }, aCall());
 }
+
+describe('moving traffic into the tunnels', () => {
+  function withTunnels(options, confirmed = ['self', 'other']) {
+    const fixture = sending(options);
+    const { store } = fixture;
+    const object = { ...store.view.cluster(), encryption: { enabled: true, stage: 1 } };
+    store.seed({ action: 'update', kind: 'cluster', object });
+    for (const name of confirmed) confirmTunnels(store, anId(name));
+    return fixture;
+  }
+
+  it('needs more than handshakes from feature level 11 on', () => {
+    const stepsAt = (featureLevel) => computeStageChange(withTunnels({ featureLevel }).store.view).length;
+    expect([stepsAt(10), stepsAt(11)]).toEqual([1, 0]);
+  });
+
+  it('is given up before any node sends through a blocked tunnel', async () => {
+    const { encryption, encryptionFailure } = await lead(withTunnels(), () => [BLOCKED]);
+    expect(encryption).toEqual({ enabled: false, stage: 1 });
+    expect(encryptionFailure).toMatch(/none was sent.* No test packets. Let them pass./);
+  });
+
+  it('waits for the last handshake, and does not need a path in clear text', async () => {
+    const fixture = withTunnels({}, ['self']);
+    const { store } = fixture;
+    const stages = [];
+    const stageNow = () => store.view.cluster().encryption.stage;
+    const probe = () => (stages.push(stageNow()), [BROKEN]);
+    expect((await lead(fixture, probe)).encryption).toEqual({ enabled: true, stage: 1 });
+    expect(stages).toEqual([]);
+    confirmTunnels(store, anId('other'));
+    await expect.poll(stageNow).toBe(2);
+    expect(stages).toEqual([1]);
+  });
+});
 
 describe('refusing clear text', () => {
   it('needs more than confirmations from feature level 11 on', () => {

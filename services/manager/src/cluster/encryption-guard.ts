@@ -1,4 +1,4 @@
-import type { ControlMethods, NetworkFinding } from '@skep/contracts';
+import type { ClusterEncryption, ControlMethods, NetworkFinding } from '@skep/contracts';
 import { deepEqual, describeObstacles, ENCRYPTION_STAGE, findNodesBehind, isBrokenPath } from '@skep/objects';
 import { ownCall, RpcError, type RpcHandlers } from '@skep/ports';
 import { type ChangeEvent, updateOf } from '@skep/store';
@@ -18,16 +18,40 @@ interface GuardDependencies extends LoopDependencies {
   readonly control: Pick<RpcHandlers<ControlMethods>, 'diagnoseNetwork'>;
 }
 
+interface Step {
+  readonly stage: number;
+  readonly next: ClusterEncryption;
+  readonly isObstacle: (finding: NetworkFinding) => boolean;
+  readonly whenBroken: string;
+}
+
+/** A path that is broken in clear text is no obstacle: a firewall may pass only WireGuard. */
+const MOVING_TRAFFIC: Step = {
+  stage: ENCRYPTION_STAGE.tunnels,
+  next: { enabled: true, stage: ENCRYPTION_STAGE.sending },
+  isObstacle: ({ code }) => code === 'tunnel-blocked',
+  whenBroken: 'The tunnels would lose traffic, so none was sent through them.',
+};
+
+const REFUSING_CLEAR_TEXT: Step = {
+  stage: ENCRYPTION_STAGE.sending,
+  next: { enabled: true, stage: ENCRYPTION_STAGE.enforced, probed: true },
+  isObstacle: isBrokenPath,
+  whenBroken: 'The tunnels do not carry all traffic.',
+};
+
 type Round = { readonly kind: 'passed' } | { readonly kind: 'broken' | 'unknown'; readonly why: string };
 
 /**
- * Probes the tunnels once nodes send through them, because a handshake does not show that a node's firewall lets VXLAN
- * out of a tunnel. It then has clear text refused, or withdraws the request to encrypt. A new leader starts over.
+ * Probes the tunnels before nodes send through them, because a handshake does not show that a node's firewall lets
+ * VXLAN out of a tunnel, and again before clear text is refused. Each time it takes the next step, or withdraws the
+ * request to encrypt. A new leader starts over.
  */
 export class EncryptionGuard extends KeyedJobs<GuardDependencies> {
   readonly name = 'encryption-guard';
 
   protected override follow(event: ChangeEvent): void {
+    if (event.kind === 'node' && awaitsProbe(this.dependencies.store.view)) this.mark(CLUSTER_KEY);
     if (event.kind !== 'cluster' || event.action !== 'updated') return;
     if (deepEqual(event.previous.encryption, event.object.encryption)) this.mark(CLUSTER_KEY);
     else this.restart(CLUSTER_KEY);
@@ -36,34 +60,36 @@ export class EncryptionGuard extends KeyedJobs<GuardDependencies> {
   protected async runJob(_key: string, signal: AbortSignal): Promise<undefined> {
     const { store } = this.dependencies;
     if (!awaitsProbe(store.view)) return;
-    const encryptionFailure = await this.findFailure(signal);
+    const isInUse = store.view.cluster()?.encryption?.stage === ENCRYPTION_STAGE.sending;
+    const step = isInUse ? REFUSING_CLEAR_TEXT : MOVING_TRAFFIC;
+    const encryptionFailure = await this.findFailure(step, signal);
     const outcome =
       encryptionFailure === undefined
-        ? { encryption: { enabled: true, stage: ENCRYPTION_STAGE.enforced, probed: true } }
-        : { encryption: { enabled: false, stage: ENCRYPTION_STAGE.sending }, encryptionFailure };
+        ? { encryption: step.next }
+        : { encryption: { enabled: false, stage: step.stage }, encryptionFailure };
     await proposeUntilApplied(this.dependencies, signal, () => {
       const cluster = store.view.cluster();
       return cluster && updateOf('cluster', { ...cluster, ...outcome });
     });
   }
 
-  private async findFailure(signal: AbortSignal): Promise<string | undefined> {
+  private async findFailure(step: Step, signal: AbortSignal): Promise<string | undefined> {
     const { clock } = this.dependencies;
     const untilMs = clock.monotonicMs() + PROOF_DEADLINE_MS;
     for (let brokenCount = 0; ; await clock.sleep(RETRY_MS, signal)) {
       signal.throwIfAborted();
-      const round = await this.probe(signal).catch((error: unknown): Round => {
+      const round = await this.probe(step, signal).catch((error: unknown): Round => {
         if (!(error instanceof RpcError)) throw error;
         return { kind: 'unknown', why: error.message };
       });
       if (round.kind === 'passed') return undefined;
       if (round.kind === 'broken') brokenCount += 1;
       else if (clock.monotonicMs() >= untilMs) return `The tunnels could not be probed in time. ${round.why}`;
-      if (brokenCount === BROKEN_ROUNDS_MAX) return `The tunnels do not carry all traffic. ${round.why}`;
+      if (brokenCount === BROKEN_ROUNDS_MAX) return `${step.whenBroken} ${round.why}`;
     }
   }
 
-  private async probe(signal: AbortSignal): Promise<Round> {
+  private async probe(step: Step, signal: AbortSignal): Promise<Round> {
     const { store, control } = this.dependencies;
     const all = store.view.list('node');
     const behind = findNodesBehind(store.view.cluster()?.encryption, all);
@@ -72,7 +98,7 @@ export class EncryptionGuard extends KeyedJobs<GuardDependencies> {
     const nodes = all.filter(({ description }) => description?.encryptionProgress !== undefined).map(({ id }) => id);
     if (nodes.length < 2) return { kind: 'passed' };
     const { findings } = await control.diagnoseNetwork({ durationMs: PROBE_MS, nodes }, ownCall(signal));
-    const broken = findings.filter(isBrokenPath);
+    const broken = findings.filter(step.isObstacle);
     if (broken.length > 0) return { kind: 'broken', why: describeFindings(broken) };
     const silent = findings.filter(({ code }) => code === 'node-silent');
     return silent.length > 0 ? { kind: 'unknown', why: describeFindings(silent) } : { kind: 'passed' };

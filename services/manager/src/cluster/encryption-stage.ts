@@ -1,4 +1,4 @@
-import { computeEncryptionStep, ENCRYPTION_STAGE, keepsTunnels } from '@skep/objects';
+import { computeEncryptionStep, ENCRYPTION_STAGE, findNodesBehind, keepsTunnels } from '@skep/objects';
 import { type Change, featureLevelOf, LEVEL_OF_ENCRYPTION_PROBES, type StoreView, updateOf } from '@skep/store';
 
 /** Moves the cluster's encryption one stage towards what was asked for, once all nodes have confirmed theirs. */
@@ -11,8 +11,10 @@ export function computeStageChange(view: StoreView): readonly Change[] {
   return [updateOf('cluster', { ...rest, ...(encryption && { encryption }) })];
 }
 
-/** Whether the next step is the last, which only `EncryptionGuard` takes. */
+/** Whether the next step moves traffic into the tunnels or refuses clear text. Only `EncryptionGuard` takes those. */
 export function awaitsProbe(view: StoreView): boolean {
-  const { enabled = false, stage } = view.cluster()?.encryption ?? {};
-  return enabled && stage === ENCRYPTION_STAGE.sending && featureLevelOf(view.cluster()) >= LEVEL_OF_ENCRYPTION_PROBES;
+  const encryption = view.cluster()?.encryption;
+  if (encryption?.enabled !== true || featureLevelOf(view.cluster()) < LEVEL_OF_ENCRYPTION_PROBES) return false;
+  if (encryption.stage === ENCRYPTION_STAGE.tunnels) return findNodesBehind(encryption, view.list('node')).length === 0;
+  return encryption.stage === ENCRYPTION_STAGE.sending;
 }

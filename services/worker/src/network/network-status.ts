@@ -50,6 +50,8 @@ export class NetworkStatus {
 
   facts(): ReturnType<NetworkDoctorDependencies['facts']> {
     const { facts } = this.parts.hostPlane;
+    const tunnelsToAll = hasReached(this.reconciler.applied, 'tunnels');
+    const areTunnelsUnused = tunnelsToAll && !hasReached(this.reconciler.applied, 'sending');
     return {
       nodeId: this.parts.nodeId,
       nodeAddress: this.parts.nodeAddress,
@@ -62,7 +64,8 @@ export class NetworkStatus {
       engineConflicts: this.parts.hostPlane.engineConflicts,
       isolationProblem: this.parts.hostPlane.isolationProblem,
       problems: [...this.reconciler.problems.lasting(), ...this.encryptionFaults()],
-      tunnelsToAll: hasReached(this.reconciler.applied, 'tunnels'),
+      tunnelsToAll,
+      unusedTunnels: areTunnelsUnused ? this.parts.encryption.destinations : undefined,
       macProblem: this.parts.filterPlane.macProblem,
       nameFailures: this.parts.names.failures,
       desiredVersion: this.reconciler.desired?.version,

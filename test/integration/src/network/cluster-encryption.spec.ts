@@ -294,12 +294,28 @@ describe("the encryption of all containers' traffic", () => {
     expectIntact('datagrams', load.sent - load.lost, load.sent);
   });
 
-  it("is turned off again if a node's firewall drops the traffic inside the tunnels", async () => {
-    const rule = 'iifname "skw*" udp dport 7789 drop';
+  it.each([
+    ['input', 'iifname "skw*" udp dport 7789 drop', 'to w2'],
+    ['output', 'oifname "skw*" drop', 'from node w2'],
+  ])("loses no traffic to a node's firewall that drops the tunnels' %s", async (hook, rule, way) => {
+    const load = await underLoad(async () => {
+      await run('w2', 'nft', `table ip inner { chain c { type filter hook ${hook} priority 0; ${rule}; }; }`);
+      const { code, stderr } = await fixture.cluster.swarmctl(['cluster', 'update', '--encrypt']);
+      await run('w2', 'nft', 'delete table ip inner');
+      expect([code, stderr]).toEqual([1, expect.stringMatching(`none was sent[^]*${way} .* devices skw`)]);
+      expect(await encryption()).toBe('off');
+    });
+    expectNoneLost('requests', load.failures);
+    expectIntact('datagrams', load.sent - load.lost, load.sent);
+  });
+
+  it("is turned off again if a node's firewall drops only real traffic inside the tunnels", async () => {
+    // The probe before traffic moves is recognised by its first word, 58 bytes after the start of the UDP header.
+    const rule = `iifname "skw*" udp dport 7789 @th,464,32 != 0x${Buffer.from('tunn').toString('hex')} drop`;
     await run('w2', 'nft', `table ip inner { chain input { type filter hook input priority 0; ${rule}; }; }`);
     const { code, stderr } = await fixture.cluster.swarmctl(['cluster', 'update', '--encrypt']);
     await run('w2', 'nft', 'delete table ip inner');
-    expect([code, stderr]).toEqual([1, expect.stringMatching(/turned off again[^]*to w2 .* devices skw\*/)]);
+    expect([code, stderr]).toEqual([1, expect.stringMatching(/do not carry all[^]*to w2 .* devices skw\*/)]);
     expect(await encryption()).toBe('off');
   });
 

@@ -19,7 +19,7 @@ import { describeFinding, findNetworkErrors } from '../../client/network-errors.
 
 /** How long one stage may take. It allows for five repetitions of a WireGuard handshake. */
 const STAGE_DEADLINE_MS = 30_000;
-/** The leader ends the stage in which it probes the tunnels. This allows for a new leader that starts over. */
+/** The leader ends the stages in which it probes the tunnels. This allows for a new leader that starts over. */
 const PROBING_DEADLINE_MS = 90_000;
 const POLL_PERIOD_MS = 250;
 
@@ -62,8 +62,8 @@ function awaitSwitch(
     const behind = findNodesBehind(encryption, nodes);
     if ((stage === goal || keepsTunnels(cluster, nodes)) && behind.length === 0) return { cluster, nodes };
     if (stage !== seen.stage) seen = { stage, atMs: terminal.now() };
-    const deadlineMs = enabled && stage === ENCRYPTION_STAGE.sending ? PROBING_DEADLINE_MS : STAGE_DEADLINE_MS;
-    if (terminal.now() - seen.atMs < deadlineMs) return undefined;
+    const isProbing = enabled && (stage === ENCRYPTION_STAGE.sending || behind.length === 0);
+    if (terminal.now() - seen.atMs < (isProbing ? PROBING_DEADLINE_MS : STAGE_DEADLINE_MS)) return undefined;
     const why = describeObstacles(behind);
     if (enabled && stage === ENCRYPTION_STAGE.tunnels) {
       await request(connection, false);

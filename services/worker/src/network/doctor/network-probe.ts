@@ -5,6 +5,7 @@ import type { ManagerProbe, NetworkPeer, NetworkProbeReport, PathProbe, ProbeNet
 import type { ReservedRanges } from '@skep/objects';
 import type { Clock } from '@skep/ports';
 import { meshAddress } from '../model/data-plane-names.ts';
+import { encodeMeshFrame } from './mesh-frame.ts';
 
 /** The interval between rounds of datagrams to all peers. */
 const ROUND_MS = 200;
@@ -22,6 +23,9 @@ export interface ProbeOrigin {
   readonly nodeId: string;
   readonly meshIndex: number;
   readonly meshMtuBytes: number;
+  readonly vxlanPort: number;
+  /** Node ID -> address inside WireGuard, while all nodes have tunnels that the mesh does not use. */
+  readonly unusedTunnels?: ReadonlyMap<string, string> | undefined;
 }
 
 interface Tally {
@@ -32,6 +36,7 @@ interface Tally {
   roundTripUs: number;
   tcp: boolean;
   tcpError: string;
+  heardTunnelled?: number;
 }
 
 /**
@@ -75,7 +80,10 @@ export class NetworkProbe {
     for (const { nodeId } of targets) this.tally(nodeId);
     const socket = await listenUdp(own, port);
     let server: Server | undefined;
+    let tunnelSocket: Socket | undefined;
     try {
+      // Each route chooses the source address, as it will for the mesh's device.
+      if (this.origin.unusedTunnels !== undefined) tunnelSocket = await listenUdp('0.0.0.0', 0);
       server = await listenTcp(own, port);
       socket.on('message', (message, from) => this.receive(socket, message, from));
       server.on('connection', ({ remoteAddress = '' }) => this.callers.add(remoteAddress));
@@ -86,21 +94,34 @@ export class NetworkProbe {
       };
       const connections = Promise.all(targets.map((target) => this.probeTcp(target, own, goesOn, signal)));
       for (let round = 0; goesOn(); round += 1) {
-        for (const target of targets) this.sendRound(socket, target, round);
+        for (const target of targets) {
+          if (tunnelSocket !== undefined) this.sendThroughTunnel(tunnelSocket, target);
+          this.sendRound(socket, target, round);
+        }
         await this.clock.sleep(ROUND_MS, signal);
       }
       await connections;
     } finally {
       socket.close();
+      tunnelSocket?.close();
       server?.close();
     }
   }
 
   /** Whether both nodes have what their reports need of each other. */
   private isCompleteWith({ nodeId, meshIndex }: NetworkPeer): boolean {
-    const { tcp, heardSmall, heardLarge, answeredSmall, answeredLarge } = this.tally(nodeId);
+    const { tcp, heardSmall, heardLarge, answeredSmall, answeredLarge, heardTunnelled } = this.tally(nodeId);
     const hasCalled = this.callers.has(meshAddress(meshIndex, this.origin.ranges));
-    return tcp && hasCalled && Math.min(heardSmall, heardLarge, answeredSmall, answeredLarge) > 0;
+    return tcp && hasCalled && ![heardSmall, heardLarge, answeredSmall, answeredLarge, heardTunnelled].includes(0);
+  }
+
+  private sendThroughTunnel(socket: Socket, { nodeId, meshIndex: toMeshIndex }: NetworkPeer): void {
+    const { meshIndex: fromMeshIndex, ranges, vxlanPort, unusedTunnels } = this.origin;
+    const address = unusedTunnels?.get(nodeId);
+    if (address === undefined) return;
+    const text = `tunnelled ${this.request.probeId} ${this.origin.nodeId} `;
+    const frame = encodeMeshFrame({ fromMeshIndex, toMeshIndex, port: this.request.port, text }, ranges);
+    send(socket, frame, vxlanPort, address);
   }
 
   private sendRound(socket: Socket, { nodeId, meshIndex }: NetworkPeer, round: number): void {
@@ -116,12 +137,13 @@ export class NetworkProbe {
 
   /**
    * Handles a datagram of the form "ask|answer PROBE-ID NODE-ID SIZE ROUND". Answers are always small, so that a large
-   * packet tests one direction at a time.
+   * packet tests one direction at a time. "tunnelled PROBE-ID NODE-ID" gets no answer.
    */
   private receive(socket: Socket, message: Buffer, from: { readonly address: string; readonly port: number }): void {
     const [what, probeId, nodeId = '', size, round = ''] = message.toString('latin1', 0, 200).split(' ');
     if (probeId !== this.request.probeId || !this.peers.has(nodeId)) return;
     const tally = this.tally(nodeId);
+    if (what === 'tunnelled' && tally.heardTunnelled !== undefined) tally.heardTunnelled += 1;
     if (what === 'ask') {
       if (size === 'large') tally.heardLarge += 1;
       else tally.heardSmall += 1;
@@ -157,6 +179,7 @@ export class NetworkProbe {
         roundTripUs: 0,
         tcp: false,
         tcpError: '',
+        ...(this.origin.unusedTunnels?.has(nodeId) === true && { heardTunnelled: 0 }),
       };
       this.tallies.set(nodeId, tally);
     }
@@ -165,9 +188,9 @@ export class NetworkProbe {
 }
 
 /** Ignores send errors. They show up in the report as missing answers. */
-function send(socket: Socket, text: string, port: number, address: string): void {
+function send(socket: Socket, message: string | Buffer, port: number, address: string): void {
   // Sending to port 0 throws, and a datagram may name that as its source.
-  if (port !== 0) socket.send(text, port, address, () => undefined);
+  if (port !== 0) socket.send(message, port, address, () => undefined);
 }
 
 async function listenUdp(address: string, port: number): Promise<Socket> {

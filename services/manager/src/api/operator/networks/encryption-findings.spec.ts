@@ -24,12 +24,15 @@ describe('a diagnosis without encryption', () => {
 describe('a diagnosis with encryption', () => {
   const nodes = [nodeAt('a', '203.0.113.1'), nodeAt('b', '203.0.113.2')];
 
-  function diagnose(codes, tunnelsOfB = {}) {
+  function diagnose(codes, tunnelsOfB = {}, heard = []) {
     const tunnels = [
       { sparePort: 7791, heardNodeIds: ['b'], handshakes: [{ nodeId: 'b', ageMs: 5 }] },
       { sparePort: 7791, heardNodeIds: ['a'], handshakes: [], ...tunnelsOfB },
     ];
-    const answers = nodes.map((node, index) => ({ node, report: { tunnels: tunnels[index] } }));
+    const answers = nodes.map((node, index) => ({
+      node,
+      report: { tunnels: tunnels[index], paths: [{ nodeId: nodes[1 - index].id, heardTunnelled: heard[index] }] },
+    }));
     const paths = [
       { fromNodeId: 'a', toNodeId: 'b' },
       { fromNodeId: 'b', toNodeId: 'a' },
@@ -41,6 +44,15 @@ describe('a diagnosis with encryption', () => {
 
   it('shows the handshakes of a healthy pair, and no finding', () => {
     expect(diagnose([])).toMatchObject({ paths: [{ handshakeAgeMs: 5 }, { handshakeAgeMs: -1 }], findings: [] });
+  });
+
+  it.each([
+    [[3, 3], []],
+    [[3, 0], ['tunnel-blocked a b']],
+    [[undefined, 0], []],
+  ])('finds a blocked tunnel only between nodes that both sent test packets: %j', (heard, want) => {
+    const { findings } = diagnose([], {}, heard);
+    expect(findings.map(({ code, nodeId, peerNodeId }) => `${code} ${nodeId} ${peerNodeId}`)).toEqual(want);
   });
 
   it("explains a broken path by WireGuard's port", () => {

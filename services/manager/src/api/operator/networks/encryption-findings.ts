@@ -55,7 +55,8 @@ export function withEncryptionFindings(
   const closed = diagnosis.paths.flatMap(({ fromNodeId, toNodeId }): NetworkFinding[] => {
     const [from, to] = [byId.get(fromNodeId), byId.get(toNodeId)];
     if (from === undefined || to === undefined) return [];
-    return tunnelFindings(from, to, silent.has(pairOf(fromNodeId, toNodeId)), vxlanPort);
+    const ofPorts = tunnelFindings(from, to, silent.has(pairOf(fromNodeId, toNodeId)), vxlanPort);
+    return encryption.enabled ? [...ofPorts, ...blockedFindings(from, to, vxlanPort)] : ofPorts;
   });
   const others = diagnosis.findings.flatMap((finding): NetworkFinding[] => {
     if (finding.code === 'tunnel-broken') return [];
@@ -64,7 +65,7 @@ export function withEncryptionFindings(
     // A node without WireGuard reports that itself.
     const lacksKey = ends.some((id) => Boolean(byId.get(id)?.node.description?.encryption?.problem));
     if (lacksKey || silent.has(pairOf(finding.nodeId, finding.peerNodeId))) return [];
-    return [{ ...finding, remedy: `On both nodes, let ${vxlanPort}/udp pass on the WireGuard devices skw*.` }];
+    return [{ ...finding, remedy: remedyInsideTunnels(vxlanPort) }];
   });
   const paths = diagnosis.paths.map((path): PathDiagnosis => {
     return { ...path, handshakeAgeMs: handshakeAgeOf(path.fromNodeId, path.toNodeId) ?? -1 };
@@ -94,6 +95,27 @@ function tunnelFindings(from: NodeAnswered, to: NodeAnswered, isSilent: boolean,
     findings.push({ ...about, code: 'tunnel-port-closed', message });
   }
   return findings;
+}
+
+/** For a tunnel that traffic does not use yet. Both nodes must have taken part in that probe. */
+function blockedFindings(from: NodeAnswered, to: NodeAnswered, vxlanPort: number): NetworkFinding[] {
+  const heard = (by: NodeAnswered, { node }: NodeAnswered): number | undefined =>
+    by.report?.paths.find(({ nodeId }) => nodeId === node.id)?.heardTunnelled;
+  if (heard(from, to) === undefined || heard(to, from) !== 0) return [];
+  return [
+    {
+      code: 'tunnel-blocked',
+      severity: 'error',
+      nodeId: from.node.id,
+      peerNodeId: to.node.id,
+      message: `No test packets arrive inside the tunnel from node ${placeOf(from.node)} to ${placeOf(to.node)}.`,
+      remedy: remedyInsideTunnels(vxlanPort),
+    },
+  ];
+}
+
+function remedyInsideTunnels(vxlanPort: number): string {
+  return `On both nodes, let ${vxlanPort}/udp pass on the WireGuard devices skw*.`;
 }
 
 function exposureFindings(nodes: readonly Node[]): NetworkFinding[] {
