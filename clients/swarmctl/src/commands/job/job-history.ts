@@ -1,9 +1,10 @@
+import type { JobRun, Task } from '@skep/contracts';
 import type { Command } from 'commander';
 import { withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { resolveService } from '../../client/service-reference.ts';
 import { requireJob } from './require-job.ts';
-import { READ } from '../../client/listing.ts';
+import { listTasks, READ } from '../../client/listing.ts';
 import { checkListFormat, LIST_FORMATS, type ListFlags, printListing } from '../../output/formatting/format.ts';
 import { RUN_HEADER, runRows } from '../../output/services/job-rows.ts';
 import type { Terminal } from '../../cli/terminal.ts';
@@ -23,7 +24,8 @@ export function addJobHistory(parent: Command, terminal: Terminal): void {
       const reference = await resolveService(control, given, terminal, 'read');
       const { service, status } = await control.getService({ reference }, READ);
       requireJob(service, 'list the runs of');
-      const runs = service.jobStatus?.runs ?? [];
+      const tasks = await listTasks(control, { services: [service.id] });
+      const runs = (service.jobStatus?.runs ?? []).map((run) => withLateOutcome(run, tasks));
       printListing(terminal.out, flags, {
         header: RUN_HEADER,
         rows: runRows(runs, status, terminal.now()),
@@ -32,4 +34,10 @@ export function addJobHistory(parent: Command, terminal: Terminal): void {
       });
     });
   });
+}
+
+/** A run's message is stored when it fails. Its task's node may report the outcome later. */
+function withLateOutcome(run: JobRun, tasks: readonly Task[]): JobRun {
+  const late = tasks.find(({ id, completedLate }) => completedLate === true && run.message.includes(id));
+  return late === undefined ? run : { ...run, message: `task ${late.id}: ${late.status.error}` };
 }

@@ -1,5 +1,5 @@
 import type { JobRun, Service } from '@skep/contracts';
-import { anId, aService, type DeepPartial } from '@skep/objects/testing';
+import { anId, aService, aTask, type DeepPartial } from '@skep/objects/testing';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { type Outcome, runCommandLine } from '../../../testing/captured-terminal.ts';
 import { FakeManager } from '../../../testing/fake-manager.ts';
@@ -74,6 +74,14 @@ describe('job', () => {
     expect(first).toMatch(/^4 +request .* 5s +failed +1\/2 +task x$/);
     expect(second).toMatch(/^3 +schedule +1970-01-01T00:00:30Z +1970-01-01T00:00:31Z +5s +succeeded +2\/2/);
     expect((await swarmctl('job', 'history', '-q', 'import')).out).toBe('4\n3\n');
+  });
+
+  it('history no longer calls an outcome unknown once the node has reported it', async () => {
+    const id = anId('late');
+    const job = put({ jobStatus: { iteration: 4, runs: [{ ...failed, message: `task ${id}: outcome unknown` }] } });
+    const status = { state: 'failed', error: 'it had completed' };
+    manager.tasks.push(aTask({ id, serviceId: job.id, completedLate: true, status }));
+    expect((await swarmctl('job', 'history', 'import')).out).toMatch(/failed .*: it had completed\n$/);
   });
 
   it.each([
