@@ -30,6 +30,7 @@ export function fetchFiles(
       const target = path.join(directory, found.name);
       await refuseExisting(target);
       printLine(terminal.err, `Fetching from ${describeSnapshot(found.snapshot, terminal.now())}.`);
+      if (found.snapshot.verified === false) warn(terminal, 'This backup has failed its verification.');
       const skippedCount = await receive(found, contentsOf(responses), target);
       if (skippedCount > 0) warn(terminal, `Devices and other special files were left out: ${skippedCount}.`);
       printLine(terminal.out, target);

@@ -188,6 +188,11 @@ describe('--path', () => {
     expect(everything()).toEqual(['out', 'out/a']);
   });
 
+  it('warns of a backup that was rejected', async () => {
+    const { code, err } = await fetch('rows', { snapshot: { ...SNAPSHOT, verified: false } });
+    expect([code, err]).toEqual([0, expect.stringContaining('has failed its verification')]);
+  });
+
   it('does not replace a file that appears during the transfer', async () => {
     const finish = (out) => {
       writeFileSync(`${root}/out/a`, 'mine');

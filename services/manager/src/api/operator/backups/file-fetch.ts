@@ -9,6 +9,7 @@ import { outputOf, type Reader } from '../../../volumes/backups/restic/streamed-
 import { repositoryOf } from '../../../volumes/backups/restic/repository.ts';
 import { Restic } from '../../../volumes/backups/restic/restic.ts';
 import { DATA_PATH, DUMP_FILE } from '../../../volumes/backups/restic/snapshot-writer.ts';
+import { withVerdict } from '../../../volumes/backups/verification-status.ts';
 import { Interruption, OperationFailure } from '../../../volumes/local-volumes/operation-errors.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { deny, refuseBelowLevel } from '../base/errors.ts';
@@ -59,7 +60,7 @@ export function fileFetcher(
           snapshots,
         );
         const restic = (): Restic => new Restic(engine, repositoryOf(view), random.objectId(), { signal });
-        return { found: await findPath(restic(), snapshot, relative, signal), reader: restic() };
+        return { found: await findPath(restic(), withVerdict(view, snapshot), relative, signal), reader: restic() };
       };
       const { reader, found } = await find().catch((error: unknown) => {
         if (error instanceof Interruption) return find();
