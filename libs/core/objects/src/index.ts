@@ -134,6 +134,7 @@ export {
   mayBeServer,
   mayContinue,
 } from './services/single-run.ts';
+export { exclusiveServerOf, looksLikeWebOrWorker, runsDatabase, startsOwnProgram } from './services/own-program.ts';
 export { looksLikeSetUpStep } from './services/set-up-step.ts';
 export { deployedWithOf, needsDeployedWith } from './services/deployed-with.ts';
 export { resolveRebalance } from './cluster/rebalance.ts';
@@ -416,6 +417,7 @@ export { SAVED_VOLUME_LABEL, withKeptSavedMounts, withSavedMounts } from './volu
 export {
   directoryOf,
   SHARE_VOLUMES_LABEL,
+  needsDataForItself,
   sharesVolumes,
   sharingBetween,
   writesOverlap,

@@ -1,11 +1,19 @@
 // Which services may write to one data directory at the same time. See decision 42.
 import type { Mount, Service, ServiceSpec, SharingDecision } from '@skep/contracts';
+import { exclusiveServerOf } from '../services/own-program.ts';
 
 /** A service label. With "true", its tasks may write to a pinned volume beside any others. */
 export const SHARE_VOLUMES_LABEL = 'com.skep.share-volumes';
 
 export function sharesVolumes({ annotations }: ServiceSpec): boolean {
   return annotations.labels[SHARE_VOLUMES_LABEL] === 'true';
+}
+
+/** Whether it is a database whose tasks must never overlap, whatever its update order. */
+export function needsDataForItself(spec: ServiceSpec): boolean {
+  const { container } = spec.task;
+  const keepsData = container.mounts.some(({ source, readOnly }) => source !== '' && !readOnly);
+  return keepsData && !sharesVolumes(spec) && exclusiveServerOf(container) !== undefined;
 }
 
 /** The decision in force. Unless it allows both to run, its `serviceId` is that of the one that goes first. */

@@ -1,5 +1,12 @@
 import type { Mount, Route, Service, Task } from '@skep/contracts';
-import { hasHostPorts, isLocalVolume, resolveReplicas, resolveUpdateConfig, routesOf } from '@skep/objects';
+import {
+  hasHostPorts,
+  isLocalVolume,
+  needsDataForItself,
+  resolveReplicas,
+  resolveUpdateConfig,
+  routesOf,
+} from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { MIGRATION_STOPPED, runningMigrationOf } from '../dependencies/migrations.ts';
 import { OverlapRoom } from './overlap-room.ts';
@@ -48,6 +55,7 @@ function overlapObstacle(view: StoreView, service: Service, running: readonly Ta
   const canOverlap = (task: Task): boolean =>
     room.canOverlap({ slot: { nodeId: task.slot === 0 ? task.nodeId : '' }, outdated: [task] });
   if (running.some(canOverlap)) return undefined;
+  if (needsDataForItself(service.spec)) return overlapRisk(service);
   return hasHostPorts(service.spec) ? 'both tasks would need the same host port' : 'no node can run a second task';
 }
 

@@ -1,6 +1,7 @@
 import type { Node, Task } from '@skep/contracts';
-import { hasHostPorts, isTerminal, resolvePort } from '@skep/objects';
+import { hasHostPorts, isTerminal, needsDataForItself, resolvePort } from '@skep/objects';
 import { bindingHostDataOf, VolumeChooser, VolumeNeeds, VolumeUses } from '@skep/scheduling';
+import { featureLevelOf, LEVEL_OF_SHARING_DECISIONS } from '@skep/store';
 import { hasRoomFor } from '../node-room.ts';
 import type { Slot } from '../slots/slot.ts';
 import { isOrderedToStop, isRunning, type ServiceContext } from '../task-condition.ts';
@@ -8,7 +9,7 @@ import { isOrderedToStop, isRunning, type ServiceContext } from '../task-conditi
 /**
  * Decides whether a service's new task can run while the old one still does. Host ports, the limit of replicas per
  * node, cluster volumes and the resources of a pinned volume's node can prevent that. A start-first update would then
- * wait forever, so it must stop the old task first.
+ * wait forever, so it must stop the old task first. So must that of a database, whose data two servers would corrupt.
  */
 export class OverlapRoom {
   private readonly context: ServiceContext;
@@ -36,8 +37,10 @@ export class OverlapRoom {
   }
 
   canOverlap({ slot, outdated }: { readonly slot: Pick<Slot, 'nodeId'>; readonly outdated: readonly Task[] }): boolean {
+    const { service, view } = this.context;
+    if (featureLevelOf(view.cluster()) >= LEVEL_OF_SHARING_DECISIONS && needsDataForItself(service.spec)) return false;
     // If the old or the new task binds host ports, the old one might block the new one.
-    if (hasHostPorts(this.context.service.spec) || outdated.some(bindsPorts)) return false;
+    if (hasHostPorts(service.spec) || outdated.some(bindsPorts)) return false;
     if (outdated.some((task) => this.lacksRoomAtVolumes(task))) return false;
     if ((this.limit === 0 && this.volumes === undefined) || this.isIn(slot)) return true;
     // If stopping the old task would not free the volumes for the new one either, keep the old one running.

@@ -2,7 +2,7 @@
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { compareText } from '@skep/base';
 import type { RegistryCredentials, Service, ServiceSpec, StackRevision } from '@skep/contracts';
-import { isOneOff, serviceFilesOf, stackOfSpec } from '@skep/objects';
+import { isOneOff, serviceFilesOf, sharingBetween, stackOfSpec } from '@skep/objects';
 import { isSameVersion } from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
 
@@ -14,6 +14,8 @@ const STORED_LENGTH_MAX = 600 * 1024;
 export interface RecordedService {
   readonly spec: ServiceSpec;
   readonly registryCredentials?: RegistryCredentials;
+  /** Its sharing decisions that were in force, by the other service's name. */
+  readonly sharesWith?: readonly { readonly name: string; readonly allowed: boolean }[];
 }
 
 export interface RevisionContent {
@@ -40,8 +42,9 @@ export function recordStack(view: StoreView, stack: string, file: string): Recor
   const services = stayingServices(view, stack);
   const parts: string[] = [];
   let length = 0;
-  for (const { spec, registryCredentials } of services) {
-    const part = JSON.stringify({ spec, registryCredentials });
+  for (const service of services) {
+    const { spec, registryCredentials } = service;
+    const part = JSON.stringify({ spec, registryCredentials, sharesWith: decisionsOf(view, service) });
     parts.push(part);
     length += part.length;
     if (length > JSON_LENGTH_MAX) return NOTHING_RECORDED;
@@ -57,6 +60,14 @@ export function recordStack(view: StoreView, stack: string, file: string): Recor
     if (JSON.stringify(recording).length <= STORED_LENGTH_MAX) return recording;
   }
   return NOTHING_RECORDED;
+}
+
+function decisionsOf(view: StoreView, service: Service): RecordedService['sharesWith'] {
+  return service.sharing?.items.flatMap((decision) => {
+    const other = view.get('service', decision.serviceId);
+    const isInForce = other !== undefined && sharingBetween(service, other) === decision;
+    return isInForce ? [{ name: other.spec.annotations.name, allowed: decision.allowed }] : [];
+  });
 }
 
 /** Undefined for a revision that has recorded nothing. */

@@ -4,6 +4,7 @@ import {
   isExternalVolume,
   isJob,
   isOnNodeDisk,
+  needsDataForItself,
   pinningOf,
   runsOneTask,
   stackOfSpec,
@@ -11,7 +12,7 @@ import {
   volumeScopeOf,
 } from '@skep/objects';
 import { placeOfPin, servicesMounting, siteOf } from '@skep/scheduling';
-import { featureLevelOf, LEVEL_OF_TASK_PINS, type StoreView } from '@skep/store';
+import { featureLevelOf, LEVEL_OF_SHARING_DECISIONS, LEVEL_OF_TASK_PINS, type StoreView } from '@skep/store';
 import { holdsReplicas } from '../services/sharing-decisions.ts';
 
 /** What may surprise a user about a service's local volumes. The sentences do not name the service. */
@@ -69,6 +70,9 @@ function warningOf(view: StoreView, service: Service, mount: Mount): string | un
   }
   const startsFirst = [spec.update, spec.rollback].some((config) => config?.order === 'start-first');
   if (!startsFirst || mount.readOnly || isJob(spec.mode) || (mount.project?.pinsOnWrite && !pin)) return undefined;
+  if (featureLevelOf(view.cluster()) >= LEVEL_OF_SHARING_DECISIONS && needsDataForItself(spec)) {
+    return `its updates stop the old task first despite the order start-first, because two servers can corrupt ${subject}.`;
+  }
   return (
     `with the order start-first, the old and the new task both write to ${subject} for a moment, which can ` +
     'corrupt a database. Use stop-first unless the program allows two writers.'

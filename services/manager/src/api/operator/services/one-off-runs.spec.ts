@@ -1,6 +1,6 @@
+import { startsOwnProgram } from '@skep/objects';
 import { describe, expect, it } from 'vitest';
 import { server, StackWorld } from '../../../../testing/stack-world.ts';
-import { startsOwnProgram } from './own-program.ts';
 import { suitabilityRefusal } from '../../../volumes/local-volumes/moves/move-refusals.ts';
 
 async function run(world, name, ...args) {

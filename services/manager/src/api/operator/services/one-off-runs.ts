@@ -13,6 +13,7 @@ import {
   sharingBetween,
   unpinnedBindsOf,
   validateServiceSpec,
+  startsOwnProgram,
 } from '@skep/objects';
 import { hasCompleted, hasFailed } from '@skep/orchestration';
 import { RpcError, type RpcHandlers, timeoutSignal } from '@skep/ports';
@@ -26,7 +27,6 @@ import type { VolumeDataDependencies } from '../base/volume-data-dependencies.ts
 import { filesPresent } from '../files/container-files.ts';
 import { findFellowWriters, writesOf } from './fellow-writers.ts';
 import { findModelTask, toOneOffSpec } from './one-off-spec.ts';
-import { startsOwnProgram } from './own-program.ts';
 import { checkFormerSpec, refuseOneOff } from './service-draft.ts';
 import { refuseOversizedTask } from './service-size.ts';
 import { refuseUnresolvedRun } from './unknown-outcomes.ts';

@@ -122,6 +122,70 @@ describe('a second server of a data directory', () => {
   });
 });
 
+describe('a wait', () => {
+  it('outlasts a rename and its rollback', async () => {
+    const world = new World();
+    await world.release({ db: server() });
+    await world.scale('db', 2);
+    await world.release({ store: server() }, { prune: true });
+    await world.rollBack();
+    expect([world.running, world.status('shop_db').desiredTasks]).toEqual(['db', 2]);
+    for (const replicas of [1, 2]) await world.scale('db', replicas);
+    expect(world.peak).toBe(1);
+  });
+
+  it('for another service outlasts its removal and a rollback', async () => {
+    const world = await worldAfter(RENAME);
+    await world.release({ db: server() }, { prune: true });
+    await world.rollBack(undefined, { toNumber: 1 });
+    expect(world.running).toBe('db');
+    expect(world.problems('postgres')).toMatchObject(waitWith('service rm shop_db'));
+  });
+
+  it.each([
+    [1, 'store'],
+    [3, 'store store'],
+  ])('begins when a service is renamed and goes from %i to 2 replicas: %s', async (scale, running) => {
+    const world = new World();
+    await world.release({ pinner: server('tool') });
+    await world.release({ db: { ...server(), scale } }, { prune: true });
+    await world.release({ store: { ...server(), scale: 2 } }, { prune: true });
+    expect(world.running).toBe(running);
+  });
+});
+
+describe('a server that never shares its directory', () => {
+  const mysql = (more) => server('mysql:9', 'data:/data', more);
+
+  it.each([
+    ['a copy', mysql(), 'db'],
+    ['another image with a flag', server('own', 'data:/data', { command: 'mysqld --max-connections=50' }), 'db'],
+    ['another directory', mysql({ command: '--datadir=/data/two' }), 'db two'],
+    ['another database', server('postgres'), 'db two'],
+    ['a client', mysql({ command: 'mysqldump shop' }), 'db two'],
+  ])('beside %s in its file', async (_, two, running) => {
+    const world = new World();
+    for (const services of [{ db: mysql() }, { db: mysql(), two }]) await world.release(services);
+    expect(world.running).toBe(running);
+  });
+
+  it('holds the replicas that it is created with on a pinned volume', async () => {
+    const world = await worldAfter([{ db: mysql() }]);
+    await world.remove('shop_db');
+    await world.docker({ db: mysql({ scale: 2 }) });
+    expect([world.running, world.peak]).toEqual(['db', 1]);
+  });
+
+  it.each([
+    [{}, 1],
+    [{ [SHARE_VOLUMES_LABEL]: 'true' }, 2],
+  ])('with start-first and the labels %j has at most %i tasks', async (labels, peak) => {
+    const world = await worldAfter([{ db: mysql({ deploy: { labels, update_config: { order: 'start-first' } } }) }]);
+    await world.restart('db');
+    expect([world.running, world.stopped.length, world.peak]).toEqual(['db', 1, peak]);
+  });
+});
+
 describe('services that share', () => {
   const [a, b] = [server('app'), server('app')];
 

@@ -2,12 +2,16 @@
 import type { Service, ServiceNames, ServiceSpec } from '@skep/contracts';
 import {
   deepEqual,
+  exclusiveServerOf,
   isExclusiveRun,
   isOnNodeDisk,
   isPreStartStep,
+  looksLikeWebOrWorker,
+  needsDataForItself,
   pinSettingOf,
   resolveReplicas,
   routesOf,
+  runsDatabase,
   runsOneTask,
   sharesVolumes,
   sharingBetween,
@@ -25,7 +29,7 @@ import {
   type ServiceWrite,
   writesOf,
 } from './fellow-writers.ts';
-import { looksLikeWebOrWorker, runsDatabase } from './own-program.ts';
+import { findFormerSharing } from './former-sharing.ts';
 
 interface Circumstances extends ServiceWrite {
   /** The services of the same file, in lower case. Undefined if the client has named no file. */
@@ -34,6 +38,8 @@ interface Circumstances extends ServiceWrite {
   readonly isRelease: boolean;
   /** A stack's rollback, or a deploy by an older client, which has dealt with the running services that left. */
   readonly isCheckedRelease: boolean;
+  /** The services that it did not run beside before it was removed. */
+  readonly apartFrom: ReadonlySet<string> | undefined;
 }
 
 /** The service with the decisions that this write calls for. No other service has to change. */
@@ -41,8 +47,11 @@ export function withSharingDecisions(view: StoreView, after: Service, deployedWi
   if (after.spec.mode.kind !== 'replicated' || writesOf(after).length === 0) return after;
   if (featureLevelOf(view.cluster()) < LEVEL_OF_SHARING_DECISIONS) return after;
   const isRelease = isBeingReleased(view, after);
+  const before = view.get('service', after.id);
+  const former = before === undefined ? findFormerSharing(view, after) : undefined;
   const write: Circumstances = {
-    before: view.get('service', after.id),
+    before,
+    apartFrom: former?.apartFrom,
     after,
     fileNames: deployedWith && new Set(deployedWith.items.map((name) => name.toLowerCase())),
     isRelease,
@@ -56,10 +65,13 @@ export function withSharingDecisions(view: StoreView, after: Service, deployedWi
   };
   const servers = view.list('service').filter((one) => one.spec.mode.kind === 'replicated' || isExclusiveRun(one));
   const fellows = findFellowWriters(view, write, servers);
-  decide(after, mayReplicasShare(view, write, fellows));
+  const ofReplicas = mayReplicasShare(view, { before: before ?? former?.service, after }, fellows);
+  const inherited = former && sharingBetween(former.service, former.service)?.allowed;
+  decide(after, inherited === true || (ofReplicas ?? inherited));
   for (const fellow of fellows) decide(fellow.other, mayShare(write, fellow));
   if (deepEqual([...decisions.values()], after.sharing?.items ?? [])) return after;
-  const exists = (id: string): boolean => view.get('service', id) !== undefined || view.tasksOfService(id).length > 0;
+  const exists = (id: string): boolean =>
+    id === after.id || view.get('service', id) !== undefined || view.tasksOfService(id).length > 0;
   return { ...after, sharing: { items: [...decisions.values()].filter(({ serviceId }) => exists(serviceId)) } };
 }
 
@@ -68,31 +80,41 @@ function mayShare(write: Circumstances, fellow: FellowWriter): boolean | undefin
   const { before, after, fileNames } = write;
   const { other } = fellow;
   const isInFile = fileNames?.has(other.spec.annotations.name.toLowerCase()) === true;
-  const isMeant = isInFile || [after.spec, other.spec].some(sharesVolumes);
+  const server = exclusiveServerOf(after.spec.task.container);
+  const isRival =
+    server !== undefined && fellow.hasSameTarget && server === exclusiveServerOf(other.spec.task.container);
+  const isMeant = (isInFile && !isRival) || [after.spec, other.spec].some(sharesVolumes);
   const wasWriting = before !== undefined && !fellow.isNew && hasReplicas(before);
   const starts = fellow.isNew || (!wasWriting && hasReplicas(after));
   if (sharingBetween(after, other) !== undefined) return isMeant || starts ? isMeant : undefined;
 
-  const isSameProgram = runsSameProgram(after.spec, other.spec, 'any-tag');
+  const isSameProgram = isRival || runsSameProgram(after.spec, other.spec, 'any-tag');
   const stack = stackOfSpec(after.spec);
   const isSameStack = stack !== undefined && stack === stackOfSpec(other.spec);
   if (!isSameProgram && !isSameStack) return undefined;
-  if (isMeant || (hasReplicas(other) && (wasWriting || (isSameStack && write.isCheckedRelease)))) {
+  const wasApart = write.isCheckedRelease && write.apartFrom?.has(other.spec.annotations.name) === true;
+  const ranTogether = wasWriting || (isSameStack && write.isCheckedRelease && !isRival && !wasApart);
+  if (isMeant || (hasReplicas(other) && ranTogether)) {
     // Services that run together need no record until one of them is scaled to 0.
     return hasReplicas(after) && hasReplicas(other) ? undefined : true;
   }
   if (!starts || !isSole(other) || (other.retiring === true && write.isRelease)) return undefined;
   const hasLeftFile = isSameStack && fileNames !== undefined;
   const isSecond = fellow.isExternal ? isSameProgram && isSameStack : isSameProgram || hasLeftFile;
-  return isSecond ? false : undefined;
+  return isSecond || wasApart ? false : undefined;
 }
 
-/** The same for the service's own replicas. */
+/** The same for the service's own replicas. For a new service, `before` is what its stack had in its place. */
 function mayReplicasShare(
   view: StoreView,
   { before, after }: ServiceWrite,
   fellows: readonly FellowWriter[],
 ): boolean | undefined {
+  if (needsDataForItself(after.spec) && !(before && holdsReplicas(before))) {
+    const present = view.get('service', after.id);
+    const hasSeveral = present !== undefined && !runsOneTask(present.spec);
+    return hasSeveral || runsOneTask(after.spec) || soleVolumesOf(view, after).length === 0 ? undefined : false;
+  }
   if (before === undefined) return undefined;
   const isDatabase = runsDatabase(after.spec.task.container);
   const isMeant = isDatabase ? sharesVolumes(after.spec) : expectsWriters(after.spec);

@@ -1,6 +1,6 @@
 // Tells which program a service or a one-off command runs. It guards against mistakes: a shell can start anything.
 import type { ContainerSpec, ServiceSpec } from '@skep/contracts';
-import { STACK_LABEL } from '@skep/objects';
+import { STACK_LABEL } from './stack.ts';
 
 type Words = readonly string[];
 type Program = Pick<ContainerSpec, 'command' | 'args'>;
@@ -8,6 +8,12 @@ type Program = Pick<ContainerSpec, 'command' | 'args'>;
 /** These serve their data directory, whatever arguments and wrappers they get. */
 const SERVER = /^(postgres|postmaster|mysqld(_safe)?|mariadbd(-safe)?|mongod|(redis|valkey|rabbitmq)-server|etcd)$/;
 const SERVER_IMAGE = /^(postgres(ql)?|postgis|pgvector|timescaledb|mysql|mariadb|percona|mongo(db)?|redis|valkey)$/;
+/** Two of these never work on one data directory. Two of Redis do, although they overwrite each other's file. */
+const EXCLUSIVE_SERVERS = [
+  { name: 'PostgreSQL', program: /^(postgres|postmaster)$/, image: /^(postgres(ql)?|postgis|pgvector|timescaledb)$/ },
+  { name: 'MySQL', program: /^(mysqld(_safe)?|mariadbd(-safe)?)$/, image: /^(mysql|mariadb|percona)$/ },
+  { name: 'MongoDB', program: /^mongod$/, image: /^mongo(db)?$/ },
+] as const;
 const SERVER_CHECK = /\b(pg_isready|mysqladmin|mariadb-admin|mongosh|(redis|valkey)-cli)\b/;
 /** A client's health check may ask its database. */
 const OTHER_HOST = / (-h|--host)[ =]*(?!\S*(localhost|127\.0\.0\.1))\w/;
@@ -22,8 +28,24 @@ const INTERPRETER = /^((ba)?sh|python3?|node|irb)$/;
 export function runsDatabase({ image, command, args, health }: ContainerSpec): boolean {
   const [program = ''] = lineOf([...command, ...args]).split(' ', 1);
   const check = health?.test.join(' ') ?? '';
-  const name = image.replace(/^.*\/|(-server)?([:@][^/]*)?$/g, '');
+  const name = baseNameOf(image);
   return SERVER_IMAGE.test(name) || SERVER.test(program) || (SERVER_CHECK.test(check) && !OTHER_HOST.test(check));
+}
+
+/**
+ * For a server that needs its data directory for itself, a key that is equal for two that would open the same one in
+ * the same mount. Undefined for any other program, and if the directory may differ between tasks.
+ */
+export function exclusiveServerOf({ image, command, args, env }: ContainerSpec): string | undefined {
+  const words = [...command, ...args].join(' ').trim().replace(WRAPPER, '').split(/\s+/);
+  const [first = ''] = words;
+  const hasOnlyOptions = first === '' || first.startsWith('-');
+  const server = EXCLUSIVE_SERVERS.find((one) =>
+    hasOnlyOptions ? one.image.test(baseNameOf(image)) : one.program.test(lineOf([first])),
+  );
+  const settings = [...words.slice(hasOnlyOptions ? 0 : 1), ...env.filter((one) => one.startsWith('PGDATA='))];
+  const paths = settings.filter((word) => /[/$]/.test(word)).join(' ');
+  return server === undefined || /\$|\{\{/.test(paths) ? undefined : `${server.name} ${paths}`;
 }
 
 /** Whether its name or command is that of a web application or its queue worker, and not that of a backup tool. */
@@ -51,6 +73,10 @@ export function startsOwnProgram(run: Program, own: Program, imageArgs: Words): 
   const isOwn = (step: string): boolean => step === ownLine || step.startsWith(`${ownLine} -`);
   const isTelling = ownLine !== '' && !INTERPRETER.test(ownLine);
   return steps.some((step) => SERVER.test(step.split(' ', 1)[0] ?? '') || (isTelling && isOwn(step)));
+}
+
+function baseNameOf(image: string): string {
+  return image.replace(/^.*\/|(-server)?([:@][^/]*)?$/g, '');
 }
 
 /** Without wrappers, and without the program's directory. */
