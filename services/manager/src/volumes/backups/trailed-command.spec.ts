@@ -24,11 +24,17 @@ it.each([1, 5, 1_000])('finds the end in chunks of %i bytes, and none in a strea
   expect(trailed.exitCode).toBe(0);
 });
 
-it('ends a command that hangs when its reader has gone', { tags: 'linux' }, async () => {
-  const { command } = new TrailedCommand(['sh', '-c', 'echo started; sleep 7777 | cat']);
+it.for([
+  ['hangs', 'echo started; exec sleep 7777', 143],
+  ['ignores SIGTERM', 'trap "" TERM; echo started; exec sleep 7777', 137],
+])('ends a command that %s, without making orphans', { tags: 'linux', timeout: 60_000 }, async ([, line, code]) => {
+  // Only a parent that outlives its child can report how that ended.
+  const { command } = new TrailedCommand(['sh', '-c', `sh -c '${line}'; echo "ended $?" >&3`]);
   // As in a container, the shell leads its process group.
-  const child = spawn(command[0], command.slice(1), { detached: true });
+  const child = spawn(command[0], command.slice(1), { detached: true, stdio: ['pipe', 'pipe', 'pipe', 'pipe'] });
+  const report = textOf(child.stdio[3]);
   await once(child.stdout, 'data');
   child.stdin.end();
   expect(await once(child, 'close')).toEqual([0, null]);
+  expect(await report).toBe(`ended ${code}\n`);
 });

@@ -5,10 +5,31 @@ const EXIT_CODE_DIGITS = 3;
 /**
  * Arguments: the marker, then the command. The shell stays until its input is closed, and then ends its process group,
  * so that a command which hangs does not outlast its reader.
+ *
+ * It signals only processes without children, so that each is reaped by its own parent. An orphan would pass to process
+ * 1, and PostgreSQL drops all connections if a child of its own dies from a signal. After 50 rounds it sends SIGKILL,
+ * and after 100 it kills the whole group. The fields of a stat file are the PID, name, state, parent and group.
  */
-const TRAILER_SCRIPT =
-  'marker=$1; shift; { "$@" </dev/null; printf "%s%03d" "$marker" $?; } & read -r _; ' +
-  'trap "" TERM; kill -TERM -$$ 2>/dev/null; exit 0';
+const TRAILER_SCRIPT = `marker=$1; shift
+{ "$@" </dev/null; printf "%s%03d" "$marker" $?; } &
+read -r _
+exec >/dev/null 2>&1
+round=0 signal=TERM
+while [ $((round += 1)) -le 100 ]; do
+  members= parents=" "
+  for file in /proc/[0-9]*/stat; do
+    read -r line <"$file" || continue
+    set -- "\${line%% *}" \${line##*") "}
+    [ "$4" = $$ ] && [ "$1" != $$ ] || continue
+    [ "$2" = Z ] || members="$members $1"
+    [ "$2$signal" = ZKILL ] || parents="$parents$3 "
+  done
+  [ -n "$members" ] || { wait; exit 0; }
+  for pid in $members; do case $parents in *" $pid "*) ;; *) kill -$signal $pid ;; esac; done
+  [ $round -lt 50 ] || signal=KILL
+  sleep 0.1 || sleep 1
+done
+kill -KILL -$$`;
 
 /**
  * A command whose output is known to be complete. When a process exits while its reader is slow, the engine drops the
