@@ -198,7 +198,7 @@ describe('backups', needsPrograms({ rclone: RCLONE }), () => {
       failed('a part of it failed: pg_dump: error'),
     );
     await inside('shop_db', String.raw`echo 'printf -- "--\n-- PostgreSQL database dump\n--\n"' > /data/script`);
-    expect(await swarmctl('volume', 'backup', 'shop_rows')).toMatchObject(failed('an SQL dump that lacks its end'));
+    expect(await swarmctl('volume', 'backup', 'shop_rows')).toMatchObject(failed('a dump that lacks its end'));
     await inside('shop_db', 'rm /data/script; seq 500000 > /data/rows; touch /data/broken');
     expect(await swarmctl('volume', 'backup', 'shop_rows')).toMatchObject(failed('exited with code 7: no such table'));
     const listed = await swarmctl('volume', 'backups', '-q', 'shop_rows');
@@ -211,6 +211,9 @@ describe('backups', needsPrograms({ rclone: RCLONE }), () => {
     expect((await taskOf('shop_db')).id).toBe(before.id);
     await inside('shop_db', 'rm /data/broken');
     await must('volume', 'backup', 'shop_rows');
+    await inside('shop_db', 'echo done > /data/rows');
+    expect(await swarmctl('volume', 'backup', 'shop_rows')).toMatchObject(failed('has only 5 bytes'));
+    await inside('shop_db', 'seq 500000 > /data/rows');
   });
 
   it('are verified in a copy of the service, beside the live one', async () => {

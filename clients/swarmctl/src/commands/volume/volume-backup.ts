@@ -31,7 +31,7 @@ function addBackup(parent: Command, terminal: Terminal): void {
     .description("Back up a pinned volume to the cluster's repository, and print the snapshot's ID")
     .argument('<volume>', 'Volume name')
     .option('--method <method>', "stop, pause, live or dump (default: that of the volume's x-backup, or stop)")
-    .option('--allow-empty', 'Accept an empty volume although its previous backup had files')
+    .option('--allow-empty', 'Accept an empty volume or a tiny dump although the previous backup had data')
     .option('-d, --detach', 'Exit without waiting for the backup')
     .option('-q, --quiet', 'Do not show progress');
   addHostFlag(command);

@@ -24,6 +24,7 @@ import { awaitServices } from '../local-volumes/operations/service-verdict.ts';
 import { UnsafeStop, takeStopTurn } from '../local-volumes/operations/stop-turn.ts';
 import { awaitStopped, checkStoppable, resumeUsers } from '../local-volumes/operations/volume-users.ts';
 import { dumpOutput, findDumpTask } from './dump-output.ts';
+import { hasShrunkToStub } from './empty-dump.ts';
 import { unpauseUsers, whilePaused } from './paused-containers.ts';
 import type { RepositoryTurns } from './repository-turns.ts';
 import { openRepository, savedAtMs, vanished } from './restic/opening.ts';
@@ -220,7 +221,7 @@ function emptied(volume: string, restic: Restic): OperationFailure {
 }
 
 async function saveDump(run: OperationRun, writer: SnapshotWriter, [part]: readonly Part[]): Promise<Draft> {
-  const { volume, optionsFor } = mustExist(part, "the backup's volume");
+  const { volume, latest, optionsFor } = mustExist(part, "the backup's volume");
   const found = policyOf(run.view, volume);
   if (found === undefined || found.policy.dumpCommand.length === 0) {
     throw new OperationFailure("The volume's dump command has been removed. Try again with another method.");
@@ -229,7 +230,14 @@ async function saveDump(run: OperationRun, writer: SnapshotWriter, [part]: reado
   await run.save({ phase: 'dumping' });
   const produce = (signal: AbortSignal): AsyncIterable<Buffer> =>
     dumpOutput(run, task, found.policy.dumpCommand, signal);
-  return writer.saveStream(DUMP_FILE, produce, optionsFor('dump'));
+  const draft = await writer.saveStream(DUMP_FILE, produce, optionsFor('dump'));
+  const isChecked =
+    run.keepsRestoreRecords && latest?.method === 'dump' && !BACKUP_STATE.read(run.operation).allowsEmpty;
+  if (!isChecked || !hasShrunkToStub(draft.sizeBytes, latest.sizeBytes)) return draft;
+  throw new OperationFailure(
+    `The dump of volume "${volume}" has only ${draft.sizeBytes} bytes, and the previous one had ${latest.sizeBytes}. ` +
+      `Check the dump command, or run "swarmctl volume backup --allow-empty ${volume}" if the data is meant to be gone.`,
+  );
 }
 
 /** A first pass uploads most of the data while the users still run. */

@@ -6,7 +6,7 @@ import type { OperationRun } from '../local-volumes/operations/operation-run.ts'
 import { reportsFailedDump } from './dump-errors.ts';
 import { HEAD_BYTES, isEmptyDump } from './empty-dump.ts';
 import { toPolicyCommand } from './policy-command.ts';
-import { SqlDumpCheck } from './sql-dump-check.ts';
+import { DumpEndCheck } from './dump-end-check.ts';
 import { TrailedCommand } from './trailed-command.ts';
 import { execInContainer } from './task-exec.ts';
 import type { ServicePolicy } from './volume-policies.ts';
@@ -52,7 +52,7 @@ export async function* dumpOutput(
     },
   );
   const subject = `The dump command in task ${fullTaskName(task)}`;
-  const check = run.keepsRestoreRecords ? new SqlDumpCheck() : undefined;
+  const check = run.keepsRestoreRecords ? new DumpEndCheck() : undefined;
   let head = Buffer.alloc(0);
   let isIncomplete: boolean | undefined;
   try {
@@ -83,7 +83,7 @@ export async function* dumpOutput(
   }
   const isEmpty = run.keepsRestoreRecords ? isEmptyDump(head) : head.length === 0;
   if (trailed.exitCode === 0 && !isEmpty && !isIncomplete) return;
-  const output = head.length === 0 ? 'nothing' : isEmpty ? 'an empty archive' : 'an SQL dump that lacks its end';
+  const output = head.length === 0 ? 'nothing' : isEmpty ? 'an empty archive' : 'a dump that lacks its end';
   const problem = trailed.exitCode === 0 ? `printed ${output}` : `exited with code ${trailed.exitCode}`;
   const errors = run.quote(exec.errors().replace(/\.$/, ''));
   throw new OperationFailure(`${subject} ${problem}${errors && `: ${errors}`}. Try it with "swarmctl exec".${hint}`);

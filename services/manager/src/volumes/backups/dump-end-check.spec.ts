@@ -1,6 +1,6 @@
-import { gzipSync } from 'node:zlib';
+import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
-import { SqlDumpCheck } from './sql-dump-check.ts';
+import { DumpEndCheck } from './dump-end-check.ts';
 
 const comment = (text) => `--\n-- ${text}\n--\n\n`;
 const ROWS = `COPY public.notes (id) FROM stdin;\n${'1234567\n'.repeat(700)}`;
@@ -14,17 +14,20 @@ const QUOTING = PG.replace(ROWS, `INSERT INTO notes VALUES ('\n${comment('Postgr
 const ROUTINE = `CREATE FUNCTION g() AS $$\n${comment('PostgreSQL database dump')}$$;\n`;
 const withRoutine = (dump) => dump.replace(ROWS, () => `${ROUTINE}${ROWS}`);
 const XML_HALF = '<?xml version="1.0"?>\n<mysqldump xmlns:xsi="">\n<database name="a">';
+const MONGO_HALF = `\x6d\xe2\x99\x81\x67\0\0\0\0\xff\xff\xff\xff${PG_HALF}`;
+const bytesOf = (...parts) => Buffer.from(parts.join(''), 'latin1');
 
 async function isIncomplete(output, chunkBytes) {
-  const check = new SqlDumpCheck();
+  const check = new DumpEndCheck();
   for (let at = 0; at < output.length; at += chunkBytes) await check.write(output.subarray(at, at + chunkBytes));
   return check.isIncomplete();
 }
 
 describe.each([
-  ['plain', (parts) => Buffer.from(parts.join(''))],
-  ['in one gzip stream', (parts) => gzipSync(parts.join(''))],
-  ['in a gzip stream each', (parts) => Buffer.concat(parts.map((part) => gzipSync(part)))],
+  ['plain', (parts) => bytesOf(...parts)],
+  ['in one gzip stream', (parts) => gzipSync(bytesOf(...parts))],
+  ['in a gzip stream each', (parts) => Buffer.concat(parts.map((part) => gzipSync(bytesOf(part))))],
+  ['in one zstd frame', (parts) => zstdCompressSync(bytesOf(...parts))],
 ])('dumps that are %s', (_, pack) => {
   it.each([
     ['half of one', [PG_HALF], true],
@@ -34,6 +37,8 @@ describe.each([
     ['half of a cluster', [CLUSTER_HALF], true],
     ['half of the first, after a routine', [withRoutine(PG_HALF), PG], true],
     ['half of an XML dump', [XML_HALF], true],
+    ["half of MongoDB's archive", [MONGO_HALF], true],
+    ["MongoDB's whole archive", [MONGO_HALF, '\0\xff\xff\xff\xff'], false],
     ['a whole XML dump', [XML_HALF, '</database>\n</mysqldump>\n'], false],
     ['a routine that quotes a dump', [withRoutine(PG)], false],
     ['whole ones', [PG, PG, MYSQL], false],
@@ -44,6 +49,12 @@ describe.each([
   ])('with %s', async (_name, parts, wanted) => {
     for (const chunkBytes of [1, 50, 65_536]) expect(await isIncomplete(pack(parts), chunkBytes)).toBe(wanted);
   });
+});
+
+it('finds a zstd frame that is cut before its first block ends, and accepts a dump in several frames', async () => {
+  expect(await isIncomplete(zstdCompressSync(PG).subarray(0, -5), 10)).toBe(true);
+  const frames = Buffer.concat([PG.slice(0, 500), PG.slice(500)].map((part) => zstdCompressSync(part)));
+  for (const chunkBytes of [1, 10, 65_536]) expect(await isIncomplete(frames, chunkBytes)).toBe(false);
 });
 
 it('judges a damaged gzip stream by what it could read', async () => {

@@ -1,6 +1,6 @@
-// Finds an SQL dump that was cut off without any error, as when its tool is killed inside a script's pipe.
+// Finds a dump that was cut off without any error, as when its tool is killed inside a script's pipe.
 import { finished } from 'node:stream/promises';
-import { createGunzip, type Gunzip } from 'node:zlib';
+import { createGunzip, createZstdDecompress, type Gunzip, ZstdDecompress } from 'node:zlib';
 
 /** What each dump prints first and last. MySQL's are statements, because scripts often drop its dated last comment. */
 const FRAMES = [
@@ -22,18 +22,27 @@ const OVERLAP = Math.max(...MARKS.map(({ length }) => length));
 /** Output that has not begun a dump by then is something else, and is not read further. */
 const PREAMBLE_MAX = 4_096;
 
+/** The start of mongodump's archive. */
+const MONGO_MAGIC = '\x6d\xe2\x99\x81';
+/** Each of its blocks ends with a document's last byte and this terminator. */
+const MONGO_TERMINATOR = '\0\xff\xff\xff\xff';
+const GZIP_MAGIC = 0x1f8b;
+const ZSTD_MAGIC = 0x28b52ffd;
+
 type Frame = (typeof FRAMES)[number];
 
-/** Reads a dump command's output, which may be compressed with gzip. */
-export class SqlDumpCheck {
+/** Reads a dump command's output, which may be compressed with gzip or zstd. */
+export class DumpEndCheck {
   private readonly open = new Set<Frame>();
-  private gunzip: Gunzip | undefined;
+  private inflater: Gunzip | ZstdDecompress | undefined;
+  private packedBytes = 0;
   private inflated: Promise<void> | undefined;
-  /** The output's first byte, until a second one shows its format. */
+  /** The output's first bytes, until there are enough to show its format. */
   private head: Buffer | undefined = Buffer.alloc(0);
   private tail = '';
   private preamble: string | undefined = '';
   private isOther = false;
+  private isMongo = false;
   private hasRows = false;
   private mayBeRoutine = false;
   private isCut = false;
@@ -42,40 +51,48 @@ export class SqlDumpCheck {
     if (this.isOther) return;
     const chunk = this.head === undefined ? data : Buffer.concat([this.head, data]);
     if (this.head !== undefined) {
-      this.head = chunk.length < 2 ? chunk : undefined;
+      this.head = chunk.length < 4 ? chunk : undefined;
       if (this.head !== undefined) return;
-      if (chunk.readUInt16BE() === 0x1f8b) this.inflate();
+      if (chunk.readUInt16BE() === GZIP_MAGIC) this.inflate(createGunzip);
+      if (chunk.readUInt32BE() === ZSTD_MAGIC) this.inflate(createZstdDecompress);
     }
-    const { gunzip } = this;
-    if (gunzip === undefined) return this.read(chunk);
+    const { inflater } = this;
+    if (inflater === undefined) return this.read(chunk);
+    this.packedBytes += chunk.length;
     await new Promise<void>((resolve) => {
-      if (gunzip.destroyed) return resolve();
-      gunzip.once('close', resolve);
-      gunzip.write(chunk, () => resolve(void gunzip.off('close', resolve)));
+      if (inflater.destroyed) return resolve();
+      inflater.once('close', resolve);
+      inflater.write(chunk, () => resolve(void inflater.off('close', resolve)));
     });
   }
 
-  /** Ends the check. False for output that is no SQL dump. */
+  /** Ends the check. False for output of an unknown format. */
   async isIncomplete(): Promise<boolean> {
-    if (this.gunzip?.destroyed === false) this.gunzip.end();
+    if (this.inflater?.destroyed === false) this.inflater.end();
     await this.inflated;
-    return !this.isOther && (this.isCut || this.open.size > 0);
+    // Node.js may stop at the end of zstd's first frame.
+    const isReadInPart = this.inflater instanceof ZstdDecompress && this.inflater.bytesWritten < this.packedBytes;
+    if (this.isOther || isReadInPart) return false;
+    return this.isCut || this.open.size > 0 || (this.isMongo && !this.tail.endsWith(MONGO_TERMINATOR));
   }
 
   destroy(): void {
-    this.gunzip?.destroy();
+    this.inflater?.destroy();
   }
 
-  private inflate(): void {
-    this.gunzip = createGunzip({ chunkSize: 256 * 1_024 }).on('data', (text: Buffer) => this.read(text));
-    // After an error, the frames that are still open decide.
-    this.inflated = finished(this.gunzip).catch(() => undefined);
+  private inflate(create: typeof createGunzip | typeof createZstdDecompress): void {
+    this.inflater = create({ chunkSize: 256 * 1_024 }).on('data', (text: Buffer) => this.read(text));
+    // After any error but an early end, the frames that are still open decide.
+    this.inflated = finished(this.inflater).catch((error: NodeJS.ErrnoException) => {
+      this.isCut ||= error.code === 'Z_BUF_ERROR';
+    });
   }
 
   private read(chunk: Buffer): void {
     const text = this.tail + chunk.toString('latin1');
     if (this.preamble !== undefined) this.classify(this.preamble + chunk.toString('latin1', 0, PREAMBLE_MAX));
     if (this.isOther) return this.destroy();
+    if (this.isMongo) return void (this.tail = text.slice(-OVERLAP));
     this.hasRows ||= text.includes(ROW);
     for (const { mark } of MARKS.flatMap((one) => this.find(text, one)).toSorted((a, b) => a.at - b.at))
       this.pass(mark);
@@ -97,7 +114,8 @@ export class SqlDumpCheck {
   /** An archive or a binary dump may contain SQL files, which are not its own. */
   private classify(preamble: string): void {
     const [text = ''] = preamble.split('\0', 1);
-    const hasBegun = FRAMES.some(({ start }) => text.slice(0, PREAMBLE_MAX).includes(start));
+    this.isMongo = preamble.startsWith(MONGO_MAGIC);
+    const hasBegun = this.isMongo || FRAMES.some(({ start }) => text.slice(0, PREAMBLE_MAX).includes(start));
     this.isOther = !hasBegun && (text !== preamble || preamble.length >= PREAMBLE_MAX);
     this.preamble = hasBegun ? undefined : preamble;
   }
