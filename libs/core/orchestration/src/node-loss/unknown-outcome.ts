@@ -23,7 +23,7 @@ import { hasUnknownOutcome, holdReason } from '../hold.ts';
 import { activeRuns, endRun, NO_RUNS } from '../jobs/job-status.ts';
 import { NODE_DOWN } from './lost-node.ts';
 import { ChangeDraft, type Failure, PlanBuilder, type ServicePlan, toFailed } from '../plan.ts';
-import { isOnDownNode, isUnassigned, ServiceContext, wasReplaced } from '../task-condition.ts';
+import { isOnDownNode, isOrderedToStop, isUnassigned, ServiceContext, wasReplaced } from '../task-condition.ts';
 import { makeTask } from '../slots/new-task.ts';
 import type { Moment } from '../time-repair/timeline.ts';
 import { OUTCOME_WAIT_MS } from './run-once.ts';
@@ -120,7 +120,14 @@ export function isUnresolved(view: StoreView, task: Task): boolean {
   if (!hasUnknownOutcome(task) || task.slot === 0 || !isOnDownNode(view, task)) return false;
   if ((view.get('node', task.nodeId)?.status.sinceAtMs ?? 0) > task.status.timestampMs) return false;
   const runOf = ({ jobIteration, specVersion }: Task): number => jobIteration ?? specVersion;
-  return view.tasksOfService(task.serviceId).every((other) => hasUnknownOutcome(other) || runOf(other) <= runOf(task));
+  return !view.tasksOfService(task.serviceId).some((other) => runOf(other) > runOf(task) && isRerun(other));
+}
+
+/** Whether the task has run or will. One that was queued behind a silent task, and then superseded, has not. */
+function isRerun(task: Task): boolean {
+  const { state, runningSinceMs } = task.status;
+  if (hasUnknownOutcome(task) || state === 'rejected') return false;
+  return !isOrderedToStop(task) || runningSinceMs !== undefined || state === 'complete' || state === 'failed';
 }
 
 /**

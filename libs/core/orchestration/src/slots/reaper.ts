@@ -3,6 +3,7 @@ import type { Task } from '@skep/contracts';
 import { DEFAULT_TASK_HISTORY_LIMIT, isTerminal } from '@skep/objects';
 import type { Slot } from './slot.ts';
 import { isOneShot } from '../dependencies/completion.ts';
+import { isUnresolved } from '../node-loss/unknown-outcome.ts';
 import { ChangeDraft, NEW_TASKS_PER_CHANGE_MAX, type PlanBuilder } from '../plan.ts';
 import { restartHistoryNeeded } from './restart.ts';
 import { isOrderedToStop, isUnassigned, type ServiceContext } from '../task-condition.ts';
@@ -18,6 +19,7 @@ import { isFailure } from '../updates/rollout.ts';
  * - As many tasks as the restart policy needs to count attempts.
  * - One task that failed in the current update.
  * - The last task that ran, until a later one runs, because it records when an outage began.
+ * - A task that may still be running on a down node, because it keeps deploys from starting its work again.
  * - A one-shot service's last completed task, because a restore says whether the data includes its work.
  */
 export function* reap(
@@ -60,7 +62,7 @@ function reapable(context: ServiceContext, slot: Slot): { readonly task: Task; r
   const lastRun = slot.tasks.find(({ status }) => status.runningSinceMs !== undefined);
   const lastSuccess = isOneShot(context.service) && history.find(({ status }) => status.state === 'complete');
   for (const task of history.slice(kept)) {
-    if (task === failure || task === lastRun || task === lastSuccess) continue;
+    if (task === failure || task === lastRun || task === lastSuccess || isUnresolved(context.view, task)) continue;
     found.push({ task, reason: 'its slot exceeds the task history limit' });
   }
   return found;
