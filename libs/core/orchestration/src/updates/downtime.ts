@@ -8,7 +8,7 @@ import {
   routesOf,
 } from '@skep/objects';
 import type { StoreView } from '@skep/store';
-import { MIGRATION_STOPPED, runningMigrationOf } from '../dependencies/migrations.ts';
+import { stoppedMigrationWarning } from '../dependencies/migrations.ts';
 import { OverlapRoom } from './overlap-room.ts';
 import { updatedTasks } from './rolled-out.ts';
 import { isUp, ServiceContext } from '../task-condition.ts';
@@ -20,7 +20,8 @@ import { isUp, ServiceContext } from '../task-condition.ts';
 export function downtimeWarning(view: StoreView, after: Service): string | undefined {
   const before = view.get('service', after.id);
   if (before === undefined || before.specVersion === after.specVersion) return undefined;
-  if (runningMigrationOf(view, before) !== undefined) return MIGRATION_STOPPED;
+  const ofMigration = stoppedMigrationWarning(view, before);
+  if (ofMigration !== undefined) return ofMigration;
   const hosts = new Set(servedRoutesOf(after).map(({ host }) => host));
   const places = new Set(servedRoutesOf(before).flatMap(({ host, path }) => (hosts.has(host) ? host + path : [])));
   if (places.size === 0 || view.cluster()?.proxy?.enabled !== true) return undefined;

@@ -4,8 +4,8 @@ import {
   downtimeWarning,
   hasCompleted,
   isPausedByWait,
-  MIGRATION_STOPPED,
   runningMigrationOf,
+  stoppedMigrationWarning,
   withRestoredSpec,
 } from '@skep/orchestration';
 import { featureLevelOf, LEVEL_OF_SINGLE_RUNS, type StoreView } from '@skep/store';
@@ -115,10 +115,9 @@ export function restoreWarnings(
   const interrupted = [...specs].flatMap(([name, { spec }]) => {
     const current = view.byName('service', name);
     if (current === undefined) return [];
-    if (runningMigrationOf(view, current)) return `service ${name}: ${MIGRATION_STOPPED}`;
-    const warning = stopped.includes(name)
-      ? RUN_STOPPED
-      : downtimeWarning(view, withRestoredSpec(current, spec, nowMs));
+    const warning =
+      stoppedMigrationWarning(view, current) ??
+      (stopped.includes(name) ? RUN_STOPPED : downtimeWarning(view, withRestoredSpec(current, spec, nowMs)));
     return warning === undefined ? [] : `service ${name}: ${warning}`;
   });
   const skipped = restored

@@ -36,6 +36,57 @@ it.each([
   expect(world.revisions[0].state).toBe('succeeded');
 });
 
+const COMMANDS = {
+  deploy: (world, step) => world.release(file(`v3.${step}`), { seconds: 25 }),
+  docker: (world, step) => world.docker({ migrate: file(`v3.${step}`).migrate }),
+  rollback: (world) => world.rollBack(),
+  force: async (world) => {
+    const { id, meta, spec } = world.service('shop_migrate');
+    const task = { ...spec.task, forceUpdate: spec.task.forceUpdate + 1 };
+    await world.control.updateService({ serviceId: id, versionIndex: meta.versionIndex, spec: { ...spec, task } });
+    await world.pass(2);
+  },
+};
+
+/** The node has only just gone down, and reports nothing. */
+async function duringWait() {
+  const world = await afterUnknownOutcome(0.5);
+  const nextState = world.nextState.bind(world);
+  world.nextState = (task) => (task.nodeId === world.nodeId ? undefined : nextState(task));
+  return world;
+}
+
+it.each([
+  'force rollback deploy',
+  'force deploy',
+  'rollback deploy rollback',
+  'docker force rollback docker force',
+  'force force force force force force force force',
+])('still refuses a deploy after "%s" during the wait', async (commands) => {
+  const world = await duringWait();
+  for (const [step, command] of commands.split(' ').entries()) await COMMANDS[command](world, step);
+  await world.run(6 * 60_000);
+  await expect(world.release(file('v4'))).rejects.toThrow('outcome of shop_migrate is unknown');
+  expect(world.started.filter(({ serviceName }) => serviceName === 'shop_migrate')).toHaveLength(2);
+});
+
+it('keeps a task that was lost before it reported its start, whatever the history limit', async () => {
+  const world = await duringWait();
+  const lost = world.store.view
+    .tasksOfService(world.service('shop_migrate').id)
+    .find(({ specVersion }) => specVersion === 2);
+  const { runningSinceMs: _, ...status } = lost.status;
+  world.store.seed({ action: 'update', kind: 'task', object: { ...lost, status: { ...status, state: 'starting' } } });
+  for (let count = 0; count < 8; count += 1) await COMMANDS.force(world);
+  await world.run(6 * 60_000);
+  await expect(world.release(file('v4'))).rejects.toThrow('outcome of shop_migrate is unknown');
+});
+
+it('says that a rollback cannot stop a migration on a down node', async () => {
+  const world = await duringWait();
+  expect(await world.rollBack()).toEqual([expect.stringMatching(/node \w+, which is down.* cannot be stopped/)]);
+});
+
 it('still rolls the stack back after an unknown outcome', async () => {
   const world = await afterUnknownOutcome();
   await world.rollBack();
