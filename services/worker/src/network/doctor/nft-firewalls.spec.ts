@@ -40,6 +40,16 @@ describe('findClosedChains', () => {
       ruleset: table('inet filter', chain('input', `${INPUT} drop;`, 'udp dport { 53, 7789 } counter accept')),
       want: [],
     },
+    ...['7789-7791', '{ 53, 7000-7789 }'].map((ports) => ({
+      name: `the ports ${ports}`,
+      ruleset: table('inet filter', chain('input', `${INPUT} drop;`, `udp dport ${ports} accept`)),
+      want: [],
+    })),
+    {
+      name: 'a range beside the port',
+      ruleset: table('inet filter', chain('input', `${INPUT} drop;`, 'udp dport 7790-7791 accept')),
+      want: [{ family: 'inet', table: 'filter', chain: 'input' }],
+    },
     {
       name: 'a port that is open for tracked connections alone',
       ruleset: table('inet filter', chain('input', `${INPUT} drop;`, 'ct state new udp dport 7789 accept')),

@@ -14,14 +14,20 @@ export interface ClosedChain {
  * not count, because tunnel packets are untracked.
  */
 export function findClosedChains(ruleset: string, port: number): ClosedChain[] {
-  const isMeant = new RegExp(`udp dport (?:${port}|\\{[^}]*\\b${port}\\b[^}]*\\}) .*accept`);
-  const opens = (rule: string): boolean => isMeant.test(rule) && /^(?!.*ct state )|untracked/.test(rule);
+  const opens = (rule: string): boolean => acceptsUdpTo(rule, port) && /^(?!.*ct state )|untracked/.test(rule);
   return ruleset.split(/^(?=table )/m).flatMap((text): ClosedChain[] => {
     const [, family = '', table = ''] = /^table (\S+) (\S+) \{/.exec(text) ?? [];
     if (family === '' || IGNORED_TABLES.test(`${family} ${table}`) || text.split('\n').some(opens)) return [];
     const chains = text.split(/^\t(?=chain )/m).slice(1);
     return chains.filter(endsInput).map((chain) => ({ family, table, chain: /^chain (\S+)/.exec(chain)?.[1] ?? '' }));
   });
+}
+
+function acceptsUdpTo(rule: string, port: number): boolean {
+  const ports = /udp dport ([\d-]+|\{[^}]*\}) .*accept/.exec(rule)?.[1] ?? '';
+  return [...ports.matchAll(/(\d+)(?:-(\d+))?/g)].some(
+    ([, first, last = first]) => Number(first) <= port && port <= Number(last),
+  );
 }
 
 /** Whether this is an input chain that drops by its policy or by an unconditional last rule. */
