@@ -236,7 +236,7 @@ async function saveDump(run: OperationRun, writer: SnapshotWriter, [part]: reado
   if (!isChecked || !hasShrunkToStub(draft.sizeBytes, latest.sizeBytes)) return draft;
   throw new OperationFailure(
     `The dump of volume "${volume}" has only ${draft.sizeBytes} bytes, and the previous one had ${latest.sizeBytes}. ` +
-      `Check the dump command, or run "swarmctl volume backup --allow-empty ${volume}" if the data is meant to be gone.`,
+      `Check the dump command. If the data is meant to be gone, run "swarmctl volume backup --allow-empty ${volume}".`,
   );
 }
 

@@ -71,7 +71,7 @@ function warningOf(view: StoreView, service: Service, mount: Mount): string | un
   const startsFirst = [spec.update, spec.rollback].some((config) => config?.order === 'start-first');
   if (!startsFirst || mount.readOnly || isJob(spec.mode) || (mount.project?.pinsOnWrite && !pin)) return undefined;
   if (featureLevelOf(view.cluster()) >= LEVEL_OF_SHARING_DECISIONS && needsDataForItself(spec)) {
-    return `its updates stop the old task first despite the order start-first, because two servers can corrupt ${subject}.`;
+    return `its updates stop the old task first despite start-first, because two servers can corrupt ${subject}.`;
   }
   return (
     `with the order start-first, the old and the new task both write to ${subject} for a moment, which can ` +
