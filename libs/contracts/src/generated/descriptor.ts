@@ -14994,9 +14994,9 @@ export const descriptor = {
       },
       "PathProbe": {
        "oneofs": {
-        "_heardTunnelled": {
+        "_heardOnAlternate": {
          "oneof": [
-          "heardTunnelled"
+          "heardOnAlternate"
          ]
         }
        },
@@ -15033,7 +15033,7 @@ export const descriptor = {
          "type": "string",
          "id": 8
         },
-        "heardTunnelled": {
+        "heardOnAlternate": {
          "type": "uint32",
          "id": 9,
          "options": {

@@ -745,10 +745,10 @@ export interface PathProbe {
   readonly tcp: boolean;
   readonly tcpError: string;
   /**
-   * The number of VXLAN probes received from the other node through a WireGuard tunnel that traffic does not use yet.
-   * Set only by a node that has sent such probes itself.
+   * The number of VXLAN probes received from the other node on the path that traffic does not use: the tunnel at stage
+   * 1 of encryption, clear text at stage 2. Set only by a node that has sent such probes itself.
    */
-  readonly heardTunnelled?: number;
+  readonly heardOnAlternate?: number;
 }
 
 /** Whether the node can open a TCP connection to a manager. */

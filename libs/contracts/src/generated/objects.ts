@@ -582,7 +582,7 @@ export interface Cluster {
   readonly proxyKeys?: ProxyKeys;
   /** Unset while traffic between nodes is not encrypted. It is not in the spec, which older clients rewrite. */
   readonly encryption?: ClusterEncryption;
-  /** Why the leader withdrew the latest request to encrypt. The next request clears it. Needs feature level 11. */
+  /** Why the leader withdrew the latest request to switch encryption. The next request clears it. Needs level 11. */
   readonly encryptionFailure?: string;
   /** Written by the leader. Unset while no controller keeps failing. */
   readonly failingControllers?: FailingControllers;

@@ -637,7 +637,7 @@ export const messages: Readonly<Record<string, MessageShape>> = {
   NetworkProbeReport: {"fields":[{"field":"paths","holder":"list","message":"PathProbe","required":false},{"field":"managers","holder":"list","message":"ManagerProbe","required":false},{"field":"findings","holder":"list","message":"NetworkFinding","required":false},{"field":"system","holder":"one","message":"SystemSummary","required":false},{"field":"optionalPrograms","holder":"one","message":"OptionalPrograms","required":false},{"field":"tunnels","holder":"one","message":"TunnelReport","required":false}]},
   TunnelReport: {"fields":[{"field":"sparePort","holder":"one","optional":true},{"field":"handshakes","holder":"list","message":"TunnelHandshake","required":false}]},
   TunnelHandshake: {"fields":[]},
-  PathProbe: {"fields":[{"field":"heardTunnelled","holder":"one","optional":true}]},
+  PathProbe: {"fields":[{"field":"heardOnAlternate","holder":"one","optional":true}]},
   ManagerProbe: {"fields":[]},
   TunnelTarget: {"fields":[{"field":"containerId","holder":"one","optional":true},{"field":"port","holder":"one","optional":true},{"field":"transfer","holder":"one","message":"TransferEnd","required":false}]},
   TransferEnd: {"fields":[{"field":"sentImageId","holder":"one","optional":true},{"field":"files","holder":"one","message":"FilesEnd","required":false}]},

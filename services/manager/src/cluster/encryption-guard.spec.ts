@@ -79,6 +79,38 @@ describe('moving traffic into the tunnels', () => {
   });
 });
 
+describe('moving traffic out of the tunnels', () => {
+  const CLOSED = { code: 'clear-path-blocked', message: 'No test packets.', remedy: 'Open 7789/udp.' };
+  const turningOff = async (options) => {
+    const fixture = sending(options);
+    await turnOff(fixture);
+    return fixture;
+  };
+
+  it('needs more than confirmations from feature level 11 on', async () => {
+    const stepsAt = async (featureLevel) => computeStageChange((await turningOff({ featureLevel })).store.view).length;
+    expect([await stepsAt(10), await stepsAt(11)]).toEqual([1, 0]);
+  });
+
+  it('is given up if clear text would not arrive, which is a problem until the next request', async () => {
+    const fixture = await turningOff();
+    expect((await lead(fixture, () => [CLOSED])).encryption).toMatchObject({ enabled: true, stage: 3 });
+    expect(encryptionProblems(fixture.store.view, 0)).toMatchObject([
+      { title: 'Encryption could not be turned off', reason: expect.stringContaining('Open 7789/udp.') },
+    ]);
+    await turnOff(fixture);
+    expect(encryptionProblems(fixture.store.view, 0)).toEqual([]);
+  });
+
+  it.each([
+    ['a broken tunnel', 'ready', [BROKEN]],
+    ['a node that answers no probe', 'ready', [SILENT]],
+    ['a down node', 'down', []],
+  ])('goes on despite %s', async (_, state, findings) => {
+    expect((await lead(await turningOff({ state }), () => findings)).encryption).toEqual({ enabled: false, stage: 1 });
+  });
+});
+
 describe('refusing clear text', () => {
   it('needs more than confirmations from feature level 11 on', () => {
     const stepsAt = (featureLevel) => computeStageChange(sending({ featureLevel }).store.view).length;

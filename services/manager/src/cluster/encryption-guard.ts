@@ -1,5 +1,12 @@
 import type { ClusterEncryption, ControlMethods, NetworkFinding } from '@skep/contracts';
-import { deepEqual, describeObstacles, ENCRYPTION_STAGE, findNodesBehind, isBrokenPath } from '@skep/objects';
+import {
+  deepEqual,
+  describeObstacles,
+  ENCRYPTION_STAGE,
+  findAwayNodes,
+  findNodesBehind,
+  isBrokenPath,
+} from '@skep/objects';
 import { ownCall, RpcError, type RpcHandlers } from '@skep/ports';
 import { type ChangeEvent, updateOf } from '@skep/store';
 import { CLUSTER_KEY, KeyedJobs, type LoopDependencies } from '../state/reconcile/keyed-jobs.ts';
@@ -19,33 +26,40 @@ interface GuardDependencies extends LoopDependencies {
 }
 
 interface Step {
-  readonly stage: number;
   readonly next: ClusterEncryption;
+  readonly withdrawn: ClusterEncryption;
   readonly isObstacle: (finding: NetworkFinding) => boolean;
   readonly whenBroken: string;
 }
 
 /** A path that is broken in clear text is no obstacle: a firewall may pass only WireGuard. */
-const MOVING_TRAFFIC: Step = {
-  stage: ENCRYPTION_STAGE.tunnels,
+const ENTERING_TUNNELS: Step = {
   next: { enabled: true, stage: ENCRYPTION_STAGE.sending },
+  withdrawn: { enabled: false, stage: ENCRYPTION_STAGE.tunnels },
   isObstacle: ({ code }) => code === 'tunnel-blocked',
   whenBroken: 'The tunnels would lose traffic, so none was sent through them.',
 };
 
 const REFUSING_CLEAR_TEXT: Step = {
-  stage: ENCRYPTION_STAGE.sending,
   next: { enabled: true, stage: ENCRYPTION_STAGE.enforced, probed: true },
+  withdrawn: { enabled: false, stage: ENCRYPTION_STAGE.sending },
   isObstacle: isBrokenPath,
   whenBroken: 'The tunnels do not carry all traffic.',
+};
+
+const LEAVING_TUNNELS: Step = {
+  next: { enabled: false, stage: ENCRYPTION_STAGE.tunnels },
+  withdrawn: REFUSING_CLEAR_TEXT.next,
+  isObstacle: ({ code }) => code === 'clear-path-blocked',
+  whenBroken: 'Traffic would be lost without the tunnels.',
 };
 
 type Round = { readonly kind: 'passed' } | { readonly kind: 'broken' | 'unknown'; readonly why: string };
 
 /**
  * Probes the tunnels before nodes send through them, because a handshake does not show that a node's firewall lets
- * VXLAN out of a tunnel, and again before clear text is refused. Each time it takes the next step, or withdraws the
- * request to encrypt. A new leader starts over.
+ * VXLAN out of a tunnel, and again before clear text is refused. It also probes the path in clear text before traffic
+ * returns to it. Each time it takes the next step, or withdraws the request. A new leader starts over.
  */
 export class EncryptionGuard extends KeyedJobs<GuardDependencies> {
   readonly name = 'encryption-guard';
@@ -59,14 +73,12 @@ export class EncryptionGuard extends KeyedJobs<GuardDependencies> {
 
   protected async runJob(_key: string, signal: AbortSignal): Promise<undefined> {
     const { store } = this.dependencies;
-    if (!awaitsProbe(store.view)) return;
-    const isInUse = store.view.cluster()?.encryption?.stage === ENCRYPTION_STAGE.sending;
-    const step = isInUse ? REFUSING_CLEAR_TEXT : MOVING_TRAFFIC;
+    const encryption = store.view.cluster()?.encryption;
+    if (encryption === undefined || !awaitsProbe(store.view)) return;
+    const step = stepFrom(encryption);
     const encryptionFailure = await this.findFailure(step, signal);
     const outcome =
-      encryptionFailure === undefined
-        ? { encryption: step.next }
-        : { encryption: { enabled: false, stage: step.stage }, encryptionFailure };
+      encryptionFailure === undefined ? { encryption: step.next } : { encryption: step.withdrawn, encryptionFailure };
     await proposeUntilApplied(this.dependencies, signal, () => {
       const cluster = store.view.cluster();
       return cluster && updateOf('cluster', { ...cluster, ...outcome });
@@ -84,6 +96,8 @@ export class EncryptionGuard extends KeyedJobs<GuardDependencies> {
       });
       if (round.kind === 'passed') return undefined;
       if (round.kind === 'broken') brokenCount += 1;
+      // Turning off must stay possible in a cluster that is in trouble.
+      else if (!step.next.enabled) return undefined;
       else if (clock.monotonicMs() >= untilMs) return `The tunnels could not be probed in time. ${round.why}`;
       if (brokenCount === BROKEN_ROUNDS_MAX) return `${step.whenBroken} ${round.why}`;
     }
@@ -95,7 +109,9 @@ export class EncryptionGuard extends KeyedJobs<GuardDependencies> {
     const behind = findNodesBehind(store.view.cluster()?.encryption, all);
     if (behind.length > 0) return { kind: 'unknown', why: describeObstacles(behind) };
     // A manager without a worker has no tunnels, and would not answer.
-    const nodes = all.filter(({ description }) => description?.encryptionProgress !== undefined).map(({ id }) => id);
+    const workers = all.filter(({ description }) => description?.encryptionProgress !== undefined);
+    const away = new Set(findAwayNodes(workers));
+    const nodes = workers.filter((node) => !away.has(node)).map(({ id }) => id);
     if (nodes.length < 2) return { kind: 'passed' };
     const { findings } = await control.diagnoseNetwork({ durationMs: PROBE_MS, nodes }, ownCall(signal));
     const broken = findings.filter(step.isObstacle);
@@ -103,6 +119,11 @@ export class EncryptionGuard extends KeyedJobs<GuardDependencies> {
     const silent = findings.filter(({ code }) => code === 'node-silent');
     return silent.length > 0 ? { kind: 'unknown', why: describeFindings(silent) } : { kind: 'passed' };
   }
+}
+
+function stepFrom({ enabled, stage }: ClusterEncryption): Step {
+  if (!enabled) return LEAVING_TUNNELS;
+  return stage === ENCRYPTION_STAGE.sending ? REFUSING_CLEAR_TEXT : ENTERING_TUNNELS;
 }
 
 function describeFindings(findings: readonly NetworkFinding[]): string {

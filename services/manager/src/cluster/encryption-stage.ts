@@ -11,10 +11,15 @@ export function computeStageChange(view: StoreView): readonly Change[] {
   return [updateOf('cluster', { ...rest, ...(encryption && { encryption }) })];
 }
 
-/** Whether the next step moves traffic into the tunnels or refuses clear text. Only `EncryptionGuard` takes those. */
+/**
+ * Whether the next step moves traffic to another path or refuses clear text. Only `EncryptionGuard` takes those, unless
+ * it has withdrawn the request and traffic goes back to where it came from.
+ */
 export function awaitsProbe(view: StoreView): boolean {
-  const encryption = view.cluster()?.encryption;
-  if (encryption?.enabled !== true || featureLevelOf(view.cluster()) < LEVEL_OF_ENCRYPTION_PROBES) return false;
-  if (encryption.stage === ENCRYPTION_STAGE.tunnels) return findNodesBehind(encryption, view.list('node')).length === 0;
-  return encryption.stage === ENCRYPTION_STAGE.sending;
+  const { encryption, encryptionFailure } = view.cluster() ?? {};
+  if (encryption === undefined || featureLevelOf(view.cluster()) < LEVEL_OF_ENCRYPTION_PROBES) return false;
+  const { enabled, stage } = encryption;
+  if (enabled && stage === ENCRYPTION_STAGE.sending) return true;
+  if (stage !== (enabled ? ENCRYPTION_STAGE.tunnels : ENCRYPTION_STAGE.sending)) return false;
+  return encryptionFailure === undefined && findNodesBehind(encryption, view.list('node')).length === 0;
 }

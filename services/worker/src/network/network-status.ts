@@ -1,4 +1,6 @@
+import { ENCRYPTION_STAGE } from '@skep/objects';
 import type { NetworkDoctorDependencies } from './doctor/network-doctor.ts';
+import type { AlternatePath } from './doctor/network-probe.ts';
 import { meshMtuOf } from './host/host-plan.ts';
 import { hasReached } from './model/encryption-stage.ts';
 import type { NetworkParts } from './network-parts.ts';
@@ -48,10 +50,23 @@ export class NetworkStatus {
     return [`The cluster encrypts all traffic between nodes, and this node cannot. ${why}`];
   }
 
+  private alternatePath(): AlternatePath | undefined {
+    const { applied } = this.reconciler;
+    const { nodeAddress, encryption, hostPlane } = this.parts;
+    if (applied === undefined || !hasReached(applied, 'tunnels') || hasReached(applied, 'enforced')) return undefined;
+    if (hasReached(applied, 'sending')) {
+      const destinations = new Map(applied.peers.map(({ nodeId, address }) => [nodeId, address]));
+      // Small, because a socket forbids routers to fragment its packets, and the mesh's device does not.
+      return { source: nodeAddress, destinations, packetBytes: 0 };
+    }
+    const packetBytes = meshMtuOf({ ...applied, encryptionStage: ENCRYPTION_STAGE.sending }, hostPlane.facts);
+    // Each route chooses the source address, as it will for the mesh's device.
+    return encryption.destinations && { source: '0.0.0.0', destinations: encryption.destinations, packetBytes };
+  }
+
   facts(): ReturnType<NetworkDoctorDependencies['facts']> {
     const { facts } = this.parts.hostPlane;
     const tunnelsToAll = hasReached(this.reconciler.applied, 'tunnels');
-    const areTunnelsUnused = tunnelsToAll && !hasReached(this.reconciler.applied, 'sending');
     return {
       nodeId: this.parts.nodeId,
       nodeAddress: this.parts.nodeAddress,
@@ -65,7 +80,7 @@ export class NetworkStatus {
       isolationProblem: this.parts.hostPlane.isolationProblem,
       problems: [...this.reconciler.problems.lasting(), ...this.encryptionFaults()],
       tunnelsToAll,
-      unusedTunnels: areTunnelsUnused ? this.parts.encryption.destinations : undefined,
+      alternate: this.alternatePath(),
       macProblem: this.parts.filterPlane.macProblem,
       nameFailures: this.parts.names.failures,
       desiredVersion: this.reconciler.desired?.version,

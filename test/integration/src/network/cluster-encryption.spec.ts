@@ -297,7 +297,8 @@ describe("the encryption of all containers' traffic", () => {
   it.each([
     ['input', 'iifname "skw*" udp dport 7789 drop', 'to w2'],
     ['output', 'oifname "skw*" drop', 'from node w2'],
-  ])("loses no traffic to a node's firewall that drops the tunnels' %s", async (hook, rule, way) => {
+    ['input', 'iifname "skw*" meta length > 1000 drop', 'to w2'],
+  ])("loses no traffic to a node's %s rule %s", async (hook, rule, way) => {
     const load = await underLoad(async () => {
       await run('w2', 'nft', `table ip inner { chain c { type filter hook ${hook} priority 0; ${rule}; }; }`);
       const { code, stderr } = await fixture.cluster.swarmctl(['cluster', 'update', '--encrypt']);
@@ -311,12 +312,31 @@ describe("the encryption of all containers' traffic", () => {
 
   it("is turned off again if a node's firewall drops only real traffic inside the tunnels", async () => {
     // The probe before traffic moves is recognised by its first word, 58 bytes after the start of the UDP header.
-    const rule = `iifname "skw*" udp dport 7789 @th,464,32 != 0x${Buffer.from('tunn').toString('hex')} drop`;
+    const rule = `iifname "skw*" udp dport 7789 @th,464,32 != 0x${Buffer.from('alte').toString('hex')} drop`;
     await run('w2', 'nft', `table ip inner { chain input { type filter hook input priority 0; ${rule}; }; }`);
     const { code, stderr } = await fixture.cluster.swarmctl(['cluster', 'update', '--encrypt']);
     await run('w2', 'nft', 'delete table ip inner');
     expect([code, stderr]).toEqual([1, expect.stringMatching(/do not carry all[^]*to w2 .* devices skw\*/)]);
     expect(await encryption()).toBe('off');
+  });
+
+  it("works either way behind nodes' firewalls that have the manual's rules", async () => {
+    const guide = await readFile(new URL('../../../../docs/guides/published-ports.md', import.meta.url), 'utf8');
+    const closed = (hook) => `chain ${hook} { type filter hook ${hook} priority 0; policy drop;`;
+    const own = 'iif lo accept; ct state established,related accept; tcp dport 80 accept';
+    const rules = /```nft\n([^`]*)/.exec(guide)[1];
+    const table = `table inet own { ${closed('input')} ${own}; }; ${closed('forward')} }; }`;
+    for (const name of ['w1', 'w2']) await run(name, 'nft', `${table}\ntable inet own {\n${rules}}`);
+    try {
+      for (const flag of ['--encrypt', '--no-encrypt']) {
+        await swarmctl('cluster', 'update', flag);
+        expect([await askAll('w1'), await askAll('w2')]).toEqual([clientAddresses(), clientAddresses()]);
+        const { findings } = await fixture.cluster.swarmctlJson(['doctor', 'network', '--format', 'json']);
+        expect(findings.filter(({ code, severity }) => severity === 'error' || code === 'firewall')).toEqual([]);
+      }
+    } finally {
+      for (const name of ['w1', 'w2']) await run(name, 'nft', 'delete table inet own');
+    }
   });
 
   it('is turned on under load, and keeps open connections and the address of the client', async () => {
@@ -327,6 +347,19 @@ describe("the encryption of all containers' traffic", () => {
     expect(await encryption()).toBe('on');
     expect(await captured(async () => expect(await askAll()).toEqual(clientAddresses()))).toEqual(NOTHING_SEEN);
     await finishTransfers();
+  });
+
+  it('stays on, and loses no traffic, if the port for clear text has been closed', async () => {
+    const load = await underLoad(async () => {
+      const { code, stderr } = await withClosedPort('w2', 7789, () =>
+        fixture.cluster.swarmctl(['cluster', 'update', '--no-encrypt']),
+      );
+      expect([code, stderr]).toEqual([1, expect.stringMatching(/stays on.*from node w1 .* to w2 .* Open 7789\/udp/)]);
+    });
+    expectNoneLost('requests', load.failures);
+    expectIntact('datagrams', load.sent - load.lost, load.sent);
+    expect(await encryption()).toBe('on');
+    await swarmctl('cluster', 'update', '--encrypt');
   });
 
   itWithOldRelease('refuses an older machine, and stays on when an older swarmctl updates', async () => {

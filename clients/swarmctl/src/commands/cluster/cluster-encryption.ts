@@ -51,18 +51,19 @@ function awaitSwitch(
     const { cluster } = await connection.control.getCluster({}, READ);
     const { encryption, encryptionFailure } = cluster;
     const { nodes } = await listNodes(connection.control);
-    if (enabled && encryptionFailure !== undefined) {
-      await awaitSwitch(connection, terminal, false).catch((error: Error) => warn(terminal, error.message));
-      throw new CliError('failed', `Encryption was turned off again. ${encryptionFailure}`);
+    const isReversed = (encryption?.enabled ?? false) !== enabled;
+    if (isReversed && encryptionFailure !== undefined) {
+      await awaitSwitch(connection, terminal, !enabled).catch((error: Error) => warn(terminal, error.message));
+      throw new CliError('failed', `Encryption ${enabled ? 'was turned off again' : 'stays on'}. ${encryptionFailure}`);
     }
-    if ((encryption?.enabled ?? false) !== enabled) {
+    if (isReversed) {
       throw new CliError('failed', `Encryption was not turned ${word}, because another command has reversed that.`);
     }
     const stage = encryption?.stage ?? ENCRYPTION_STAGE.off;
     const behind = findNodesBehind(encryption, nodes);
     if ((stage === goal || keepsTunnels(cluster, nodes)) && behind.length === 0) return { cluster, nodes };
     if (stage !== seen.stage) seen = { stage, atMs: terminal.now() };
-    const isProbing = enabled && (stage === ENCRYPTION_STAGE.sending || behind.length === 0);
+    const isProbing = (enabled && stage === ENCRYPTION_STAGE.sending) || behind.length === 0;
     if (terminal.now() - seen.atMs < (isProbing ? PROBING_DEADLINE_MS : STAGE_DEADLINE_MS)) return undefined;
     const why = describeObstacles(behind);
     if (enabled && stage === ENCRYPTION_STAGE.tunnels) {

@@ -24,8 +24,16 @@ export interface ProbeOrigin {
   readonly meshIndex: number;
   readonly meshMtuBytes: number;
   readonly vxlanPort: number;
-  /** Node ID -> address inside WireGuard, while all nodes have tunnels that the mesh does not use. */
-  readonly unusedTunnels?: ReadonlyMap<string, string> | undefined;
+  readonly alternate?: AlternatePath | undefined;
+}
+
+/** During a switch of encryption, the path that the mesh does not use: the tunnels, or clear text. */
+export interface AlternatePath {
+  readonly source: string;
+  /** Node ID -> address. */
+  readonly destinations: ReadonlyMap<string, string>;
+  /** The size to which probes are padded. */
+  readonly packetBytes: number;
 }
 
 interface Tally {
@@ -36,7 +44,7 @@ interface Tally {
   roundTripUs: number;
   tcp: boolean;
   tcpError: string;
-  heardTunnelled?: number;
+  heardOnAlternate?: number;
 }
 
 /**
@@ -80,10 +88,9 @@ export class NetworkProbe {
     for (const { nodeId } of targets) this.tally(nodeId);
     const socket = await listenUdp(own, port);
     let server: Server | undefined;
-    let tunnelSocket: Socket | undefined;
+    let alternateSocket: Socket | undefined;
     try {
-      // Each route chooses the source address, as it will for the mesh's device.
-      if (this.origin.unusedTunnels !== undefined) tunnelSocket = await listenUdp('0.0.0.0', 0);
+      if (this.origin.alternate !== undefined) alternateSocket = await listenUdp(this.origin.alternate.source, 0);
       server = await listenTcp(own, port);
       socket.on('message', (message, from) => this.receive(socket, message, from));
       server.on('connection', ({ remoteAddress = '' }) => this.callers.add(remoteAddress));
@@ -95,7 +102,7 @@ export class NetworkProbe {
       const connections = Promise.all(targets.map((target) => this.probeTcp(target, own, goesOn, signal)));
       for (let round = 0; goesOn(); round += 1) {
         for (const target of targets) {
-          if (tunnelSocket !== undefined) this.sendThroughTunnel(tunnelSocket, target);
+          if (alternateSocket !== undefined) this.sendOnAlternate(alternateSocket, target);
           this.sendRound(socket, target, round);
         }
         await this.clock.sleep(ROUND_MS, signal);
@@ -103,23 +110,24 @@ export class NetworkProbe {
       await connections;
     } finally {
       socket.close();
-      tunnelSocket?.close();
+      alternateSocket?.close();
       server?.close();
     }
   }
 
   /** Whether both nodes have what their reports need of each other. */
   private isCompleteWith({ nodeId, meshIndex }: NetworkPeer): boolean {
-    const { tcp, heardSmall, heardLarge, answeredSmall, answeredLarge, heardTunnelled } = this.tally(nodeId);
+    const { tcp, heardSmall, heardLarge, answeredSmall, answeredLarge, heardOnAlternate } = this.tally(nodeId);
     const hasCalled = this.callers.has(meshAddress(meshIndex, this.origin.ranges));
-    return tcp && hasCalled && ![heardSmall, heardLarge, answeredSmall, answeredLarge, heardTunnelled].includes(0);
+    return tcp && hasCalled && ![heardSmall, heardLarge, answeredSmall, answeredLarge, heardOnAlternate].includes(0);
   }
 
-  private sendThroughTunnel(socket: Socket, { nodeId, meshIndex: toMeshIndex }: NetworkPeer): void {
-    const { meshIndex: fromMeshIndex, ranges, vxlanPort, unusedTunnels } = this.origin;
-    const address = unusedTunnels?.get(nodeId);
-    if (address === undefined) return;
-    const text = `tunnelled ${this.request.probeId} ${this.origin.nodeId} `;
+  private sendOnAlternate(socket: Socket, { nodeId, meshIndex: toMeshIndex }: NetworkPeer): void {
+    const { meshIndex: fromMeshIndex, ranges, vxlanPort, alternate } = this.origin;
+    const address = alternate?.destinations.get(nodeId);
+    if (alternate === undefined || address === undefined) return;
+    const length = alternate.packetBytes - UDP_OVERHEAD_BYTES;
+    const text = `alternate ${this.request.probeId} ${this.origin.nodeId} `.padEnd(length, '.');
     const frame = encodeMeshFrame({ fromMeshIndex, toMeshIndex, port: this.request.port, text }, ranges);
     send(socket, frame, vxlanPort, address);
   }
@@ -137,13 +145,13 @@ export class NetworkProbe {
 
   /**
    * Handles a datagram of the form "ask|answer PROBE-ID NODE-ID SIZE ROUND". Answers are always small, so that a large
-   * packet tests one direction at a time. "tunnelled PROBE-ID NODE-ID" gets no answer.
+   * packet tests one direction at a time. "alternate PROBE-ID NODE-ID" gets no answer.
    */
   private receive(socket: Socket, message: Buffer, from: { readonly address: string; readonly port: number }): void {
     const [what, probeId, nodeId = '', size, round = ''] = message.toString('latin1', 0, 200).split(' ');
     if (probeId !== this.request.probeId || !this.peers.has(nodeId)) return;
     const tally = this.tally(nodeId);
-    if (what === 'tunnelled' && tally.heardTunnelled !== undefined) tally.heardTunnelled += 1;
+    if (what === 'alternate' && tally.heardOnAlternate !== undefined) tally.heardOnAlternate += 1;
     if (what === 'ask') {
       if (size === 'large') tally.heardLarge += 1;
       else tally.heardSmall += 1;
@@ -179,7 +187,7 @@ export class NetworkProbe {
         roundTripUs: 0,
         tcp: false,
         tcpError: '',
-        ...(this.origin.unusedTunnels?.has(nodeId) === true && { heardTunnelled: 0 }),
+        ...(this.origin.alternate?.destinations.has(nodeId) === true && { heardOnAlternate: 0 }),
       };
       this.tallies.set(nodeId, tally);
     }

@@ -24,21 +24,21 @@ describe('a diagnosis without encryption', () => {
 describe('a diagnosis with encryption', () => {
   const nodes = [nodeAt('a', '203.0.113.1'), nodeAt('b', '203.0.113.2')];
 
-  function diagnose(codes, tunnelsOfB = {}, heard = []) {
+  function diagnose(codes, tunnelsOfB = {}, heard = [], encryption = { enabled: true, stage: 3 }) {
     const tunnels = [
       { sparePort: 7791, heardNodeIds: ['b'], handshakes: [{ nodeId: 'b', ageMs: 5 }] },
       { sparePort: 7791, heardNodeIds: ['a'], handshakes: [], ...tunnelsOfB },
     ];
     const answers = nodes.map((node, index) => ({
       node,
-      report: { tunnels: tunnels[index], paths: [{ nodeId: nodes[1 - index].id, heardTunnelled: heard[index] }] },
+      report: { tunnels: tunnels[index], paths: [{ nodeId: nodes[1 - index].id, ...heard[index] }] },
     }));
     const paths = [
       { fromNodeId: 'a', toNodeId: 'b' },
       { fromNodeId: 'b', toNodeId: 'a' },
     ];
     const findings = codes.map((code) => ({ code, nodeId: 'a', peerNodeId: 'b', remedy: 'Open 7789/udp.' }));
-    const context = { encryption: { enabled: true, stage: 3 }, vxlanPort: 7789, nodes };
+    const context = { encryption, vxlanPort: 7789, nodes };
     return withEncryptionFindings({ nodes: [], paths, findings }, answers, context);
   }
 
@@ -46,12 +46,21 @@ describe('a diagnosis with encryption', () => {
     expect(diagnose([])).toMatchObject({ paths: [{ handshakeAgeMs: 5 }, { handshakeAgeMs: -1 }], findings: [] });
   });
 
+  const [ENTERING, LEAVING] = [
+    { enabled: true, stage: 1 },
+    { enabled: false, stage: 2 },
+  ];
+
   it.each([
-    [[3, 3], []],
-    [[3, 0], ['tunnel-blocked a b']],
-    [[undefined, 0], []],
-  ])('finds a blocked tunnel only between nodes that both sent test packets: %j', (heard, want) => {
-    const { findings } = diagnose([], {}, heard);
+    ['an open tunnel', ENTERING, [3, 3], 3, []],
+    ['a blocked tunnel', ENTERING, [3, 0], 0, ['tunnel-blocked a b']],
+    ['a node that sent no test packets', ENTERING, [undefined, 0], 3, []],
+    ['a closed port for clear text', LEAVING, [3, 0], 3, ['clear-path-blocked a b']],
+    ['that port, when the tunnel is broken too', LEAVING, [3, 0], 0, []],
+    ['that port, while encryption is turned on', { enabled: true, stage: 2 }, [3, 0], 3, []],
+  ])('judges the next path for %s', (_, encryption, counts, heardSmall, want) => {
+    const heard = counts.map((heardOnAlternate) => ({ heardOnAlternate, heardSmall }));
+    const { findings } = diagnose([], {}, heard, encryption);
     expect(findings.map(({ code, nodeId, peerNodeId }) => `${code} ${nodeId} ${peerNodeId}`)).toEqual(want);
   });
 

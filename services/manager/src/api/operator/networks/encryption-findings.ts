@@ -1,4 +1,11 @@
-import type { ClusterEncryption, DiagnoseNetworkResponse, NetworkFinding, Node, PathDiagnosis } from '@skep/contracts';
+import type {
+  ClusterEncryption,
+  DiagnoseNetworkResponse,
+  NetworkFinding,
+  Node,
+  PathDiagnosis,
+  PathProbe,
+} from '@skep/contracts';
 import { containsIp, ENCRYPTION_STAGE, hostnameOf, isIpv4, parseIpRange } from '@skep/objects';
 import type { NodeAnswered } from './network-findings.ts';
 
@@ -56,7 +63,7 @@ export function withEncryptionFindings(
     const [from, to] = [byId.get(fromNodeId), byId.get(toNodeId)];
     if (from === undefined || to === undefined) return [];
     const ofPorts = tunnelFindings(from, to, silent.has(pairOf(fromNodeId, toNodeId)), vxlanPort);
-    return encryption.enabled ? [...ofPorts, ...blockedFindings(from, to, vxlanPort)] : ofPorts;
+    return [...ofPorts, ...blockedFindings(from, to, encryption, vxlanPort)];
   });
   const others = diagnosis.findings.flatMap((finding): NetworkFinding[] => {
     if (finding.code === 'tunnel-broken') return [];
@@ -97,21 +104,29 @@ function tunnelFindings(from: NodeAnswered, to: NodeAnswered, isSilent: boolean,
   return findings;
 }
 
-/** For a tunnel that traffic does not use yet. Both nodes must have taken part in that probe. */
-function blockedFindings(from: NodeAnswered, to: NodeAnswered, vxlanPort: number): NetworkFinding[] {
-  const heard = (by: NodeAnswered, { node }: NodeAnswered): number | undefined =>
-    by.report?.paths.find(({ nodeId }) => nodeId === node.id)?.heardTunnelled;
-  if (heard(from, to) === undefined || heard(to, from) !== 0) return [];
-  return [
-    {
-      code: 'tunnel-blocked',
-      severity: 'error',
-      nodeId: from.node.id,
-      peerNodeId: to.node.id,
-      message: `No test packets arrive inside the tunnel from node ${placeOf(from.node)} to ${placeOf(to.node)}.`,
-      remedy: remedyInsideTunnels(vxlanPort),
-    },
-  ];
+/** For the path to which the next step of a switch moves traffic. Both nodes must have taken part in that probe. */
+function blockedFindings(
+  from: NodeAnswered,
+  to: NodeAnswered,
+  { enabled, stage }: ClusterEncryption,
+  vxlanPort: number,
+): NetworkFinding[] {
+  const heard = (by: NodeAnswered, { node }: NodeAnswered): PathProbe | undefined =>
+    by.report?.paths.find(({ nodeId }) => nodeId === node.id);
+  const arrived = heard(to, from);
+  if (heard(from, to)?.heardOnAlternate === undefined || arrived?.heardOnAlternate !== 0) return [];
+  const about = { severity: 'error', nodeId: from.node.id, peerNodeId: to.node.id } as const;
+  const way = `from node ${placeOf(from.node)} to ${placeOf(to.node)}`;
+  if (enabled && stage === ENCRYPTION_STAGE.tunnels) {
+    const message = `No full-size test packets arrive inside the tunnel ${way}.`;
+    const remedy = `${remedyInsideTunnels(vxlanPort)} If it does, check the MTU with "swarmctl doctor network".`;
+    return [{ ...about, code: 'tunnel-blocked', message, remedy }];
+  }
+  // Nothing is lost by leaving a tunnel that carries nothing.
+  if (enabled || stage !== ENCRYPTION_STAGE.sending || arrived.heardSmall === 0) return [];
+  const message = `No test packets arrive outside the tunnel ${way}.`;
+  const remedy = `Open ${vxlanPort}/udp on both nodes, and in any firewall between them.`;
+  return [{ ...about, code: 'clear-path-blocked', message, remedy }];
 }
 
 function remedyInsideTunnels(vxlanPort: number): string {
