@@ -134,7 +134,13 @@ export {
   mayBeServer,
   mayContinue,
 } from './services/single-run.ts';
-export { exclusiveServerOf, looksLikeWebOrWorker, runsDatabase, startsOwnProgram } from './services/own-program.ts';
+export {
+  exclusiveServerOf,
+  keepsDataUnder,
+  looksLikeWebOrWorker,
+  runsDatabase,
+  startsOwnProgram,
+} from './services/own-program.ts';
 export { looksLikeSetUpStep } from './services/set-up-step.ts';
 export { deployedWithOf, needsDeployedWith } from './services/deployed-with.ts';
 export { resolveRebalance } from './cluster/rebalance.ts';

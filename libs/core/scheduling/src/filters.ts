@@ -12,6 +12,7 @@ import {
   supportsIsolation,
 } from '@skep/objects';
 import type { StoreView } from '@skep/store';
+import { describeSecondServer } from './local-volumes/first-server.ts';
 import { VolumeNeeds } from './local-volumes/volume-needs.ts';
 import { describeNeed } from './local-volumes/volume-wait.ts';
 import { type Candidate, freeGeneric, hostPortKeys } from './node-usage.ts';
@@ -344,6 +345,18 @@ const isBelowMaxReplicas: FilterMaker = (task, { copiesOn }) => {
   };
 };
 
+const hasOwnDatabaseCopy: FilterMaker = ({ serviceName }, { copiesOn, localVolumes }) => {
+  const volume = localVolumes?.needs.databaseVolume;
+  if (localVolumes === undefined || volume === undefined) return undefined;
+  const why = describeSecondServer(volume, serviceName, serviceName);
+  return {
+    code: 'max-replicas',
+    accepts: ({ node }) => copiesOn(node.id) === 0 && !localVolumes.needs.hasStoppingReplicaOn(node.id),
+    explain: (count) => `on ${nodes(count)}, ${why}`,
+    detail: () => why,
+  };
+};
+
 /**
  * Excludes nodes whose own address lies in the subnet of one of the task's networks. The overlay's route would cut such
  * a node off from its neighbours, including the managers. Other overlapping routes are only reported, because a node
@@ -445,6 +458,7 @@ const OF_ROOM: readonly FilterMaker[] = [
   hasGeneric,
   hasFreePorts,
   isBelowMaxReplicas,
+  hasOwnDatabaseCopy,
   isOutsideNetworks,
   canHaveClusterVolumes,
 ];

@@ -14,6 +14,8 @@ const EXCLUSIVE_SERVERS = [
   { name: 'MySQL', program: /^(mysqld(_safe)?|mariadbd(-safe)?)$/, image: /^(mysql|mariadb|percona)$/ },
   { name: 'MongoDB', program: /^mongod$/, image: /^mongo(db)?$/ },
 ] as const;
+const DATA_SETTING = /(?:^| )(?:PGDATA=|-D ?|--(?:datadir|dbpath)[ =])(\/\S*)/;
+const DEFAULT_DATA_DIRECTORIES = ['/var/lib/postgresql/data', '/var/lib/mysql', '/data/db'];
 const SERVER_CHECK = /\b(pg_isready|mysqladmin|mariadb-admin|mongosh|(redis|valkey)-cli)\b/;
 /** A client's health check may ask its database. */
 const OTHER_HOST = / (-h|--host)[ =]*(?!\S*(localhost|127\.0\.0\.1))\w/;
@@ -46,6 +48,13 @@ export function exclusiveServerOf({ image, command, args, env }: ContainerSpec):
   const settings = [...words.slice(hasOnlyOptions ? 0 : 1), ...env.filter((one) => one.startsWith('PGDATA='))];
   const paths = settings.filter((word) => /[/$]/.test(word)).join(' ');
   return server === undefined || /\$|\{\{/.test(paths) ? undefined : `${server.name} ${paths}`;
+}
+
+/** Whether such a server keeps its data at or below this path. */
+export function keepsDataUnder({ command, args, env }: ContainerSpec, path: string): boolean {
+  const [, named] = DATA_SETTING.exec([...command, ...args, ...env].join(' ')) ?? [];
+  const prefix = path.endsWith('/') ? path : `${path}/`;
+  return (named === undefined ? DEFAULT_DATA_DIRECTORIES : [named]).some((one) => `${one}/`.startsWith(prefix));
 }
 
 /** Whether its name or command is that of a web application or its queue worker, and not that of a backup tool. */

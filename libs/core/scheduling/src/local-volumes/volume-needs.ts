@@ -3,14 +3,24 @@ import {
   compareTaskStates,
   isLocalVolume,
   isTerminal,
+  keepsDataUnder,
   localVolumesOf,
   type LocalVolumeUse,
   meetsConstraintsOf,
+  needsDataForItself,
   pinningOf,
   runsOneTask,
   STACK_LABEL,
+  volumeScopeOf,
 } from '@skep/objects';
-import { type Change, featureLevelOf, LEVEL_OF_TASK_PINS, type StoreView, writeOf } from '@skep/store';
+import {
+  type Change,
+  featureLevelOf,
+  LEVEL_OF_SHARING_DECISIONS,
+  LEVEL_OF_TASK_PINS,
+  type StoreView,
+  writeOf,
+} from '@skep/store';
 import { firstPinAt, pinAt } from './pin-changes.ts';
 import { siteOf, type VolumeSite } from './volume-site.ts';
 import {
@@ -112,6 +122,24 @@ export class VolumeNeeds {
         : describeSecondServer(need.name, first.serviceName, task.serviceName);
     }
     return undefined;
+  }
+
+  /** For a database with several replicas, the volume with its data. A node's copy of it can serve only one. */
+  get databaseVolume(): string | undefined {
+    const spec = { ...this.service.spec, task: this.task.spec };
+    if (spec.mode.kind !== 'replicated' || runsOneTask(spec) || !needsDataForItself(spec)) return undefined;
+    if (featureLevelOf(this.view.cluster()) < LEVEL_OF_SHARING_DECISIONS) return undefined;
+    const holdsData = ({ mount }: VolumeNeed): boolean => keepsDataUnder(spec.task.container, mount.target);
+    const [innermost] = this.needs.filter(holdsData).sort((a, b) => b.mount.target.length - a.mount.target.length);
+    return innermost && volumeScopeOf(innermost.mount) === 'service' ? innermost.name : undefined;
+  }
+
+  /** Whether another slot's task is still stopping on the node. */
+  hasStoppingReplicaOn(nodeId: string): boolean {
+    const { serviceId, slot } = this.task;
+    return this.view
+      .tasksOfService(serviceId)
+      .some((other) => other.nodeId === nodeId && other.slot !== slot && isWindingDown(other));
   }
 
   /**

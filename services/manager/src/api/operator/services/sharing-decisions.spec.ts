@@ -169,6 +169,19 @@ describe('a server that never shares its directory', () => {
     expect(world.running).toBe(running);
   });
 
+  it.each([
+    ['its default directory', server('postgres:17', 'data:/var/lib/postgresql'), 3],
+    ['PGDATA', server('postgres:17', 'data:/pg', { environment: { PGDATA: '/pg/17' } }), 3],
+    ['its command', server('tools', 'data:/srv/', { command: 'mongod --dbpath /srv' }), 3],
+    ['no data', server('postgres:17', 'data:/backups'), 4],
+  ])("runs one replica on each node's copy of a volume, unless it has no data: %s", async (_, db, count) => {
+    const world = await worldAfter([{ db: { ...db, scale: 4 } }]);
+    await world.restart('db');
+    expect([world.running.split(' ').length, world.peak]).toEqual([count, count]);
+    const remedies = world.problems('db').filter(({ reason }) => reason.includes('service scale shop_db=1'));
+    expect(remedies).toHaveLength(4 - count);
+  });
+
   it('holds the replicas that it is created with on a pinned volume', async () => {
     const world = await worldAfter([{ db: mysql() }]);
     await world.remove('shop_db');
