@@ -221,7 +221,7 @@ describe('backups', needsPrograms({ rclone: RCLONE }), () => {
     const passed = await swarmctl('volume', 'verify', 'shop_rows');
     expect(passed).toMatchObject({ code: 0, stderr: expect.stringContaining('health check and the check command') });
     await inside('shop_db', 'mv /data/rows /data/all; echo wrong > /data/rows');
-    await must('volume', 'backup', 'shop_rows');
+    await must('volume', 'backup', '--allow-empty', 'shop_rows');
     expect(await swarmctl('volume', 'verify', 'shop_rows')).toMatchObject(failed('on the restored data: wrong'));
     expect((await swarmctl('status')).stdout).toContain('The last verification of volume shop_rows failed');
     await inside('shop_db', 'mv /data/all /data/rows');
