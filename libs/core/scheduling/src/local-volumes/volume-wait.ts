@@ -90,6 +90,8 @@ export function describeVolumeWait(
     return `${place}, which is ${state}. ${remedy('reachable')}`;
   }
   const refusal = refusalOn(node);
+  // Separate copies would split a database.
+  if (refusal !== undefined && needs.databaseVolume !== undefined) return `${place}. On that node, ${refusal}`;
   if (refusal !== undefined) {
     return (
       `${place} (${refusal}). Make the task fit there, move the volume (${move}), ` +

@@ -182,6 +182,14 @@ describe('a server that never shares its directory', () => {
     expect(remedies).toHaveLength(4 - count);
   });
 
+  it('is not advised to use separate copies of a pinned volume', async () => {
+    const world = new World();
+    await world.release({ db: mysql({ scale: 2 }) }, { data: { 'x-pin': true } });
+    const [{ reason }] = world.problems('db');
+    expect([world.peak, reason]).toEqual([1, expect.stringContaining('service scale shop_db=1')]);
+    expect(reason).not.toContain('x-pin');
+  });
+
   it('holds the replicas that it is created with on a pinned volume', async () => {
     const world = await worldAfter([{ db: mysql() }]);
     await world.remove('shop_db');
