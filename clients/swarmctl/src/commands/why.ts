@@ -114,6 +114,7 @@ async function explainService(
   const unresolved = status?.completed === true ? [] : tasks;
   const lastFailure = lastFailureOf(service, unresolved, unstarted.length > 0);
   const update = service.updateStatus;
+  const silent = silentRuns(tasks, nodes, status?.completed);
   const running = wanted.filter((task) => task.status.state === 'running');
   return {
     ...(status ?? { serviceId: service.id, runningTasks: 0, desiredTasks: 0 }),
@@ -127,7 +128,7 @@ async function explainService(
     lastFailure,
     lastFailureVersion: lastFailure && (await earlierVersionOf(connection, service, lastFailure)),
     lastLogLines: await readLastLogLines(connection, lastFailure),
-    warnings: [...new Set([...running.flatMap((task) => task.status.warning ?? []), ...silentRuns(tasks, nodes)])],
+    warnings: [...new Set([...running.flatMap((task) => task.status.warning ?? []), ...silent])],
     faults: faultsAffecting({ tasks: wanted, answers: waiting }, nodes, nowMs),
   };
 }

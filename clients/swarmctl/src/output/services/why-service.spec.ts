@@ -145,3 +145,12 @@ it.each([
   const task = aTask({ nodeId: node.id, holdReason: 'outcome-unknown: it is not retried', completedLate });
   expect(silentRuns([task], [node])).toHaveLength(count);
 });
+
+it.each([
+  ['running', true, 1],
+  ['running', false, 0],
+  ['complete', true, 0],
+])('warns of a %s task on a down node if its service counts as completed: %s', (state, isCompleted, count) => {
+  const node = aNode({ status: { state: 'down' } });
+  expect(silentRuns([aTask({ nodeId: node.id, status: { state } })], [node], isCompleted)).toHaveLength(count);
+});

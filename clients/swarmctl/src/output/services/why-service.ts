@@ -8,7 +8,7 @@ import type {
   ServiceStatus,
   Task,
 } from '@skep/contracts';
-import { describeFailingRoutes, hostnameOf, sameTaskSpec } from '@skep/objects';
+import { describeFailingRoutes, hostnameOf, isTerminal, sameTaskSpec } from '@skep/objects';
 import { hasHoldCode, hasUnknownOutcome } from '@skep/orchestration';
 import { describeLogLines } from '../../client/last-log-lines.ts';
 import { describeAge, describeSpan } from '../formatting/age.ts';
@@ -97,8 +97,10 @@ export function lastFailureOf(
 }
 
 /** Warnings that outlast a rollback, after which the service counts as completed. */
-export function silentRuns(tasks: readonly Task[], nodes: readonly Node[]): readonly string[] {
-  const nodeIds = new Set(tasks.filter((one) => hasUnknownOutcome(one) && !one.completedLate).map((one) => one.nodeId));
+export function silentRuns(tasks: readonly Task[], nodes: readonly Node[], isCompleted = false): readonly string[] {
+  const mayRun = (task: Task): boolean =>
+    hasUnknownOutcome(task) ? !task.completedLate : isCompleted && !isTerminal(task.status.state);
+  const nodeIds = new Set(tasks.filter(mayRun).map(({ nodeId }) => nodeId));
   return nodes
     .filter(({ id, status }) => nodeIds.has(id) && status.state === 'down')
     .map((node) => `A task may still be running on node ${hostnameOf(node)}, which is down.`);
