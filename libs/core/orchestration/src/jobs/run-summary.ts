@@ -6,6 +6,7 @@ import { purposeOf } from '../slots/global.ts';
 import type { Slot } from '../slots/slot.ts';
 import { computeRestart, type RestartVerdict } from '../slots/restart.ts';
 import { hasUnknownOutcome } from '../hold.ts';
+import { isUnresolved } from '../node-loss/unknown-outcome.ts';
 import { compareByProgress, compareNewestFirst, endedByItself, type ServiceContext } from '../task-condition.ts';
 
 /**
@@ -110,6 +111,9 @@ function classifySlot(context: ServiceContext, slot: Slot): RunSlot {
     return { slot, state: { kind: 'failed', task: newest }, live: undefined };
   }
   if (slot.purpose === 'forget') return { slot, state: { kind: 'surplus' }, live: undefined };
+  // This includes a task that a scale-down has marked for removal.
+  const unresolved = slot.tasks.find((task) => isUnresolved(context.view, task));
+  if (unresolved !== undefined) return { slot, state: { kind: 'failed', task: unresolved }, live: undefined };
   if (known.some((task) => task.status.state === 'complete')) {
     return { slot, state: { kind: 'completed' }, live: undefined };
   }

@@ -6,6 +6,7 @@ import { ChangeDraft, NEW_TASKS_PER_CHANGE_MAX, type PlanBuilder } from '../plan
 import { restartHistoryNeeded } from '../slots/restart.ts';
 import type { Slot } from '../slots/slot.ts';
 import { maybeStrand, settleReturn } from '../node-loss/stranded.ts';
+import { isUnresolved } from '../node-loss/unknown-outcome.ts';
 import { isOrderedToStop, isUnassigned, type ServiceContext } from '../task-condition.ts';
 import { mayRun, type RunSlot, type RunSummary, type SlotState } from './run-summary.ts';
 
@@ -35,6 +36,7 @@ function reconcileTasks(context: ServiceContext, { slot, state, live }: RunSlot,
   const mayStrand = state.kind !== 'completed';
   const history: Task[] = [];
   for (const task of slot.tasks) {
+    if (isUnresolved(context.view, task)) continue;
     const draft = new ChangeDraft();
     if (state.kind === 'surplus') dismiss(context, task, slot.reason, draft);
     else if (task.desiredState === 'remove' || isUnassigned(task)) tendUnstarted(context, task, live, draft);

@@ -239,6 +239,14 @@ function failureOf(view: StoreView, lost: Task, fate: string): Failure {
   return { error, hold: holdReason('outcome-unknown', 'it is not retried automatically') };
 }
 
+/** Creates the next task of the lost one's slot as failed, so that the slot rests and says why. */
+export function failSuccessor(context: ServiceContext, lost: Task, draft: ChangeDraft): void {
+  const failure = failureOf(context.view, lost, fateOf(context.nodeOf(lost)));
+  const slot = { number: lost.slot, nodeId: '', tasks: [lost] };
+  const next = makeTask(context, { slot, desiredState: 'ready', replaces: lost });
+  draft.create(toFailed(next, failure, context.now), failure.error);
+}
+
 function giveUp(context: ServiceContext, lost: Task, draft: ChangeDraft): void {
   const { view, service, now } = context;
   const failure = failureOf(view, lost, fateOf(context.nodeOf(lost)));
@@ -247,11 +255,7 @@ function giveUp(context: ServiceContext, lost: Task, draft: ChangeDraft): void {
     slot !== 0 && slot === lost.slot && desiredState === 'ready' && !isTerminal(status.state);
   const queued = tasks.filter(isQueued);
   for (const task of [lost, ...queued]) draft.fail(task, failure, givenUpAtMs(view, lost, now));
-  if (queued.length === 0 && awaitsUpdate(context, lost)) {
-    const slot = { number: lost.slot, nodeId: '', tasks: [lost] };
-    const next = makeTask(context, { slot, desiredState: 'ready', replaces: lost });
-    draft.create(toFailed(next, failure, now), failure.error);
-  }
+  if (queued.length === 0 && awaitsUpdate(context, lost)) failSuccessor(context, lost, draft);
 
   const { jobStatus = NO_RUNS } = service;
   const [run] = activeRuns(jobStatus);

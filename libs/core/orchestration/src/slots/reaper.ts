@@ -45,6 +45,7 @@ function reapable(context: ServiceContext, slot: Slot): { readonly task: Task; r
   const found: { readonly task: Task; readonly reason: string }[] = [];
   const history: Task[] = [];
   for (const task of slot.tasks) {
+    if (task.desiredState === 'remove' && isUnresolved(context.view, task)) continue;
     const ended = isTerminal(task.status.state);
     if (isOrderedToStop(task) && isUnassigned(task)) {
       found.push({ task, reason: 'it was stopped before it was scheduled' });

@@ -1,9 +1,10 @@
 import type { Service, ServiceSpec, StackRevision } from '@skep/contracts';
-import { deepEqual, isJob, resolveDependencies } from '@skep/objects';
+import { deepEqual, endsByItself, isJob, resolveDependencies } from '@skep/objects';
 import {
   downtimeWarning,
   hasCompleted,
   isPausedByWait,
+  isUnresolved,
   runningMigrationOf,
   stoppedMigrationWarning,
   withRestoredSpec,
@@ -48,8 +49,12 @@ export function computeRestoreSteps(
   const present = servicesOfStack(view, target.stack);
   const kept = byName(present.filter(isKept));
   const awaited = recorded.flatMap(({ spec }) => resolveDependencies(spec));
+  const mayStillRun = (service: Service): boolean =>
+    view.tasksOfService(service.id).some((task) => isUnresolved(view, task)) &&
+    endsByItself(service, view.list('service'));
   const oneShots = new Set([
     ...target.completedServices,
+    ...present.filter(mayStillRun).map(({ spec }) => spec.annotations.name),
     ...awaited.flatMap(({ service, condition }) => (condition === 'completed' ? [service] : [])),
   ]);
   const revisions = revisionsOf(view, target.stack);

@@ -269,7 +269,7 @@ export function planUpdate(
       : withRestoredSpec(before, spec, now);
   const after = finished(withCredentials(view, withRolledBackImages(view, changed), given));
   refuseVolumeHazards(view, after, file);
-  if (retry !== undefined && after.specVersion !== before.specVersion) refuseUnresolvedRun(view, after);
+  if (restore === undefined && after.specVersion !== before.specVersion) refuseUnresolvedRun(view, after);
   const cautions = [
     downtimeWarning(view, after) ?? [],
     restore || isDone ? [] : rerunWarnings(view, before, after),

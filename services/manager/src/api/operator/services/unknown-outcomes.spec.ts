@@ -1,18 +1,18 @@
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { StackWorld } from '../../../../testing/stack-world.ts';
 import { computeStatusChanges } from '../../../orchestration/dispatcher/status-collector.ts';
 
-const file = (command, name = 'migrate') => ({
-  [name]: { image: 'once', command, restart: 'no' },
+const file = (command, name = 'migrate', mode = 'replicated') => ({
+  [name]: { image: 'once', command, restart: 'no', deploy: { mode } },
   web: { image: 'web', depends_on: { [name]: { condition: 'service_completed_successfully' } } },
 });
 
 /** The second release's migration was running on a node that has been down for some minutes. */
-async function afterUnknownOutcome(minutes = 6) {
-  const world = new StackWorld();
-  await world.release(file('v1'));
+async function afterUnknownOutcome(minutes = 6, mode = 'replicated') {
+  const world = Object.assign(new StackWorld(), { file: (command) => file(command, 'migrate', mode) });
+  await world.release(world.file('v1'));
   world.outcome = 'running';
-  await world.release(file('v2'));
+  await world.release(world.file('v2'));
   const { nodeId } = world.started.findLast(({ serviceName }) => serviceName === 'shop_migrate');
   world.setNodeState(nodeId, 'down');
   await world.run(minutes * 60_000);
@@ -36,21 +36,33 @@ it.each([
   expect(world.revisions[0].state).toBe('succeeded');
 });
 
+async function update(world, change) {
+  const { id: serviceId, meta, spec } = world.service('shop_migrate');
+  await world.control.updateService({ serviceId, versionIndex: meta.versionIndex, spec: { ...spec, ...change(spec) } });
+  await world.pass(2);
+}
+
+const scale = (count) => (world) =>
+  update(world, ({ mode }) => ({
+    mode: { ...mode, ...(mode.kind === 'replicated' ? { replicas: count } : { totalCompletions: count }) },
+  }));
+
 const COMMANDS = {
-  deploy: (world, step) => world.release(file(`v3.${step}`), { seconds: 25 }),
-  docker: (world, step) => world.docker({ migrate: file(`v3.${step}`).migrate }),
+  deploy: (world, step) => world.release(world.file(`v3.${step}`), { seconds: 25 }),
+  docker: (world, step) => world.docker({ migrate: world.file(`v3.${step}`).migrate }),
   rollback: (world) => world.rollBack(),
-  force: async (world) => {
-    const { id, meta, spec } = world.service('shop_migrate');
-    const task = { ...spec.task, forceUpdate: spec.task.forceUpdate + 1 };
-    await world.control.updateService({ serviceId: id, versionIndex: meta.versionIndex, spec: { ...spec, task } });
-    await world.pass(2);
-  },
+  'service-rollback': (world) => world.rollBack('shop_migrate'),
+  force: (world) => update(world, ({ task }) => ({ task: { ...task, forceUpdate: task.forceUpdate + 1 } })),
+  zero: scale(0),
+  one: scale(1),
+  wait: (world) => world.run(6 * 60_000),
 };
 
+const runsOf = (world) => world.started.filter(({ serviceName }) => serviceName === 'shop_migrate');
+
 /** The node has only just gone down, and reports nothing. */
-async function duringWait() {
-  const world = await afterUnknownOutcome(0.5);
+async function duringWait(mode) {
+  const world = await afterUnknownOutcome(0.5, mode);
   const nextState = world.nextState.bind(world);
   world.nextState = (task) => (task.nodeId === world.nodeId ? undefined : nextState(task));
   return world;
@@ -67,7 +79,50 @@ it.each([
   for (const [step, command] of commands.split(' ').entries()) await COMMANDS[command](world, step);
   await world.run(6 * 60_000);
   await expect(world.release(file('v4'))).rejects.toThrow('outcome of shop_migrate is unknown');
-  expect(world.started.filter(({ serviceName }) => serviceName === 'shop_migrate')).toHaveLength(2);
+  expect(runsOf(world)).toHaveLength(2);
+});
+
+describe.each(['replicated', 'replicated-job'])('a lost migration in the mode %s', (mode) => {
+  it.each(['wait', 'wait rollback', 'wait zero', 'wait zero one', 'zero wait one', 'zero one wait'])(
+    'is started by no update after "%s", until its node is removed',
+    async (commands) => {
+      const world = await duringWait(mode);
+      for (const command of commands.split(' ')) await COMMANDS[command](world);
+      await world.pass(20);
+      const versionIndex = () => world.store.view.list('task').map(({ meta }) => meta.versionIndex);
+      const settled = versionIndex();
+      for (const command of ['deploy', 'docker', 'force', 'service-rollback'])
+        await expect(COMMANDS[command](world, 0)).rejects.toThrow('outcome of shop_migrate is unknown');
+      await world.pass(20);
+      expect([runsOf(world).length, versionIndex()]).toEqual([2, settled]);
+
+      world.store.seed({ action: 'remove', kind: 'node', id: world.nodeId });
+      await COMMANDS.deploy(world, 1);
+      await COMMANDS.one(world);
+      await world.pass(20);
+      expect(runsOf(world)).toHaveLength(3);
+    },
+  );
+
+  it('fails when it is scaled up again, and can then be run by its user', async () => {
+    const world = await duringWait(mode);
+    for (const command of ['zero', 'wait', 'one']) await COMMANDS[command](world);
+    const listing = { references: ['shop_migrate'], labels: {}, pageSize: 0, pageToken: '', withStates: true };
+    const [{ state }] = (await world.control.listServices(listing)).statuses;
+    expect(state).toMatchObject({ verdict: 'failed', message: expect.stringContaining('outcome unknown') });
+    await world.control.runJob({ reference: 'shop_migrate' });
+    await world.pass(20);
+    expect(runsOf(world)).toHaveLength(3);
+  });
+});
+
+it('does not start a lost set-up step in a rollback to a revision in which it had not ended', async () => {
+  const world = Object.assign(new StackWorld(), { outcome: 'running' });
+  for (const command of ['v1', 'v2']) await world.release({ migrate: file(command).migrate }, { seconds: 40 });
+  world.setNodeState(runsOf(world).at(-1).nodeId, 'down');
+  await COMMANDS.wait(world);
+  await world.rollBack();
+  expect([world.revisions[0].cause, runsOf(world).length]).toEqual(['rollback', 2]);
 });
 
 it('keeps a task that was lost before it reported its start, whatever the history limit', async () => {
@@ -139,8 +194,7 @@ it.each([
   ['shutdown', 'v2', 1],
 ])('after a late report of %s, a deploy of %s runs the migration %i times', async (state, version, runs) => {
   const world = await afterUnknownOutcome();
-  const started = () => world.started.filter(({ serviceName }) => serviceName === 'shop_migrate');
-  const { id, nodeId, status } = started().at(-1);
+  const { id, nodeId, status } = runsOf(world).at(-1);
   world.setNodeState(nodeId, 'ready');
   const report = new Map([[id, { nodeId, status: { ...status, state } }]]);
   for (const { actions } of computeStatusChanges(world.store.view, report, 0)) world.store.seed(...actions);
@@ -149,7 +203,7 @@ it.each([
   const { statuses } = await world.control.listServices(listing);
   expect(statuses[0].state.message).toContain(state === 'complete' ? 'it has completed' : 'outcome unknown');
   const warnings = await world.release(file(version));
-  expect([world.revisions[0].state, started().length - 2]).toEqual(['succeeded', runs]);
+  expect([world.revisions[0].state, runsOf(world).length - 2]).toEqual(['succeeded', runs]);
   expect(warnings).toEqual(state === 'complete' ? [] : [expect.stringContaining('It runs again')]);
 });
 

@@ -1,6 +1,6 @@
-// A deploy may be a pipeline's retry, or have been queued, so it is no sign that somebody has checked a lost node.
+// An update may be a pipeline's retry, or have been queued, so it is no sign that somebody has checked a lost node.
 import type { Service, Task } from '@skep/contracts';
-import { hostnameIn, isExposed, STACK_LABEL, stackOfSpec } from '@skep/objects';
+import { hostnameIn, isExposed, resolveReplicas, STACK_LABEL, stackOfSpec } from '@skep/objects';
 import { hasCompleted, hasUnknownOutcome, isAbandoned, isOneShot, isUnresolved } from '@skep/orchestration';
 import { RpcError } from '@skep/ports';
 import type { StoreView } from '@skep/store';
@@ -50,10 +50,11 @@ function refuseAmong(view: StoreView, tasks: readonly Task[]): void {
   const host = hostnameIn(view, task.nodeId);
   const service = view.get('service', task.serviceId);
   // After a rollback, that command would run the earlier version.
-  const rerun = service && !hasCompleted(view, service) ? ` or "swarmctl job run ${task.serviceName}"` : '';
+  const canRerun = service && resolveReplicas(service.spec.mode) !== 0 && !hasCompleted(view, service);
+  const rerun = canRerun ? ` or "swarmctl job run ${task.serviceName}"` : '';
   throw new RpcError(
     'failed-precondition',
-    `The outcome of ${task.serviceName} is unknown, and it may still be running on node ${host}. Deploy again when ` +
+    `The outcome of ${task.serviceName} is unknown, and it may still be running on node ${host}. Try again when ` +
       `the node is back. Or switch its machine off, and first run "swarmctl node rm ${host}"${rerun}.`,
   );
 }
