@@ -1,6 +1,6 @@
 import { atOnce } from '@skep/base';
 import type { JobRun, Service } from '@skep/contracts';
-import { isJob } from '@skep/objects';
+import { deepEqual, isJob } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { hasCompleted, isOneShot } from './completion.ts';
 import { NO_RUNS, replaceActive } from '../jobs/job-status.ts';
@@ -18,7 +18,9 @@ export function withSkippedRun(
   message = 'restored by a rollback without running',
 ): Service {
   if (!isOneShot(service)) return service;
-  const isCurrent = view.get('service', service.id)?.specVersion === service.specVersion;
+  const stored = view.get('service', service.id);
+  // A job that is scaled up would go on with its completed run.
+  const isCurrent = stored?.specVersion === service.specVersion && deepEqual(stored.spec.mode, service.spec.mode);
   if (isCurrent && hasCompleted(view, service)) return service;
   // No task is replaced, so there is no update to follow.
   const { updateStatus: _, ...rest } = service;

@@ -15,6 +15,7 @@ import {
   isTerminal,
   mayContinue,
   resolveJobSchedule,
+  resolveReplicas,
   resolveRestartPolicy,
   resolveStopGracePeriodMs,
 } from '@skep/objects';
@@ -23,7 +24,14 @@ import { hasUnknownOutcome, holdReason } from '../hold.ts';
 import { activeRuns, endRun, NO_RUNS } from '../jobs/job-status.ts';
 import { NODE_DOWN } from './lost-node.ts';
 import { ChangeDraft, type Failure, PlanBuilder, type ServicePlan, toFailed } from '../plan.ts';
-import { isOnDownNode, isOrderedToStop, isUnassigned, ServiceContext, wasReplaced } from '../task-condition.ts';
+import {
+  isOnDownNode,
+  isOrderedToStop,
+  isSkipped,
+  isUnassigned,
+  ServiceContext,
+  wasReplaced,
+} from '../task-condition.ts';
 import { makeTask } from '../slots/new-task.ts';
 import type { Moment } from '../time-repair/timeline.ts';
 import { OUTCOME_WAIT_MS } from './run-once.ts';
@@ -229,6 +237,12 @@ function awaitsUpdate(context: ServiceContext, lost: Task): boolean {
   return isReplica && context.isOutdated(lost);
 }
 
+/** The same for a scale-up from 0 that was accepted just before the deadline. */
+function awaitsScaleUp({ service }: ServiceContext, tasks: readonly Task[]): boolean {
+  const hasReplicas = service.spec.mode.kind === 'replicated' && resolveReplicas(service.spec.mode) !== 0;
+  return hasReplicas && !isSkipped(service) && tasks.every(({ desiredState }) => desiredState === 'remove');
+}
+
 function failureOf(view: StoreView, lost: Task, fate: string): Failure {
   const repeat = isOneOffContainer(lost.spec.container)
     ? ''
@@ -239,14 +253,6 @@ function failureOf(view: StoreView, lost: Task, fate: string): Failure {
   return { error, hold: holdReason('outcome-unknown', 'it is not retried automatically') };
 }
 
-/** Creates the next task of the lost one's slot as failed, so that the slot rests and says why. */
-export function failSuccessor(context: ServiceContext, lost: Task, draft: ChangeDraft): void {
-  const failure = failureOf(context.view, lost, fateOf(context.nodeOf(lost)));
-  const slot = { number: lost.slot, nodeId: '', tasks: [lost] };
-  const next = makeTask(context, { slot, desiredState: 'ready', replaces: lost });
-  draft.create(toFailed(next, failure, context.now), failure.error);
-}
-
 function giveUp(context: ServiceContext, lost: Task, draft: ChangeDraft): void {
   const { view, service, now } = context;
   const failure = failureOf(view, lost, fateOf(context.nodeOf(lost)));
@@ -255,7 +261,11 @@ function giveUp(context: ServiceContext, lost: Task, draft: ChangeDraft): void {
     slot !== 0 && slot === lost.slot && desiredState === 'ready' && !isTerminal(status.state);
   const queued = tasks.filter(isQueued);
   for (const task of [lost, ...queued]) draft.fail(task, failure, givenUpAtMs(view, lost, now));
-  if (queued.length === 0 && awaitsUpdate(context, lost)) failSuccessor(context, lost, draft);
+  if (queued.length === 0 && (awaitsUpdate(context, lost) || awaitsScaleUp(context, tasks))) {
+    const slot = { number: lost.slot, nodeId: '', tasks: [lost] };
+    const next = makeTask(context, { slot, desiredState: 'ready', replaces: lost });
+    draft.create(toFailed(next, failure, now), failure.error);
+  }
 
   const { jobStatus = NO_RUNS } = service;
   const [run] = activeRuns(jobStatus);

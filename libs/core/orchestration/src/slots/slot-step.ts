@@ -6,7 +6,7 @@ import type { Slot } from './slot.ts';
 import { ChangeDraft } from '../plan.ts';
 import { hasHoldCode } from '../hold.ts';
 import { SHUTTING_DOWN } from '../node-loss/lost-node.ts';
-import { failSuccessor, isUnresolved } from '../node-loss/unknown-outcome.ts';
+import { isUnresolved } from '../node-loss/unknown-outcome.ts';
 import { computeRestart, withoutBackOff } from './restart.ts';
 import { rollbackTarget } from '../updates/service-versions.ts';
 import { maybeStrand, settleReturn } from '../node-loss/stranded.ts';
@@ -79,12 +79,6 @@ export function stepSlot(context: ServiceContext, slot: Slot): SlotCondition {
   }
   if (live.length > 0) return reconcileTasks(context, slot, live, draft);
   if (slot.purpose === 'keep') return none;
-  // The service was scaled down and up again while the task's node was silent.
-  const unresolved = known.length === 0 ? slot.tasks.find((task) => isUnresolved(context.view, task)) : undefined;
-  if (unresolved?.specVersion === context.service.specVersion) {
-    failSuccessor(context, unresolved, draft.requireService(context.service));
-    return { ...none, resting: true };
-  }
 
   const history = withoutFailedMoves(context, known);
   return refill(context, slot, history, specToKeep(context, history));

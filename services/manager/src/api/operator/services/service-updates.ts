@@ -19,7 +19,7 @@ import { checkFormerSpec } from './service-draft.ts';
 import { refuseSecondServer } from './volume-writers.ts';
 import { objectIn, type StoreAccess, type WritePlan } from '../base/store-access.ts';
 import { withSharingDecisions } from './sharing-decisions.ts';
-import { refuseUnresolvedRun } from './unknown-outcomes.ts';
+import { refuseRerun } from './unknown-outcomes.ts';
 
 /** What operators do about updates: go back to former versions, pause, resume, abort and promote. */
 export function serviceUpdateHandlers(
@@ -74,7 +74,7 @@ function planWrite(view: StoreView, before: Service, wanted: Service): WritePlan
     withSharingDecisions(view, wanted),
   );
   refuseSecondServer(view, after);
-  if (after.specVersion !== before.specVersion) refuseUnresolvedRun(view, after);
+  refuseRerun(view, before, after);
   const downtime = downtimeWarning(view, after);
   return {
     kind: 'change',

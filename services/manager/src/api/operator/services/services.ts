@@ -71,7 +71,7 @@ import {
 } from '../base/store-access.ts';
 import { withFileFellows, withFormerNames } from './run-order.ts';
 import { withSharingDecisions } from './sharing-decisions.ts';
-import { refuseRecreatedRun, refuseUnresolvedRun, rerunWarnings } from './unknown-outcomes.ts';
+import { refuseRecreatedRun, refuseRerun, rerunWarnings } from './unknown-outcomes.ts';
 import { containerNameWarnings, withContainerNameClaim } from './container-names.ts';
 
 type ServiceMethod =
@@ -269,7 +269,7 @@ export function planUpdate(
       : withRestoredSpec(before, spec, now);
   const after = finished(withCredentials(view, withRolledBackImages(view, changed), given));
   refuseVolumeHazards(view, after, file);
-  if (restore === undefined && after.specVersion !== before.specVersion) refuseUnresolvedRun(view, after);
+  if (restore === undefined) refuseRerun(view, before, after);
   const cautions = [
     downtimeWarning(view, after) ?? [],
     restore || isDone ? [] : rerunWarnings(view, before, after),

@@ -83,7 +83,7 @@ it.each([
 });
 
 describe.each(['replicated', 'replicated-job'])('a lost migration in the mode %s', (mode) => {
-  it.each(['wait', 'wait rollback', 'wait zero', 'wait zero one', 'zero wait one', 'zero one wait'])(
+  it.each(['wait', 'wait rollback', 'wait zero', 'zero wait', 'zero one wait'])(
     'is started by no update after "%s", until its node is removed',
     async (commands) => {
       const world = await duringWait(mode);
@@ -104,16 +104,31 @@ describe.each(['replicated', 'replicated-job'])('a lost migration in the mode %s
     },
   );
 
-  it('fails when it is scaled up again, and can then be run by its user', async () => {
+  it('is not started by a scale-up just before the deadline', async () => {
     const world = await duringWait(mode);
-    for (const command of ['zero', 'wait', 'one']) await COMMANDS[command](world);
-    const listing = { references: ['shop_migrate'], labels: {}, pageSize: 0, pageToken: '', withStates: true };
-    const [{ state }] = (await world.control.listServices(listing)).statuses;
-    expect(state).toMatchObject({ verdict: 'failed', message: expect.stringContaining('outcome unknown') });
-    await world.control.runJob({ reference: 'shop_migrate' });
+    await COMMANDS.zero(world);
+    const node = world.store.view.get('node', world.nodeId);
+    const status = { ...node.status, sinceAtMs: node.status.sinceAtMs - 6 * 60_000 };
+    world.store.seed({ action: 'update', kind: 'node', object: { ...node, status } });
+    await COMMANDS.one(world);
     await world.pass(20);
-    expect(runsOf(world)).toHaveLength(3);
+    expect(runsOf(world)).toHaveLength(2);
   });
+
+  it('is not started by a rollback that restores only its scale', async () => {
+    const world = await duringWait(mode);
+    for (const command of ['service-rollback', 'zero', 'wait', 'rollback']) await COMMANDS[command](world);
+    expect(runsOf(world)).toHaveLength(2);
+  });
+
+  it.each(['wait zero', 'zero wait', 'zero force wait', 'force wait zero', 'zero rollback force wait zero'])(
+    'is not scaled up again after "%s"',
+    async (commands) => {
+      const world = await duringWait(mode);
+      for (const command of commands.split(' ')) await COMMANDS[command](world);
+      await expect(COMMANDS.one(world)).rejects.toThrow(/outcome of shop_migrate is unknown.*node rm \w+"\.$/);
+    },
+  );
 });
 
 it('does not start a lost set-up step in a rollback to a revision in which it had not ended', async () => {

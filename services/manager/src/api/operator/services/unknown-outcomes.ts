@@ -1,6 +1,6 @@
 // An update may be a pipeline's retry, or have been queued, so it is no sign that somebody has checked a lost node.
 import type { Service, Task } from '@skep/contracts';
-import { hostnameIn, isExposed, resolveReplicas, STACK_LABEL, stackOfSpec } from '@skep/objects';
+import { hostnameIn, isExposed, resolveReplicas, resolveReplicatedJob, STACK_LABEL, stackOfSpec } from '@skep/objects';
 import { hasCompleted, hasUnknownOutcome, isAbandoned, isOneShot, isUnresolved } from '@skep/orchestration';
 import { RpcError } from '@skep/ports';
 import type { StoreView } from '@skep/store';
@@ -8,6 +8,12 @@ import type { StoreView } from '@skep/store';
 /** Throws RpcError if the service's last run may still be at work on a lost node. */
 export function refuseUnresolvedRun(view: StoreView, service: Service): void {
   if (isGuarded(service)) refuseAmong(view, view.tasksOfService(service.id));
+}
+
+/** The same for a change that starts the service's work: a new version, or a scale-up from 0. */
+export function refuseRerun(view: StoreView, before: Service, after: Service): void {
+  const starts = after.specVersion !== before.specVersion || (isScaledToZero(before) && !isScaledToZero(after));
+  if (starts) refuseUnresolvedRun(view, after);
 }
 
 /** The same for a new service, which may be a removed one, or one of its stack's under another name. */
@@ -40,6 +46,10 @@ export function rerunWarnings(view: StoreView, before: Service | undefined, afte
   return isUnknown ? [`It runs again. The outcome of its last run is unknown, so check ${logs}.`] : [];
 }
 
+function isScaledToZero({ spec: { mode } }: Service): boolean {
+  return (resolveReplicatedJob(mode)?.totalCompletions ?? resolveReplicas(mode)) === 0;
+}
+
 function isGuarded(service: Service): boolean {
   return isOneShot(service) && service.spec.onNodeDown === undefined;
 }
@@ -50,7 +60,7 @@ function refuseAmong(view: StoreView, tasks: readonly Task[]): void {
   const host = hostnameIn(view, task.nodeId);
   const service = view.get('service', task.serviceId);
   // After a rollback, that command would run the earlier version.
-  const canRerun = service && resolveReplicas(service.spec.mode) !== 0 && !hasCompleted(view, service);
+  const canRerun = service && !isScaledToZero(service) && !hasCompleted(view, service);
   const rerun = canRerun ? ` or "swarmctl job run ${task.serviceName}"` : '';
   throw new RpcError(
     'failed-precondition',
