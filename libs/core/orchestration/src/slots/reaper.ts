@@ -31,7 +31,7 @@ export function* reap(
   let draft = new ChangeDraft();
   yield* inSteps(slots, (slot) => {
     for (const { task, reason } of reapable(context, slot)) {
-      if (touched.has(task.id)) continue;
+      if (touched.has(task.id) || isUnresolved(context.view, task)) continue;
       draft.delete(task, reason);
       if (draft.actionCount < NEW_TASKS_PER_CHANGE_MAX) continue;
       plan.add(draft);
@@ -45,7 +45,6 @@ function reapable(context: ServiceContext, slot: Slot): { readonly task: Task; r
   const found: { readonly task: Task; readonly reason: string }[] = [];
   const history: Task[] = [];
   for (const task of slot.tasks) {
-    if (task.desiredState === 'remove' && isUnresolved(context.view, task)) continue;
     const ended = isTerminal(task.status.state);
     if (isOrderedToStop(task) && isUnassigned(task)) {
       found.push({ task, reason: 'it was stopped before it was scheduled' });
@@ -63,7 +62,7 @@ function reapable(context: ServiceContext, slot: Slot): { readonly task: Task; r
   const lastRun = slot.tasks.find(({ status }) => status.runningSinceMs !== undefined);
   const lastSuccess = isOneShot(context.service) && history.find(({ status }) => status.state === 'complete');
   for (const task of history.slice(kept)) {
-    if (task === failure || task === lastRun || task === lastSuccess || isUnresolved(context.view, task)) continue;
+    if (task === failure || task === lastRun || task === lastSuccess) continue;
     found.push({ task, reason: 'its slot exceeds the task history limit' });
   }
   return found;
