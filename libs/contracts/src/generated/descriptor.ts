@@ -4338,6 +4338,11 @@ export const descriptor = {
          "oneof": [
           "privateContainerName"
          ]
+        },
+        "_requestedSpecVersion": {
+         "oneof": [
+          "requestedSpecVersion"
+         ]
         }
        },
        "fields": {
@@ -4424,6 +4429,13 @@ export const descriptor = {
         "runOrder": {
          "type": "RunOrder",
          "id": 723
+        },
+        "requestedSpecVersion": {
+         "type": "uint64",
+         "id": 724,
+         "options": {
+          "proto3_optional": true
+         }
         }
        },
        "reserved": [

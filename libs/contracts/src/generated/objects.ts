@@ -268,6 +268,11 @@ export interface Service {
   readonly failingRoutes?: FailingRoutes;
   /** For work that runs once: which services of its stack may be the same work under another name. Needs feature level 11. */
   readonly runOrder?: RunOrder;
+  /**
+   * The spec version that `RunJob` made last. It may start although an earlier version's outcome is unknown. Needs
+   * feature level 11.
+   */
+  readonly requestedSpecVersion?: number;
 }
 
 export interface RunOrder {

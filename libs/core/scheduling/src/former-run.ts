@@ -1,6 +1,7 @@
 import type { Task } from '@skep/contracts';
 import {
   compareTaskStates,
+  deepEqual,
   endsByItself,
   isSingleRun,
   isTerminal,
@@ -27,12 +28,15 @@ export function findFormerRun(view: StoreView, task: Task, serviceIds: Iterable<
   // A one-off run of the service's own program is a copy of it too.
   const names = [task.serviceName, oneOffNameOf(service.spec)];
   const isNew = !view.tasksOfService(service.id).some(wasAssigned);
-  // A rollback may bring back a worker, which must not wait for a lost node.
-  const awaitsLostNode = endsByItself(service, services) && service.spec.onNodeDown === undefined;
+  const mayAwaitLostNode = isNew && service.spec.onNodeDown === undefined;
   const mayRun = (former: Task): boolean => {
     const isRenamed = mayContinue(service, former, services);
     // A removed service keeps a failed task only while its outcome is unknown.
-    if (former.status.state === 'failed') return isRenamed && isNew && awaitsLostNode;
+    if (former.status.state === 'failed') {
+      // A rollback may bring back a worker, which must not wait for another service's lost work.
+      const isSameWork = isRenamed && (endsByItself(service, services) || deepEqual(workOf(task), workOf(former)));
+      return mayAwaitLostNode && (isSameWork || former.serviceName === task.serviceName);
+    }
     return (isRenamed || names.includes(former.serviceName)) && wasAssigned(former) && !isTerminal(former.status.state);
   };
   for (const id of serviceIds) {
@@ -40,6 +44,11 @@ export function findFormerRun(view: StoreView, task: Task, serviceIds: Iterable<
     if (found !== undefined) return found;
   }
   return undefined;
+}
+
+/** The image without its tag, the command and the variables. */
+function workOf({ spec: { container } }: Task): readonly unknown[] {
+  return [container.image.replace(/[:@][^/]*$/, ''), container.command, container.args, container.env.toSorted()];
 }
 
 function wasAssigned({ status }: Task): boolean {

@@ -131,6 +131,20 @@ export function isUnresolved(view: StoreView, task: Task): boolean {
   return !view.tasksOfService(task.serviceId).some((other) => runOf(other) > runOf(task) && isRerun(other));
 }
 
+/**
+ * A new task, which is failed at once if its slot's work may still be running. The API refuses the updates that lead
+ * here, but a stack's rollback must not be refused. Only "job run" overrides this.
+ */
+export function failedIfUnresolved(context: ServiceContext, next: Task): Task {
+  const { view, service, now } = context;
+  if (!context.runsOnce || service.spec.onNodeDown !== undefined) return next;
+  const isRival = (task: Task): boolean =>
+    (task.slot === next.slot || resolveReplicas(service.spec.mode) === 1) &&
+    task.specVersion >= (service.requestedSpecVersion ?? 0);
+  const lost = view.tasksOfService(service.id).find((task) => isRival(task) && isUnresolved(view, task));
+  return lost === undefined ? next : toFailed(next, failureOf(view, lost, 'is down'), now);
+}
+
 /** Whether the task has run or will. One that was queued behind a silent task, and then superseded, has not. */
 function isRerun(task: Task): boolean {
   const { state, runningSinceMs } = task.status;

@@ -6,7 +6,7 @@ import type { Slot } from './slot.ts';
 import { ChangeDraft } from '../plan.ts';
 import { hasHoldCode } from '../hold.ts';
 import { SHUTTING_DOWN } from '../node-loss/lost-node.ts';
-import { isUnresolved } from '../node-loss/unknown-outcome.ts';
+import { failedIfUnresolved, isUnresolved } from '../node-loss/unknown-outcome.ts';
 import { computeRestart, withoutBackOff } from './restart.ts';
 import { rollbackTarget } from '../updates/service-versions.ts';
 import { maybeStrand, settleReturn } from '../node-loss/stranded.ts';
@@ -137,7 +137,7 @@ function refill(
     ...(newest === undefined ? {} : { replaces: newest }),
     ...(spec === undefined ? {} : { spec }),
   });
-  draft.requireService(service).create(task, verdict.reason);
+  draft.requireService(service).create(failedIfUnresolved(context, task), verdict.reason);
   return none;
 }
 

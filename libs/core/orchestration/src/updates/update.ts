@@ -1,5 +1,6 @@
 import { inSteps, pauseAfter, type Steps } from '@skep/base';
 import { deepEqual } from '@skep/objects';
+import { failedIfUnresolved } from '../node-loss/unknown-outcome.ts';
 import { makeTask } from '../slots/new-task.ts';
 import { failByAnswers, failUpdate } from './fail-update.ts';
 import { isReturning } from './old-version.ts';
@@ -144,5 +145,5 @@ function replace(context: ServiceContext, { slot, outdated, draft }: SlotConditi
     desiredState: isBlocked ? 'ready' : 'running',
     ...(newest === undefined ? {} : { replaces: newest }),
   });
-  draft.requireService(service).create(task, 'the service was updated');
+  draft.requireService(service).create(failedIfUnresolved(context, task), 'the service was updated');
 }

@@ -1,6 +1,6 @@
-import type { RemoveServiceRequest, RemoveServiceResponse, Service } from '@skep/contracts';
+import type { RemoveServiceRequest, RemoveServiceResponse, Service, Task } from '@skep/contracts';
 import { endsByItself, isSingleRun, STACK_LABEL } from '@skep/objects';
-import { isAtWork } from '@skep/orchestration';
+import { isAtWork, isOnDownNode, isUnresolved } from '@skep/orchestration';
 import { featureLevelOf, LEVEL_OF_SINGLE_RUNS, LEVEL_OF_VERDICTS, type StoreView, updateOf } from '@skep/store';
 import { revisionsOf } from '../../../state/stack-revisions.ts';
 import { resolveService } from '../../../state/references.ts';
@@ -47,6 +47,7 @@ function mustStopFirst(view: StoreView, service: Service): boolean {
   if (endsByItself(service, services)) return isAtWork(view, service);
   const running = view
     .tasksOfService(service.id)
-    .filter(({ status }) => ['starting', 'running'].includes(status.state));
-  return running.length > 0 && running.every(({ status }) => status.observations?.listens === false);
+    .filter((task) => ['starting', 'running'].includes(task.status.state) || isUnresolved(view, task));
+  const servesNobody = (task: Task): boolean => task.status.observations?.listens === false || isOnDownNode(view, task);
+  return running.length > 0 && running.every(servesNobody);
 }

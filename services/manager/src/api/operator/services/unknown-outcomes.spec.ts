@@ -140,6 +140,54 @@ it('does not start a lost set-up step in a rollback to a revision in which it ha
   expect([world.revisions[0].cause, runsOf(world).length]).toEqual(['rollback', 2]);
 });
 
+describe('a lost service that has only restart "no"', () => {
+  const work = (tag, more = {}) => ({ image: `import:${tag}`, restart: 'no', ...more });
+  const web = { image: 'web' };
+  const countRuns = (world) => world.started.filter(({ serviceName }) => serviceName !== 'shop_web').length;
+
+  async function lost(first) {
+    const world = Object.assign(new StackWorld(), { outcome: 'running' });
+    for (const services of [first, { import: work(2) }])
+      await world.release({ ...services, web }, { prune: true, seconds: 40 });
+    const { nodeId } = world.started.findLast(({ serviceName }) => serviceName === 'shop_import');
+    world.setNodeState(nodeId, 'down');
+    const nextState = world.nextState.bind(world);
+    world.nextState = (task) => (task.nodeId === nodeId ? undefined : nextState(task));
+    await COMMANDS.wait(world);
+    return Object.assign(world, { nodeId });
+  }
+
+  it('gets its earlier spec from a rollback, and starts only through "job run"', async () => {
+    const world = await lost({ import: work(1) });
+    await world.rollBack();
+    await world.pass(20);
+    expect(countRuns(world)).toBe(2);
+    expect(world.revisions[0]).toMatchObject({ state: 'failed', error: expect.stringContaining('outcome unknown') });
+    await world.control.runJob({ reference: 'shop_import' });
+    await world.pass(5);
+    expect([countRuns(world), world.started.at(-1).spec.container.image]).toEqual([3, 'import:1']);
+  });
+
+  it.each([
+    ['its former name', { former: work(1) }, []],
+    ['it after its removal', { import: work(1, { command: 'other' }) }, ['shop_import']],
+  ])('holds a rollback that brings back %s, until the node is removed', async (_, first, removed) => {
+    const world = await lost(first);
+    await world.remove(...removed);
+    await world.rollBack(undefined, { toNumber: 1, timeoutMs: 0 });
+    expect(countRuns(world)).toBe(2);
+    world.store.seed({ action: 'remove', kind: 'node', id: world.nodeId });
+    await world.pass(20);
+    expect(countRuns(world)).toBe(3);
+  });
+
+  it('does not hold a rollback that brings back another worker', async () => {
+    const world = await lost({ mailer: work(1, { command: 'mail' }) });
+    await world.rollBack();
+    expect(world.status('shop_mailer').runningTasks).toBe(1);
+  });
+});
+
 it('keeps a task that was lost before it reported its start, whatever the history limit', async () => {
   const world = await duringWait();
   const lost = world.store.view
