@@ -14,6 +14,10 @@ export default defineConfig({
     exclude: ['**/node_modules/**', '.*/**', 'test/**'],
     // A test has a tag for each thing that it needs and a machine may lack.
     tags: [
+      {
+        name: 'compressors',
+        ...skipUnless(['bzip2', 'lz4', 'pzstd', 'xz'].every(hasProgram), 'Needs bzip2, lz4, xz and zstd on the PATH.'),
+      },
       { name: 'linux', ...skipUnless(process.platform === 'linux', 'Needs Linux.') },
       { name: 'openssl', ...skipUnless(hasProgram('openssl'), 'Needs openssl on the PATH.') },
       { name: 'ssh', ...skipUnless(hasProgram('ssh-agent'), 'Needs ssh-agent on the PATH. Install OpenSSH.') },

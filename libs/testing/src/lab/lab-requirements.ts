@@ -8,7 +8,7 @@ export const PACKAGE_PROGRAMS: Readonly<Record<string, readonly string[]>> = {
   ...Object.fromEntries(
     [
       ...['bpftool', 'chromium', 'clang', 'conntrack', 'curl', 'gcc', 'git', 'haproxy', 'iptables', 'mount'],
-      ...['openssl', 'restic', 'rsync', 'shellcheck', 'tcpdump'],
+      ...['bzip2', 'lz4', 'openssl', 'restic', 'rsync', 'shellcheck', 'tcpdump'],
     ].map((name) => [name, [name]]),
   ),
   'busybox-static': ['busybox'],
@@ -21,6 +21,8 @@ export const PACKAGE_PROGRAMS: Readonly<Record<string, readonly string[]>> = {
   'systemd-container': ['systemd-nspawn'],
   'tinyproxy-bin': ['tinyproxy'],
   'wireguard-tools': ['wg'],
+  'xz-utils': ['xz'],
+  zstd: ['pzstd'],
 };
 
 /** Debian packages that a lab with engines, and a cluster on it, need. For `ensureDebianPackages`. */

@@ -1,5 +1,6 @@
+import { execFileSync } from 'node:child_process';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { DumpEndCheck } from './dump-end-check.ts';
 
 const comment = (text) => `--\n-- ${text}\n--\n\n`;
@@ -28,6 +29,7 @@ describe.each([
   ['in one gzip stream', (parts) => gzipSync(bytesOf(...parts))],
   ['in a gzip stream each', (parts) => Buffer.concat(parts.map((part) => gzipSync(bytesOf(part))))],
   ['in one zstd frame', (parts) => zstdCompressSync(bytesOf(...parts))],
+  ['in a zstd frame each', (parts) => Buffer.concat(parts.map((part) => zstdCompressSync(bytesOf(part))))],
 ])('dumps that are %s', (_, pack) => {
   it.each([
     ['half of one', [PG_HALF], true],
@@ -62,4 +64,27 @@ it('judges a damaged gzip stream by what it could read', async () => {
   expect(await isIncomplete(packed.subarray(0, -30), 10)).toBe(true);
   expect(await isIncomplete(Buffer.concat([packed, Buffer.from(ROWS)]), 10)).toBe(false);
   expect(await isIncomplete(Buffer.concat([packed.subarray(0, 2), Buffer.from(ROWS)]), 10)).toBe(false);
+});
+
+describe.each(['xz', 'bzip2', 'lz4', 'pzstd'])('a dump from %s', { tags: 'compressors' }, (program) => {
+  const pack = (text) => execFileSync(program, ['-cq'], { input: text });
+  const large = (dump) => dump.replace(ROWS, ROWS.repeat(500));
+
+  it.each([
+    ['is whole', () => [pack(large(PG))], false],
+    ['is half of one', () => [pack(large(PG_HALF))], true],
+    ['has half of its second stream', () => [pack(PG), pack(MYSQL_HALF)], true],
+    ['has a line after its stream', () => [pack(PG), Buffer.from('The dump is done.\n')], false],
+    ['is cut in its first block', () => [pack(PG).subarray(0, 30)], true],
+    ['is other data', () => [pack(ROWS.repeat(500))], false],
+  ])('that %s', async (_, parts, wanted) => {
+    for (const size of [50, 65_536]) expect(await isIncomplete(Buffer.concat(parts()), size)).toBe(wanted);
+  });
+});
+
+it('accepts a dump whose decompressor is not installed', { tags: 'compressors' }, async () => {
+  const packed = execFileSync('xz', { input: PG });
+  vi.stubEnv('PATH', '/nonexistent');
+  onTestFinished(() => vi.unstubAllEnvs());
+  expect(await isIncomplete(packed, 10)).toBe(false);
 });

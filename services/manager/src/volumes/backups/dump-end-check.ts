@@ -1,6 +1,5 @@
 // Finds a dump that was cut off without any error, as when its tool is killed inside a script's pipe.
-import { finished } from 'node:stream/promises';
-import { createGunzip, createZstdDecompress, type Gunzip, ZstdDecompress } from 'node:zlib';
+import { type Decompressor, decompressorFor, MAGIC_BYTES } from './decompressors.ts';
 
 /** What each dump prints first and last. MySQL's are statements, because scripts often drop its dated last comment. */
 const FRAMES = [
@@ -26,17 +25,13 @@ const PREAMBLE_MAX = 4_096;
 const MONGO_MAGIC = '\x6d\xe2\x99\x81';
 /** Each of its blocks ends with a document's last byte and this terminator. */
 const MONGO_TERMINATOR = '\0\xff\xff\xff\xff';
-const GZIP_MAGIC = 0x1f8b;
-const ZSTD_MAGIC = 0x28b52ffd;
 
 type Frame = (typeof FRAMES)[number];
 
-/** Reads a dump command's output, which may be compressed with gzip or zstd. */
+/** Reads a dump command's output, which may be compressed. */
 export class DumpEndCheck {
   private readonly open = new Set<Frame>();
-  private inflater: Gunzip | ZstdDecompress | undefined;
-  private packedBytes = 0;
-  private inflated: Promise<void> | undefined;
+  private decompressor: Decompressor | undefined;
   /** The output's first bytes, until there are enough to show its format. */
   private head: Buffer | undefined = Buffer.alloc(0);
   private tail = '';
@@ -51,41 +46,24 @@ export class DumpEndCheck {
     if (this.isOther) return;
     const chunk = this.head === undefined ? data : Buffer.concat([this.head, data]);
     if (this.head !== undefined) {
-      this.head = chunk.length < 4 ? chunk : undefined;
+      this.head = chunk.length < MAGIC_BYTES ? chunk : undefined;
       if (this.head !== undefined) return;
-      if (chunk.readUInt16BE() === GZIP_MAGIC) this.inflate(createGunzip);
-      if (chunk.readUInt32BE() === ZSTD_MAGIC) this.inflate(createZstdDecompress);
+      this.decompressor = decompressorFor(chunk, (text) => this.read(text));
     }
-    const { inflater } = this;
-    if (inflater === undefined) return this.read(chunk);
-    this.packedBytes += chunk.length;
-    await new Promise<void>((resolve) => {
-      if (inflater.destroyed) return resolve();
-      inflater.once('close', resolve);
-      inflater.write(chunk, () => resolve(void inflater.off('close', resolve)));
-    });
+    if (this.decompressor === undefined) this.read(chunk);
+    else await this.decompressor.write(chunk);
   }
 
   /** Ends the check. False for output of an unknown format. */
   async isIncomplete(): Promise<boolean> {
-    if (this.inflater?.destroyed === false) this.inflater.end();
-    await this.inflated;
-    // Node.js may stop at the end of zstd's first frame.
-    const isReadInPart = this.inflater instanceof ZstdDecompress && this.inflater.bytesWritten < this.packedBytes;
-    if (this.isOther || isReadInPart) return false;
-    return this.isCut || this.open.size > 0 || (this.isMongo && !this.tail.endsWith(MONGO_TERMINATOR));
+    const ending = await this.decompressor?.end();
+    if (this.isOther || ending === 'unread') return false;
+    const isMongoCut = this.isMongo && !this.tail.endsWith(MONGO_TERMINATOR);
+    return ending === 'cut' || this.isCut || this.open.size > 0 || isMongoCut;
   }
 
   destroy(): void {
-    this.inflater?.destroy();
-  }
-
-  private inflate(create: typeof createGunzip | typeof createZstdDecompress): void {
-    this.inflater = create({ chunkSize: 256 * 1_024 }).on('data', (text: Buffer) => this.read(text));
-    // After any error but an early end, the frames that are still open decide.
-    this.inflated = finished(this.inflater).catch((error: NodeJS.ErrnoException) => {
-      this.isCut ||= error.code === 'Z_BUF_ERROR';
-    });
+    this.decompressor?.destroy();
   }
 
   private read(chunk: Buffer): void {

@@ -1,0 +1,99 @@
+// Reads a compressed dump while it is being saved.
+import { spawn } from 'node:child_process';
+import type { Writable } from 'node:stream';
+import { finished } from 'node:stream/promises';
+import { createGunzip, createZstdDecompress, type Gunzip, type ZstdDecompress } from 'node:zlib';
+
+export const MAGIC_BYTES = 4;
+const ZLIB_OPTIONS = { chunkSize: 256 * 1_024 };
+/** Four times what "xz -9" needs. */
+const XZ_MEMORY_LIMIT = '--memlimit=260MiB';
+
+/** `cut` is a stream that ends too early, and `unread` one that this manager cannot decompress. */
+type Ending = 'read' | 'cut' | 'unread';
+type OnText = (text: Buffer) => void;
+
+export interface Decompressor {
+  /** Resolves when it can take more. It never rejects. */
+  write(chunk: Buffer): Promise<void>;
+  /** Resolves when all the text has been passed on. */
+  end(): Promise<Ending>;
+  destroy(): void;
+}
+
+/** For a stream that begins with `head`. Undefined if its format is unknown. */
+export function decompressorFor(head: Buffer, onText: OnText): Decompressor | undefined {
+  const magic = head.toString('hex', 0, MAGIC_BYTES);
+  if (magic.startsWith('1f8b')) return inflating(createGunzip(ZLIB_OPTIONS), onText);
+  // pzstd begins with a skippable frame.
+  if (magic === '28b52ffd' || magic === '502a4d18') return zstdFrames(onText);
+  if (magic === 'fd377a58') return running('xz', [XZ_MEMORY_LIMIT], onText);
+  if (/^425a683[1-9]/.test(magic)) return running('bzip2', [], onText);
+  return magic === '04224d18' ? running('lz4', [], onText) : undefined;
+}
+
+function inflating(stream: Gunzip | ZstdDecompress, onText: OnText): Decompressor {
+  const ended = finished(stream.on('data', onText)).then(
+    (): Ending => 'read',
+    // After any other error, the text that was read decides.
+    (error: NodeJS.ErrnoException): Ending => (error.code === 'Z_BUF_ERROR' ? 'cut' : 'read'),
+  );
+  return { write: (chunk) => writeTo(stream, chunk), end: () => endOf(stream, ended), destroy: () => stream.destroy() };
+}
+
+/** Node.js may stop at the end of a frame, so the rest gets a new stream. */
+function zstdFrames(onText: OnText): Decompressor {
+  let stream = createZstdDecompress(ZLIB_OPTIONS);
+  let frame = inflating(stream, onText);
+  let isDestroyed = false;
+  return {
+    async write(chunk: Buffer): Promise<void> {
+      for (let rest = chunk; ; frame = inflating(stream, onText)) {
+        const bytesBefore = stream.bytesWritten;
+        await frame.write(rest);
+        rest = rest.subarray(stream.bytesWritten - bytesBefore);
+        if (rest.length === 0 || stream.errored !== null || isDestroyed) return;
+        await frame.end();
+        stream = createZstdDecompress(ZLIB_OPTIONS);
+      }
+    },
+    end: () => frame.end(),
+    destroy(): void {
+      isDestroyed = true;
+      frame.destroy();
+    },
+  };
+}
+
+/** Node.js has no decoder for these formats, and one in JavaScript would hold up the leader. */
+function running(program: string, flags: readonly string[], onText: OnText): Decompressor {
+  const child = spawn(program, ['-dc', ...flags], { env: { PATH: process.env['PATH'], LC_ALL: 'C' } });
+  let errors = '';
+  let hasText = false;
+  child.stdin.on('error', () => undefined);
+  child.stderr.on('data', (text: Buffer) => (errors ||= text.toString()));
+  child.stdout.on('data', onText).once('data', () => (hasText = true));
+  const ended = new Promise<Ending>((resolve) => {
+    child.on('error', () => resolve('unread'));
+    child.on('close', (code) => {
+      if (code === null || /memory/i.test(errors)) resolve('unread');
+      // A line that a script prints after the stream is an error too, so any text that was read decides.
+      else resolve(code === 0 || hasText ? 'read' : 'cut');
+    });
+  });
+  const { stdin } = child;
+  return { write: (chunk) => writeTo(stdin, chunk), end: () => endOf(stdin, ended), destroy: () => child.kill() };
+}
+
+function writeTo(stream: Writable, chunk: Buffer): Promise<void> {
+  return new Promise((resolve) => {
+    if (stream.destroyed) return resolve();
+    stream.once('close', resolve);
+    stream.write(chunk, () => resolve(void stream.off('close', resolve)));
+  });
+}
+
+function endOf(stream: Writable, ended: Promise<Ending>): Promise<Ending> {
+  if (!stream.destroyed) stream.end();
+  return ended;
+}
