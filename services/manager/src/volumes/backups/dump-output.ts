@@ -7,7 +7,7 @@ import { reportsFailedDump } from './dump-errors.ts';
 import { HEAD_BYTES, isEmptyDump } from './empty-dump.ts';
 import { toPolicyCommand } from './policy-command.ts';
 import { DumpEndCheck } from './dump-end-check.ts';
-import { TrailedCommand } from './trailed-command.ts';
+import { OUT_OF_MEMORY_CODE, TrailedCommand } from './trailed-command.ts';
 import { execInContainer } from './task-exec.ts';
 import type { ServicePolicy } from './volume-policies.ts';
 
@@ -74,6 +74,12 @@ export async function* dumpOutput(
   } finally {
     check?.destroy();
     exec.stdin.destroy();
+  }
+  if (trailed.exitCode === OUT_OF_MEMORY_CODE) {
+    throw new OperationFailure(
+      `${subject} exited with code 0, but may be cut off: the container ran out of memory, and a process was killed. ` +
+        "Raise the service's memory limit, or free memory on its node.",
+    );
   }
   if (trailed.exitCode === 0 && failure !== undefined) {
     throw new OperationFailure(

@@ -2,34 +2,65 @@ import { randomBytes } from 'node:crypto';
 import type { Writable } from 'node:stream';
 
 const EXIT_CODE_DIGITS = 3;
+/** In place of 0, if the kernel killed a process of the container meanwhile. A script may not notice that. */
+export const OUT_OF_MEMORY_CODE = 256;
+
 /**
- * Arguments: the marker, then the command. The shell stays until its input is closed, and then ends its process group,
- * so that a command which hangs does not outlast its reader.
- *
- * It signals only processes without children, so that each is reaped by its own parent. An orphan would pass to process
- * 1, and PostgreSQL drops all connections if a child of its own dies from a signal. After 50 rounds it sends SIGKILL,
- * and after 100 it kills the whole group. The fields of a stat file are the PID, name, state, parent and group.
+ * Arguments: the marker, then the command. The shell stays until its input is closed. The two files are those of cgroup
+ * v2 and v1.
  */
 const TRAILER_SCRIPT = `marker=$1; shift
-{ "$@" </dev/null; printf "%s%03d" "$marker" $?; } &
+count_oom_kills() {
+  for file in /sys/fs/cgroup/memory.events /sys/fs/cgroup/memory/memory.oom_control; do
+    while read -r key count; do [ "$key" != oom_kill ] || echo "$count"; done <$file
+  done 2>/dev/null
+}
+{
+  before=$(count_oom_kills)
+  "$@" </dev/null
+  code=$?
+  [ $code != 0 ] || [ "$(count_oom_kills)" = "$before" ] || code=${OUT_OF_MEMORY_CODE}
+  printf "%s%03d" "$marker" $code
+} &
 read -r _
-exec >/dev/null 2>&1
+exec >/dev/null 2>&1`;
+
+/**
+ * Ends the shell's process group, so that a command which hangs does not outlast its reader.
+ *
+ * An orphan passes to process 1, and PostgreSQL drops all connections if a child of its own dies from a signal. So only
+ * processes without children are signalled, and each is reaped by its own parent. After 50 rounds the signal is
+ * SIGKILL, and after 100 the whole group gets it.
+ *
+ * Under PostgreSQL, an orphan is never signalled. A loop is killed while it sleeps, since "sleep" exits with 0. One
+ * that never sleeps is stopped for good after 100 rounds, and keeps its dead children.
+ *
+ * The fields of a stat file are the PID, name, state, parent and group.
+ */
+const CLEANUP_SCRIPT = `read -r init </proc/1/comm
+[ "$init" != postmaster ] || init=postgres
 round=0 signal=TERM
-while [ $((round += 1)) -le 100 ]; do
-  members= parents=" "
+while [ $((round += 1)) -le 150 ]; do
+  members= spared=" "
   for file in /proc/[0-9]*/stat; do
     read -r line <"$file" || continue
     set -- "\${line%% *}" \${line##*") "}
     [ "$4" = $$ ] && [ "$1" != $$ ] || continue
+    case $init,$signal,$line in postgres,KILL,*" (sleep) "[RS]*) continue ;; esac
     [ "$2" = Z ] || members="$members $1"
-    [ "$2$signal" = ZKILL ] || parents="$parents$3 "
+    [ "$init,$3" != postgres,1 ] || spared="$spared$1 "
+    spared="$spared$3 "
   done
-  [ -n "$members" ] || { wait; exit 0; }
-  for pid in $members; do case $parents in *" $pid "*) ;; *) kill -$signal $pid ;; esac; done
-  [ $round -lt 50 ] || signal=KILL
+  [ -n "$members" ] || break
+  for pid in $members; do case $spared in *" $pid "*) ;; *) kill -$signal $pid ;; esac; done
+  [ $round != 50 ] || signal=KILL survivors="$members "
+  if [ $round = 100 ]; then
+    [ "$init" = postgres ] || kill -KILL -$$
+    for pid in $members; do case $survivors in *" $pid "*) kill -STOP $pid ;; esac; done
+  fi
   sleep 0.1 || sleep 1
 done
-kill -KILL -$$`;
+wait`;
 
 /**
  * A command whose output is known to be complete. When a process exits while its reader is slow, the engine drops the
@@ -44,7 +75,7 @@ export class TrailedCommand {
   constructor(command: readonly string[]) {
     const marker = randomBytes(16).toString('hex');
     this.marker = Buffer.from(marker);
-    this.command = ['/bin/sh', '-c', TRAILER_SCRIPT, 'sh', marker, ...command];
+    this.command = ['/bin/sh', '-c', `${TRAILER_SCRIPT}\n${CLEANUP_SCRIPT}`, 'sh', marker, ...command];
   }
 
   /** The command's own output. It ends at the trailer, or when the stream was cut off. */

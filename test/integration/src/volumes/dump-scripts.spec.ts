@@ -1,0 +1,73 @@
+// A dump command that is a script file, whose pipes and loops the managers cannot see.
+import { writeFileSync } from 'node:fs';
+import { eventually, needsPrograms } from '@skep/testing';
+import { beforeAll, describe, expect, it } from 'vitest';
+import { clusterForFile, containerOf, SETTLE_TIMEOUT_MS } from '../cluster-fixture.ts';
+import { DB_SERVICE, POSTGRES, PREFIX } from '../postgres-service.ts';
+import { RCLONE, startS3Server } from '../s3-server.ts';
+
+const VOLUME = 'shop_pgdata';
+const COMPOSE_FILE = `
+services:${DB_SERVICE}
+volumes:
+  pgdata:
+    x-backup: { dump: sh /dump.sh, restore: cat }
+`;
+
+describe('a dump script beside PostgreSQL', needsPrograms({ postgres: POSTGRES, rclone: RCLONE }), () => {
+  const fixture = clusterForFile('it-dump-scripts', { managers: 1, workers: 1 });
+  const must = (...args) => fixture.cluster.mustSwarmctl(args);
+  const until = (what, check) => eventually(check, { timeoutMs: SETTLE_TIMEOUT_MS, what });
+  let container;
+
+  async function docker(...args) {
+    const { host } = fixture.cluster.node('w1');
+    const result = await host.exec(['docker', '-H', `unix://${host.dockerSocket}`, ...args]);
+    expect(result).toMatchObject({ code: 0 });
+    return result.stdout + result.stderr;
+  }
+  const inside = (script, ...args) => docker('exec', container, 'sh', '-c', script, ...args);
+  const setScript = (script) => inside('rm -f /started; printf %s "$0" > /dump.sh', script);
+
+  beforeAll(async () => {
+    const { client } = fixture.cluster;
+    const { repository, credentials } = await startS3Server(client);
+    for (const [name, content] of Object.entries({ password: 'a password', keys: credentials })) {
+      writeFileSync(`${client.directory}/${name}`, content);
+      await must('secret', 'create', name, `${client.directory}/${name}`);
+    }
+    const secrets = ['--backup-password-secret', 'password', '--backup-credentials-secret', 'keys'];
+    await must('cluster', 'update', '--backup-repository', repository, ...secrets);
+    writeFileSync(`${client.directory}/compose.yaml`, COMPOSE_FILE);
+    await must('stack', 'deploy', '-c', `${client.directory}/compose.yaml`, 'shop');
+    container = containerOf((await fixture.running('shop_db', 1))[0]);
+    expect(await inside('cat /proc/1/comm')).toBe('postgres\n');
+  });
+
+  it('fails if a compressor hides that the dump was cut off', async () => {
+    const dump = `${PREFIX}/bin/pg_dumpall -U postgres`;
+    await setScript(`${dump} | bzip2`);
+    await must('volume', 'backup', VOLUME);
+    await setScript(`${dump} 2>/dev/null | head -c 900 | bzip2`);
+    await expect(must('volume', 'backup', VOLUME)).rejects.toThrow('a dump that lacks its end');
+  });
+
+  it.each([
+    ['that retries', 'until tail -f /dev/null; do sleep 1; done', /^\S+ +(sh \/dump|tail|sleep)/m],
+    ['that never sleeps', 'while :; do tail -f /dev/null; done', /^[^TZ]\S* +(sh \/dump|tail)/m],
+  ])('is cancelled in a loop %s, and the server stays up', async (_, loop, left) => {
+    await setScript(`touch /started; ${loop}`);
+    await must('volume', 'backup', '--detach', VOLUME);
+    await until('the script', () => inside('test -e /started'));
+    await must('volume', 'cancel', VOLUME);
+    await until('the end of the script', async () => expect(await inside('ps -o stat,args')).not.toMatch(left));
+    await inside(`${PREFIX}/bin/pg_isready`);
+    expect(await docker('logs', container)).not.toContain('terminated by signal');
+  });
+
+  it('fails if a process ran out of memory, whatever the format', async () => {
+    await docker('update', '--memory', '200m', '--memory-swap', '200m', container);
+    await setScript('exec 2>/dev/null; { echo encrypted; tail /dev/zero; } | cat');
+    await expect(must('volume', 'backup', VOLUME)).rejects.toThrow('the container ran out of memory');
+  });
+});
