@@ -6,6 +6,7 @@ import { createGunzip, createZstdDecompress, type Gunzip, type ZstdDecompress } 
 
 export const MAGIC_BYTES = 4;
 const ZLIB_OPTIONS = { chunkSize: 256 * 1_024 };
+const MESSAGE_BYTES_MAX = 256;
 /** Four times what "xz -9" needs. */
 const XZ_MEMORY_LIMIT = '--memlimit=260MiB';
 
@@ -24,7 +25,7 @@ export interface Decompressor {
 /** For a stream that begins with `head`. Undefined if its format is unknown. */
 export function decompressorFor(head: Buffer, onText: OnText): Decompressor | undefined {
   const magic = head.toString('hex', 0, MAGIC_BYTES);
-  if (magic.startsWith('1f8b')) return inflating(createGunzip(ZLIB_OPTIONS), onText);
+  if (magic.startsWith('1f8b')) return gzipMembers(onText);
   // pzstd begins with a skippable frame.
   if (magic === '28b52ffd' || magic === '502a4d18') return zstdFrames(onText);
   if (magic === 'fd377a58') return running('xz', [XZ_MEMORY_LIMIT], onText);
@@ -39,6 +40,26 @@ function inflating(stream: Gunzip | ZstdDecompress, onText: OnText): Decompresso
     (error: NodeJS.ErrnoException): Ending => (error.code === 'Z_BUF_ERROR' ? 'cut' : 'read'),
   );
   return { write: (chunk) => writeTo(stream, chunk), end: () => endOf(stream, ended), destroy: () => stream.destroy() };
+}
+
+/** zlib drops the text of a write that fails, as at a script's closing message. So the last bytes go in one by one. */
+function gzipMembers(onText: OnText): Decompressor {
+  const stream = createGunzip(ZLIB_OPTIONS);
+  const members = inflating(stream, onText);
+  let held: Buffer = Buffer.alloc(0);
+  return {
+    write(chunk: Buffer): Promise<void> {
+      const data = Buffer.concat([held, chunk]);
+      held = data.subarray(-MESSAGE_BYTES_MAX);
+      return members.write(data.subarray(0, -MESSAGE_BYTES_MAX));
+    },
+    async end(): Promise<Ending> {
+      if (stream.errored !== null) return 'unread';
+      for (const byte of held) await members.write(Buffer.of(byte));
+      return members.end();
+    },
+    destroy: members.destroy,
+  };
 }
 
 /** Node.js may stop at the end of a frame, so the rest gets a new stream. */

@@ -62,7 +62,9 @@ it('finds a zstd frame that is cut before its first block ends, and accepts a du
 it('judges a damaged gzip stream by what it could read', async () => {
   const packed = gzipSync(PG);
   expect(await isIncomplete(packed.subarray(0, -30), 10)).toBe(true);
-  expect(await isIncomplete(Buffer.concat([packed, Buffer.from(ROWS)]), 10)).toBe(false);
+  for (const text of ['done\n', ROWS])
+    expect(await isIncomplete(Buffer.concat([packed, Buffer.from(text)]), 65_536)).toBe(false);
+  expect(await isIncomplete(Buffer.concat([gzipSync(PG_HALF), Buffer.from('done\n')]), 65_536)).toBe(true);
   expect(await isIncomplete(Buffer.concat([packed.subarray(0, 2), Buffer.from(ROWS)]), 10)).toBe(false);
 });
 
