@@ -9,6 +9,8 @@ const ZLIB_OPTIONS = { chunkSize: 256 * 1_024 };
 const MESSAGE_BYTES_MAX = 256;
 /** Four times what "xz -9" needs. */
 const XZ_MEMORY_LIMIT = '--memlimit=260MiB';
+/** What xz, bzip2 and lz4 say of a stream that is cut off. */
+const EARLY_END = /unexpected|unfinished/i;
 
 /** `cut` is a stream that ends too early, and `unread` one that this manager cannot decompress. */
 type Ending = 'read' | 'cut' | 'unread';
@@ -99,11 +101,12 @@ function running(program: string, flags: readonly string[], onText: OnText): Dec
     child.on('close', (code) => {
       if (code === null || /memory/i.test(errors)) resolve('unread');
       // A line that a script prints after the stream is an error too, so any text that was read decides.
-      else resolve(code === 0 || hasText ? 'read' : 'cut');
+      else resolve(!hasText && EARLY_END.test(errors) ? 'cut' : 'read');
     });
   });
   const { stdin } = child;
-  return { write: (chunk) => writeTo(stdin, chunk), end: () => endOf(stdin, ended), destroy: () => child.kill() };
+  const destroy = (): void => void (child.pid !== undefined && child.kill());
+  return { write: (chunk) => writeTo(stdin, chunk), end: () => endOf(stdin, ended), destroy };
 }
 
 function writeTo(stream: Writable, chunk: Buffer): Promise<void> {
