@@ -56,6 +56,16 @@ describe('x-backup', () => {
     expect(warnings).toEqual(warns ? [expect.stringContaining('x-backup.dump passes a pipe')] : []);
   });
 
+  it.each([
+    [{ dump: '/opt/dump.sh shop' }, 1],
+    [{ dump: ['bash', 'dump.sh'] }, 1],
+    [{ dump: './dump.sh', check: 'test -s /data/rows' }, 0],
+    [{ dump: 'pg_dump -h db.shop.sh.example' }, 0],
+  ])('warns of a dump script that nothing checks: %j', (policy, count) => {
+    const { warnings } = read(`x-backup: ${JSON.stringify(policy)}`);
+    expect(warnings).toEqual(Array(count).fill(expect.stringContaining('x-backup.dump runs a script')));
+  });
+
   it('verifies in the time zone of the policy, also without a schedule of backups', () => {
     const stack = read('x-backup: { verify: "0 5 * * 0", time_zone: Asia/Tokyo, check: "test -s /data/rows" }');
     expect(specsOf(stack)[0].backups.items[0].verification).toEqual({

@@ -7,6 +7,8 @@ import type { Report } from './stack-report.ts';
 const KEY = 'x-backup';
 /** A script that passes a pipeline to another shell, where the managers cannot see a command's failure. */
 const NESTED_PIPE = /\b(?:(?:ba|da|a)?sh|su)(?: [\w-]+){0,4} -[a-z]{0,4}c (['"])(?:(?!\1)[^|]|\|\|)*\|(?!\|)/;
+/** Nor can they see into a script file. */
+const SCRIPT_FILE = /(^|[\s/])[\w.-]+\.(ba)?sh($|\s)/;
 
 /** The keys that the fields of a policy come from. */
 const ORIGINS: Readonly<Record<string, DocumentPath>> = {
@@ -54,6 +56,10 @@ export function toPolicy(volume: string, document: BackupDocument, report: Repor
     if (typeof command !== 'string' || !NESTED_PIPE.test(command) || command.includes('pipefail')) continue;
     const problem = 'passes a pipe to another shell, which hides the failure of every command but the last';
     report.warn([KEY, key], `${problem}. Move the pipe out of the quotes.`);
+  }
+  if (check === undefined && SCRIPT_FILE.test([dump ?? []].flat().join(' '))) {
+    const problem = 'runs a script, which can exit with 0 after a failure inside it';
+    report.warn([KEY, 'dump'], `${problem}. Set its options errexit and pipefail, and add a check command.`);
   }
   const scheduleOf = (cron: string | undefined): Pick<VolumeBackupPolicy, 'schedule'> =>
     cron === undefined ? {} : { schedule: { cron, timeZone: timeZone ?? '' } };

@@ -7,6 +7,8 @@ import { DB_SERVICE, POSTGRES, PREFIX } from '../postgres-service.ts';
 import { RCLONE, startS3Server } from '../s3-server.ts';
 
 const VOLUME = 'shop_pgdata';
+const PG_DUMP = `${PREFIX}/bin/pg_dump -U postgres`;
+const PSQL = [`${PREFIX}/bin/psql`, '-U', 'postgres', '-XAtc'];
 const COMPOSE_FILE = `
 services:${DB_SERVICE}
 volumes:
@@ -27,6 +29,7 @@ describe('a dump script beside PostgreSQL', needsPrograms({ postgres: POSTGRES, 
     return result.stdout + result.stderr;
   }
   const inside = (script, ...args) => docker('exec', container, 'sh', '-c', script, ...args);
+  const sql = (statement) => docker('exec', container, ...PSQL, statement);
   const setScript = (script) => inside('rm -f /started; printf %s "$0" > /dump.sh', script);
 
   beforeAll(async () => {
@@ -52,8 +55,16 @@ describe('a dump script beside PostgreSQL', needsPrograms({ postgres: POSTGRES, 
     await expect(must('volume', 'backup', VOLUME)).rejects.toThrow('a dump that lacks its end');
   });
 
+  it("fails if the error output is hidden, and PostgreSQL's own format is cut off", async () => {
+    await sql('create table rows as select generate_series(1, 100000) as id');
+    await setScript(`${PG_DUMP} -Fc -Z0`);
+    await must('volume', 'backup', VOLUME);
+    await setScript(`exec 2>/dev/null; ${PG_DUMP} -Fc -Z0 | head -c 300000`);
+    await expect(must('volume', 'backup', VOLUME)).rejects.toThrow('a dump that lacks its end');
+  });
+
   it.each([
-    ['that retries', 'until tail -f /dev/null; do sleep 1; done', /^\S+ +(sh \/dump|tail|sleep)/m],
+    ['that retries', 'until tail -f /dev/null; do sleep 1; done', /^\S+ +(sh \/dump|tail)/m],
     ['that never sleeps', 'while :; do tail -f /dev/null; done', /^[^TZ]\S* +(sh \/dump|tail)/m],
   ])('is cancelled in a loop %s, and the server stays up', async (_, loop, left) => {
     await setScript(`touch /started; ${loop}`);
@@ -62,6 +73,26 @@ describe('a dump script beside PostgreSQL', needsPrograms({ postgres: POSTGRES, 
     await must('volume', 'cancel', VOLUME);
     await until('the end of the script', async () => expect(await inside('ps -o stat,args')).not.toMatch(left));
     await inside(`${PREFIX}/bin/pg_isready`);
+    expect(await docker('logs', container)).not.toContain('terminated by signal');
+  });
+
+  it.each([
+    ['that traps the signal and retries', `trap : TERM; until ${PG_DUMP}; do :; done`],
+    ['whose parent has exited', `(${PG_DUMP} | cat &); sleep 500`],
+  ])('leaves no session behind if a blocked dump %s is cancelled', async (_, script) => {
+    const count = async (condition) => Number(await sql(`select count(*) from pg_stat_activity where ${condition}`));
+    const dumps = () => count("application_name = 'pg_dump'");
+    await docker('exec', '-d', container, ...PSQL, 'begin; lock rows; select pg_sleep(300)');
+    await until('the lock', async () => expect(await count("wait_event = 'PgSleep'")).toBe(1));
+    await setScript(script);
+    await must('volume', 'backup', '--detach', VOLUME);
+    await until('the dump', async () => expect(await count("wait_event_type = 'Lock'")).toBe(1));
+    await must('volume', 'cancel', VOLUME);
+    await until('the end of the script', async () => {
+      expect(await inside('ps -o stat,args')).not.toMatch(/^[^TZ]\S* +(sh \/dump|\S*pg_dump)/m);
+      expect(await dumps()).toBe(0);
+    });
+    await sql("select pg_terminate_backend(pid, 10000) from pg_stat_activity where wait_event = 'PgSleep'");
     expect(await docker('logs', container)).not.toContain('terminated by signal');
   });
 

@@ -7,6 +7,7 @@ import { createGunzip, createZstdDecompress, type Gunzip, type ZstdDecompress } 
 export const MAGIC_BYTES = 4;
 const ZLIB_OPTIONS = { chunkSize: 256 * 1_024 };
 const MESSAGE_BYTES_MAX = 256;
+const ERROR_LENGTH_MAX = 1_000;
 /** Four times what "xz -9" needs. */
 const XZ_MEMORY_LIMIT = '--memlimit=260MiB';
 /** What xz, bzip2 and lz4 say of a stream that is cut off. */
@@ -60,7 +61,7 @@ function gzipMembers(onText: OnText): Decompressor {
       for (const byte of held) await members.write(Buffer.of(byte));
       return members.end();
     },
-    destroy: members.destroy,
+    destroy: () => members.destroy(),
   };
 }
 
@@ -94,7 +95,7 @@ function running(program: string, flags: readonly string[], onText: OnText): Dec
   let errors = '';
   let hasText = false;
   child.stdin.on('error', () => undefined);
-  child.stderr.on('data', (text: Buffer) => (errors ||= text.toString()));
+  child.stderr.on('data', (text: Buffer) => (errors = `${errors}${text.toString()}`.slice(0, ERROR_LENGTH_MAX)));
   child.stdout.on('data', onText).once('data', () => (hasText = true));
   const ended = new Promise<Ending>((resolve) => {
     child.on('error', () => resolve('unread'));

@@ -16,6 +16,7 @@ const ROUTINE = `CREATE FUNCTION g() AS $$\n${comment('PostgreSQL database dump'
 const withRoutine = (dump) => dump.replace(ROWS, () => `${ROUTINE}${ROWS}`);
 const XML_HALF = '<?xml version="1.0"?>\n<mysqldump xmlns:xsi="">\n<database name="a">';
 const MONGO_HALF = `\x6d\xe2\x99\x81\x67\0\0\0\0\xff\xff\xff\xff${PG_HALF}`;
+const CUSTOM_HALF = 'PGDMP\x01\x10\0\x04\x08\x01\0\0\0\0\0\x01\0\x06\0\0\0\0\x04\0\0\0row\n';
 const bytesOf = (...parts) => Buffer.from(parts.join(''), 'latin1');
 
 async function isIncomplete(output, chunkBytes) {
@@ -41,6 +42,9 @@ describe.each([
     ['half of an XML dump', [XML_HALF], true],
     ["half of MongoDB's archive", [MONGO_HALF], true],
     ["MongoDB's whole archive", [MONGO_HALF, '\0\xff\xff\xff\xff'], false],
+    ["half of PostgreSQL's archive", [CUSTOM_HALF], true],
+    ["PostgreSQL's archive, cut at a table's start", [CUSTOM_HALF, '\0\0\0\0\0\x01\0\x07\0\0\0'], true],
+    ["PostgreSQL's whole archive and a message", [CUSTOM_HALF, '\0\0\0\0\0', 'Done.\n'], false],
     ['a whole XML dump', [XML_HALF, '</database>\n</mysqldump>\n'], false],
     ['a routine that quotes a dump', [withRoutine(PG)], false],
     ['whole ones', [PG, PG, MYSQL], false],

@@ -21,10 +21,15 @@ const OVERLAP = Math.max(...MARKS.map(({ length }) => length));
 /** Output that has not begun a dump by then is something else, and is not read further. */
 const PREAMBLE_MAX = 4_096;
 
-/** The start of mongodump's archive. */
-const MONGO_MAGIC = '\x6d\xe2\x99\x81';
-/** Each of its blocks ends with a document's last byte and this terminator. */
-const MONGO_TERMINATOR = '\0\xff\xff\xff\xff';
+/** How binary dumps begin, and how each of their blocks ends. */
+const ARCHIVES = [
+  // mongodump: a document's last byte, and a terminator
+  { magic: '\x6d\xe2\x99\x81', terminator: '\0\xff\xff\xff\xff' },
+  // pg_dump -Fc: a length of 0, with its sign
+  { magic: 'PGDMP', terminator: '\0\0\0\0\0' },
+] as const;
+/** pg_restore ignores a message that a script prints after the archive. */
+const CLOSING_MESSAGE = /[ -~][ -~\n]*\n$/;
 
 type Frame = (typeof FRAMES)[number];
 
@@ -37,7 +42,7 @@ export class DumpEndCheck {
   private tail = '';
   private preamble: string | undefined = '';
   private isOther = false;
-  private isMongo = false;
+  private terminator: string | undefined;
   private hasRows = false;
   private mayBeRoutine = false;
   private isCut = false;
@@ -58,8 +63,8 @@ export class DumpEndCheck {
   async isIncomplete(): Promise<boolean> {
     const ending = await this.decompressor?.end();
     if (this.isOther || ending === 'unread') return false;
-    const isMongoCut = this.isMongo && !this.tail.endsWith(MONGO_TERMINATOR);
-    return ending === 'cut' || this.isCut || this.open.size > 0 || isMongoCut;
+    const endsInBlock = !this.tail.replace(CLOSING_MESSAGE, '').endsWith(this.terminator ?? '');
+    return ending === 'cut' || this.isCut || this.open.size > 0 || endsInBlock;
   }
 
   destroy(): void {
@@ -70,7 +75,7 @@ export class DumpEndCheck {
     const text = this.tail + chunk.toString('latin1');
     if (this.preamble !== undefined) this.classify(this.preamble + chunk.toString('latin1', 0, PREAMBLE_MAX));
     if (this.isOther) return this.destroy();
-    if (this.isMongo) return void (this.tail = text.slice(-OVERLAP));
+    if (this.terminator !== undefined) return void (this.tail = text.slice(-OVERLAP));
     this.hasRows ||= text.includes(ROW);
     for (const { mark } of MARKS.flatMap((one) => this.find(text, one)).toSorted((a, b) => a.at - b.at))
       this.pass(mark);
@@ -92,8 +97,9 @@ export class DumpEndCheck {
   /** An archive or a binary dump may contain SQL files, which are not its own. */
   private classify(preamble: string): void {
     const [text = ''] = preamble.split('\0', 1);
-    this.isMongo = preamble.startsWith(MONGO_MAGIC);
-    const hasBegun = this.isMongo || FRAMES.some(({ start }) => text.slice(0, PREAMBLE_MAX).includes(start));
+    this.terminator = ARCHIVES.find(({ magic }) => preamble.startsWith(magic))?.terminator;
+    const hasBegun =
+      this.terminator !== undefined || FRAMES.some(({ start }) => text.slice(0, PREAMBLE_MAX).includes(start));
     this.isOther = !hasBegun && (text !== preamble || preamble.length >= PREAMBLE_MAX);
     this.preamble = hasBegun ? undefined : preamble;
   }

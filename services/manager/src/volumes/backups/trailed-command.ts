@@ -29,35 +29,40 @@ exec >/dev/null 2>&1`;
  * Ends the shell's process group, so that a command which hangs does not outlast its reader.
  *
  * An orphan passes to process 1, and PostgreSQL drops all connections if a child of its own dies from a signal. So only
- * processes without children are signalled, and each is reaped by its own parent. After 50 rounds the signal is
- * SIGKILL, and after 100 the whole group gets it.
+ * processes without children are signalled, and each is reaped by its own parent. A new process always gets SIGTERM
+ * first, at which pg_dump cancels its query. Those of round 50 then get SIGKILL, and after round 60 the whole group.
  *
- * Under PostgreSQL, an orphan is never signalled. A loop is killed while it sleeps, since "sleep" exits with 0. One
- * that never sleeps is stopped for good after 100 rounds, and keeps its dead children.
+ * Under PostgreSQL the group is not killed. A loop is killed while it sleeps, since "sleep" exits with 0. One that never
+ * sleeps is stopped for good, and keeps its dead children. Of the orphans, only a pg_dump that catches SIGTERM gets it,
+ * because it then exits with 1.
  *
- * The fields of a stat file are the PID, name, state, parent and group.
+ * The fields of a stat file are the PID, name, state, parent and group. Its 34th has a bit for each caught signal.
  */
 const CLEANUP_SCRIPT = `read -r init </proc/1/comm
 [ "$init" != postmaster ] || init=postgres
-round=0 signal=TERM
-while [ $((round += 1)) -le 150 ]; do
-  members= spared=" "
+round=0 survivors=
+while [ $((round += 1)) -le 120 ]; do
+  members=" " parents=" " orphans=" "
   for file in /proc/[0-9]*/stat; do
     read -r line <"$file" || continue
     set -- "\${line%% *}" \${line##*") "}
     [ "$4" = $$ ] && [ "$1" != $$ ] || continue
-    case $init,$signal,$line in postgres,KILL,*" (sleep) "[RS]*) continue ;; esac
-    [ "$2" = Z ] || members="$members $1"
-    [ "$init,$3" != postgres,1 ] || spared="$spared$1 "
-    spared="$spared$3 "
+    case $init,$3,$((round > 50)),$line in
+      postgres,*,1,*" (sleep) "[RS]*) continue ;;
+      postgres,1,*" (pg_dump) "*) [ $((\${33} & 16384)) = 0 ] || kill -TERM $1 ;;
+    esac
+    [ "$init,$3" != postgres,1 ] || orphans="$orphans$1 "
+    [ "$2" = Z ] || members="$members$1 "
+    parents="$parents$3 "
   done
-  [ -n "$members" ] || break
-  for pid in $members; do case $spared in *" $pid "*) ;; *) kill -$signal $pid ;; esac; done
-  [ $round != 50 ] || signal=KILL survivors="$members "
-  if [ $round = 100 ]; then
-    [ "$init" = postgres ] || kill -KILL -$$
-    for pid in $members; do case $survivors in *" $pid "*) kill -STOP $pid ;; esac; done
-  fi
+  [ "$members" != " " ] || break
+  [ $round != 60 ] || [ "$init" = postgres ] || kill -KILL -$$
+  for pid in $members; do
+    case $survivors in *" $pid "*) signal=KILL ;; *) signal=TERM ;; esac
+    case $parents in *" $pid "*) [ $round,$signal != 60,KILL ] || kill -STOP $pid; continue ;; esac
+    case $orphans in *" $pid "*) ;; *) kill -$signal $pid ;; esac
+  done
+  case $round in 50 | 110) survivors=$members ;; esac
   sleep 0.1 || sleep 1
 done
 wait`;
