@@ -77,6 +77,7 @@ export { isOnDownNode, isSkipped, isUp, ServiceContext } from './task-condition.
 export { servedUntilOf } from './serving.ts';
 export {
   awaitsSilentNode,
+  findForgottenRun,
   isAbandoned,
   isUnresolved,
   unfinishedWorkOn,

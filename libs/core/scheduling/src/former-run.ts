@@ -1,3 +1,4 @@
+import { compareText } from '@skep/base';
 import type { Task } from '@skep/contracts';
 import {
   compareTaskStates,
@@ -48,7 +49,12 @@ export function findFormerRun(view: StoreView, task: Task, serviceIds: Iterable<
 
 /** The image without its tag, the command and the variables. */
 function workOf({ spec: { container } }: Task): readonly unknown[] {
-  return [container.image.replace(/[:@][^/]*$/, ''), container.command, container.args, container.env.toSorted()];
+  return [
+    container.image.replace(/[:@][^/]*$/, ''),
+    container.command,
+    container.args,
+    container.env.toSorted(compareText),
+  ];
 }
 
 function wasAssigned({ status }: Task): boolean {

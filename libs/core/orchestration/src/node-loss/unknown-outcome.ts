@@ -11,6 +11,7 @@ import type { Node, Service, Task } from '@skep/contracts';
 import {
   durationText,
   hostnameIn,
+  isJob,
   isOneOffContainer,
   isTerminal,
   mayContinue,
@@ -50,6 +51,15 @@ export function silentTasks(context: ServiceContext): readonly Task[] {
 
 export function awaitsSilentNode(view: StoreView, service: Service, now: number): boolean {
   return silentTasks(new ServiceContext(view, service, now, () => '')).length > 0;
+}
+
+/** A task that may still be running on a down node, and for which the service would no longer wait after a change. */
+export function findForgottenRun(view: StoreView, before: Service, after: Service, now: number): Task | undefined {
+  const contextOf = (service: Service): ServiceContext => new ServiceContext(view, service, now, () => '');
+  if (isJob(after.spec.mode) || after.spec.onNodeDown !== undefined) return undefined;
+  const lost = view.tasksOfService(before.id).find((task) => isUnresolved(view, task));
+  const task = lost ?? silentTasks(contextOf(before)).find((one) => isOnDownNode(view, one) && !wasNeverReleased(one));
+  return task === undefined || contextOf(after).runsOnce ? undefined : task;
 }
 
 export function describeSilence({ view }: ServiceContext, { nodeId }: Task): string {

@@ -1,6 +1,7 @@
 import { hasFailed } from '@skep/orchestration';
 import { describe, expect, it } from 'vitest';
 import { StackWorld } from '../../../testing/stack-world.ts';
+import { RevisionHistory } from './revision-history.ts';
 import { revisionsOf } from '../../state/stack-revisions.ts';
 
 describe.each([
@@ -45,6 +46,17 @@ describe.each([
     const { warnings, state } = await rolledBack(undefined, { command: 'all' });
     expect([warnings, state]).toEqual([[expect.stringContaining('shop_work: Its run is in progress')], 'succeeded']);
   });
+});
+
+it('says that an automatic rollback cannot stop a job on a down node', async () => {
+  const batch = (image) => ({ image, restart: 'no', deploy: { mode: 'replicated-job' } });
+  const world = new StackWorld();
+  await world.release({ web: { image: 'web' }, batch: batch('once') });
+  await world.release({ web: { image: 'web' }, batch: batch('batch:2') }, { rollbackOnFailure: true });
+  const history = new RevisionHistory(world.store.view, 'shop', world.fixture.clock.nowMs, world.traffic);
+  world.setNodeState(world.started.at(-1).nodeId, 'down');
+  history.fail('It failed.');
+  expect(history.revisions[1].error).toMatch(/^It failed. shop_batch may still be running on node \w+, which is down/);
 });
 
 it("names in a failed deploy's error the jobs that its rollback stops", async () => {

@@ -1,8 +1,18 @@
-import type { Service, ServiceSpec, StackRevision } from '@skep/contracts';
-import { deepEqual, endsByItself, isJob, resolveDependencies } from '@skep/objects';
+import type { Service, ServiceSpec, StackRevision, Task } from '@skep/contracts';
+import {
+  deepEqual,
+  endsByItself,
+  hostnameIn,
+  isExposed,
+  isJob,
+  resolveDependencies,
+  resolveRestartPolicy,
+} from '@skep/objects';
 import {
   downtimeWarning,
+  findForgottenRun,
   hasCompleted,
+  isOnDownNode,
   isPausedByWait,
   isUnresolved,
   runningMigrationOf,
@@ -20,8 +30,6 @@ import {
 import { revisionsOf } from '../../state/stack-revisions.ts';
 import { withPresentPolicies } from './restored-policies.ts';
 import { withScalings } from './scalings.ts';
-
-const RUN_STOPPED = 'Its run is in progress, and is stopped. Check for work that is half done.';
 
 interface RestoredService extends RecordedService {
   /** It ran to completion, as a migration does, and must not run again. */
@@ -99,13 +107,44 @@ function unrecordedAmong(services: readonly Service[], revisions: readonly Stack
 }
 
 /** The names of the jobs and one-shot services, other than migrations, that the steps stop in the middle of a run. */
-export function stoppedRunsOf(view: StoreView, { removed, restored }: RestoreSteps): readonly string[] {
+function stoppedRunsOf(view: StoreView, { removed, restored }: RestoreSteps): readonly string[] {
   const skipped = restored.flatMap(
     ({ spec, skipRun }) => (skipRun && view.byName('service', spec.annotations.name)) || [],
   );
   return [...new Set([...removed.filter(({ spec }) => isJob(spec.mode)), ...skipped])]
     .filter((one) => view.tasksOfService(one.id).some(({ status }) => status.state === 'running'))
     .flatMap((one) => (runningMigrationOf(view, one) ? [] : one.spec.annotations.name));
+}
+
+/** The node on which a run of the service is out of reach. */
+function silentHostOf(view: StoreView, name: string): string | undefined {
+  const tasks = view.tasksOfService(view.byName('service', name)?.id ?? '');
+  const task = tasks.find((one) => one.status.state === 'running' && isOnDownNode(view, one));
+  return task && hostnameIn(view, task.nodeId);
+}
+
+/** What an automatic rollback does to work in progress. It has no client that would get its warnings. */
+export function describeStoppedRuns(view: StoreView, steps: RestoreSteps): string {
+  const names = stoppedRunsOf(view, steps);
+  const stopped = names.filter((name) => silentHostOf(view, name) === undefined);
+  const silent = names.filter((name) => !stopped.includes(name));
+  return [
+    stopped.length === 0 ? '' : ` The rollback stops the unfinished work of ${stopped.join(', ')}.`,
+    ...silent.map((name) => ` ${name} may still be running on node ${silentHostOf(view, name)}, which is down.`),
+  ].join('');
+}
+
+/**
+ * A lost run of the service, if the restored spec would start a copy beside it, as one that restarts does. Such a
+ * service is left out of the rollback, unless it serves requests.
+ */
+export function findRunInTheWay(view: StoreView, { spec, skipRun }: RestoredService, nowMs: number): Task | undefined {
+  const { name } = spec.annotations;
+  const restarts = resolveRestartPolicy(spec.task).condition === 'any';
+  if (isExposed(spec) || isJob(spec.mode) || spec.onNodeDown !== undefined || (skipRun && !restarts)) return undefined;
+  const current = view.byName('service', name);
+  if (current !== undefined) return findForgottenRun(view, current, withRestoredSpec(current, spec, nowMs), nowMs);
+  return restarts ? view.list('task').find((task) => task.serviceName === name && isUnresolved(view, task)) : undefined;
 }
 
 /** The migrations, jobs and routes that the steps interrupt, and the migrations that they skip without proof. */
@@ -116,13 +155,24 @@ export function restoreWarnings(
   nowMs: number,
 ): readonly string[] {
   const specs = byName([...removed, ...restored]);
+  const leftOut = restored.flatMap((one) => {
+    const task = findRunInTheWay(view, one, nowMs);
+    if (task === undefined) return [];
+    specs.delete(task.serviceName);
+    return (
+      `service ${task.serviceName}: It is not rolled back, because it may still be running on node ` +
+      `${hostnameIn(view, task.nodeId)}. Roll back again when that node is back or removed.`
+    );
+  });
   const stopped = stoppedRunsOf(view, { removed, restored });
   const interrupted = [...specs].flatMap(([name, { spec }]) => {
     const current = view.byName('service', name);
     if (current === undefined) return [];
     const warning =
       stoppedMigrationWarning(view, current) ??
-      (stopped.includes(name) ? RUN_STOPPED : downtimeWarning(view, withRestoredSpec(current, spec, nowMs)));
+      (stopped.includes(name)
+        ? stoppedRunWarning(silentHostOf(view, name))
+        : downtimeWarning(view, withRestoredSpec(current, spec, nowMs)));
     return warning === undefined ? [] : `service ${name}: ${warning}`;
   });
   const skipped = restored
@@ -132,9 +182,14 @@ export function restoreWarnings(
     .map(
       (name) =>
         `service ${name}: It will count as completed, but revision ${target.number} did not succeed. ` +
-        `If it has not run to its end, run "swarmctl service update --force ${name}".`,
+        `If it has not run to its end, run "swarmctl job run ${name}".`,
     );
-  return [...interrupted, ...skipped];
+  return [...leftOut, ...interrupted, ...skipped];
+}
+
+function stoppedRunWarning(silentHost: string | undefined): string {
+  const fate = silentHost ? `may go on until node ${silentHost} is back` : 'is in progress, and is stopped';
+  return `Its run ${fate}. Check for work that is half done.`;
 }
 
 /** The replica count goes back only if a later revision changed it. Scaling by hand or by the autoscaler stays. */

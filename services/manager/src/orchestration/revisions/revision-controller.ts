@@ -7,7 +7,7 @@ import type { ChangeEvent } from '@skep/store';
 import { KeyedJobs, type LoopDependencies } from '../../state/reconcile/keyed-jobs.ts';
 import { proposeChanges } from '../../state/reconcile/propose-changes.ts';
 import { timeoutSinceStepMs } from '../../state/reconcile/timestamp-clock.ts';
-import { computeRestoreSteps, type RestoreSteps, successorsOf } from './restore-steps.ts';
+import { computeRestoreSteps, findRunInTheWay, type RestoreSteps, successorsOf } from './restore-steps.ts';
 import { contentOf } from './revision-content.ts';
 import { isLeased, LEASE_MS, RevisionHistory } from './revision-history.ts';
 import { revisionsOf } from '../../state/stack-revisions.ts';
@@ -138,7 +138,7 @@ export class RevisionController extends KeyedJobs<RevisionControllerDependencies
     { revisions: [rollback, replaced], protectedMigrations }: RevisionHistory,
     signal: AbortSignal,
   ): Promise<Obstacle | undefined> {
-    const { store, control, prepareImages } = this.dependencies;
+    const { store, clock, control, prepareImages } = this.dependencies;
     const context = ownCall(signal);
     await prepareImages(computeRestoreSteps(store.view, target, replaced), signal);
     // A pull takes time, in which the stack can change.
@@ -178,7 +178,7 @@ export class RevisionController extends KeyedJobs<RevisionControllerDependencies
     for (const { skipRun, ...recorded } of restored) {
       const { name } = recorded.spec.annotations;
       if (isOvertaken(recorded)) return { kind: 'changed', name };
-      if (postponed.has(name)) continue;
+      if (postponed.has(name) || findRunInTheWay(store.view, { ...recorded, skipRun }, clock.wallTimeMs())) continue;
       const request = { ...recorded, restore: { skipRun } };
       const current = store.view.byName('service', name);
       if (current?.spec.annotations.labels[STACK_LABEL] !== target.stack) await control.createService(request, context);

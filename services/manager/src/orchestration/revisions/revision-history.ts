@@ -45,7 +45,7 @@ import {
   servicesOfStack,
   stayingServices,
 } from './revision-content.ts';
-import { computeRestoreSteps, stoppedRunsOf } from './restore-steps.ts';
+import { computeRestoreSteps, describeStoppedRuns } from './restore-steps.ts';
 import { isInForce, scalingsSince } from './scalings.ts';
 
 /** Clients renew a lease well within this time. A client that crashes holds up other deploys for at most this long. */
@@ -322,9 +322,7 @@ export class RevisionHistory {
       if (newest.cause === 'deploy' && this.recordsOrigins) this.change(() => ({ incomplete: true }));
     }
     const target = newest?.watch?.rollbackOnFailure === true ? this.lastGood() : undefined;
-    // Nobody asks for this rollback, so nobody would get its warnings.
-    const stopped = target ? stoppedRunsOf(this.view, computeRestoreSteps(this.view, target, this.newest)) : [];
-    const note = stopped.length === 0 ? '' : ` The rollback stops the unfinished work of ${stopped.join(', ')}.`;
+    const note = target ? describeStoppedRuns(this.view, computeRestoreSteps(this.view, target, this.newest)) : '';
     this.end({ state: 'failed', error: shortened(`${error}${note}`) });
     if (target !== undefined)
       this.beginRollback('', target, Math.max(ROLLBACK_TIMEOUT_MS, newest?.watch?.timeoutMs ?? 0));

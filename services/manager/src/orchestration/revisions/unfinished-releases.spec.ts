@@ -134,7 +134,7 @@ describe('a running migration', () => {
   it('is named by a rollback to its own revision, which skips it', async () => {
     const shop = await migrating();
     await shop.rollBack();
-    expect(await shop.rollBack({ toNumber: 2 })).toEqual([expect.stringContaining('update --force shop_mig')]);
+    expect(await shop.rollBack({ toNumber: 2 })).toEqual([expect.stringContaining('job run shop_mig')]);
   });
 
   it.each([migrating, rollingBack])("is stopped with a warning by a user's rollback (%#)", async (start) => {

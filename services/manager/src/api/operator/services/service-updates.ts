@@ -33,9 +33,10 @@ export function serviceUpdateHandlers(
     steerUpdate: ({ reference, steering }, context) =>
       access.write(context, (view) => {
         const before = resolveService(view, reference);
-        const verdict = steerUpdate(before, steering, clock.wallTimeMs());
+        const now = clock.wallTimeMs();
+        const verdict = steerUpdate(before, steering, now);
         if (verdict.kind === 'refused') throw new RpcError('failed-precondition', verdict.reason);
-        return planWrite(view, before, verdict.service);
+        return planWrite(view, before, verdict.service, now);
       }),
   };
 }
@@ -63,10 +64,10 @@ function planRollback(
   }
   checkFormerSpec(view, target.spec, before.id);
   const message = `rolled back to version ${target.version} by an operator`;
-  return planWrite(view, before, withRollback(before, target, { now, message }));
+  return planWrite(view, before, withRollback(before, target, { now, message }), now);
 }
 
-function planWrite(view: StoreView, before: Service, wanted: Service): WritePlan<{ service: Service }> {
+function planWrite(view: StoreView, before: Service, wanted: Service, now: number): WritePlan<{ service: Service }> {
   const { id } = before;
   const { rolledBack: after, heirs } = computePolicyHandover(
     view.list('service'),
@@ -74,7 +75,7 @@ function planWrite(view: StoreView, before: Service, wanted: Service): WritePlan
     withSharingDecisions(view, wanted),
   );
   refuseSecondServer(view, after);
-  refuseRerun(view, before, after);
+  refuseRerun(view, before, after, now);
   const downtime = downtimeWarning(view, after);
   return {
     kind: 'change',

@@ -269,7 +269,7 @@ export function planUpdate(
       : withRestoredSpec(before, spec, now);
   const after = finished(withCredentials(view, withRolledBackImages(view, changed), given));
   refuseVolumeHazards(view, after, file);
-  if (restore === undefined) refuseRerun(view, before, after);
+  if (restore === undefined) refuseRerun(view, before, after, now);
   const cautions = [
     downtimeWarning(view, after) ?? [],
     restore || isDone ? [] : rerunWarnings(view, before, after),

@@ -145,7 +145,7 @@ describe('a lost service that has only restart "no"', () => {
   const web = { image: 'web' };
   const countRuns = (world) => world.started.filter(({ serviceName }) => serviceName !== 'shop_web').length;
 
-  async function lost(first) {
+  async function lost(first, minutes = 6) {
     const world = Object.assign(new StackWorld(), { outcome: 'running' });
     for (const services of [first, { import: work(2) }])
       await world.release({ ...services, web }, { prune: true, seconds: 40 });
@@ -153,7 +153,7 @@ describe('a lost service that has only restart "no"', () => {
     world.setNodeState(nodeId, 'down');
     const nextState = world.nextState.bind(world);
     world.nextState = (task) => (task.nodeId === nodeId ? undefined : nextState(task));
-    await COMMANDS.wait(world);
+    await world.run(minutes * 60_000);
     return Object.assign(world, { nodeId });
   }
 
@@ -179,6 +179,32 @@ describe('a lost service that has only restart "no"', () => {
     world.store.seed({ action: 'remove', kind: 'node', id: world.nodeId });
     await world.pass(20);
     expect(countRuns(world)).toBe(3);
+  });
+
+  it.each([0.5, 6])(
+    'is not turned into one that restarts after %f minutes, unless a policy allows that',
+    async (minutes) => {
+      const restarting = { image: 'import:1' };
+      const world = await lost({ import: restarting }, minutes);
+      await expect(world.docker({ import: restarting })).rejects.toThrow('would start a second copy');
+      await expect(world.rollBack('shop_import')).rejects.toThrow('would start a second copy');
+      expect(await world.rollBack()).toEqual([expect.stringContaining('It is not rolled back')]);
+      await world.pass(20);
+      expect(countRuns(world)).toBe(2);
+      const { id: serviceId, meta, spec } = world.service('shop_import');
+      const allowed = { ...spec, task: { ...spec.task, restart: undefined }, onNodeDown: { action: 'replace' } };
+      await world.control.updateService({ serviceId, versionIndex: meta.versionIndex, spec: allowed });
+      await world.pass(20);
+      expect(countRuns(world)).toBe(3);
+    },
+  );
+
+  it('is not created again as one that restarts', async () => {
+    const world = await lost({ import: { image: 'import:1' } });
+    await world.remove('shop_import');
+    await expect(world.docker({ import: { image: 'import:2' } })).rejects.toThrow('outcome of shop_import is unknown');
+    expect(await world.rollBack(undefined, { toNumber: 1 })).toEqual([expect.stringContaining('not rolled back')]);
+    expect(countRuns(world)).toBe(2);
   });
 
   it('does not hold a rollback that brings back another worker', async () => {
@@ -213,6 +239,13 @@ it('still rolls the stack back after an unknown outcome', async () => {
   world.setNodeState(world.nodeId, 'ready');
   await world.pass(16);
   expect(await world.release(file('v2'))).toEqual([expect.stringContaining('It runs again')]);
+});
+
+it('refuses a deploy after the lost migration was removed, and a rollback brought it back', async () => {
+  const world = await afterUnknownOutcome();
+  await world.remove('shop_migrate');
+  await world.rollBack(undefined, { toNumber: 1 });
+  await expect(world.release(file('v2'))).rejects.toThrow('outcome of shop_migrate is unknown');
 });
 
 it('refuses to rename a job on a silent node before it removes anything', async () => {

@@ -1,38 +1,57 @@
 // An update may be a pipeline's retry, or have been queued, so it is no sign that somebody has checked a lost node.
 import type { Service, Task } from '@skep/contracts';
 import { hostnameIn, isExposed, resolveReplicas, resolveReplicatedJob, STACK_LABEL, stackOfSpec } from '@skep/objects';
-import { hasCompleted, hasUnknownOutcome, isAbandoned, isOneShot, isUnresolved } from '@skep/orchestration';
+import {
+  findForgottenRun,
+  hasCompleted,
+  hasUnknownOutcome,
+  isAbandoned,
+  isOneShot,
+  isUnresolved,
+} from '@skep/orchestration';
 import { RpcError } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 
 /** Throws RpcError if the service's last run may still be at work on a lost node. */
 export function refuseUnresolvedRun(view: StoreView, service: Service): void {
-  if (isGuarded(service)) refuseAmong(view, view.tasksOfService(service.id));
+  if (!isGuarded(service)) return;
+  const own = view.tasksOfService(service.id);
+  // A rollback may have created it again, without a run.
+  const isNew = own.every(({ nodeId }) => nodeId === '');
+  const namesakes = isNew ? lostTasks(view).filter((task) => task.serviceName === service.spec.annotations.name) : [];
+  refuseAmong(view, [...own, ...namesakes]);
 }
 
 /** The same for a change that starts the service's work: a new version, or a scale-up from 0. */
-export function refuseRerun(view: StoreView, before: Service, after: Service): void {
+export function refuseRerun(view: StoreView, before: Service, after: Service, now: number): void {
   const starts = after.specVersion !== before.specVersion || (isScaledToZero(before) && !isScaledToZero(after));
   if (starts) refuseUnresolvedRun(view, after);
+  // "docker stack deploy" drops the key "restart", and so makes a server of any service.
+  const task = findForgottenRun(view, before, after, now);
+  if (task === undefined) return;
+  const [{ name }, host] = [after.spec.annotations, hostnameIn(view, task.nodeId)];
+  throw new RpcError(
+    'failed-precondition',
+    `${name} may still be running on node ${host}, which is down, and this change would start a second copy. Try ` +
+      `again when the node is back. To allow a second copy, set "--on-node-down replace-at-once".`,
+  );
 }
 
 /** The same for a new service, which may be a removed one, or one of its stack's under another name. */
 export function refuseRecreatedRun(view: StoreView, created: Service): void {
-  if (!isGuarded(created)) return;
   const { spec } = created;
   // A migration can have a health check, from a YAML anchor that it shares with the application.
-  if (isExposed(spec)) return;
-  const lost = view.list('node').flatMap(({ id, status }) => (status.state === 'down' ? view.tasksOnNode(id) : []));
+  if (isExposed(spec) || spec.onNodeDown !== undefined || spec.schedule !== undefined) return;
   const stack = stackOfSpec(spec);
   const isRelated = (task: Task): boolean => {
     if (task.serviceName === spec.annotations.name) return true;
-    if (stack === undefined) return false;
+    if (stack === undefined || !isGuarded(created)) return false;
     const other = view.get('service', task.serviceId);
     return other
       ? stackOfSpec(other.spec) === stack && isGuarded(other)
       : task.spec.container.labels[STACK_LABEL] === stack;
   };
-  refuseAmong(view, lost.filter(isRelated));
+  refuseAmong(view, lostTasks(view).filter(isRelated));
 }
 
 /** For a change that runs the service again, although nobody may have checked its last run. */
@@ -44,6 +63,10 @@ export function rerunWarnings(view: StoreView, before: Service | undefined, afte
   const isUnknown = tasks.some((one) => one.specVersion === version && hasUnknownOutcome(one) && !one.completedLate);
   const logs = `"swarmctl service logs ${after.spec.annotations.name}"`;
   return isUnknown ? [`It runs again. The outcome of its last run is unknown, so check ${logs}.`] : [];
+}
+
+function lostTasks(view: StoreView): readonly Task[] {
+  return view.list('node').flatMap(({ id, status }) => (status.state === 'down' ? view.tasksOnNode(id) : []));
 }
 
 function isScaledToZero({ spec: { mode } }: Service): boolean {
