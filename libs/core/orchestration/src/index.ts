@@ -80,6 +80,8 @@ export {
   findForgottenRun,
   isAbandoned,
   isUnresolved,
+  tasksOnDownNodes,
+  tasksUnderNameOf,
   unfinishedWorkOn,
   withLateCompletion,
 } from './node-loss/unknown-outcome.ts';

@@ -53,11 +53,22 @@ export function awaitsSilentNode(view: StoreView, service: Service, now: number)
   return silentTasks(new ServiceContext(view, service, now, () => '')).length > 0;
 }
 
+export function tasksOnDownNodes(view: StoreView): readonly Task[] {
+  return view.list('node').flatMap(({ id, status }) => (status.state === 'down' ? view.tasksOnNode(id) : []));
+}
+
+/** The service's tasks. Until one is placed, also the lost ones of its name, since a rollback may have created it again. */
+export function tasksUnderNameOf(view: StoreView, { id, spec }: Service): readonly Task[] {
+  const own = view.tasksOfService(id);
+  if (own.some(({ nodeId }) => nodeId !== '')) return own;
+  return [...own, ...tasksOnDownNodes(view).filter(({ serviceName }) => serviceName === spec.annotations.name)];
+}
+
 /** A task that may still be running on a down node, and for which the service would no longer wait after a change. */
 export function findForgottenRun(view: StoreView, before: Service, after: Service, now: number): Task | undefined {
   const contextOf = (service: Service): ServiceContext => new ServiceContext(view, service, now, () => '');
   if (isJob(after.spec.mode) || after.spec.onNodeDown !== undefined) return undefined;
-  const lost = view.tasksOfService(before.id).find((task) => isUnresolved(view, task));
+  const lost = tasksUnderNameOf(view, before).find((task) => isUnresolved(view, task));
   const task = lost ?? silentTasks(contextOf(before)).find((one) => isOnDownNode(view, one) && !wasNeverReleased(one));
   return task === undefined || contextOf(after).runsOnce ? undefined : task;
 }

@@ -17,6 +17,7 @@ import {
   isUnresolved,
   runningMigrationOf,
   stoppedMigrationWarning,
+  tasksOnDownNodes,
   withRestoredSpec,
 } from '@skep/orchestration';
 import { featureLevelOf, LEVEL_OF_SINGLE_RUNS, type StoreView } from '@skep/store';
@@ -144,7 +145,9 @@ export function findRunInTheWay(view: StoreView, { spec, skipRun }: RestoredServ
   if (isExposed(spec) || isJob(spec.mode) || spec.onNodeDown !== undefined || (skipRun && !restarts)) return undefined;
   const current = view.byName('service', name);
   if (current !== undefined) return findForgottenRun(view, current, withRestoredSpec(current, spec, nowMs), nowMs);
-  return restarts ? view.list('task').find((task) => task.serviceName === name && isUnresolved(view, task)) : undefined;
+  return restarts
+    ? tasksOnDownNodes(view).find((task) => task.serviceName === name && isUnresolved(view, task))
+    : undefined;
 }
 
 /** The migrations, jobs and routes that the steps interrupt, and the migrations that they skip without proof. */

@@ -204,6 +204,8 @@ describe('a lost service that has only restart "no"', () => {
     await world.remove('shop_import');
     await expect(world.docker({ import: { image: 'import:2' } })).rejects.toThrow('outcome of shop_import is unknown');
     expect(await world.rollBack(undefined, { toNumber: 1 })).toEqual([expect.stringContaining('not rolled back')]);
+    await world.rollBack(undefined, { toNumber: 2 });
+    await expect(world.docker({ import: { image: 'import:2' } })).rejects.toThrow('would start a second copy');
     expect(countRuns(world)).toBe(2);
   });
 

@@ -8,18 +8,15 @@ import {
   isAbandoned,
   isOneShot,
   isUnresolved,
+  tasksOnDownNodes,
+  tasksUnderNameOf,
 } from '@skep/orchestration';
 import { RpcError } from '@skep/ports';
 import type { StoreView } from '@skep/store';
 
 /** Throws RpcError if the service's last run may still be at work on a lost node. */
 export function refuseUnresolvedRun(view: StoreView, service: Service): void {
-  if (!isGuarded(service)) return;
-  const own = view.tasksOfService(service.id);
-  // A rollback may have created it again, without a run.
-  const isNew = own.every(({ nodeId }) => nodeId === '');
-  const namesakes = isNew ? lostTasks(view).filter((task) => task.serviceName === service.spec.annotations.name) : [];
-  refuseAmong(view, [...own, ...namesakes]);
+  if (isGuarded(service)) refuseAmong(view, tasksUnderNameOf(view, service));
 }
 
 /** The same for a change that starts the service's work: a new version, or a scale-up from 0. */
@@ -51,7 +48,7 @@ export function refuseRecreatedRun(view: StoreView, created: Service): void {
       ? stackOfSpec(other.spec) === stack && isGuarded(other)
       : task.spec.container.labels[STACK_LABEL] === stack;
   };
-  refuseAmong(view, lostTasks(view).filter(isRelated));
+  refuseAmong(view, tasksOnDownNodes(view).filter(isRelated));
 }
 
 /** For a change that runs the service again, although nobody may have checked its last run. */
@@ -63,10 +60,6 @@ export function rerunWarnings(view: StoreView, before: Service | undefined, afte
   const isUnknown = tasks.some((one) => one.specVersion === version && hasUnknownOutcome(one) && !one.completedLate);
   const logs = `"swarmctl service logs ${after.spec.annotations.name}"`;
   return isUnknown ? [`It runs again. The outcome of its last run is unknown, so check ${logs}.`] : [];
-}
-
-function lostTasks(view: StoreView): readonly Task[] {
-  return view.list('node').flatMap(({ id, status }) => (status.state === 'down' ? view.tasksOnNode(id) : []));
 }
 
 function isScaledToZero({ spec: { mode } }: Service): boolean {
