@@ -3,7 +3,7 @@ import { LEVEL_OF_SINGLE_RUNS } from '@skep/store';
 import { describe, expect, it } from 'vitest';
 import { ServiceWorld } from '../../testing/service-world.ts';
 import { hasCompleted, hasFailed } from '../dependencies/completion.ts';
-import { withRetry } from '../updates/retry.ts';
+import { withRerun } from '../updates/retry.ts';
 import { OUTCOME_WAIT_MS } from './run-once.ts';
 import { judgeChanges } from '../verdicts/judge-service.ts';
 
@@ -18,6 +18,10 @@ const scheduled = (concurrency) => ({
   task: RETRY,
   schedule: { cron: '* * * * *', timeZone: '', suspend: false, concurrency },
 });
+
+/** As "job run" does. */
+const runAgain = (world, id) =>
+  world.apply([{ action: 'update', kind: 'service', object: withRerun(world.store, world.service(id), world.now) }]);
 
 /** A service whose first task runs. Another service waits for it, if `condition` is given. */
 function begin(spec, { condition = '', featureLevel = LEVEL_OF_SINGLE_RUNS } = {}) {
@@ -106,7 +110,7 @@ describe.each([
     run.pass(event === 'remove' ? 30_000 : OUTCOME_WAIT_MS);
     expect(run.started.size).toBe(1);
     expect(run.state()).toMatchObject({ verdict: 'failed', message: expect.stringContaining('outcome unknown') });
-    world.updateService(id, (same) => withRetry(world.store, world.service(id), same));
+    runAgain(world, id);
     run.pass();
     expect(run.started.size).toBe(2);
   });
@@ -240,7 +244,7 @@ describe('a lost node', () => {
     run.pass();
     expect(run.started.size).toBe(1);
     expect(run.state()).toMatchObject({ verdict: 'failed', message: expect.stringContaining('outcome unknown') });
-    world.updateService(id, (same) => withRetry(world.store, world.service(id), same));
+    runAgain(world, id);
     run.pass();
     expect(run.started.size).toBe(2);
   });

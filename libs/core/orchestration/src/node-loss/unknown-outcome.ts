@@ -57,7 +57,7 @@ export function tasksOnDownNodes(view: StoreView): readonly Task[] {
   return view.list('node').flatMap(({ id, status }) => (status.state === 'down' ? view.tasksOnNode(id) : []));
 }
 
-/** The service's tasks. Until one is placed, also the lost ones of its name, since a rollback may have created it again. */
+/** The service's tasks. Until one is placed, also the lost ones of its name: a rollback may have re-created it. */
 export function tasksUnderNameOf(view: StoreView, { id, spec }: Service): readonly Task[] {
   const own = view.tasksOfService(id);
   if (own.some(({ nodeId }) => nodeId !== '')) return own;

@@ -1,6 +1,6 @@
 import type { Service, ServiceSpec } from '@skep/contracts';
 import { sameApartFromPlacement } from '@skep/objects';
-import type { StoreView } from '@skep/store';
+import { featureLevelOf, LEVEL_OF_SINGLE_RUNS, type StoreView } from '@skep/store';
 import { hasFailed } from '../dependencies/completion.ts';
 import { hasHoldCode } from '../hold.ts';
 import { isUp } from '../task-condition.ts';
@@ -16,8 +16,10 @@ export function withRetry(view: StoreView, service: Service, spec: ServiceSpec):
 }
 
 /** The one-shot service with a forced update. It keeps its image, and a deploy keeps the count of forced updates. */
-export function withRerun(service: Service, now: number): Service {
-  return withSpec(service, forced(service.spec), { now });
+export function withRerun(view: StoreView, service: Service, now: number): Service {
+  const rerun = withSpec(service, forced(service.spec), { now });
+  const isMarked = featureLevelOf(view.cluster()) >= LEVEL_OF_SINGLE_RUNS;
+  return isMarked ? { ...rerun, requestedSpecVersion: rerun.specVersion } : rerun;
 }
 
 export function forced(spec: ServiceSpec): ServiceSpec {

@@ -32,9 +32,9 @@ exec >/dev/null 2>&1`;
  * processes without children are signalled, and each is reaped by its own parent. A new process always gets SIGTERM
  * first, at which pg_dump cancels its query. Those of round 50 then get SIGKILL, and after round 60 the whole group.
  *
- * Under PostgreSQL the group is not killed. A loop is killed while it sleeps, since "sleep" exits with 0. One that never
- * sleeps is stopped for good, and keeps its dead children. Of the orphans, only a pg_dump that catches SIGTERM gets it,
- * because it then exits with 1.
+ * Under PostgreSQL the group is not killed. A loop is killed while it sleeps, since "sleep" exits with 0. One that
+ * never sleeps is stopped for good, and keeps its dead children. Of the orphans, only a pg_dump that catches SIGTERM
+ * gets it, because it then exits with 1.
  *
  * The fields of a stat file are the PID, name, state, parent and group. Its 34th has a bit for each caught signal.
  */

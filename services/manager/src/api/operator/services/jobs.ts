@@ -2,7 +2,7 @@ import type { ControlMethods, Service } from '@skep/contracts';
 import { isJob, resolveReplicas } from '@skep/objects';
 import { hasCompleted, hasFailed, isOneShot, startRun, withRerun } from '@skep/orchestration';
 import { RpcError, type RpcHandlers } from '@skep/ports';
-import { featureLevelOf, LEVEL_OF_SINGLE_RUNS, type StoreView, updateOf } from '@skep/store';
+import { type StoreView, updateOf } from '@skep/store';
 import { redactService } from '../../../state/presentation.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { resolveService } from '../../../state/references.ts';
@@ -54,7 +54,5 @@ function withOneShotRun(view: StoreView, service: Service, nowMs: number): Servi
   if (!hasCompleted(view, service) && !hasFailed(view, service)) {
     throw refusal(`it has not finished. Wait for it, or interrupt and restart it with ${force}`);
   }
-  const rerun = withRerun(service, nowMs);
-  const isMarked = featureLevelOf(view.cluster()) >= LEVEL_OF_SINGLE_RUNS;
-  return isMarked ? { ...rerun, requestedSpecVersion: rerun.specVersion } : rerun;
+  return withRerun(view, service, nowMs);
 }
