@@ -35,6 +35,7 @@ import {
 } from '../task-condition.ts';
 import { makeTask } from '../slots/new-task.ts';
 import type { Moment } from '../time-repair/timeline.ts';
+import { isSameVersion } from '../updates/service-versions.ts';
 import { OUTCOME_WAIT_MS } from './run-once.ts';
 
 /** Time beyond the grace period for a returned node to get its assignments, and for its engine to kill a container. */
@@ -68,6 +69,8 @@ export function tasksUnderNameOf(view: StoreView, { id, spec }: Service): readon
 export function findForgottenRun(view: StoreView, before: Service, after: Service, now: number): Task | undefined {
   const contextOf = (service: Service): ServiceContext => new ServiceContext(view, service, now, () => '');
   if (isJob(after.spec.mode) || after.spec.onNodeDown !== undefined) return undefined;
+  // Whoever scales a service asks for that many copies.
+  if (isSameVersion(before.spec, after.spec)) return undefined;
   const lost = tasksUnderNameOf(view, before).find((task) => isUnresolved(view, task));
   const task = lost ?? silentTasks(contextOf(before)).find((one) => isOnDownNode(view, one) && !wasNeverReleased(one));
   return task === undefined || contextOf(after).runsOnce ? undefined : task;

@@ -216,6 +216,17 @@ describe('a lost service that has only restart "no"', () => {
   });
 });
 
+it.each([0, 2])('scales a service that only seems to run once to %i during the wait', async (replicas) => {
+  const world = new StackWorld();
+  await world.release({ queue: { image: 'once', restart: 'on-failure' } });
+  await world.release({ queue: { image: 'queue', restart: 'on-failure' } });
+  world.setNodeState(world.started.at(-1).nodeId, 'down');
+  const { id: serviceId, meta, spec } = world.service('shop_queue');
+  const scaled = { ...spec, mode: { ...spec.mode, replicas } };
+  await world.control.updateService({ serviceId, versionIndex: meta.versionIndex, spec: scaled });
+  expect(world.service('shop_queue').spec.mode.replicas).toBe(replicas);
+});
+
 it('keeps a task that was lost before it reported its start, whatever the history limit', async () => {
   const world = await duringWait();
   const lost = world.store.view
