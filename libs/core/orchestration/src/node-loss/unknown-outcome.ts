@@ -13,12 +13,14 @@ import {
   hostnameIn,
   isJob,
   isOneOffContainer,
+  isSingleRun,
   isTerminal,
   mayContinue,
   resolveJobSchedule,
   resolveReplicas,
   resolveRestartPolicy,
   resolveStopGracePeriodMs,
+  runsOneTask,
 } from '@skep/objects';
 import { featureLevelOf, LEVEL_OF_SINGLE_RUNS, type StoreView } from '@skep/store';
 import { hasUnknownOutcome, holdReason } from '../hold.ts';
@@ -65,15 +67,16 @@ export function tasksUnderNameOf(view: StoreView, { id, spec }: Service): readon
   return [...own, ...tasksOnDownNodes(view).filter(({ serviceName }) => serviceName === spec.annotations.name)];
 }
 
-/** A task that may still be running on a down node, and for which the service would no longer wait after a change. */
+/** A task that may still be running on a down node, and beside which a change of its service would start another. */
 export function findForgottenRun(view: StoreView, before: Service, after: Service, now: number): Task | undefined {
   const contextOf = (service: Service): ServiceContext => new ServiceContext(view, service, now, () => '');
-  if (isJob(after.spec.mode) || after.spec.onNodeDown !== undefined) return undefined;
-  // Whoever scales a service asks for that many copies.
-  if (isSameVersion(before.spec, after.spec)) return undefined;
+  if (isJob(after.spec.mode) || (after.spec.onNodeDown ?? before.spec.onNodeDown) !== undefined) return undefined;
+  const addsCopies = runsOneTask(before.spec) && !runsOneTask(after.spec) && isSingleRun(before, view.list('service'));
+  // A service that only seems to run once may be a queue worker, whose scale is the user's choice.
+  if (!addsCopies && isSameVersion(before.spec, after.spec)) return undefined;
   const lost = tasksUnderNameOf(view, before).find((task) => isUnresolved(view, task));
   const task = lost ?? silentTasks(contextOf(before)).find((one) => isOnDownNode(view, one) && !wasNeverReleased(one));
-  return task === undefined || contextOf(after).runsOnce ? undefined : task;
+  return task !== undefined && (addsCopies || !contextOf(after).runsOnce) ? task : undefined;
 }
 
 export function describeSilence({ view }: ServiceContext, { nodeId }: Task): string {

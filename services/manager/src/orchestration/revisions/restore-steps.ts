@@ -171,7 +171,10 @@ export function restoreWarnings(
   const interrupted = [...specs].flatMap(([name, { spec }]) => {
     const current = view.byName('service', name);
     if (current === undefined) return [];
+    const lost = isExposed(spec) ? findForgottenRun(view, current, { ...current, spec }, nowMs) : undefined;
     const warning =
+      (lost &&
+        `It starts to serve requests, although it may still be running on node ${hostnameIn(view, lost.nodeId)}.`) ??
       stoppedMigrationWarning(view, current) ??
       (stopped.includes(name)
         ? stoppedRunWarning(silentHostOf(view, name))

@@ -192,12 +192,20 @@ describe('a lost service that has only restart "no"', () => {
       await world.pass(20);
       expect(countRuns(world)).toBe(2);
       const { id: serviceId, meta, spec } = world.service('shop_import');
-      const allowed = { ...spec, task: { ...spec.task, restart: undefined }, onNodeDown: { action: 'replace' } };
-      await world.control.updateService({ serviceId, versionIndex: meta.versionIndex, spec: allowed });
-      await world.pass(20);
-      expect(countRuns(world)).toBe(3);
+      const change = (more) =>
+        world.control.updateService({ serviceId, versionIndex: meta.versionIndex, spec: { ...spec, ...more } });
+      await expect(change({ mode: { ...spec.mode, replicas: 2 } })).rejects.toThrow('would start a second copy');
+      await change({ onNodeDown: { action: 'replace' } });
+      await world.docker({ import: restarting });
+      expect(world.status('shop_import').runningTasks).toBe(1);
     },
   );
+
+  it('gets back a spec with a port, with a warning', async () => {
+    const world = await lost({ import: { image: 'import:1', ports: ['80:80'] } });
+    expect(await world.rollBack()).toEqual([expect.stringContaining('although it may still be running on node')]);
+    expect(world.status('shop_import').runningTasks).toBe(1);
+  });
 
   it('is not created again as one that restarts', async () => {
     const world = await lost({ import: { image: 'import:1' } });

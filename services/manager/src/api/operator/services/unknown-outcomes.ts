@@ -30,7 +30,8 @@ export function refuseRerun(view: StoreView, before: Service, after: Service, no
   throw new RpcError(
     'failed-precondition',
     `${name} may still be running on node ${host}, which is down, and this change would start a second copy. Try ` +
-      `again when the node is back. To allow a second copy, set "--on-node-down replace-at-once".`,
+      'again when the node is back. To allow a second copy, first run ' +
+      `"swarmctl service update --on-node-down replace-at-once ${name}".`,
   );
 }
 
