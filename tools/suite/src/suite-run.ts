@@ -46,7 +46,7 @@ const CHECKS: Readonly<Record<Suite, Readonly<Record<string, Check>>>> = {
 /** These only compute, so they take the CPU time that the other steps leave while they wait. */
 const IN_BACKGROUND = ['types', 'lint', 'long-unit', 'simulation'];
 
-/** For the unit tests that use the keys and certificates of other programs. */
+/** For the unit tests that use the keys, certificates and compressed output of other programs. */
 const UNIT_TEST_PACKAGES = ['bzip2', 'lz4', 'openssh-client', 'openssl', 'wireguard-tools', 'xz-utils', 'zstd'];
 
 export interface SuiteRequest {

@@ -27,14 +27,7 @@ import { hasUnknownOutcome, holdReason } from '../hold.ts';
 import { activeRuns, endRun, NO_RUNS } from '../jobs/job-status.ts';
 import { NODE_DOWN } from './lost-node.ts';
 import { ChangeDraft, type Failure, PlanBuilder, type ServicePlan, toFailed } from '../plan.ts';
-import {
-  isOnDownNode,
-  isOrderedToStop,
-  isSkipped,
-  isUnassigned,
-  ServiceContext,
-  wasReplaced,
-} from '../task-condition.ts';
+import { isOnDownNode, isOrderedToStop, isUnassigned, ServiceContext, wasReplaced } from '../task-condition.ts';
 import { makeTask } from '../slots/new-task.ts';
 import type { Moment } from '../time-repair/timeline.ts';
 import { isSameVersion } from '../updates/service-versions.ts';
@@ -278,12 +271,6 @@ function awaitsUpdate(context: ServiceContext, lost: Task): boolean {
   return isReplica && context.isOutdated(lost);
 }
 
-/** The same for a scale-up from 0 that was accepted just before the deadline. */
-function awaitsScaleUp({ service }: ServiceContext, tasks: readonly Task[]): boolean {
-  const hasReplicas = service.spec.mode.kind === 'replicated' && resolveReplicas(service.spec.mode) !== 0;
-  return hasReplicas && !isSkipped(service) && tasks.every(({ desiredState }) => desiredState === 'remove');
-}
-
 function failureOf(view: StoreView, lost: Task, fate: string): Failure {
   const repeat = isOneOffContainer(lost.spec.container)
     ? ''
@@ -302,7 +289,7 @@ function giveUp(context: ServiceContext, lost: Task, draft: ChangeDraft): void {
     slot !== 0 && slot === lost.slot && desiredState === 'ready' && !isTerminal(status.state);
   const queued = tasks.filter(isQueued);
   for (const task of [lost, ...queued]) draft.fail(task, failure, givenUpAtMs(view, lost, now));
-  if (queued.length === 0 && (awaitsUpdate(context, lost) || awaitsScaleUp(context, tasks))) {
+  if (queued.length === 0 && awaitsUpdate(context, lost)) {
     const slot = { number: lost.slot, nodeId: '', tasks: [lost] };
     const next = makeTask(context, { slot, desiredState: 'ready', replaces: lost });
     draft.create(toFailed(next, failure, now), failure.error);

@@ -157,24 +157,18 @@ export function restoreWarnings(
   { removed, restored }: RestoreSteps,
   nowMs: number,
 ): readonly string[] {
-  const specs = byName([...removed, ...restored]);
-  const leftOut = restored.flatMap((one) => {
-    const task = findRunInTheWay(view, one, nowMs);
-    if (task === undefined) return [];
-    specs.delete(task.serviceName);
-    return (
-      `service ${task.serviceName}: It is not rolled back, because it may still be running on node ` +
-      `${hostnameIn(view, task.nodeId)}. Roll back again when that node is back or removed.`
-    );
-  });
+  const inTheWay = restored.flatMap((one) => findRunInTheWay(view, one, nowMs) ?? []);
+  const leftOut = inTheWay.map(
+    ({ serviceName, nodeId }) =>
+      `service ${serviceName}: It is not rolled back, because it may still be running on node ` +
+      `${hostnameIn(view, nodeId)}. Roll back again when that node is back or removed.`,
+  );
   const stopped = stoppedRunsOf(view, { removed, restored });
-  const interrupted = [...specs].flatMap(([name, { spec }]) => {
+  const interrupted = [...byName([...removed, ...restored])].flatMap(([name, { spec }]) => {
     const current = view.byName('service', name);
-    if (current === undefined) return [];
-    const lost = isExposed(spec) ? findForgottenRun(view, current, { ...current, spec }, nowMs) : undefined;
+    if (current === undefined || inTheWay.some(({ serviceName }) => serviceName === name)) return [];
     const warning =
-      (lost &&
-        `It starts to serve requests, although it may still be running on node ${hostnameIn(view, lost.nodeId)}.`) ??
+      secondCopyWarning(view, current, spec, nowMs) ??
       stoppedMigrationWarning(view, current) ??
       (stopped.includes(name)
         ? stoppedRunWarning(silentHostOf(view, name))
@@ -191,6 +185,12 @@ export function restoreWarnings(
         `If it has not run to its end, run "swarmctl job run ${name}".`,
     );
   return [...leftOut, ...interrupted, ...skipped];
+}
+
+function secondCopyWarning(view: StoreView, current: Service, spec: ServiceSpec, nowMs: number): string | undefined {
+  const lost = isExposed(spec) ? findForgottenRun(view, current, { ...current, spec }, nowMs) : undefined;
+  if (lost === undefined) return undefined;
+  return `It starts to serve requests, although it may still be running on node ${hostnameIn(view, lost.nodeId)}.`;
 }
 
 function stoppedRunWarning(silentHost: string | undefined): string {
