@@ -5,6 +5,7 @@ import { CliError } from '../cli/cli-error.ts';
 import { type Connection, withConnection } from '../client/connection.ts';
 import { listServices, listTasks } from '../client/listing.ts';
 import { describeFinding, findNetworkErrors } from '../client/network-errors.ts';
+import { listUnrepeatableWork } from '../client/unrepeatable-work.ts';
 import { SshError } from '../ssh/root-process.ts';
 import { quote } from '../ssh/root-shell.ts';
 import { findClusterObstacles, readHealth } from './cluster-health.ts';
@@ -90,13 +91,16 @@ async function describeReboot(
   ];
 }
 
-/** The names of the jobs that have an unfinished task on a node. */
-async function findRunningJobs({ control }: Connection, nodeId: string): Promise<readonly string[]> {
+/** The names of the jobs that have an unfinished task on a node, and of the services that would not start again. */
+async function findRunningJobs(connection: Connection, nodeId: string): Promise<readonly string[]> {
+  const { control } = connection;
   const [services, tasks] = await Promise.all([listServices(control), listTasks(control, { nodes: [nodeId] })]);
+  const unrepeatable = new Set((await listUnrepeatableWork(connection, nodeId)).map(({ id }) => id));
   const running = tasks.filter(({ status }) => !isTerminal(status.state) && status.state !== 'ready');
   return services
     .map(({ service }) => service)
-    .filter((service) => isJob(service.spec.mode) && running.some(({ serviceId }) => serviceId === service.id))
+    .filter(({ id, spec }) => isJob(spec.mode) || unrepeatable.has(id))
+    .filter(({ id }) => running.some(({ serviceId }) => serviceId === id))
     .map(({ spec }) => spec.annotations.name);
 }
 

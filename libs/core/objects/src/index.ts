@@ -133,6 +133,7 @@ export {
   isSingleRun,
   mayBeServer,
   mayContinue,
+  unrepeatableKindOf,
 } from './services/single-run.ts';
 export {
   exclusiveServerOf,

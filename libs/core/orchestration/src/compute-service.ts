@@ -17,6 +17,7 @@ import {
   isUnresolved,
   stoppedAtMs,
 } from './node-loss/unknown-outcome.ts';
+import { computeInterruptions } from './node-loss/interrupted-run.ts';
 import { stepUpdate } from './updates/update.ts';
 import { Moment } from './time-repair/timeline.ts';
 import type { AnswerSource } from './verdicts/observed-answers.ts';
@@ -61,6 +62,7 @@ export function* computeServiceInSteps(
   const plan = awaitsStoppingCopy(context)
     ? new PlanBuilder().build()
     : (computeUnknownOutcomes(context) ??
+      computeInterruptions(context) ??
       (yield* isJob(service.spec.mode) ? computeJob(context) : computeSlots(context, answers)));
   const { wakeAtMs } = context;
   if (wakeAtMs === undefined) return plan;

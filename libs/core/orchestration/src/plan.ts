@@ -217,7 +217,7 @@ export class ChangeDraft {
 
 export interface Failure {
   readonly error: string;
-  readonly hold: string;
+  readonly hold?: string;
 }
 
 export function toFailed(task: Task, { error, hold }: Failure, now: number): Task {

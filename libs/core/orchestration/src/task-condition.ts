@@ -43,7 +43,7 @@ import { pinnedVolumeReason } from './volumes/pinned-volumes.ts';
 import { mustRunOnce } from './node-loss/run-once.ts';
 import { Moment, type Timeline } from './time-repair/timeline.ts';
 
-const DRAINED = 'its node is drained';
+export const DRAINED = 'its node is drained';
 
 /** Predicates on tasks. They depend only on stored objects. */
 

@@ -34,10 +34,12 @@ import { addImageCollectionFlags, changeImageCollection } from '../cluster/clust
 import {
   awaitLastWrites,
   describeHostData,
+  forWarning,
   listPinnedVolumes,
   moveVolumesAway,
   warnOfWaitingVolumes,
 } from './node-volumes.ts';
+import { listUnrepeatableWork } from '../../client/unrepeatable-work.ts';
 import { addNodeAdd } from './node-add.ts';
 import { addNodeRoles } from './node-roles.ts';
 
@@ -155,13 +157,15 @@ Examples:
     const movesVolumes = flags['moveVolumes'] === true;
     await withConnection(addressFor(command, terminal), async (connection) => {
       const { control } = connection;
+      const interruptions =
+        availability === 'drain' ? await forWarning(describeInterruptions(connection, reference, deadlineMs)) : [];
       const before = await (movesVolumes
         ? drainWithVolumes(connection, reference, change, terminal)
         : updateNode(connection, reference, change));
       const { id, spec } = before;
       if (availability === 'drain') {
         warnOfWaitingVolumes(terminal, await listPinnedVolumes(connection), before);
-        warn(terminal, ...(await describeHostData(connection, before)));
+        warn(terminal, ...(await describeHostData(connection, before)), ...interruptions);
       }
       warn(terminal, ...unmatchedLabels(spec.labels, change.remove, `node ${reference}`));
       // The role changes last: a manager that demotes itself answers no further call.
@@ -179,6 +183,20 @@ interface NodeChange {
   readonly remove: readonly string[];
   /** The source of the image collection flags. */
   readonly flags: FlagReader;
+}
+
+async function describeInterruptions(
+  connection: Connection,
+  reference: string,
+  deadlineMs: number | undefined,
+): Promise<readonly string[]> {
+  const { node } = await connection.control.getNode({ reference }, READ);
+  const when = deadlineMs === undefined ? '' : ' if it still runs at the deadline';
+  return (await listUnrepeatableWork(connection, node.id)).map(
+    ({ spec: { annotations } }) =>
+      `${annotations.name}: The drain stops it${when}, and its restart policy forbids starting it again. ` +
+      `To do that, run "swarmctl job run ${annotations.name}".`,
+  );
 }
 
 /** The drain comes last, so that services run while their volumes are copied. Returns the node as it was before. */

@@ -31,6 +31,23 @@ export function endsByItself(service: Service, services: readonly Service[]): bo
   return isJob(service.spec.mode) || isMigration(service, services) || isSetUpStep(service.spec);
 }
 
+/**
+ * What a service is if it may not start again after an interruption: work that ends, or `unknown`, which may also be a
+ * worker. Undefined if it may start again. `tasks` are its own.
+ */
+export function unrepeatableKindOf(
+  service: Service,
+  services: readonly Service[],
+  tasks: readonly Task[],
+): 'ends' | 'unknown' | undefined {
+  const { task, mode, onNodeDown } = service.spec;
+  if (resolveRestartPolicy(task).condition !== 'none' || onNodeDown?.action === 'replace') return undefined;
+  if (!isSingleRun(service, services)) return undefined;
+  if (endsByItself(service, services) || tasks.some(({ status }) => status.state === 'complete')) return 'ends';
+  const isDaemon = mode.kind === 'global' || tasks.some(({ status }) => status.observations?.listens === true);
+  return isDaemon ? undefined : 'unknown';
+}
+
 /** Whether a new service is no server, and may do the work of a removed service's task, under another name. */
 export function mayContinue(service: Service, { spec: former }: Task, services: readonly Service[]): boolean {
   const [own, other] = [service.spec.task.container, former.container];

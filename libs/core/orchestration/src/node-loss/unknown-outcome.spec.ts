@@ -115,13 +115,79 @@ describe.each([
     expect(run.started.size).toBe(2);
   });
 
-  it('stays until the deadline of a gradual drain, and then moves without overlap', () => {
+  it('stays until the deadline of a gradual drain, and then moves only if it may be retried', () => {
     const run = begin(spec, options);
     run.drain(60_000);
     run.pass();
     expect(run.started.size).toBe(1);
     run.pass(60_000);
-    expect([run.started.size, run.copiesMax()]).toEqual([2, 1]);
+    expect([run.started.size, run.copiesMax()]).toEqual([spec.task === RETRY ? 2 : 1, 1]);
+  });
+});
+
+describe('an interruption', () => {
+  const change = (world, id, fieldsOf) => {
+    const [task] = world.running(id);
+    world.apply([{ action: 'update', kind: 'task', object: { ...task, ...fieldsOf(task) } }]);
+  };
+  const listening = ({ status }) => ({ status: { ...status, observations: { listens: true, dataPaths: [] } } });
+  const events = {
+    drain: (run) => run.drain(undefined),
+    preemption: ({ world, id }) => change(world, id, () => ({ desiredState: 'shutdown', stopReason: 'preempted' })),
+  };
+
+  describe.each(Object.keys(events))('by a %s', (event) => {
+    it.each([
+      ['a one-shot service', ONE_SHOT, {}],
+      ['a migration', ONE_SHOT, { condition: 'completed' }],
+      ['a job', { mode: JOB, task: NO_RETRY }, {}],
+    ])('fails %s without retries, until it is run again', (_name, spec, options) => {
+      const run = begin(spec, options);
+      const { world, id } = run;
+      events[event](run);
+      run.pass(120_000);
+      expect([run.started.size, hasFailed(world.store, world.service(id))]).toEqual([1, true]);
+      expect(run.state()).toMatchObject({ verdict: 'failed' });
+      expect(world.tasks(id)[0].status.error).toMatch(/^interrupted: (its node is drained|preempted)\..*job run work/);
+      runAgain(world, id);
+      run.pass();
+      expect([run.started.size, run.copiesMax()]).toEqual([2, 1]);
+    });
+
+    it.each([
+      ['listens', ONE_SHOT, {}, listening],
+      ['may be replaced', { ...ONE_SHOT, onNodeDown: { action: 'replace' } }, {}],
+      ['runs before the level', ONE_SHOT, { featureLevel: LEVEL_OF_SINGLE_RUNS - 1 }],
+    ])('restarts a service without retries that %s', (_name, spec, options, fieldsOf = () => ({})) => {
+      const run = begin(spec, options);
+      change(run.world, run.id, fieldsOf);
+      events[event](run);
+      run.pass();
+      expect(run.started.size).toBe(2);
+    });
+  });
+
+  it.each([
+    ['global-job', 2],
+    ['global', 3],
+  ])('of a %s without retries, by a drain that ends, leaves %i runs on two nodes', (kind, runs) => {
+    const run = begin({ mode: { kind }, task: NO_RETRY });
+    const [{ nodeId }] = run.world.running(run.id);
+    run.drain(600_000);
+    run.pass();
+    run.world.setNode(nodeId, (node) => ({ ...node, spec: { ...node.spec, availability: 'active' } }));
+    run.pass();
+    expect(run.started.size).toBe(runs);
+  });
+
+  it('does not fail a task that had not started', () => {
+    const { world } = begin(ONE_SHOT);
+    const dependsOn = { services: [{ service: 'work', condition: 'completed' }] };
+    const next = world.addService({ id: anId('next'), spec: { ...ONE_SHOT, dependsOn } });
+    world.run(30);
+    world.setNode(world.tasks(next)[0].nodeId, (node) => ({ ...node, spec: { ...node.spec, availability: 'drain' } }));
+    world.run(30);
+    expect(world.tasks(next).map(({ status }) => status.state)).toContain('ready');
   });
 });
 
@@ -250,11 +316,13 @@ describe('a lost node', () => {
   });
 
   it.each([
-    [ONE, 1, 1],
-    [JOB, 1, 1],
-    [ONE, 255, 2],
-  ])('that reports %j with exit code %i leads to %i runs', (mode, exitCode, runs) => {
-    const { world, id, ...run } = begin({ mode, task: NO_RETRY });
+    [ONE, NO_RETRY, 1, 1, false],
+    [JOB, NO_RETRY, 1, 1, false],
+    [ONE, NO_RETRY, 255, 1, true],
+    [JOB, NO_RETRY, 137, 1, true],
+    [JOB, RETRY, 137, 2, false],
+  ])('that reports %j %j with exit code %i leads to %i runs', (mode, policy, exitCode, runs, wasCut) => {
+    const { world, id, ...run } = begin({ mode, task: policy });
     run.stall();
     run.setState('ready');
     const [task] = world.tasks(id);
@@ -263,7 +331,8 @@ describe('a lost node', () => {
     world.apply([{ action: 'update', kind: 'task', object: { ...task, status: { ...task.status, ...end } } }]);
     world.silent.clear();
     run.pass();
-    expect(run.started.size).toBe(runs);
+    const isInterrupted = world.tasks(id).some(({ status }) => status.error.startsWith('interrupted'));
+    expect([run.started.size, isInterrupted]).toEqual([runs, wasCut]);
   });
 
   it('gives up a task at once that was only prepared', () => {

@@ -92,7 +92,7 @@ export function withoutBackOff(context: ServiceContext, task: Task): Task | unde
 }
 
 /** A node that returns from a reboot reports its tasks as failed. They were lost with it, and did not fail. */
-function endedWhileNodeWasDown(context: ServiceContext, task: Task): boolean {
+export function endedWhileNodeWasDown(context: ServiceContext, task: Task): boolean {
   if (task.status.causedByNode !== true) return false;
   // A worker that was away blames its node for any exit, but work that runs once may have failed by itself.
   if (context.runsOnce && !EXIT_CODES_OF_STOPS.includes(task.status.container?.exitCode ?? 0)) return false;

@@ -295,6 +295,21 @@ describe('a backup', () => {
     expect([world.running, world.backups()[0].method]).toEqual([before, 'pause']);
   });
 
+  it.each([
+    ['a job', { kind: 'replicated-job' }, 'Try again when it has ended'],
+    ['what may be a worker', { kind: 'replicated', replicas: 1 }, 'If it is a worker'],
+  ])('pauses %s that may not start again', async (_, mode, remedy) => {
+    const world = aWorld();
+    const mounts = [{ type: 'volume', source: 'data', target: '/data', readOnly: false }];
+    world.addService('import', [], { mode, task: { container: { mounts }, restart: { condition: 'none' } } });
+    const before = world.running;
+    world.backUp();
+    if (mode.kind === 'replicated-job') await world.clock.advance(20 * 60_000);
+    await world.finish();
+    expect(world.operation.notes[0]).toMatch(new RegExp(`paused instead of stopped. import uses.*${remedy}`));
+    expect([world.running, world.backups()[0].method]).toEqual([before, 'pause']);
+  });
+
   it('pauses a task that has written to an anonymous volume', async () => {
     const world = aWorld();
     const before = world.running;

@@ -2,7 +2,7 @@
 
 import { Permits } from '@skep/adapter-system';
 import type { Service, VolumeOperation } from '@skep/contracts';
-import { isJob, isOneOff, STACK_LABEL } from '@skep/objects';
+import { isJob, isOneOff, STACK_LABEL, unrepeatableKindOf } from '@skep/objects';
 import { findAbsentPeer, type Member, membersOf, runningMigrationOf } from '@skep/orchestration';
 import { nodeRefusalOf, servicesMounting } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
@@ -13,7 +13,7 @@ import { holdsUsersSinceMs } from './phases.ts';
 import { liveTasks } from './volume-users.ts';
 import { isAway } from '../moves/move-refusals.ts';
 
-/** A running job is then stopped like any other task. A migration is not: the operation fails instead. */
+/** A running job is then stopped like any other task, if it may start again. For a migration, the operation fails. */
 const JOB_WAIT_MS_MAX = 10 * 60_000;
 const MIGRATION_WAIT_MS_MAX = 60 * 60_000;
 /** For a replica that is down for a reason other than an operation. */
@@ -93,8 +93,7 @@ function findObstacles(run: OperationRun, members: readonly Member[], how: 'stop
   const jobs = liveTasks(view, operation.volumes, operation.sourceNodeId)
     .filter(({ status }) => status.state === 'running' && source !== undefined && !isAway(source))
     .flatMap(({ serviceId }) => view.get('service', serviceId) ?? [])
-    .filter(({ spec }) => isJob(spec.mode))
-    .map((job) => jobObstacle(job, how === 'stop' && operation.kind !== 'restore'));
+    .flatMap((service) => workObstacle(run, service, how) ?? []);
   if (operation.kind === 'restore') return [...migrations, ...jobs];
   const others = view.list('pin').flatMap(({ id, operation: other }) => {
     if (other === undefined || other.id === operation.id || !isInterrupting(run, other)) return [];
@@ -140,12 +139,24 @@ function obstacleOf(awaited: string, waitMsMax: number): Obstacle {
   return { awaited, waitMsMax, failure: new OperationFailure(`${problem}. Try again when that has ended.`) };
 }
 
-/** A job's task starts again after a stop, but a one-off command does not. Only a restore ends it. */
-function jobObstacle(job: Service, sparesOneOffs: boolean): Obstacle {
-  const { name } = job.spec.annotations;
-  if (!isOneOff(job)) return { awaited: `the job ${name}`, waitMsMax: JOB_WAIT_MS_MAX };
-  const failure = new UnsafeStop(`The one-off run ${name} uses the volume. End it with "swarmctl service rm ${name}".`);
-  return { awaited: `the one-off run ${name}`, waitMsMax: JOB_WAIT_MS_MAX, ...(sparesOneOffs && { failure }) };
+/** Work that may not start again after a stop is ended only by a restore. What may be a worker is not waited for. */
+function workObstacle(run: OperationRun, service: Service, how: 'stop' | 'pause'): Obstacle | undefined {
+  const { view, operation } = run;
+  const { name } = service.spec.annotations;
+  const kind = run.keepsRestoreRecords
+    ? unrepeatableKindOf(service, view.list('service'), view.tasksOfService(service.id))
+    : undefined;
+  const wait = { awaited: `the ${isOneOff(service) ? 'one-off run' : 'job'} ${name}`, waitMsMax: JOB_WAIT_MS_MAX };
+  const plainWait = isJob(service.spec.mode) || kind === 'ends' ? wait : undefined;
+  if (how === 'pause' || operation.kind === 'restore') return plainWait;
+  if (isOneOff(service)) {
+    const problem = `The one-off run ${name} uses the volume. End it with "swarmctl service rm ${name}".`;
+    return { ...wait, failure: new UnsafeStop(problem) };
+  }
+  const problem = `${name} uses the volume, and its restart policy forbids starting it again.`;
+  if (kind === 'ends') return { ...wait, failure: new UnsafeStop(`${problem} Try again when it has ended.`) };
+  if (kind === undefined || operation.kind !== 'backup') return plainWait;
+  return { ...wait, waitMsMax: 0, failure: new UnsafeStop(`${problem} If it is a worker, set "restart: always".`) };
 }
 
 function peerObstacle(peer: string): Obstacle {

@@ -1,0 +1,56 @@
+// Work that may not be retried fails if a drain, a reboot or a preemption cuts it off. Other tasks just start again.
+import type { Task } from '@skep/contracts';
+import { isOneOff, isTerminal, unrepeatableKindOf } from '@skep/objects';
+import { ChangeDraft, PlanBuilder, type ServicePlan } from '../plan.ts';
+import { endedWhileNodeWasDown } from '../slots/restart.ts';
+import { DRAINED, isUnassigned, type ServiceContext } from '../task-condition.ts';
+import { pinnedVolumeReason } from '../volumes/pinned-volumes.ts';
+import { NODE_DOWN } from './lost-node.ts';
+
+/**
+ * Stops evicted tasks with a reason, which tells them from those that an update stops, and fails them once they have
+ * ended. Undefined if there are none. The rest of the service must wait for it.
+ */
+export function computeInterruptions(context: ServiceContext): ServicePlan | undefined {
+  const { view, service, now } = context;
+  if (!context.runsOnce || isOneOff(service)) return undefined;
+  const tasks = view.tasksOfService(service.id);
+  const kind = unrepeatableKindOf(service, view.list('service'), tasks);
+  if (kind === undefined) return undefined;
+  const plan = new PlanBuilder();
+  for (const task of context.historyAmong(tasks)) {
+    const stopReason = evictionOf(context, task);
+    const cause = interruptionOf(context, task);
+    // Whoever moves or restores a worker's volume expects the worker back.
+    if (stopReason !== undefined && (kind === 'ends' || stopReason !== pinnedVolumeReason(view, task))) {
+      const draft = new ChangeDraft().requireService(service).requireNode(task.nodeId, context.nodeOf(task));
+      plan.add(draft.stop({ ...task, stopReason }, stopReason));
+    } else if (cause !== undefined) {
+      const error =
+        `interrupted: ${cause}. It is not retried, because its restart condition is none. ` +
+        `Check its work. To start it again, run "swarmctl job run ${task.serviceName}"`;
+      const { causedByNode: _, ...status } = task.status;
+      plan.add(new ChangeDraft().requireService(service).fail({ ...task, status }, { error }, now));
+    }
+  }
+  const built = plan.build();
+  return built.changes.length === 0 ? undefined : built;
+}
+
+/** Why a task that may be running must stop. A node that is down is left to the service's policy. */
+function evictionOf(context: ServiceContext, task: Task): string | undefined {
+  if (task.desiredState !== 'running' || isUnassigned(task) || isTerminal(task.status.state)) return undefined;
+  if (context.hasLostNode(task)) return undefined;
+  // A global task does not wait for a drain's deadline.
+  if (task.slot === 0 && context.nodeOf(task)?.spec.availability === 'drain') return DRAINED;
+  const reason = context.evictionReason(task);
+  return reason === NODE_DOWN ? undefined : reason;
+}
+
+/** What has cut the task off. Undefined if it never started, or ended in another way. */
+function interruptionOf(context: ServiceContext, task: Task): string | undefined {
+  const { state, runningSinceMs, container } = task.status;
+  if (runningSinceMs === undefined && container?.exitCode === undefined) return undefined;
+  if (state === 'shutdown') return task.stopReason;
+  return endedWhileNodeWasDown(context, task) ? 'its node or engine was restarted' : undefined;
+}
