@@ -1,5 +1,5 @@
 import type { GetRevisionChangesResponse, ListRevisionsResponse, RevisionState, StackRevision } from '@skep/contracts';
-import { authorOf, describeOrigin } from '@skep/objects';
+import { authorOf, describeOrigin, rollbackNoteOf } from '@skep/objects';
 import type { VNode } from 'preact';
 import { Action } from '../components/action.tsx';
 import { formatTime } from '../components/format.ts';
@@ -42,6 +42,7 @@ export function Revisions({ stack }: { readonly stack: string }): VNode {
                 key={`${revision.id} ${revision.meta.createdAtMs}`}
                 revision={revision}
                 isNewest={index === 0}
+                note={rollbackNoteOf(revision, revisions)}
               />
             ))}
           </ul>
@@ -51,7 +52,13 @@ export function Revisions({ stack }: { readonly stack: string }): VNode {
   );
 }
 
-function Revision({ revision, isNewest }: { readonly revision: StackRevision; readonly isNewest: boolean }): VNode {
+interface FactsProps {
+  readonly revision: StackRevision;
+  /** What became of its rollback. */
+  readonly note?: string | undefined;
+}
+
+function Revision({ revision, note, isNewest }: FactsProps & { readonly isNewest: boolean }): VNode {
   const { stack, number, state, error } = revision;
   const hasSucceeded = state === 'succeeded';
   const changes = useCall('getRevisionChanges', { stack, number, asRollback: false }, state);
@@ -64,7 +71,7 @@ function Revision({ revision, isNewest }: { readonly revision: StackRevision; re
     <li aria-label={`Revision ${number}`}>
       <div class="title">
         <strong>Revision {number}</strong>
-        <RevisionFacts revision={revision} />
+        <RevisionFacts revision={revision} note={note} />
         {!isNewest && hasRole('operator') && (
           <Action
             label={hasSucceeded ? `Roll back to revision ${number}` : `Deploy revision ${number} again`}
@@ -102,14 +109,13 @@ export function RevisionBadge({ revision: { state } }: { readonly revision: Stac
 }
 
 /** How it ended, when it was made, and by whom. */
-export function RevisionFacts({ revision }: { readonly revision: StackRevision }): VNode {
-  const { rolledBack, meta } = revision;
+export function RevisionFacts({ revision, note }: FactsProps): VNode {
   return (
     <>
       <RevisionBadge revision={revision} />
-      {rolledBack && <Badge tone="idle">rolled back</Badge>}
+      {note !== undefined && <Badge tone="idle">{note}</Badge>}
       <span class="muted">
-        {formatTime(meta.createdAtMs)}, {describeCause(revision)}
+        {formatTime(revision.meta.createdAtMs)}, {describeCause(revision)}
       </span>
     </>
   );

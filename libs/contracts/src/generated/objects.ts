@@ -349,7 +349,10 @@ export interface Task {
   readonly restarts?: RestartRecord;
   /** The node's generic resources reserved for it, with their names if they have any. */
   readonly assignedResources?: GenericResources;
-  /** Why the managers stopped it on their own initiative, as in a preemption. Unset if its service or node is the cause. */
+  /**
+   * Why the managers stopped it on their own initiative, as in a preemption. Unset if its service is the cause. If its
+   * node is, set only for work that may not be retried.
+   */
   readonly stopReason?: string;
   /** On a task that is about to move, the destination. On one that has moved, or failed to, its own node. */
   readonly relocation?: Relocation;

@@ -73,7 +73,7 @@ export interface StackRevision {
   readonly error: string;
   /** For a rollback, the revision that it restores. For what a deploy found, the one that converged after its verdict. */
   readonly restoredNumber?: number;
-  /** A rollback has replaced it, so only a rollback that names it returns to it. */
+  /** A rollback past it was started, so only one that names it returns to it. That rollback's state tells its outcome. */
   readonly rolledBack: boolean;
   /** The images of its services, and the IDs (sha256:…) to which they are pinned, each once. */
   readonly images: readonly string[];

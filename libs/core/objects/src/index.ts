@@ -482,6 +482,7 @@ export {
   normaliseOrigin,
   REVISION_MESSAGE_LENGTH_MAX,
 } from './services/revision-origin.ts';
+export { rollbackNoteOf } from './services/rollback-note.ts';
 export { findUnmetConstraint, isEligibleFor, meetsConstraintsOf } from './services/node-constraints.ts';
 export {
   describeHostPaths,

@@ -1,6 +1,6 @@
 import { summariseChanges } from '@skep/compose/changes';
 import type { StackRevision } from '@skep/contracts';
-import { authorOf, describeCommit } from '@skep/objects';
+import { authorOf, describeCommit, rollbackNoteOf } from '@skep/objects';
 import type { Command } from 'commander';
 import { CliError, failedWith } from '../../cli/cli-error.ts';
 import type { Terminal } from '../../cli/terminal.ts';
@@ -78,7 +78,7 @@ export function addStackHistory(parent: Command, terminal: Terminal): void {
           String(revision.number),
           describeAge(revision.meta.createdAtMs, terminal.now()),
           authorOf(revision) || (revision.cause === 'rollback' ? '(automatic)' : '(unknown)'),
-          revision.rolledBack ? `${revision.state}, rolled back` : revision.state,
+          [revision.state, rollbackNoteOf(revision, revisions) ?? []].flat().join(', '),
           ...columns.map(([, textOf]) => cut(textOf(revision), ORIGIN_LENGTH_MAX)),
           cut(change, CHANGE_LENGTH_MAX),
         ];
