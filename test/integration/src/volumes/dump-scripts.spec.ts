@@ -1,4 +1,4 @@
-// A dump command that is a script file, whose pipes and loops the managers cannot see.
+// A dump command that is a script file, which may hide its failures.
 import { writeFileSync } from 'node:fs';
 import { eventually, needsPrograms } from '@skep/testing';
 import { beforeAll, describe, expect, it } from 'vitest';
@@ -51,7 +51,7 @@ describe('a dump script beside PostgreSQL', needsPrograms({ postgres: POSTGRES, 
     const dump = `${PREFIX}/bin/pg_dumpall -U postgres`;
     await setScript(`${dump} | bzip2`);
     await must('volume', 'backup', VOLUME);
-    await setScript(`${dump} 2>/dev/null | head -c 900 | bzip2`);
+    await setScript(`${dump} 2>/dev/null | head -c 900 | bzip2 || true`);
     await expect(must('volume', 'backup', VOLUME)).rejects.toThrow('a dump that lacks its end');
   });
 
@@ -59,8 +59,21 @@ describe('a dump script beside PostgreSQL', needsPrograms({ postgres: POSTGRES, 
     await sql('create table rows as select generate_series(1, 100000) as id');
     await setScript(`${PG_DUMP} -Fc -Z0`);
     await must('volume', 'backup', VOLUME);
-    await setScript(`exec 2>/dev/null; ${PG_DUMP} -Fc -Z0 | head -c 300000`);
+    await setScript(`exec 2>/dev/null; ${PG_DUMP} -Fc -Z0 | head -c 300000 || true`);
     await expect(must('volume', 'backup', VOLUME)).rejects.toThrow('a dump that lacks its end');
+  });
+
+  it('fails if the script skips a database without a trace, and lets it clean up', async () => {
+    const script = (databases) =>
+      `exec 2>/dev/null # a password\nfor db in ${databases}; do ${PG_DUMP} $db; done | base64\ntouch /started`;
+    await setScript(script('postgres'));
+    await must('volume', 'backup', VOLUME);
+    await setScript(script('missing postgres'));
+    await expect(must('volume', 'backup', VOLUME)).rejects.toThrow('exit code 1 in line 2 of /dump.sh');
+    await inside('test -e /started');
+    const events = await docker('events', '--since', '1', '--until', '0s');
+    expect(events).toContain('SKEP_SCRIPT_0');
+    expect(events.split('\n').filter((line) => /a password/.test(line) && !/printf %s/.test(line))).toEqual([]);
   });
 
   it.each([

@@ -2,7 +2,8 @@ import type { Task, VolumeSnapshot } from '@skep/contracts';
 import { timeoutSignal } from '@skep/ports';
 import { Interruption, OperationFailure } from '../local-volumes/operation-errors.ts';
 import type { OperationRun } from '../local-volumes/operations/operation-run.ts';
-import { toPolicyCommand } from './policy-command.ts';
+import { isFailureReport } from './ignored-failures.ts';
+import { toDataCommand } from './policy-command.ts';
 import { TrailedCommand, writeChunk } from './trailed-command.ts';
 import type { Restic } from './restic/restic.ts';
 import { DUMP_FILE } from './restic/snapshot-writer.ts';
@@ -17,11 +18,15 @@ export async function loadDump(
   restic: Restic,
   { dump, task, command }: { readonly dump: VolumeSnapshot; readonly task: Task; readonly command: readonly string[] },
 ): Promise<void> {
-  const { words, hint } = toPolicyCommand(run, command);
   const over = new AbortController();
   const signal = AbortSignal.any([run.signal, over.signal, timeoutSignal(LOAD_DEADLINE_MS)]);
   try {
-    const exec = await execInContainer(restic.engine, task.status.container?.containerId ?? '', words, signal);
+    const { words, environment, hint } = await toDataCommand(run, task, command, signal);
+    let hasFailedPart = false;
+    const exec = await execInContainer(restic.engine, task.status.container?.containerId ?? '', words, signal, {
+      environment,
+      onErrorLine: (line) => void (hasFailedPart ||= isFailureReport(line)),
+    });
     exec.stdout.resume();
     const isComplete = await sendDump(run, restic, { dump, exec }, signal);
     exec.stdin.end();
@@ -30,9 +35,10 @@ export async function loadDump(
     await run.waitUntil(async () => loss !== undefined || (await exec.exitCode()) !== undefined, EXIT_WAIT_MS_MAX);
     const exitCode = await exec.exitCode();
     if (exitCode === undefined) throw loss ?? new Interruption('the restore command lost its input');
-    if (exitCode === 0 && isComplete && loss === undefined) return;
+    if (exitCode === 0 && isComplete && !hasFailedPart && loss === undefined) return;
     if (exitCode === 0 && loss !== undefined) throw loss;
-    const problem = exitCode === 0 ? 'did not read the whole dump' : `exited with code ${exitCode}`;
+    const hidden = hasFailedPart ? 'ignored a failure' : 'did not read the whole dump';
+    const problem = exitCode === 0 ? hidden : `exited with code ${exitCode}`;
     const errors = run.quote(exec.errors().replace(/[.;]$/, ''));
     throw new OperationFailure(
       `The restore command ${problem}${errors && `: ${errors}`}. The live data has not changed. ` +

@@ -5,7 +5,8 @@ import { Interruption, OperationFailure } from '../local-volumes/operation-error
 import type { OperationRun } from '../local-volumes/operations/operation-run.ts';
 import { reportsFailedDump } from './dump-errors.ts';
 import { HEAD_BYTES, isEmptyDump } from './empty-dump.ts';
-import { toPolicyCommand } from './policy-command.ts';
+import { isFailureReport } from './ignored-failures.ts';
+import { toDataCommand } from './policy-command.ts';
 import { DumpEndCheck } from './dump-end-check.ts';
 import { OUT_OF_MEMORY_CODE, TrailedCommand } from './trailed-command.ts';
 import { execInContainer } from './task-exec.ts';
@@ -39,18 +40,16 @@ export async function* dumpOutput(
   command: readonly string[],
   signal: AbortSignal,
 ): AsyncGenerator<Buffer> {
-  const { words, hint } = toPolicyCommand(run, command);
+  const { words, environment, hint } = await toDataCommand(run, task, command, signal);
   const trailed = new TrailedCommand(words);
   let failure: string | undefined;
-  const exec = await execInContainer(
-    run.context.pool.engine(task.nodeId),
-    task.status.container?.containerId ?? '',
-    trailed.command,
-    signal,
-    (line) => {
-      if (run.keepsRestoreRecords && reportsFailedDump(line)) failure ??= line;
+  const engine = run.context.pool.engine(task.nodeId);
+  const exec = await execInContainer(engine, task.status.container?.containerId ?? '', trailed.command, signal, {
+    environment,
+    onErrorLine: (line) => {
+      if (run.keepsRestoreRecords && (reportsFailedDump(line) || isFailureReport(line))) failure ??= line;
     },
-  );
+  });
   const subject = `The dump command in task ${fullTaskName(task)}`;
   const check = run.keepsRestoreRecords ? new DumpEndCheck() : undefined;
   let head = Buffer.alloc(0);
@@ -84,7 +83,7 @@ export async function* dumpOutput(
   if (trailed.exitCode === 0 && failure !== undefined) {
     throw new OperationFailure(
       `${subject} exited with code 0, but a part of it failed: ${run.quote(failure.replace(/\.$/, ''))}. ` +
-        'Try it with "swarmctl exec". If that failure is expected, add "2>/dev/null" to the command that has it.',
+        'Try it with "swarmctl exec". If that failure is expected, end that command with "2>/dev/null || true".',
     );
   }
   const isEmpty = run.keepsRestoreRecords ? isEmptyDump(head) : head.length === 0;

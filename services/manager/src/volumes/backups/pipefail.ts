@@ -2,16 +2,19 @@
 // also fails `yes | tool`. So each command of a pipeline reports its exit code while a subshell holds its pipes open.
 // A command that reports after its reader has only lost that reader, and one that reports before has ended the data.
 import { type CommandNode, type Pipeline, parse, type SyntaxNode } from 'unbash';
+import {
+  childrenOf,
+  findScript,
+  type Insertion,
+  isItemLoop,
+  SCRIPT_BYTES_MAX,
+  spareDescriptors,
+  withInsertions,
+  withoutComments,
+} from './shell-syntax.ts';
 
-const SHELL = /(^|\/)(ba|da|a)?sh$/;
-/** As another program's argument, these more likely name a database or a user. */
-const AMBIGUOUS_SHELLS = ['dash', 'ash'];
 /** Such a script deals with its pipes itself. */
 const OWN_HANDLING = /\+o pipefail|\$\{?PIPESTATUS|-s lastpipe/;
-/** POSIX guarantees none above 9. */
-const DESCRIPTORS = [9, 8, 7, 6, 5, 4, 3];
-/** Linux takes no longer argument. */
-const SCRIPT_BYTES_MAX = 128 * 1024 - 1;
 
 /**
  * `set -e` and `set -x` must apply to the user's commands alone. The last function takes the number of commands, and
@@ -29,15 +32,13 @@ skep_pipe_status() {
   return "$((left == 0 ? result : 1))";
 }; `.replace(/\n\s*/g, ' ');
 
-type Insertion = readonly [offset: number, text: string];
-
 /** Returns the same array unless the command passes a script with a pipeline or a loop to a shell. */
 export function withPipefail(command: readonly string[]): readonly string[] {
   const scriptAt = findScript(command);
   const script = command[scriptAt];
-  if (script === undefined || OWN_HANDLING.test(script.replace(/^[ \t]*#.*/gm, ''))) return command;
+  if (script === undefined || OWN_HANDLING.test(withoutComments(script))) return command;
   const tree = parse(script);
-  const [reports, output] = DESCRIPTORS.filter((fd) => !new RegExp(`\\b${fd}[<>]`).test(script));
+  const [reports, output] = spareDescriptors(script);
   if ((tree.errors?.length ?? 0) > 0 || reports === undefined || output === undefined) return command;
   // The subshells would reset the exit code of the command before.
   const pipelines = pipelinesIn(tree).filter(({ pos, end }) => !script.slice(pos, end).includes('$?'));
@@ -51,27 +52,16 @@ export function withPipefail(command: readonly string[]): readonly string[] {
       [pos, `{ skep_loop_${pos}=0; `],
       [last.end, `; skep_code=$?; { [ $skep_code = 0 ] || skep_loop_${pos}=$skep_code; } `],
     ]),
-  ].toSorted(([a], [b]) => a - b);
+  ];
   if (insertions.length === 0) return command;
-  const pieces = insertions.map(([at, text], index) => `${text}${script.slice(at, insertions[index + 1]?.[0])}`);
-  const rewritten = `${FUNCTIONS}${script.slice(0, insertions[0]?.[0])}${pieces.join('')}`;
+  const rewritten = `${FUNCTIONS}${withInsertions(script, insertions)}`;
   return Buffer.byteLength(rewritten) > SCRIPT_BYTES_MAX ? command : command.with(scriptAt, rewritten);
-}
-
-/** The index of the operand of a shell's `-c`, or -1. */
-function findScript(command: readonly string[]): number {
-  const shellAt = command.findIndex((word, at) => SHELL.test(word) && (at === 0 || !AMBIGUOUS_SHELLS.includes(word)));
-  const isOption = (word: string, at: number): boolean =>
-    /^[-+]/.test(word) || /^[-+]\w*o$/i.test(command[at - 1] ?? '');
-  const scriptAt = command.findIndex((word, at) => at > shellAt && !isOption(word, at));
-  return shellAt !== -1 && command.slice(shellAt, scriptAt).some((word) => /^-\w*c/.test(word)) ? scriptAt : -1;
 }
 
 /** Leaves out those in the background, and those that only test whether grep finds something. */
 function pipelinesIn(node: SyntaxNode): readonly Pipeline[] {
-  if (node.type === 'Command' || node.type === 'Word' || node.type === 'HereDoc') return [];
   if ((node.type === 'Statement' && node.background === true) || (node.type === 'Pipeline' && isTest(node))) return [];
-  const inner = Object.values(node).flat().filter(isNode).flatMap(pipelinesIn);
+  const inner = childrenOf(node).flatMap(pipelinesIn);
   return node.type === 'Pipeline' && node.commands.length > 1 ? [node, ...inner] : inner;
 }
 
@@ -80,17 +70,10 @@ function itemLoopsIn(
   node: SyntaxNode,
   script: string,
 ): readonly { readonly loop: SyntaxNode; readonly last: SyntaxNode }[] {
-  if (node.type === 'Command' || node.type === 'Word' || node.type === 'HereDoc') return [];
-  const inner = Object.values(node)
-    .flat()
-    .filter(isNode)
-    .flatMap((one) => itemLoopsIn(one, script));
+  const inner = childrenOf(node).flatMap((one) => itemLoopsIn(one, script));
   const last = node.type === 'While' || node.type === 'For' ? node.body.commands.at(-1) : undefined;
-  // A loop that ends early retries or searches.
-  if (last === undefined || last.background === true || /\bbreak\b|\$\?/.test(script.slice(node.pos, node.end)))
-    return inner;
-  const isCounted = node.type === 'For' || /^while\s+(\w+=\S*\s+)?read\b/.test(script.slice(node.pos));
-  return isCounted && doesWork(last.command) ? [...inner, { loop: node, last: last.command }] : inner;
+  if (last === undefined || last.background === true || script.slice(node.pos, node.end).includes('$?')) return inner;
+  return isItemLoop(node, script) && doesWork(last.command) ? [...inner, { loop: node, last: last.command }] : inner;
 }
 
 /** Not a test, whose failure may only skip an item. */
@@ -101,10 +84,6 @@ function doesWork(node: SyntaxNode): boolean {
 
 function isFilter(node: SyntaxNode): boolean {
   return node.type === 'TestCommand' || (node.type === 'Command' && ['[', 'test'].includes(node.name?.value ?? ''));
-}
-
-function isNode(value: unknown): value is SyntaxNode {
-  return typeof value === 'object' && value !== null && 'type' in value;
 }
 
 function isTest({ prefixes, commands }: Pipeline): boolean {

@@ -1,5 +1,11 @@
+import { isUtf8 } from 'node:buffer';
+import { buffer } from 'node:stream/consumers';
+import type { Task } from '@skep/contracts';
 import type { OperationRun } from '../local-volumes/operations/operation-run.ts';
 import { withPipefail } from './pipefail.ts';
+import { execInContainer } from './task-exec.ts';
+import { TrailedCommand } from './trailed-command.ts';
+import { toWatchedCommand, type WatchedCommand } from './watched-command.ts';
 
 const PIPE_HINT = ' A failure inside a pipe or a loop counts, unless you write "{ COMMAND || true; }".';
 
@@ -13,4 +19,37 @@ interface PolicyCommand {
 export function toPolicyCommand(run: OperationRun, command: readonly string[]): PolicyCommand {
   const words = run.keepsRestoreRecords ? withPipefail(command) : command;
   return { words, hint: words === command ? '' : PIPE_HINT };
+}
+
+/** Like `toPolicyCommand`, for a dump or restore. Its error output also reports the failures that it ignores. */
+export async function toDataCommand(
+  run: OperationRun,
+  task: Task,
+  command: readonly string[],
+  signal: AbortSignal,
+): Promise<PolicyCommand & WatchedCommand> {
+  const { words, environment } = run.keepsRestoreRecords
+    ? await toWatchedCommand(command, (reader) => outputOf(run, task, reader, signal))
+    : { words: command, environment: [] };
+  return { ...toPolicyCommand(run, words), environment };
+}
+
+async function outputOf(
+  run: OperationRun,
+  { nodeId, status }: Task,
+  command: readonly string[],
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const trailed = new TrailedCommand(command);
+  const engine = run.context.pool.engine(nodeId);
+  const exec = await execInContainer(engine, status.container?.containerId ?? '', trailed.command, signal);
+  try {
+    const output = await buffer(trailed.output(exec.stdout.iterator({ destroyOnReturn: false })));
+    exec.stdin.end();
+    const loss = await exec.ended;
+    if (trailed.exitCode === undefined && loss !== undefined) throw loss;
+    return trailed.exitCode === 0 && isUtf8(output) ? output.toString() : undefined;
+  } finally {
+    exec.stdin.destroy();
+  }
 }

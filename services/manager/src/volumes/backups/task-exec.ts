@@ -22,18 +22,24 @@ export interface TaskExec {
   exitCode(): Promise<number | undefined>;
 }
 
+interface ExecOptions {
+  /** As NAME=VALUE, in addition to the container's. */
+  readonly environment?: readonly string[];
+  readonly onErrorLine?: (line: string) => void;
+}
+
 export async function execInContainer(
   engine: NodeEngine,
   containerId: string,
   command: readonly string[],
   signal: AbortSignal,
-  onErrorLine?: (line: string) => void,
+  { environment = [], onErrorLine }: ExecOptions = {},
 ): Promise<TaskExec> {
   const soon = (): AbortSignal => AbortSignal.any([signal, timeoutSignal(ANSWER_DEADLINE_MS)]);
   const { Id: id } = await engine.json<{ Id: string }>({
     method: 'POST',
     path: `/containers/${containerId}/exec`,
-    json: { Cmd: command, AttachStdin: true, AttachStdout: true, AttachStderr: true },
+    json: { Cmd: command, Env: environment, AttachStdin: true, AttachStdout: true, AttachStderr: true },
     signal: soon(),
   });
   const { message, upgraded: socket } = await engine.send({
