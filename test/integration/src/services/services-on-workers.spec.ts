@@ -181,6 +181,33 @@ describe('a worker', () => {
     await cluster.mustSwarmctl(['service', 'rm', 'steady']);
   });
 
+  it('does not repeat work without retries after a drain or a restart of its engine', async () => {
+    const { cluster } = fixture;
+    const { host } = cluster.node('w2');
+    const must = (line, ...rest) => cluster.mustSwarmctl([...line.split(' '), ...rest]);
+    const failures = (count) =>
+      eventually(
+        async () => {
+          const errors = (await fixture.tasks('import')).map(({ status }) => status.error);
+          expect(errors).toEqual(Array(count).fill(expect.stringMatching(/^interrupted: .*job run import/)));
+        },
+        { timeoutMs: SETTLE_TIMEOUT_MS, what: `${count} interrupted tasks, and no other` },
+      );
+    const flags = '--constraint node.hostname==w2 --restart-condition none --stop-grace-period 1s';
+    await must(`service create --detach --name import ${flags} skep/web:1 sleep 1000`);
+    await fixture.running('import', 1);
+    const { stderr } = await cluster.swarmctl(['node', 'update', '--availability', 'drain', 'w2']);
+    expect(stderr).toContain('import: The drain stops it');
+    await failures(1);
+    await must('node update --availability active w2');
+    await must('job run --detach import');
+    await fixture.running('import', 1);
+    await host.stopEngine();
+    await host.startEngine();
+    await failures(2);
+    await must('service rm import');
+  });
+
   it('re-adopts its containers after its own crash: the same ones run on', async () => {
     await create({ name: 'adopted', replicas: 3 });
     const before = await fixture.running('adopted', 3);

@@ -2,10 +2,12 @@
 import type { Task } from '@skep/contracts';
 import { isOneOff, isTerminal, unrepeatableKindOf } from '@skep/objects';
 import { ChangeDraft, PlanBuilder, type ServicePlan } from '../plan.ts';
-import { endedWhileNodeWasDown } from '../slots/restart.ts';
+import { EXIT_CODES_OF_STOPS, endedWhileNodeWasDown } from '../slots/restart.ts';
 import { DRAINED, isUnassigned, type ServiceContext } from '../task-condition.ts';
 import { pinnedVolumeReason } from '../volumes/pinned-volumes.ts';
 import { NODE_DOWN } from './lost-node.ts';
+
+const STOPPED_OUTSIDE = 'it was stopped outside Skep, as by a reboot or a restart of its engine';
 
 /**
  * Stops evicted tasks with a reason, which tells them from those that an update stops, and fails them once they have
@@ -49,8 +51,9 @@ function evictionOf(context: ServiceContext, task: Task): string | undefined {
 
 /** What has cut the task off. Undefined if it never started, or ended in another way. */
 function interruptionOf(context: ServiceContext, task: Task): string | undefined {
-  const { state, runningSinceMs, container } = task.status;
+  const { state, runningSinceMs, container, causedByNode } = task.status;
   if (runningSinceMs === undefined && container?.exitCode === undefined) return undefined;
   if (state === 'shutdown') return task.stopReason;
-  return endedWhileNodeWasDown(context, task) ? 'its node or engine was restarted' : undefined;
+  const wasStopped = causedByNode === true && EXIT_CODES_OF_STOPS.some((code) => code === container?.exitCode);
+  return wasStopped || endedWhileNodeWasDown(context, task) ? STOPPED_OUTSIDE : undefined;
 }

@@ -8,7 +8,7 @@ import { pinsOf } from '../volumes/pinned-volumes.ts';
 /** How long after its return a node may take to find out that its containers are gone. */
 const REPORT_AFTER_REBOOT_MS_MAX = 60_000;
 /** A clean stop, SIGKILL, SIGTERM, and a container that its engine has lost. */
-const EXIT_CODES_OF_STOPS = [0, 137, 143, 255];
+export const EXIT_CODES_OF_STOPS = [0, 137, 143, 255];
 
 /**
  * Whether a slot without a live task gets a new one.
