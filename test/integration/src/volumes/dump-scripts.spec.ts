@@ -69,7 +69,7 @@ describe('a dump script beside PostgreSQL', needsPrograms({ postgres: POSTGRES, 
     await setScript(script('postgres'));
     await must('volume', 'backup', VOLUME);
     await setScript(script('missing postgres'));
-    await expect(must('volume', 'backup', VOLUME)).rejects.toThrow('exit code 1 in line 2 of /dump.sh');
+    await expect(must('volume', 'backup', VOLUME)).rejects.toThrow(/exit code 1 of \S*pg_dump in line 2 of \/dump.sh/);
     await inside('test -e /started');
     const events = await docker('events', '--since', '1', '--until', '0s');
     expect(events).toContain('SKEP_SCRIPT_0');

@@ -2,7 +2,7 @@ import type { Task, VolumeSnapshot } from '@skep/contracts';
 import { timeoutSignal } from '@skep/ports';
 import { Interruption, OperationFailure } from '../local-volumes/operation-errors.ts';
 import type { OperationRun } from '../local-volumes/operations/operation-run.ts';
-import { isFailureReport } from './ignored-failures.ts';
+import { FailureReports } from './ignored-failures.ts';
 import { toDataCommand } from './policy-command.ts';
 import { TrailedCommand, writeChunk } from './trailed-command.ts';
 import type { Restic } from './restic/restic.ts';
@@ -22,10 +22,10 @@ export async function loadDump(
   const signal = AbortSignal.any([run.signal, over.signal, timeoutSignal(LOAD_DEADLINE_MS)]);
   try {
     const { words, environment, hint } = await toDataCommand(run, task, command, signal);
-    let hasFailedPart = false;
+    const reports = new FailureReports();
     const exec = await execInContainer(restic.engine, task.status.container?.containerId ?? '', words, signal, {
       environment,
-      onErrorLine: (line) => void (hasFailedPart ||= isFailureReport(line)),
+      onErrorLine: (line) => reports.take(line),
     });
     exec.stdout.resume();
     const isComplete = await sendDump(run, restic, { dump, exec }, signal);
@@ -35,9 +35,9 @@ export async function loadDump(
     await run.waitUntil(async () => loss !== undefined || (await exec.exitCode()) !== undefined, EXIT_WAIT_MS_MAX);
     const exitCode = await exec.exitCode();
     if (exitCode === undefined) throw loss ?? new Interruption('the restore command lost its input');
-    if (exitCode === 0 && isComplete && !hasFailedPart && loss === undefined) return;
+    if (exitCode === 0 && isComplete && reports.first === undefined && loss === undefined) return;
     if (exitCode === 0 && loss !== undefined) throw loss;
-    const hidden = hasFailedPart ? 'ignored a failure' : 'did not read the whole dump';
+    const hidden = reports.first ? `ignored the ${run.quote(reports.first)}` : 'did not read the whole dump';
     const problem = exitCode === 0 ? hidden : `exited with code ${exitCode}`;
     const errors = run.quote(exec.errors().replace(/[.;]$/, ''));
     throw new OperationFailure(

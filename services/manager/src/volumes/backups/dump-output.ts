@@ -5,7 +5,7 @@ import { Interruption, OperationFailure } from '../local-volumes/operation-error
 import type { OperationRun } from '../local-volumes/operations/operation-run.ts';
 import { reportsFailedDump } from './dump-errors.ts';
 import { HEAD_BYTES, isEmptyDump } from './empty-dump.ts';
-import { isFailureReport } from './ignored-failures.ts';
+import { FailureReports } from './ignored-failures.ts';
 import { toDataCommand } from './policy-command.ts';
 import { DumpEndCheck } from './dump-end-check.ts';
 import { OUT_OF_MEMORY_CODE, TrailedCommand } from './trailed-command.ts';
@@ -43,11 +43,13 @@ export async function* dumpOutput(
   const { words, environment, hint } = await toDataCommand(run, task, command, signal);
   const trailed = new TrailedCommand(words);
   let failure: string | undefined;
+  const reports = new FailureReports();
   const engine = run.context.pool.engine(task.nodeId);
   const exec = await execInContainer(engine, task.status.container?.containerId ?? '', trailed.command, signal, {
     environment,
     onErrorLine: (line) => {
-      if (run.keepsRestoreRecords && (reportsFailedDump(line) || isFailureReport(line))) failure ??= line;
+      if (run.keepsRestoreRecords && reportsFailedDump(line)) failure ??= line;
+      return reports.take(line);
     },
   });
   const subject = `The dump command in task ${fullTaskName(task)}`;
@@ -80,6 +82,7 @@ export async function* dumpOutput(
         "Raise the service's memory limit, or free memory on its node.",
     );
   }
+  failure ??= reports.first;
   if (trailed.exitCode === 0 && failure !== undefined) {
     throw new OperationFailure(
       `${subject} exited with code 0, but a part of it failed: ${run.quote(failure.replace(/\.$/, ''))}. ` +

@@ -1,43 +1,33 @@
 // A script exits with 0 after "pg_dump | gpg" or "pg_dump; echo done", whatever became of pg_dump. So the commands that
 // handle the data report a failure on a descriptor of their own. The script goes on as written, and so still cleans up.
-import { type Command, type Pipeline, parse, type SyntaxNode } from 'unbash';
-import { childrenOf, type Insertion, isItemLoop, withInsertions, withoutComments } from './shell-syntax.ts';
+import type { Pipeline } from 'unbash';
+import { type Call, callsIn, commandsIn, type Place } from './script-calls.ts';
+import { type Insertion, withInsertions, withoutComments } from './shell-syntax.ts';
 
 /** Also matches a path, or a variable such as $PG_DUMP. */
 const named = (names: string): RegExp => new RegExp(`(?<![\\w.-])(${names})(_bin|_cmd)?(?![\\w./-])`, 'i');
 const DUMPER = named(
   'pg_?dump(all)?|pg_basebackup|mysql(dump|pump)|mariadb-(dump|backup)|(maria|xtra)backup|mongodump',
 );
-const LOADER = named('psql|pg_restore|mysql|mariadb|mongorestore');
+const LOADER = named('pg_restore|mongorestore');
 const FILTER = named('g(un)?zip|pigz|(un)?(xz|zstd|lz4)|b(un)?zip2|(xz|bz|z|zstd)cat|gpg2?|r?age|openssl|base64|tar');
+const GREP = named('[ef]?grep');
+/** It exits with 2 after a warning. */
+const GZIP = named('g(un)?zip|zcat');
 /** These run their arguments. */
-const WRAPPER = /(^|\/)(exec|time|env|nice|ionice|timeout|gosu|su-exec|su|sudo|runuser|setpriv)$/;
+const WRAPPER = /(^|\/)(exec|time|env|nice|ionice|timeout|flock|gosu|su-exec|su|sudo|runuser|setpriv)$/;
 /** With these, a program handles no data. */
 const OTHER_TASK = /^(--version|--help|-V|--import|--list.*)$/;
+const CLIENT = named('psql|mysql|mariadb');
+/** With one of these, a client runs a statement instead of loading its input. */
 const STATEMENT_OPTION = /^(-[a-zA-Z]{0,4}[ce]|--(command|execute).*)$/;
-const GREP = named('[ef]?grep');
 const SIGPIPE_CODE = 141;
-/** The codes with which these programs warn. */
-const WARNING_CODES: readonly (readonly [RegExp, number])[] = [
-  [named('tar|pg_restore'), 1],
-  [named('g(un)?zip|zcat'), 2],
-];
-const REPORT = /skep: exit code \d+ in line \d+/;
+const ERREXIT = /^(#!.* -\w*e|\s*set .*(-[a-z]*e|errexit))/m;
+const PIPEFAIL = /^\s*set .*-\w*o pipefail/m;
 
-/** What a script does with a command's exit code. `tolerated` is an explicit `|| true`. */
-export type Handling = 'ignored' | 'tested' | 'tolerated';
-
-export interface Call {
-  readonly command: Command;
-  readonly handling: Handling;
-  /** Set if it is a part of one. */
-  readonly pipeline?: Pipeline;
-}
-
-interface Source {
-  readonly script: string;
-  readonly hasPipefail: boolean;
-}
+const REPORT = /skep: (exit code (\d+) of (.*))$/;
+const ATTEMPT = ' (an attempt)';
+const NEW_LOOP = 'skep: a loop begins';
 
 export interface ReportOptions {
   /** The descriptor for reports, which the caller opens. */
@@ -45,89 +35,77 @@ export interface ReportOptions {
   /** The script's path, for reports. */
   readonly name: string;
   /** What the caller does with the script's own exit code. */
-  readonly handling: Handling;
+  readonly handling: Place['handling'];
   readonly hasPipefail: boolean;
+  /** The text of the files that it sources. */
+  readonly libraries?: string;
 }
 
-export function isFailureReport(errorLine: string): boolean {
-  return REPORT.test(errorLine);
+/** Reads the reports in a script's error output. */
+export class FailureReports {
+  private readonly failures: string[] = [];
+  /** By command, the failures that another attempt of the present loop may make up for. */
+  private readonly attempts = new Map<string, string>();
+
+  get first(): string | undefined {
+    return [...this.failures, ...this.attempts.values()][0];
+  }
+
+  /** False if the line is the script's own. */
+  take(line: string): boolean {
+    const [, report, code, command = ''] = REPORT.exec(line) ?? [];
+    if (line.endsWith(NEW_LOOP)) {
+      this.failures.push(...this.attempts.values());
+      this.attempts.clear();
+    } else if (report === undefined) return false;
+    else if (code === '0') this.attempts.delete(command);
+    else if (command.endsWith(ATTEMPT)) this.attempts.set(command, report.replace(ATTEMPT, ''));
+    else this.failures.push(report);
+    this.failures.splice(1);
+    return true;
+  }
 }
 
 /** Returns the same script if it ignores no such failure, or cannot be parsed. Its line numbers stay. */
-export function withFailureReports(script: string, { fd, name, handling, hasPipefail }: ReportOptions): string {
-  const source = { script, hasPipefail: hasPipefail || /\bpipefail\b|PIPESTATUS/.test(withoutComments(script)) };
-  const insertions = callsIn(source, handling).flatMap((call): readonly Insertion[] => {
-    const { command, pipeline } = call;
-    if (call.handling !== 'ignored' || !handlesData(call)) return [];
-    // Where "time" is a program, it must stay in front of its command.
-    const startAt = pipeline?.commands[0] === command ? startOf(pipeline) : command.pos;
-    const line = script.slice(0, command.pos).split('\n').length;
-    return [
-      [startAt, ' { '],
-      [command.end, ` || skep_report ${line} ,${allowedCodesOf(command).join(',')},; } `],
-    ];
-  });
-  if (insertions.length === 0) return script;
-  const message = `skep: exit code $1 in line $2${name && ` of ${name}`}`;
-  const body = `set -- $? "$@"; case $3 in *,$1,*) ;; *) echo "${message}" >&${fd} ;; esac; return $1;`;
+export function withFailureReports(script: string, options: ReportOptions): string {
+  const { fd, name, handling, libraries = '' } = options;
+  const whole = `${script}\n${libraries}`;
+  if (ERREXIT.test(whole) && PIPEFAIL.test(whole)) return script;
+  const hasPipefail = options.hasPipefail || /\bpipefail\b|PIPESTATUS/.test(withoutComments(whole));
+  const calls = callsIn({ script: whole, hasPipefail }, handling)
+    .filter(({ command, loop }) => Math.max(command.pos, loop?.pos ?? 0) < script.length)
+    // The report would switch errexit off inside a function.
+    .filter((call) => call.isWrapper !== true || !ERREXIT.test(whole))
+    .filter((call) => ['ignored', 'retried'].includes(call.handling) && handlesData(call));
+  if (calls.length === 0) return script;
+  const loops = [...new Set(calls.flatMap(({ loop }) => loop ?? []))];
+  const insertions = [
+    ...loops.map(({ pos }): Insertion => [pos, `{ echo '${NEW_LOOP}' >&${fd}; `]),
+    ...calls.flatMap((call) => insertionsFor(call, script, name)),
+    ...loops.map(({ end }): Insertion => [end, '; } ']),
+  ];
+  // Arguments: the command's description, and the exit codes that are no failure.
+  const body = `set -- $? "$@"; case $3 in *,$1,*) ;; *) echo "skep: exit code $1 of $2" >&${fd} ;; esac; return $1;`;
   return `skep_report() { ${body} }; ${withInsertions(script, insertions)}`;
 }
 
-/** The script's simple commands, other than calls of its own functions. None if it cannot be parsed. */
-export function callsIn(source: Source, handling: Handling): readonly Call[] {
-  const tree = parse(source.script);
-  if ((tree.errors?.length ?? 0) > 0) return [];
-  const functions = descendantsOf(tree).flatMap((node) => (node.type === 'Function' ? [node] : []));
-  const bodies = new Map(functions.map(({ name, body }) => [name.value, body]));
-  const visited = new Set<string>();
-  const follow = (call: Call): readonly Call[] => {
-    const name = call.command.name?.value ?? '';
-    const body = bodies.get(name);
-    if (body === undefined) return [call];
-    if (visited.has(`${call.handling} ${name}`)) return [];
-    visited.add(`${call.handling} ${name}`);
-    return walk(body, call.handling, source).flatMap(follow);
-  };
-  const calls = walk(tree, handling, source).flatMap(follow);
-  // A function may be called in several ways, and the most lenient one counts.
-  const ordered = ['ignored', 'tested', 'tolerated'].flatMap((one) => calls.filter((call) => call.handling === one));
-  return [...new Map(ordered.map((call) => [call.command, call])).values()];
+export function isDataProgram(name: string): boolean {
+  return [DUMPER, LOADER, CLIENT, FILTER].some((program) => program.test(name));
 }
 
-function walk(node: SyntaxNode, handling: Handling, source: Source): readonly Call[] {
-  if (node.type === 'Command') return [{ command: node, handling }];
-  if (node.type === 'Function') return [];
-  return childrenOf(node).flatMap((child, index, all): readonly Call[] => {
-    const own = handling === 'tolerated' ? handling : (handlingIn(node, child, all[index + 1], source) ?? handling);
-    const isPiped = node.type === 'Pipeline' && child.type === 'Command';
-    return isPiped ? [{ command: child, handling: own, pipeline: node }] : walk(child, own, source);
-  });
-}
-
-/** Undefined if the child's exit code is handled as its parent's is. */
-function handlingIn(
-  parent: SyntaxNode,
-  child: SyntaxNode,
-  next: SyntaxNode | undefined,
-  { script, hasPipefail }: Source,
-): Handling | undefined {
-  const textOf = (node: SyntaxNode | undefined): string => (node ? script.slice(node.pos, node.end) : '');
-  if (parent.type === 'Pipeline') return hasPipefail || next === undefined ? undefined : 'ignored';
-  if ('clause' in parent && child === parent.clause) return 'tested';
-  if (parent.type === 'For' || parent.type === 'While' || parent.type === 'ArithmeticFor') {
-    return isItemLoop(parent, script) && !/\b(return|exit) 0\b/.test(textOf(parent)) ? undefined : 'tested';
-  }
-  if (parent.type === 'AndOr' && next !== undefined && parent.operators.includes('||')) {
-    return /^(true|:)$/.test(textOf(parent.commands.at(-1))) ? 'tolerated' : 'tested';
-  }
-  if (child.type !== 'Statement') return undefined;
-  // The braces would change the process that $! names.
-  if (child.background === true) return script.includes('$!') ? 'tolerated' : undefined;
-  return /\$\?|PIPESTATUS/.test(textOf(next)) ? 'tested' : undefined;
-}
-
-function descendantsOf(node: SyntaxNode): readonly SyntaxNode[] {
-  return [node, ...childrenOf(node).flatMap(descendantsOf)];
+function insertionsFor(call: Call, script: string, name: string): readonly Insertion[] {
+  const { command, pipeline, loop } = call;
+  const program = /^[\w./-]+$/.test(command.name?.value ?? '') ? command.name?.value : 'a command';
+  const line = script.slice(0, command.pos).split('\n').length;
+  const description = `${program} in line ${line}${name && ` of ${name}`}${loop ? ATTEMPT : ''}`;
+  // A command may lose its reader, as "yes" does. For a dump, that means that it was cut off.
+  const allowed = runs(call, DUMPER) ? [] : [SIGPIPE_CODE, ...(runs(call, GZIP) ? [2] : [])];
+  const report = `skep_report '${description}' ,${allowed.join(',')},`;
+  return [
+    // Where "time" is a program, it must stay in front of its command.
+    [pipeline?.commands[0] === command ? startOf(pipeline) : command.pos, ' { '],
+    [command.end, `${loop ? ` && ${report}` : ''} || ${report}; } `],
+  ];
 }
 
 function startOf({ pos, prefixes }: Pipeline): number {
@@ -135,32 +113,27 @@ function startOf({ pos, prefixes }: Pipeline): number {
 }
 
 /** A program that dumps or loads, and any command in a pipeline with such a program, a compressor or a cipher. */
-function handlesData({ command, pipeline }: Call): boolean {
-  if (pipeline === undefined || pipeline.commands.length === 1) return runs(command, DUMPER) || loads(command);
-  const members = descendantsOf(pipeline).flatMap((node) => (node.type === 'Command' ? [node] : []));
-  // A grep may find nothing. With -q it only looks for something, and cuts the others off.
-  const isProbe = (one: Command): boolean => runs(one, GREP) && one.args.some(({ text }) => /^-\w*q/.test(text));
-  if (runs(command, GREP) || members.some(isProbe)) return false;
-  return members.some((one) => runs(one, DUMPER) || runs(one, FILTER) || loads(one));
+function handlesData(call: Call): boolean {
+  const members = call.pipeline ? commandsIn(call.pipeline).map((command) => ({ command })) : [];
+  // A grep may find nothing. With -q or -c it only looks for something, and may cut the others off.
+  const isProbe = (one: Invocation): boolean => runs(one, GREP) && hasOption(one, /^-\w*[qc]/);
+  if (runs(call, GREP) || members.some(isProbe)) return false;
+  const dumpsOrLoads = (one: Invocation): boolean =>
+    runs(one, DUMPER) || runs(one, LOADER) || (runs(one, CLIENT) && !hasOption(one, STATEMENT_OPTION));
+  if (dumpsOrLoads(call)) return true;
+  return members.length > 1 && call.isWrapper !== true && members.some((one) => dumpsOrLoads(one) || runs(one, FILTER));
 }
 
-function loads(command: Command): boolean {
-  return runs(command, LOADER) && !command.args.some(({ text }) => STATEMENT_OPTION.test(text));
+type Invocation = Pick<Call, 'command' | 'isWrapper'>;
+
+function hasOption({ command }: Invocation, option: RegExp): boolean {
+  return command.args.some(({ text }) => option.test(text));
 }
 
-function runs({ name, args }: Command, program: RegExp): boolean {
-  if (name === undefined || args.some(({ text }) => OTHER_TASK.test(text))) return false;
-  if (!WRAPPER.test(name.value)) return program.test(name.value);
+function runs(call: Invocation, program: RegExp): boolean {
+  const { name, args } = call.command;
+  if (name === undefined || hasOption(call, OTHER_TASK)) return false;
+  if (call.isWrapper !== true && !WRAPPER.test(name.value)) return program.test(name.value);
   // "mysql" is also the user that a wrapper changes to.
   return args.some(({ text }) => text !== 'mysql' && program.test(text));
-}
-
-/** A command may lose its reader, as `yes` does. For a dump, that means that it was cut off. */
-function allowedCodesOf(command: Command): readonly number[] {
-  const warnings = WARNING_CODES.flatMap(([program, code]) => (runs(command, program) ? code : []));
-  return runs(command, DUMPER) ? [] : [SIGPIPE_CODE, ...warnings];
-}
-
-export function isDataProgram(name: string): boolean {
-  return [DUMPER, LOADER, FILTER].some((program) => program.test(name));
 }

@@ -296,15 +296,15 @@ describe('a backup', () => {
   });
 
   it.each([
-    ['a job', { kind: 'replicated-job' }, 'Try again when it has ended'],
-    ['what may be a worker', { kind: 'replicated', replicas: 1 }, 'If it is a worker'],
+    ['a job', { kind: 'replicated-job' }, 'until it has ended.$'],
+    ['what may be a worker', { kind: 'replicated', replicas: 1 }, 'if it is a worker'],
   ])('pauses %s that may not start again', async (_, mode, remedy) => {
     const world = aWorld();
     const mounts = [{ type: 'volume', source: 'data', target: '/data', readOnly: false }];
     world.addService('import', [], { mode, task: { container: { mounts }, restart: { condition: 'none' } } });
     const before = world.running;
     world.backUp();
-    if (mode.kind === 'replicated-job') await world.clock.advance(20 * 60_000);
+    if (mode.kind === 'replicated-job') await world.clock.advance(10 * 60_000);
     await world.finish();
     expect(world.operation.notes[0]).toMatch(new RegExp(`paused instead of stopped. import uses.*${remedy}`));
     expect([world.running, world.backups()[0].method]).toEqual([before, 'pause']);
@@ -384,6 +384,16 @@ describe('a backup', () => {
 });
 
 describe('a restore', () => {
+  it('ends work that may not start again, says so, and does not blame the data', async () => {
+    const world = await aBackedUpWorld();
+    const mounts = [{ type: 'volume', source: 'data', target: '/data', readOnly: false }];
+    world.addService('import', [], { task: { container: { mounts }, restart: { condition: 'none' } } });
+    await world.restore().settle();
+    expect(world.operation).toMatchObject({ state: 'succeeded' });
+    expect(world.operation.unhealthy).toBeUndefined();
+    expect(world.operation.notes).toContainEqual(expect.stringMatching(/^import was stopped.*job run import/));
+  });
+
   it.each(['source', 'target'])('on the %s node is undone, and the undo too', async (node) => {
     const world = await aBackedUpWorld();
     const { identity } = currentCopyOf(world.pins[0]);

@@ -46,7 +46,15 @@ export function childrenOf(node: SyntaxNode): readonly SyntaxNode[] {
 export function isItemLoop(node: SyntaxNode, script: string): boolean {
   const text = script.slice(node.pos, node.end);
   const isCounted = node.type === 'For' || (node.type === 'While' && /^while\s+(\w+=\S*\s+)?read\b/.test(text));
-  return isCounted && !/\bbreak\b/.test(text);
+  return isCounted && !breaksOut(node) && !/\bbreak +\d/.test(text);
+}
+
+/** A plain `break` in an inner loop ends only that one. */
+function breaksOut(node: SyntaxNode): boolean {
+  return childrenOf(node).some((child) => {
+    if (child.type === 'Command') return child.name?.value === 'break';
+    return !['For', 'While', 'ArithmeticFor'].includes(child.type) && breaksOut(child);
+  });
 }
 
 function isNode(value: unknown): value is SyntaxNode {

@@ -8,6 +8,8 @@ import { Interruption } from '../local-volumes/operation-errors.ts';
 
 const ANSWER_DEADLINE_MS = 30_000;
 const ERROR_LINES_MAX = 5;
+/** Bash quotes a pipeline that a signal has ended, with any password in it. */
+const ENDED_JOB = /^((?:.*: line \d+:)? +\d+ [A-Z][a-z]+(?: \w+){0,2}) {2,}.*/gm;
 
 /** A command that runs in a task's container. */
 export interface TaskExec {
@@ -25,7 +27,8 @@ export interface TaskExec {
 interface ExecOptions {
   /** As NAME=VALUE, in addition to the container's. */
   readonly environment?: readonly string[];
-  readonly onErrorLine?: (line: string) => void;
+  /** A line for which it returns true is left out of `errors`. */
+  readonly onErrorLine?: (line: string) => boolean;
 }
 
 export async function execInContainer(
@@ -55,10 +58,7 @@ export async function execInContainer(
   const detach = (): void => void socket.destroy();
   signal.addEventListener('abort', detach, { once: true });
   const stdout = new PassThrough();
-  const stderr = new ErrorLines((line) => {
-    onErrorLine?.(line);
-    return false;
-  });
+  const stderr = new ErrorLines((line) => onErrorLine?.(line.replace(ENDED_JOB, '$1')) === true);
   // Writing to a command that has exited fails, and its exit code tells why.
   socket.on('error', () => undefined);
   const ended = demultiplex(socket, { stdout, stderr }, signal)
@@ -74,7 +74,7 @@ export async function execInContainer(
     stdin: socket,
     stdout,
     ended,
-    errors: () => stderr.end().split('\n').slice(-ERROR_LINES_MAX).join('; '),
+    errors: () => stderr.end().replace(ENDED_JOB, '$1').split('\n').slice(-ERROR_LINES_MAX).join('; '),
     exitCode: async () => {
       const state = await engine.json<{ Running: boolean; ExitCode: number | null }>({
         path: `/exec/${id}/json`,

@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { afterAll, describe, expect, it } from 'vitest';
-import { isFailureReport } from './ignored-failures.ts';
+import { FailureReports } from './ignored-failures.ts';
 import { withPipefail } from './pipefail.ts';
 import { toWatchedCommand } from './watched-command.ts';
 
@@ -11,6 +11,8 @@ const write = (name, text) => writeFileSync(`${directory}/${name}`, text, { mode
 // Each exits with its first argument.
 for (const name of ['pg_dump', 'export-rows']) write(name, '#!/bin/sh\necho rows; exit ${1:-0}');
 for (const name of ['gpg', 'psql', 'pg_restore']) write(name, '#!/bin/sh\ncat; case $1 in [0-9]) exit $1; esac');
+write('settings.sh', 'CODE=7');
+write('strict.sh', 'log() { echo "${FUNCNAME[1]}"; }; [ -z "${BASH-}" ] || log');
 afterAll(() => rmSync(directory, { recursive: true }));
 
 function run([program, ...args], environment = []) {
@@ -25,7 +27,9 @@ async function watch(command) {
     return Promise.resolve(status === 0 ? stdout : undefined);
   });
   const { status, stdout, stderr } = run(withPipefail(words), environment);
-  return { words, status, stdout, reports: (stderr ?? '').split('\n').filter(isFailureReport) };
+  const reports = new FailureReports();
+  for (const line of stderr?.split('\n') ?? []) reports.take(line);
+  return { words, status, stdout, report: reports.first };
 }
 
 write('ash', '#!/bin/sh\nexec busybox ash "$@"');
@@ -33,11 +37,11 @@ const SHELLS = ['/bin/sh', 'bash', 'ash'].filter((shell) => run([shell, '-c', ':
 
 describe.each(SHELLS)('a script file in %s', (shell) => {
   /** Whatever it reports, the script behaves as it does alone. */
-  async function reportsOf(script) {
+  async function reportOf(script) {
     write('dump.sh', `#!/bin/sh\nexec 2>/dev/null\n${script}\n`);
-    const { stdout, status, reports } = await watch([shell, 'dump.sh']);
+    const { stdout, status, report } = await watch([shell, 'dump.sh']);
     expect(run([shell, 'dump.sh'])).toMatchObject({ stdout, status });
-    return reports;
+    return report;
   }
 
   it.each([
@@ -55,8 +59,15 @@ describe.each(SHELLS)('a script file in %s', (shell) => {
     'pg_dump 7 & wait',
     'gpg 7 <<EOF | psql\né😀 $0\nEOF',
     'gpg | psql 7; echo restored',
+    'pg_restore 7 -c; echo restored',
+    'for attempt in 1 2; do pg_dump 7 && break; done; echo rest',
+    'for code in 7 0; do for attempt in 1 2; do if pg_dump $code; then break; fi; done; done',
+    'until pg_dump 7 | gpg; do :; done',
+    'run() { echo "$1"; "$@"; }; run pg_dump 7; echo rest',
+    'flock dump.sh pg_dump 7; echo rest',
+    '. "$(dirname "$0")/settings.sh"; pg_dump $CODE | gpg',
   ])('reports the failure in %j', async (script) => {
-    expect(await reportsOf(script)).toEqual(['skep: exit code 7 in line 3 of dump.sh']);
+    expect(await reportOf(script)).toMatch(/^exit code 7 of .* in line 3 of dump.sh$/);
   });
 
   it.each([
@@ -72,16 +83,22 @@ describe.each(SHELLS)('a script file in %s', (shell) => {
     'pg_dump 7 | grep -q rows; pg_dump | grep other | gpg',
     'yes | gpg --import | head -1; yes | gzip | head -c 1 | wc -c',
     'ls /no/such/file | xargs rm -f; export-rows 7; pg_dump',
-    'gpg | pg_restore 1; echo restored',
+    'code=7; while :; do pg_dump $code | gpg; [ $code = 0 ] && break; code=0; done',
+    'for db in a b; do for code in 7 0; do if pg_dump $code; then break; fi; done; done',
+    'run() { "$@"; }; run false; run pg_dump',
+    'set -eu; . ./strict.sh; pg_dump | gpg',
     'pg_dump 7 & wait $! || pg_dump',
     'exec 9>/dev/null; pg_dump | gpg; echo "$0 $#"; env | grep -c SKEP',
   ])('reports nothing in %j', async (script) => {
-    expect(await reportsOf(script)).toEqual([]);
+    expect(await reportOf(script)).toBeUndefined();
   });
 });
 
 describe('a command', () => {
   write('failing.sh', '#!/usr/bin/env bash\n: "${BASH_SOURCE[0]:?}" password\npg_dump "$1" 2>/dev/null | gpg\n');
+  write('strict', '#!/bin/bash\nset -euo pipefail\npg_dump | gpg\n');
+  write('guarded', '#!/bin/bash\n[[ ${FUNCNAME[-1]} != main ]] || pg_dump | gpg\n');
+  write('unknown', '#!/bin/bash\n. "$LIBRARY"; pg_dump | gpg\n');
   write('failing', '#!/bin/sh -e\n\npg_dump 7 | gpg\n');
 
   it.each([
@@ -91,20 +108,23 @@ describe('a command', () => {
     [['/bin/sh', '-c', 'timeout 60 ./failing.sh 7 2>/dev/null | cat']],
     [['/bin/sh', '-c', `cd ${directory} && ./failing.sh 0 && ./failing.sh 7 || exit 1`]],
   ])('%j reports from its file, whose text is in no argument', async (command) => {
-    const { words, status, reports } = await watch(command);
-    expect([status, reports]).toEqual([0, [expect.stringMatching(/code 7 in line 3 of \S*failing/)]]);
+    const { words, status, report } = await watch(command);
+    expect([status, report]).toEqual([0, expect.stringMatching(/code 7 of pg_dump in line 3 of \S*failing/)]);
     expect(words.join(' ')).not.toContain('password');
   });
 
   it('reports a failure before its last line', async () => {
-    const { status, reports } = await watch(['/bin/sh', '-c', 'pg_dump\npg_dump 7 | grep -v x | gpg\npg_dump']);
-    expect([status, reports]).toEqual([0, ['skep: exit code 7 in line 2']]);
+    const { status, report } = await watch(['/bin/sh', '-c', 'pg_dump\npg_dump 7 | grep -v x | gpg\npg_dump']);
+    expect([status, report]).toEqual([0, 'exit code 7 of pg_dump in line 2']);
   });
 
   it.each([
     [['/bin/sh', '-c', 'pg_dump | gpg\n']],
     [['psql', '--set', 'a; b']],
     [['export-rows']],
+    [['strict']],
+    [['guarded']],
+    [['unknown']],
     [['./no-such-file.sh']],
     [['/bin/sh', '-c', './failing.sh 7 || true']],
     [['/bin/sh', '-c', 'cd "$HOME" && ./failing.sh 7']],

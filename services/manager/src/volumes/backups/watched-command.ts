@@ -1,9 +1,11 @@
 // Applies `withFailureReports` to a policy's command, and to the script files that it runs. A rewritten file is passed
 // in a variable, because it may hold passwords, and the engine's events show a command line.
+import { posix } from 'node:path';
 import { shellQuote } from '@skep/base';
 import type { CommandArgument } from 'unbash';
-import { type Call, callsIn, isDataProgram, withFailureReports } from './ignored-failures.ts';
-import { findScript, SCRIPT_BYTES_MAX, SHELL, spareDescriptors } from './shell-syntax.ts';
+import { isDataProgram, withFailureReports } from './ignored-failures.ts';
+import { type Call, callsIn } from './script-calls.ts';
+import { findScript, SCRIPT_BYTES_MAX, SHELL, spareDescriptors, withoutComments } from './shell-syntax.ts';
 
 /** Each costs an exec. */
 const FILES_MAX = 8;
@@ -13,6 +15,10 @@ const WRAPPER = /(^|\/)(exec|nice|ionice|timeout|gosu|su-exec)$/;
 const SHEBANG = /^#! *(\S*\/(?:env +)?(?:ba|da|a)?sh(?: +-[eux]+)?) *\n/;
 /** It names the script's file only if the shell has read that itself. */
 const OWN_PATH = /\$(\{)?BASH_SOURCE(?:\[0\])?(?![\w[])/g;
+/** With these, a script could notice that it does not run from its file. */
+const INTROSPECTION = /BASH_(SOURCE|LINENO)|FUNCNAME|\b(caller|pidof|pgrep|ps)\b|\/proc\//;
+/** Taken for the script's directory. */
+const VARIABLE_PREFIX = /^\$.*?\/(?=[\w./+-]+$)/;
 
 /** Arguments: a directory, a name, and whether the name is a program. Prints the file's path, and then its text. */
 const READ_SCRIPT = `cd "$1" || exit
@@ -39,6 +45,8 @@ interface FileCall {
 interface ScriptFile extends FileCall {
   readonly path: string;
   readonly text: string;
+  /** The text of the files that it sources. */
+  readonly libraries: string;
 }
 
 /** The words are the same array if there is nothing to watch. */
@@ -49,17 +57,20 @@ export async function toWatchedCommand(command: readonly string[], read: ReadOut
   const script = words[scriptAt] ?? '';
   const keepsEnvironment = SHELL.test(words[0] ?? '') || WRAPPER.test(words[0] ?? '');
   const files = keepsEnvironment ? await readFiles(script, read) : [];
-  const [fd] = spareDescriptors([script, ...files.map(({ text }) => text)].join('\n'));
+  const [fd] = spareDescriptors([script, ...files.flatMap(({ text, libraries }) => [text, libraries])].join('\n'));
   if (fd === undefined) return unchanged;
   const environment: string[] = [];
   let rewritten = script;
-  for (const { call, word, isProgram, path, text } of files.toSorted((a, b) => b.word.pos - a.word.pos)) {
+  for (const { call, word, isProgram, path, text, libraries } of files.toSorted((a, b) => b.word.pos - a.word.pos)) {
     const variable = `SKEP_SCRIPT_${environment.length}`;
     const source = text.replace(OWN_PATH, (_, brace = '') => `$${brace}0`);
-    const watched = withFailureReports(source, { fd, name: path, handling: call.handling, hasPipefail: false });
+    // A caller that retries runs the whole script again.
+    const handling = call.handling === 'ignored' ? 'ignored' : 'tested';
+    const watched = withFailureReports(source, { fd, name: path, handling, hasPipefail: false, libraries });
+    const looksAtItself = INTROSPECTION.test(withoutComments(`${source}\n${libraries}`));
     const entry = `${variable}=unset ${variable}; ${watched}`;
     const shell = isProgram ? SHEBANG.exec(text)?.[1] : '';
-    if (watched === source || shell === undefined || source.includes('BASH_SOURCE')) continue;
+    if (watched === source || shell === undefined || looksAtItself) continue;
     if (Buffer.byteLength(entry) > SCRIPT_BYTES_MAX) continue;
     environment.push(entry);
     const replacement = `${shell} -c 'eval "$${variable}"' ${path}`;
@@ -81,14 +92,36 @@ async function readFiles(script: string, read: ReadOutput): Promise<readonly Scr
   const candidates = calls
     .flatMap((call) => (call.handling === 'tolerated' ? [] : (fileCallOf(call, calls.length === 1) ?? [])))
     .filter(({ word }) => isDirectoryKnown || literalOf(word).startsWith('/'));
-  const files: ScriptFile[] = [];
-  for (const candidate of candidates.slice(0, FILES_MAX)) {
-    const { word, isProgram } = candidate;
-    const output = await read(['/bin/sh', '-c', READ_SCRIPT, 'sh', directory, literalOf(word), String(isProgram)]);
+  let readCount = 0;
+  const readFile = async (name: string, isProgram: boolean): Promise<Pick<ScriptFile, 'path' | 'text'> | undefined> => {
+    readCount += 1;
+    if (readCount > FILES_MAX) return undefined;
+    const output = await read(['/bin/sh', '-c', READ_SCRIPT, 'sh', directory, name, String(isProgram)]);
     const [, path = '', text = ''] = /^(.*)\n([^\0]*)$/.exec(output ?? '') ?? [];
-    if (PLAIN_PATH.test(path)) files.push({ ...candidate, path, text });
+    return PLAIN_PATH.test(path) ? { path, text } : undefined;
+  };
+  const files: ScriptFile[] = [];
+  for (const candidate of candidates) {
+    const file = await readFile(literalOf(candidate.word), candidate.isProgram);
+    if (file === undefined) continue;
+    const texts: (string | undefined)[] = [];
+    for (const name of sourcedBy(file.text)) {
+      texts.push((await readFile(name.startsWith('/') ? name : `${posix.dirname(file.path)}/${name}`, false))?.text);
+    }
+    // What is not known may depend on how the script is run.
+    const isKnown = texts.every((text) => text !== undefined && sourcedBy(text).length === 0);
+    if (isKnown) files.push({ ...candidate, ...file, libraries: texts.join('\n') });
   }
   return files;
+}
+
+/** The paths of the files that the script sources: absolute, or from its own directory. */
+function sourcedBy(script: string): readonly string[] {
+  return callsIn({ script, hasPipefail: true }, 'ignored').flatMap(({ command: { name, args } }) => {
+    const [file] = args;
+    const isSourced = file?.type === 'Word' && ['.', 'source'].includes(name?.value ?? '');
+    return isSourced ? file.value.replace(VARIABLE_PREFIX, '') : [];
+  });
 }
 
 /** The word that may name a script file. A bare name counts only if it is the whole command. */
