@@ -230,6 +230,8 @@ export interface ContainerEngine {
    * missed. Names of removed networks are a hint: one may be left out. Ends when the signal aborts.
    */
   networkChanges(signal: AbortSignal): AsyncIterable<NetworkChange>;
+  /** When the engine last started without running containers. 0 if that is not known. */
+  startedAtMs(signal: AbortSignal): Promise<number>;
   listNetworks(
     label: string,
     signal: AbortSignal,

@@ -76,6 +76,7 @@ export class FakeEngine implements ContainerEngine {
   private readonly networks = new Map<string, EngineNetwork>();
   private readonly listeners = new Set<{ readonly label: string; readonly push: (event: FakeEvent) => void }>();
   private readonly failures = new Map<FakeEngineVerb, EngineError[]>();
+  restartedAtMs = 0;
   private away = false;
   private lastId = 0;
   private lastNano = 0n;
@@ -368,6 +369,10 @@ export class FakeEngine implements ContainerEngine {
 
   async removeNetwork(name: string): Promise<void> {
     this.networks.delete(name);
+  }
+
+  startedAtMs(): Promise<number> {
+    return Promise.resolve(this.restartedAtMs);
   }
 
   async listNetworks(

@@ -337,6 +337,11 @@ export class DockerEngine implements ContainerEngine {
     }
   }
 
+  /** No API tells it, but each such start creates the default network anew. */
+  async startedAtMs(signal: AbortSignal): Promise<number> {
+    return await this.networks.createdAtMs('bridge', signal);
+  }
+
   async listNetworks(
     label: string,
     signal: AbortSignal,

@@ -96,3 +96,4 @@ export { type Timeline, wallTimeline } from './time-repair/timeline.ts';
 export type { AnswerSource } from './verdicts/observed-answers.ts';
 export { type AnswerCounts, sumOf } from './verdicts/compare-answers.ts';
 export type { FailedPath } from './verdicts/failure-shares.ts';
+export { unrepeatableKindIn } from './node-loss/run-once.ts';

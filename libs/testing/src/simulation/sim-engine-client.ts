@@ -159,6 +159,11 @@ export class SimEngineClient implements ContainerEngine {
     return this.engine.truth.networkChanges(signal);
   }
 
+  /** As for an engine without a default network. */
+  startedAtMs(): Promise<number> {
+    return Promise.resolve(0);
+  }
+
   listNetworks(label: string, signal: AbortSignal): ReturnType<ContainerEngine['listNetworks']> {
     return this.look('list networks', signal, (truth) => truth.listNetworks(label));
   }

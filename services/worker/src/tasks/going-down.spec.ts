@@ -20,6 +20,31 @@ describe('an engine that goes down with its containers', () => {
     expect([world.state('t1'), world.state('t2')]).toEqual([STOPPED, 'complete']);
   });
 
+  it('has stopped a job that may not be retried', async () => {
+    const world = await World.create();
+    const job = task('t1', { jobIteration: 1 });
+    await world.assign({ ...job, spec: { ...job.spec, restart: { condition: 'none' } } });
+    world.engine.exit('web.1.t1', 0, { isTold: true });
+    await world.clock.settle();
+    expect(world.state('t1')).toBe(STOPPED);
+  });
+
+  it.each([
+    [true, STOPPED],
+    [false, 'complete'],
+  ])('is noticed by a worker that was away: %s', async (hasRestarted, state) => {
+    const world = await World.create();
+    await world.assign(task('t1'));
+    await world.clock.advance(1_000);
+    await world.end();
+    world.engine.exit('web.1.t1', 0);
+    await world.clock.advance(1_000);
+    if (hasRestarted) world.engine.restartedAtMs = world.clock.wallTimeMs();
+    await world.begin();
+    await world.clock.settle();
+    expect(world.state('t1')).toBe(state);
+  });
+
   it('has nothing to do with what ends by itself afterwards', async () => {
     const world = await World.create();
     await world.assign(task('t1'));

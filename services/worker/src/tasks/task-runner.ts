@@ -8,7 +8,15 @@ import type {
   TaskState,
   TaskStatus,
 } from '@skep/contracts';
-import { canRaiseDesired, compareTaskStates, isTerminal, resolveStopGracePeriodMs, TemplateError } from '@skep/objects';
+import {
+  canRaiseDesired,
+  compareTaskStates,
+  isOneOffContainer,
+  isTerminal,
+  resolveRestartPolicy,
+  resolveStopGracePeriodMs,
+  TemplateError,
+} from '@skep/objects';
 import { type ContainerInspection, EngineError, type Logger } from '@skep/ports';
 import {
   acceptTask,
@@ -105,6 +113,8 @@ export class TaskRunner {
   private askedToStopAtMs = Number.NEGATIVE_INFINITY;
   /** The task was running before this process took it on. */
   private readonly isAdopted: boolean;
+  /** Read only for a container that has ended while no worker was watching. */
+  private engineStartedAtMs = 0;
   private step: { readonly kind: TaskStep; readonly stop: AbortController } | undefined;
 
   constructor(parts: TaskRunnerDependencies, task: Task) {
@@ -265,6 +275,9 @@ export class TaskRunner {
     try {
       container = this.takeEnd() ?? (await findContainer(this.parts, this.assigned, containerId, signal));
       if (container?.status === 'running') this.seen = container;
+      if (container?.status === 'exited' && this.isUnwatched && !isTerminal(this.current.state)) {
+        this.engineStartedAtMs = await this.parts.engine.startedAtMs(signal);
+      }
       this.absence.end();
       this.parts.outputs?.note(this.taskId, container);
     } catch (error) {
@@ -469,20 +482,26 @@ export class TaskRunner {
     }
   }
 
+  private get isUnwatched(): boolean {
+    return (this.isAdopted || this.wasStartInterrupted) && this.seen === undefined;
+  }
+
   private toFacts(container: ContainerInspection | undefined): ContainerFacts | undefined {
     if (container === undefined) return undefined;
     const { jobIteration, spec } = this.assigned;
-    const wentDown = this.parts.wentDownAt(container.finishedAtMs);
+    const wentDown = this.parts.wentDownAt(container.finishedAtMs) || container.finishedAtMs < this.engineStartedAtMs;
     const endedAfter = (atMs: number): boolean =>
       container.finishedAtMs <= atMs + resolveStopGracePeriodMs(spec) + STOP_MARGIN_MS;
     // After a power cut the engine dates the end to its own start, so the time alone does not tell.
-    const endedUnwatched =
-      (this.isAdopted || this.wasStartInterrupted) && this.seen === undefined && !container.oomKilled;
+    const endedUnwatched = this.isUnwatched && !container.oomKilled;
+    // A job that exits with 0 after a signal may have completed, and a failure would make it run again.
+    const trustsExitCode =
+      jobIteration !== undefined &&
+      (resolveRestartPolicy(spec).condition !== 'none' || isOneOffContainer(spec.container));
     return {
       ...container,
       attached: this.attachedRun === runOf(container),
-      // Never set for a job, which has completed if it exits with 0, even after a signal.
-      wasStopped: jobIteration === undefined && (wentDown || endedAfter(this.signalledAtMs)),
+      wasStopped: !trustsExitCode && (wentDown || endedAfter(this.signalledAtMs)),
       wasInterrupted: wentDown || endedUnwatched || endedAfter(this.askedToStopAtMs),
     };
   }

@@ -181,6 +181,22 @@ describe('a worker', () => {
     await cluster.mustSwarmctl(['service', 'rm', 'steady']);
   });
 
+  it('brings back a server that a restart of its engine has ended well while it was away itself', async () => {
+    const { cluster } = fixture;
+    const worker = cluster.node('w2');
+    const flags = '--name shop --constraint node.hostname==w2 --restart-condition none -p 8099:80';
+    await cluster.mustSwarmctl(['service', 'create', '--detach', ...flags.split(' '), 'skep/web:1']);
+    const [before] = await fixture.running('shop', 1);
+    await worker.stop();
+    await worker.host.stopEngine();
+    await worker.host.startEngine();
+    await worker.start();
+    const isReplaced = async () => expect((await fixture.running('shop', 1))[0].id).not.toBe(before.id);
+    await eventually(isReplaced, { timeoutMs: SETTLE_TIMEOUT_MS, what: 'another task runs in its place' });
+    expect((await fixture.tasks('shop')).find(({ id }) => id === before.id).status.container.exitCode).toBe(0);
+    await cluster.mustSwarmctl(['service', 'rm', 'shop']);
+  });
+
   it('does not repeat work without retries after a drain or a restart of its engine', async () => {
     const { cluster } = fixture;
     const { host } = cluster.node('w2');

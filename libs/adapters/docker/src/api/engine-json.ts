@@ -135,6 +135,7 @@ interface IpamJson {
 }
 
 export interface NetworkJson {
+  readonly Created?: string;
   readonly Id?: string;
   readonly Name?: string;
   readonly Driver?: string;

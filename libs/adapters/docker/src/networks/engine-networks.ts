@@ -72,6 +72,11 @@ export class EngineNetworks {
     return Object.keys(found?.Containers ?? {}).filter((id) => withJoining || !id.startsWith('ep-'));
   }
 
+  /** 0 if there is no such network. */
+  async createdAtMs(name: string, signal: AbortSignal): Promise<number> {
+    return Date.parse((await this.find(name, signal))?.Created ?? '') || 0;
+  }
+
   async connect(name: string, container: string, aliases: readonly string[], signal: AbortSignal): Promise<void> {
     const body = { Container: container, EndpointConfig: aliases.length === 0 ? {} : { Aliases: aliases } };
     const reply = await this.post(`/networks/${pathSegment(name)}/connect`, body, signal);

@@ -1,11 +1,11 @@
 // Work that may not be retried fails if a drain, a reboot or a preemption cuts it off. Other tasks just start again.
 import type { Task } from '@skep/contracts';
-import { isOneOff, isTerminal, unrepeatableKindOf } from '@skep/objects';
+import { isOneOff, isTerminal } from '@skep/objects';
 import { ChangeDraft, PlanBuilder, type ServicePlan } from '../plan.ts';
-import { EXIT_CODES_OF_STOPS, endedWhileNodeWasDown } from '../slots/restart.ts';
+import { endedWhileNodeWasDown, wasStoppedOutside } from '../slots/restart.ts';
 import { DRAINED, isUnassigned, type ServiceContext } from '../task-condition.ts';
-import { pinnedVolumeReason } from '../volumes/pinned-volumes.ts';
 import { NODE_DOWN } from './lost-node.ts';
+import { unrepeatableKindIn } from './run-once.ts';
 
 const STOPPED_OUTSIDE = 'it was stopped outside Skep, as by a reboot or a restart of its engine';
 
@@ -15,16 +15,12 @@ const STOPPED_OUTSIDE = 'it was stopped outside Skep, as by a reboot or a restar
  */
 export function computeInterruptions(context: ServiceContext): ServicePlan | undefined {
   const { view, service, now } = context;
-  if (!context.runsOnce || isOneOff(service)) return undefined;
-  const tasks = view.tasksOfService(service.id);
-  const kind = unrepeatableKindOf(service, view.list('service'), tasks);
-  if (kind === undefined) return undefined;
+  if (!context.runsOnce || isOneOff(service) || unrepeatableKindIn(view, service) === undefined) return undefined;
   const plan = new PlanBuilder();
-  for (const task of context.historyAmong(tasks)) {
+  for (const task of context.historyAmong(view.tasksOfService(service.id))) {
     const stopReason = evictionOf(context, task);
     const cause = interruptionOf(context, task);
-    // Whoever moves or restores a worker's volume expects the worker back.
-    if (stopReason !== undefined && (kind === 'ends' || stopReason !== pinnedVolumeReason(view, task))) {
+    if (stopReason !== undefined) {
       const draft = new ChangeDraft().requireService(service).requireNode(task.nodeId, context.nodeOf(task));
       plan.add(draft.stop({ ...task, stopReason }, stopReason));
     } else if (cause !== undefined) {
@@ -51,9 +47,8 @@ function evictionOf(context: ServiceContext, task: Task): string | undefined {
 
 /** What has cut the task off. Undefined if it never started, or ended in another way. */
 function interruptionOf(context: ServiceContext, task: Task): string | undefined {
-  const { state, runningSinceMs, container, causedByNode } = task.status;
+  const { state, runningSinceMs, container } = task.status;
   if (runningSinceMs === undefined && container?.exitCode === undefined) return undefined;
   if (state === 'shutdown') return task.stopReason;
-  const wasStopped = causedByNode === true && EXIT_CODES_OF_STOPS.some((code) => code === container?.exitCode);
-  return wasStopped || endedWhileNodeWasDown(context, task) ? STOPPED_OUTSIDE : undefined;
+  return wasStoppedOutside(task) || endedWhileNodeWasDown(context, task) ? STOPPED_OUTSIDE : undefined;
 }

@@ -1,8 +1,8 @@
 // Tells work that must not run twice, such as a migration, from a server. If the spec fits both, the behaviour of the
 // service's tasks decides.
 import type { Service, Task } from '@skep/contracts';
-import { isServer, isSingleRun, isTerminal, mayBeServer, resolveReplicas } from '@skep/objects';
-import type { StoreView } from '@skep/store';
+import { isServer, isSingleRun, isTerminal, mayBeServer, resolveReplicas, unrepeatableKindOf } from '@skep/objects';
+import { featureLevelOf, LEVEL_OF_SINGLE_RUNS, type StoreView } from '@skep/store';
 import { hasUnknownOutcome } from '../hold.ts';
 
 /** How long work that runs once waits for its node. Long enough for a reboot. */
@@ -25,6 +25,12 @@ export function mustRunOnce(view: StoreView, service: Service, now: number): boo
   if (!isCandidate || hasLasted()) return false;
   // It may also be a queue worker or a slow server, and it allows retries. So it is replaced when the wait is over.
   return hasCompleted() || (isDependency && servesNobody && !tasks.some((task) => isOverdue(view, task, now)));
+}
+
+/** `unrepeatableKindOf` for a stored service. Below the feature level, any work starts again. */
+export function unrepeatableKindIn(view: StoreView, service: Service): ReturnType<typeof unrepeatableKindOf> {
+  if (featureLevelOf(view.cluster()) < LEVEL_OF_SINGLE_RUNS) return undefined;
+  return unrepeatableKindOf(service, view.list('service'), view.tasksOfService(service.id));
 }
 
 function isOverdue(view: StoreView, { nodeId, status }: Task, now: number): boolean {

@@ -180,6 +180,17 @@ describe('an interruption', () => {
     expect(run.started.size).toBe(runs);
   });
 
+  it.each([
+    [{}, 1],
+    [{ endpoint: { ports: [{ targetPort: 80 }] } }, 2],
+  ])('by a restart of the engine leaves a service without retries and with %j %i runs', (fields, runs) => {
+    const { world, id, ...run } = begin({ ...ONE_SHOT, ...fields });
+    const end = { state: 'failed', causedByNode: true, container: { exitCode: 0 } };
+    change(world, id, ({ status }) => ({ status: { ...status, ...end } }));
+    run.pass();
+    expect(run.started.size).toBe(runs);
+  });
+
   it('does not fail a task that had not started', () => {
     const { world } = begin(ONE_SHOT);
     const dependsOn = { services: [{ service: 'work', condition: 'completed' }] };

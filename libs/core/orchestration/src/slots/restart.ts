@@ -1,5 +1,7 @@
 import type { RestartRecord, Task } from '@skep/contracts';
-import { durationText, type ResolvedRestartPolicy, resolveRestartPolicy } from '@skep/objects';
+import { durationText, endsByItself, type ResolvedRestartPolicy, resolveRestartPolicy } from '@skep/objects';
+import { featureLevelOf, LEVEL_OF_SINGLE_RUNS } from '@skep/store';
+import { unrepeatableKindIn } from '../node-loss/run-once.ts';
 import { computeBackOff, inheritedRecord, RESTART_HISTORY_MAX } from './back-off.ts';
 import { hasHoldCode, hasUnknownOutcome, holdReason } from '../hold.ts';
 import { endedByItself, type ServiceContext, stateSinceMs } from '../task-condition.ts';
@@ -8,7 +10,7 @@ import { pinsOf } from '../volumes/pinned-volumes.ts';
 /** How long after its return a node may take to find out that its containers are gone. */
 const REPORT_AFTER_REBOOT_MS_MAX = 60_000;
 /** A clean stop, SIGKILL, SIGTERM, and a container that its engine has lost. */
-export const EXIT_CODES_OF_STOPS = [0, 137, 143, 255];
+const EXIT_CODES_OF_STOPS = [0, 137, 143, 255];
 
 /**
  * Whether a slot without a live task gets a new one.
@@ -38,7 +40,7 @@ export function computeRestart(context: ServiceContext, history: readonly Task[]
   const [newest] = history;
   if (newest === undefined) return { kind: 'start', notBeforeMs: context.now, reason: 'the slot is empty' };
   if (hasUnknownOutcome(newest)) return { kind: 'rest', reason: 'the previous task may still be running' };
-  if (!endedByItself(newest) || endedWhileNodeWasDown(context, newest)) {
+  if (!endedByItself(newest) || endedWhileNodeWasDown(context, newest) || isStoppedServer(context, newest)) {
     // The task was told to stop or was lost with its node. That is not a failure, so it is not delayed or counted.
     const reason = context.evictionReason(newest) ?? 'the previous task was stopped';
     // A restore resets the backoff: the restored data may fix the failures, and the restore waits for this task.
@@ -99,6 +101,20 @@ export function endedWhileNodeWasDown(context: ServiceContext, task: Task): bool
   const returnedAtMs = context.nodeOf(task)?.usableSinceAtMs ?? 0;
   const afterMs = stateSinceMs(task, context.now) - returnedAtMs;
   return task.meta.createdAtMs < returnedAtMs && afterMs >= 0 && afterMs < REPORT_AFTER_REBOOT_MS_MAX;
+}
+
+/** Whether the task's engine or machine went down, or somebody stopped its container. */
+export function wasStoppedOutside({ status }: Task): boolean {
+  return status.causedByNode === true && EXIT_CODES_OF_STOPS.some((code) => code === status.container?.exitCode);
+}
+
+/** A server that is not restarted after an exit of its own still comes back after a restart of its engine. */
+function isStoppedServer({ view, service }: ServiceContext, task: Task): boolean {
+  if (resolveRestartPolicy(service.spec.task).condition !== 'none' || !wasStoppedOutside(task)) return false;
+  if (featureLevelOf(view.cluster()) < LEVEL_OF_SINGLE_RUNS || endsByItself(service, view.list('service')))
+    return false;
+  const hasCompleted = view.tasksOfService(service.id).some(({ status }) => status.state === 'complete');
+  return !hasCompleted && unrepeatableKindIn(view, service) === undefined;
 }
 
 function isLimitReached(context: ServiceContext, history: readonly Task[], policy: ResolvedRestartPolicy): boolean {

@@ -9,6 +9,7 @@ import type { Timeline } from '../time-repair/timeline.ts';
 import { changedAtMs } from '../verdicts/census.ts';
 import { describeExit } from '../verdicts/find-wait.ts';
 import { judgeService } from '../verdicts/judge-service.ts';
+import { unrepeatableKindIn } from '../node-loss/run-once.ts';
 import { pinsOf } from './pinned-volumes.ts';
 import { hasCompleted, hasFailed } from '../dependencies/completion.ts';
 import { isAwaitedToComplete } from '../dependencies/migrations.ts';
@@ -41,7 +42,7 @@ export function membersOf(view: StoreView, volumes: readonly string[]): readonly
   return [...new Set(following.map(({ service }) => service))].flatMap((service) => {
     // A migration that has failed, or that a rollback has skipped, does not start again after the operation either.
     const hasEnded = hasCompleted(view, service) || (isAwaitedToComplete(view, service) && hasFailed(view, service));
-    if (isJob(service.spec.mode) || hasEnded) return [];
+    if (isJob(service.spec.mode) || hasEnded || unrepeatableKindIn(view, service) !== undefined) return [];
     return [...slotsOf(view, service)].flatMap(([slot, tasks]) => {
       const [newest] = tasks;
       const isMounted = newest !== undefined && localVolumesOf(newest).some(({ name }) => volumes.includes(name));

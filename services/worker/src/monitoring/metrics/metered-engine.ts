@@ -132,6 +132,10 @@ export class MeteredEngine implements ContainerEngine {
     return this.engine.removeNetwork(name, signal);
   }
 
+  startedAtMs(signal: AbortSignal): Promise<number> {
+    return this.engine.startedAtMs(signal);
+  }
+
   listNetworks(label: string, signal: AbortSignal): ReturnType<ContainerEngine['listNetworks']> {
     return this.engine.listNetworks(label, signal);
   }

@@ -145,6 +145,7 @@ export class DryRun {
         appliedAtMs: this.nowMs,
         message: '',
         error: '',
+        ...(task.status.runningSinceMs !== undefined && { runningSinceMs: task.status.runningSinceMs }),
         ...(next === 'running' ? { runningSinceMs: this.nowMs, routePorts: this.openPortsOf(task) } : {}),
       };
       actions.push({ action: 'update', kind: 'task', object: { ...task, status } });

@@ -36,6 +36,15 @@ it.each([
   expect(world.revisions[0].state).toBe('succeeded');
 });
 
+it('plans a drain as the end of a migration without retries, and not as its move', async () => {
+  const world = Object.assign(new StackWorld(), { outcome: 'running' });
+  await world.release(file('v1'));
+  const { nodeId: reference } = world.started.findLast(({ serviceName }) => serviceName === 'shop_migrate');
+  const changes = [{ kind: 'node-availability', reference, availability: 'drain' }];
+  const { services } = await world.control.planChanges({ changes });
+  expect(services.find(({ name }) => name === 'shop_migrate').tasks).toMatchObject([{ deed: 'stop' }]);
+});
+
 async function update(world, change) {
   const { id: serviceId, meta, spec } = world.service('shop_migrate');
   await world.control.updateService({ serviceId, versionIndex: meta.versionIndex, spec: { ...spec, ...change(spec) } });

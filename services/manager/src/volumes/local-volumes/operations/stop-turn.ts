@@ -2,13 +2,13 @@
 
 import { Permits } from '@skep/adapter-system';
 import type { Service, VolumeOperation } from '@skep/contracts';
-import { isJob, isOneOff, STACK_LABEL, unrepeatableKindOf } from '@skep/objects';
-import { findAbsentPeer, type Member, membersOf, runningMigrationOf } from '@skep/orchestration';
+import { isJob, isOneOff, STACK_LABEL } from '@skep/objects';
+import { findAbsentPeer, type Member, membersOf, runningMigrationOf, unrepeatableKindIn } from '@skep/orchestration';
 import { nodeRefusalOf, servicesMounting } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 import { OperationFailure } from '../operation-errors.ts';
 import type { OperationRun } from './operation-run.ts';
-import { STOP_STATE } from './operation-state.ts';
+import { BACKUP_STATE, STOP_STATE } from './operation-state.ts';
 import { holdsUsersSinceMs } from './phases.ts';
 import { liveTasks } from './volume-users.ts';
 import { isAway } from '../moves/move-refusals.ts';
@@ -59,7 +59,8 @@ export async function takeStopTurn(run: OperationRun, how: 'stop' | 'pause'): Pr
     run.reportWait(obstacle?.awaited);
     if (obstacle !== undefined) return false;
     const parameters = STOP_STATE.write({ members: members.map((member) => withEarlierStop(run.operation, member)) });
-    await run.save({ parameters, stopsUsers: how === 'stop', holdsUsers: true });
+    const notes = how === 'stop' ? interruptionNotes(run) : [];
+    await run.save({ parameters, notes, stopsUsers: how === 'stop', holdsUsers: true });
     return true;
   };
   try {
@@ -88,12 +89,7 @@ function findObstacles(run: OperationRun, members: readonly Member[], how: 'stop
     .list('service')
     .filter((service) => groups.has(groupOf(service)) && runningMigrationOf(view, service) !== undefined)
     .map(({ spec }) => obstacleOf(`the migration ${spec.annotations.name}`, MIGRATION_WAIT_MS_MAX));
-  // A job on a lost node cannot report its end, and its copy of the volume is left behind anyway.
-  const source = view.get('node', operation.sourceNodeId);
-  const jobs = liveTasks(view, operation.volumes, operation.sourceNodeId)
-    .filter(({ status }) => status.state === 'running' && source !== undefined && !isAway(source))
-    .flatMap(({ serviceId }) => view.get('service', serviceId) ?? [])
-    .flatMap((service) => workObstacle(run, service, how) ?? []);
+  const jobs = runningUsersOf(run).flatMap((service) => workObstacle(run, service, how) ?? []);
   if (operation.kind === 'restore') return [...migrations, ...jobs];
   const others = view.list('pin').flatMap(({ id, operation: other }) => {
     if (other === undefined || other.id === operation.id || !isInterrupting(run, other)) return [];
@@ -139,24 +135,46 @@ function obstacleOf(awaited: string, waitMsMax: number): Obstacle {
   return { awaited, waitMsMax, failure: new OperationFailure(`${problem}. Try again when that has ended.`) };
 }
 
-/** Work that may not start again after a stop is ended only by a restore. What may be a worker is not waited for. */
-function workObstacle(run: OperationRun, service: Service, how: 'stop' | 'pause'): Obstacle | undefined {
-  const { view, operation } = run;
+/** Only a restore ends work that may not start again. What may be a worker is not waited for. */
+function workObstacle(
+  { view, operation }: OperationRun,
+  service: Service,
+  how: 'stop' | 'pause',
+): Obstacle | undefined {
   const { name } = service.spec.annotations;
-  const kind = run.keepsRestoreRecords
-    ? unrepeatableKindOf(service, view.list('service'), view.tasksOfService(service.id))
-    : undefined;
-  const wait = { awaited: `the ${isOneOff(service) ? 'one-off run' : 'job'} ${name}`, waitMsMax: JOB_WAIT_MS_MAX };
-  const plainWait = isJob(service.spec.mode) || kind === 'ends' ? wait : undefined;
-  if (how === 'pause' || operation.kind === 'restore') return plainWait;
+  const kind = unrepeatableKindIn(view, service);
+  if (kind === undefined && !isJob(service.spec.mode)) return undefined;
+  // A backup that falls back to a pause has had its wait.
+  if (how === 'pause' && kind !== undefined && BACKUP_STATE.read(operation).method === 'stop') return undefined;
+  const awaited = `the ${isOneOff(service) ? 'one-off run' : 'job'} ${name}`;
+  const wait = { awaited, waitMsMax: kind === 'unknown' ? 0 : JOB_WAIT_MS_MAX };
+  if (how === 'pause' || operation.kind === 'restore') return wait;
   if (isOneOff(service)) {
     const problem = `The one-off run ${name} uses the volume. End it with "swarmctl service rm ${name}".`;
     return { ...wait, failure: new UnsafeStop(problem) };
   }
-  const problem = `${name} uses the volume, and its restart policy forbids starting it again.`;
-  if (kind === 'ends') return { ...wait, failure: new UnsafeStop(`${problem} Try again when it has ended.`) };
-  if (kind === undefined || operation.kind !== 'backup') return plainWait;
-  return { ...wait, waitMsMax: 0, failure: new UnsafeStop(`${problem} If it is a worker, set "restart: always".`) };
+  const remedy = `Wait until it has ended${kind === 'unknown' ? ', or set "restart: always" if it is a worker' : ''}.`;
+  const problem = `${name} uses the volume, and its restart policy forbids starting it again. ${remedy}`;
+  return kind === undefined ? wait : { ...wait, failure: new UnsafeStop(problem) };
+}
+
+/** The services with a task that runs with the volumes. One on a lost node cannot report its end. */
+function runningUsersOf({ view, operation }: OperationRun): readonly Service[] {
+  const source = view.get('node', operation.sourceNodeId);
+  const services = liveTasks(view, operation.volumes, operation.sourceNodeId)
+    .filter(({ status }) => status.state === 'running' && source !== undefined && !isAway(source))
+    .flatMap(({ serviceId }) => view.get('service', serviceId) ?? []);
+  return [...new Set(services)];
+}
+
+function interruptionNotes(run: OperationRun): readonly string[] {
+  return runningUsersOf(run)
+    .filter((service) => !isOneOff(service) && unrepeatableKindIn(run.view, service) !== undefined)
+    .map(
+      ({ spec: { annotations } }) =>
+        `${annotations.name} was stopped, and its restart policy forbids starting it again. ` +
+        `To do that, run "swarmctl job run ${annotations.name}".`,
+    );
 }
 
 function peerObstacle(peer: string): Obstacle {
