@@ -76,6 +76,17 @@ describe('a dump script beside PostgreSQL', needsPrograms({ postgres: POSTGRES, 
     expect(events.split('\n').filter((line) => /a password/.test(line) && !/printf %s/.test(line))).toEqual([]);
   });
 
+  it('is not taken for a running dump by its own script', async () => {
+    await setScript(`! ps -o args | grep -q 'pg_dum[p]' && ${PG_DUMP}`);
+    await must('volume', 'backup', VOLUME);
+  });
+
+  it("does not repeat the command that a shell quotes after a kill, or that command's password", async () => {
+    const notice = '/dump.sh: line 3:  8090 Killed        PGPASSWORD=hunter2 dump <<EOF\nhunter2\nEOF';
+    await setScript(`echo '${notice}' >&2; exit 137`);
+    await expect(must('volume', 'backup', VOLUME)).rejects.toThrow(/code 137: \/dump.sh: line 3: +8090 Killed\. Try/);
+  });
+
   it.each([
     ['that retries', 'until tail -f /dev/null; do sleep 1; done', /^\S+ +(sh \/dump|tail)/m],
     ['that never sleeps', 'while :; do tail -f /dev/null; done', /^[^TZ]\S* +(sh \/dump|tail)/m],

@@ -40,9 +40,10 @@ export async function loadDump(
     const hidden = reports.first ? `ignored the ${run.quote(reports.first)}` : 'did not read the whole dump';
     const problem = exitCode === 0 ? hidden : `exited with code ${exitCode}`;
     const errors = run.quote(exec.errors().replace(/[.;]$/, ''));
+    const remedy = reports.first ? ' If that failure is expected, end that command with "|| true".' : hint;
     throw new OperationFailure(
       `The restore command ${problem}${errors && `: ${errors}`}. The live data has not changed. ` +
-        `Either the dump is damaged, or the command in x-backup is wrong. Check both.${hint}`,
+        `Either the dump is damaged, or the command in x-backup is wrong. Check both.${remedy}`,
     );
   } finally {
     over.abort();

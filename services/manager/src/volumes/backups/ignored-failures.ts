@@ -12,6 +12,8 @@ const DUMPER = named(
 const LOADER = named('pg_restore|mongorestore');
 const FILTER = named('g(un)?zip|pigz|(un)?(xz|zstd|lz4)|b(un)?zip2|(xz|bz|z|zstd)cat|gpg2?|r?age|openssl|base64|tar');
 const GREP = named('[ef]?grep');
+/** These fail if there is nothing to list. */
+const LISTER = named('find|ls');
 /** It exits with 2 after a warning. */
 const GZIP = named('g(un)?zip|zcat');
 /** These run their arguments. */
@@ -74,6 +76,8 @@ export function withFailureReports(script: string, options: ReportOptions): stri
   const hasPipefail = options.hasPipefail || /\bpipefail\b|PIPESTATUS/.test(withoutComments(whole));
   const calls = callsIn({ script: whole, hasPipefail }, handling)
     .filter(({ command, loop }) => Math.max(command.pos, loop?.pos ?? 0) < script.length)
+    // In braces, "|&" would apply before the command's own redirections.
+    .filter(({ command }) => !/^\s*\|&/.test(script.slice(command.end)))
     // The report would switch errexit off inside a function.
     .filter((call) => call.isWrapper !== true || !ERREXIT.test(whole))
     .filter((call) => ['ignored', 'retried'].includes(call.handling) && handlesData(call));
@@ -117,7 +121,7 @@ function handlesData(call: Call): boolean {
   const members = call.pipeline ? commandsIn(call.pipeline).map((command) => ({ command })) : [];
   // A grep may find nothing. With -q or -c it only looks for something, and may cut the others off.
   const isProbe = (one: Invocation): boolean => runs(one, GREP) && hasOption(one, /^-\w*[qc]/);
-  if (runs(call, GREP) || members.some(isProbe)) return false;
+  if (runs(call, GREP) || runs(call, LISTER) || members.some(isProbe)) return false;
   const dumpsOrLoads = (one: Invocation): boolean =>
     runs(one, DUMPER) || runs(one, LOADER) || (runs(one, CLIENT) && !hasOption(one, STATEMENT_OPTION));
   if (dumpsOrLoads(call)) return true;

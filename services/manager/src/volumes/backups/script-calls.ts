@@ -4,6 +4,8 @@ import { childrenOf, isItemLoop } from './shell-syntax.ts';
 
 /** From strict to lenient. `retried` is ignored after the last attempt. `tolerated` is an explicit `|| true`. */
 const HANDLINGS = ['ignored', 'retried', 'tested', 'tolerated'] as const;
+/** Without any of this after a command, its loop goes on whatever it does, and so does not retry it. */
+const DECIDES = /\b(break|return|exit)\b|\$\?|PIPESTATUS|(&&|\bthen)\s+\w+=/;
 
 export interface Place {
   readonly handling: (typeof HANDLINGS)[number];
@@ -81,6 +83,9 @@ function placeIn(
     return as(/^(true|:)$/.test(textOf(parent.commands.at(-1))) ? 'tolerated' : 'tested');
   }
   if (child.type !== 'Statement') return place;
+  const { loop } = place;
+  const isInBody = loop !== undefined && 'body' in loop && loop.body === parent && place.handling === 'retried';
+  if (isInBody && !DECIDES.test(script.slice(child.pos, loop.end))) return { handling: 'ignored' };
   // Whoever waits for it gets its exit code.
   if (child.background === true) return script.includes('$!') ? as('tolerated') : place;
   return /\$\?|PIPESTATUS/.test(textOf(next)) ? tested : place;

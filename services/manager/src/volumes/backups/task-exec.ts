@@ -8,8 +8,9 @@ import { Interruption } from '../local-volumes/operation-errors.ts';
 
 const ANSWER_DEADLINE_MS = 30_000;
 const ERROR_LINES_MAX = 5;
-/** Bash quotes a pipeline that a signal has ended, with any password in it. */
+/** Bash quotes a pipeline that a signal has ended, with any password in it. That can take several lines. */
 const ENDED_JOB = /^((?:.*: line \d+:)? +\d+ [A-Z][a-z]+(?: \w+){0,2}) {2,}.*/gm;
+const NEXT_ERROR = /^\S+: (line \d+|error|fatal):/i;
 
 /** A command that runs in a task's container. */
 export interface TaskExec {
@@ -58,7 +59,13 @@ export async function execInContainer(
   const detach = (): void => void socket.destroy();
   signal.addEventListener('abort', detach, { once: true });
   const stdout = new PassThrough();
-  const stderr = new ErrorLines((line) => onErrorLine?.(line.replace(ENDED_JOB, '$1')) === true);
+  let isInQuote = false;
+  const stderr = new ErrorLines((line) => {
+    const redacted = line.replace(ENDED_JOB, '$1');
+    const isQuoted = isInQuote && !NEXT_ERROR.test(line);
+    isInQuote = isQuoted || redacted !== line;
+    return onErrorLine?.(redacted) === true || isQuoted;
+  });
   // Writing to a command that has exited fails, and its exit code tells why.
   socket.on('error', () => undefined);
   const ended = demultiplex(socket, { stdout, stderr }, signal)

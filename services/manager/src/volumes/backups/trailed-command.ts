@@ -34,7 +34,7 @@ exec >/dev/null 2>&1`;
  *
  * Under PostgreSQL the group is not killed. A loop is killed while it sleeps, since "sleep" exits with 0. One that
  * never sleeps is stopped for good, and keeps its dead children. Of the orphans, only a pg_dump that catches SIGTERM
- * gets it, because it then exits with 1.
+ * gets it, because it then exits with 1. Its name is split, so that a script's "pgrep -f pg_dump" does not find this one.
  *
  * The fields of a stat file are the PID, name, state, parent and group. Its 34th has a bit for each caught signal.
  */
@@ -49,7 +49,7 @@ while [ $((round += 1)) -le 120 ]; do
     [ "$4" = $$ ] && [ "$1" != $$ ] || continue
     case $init,$3,$((round > 50)),$line in
       postgres,*,1,*" (sleep) "[RS]*) continue ;;
-      postgres,1,*" (pg_dump) "*) [ $((\${33} & 16384)) = 0 ] || kill -TERM $1 ;;
+      postgres,1,*" (pg_"dump") "*) [ $((\${33} & 16384)) = 0 ] || kill -TERM $1 ;;
     esac
     [ "$init,$3" != postgres,1 ] || orphans="$orphans$1 "
     [ "$2" = Z ] || members="$members$1 "

@@ -63,6 +63,9 @@ describe.each(SHELLS)('a script file in %s', (shell) => {
     'for attempt in 1 2; do pg_dump 7 && break; done; echo rest',
     'for code in 7 0; do for attempt in 1 2; do if pg_dump $code; then break; fi; done; done',
     'until pg_dump 7 | gpg; do :; done',
+    'set -- 7 0; while [ $# -gt 0 ]; do pg_dump $1 >/dev/null; shift; done',
+    'for code in 7 0; do [ -e stop ] && break; pg_dump $code | gpg; done',
+    'echo "errors are left to the caller"; pg_dump 7 | gpg',
     'run() { echo "$1"; "$@"; }; run pg_dump 7; echo rest',
     'flock dump.sh pg_dump 7; echo rest',
     '. "$(dirname "$0")/settings.sh"; pg_dump $CODE | gpg',
@@ -85,6 +88,8 @@ describe.each(SHELLS)('a script file in %s', (shell) => {
     'ls /no/such/file | xargs rm -f; export-rows 7; pg_dump',
     'code=7; while :; do pg_dump $code | gpg; [ $code = 0 ] && break; code=0; done',
     'for db in a b; do for code in 7 0; do if pg_dump $code; then break; fi; done; done',
+    'code=7; while [ -z "$ok" ]; do pg_dump $code && ok=1; code=0; done',
+    'ls /no/such/file | gpg; pg_dump',
     'run() { "$@"; }; run false; run pg_dump',
     'set -eu; . ./strict.sh; pg_dump | gpg',
     'pg_dump 7 & wait $! || pg_dump',
@@ -98,6 +103,7 @@ describe('a command', () => {
   write('failing.sh', '#!/usr/bin/env bash\n: "${BASH_SOURCE[0]:?}" password\npg_dump "$1" 2>/dev/null | gpg\n');
   write('strict', '#!/bin/bash\nset -euo pipefail\npg_dump | gpg\n');
   write('guarded', '#!/bin/bash\n[[ ${FUNCNAME[-1]} != main ]] || pg_dump | gpg\n');
+  write('piped', '#!/bin/bash\npg_dump >/dev/null |& grep .\n');
   write('unknown', '#!/bin/bash\n. "$LIBRARY"; pg_dump | gpg\n');
   write('failing', '#!/bin/sh -e\n\npg_dump 7 | gpg\n');
 
@@ -125,6 +131,7 @@ describe('a command', () => {
     [['strict']],
     [['guarded']],
     [['unknown']],
+    [['piped']],
     [['./no-such-file.sh']],
     [['/bin/sh', '-c', './failing.sh 7 || true']],
     [['/bin/sh', '-c', 'cd "$HOME" && ./failing.sh 7']],

@@ -16,7 +16,8 @@ const SHEBANG = /^#! *(\S*\/(?:env +)?(?:ba|da|a)?sh(?: +-[eux]+)?) *\n/;
 /** It names the script's file only if the shell has read that itself. */
 const OWN_PATH = /\$(\{)?BASH_SOURCE(?:\[0\])?(?![\w[])/g;
 /** With these, a script could notice that it does not run from its file. */
-const INTROSPECTION = /BASH_(SOURCE|LINENO)|FUNCNAME|\b(caller|pidof|pgrep|ps)\b|\/proc\//;
+const INTROSPECTION =
+  /BASH_(SOURCE|LINENO)|FUNCNAME|\/proc\/|(^|[;&|({`!]|\b(if|then|else|do|while|until))[ \t]*(\S*\/)?(caller|pidof|pgrep|ps)\b/m;
 /** Taken for the script's directory. */
 const VARIABLE_PREFIX = /^\$.*?\/(?=[\w./+-]+$)/;
 
