@@ -230,8 +230,11 @@ export interface ContainerEngine {
    * missed. Names of removed networks are a hint: one may be left out. Ends when the signal aborts.
    */
   networkChanges(signal: AbortSignal): AsyncIterable<NetworkChange>;
-  /** When the engine last started without running containers. 0 if that is not known. */
-  startedAtMs(signal: AbortSignal): Promise<number>;
+  /**
+   * For a container that ended while nobody followed the events: whether the engine has restarted since, or still has
+   * the record of a signal that it sent the container after `sinceMs`.
+   */
+  mayHaveStopped(container: ContainerInspection, sinceMs: number, signal: AbortSignal): Promise<boolean>;
   listNetworks(
     label: string,
     signal: AbortSignal,

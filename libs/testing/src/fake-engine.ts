@@ -67,6 +67,7 @@ export class FakeEngine implements ContainerEngine {
     engine: { version: '0.0.0', apiVersion: '1.41', labels: {} },
     routes: [],
   };
+  restartedAtMs = 0;
   imageSizeBytes = 1;
   diskSizeBytes = 100;
   wallTimeMs = (): number => Date.now();
@@ -76,7 +77,6 @@ export class FakeEngine implements ContainerEngine {
   private readonly networks = new Map<string, EngineNetwork>();
   private readonly listeners = new Set<{ readonly label: string; readonly push: (event: FakeEvent) => void }>();
   private readonly failures = new Map<FakeEngineVerb, EngineError[]>();
-  restartedAtMs = 0;
   private away = false;
   private lastId = 0;
   private lastNano = 0n;
@@ -371,8 +371,8 @@ export class FakeEngine implements ContainerEngine {
     this.networks.delete(name);
   }
 
-  startedAtMs(): Promise<number> {
-    return Promise.resolve(this.restartedAtMs);
+  mayHaveStopped({ finishedAtMs }: ContainerInspection): Promise<boolean> {
+    return Promise.resolve(finishedAtMs < this.restartedAtMs);
   }
 
   async listNetworks(

@@ -8,8 +8,8 @@ import { READ } from './listing.ts';
 const POLL_MS = 200;
 
 /**
- * `stopped` if the cluster has ended the task, and `exited` if its container has ended by itself. Undefined if it still
- * runs after `waitMs`, in which its node can report an exit, or if the managers do not answer.
+ * `stopped` if the cluster or the engine has ended the task, and `exited` if its container has ended by itself.
+ * Undefined if it still runs after `waitMs`, in which its node can report an exit, or if the managers do not answer.
  */
 export async function findTaskEnd(
   { control }: Connection,
@@ -27,7 +27,8 @@ export async function findTaskEnd(
   }
 }
 
-function endOf({ desiredState, status: { state } }: Task): 'stopped' | 'exited' | undefined {
+function endOf({ desiredState, status: { state, causedByNode, container } }: Task): 'stopped' | 'exited' | undefined {
+  if (causedByNode === true && container?.exitCode === 0) return 'stopped';
   if (state === 'complete' || state === 'failed') return 'exited';
   return isTerminal(state) || compareTaskStates(desiredState, 'shutdown') >= 0 ? 'stopped' : undefined;
 }

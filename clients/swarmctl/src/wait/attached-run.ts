@@ -16,6 +16,8 @@ import { warn } from '../cli/warning.ts';
 export const EXIT_INTERRUPTED = 130;
 const POLL_MS = 100;
 const EXIT_WAIT_MS = 30_000;
+/** Only the node knows whether a command that exited with 0 had been told to stop. */
+const REPORT_WAIT_MS = 5_000;
 
 export interface Attachment {
   readonly flags: InteractiveFlags;
@@ -68,8 +70,9 @@ export async function runAttached(
     stop();
     await relaying.catch(() => undefined);
   }
-  if (exitCode !== undefined && (await findTaskEnd(connection, container.taskId)) !== 'stopped') return exitCode;
-  const causes = 'Ctrl-C, a closed output, a removal, a drain or a restore';
+  const end = await findTaskEnd(connection, container.taskId, exitCode === 0 ? REPORT_WAIT_MS : 0);
+  if (exitCode !== undefined && end !== 'stopped') return exitCode;
+  const causes = 'Ctrl-C, a closed output, a removal, a drain, a restore or a restart of the engine';
   warn(terminal, `The command was stopped, as by ${causes}. Check how far it got.`);
   // A program may exit with 0 when it is told to stop.
   return exitCode || 1;

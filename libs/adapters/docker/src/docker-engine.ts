@@ -42,6 +42,8 @@ import type { VolumeJson } from './containers/volume-warning.ts';
 const CALL_DEADLINE_MS = 30_000;
 /** Starting and removing wait for disks and for the runtime. */
 const CHANGE_DEADLINE_MS = 120_000;
+/** The engine records a signal after it has sent it, by when the container may have ended. */
+const KILL_EVENT_DELAY_MS = 1_000;
 /** Between two attempts to hear of networks' changes. */
 const CHANGES_RECONNECT_MS = 1_000;
 /** What a stop may take beyond its grace period: the kill and the clean-up. */
@@ -337,9 +339,23 @@ export class DockerEngine implements ContainerEngine {
     }
   }
 
-  /** No API tells it, but each such start creates the default network anew. */
-  async startedAtMs(signal: AbortSignal): Promise<number> {
-    return await this.networks.createdAtMs('bridge', signal);
+  async mayHaveStopped(
+    { id, finishedAtMs }: ContainerInspection,
+    sinceMs: number,
+    signal: AbortSignal,
+  ): Promise<boolean> {
+    // No API tells when the engine started, but a start without running containers creates the default network anew.
+    if (finishedAtMs < (await this.networks.createdAtMs('bridge', signal))) return true;
+    // The engine keeps its last 256 events. It would wait for an end of the period that lies in the future.
+    const untilMs = Math.min(finishedAtMs + KILL_EVENT_DELAY_MS, this.clock.wallTimeMs());
+    const [since, until] = [Math.min(sinceMs, untilMs), untilMs].map((ms) => (ms / 1000).toFixed(3)) as [
+      string,
+      string,
+    ];
+    const filters = JSON.stringify({ container: [id], event: ['kill'] });
+    const reply = await this.get('/events', signal, { since, until, filters });
+    if (reply.status !== 200) throw toEngineError(reply, `read the events of container ${id}`);
+    return reply.text.trim() !== '';
   }
 
   async listNetworks(

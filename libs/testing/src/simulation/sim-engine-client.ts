@@ -159,9 +159,9 @@ export class SimEngineClient implements ContainerEngine {
     return this.engine.truth.networkChanges(signal);
   }
 
-  /** As for an engine without a default network. */
-  startedAtMs(): Promise<number> {
-    return Promise.resolve(0);
+  /** As for an engine that has no record of it. */
+  mayHaveStopped(): Promise<boolean> {
+    return Promise.resolve(false);
   }
 
   listNetworks(label: string, signal: AbortSignal): ReturnType<ContainerEngine['listNetworks']> {

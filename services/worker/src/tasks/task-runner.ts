@@ -11,7 +11,6 @@ import type {
 import {
   canRaiseDesired,
   compareTaskStates,
-  isOneOffContainer,
   isTerminal,
   resolveRestartPolicy,
   resolveStopGracePeriodMs,
@@ -113,8 +112,8 @@ export class TaskRunner {
   private askedToStopAtMs = Number.NEGATIVE_INFINITY;
   /** The task was running before this process took it on. */
   private readonly isAdopted: boolean;
-  /** Read only for a container that has ended while no worker was watching. */
-  private engineStartedAtMs = 0;
+  /** Its container exited with 0 while no worker was watching, perhaps because it was told to stop. */
+  private wasStoppedUnwatched = false;
   private step: { readonly kind: TaskStep; readonly stop: AbortController } | undefined;
 
   constructor(parts: TaskRunnerDependencies, task: Task) {
@@ -275,9 +274,7 @@ export class TaskRunner {
     try {
       container = this.takeEnd() ?? (await findContainer(this.parts, this.assigned, containerId, signal));
       if (container?.status === 'running') this.seen = container;
-      if (container?.status === 'exited' && this.isUnwatched && !isTerminal(this.current.state)) {
-        this.engineStartedAtMs = await this.parts.engine.startedAtMs(signal);
-      }
+      if (container?.status === 'exited') await this.checkUnwatchedEnd(container, signal);
       this.absence.end();
       this.parts.outputs?.note(this.taskId, container);
     } catch (error) {
@@ -482,6 +479,12 @@ export class TaskRunner {
     }
   }
 
+  private async checkUnwatchedEnd(container: ContainerInspection, signal: AbortSignal): Promise<void> {
+    if (container.exitCode !== 0 || !this.isUnwatched || isTerminal(this.current.state)) return;
+    const sinceMs = container.finishedAtMs - resolveStopGracePeriodMs(this.assigned.spec) - STOP_MARGIN_MS;
+    this.wasStoppedUnwatched = await this.parts.engine.mayHaveStopped(container, Math.max(0, sinceMs), signal);
+  }
+
   private get isUnwatched(): boolean {
     return (this.isAdopted || this.wasStartInterrupted) && this.seen === undefined;
   }
@@ -489,15 +492,13 @@ export class TaskRunner {
   private toFacts(container: ContainerInspection | undefined): ContainerFacts | undefined {
     if (container === undefined) return undefined;
     const { jobIteration, spec } = this.assigned;
-    const wentDown = this.parts.wentDownAt(container.finishedAtMs) || container.finishedAtMs < this.engineStartedAtMs;
+    const wentDown = this.parts.wentDownAt(container.finishedAtMs) || this.wasStoppedUnwatched;
     const endedAfter = (atMs: number): boolean =>
       container.finishedAtMs <= atMs + resolveStopGracePeriodMs(spec) + STOP_MARGIN_MS;
     // After a power cut the engine dates the end to its own start, so the time alone does not tell.
     const endedUnwatched = this.isUnwatched && !container.oomKilled;
     // A job that exits with 0 after a signal may have completed, and a failure would make it run again.
-    const trustsExitCode =
-      jobIteration !== undefined &&
-      (resolveRestartPolicy(spec).condition !== 'none' || isOneOffContainer(spec.container));
+    const trustsExitCode = jobIteration !== undefined && resolveRestartPolicy(spec).condition !== 'none';
     return {
       ...container,
       attached: this.attachedRun === runOf(container),

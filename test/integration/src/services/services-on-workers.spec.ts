@@ -181,15 +181,16 @@ describe('a worker', () => {
     await cluster.mustSwarmctl(['service', 'rm', 'steady']);
   });
 
-  it('brings back a server that a restart of its engine has ended well while it was away itself', async () => {
+  it.each(['restart', 'stop'])('brings back a server that the engine ended well in its absence: %s', async (how) => {
     const { cluster } = fixture;
     const worker = cluster.node('w2');
     const flags = '--name shop --constraint node.hostname==w2 --restart-condition none -p 8099:80';
     await cluster.mustSwarmctl(['service', 'create', '--detach', ...flags.split(' '), 'skep/web:1']);
     const [before] = await fixture.running('shop', 1);
     await worker.stop();
-    await worker.host.stopEngine();
-    await worker.host.startEngine();
+    const { host } = worker;
+    if (how === 'restart') await host.stopEngine().then(() => host.startEngine());
+    else await host.exec(['docker', '-H', `unix://${host.dockerSocket}`, 'stop', before.status.container.containerId]);
     await worker.start();
     const isReplaced = async () => expect((await fixture.running('shop', 1))[0].id).not.toBe(before.id);
     await eventually(isReplaced, { timeoutMs: SETTLE_TIMEOUT_MS, what: 'another task runs in its place' });

@@ -52,7 +52,7 @@ describe('one Compose file', needsPrograms({ compose: COMPOSE }), () => {
   /** If a node is lost before it has reported a run's start, the client waits five minutes for the outcome. */
   async function untilReported(earlierRuns) {
     const name = (await runs()).find((one) => !earlierRuns.includes(one));
-    await until('the start of the run', async () => /Running .* ago/.test(await must('service', 'ps', name)));
+    await until('the start of the run', async () => /Running +Running /.test(await must('service', 'ps', name)));
     return name;
   }
 
@@ -105,6 +105,15 @@ describe('one Compose file', needsPrograms({ compose: COMPOSE }), () => {
     expect(await shell('$S stack logs --tail 1')).toMatchObject({ code: 0, stderr: '' });
     expect((await shell("$S stack run web sh -c 'touch /uploads/go; cat /release'")).stdout).toBe('two\n');
     expect(await run).toMatchObject({ code: 0, stdout: 'one\n' });
+  });
+
+  it('fails a run that exits with 0 because its engine has stopped it', async () => {
+    const run = shell(`$S stack run web sh -c 'trap "exit 0" INT TERM; touch /uploads/trap; sleep 999 & wait'`);
+    await untilFile('trap');
+    const [task] = await fixture.running((await runs())[0], 1);
+    const { dockerSocket } = (await fixture.workerOf(task)).host;
+    expect((await shell(`docker -H unix://${dockerSocket} stop ${task.status.container.containerId}`)).code).toBe(0);
+    expect(await run).toMatchObject({ code: 1, stderr: expect.stringContaining('The command was stopped') });
   });
 
   it('fails a run that is stopped, and ends a terminal whose client is killed', async () => {

@@ -91,6 +91,7 @@ function slotKey(task: Task): string {
 /** What is wrong comes before what is waited for. */
 function errorOf({ status, stopReason, holdReason, stranded }: Task): string {
   if (stranded === true) return 'its node is down';
+  if (status.state === 'complete' && stopReason !== undefined) return '';
   return (
     status.error || (stopReason ?? holdReason ?? (status.warning === undefined ? '' : `warning: ${status.warning}`))
   );

@@ -8,6 +8,9 @@ import { NODE_DOWN } from './lost-node.ts';
 import { unrepeatableKindIn } from './run-once.ts';
 
 const STOPPED_OUTSIDE = 'it was stopped outside Skep, as by a reboot or a restart of its engine';
+/** Nothing tells a program that has finished from one that exits with 0 when it is told to stop. */
+const PERHAPS_STOPPED =
+  'it exited with 0, but a reboot, a restart of its engine or "docker stop" may have ended it before it had finished';
 
 /**
  * Stops evicted tasks with a reason, which tells them from those that an update stops, and fails them once they have
@@ -50,5 +53,6 @@ function interruptionOf(context: ServiceContext, task: Task): string | undefined
   const { state, runningSinceMs, container } = task.status;
   if (runningSinceMs === undefined && container?.exitCode === undefined) return undefined;
   if (state === 'shutdown') return task.stopReason;
-  return wasStoppedOutside(task) || endedWhileNodeWasDown(context, task) ? STOPPED_OUTSIDE : undefined;
+  if (!wasStoppedOutside(task) && !endedWhileNodeWasDown(context, task)) return undefined;
+  return container?.exitCode === 0 ? PERHAPS_STOPPED : STOPPED_OUTSIDE;
 }

@@ -419,6 +419,20 @@ describe('a restore', () => {
     expect(world.operation).toMatchObject({ state: 'succeeded', notes });
   });
 
+  it('on another node does not wait for a migration on the lost one', async () => {
+    const world = await aBackedUpWorld();
+    const mounts = [{ type: 'volume', source: 'data', target: '/data', readOnly: false }];
+    world.addService('migrate', [], { task: { container: { mounts }, restart: { condition: 'none' } } });
+    const dependsOn = { services: [{ service: 'migrate', condition: 'completed' }] };
+    world.put('service', aService({ id: anId('web'), spec: { annotations: { name: 'web' }, dependsOn } }));
+    world.source.isUp = false;
+    const node = world.store.view.get('node', world.source.nodeId);
+    world.put('node', { ...node, status: { ...node.status, state: 'down' } });
+    await world.restore(world.target).settle(5 * 60_000);
+    expect(world.operation.state).toBe('succeeded');
+    await world.stop();
+  });
+
   it('on another node warns also if the store has forgotten the task that it could not stop', async () => {
     const world = await aBackedUpWorld();
     world.source.isUp = false;

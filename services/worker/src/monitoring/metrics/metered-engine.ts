@@ -132,8 +132,8 @@ export class MeteredEngine implements ContainerEngine {
     return this.engine.removeNetwork(name, signal);
   }
 
-  startedAtMs(signal: AbortSignal): Promise<number> {
-    return this.engine.startedAtMs(signal);
+  mayHaveStopped(...args: Parameters<ContainerEngine['mayHaveStopped']>): Promise<boolean> {
+    return this.engine.mayHaveStopped(...args);
   }
 
   listNetworks(label: string, signal: AbortSignal): ReturnType<ContainerEngine['listNetworks']> {

@@ -1,9 +1,16 @@
 // When an operation may stop or pause the users of its volumes.
 
 import { Permits } from '@skep/adapter-system';
-import type { Service, VolumeOperation } from '@skep/contracts';
+import type { Service, Task, VolumeOperation } from '@skep/contracts';
 import { isJob, isOneOff, STACK_LABEL } from '@skep/objects';
-import { findAbsentPeer, type Member, membersOf, runningMigrationOf, unrepeatableKindIn } from '@skep/orchestration';
+import {
+  findAbsentPeer,
+  isOnDownNode,
+  type Member,
+  membersOf,
+  runningMigrationOf,
+  unrepeatableKindIn,
+} from '@skep/orchestration';
 import { nodeRefusalOf, servicesMounting } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 import { OperationFailure } from '../operation-errors.ts';
@@ -85,9 +92,12 @@ function withEarlierStop(operation: VolumeOperation, member: Member): Member {
 function findObstacles(run: OperationRun, members: readonly Member[], how: 'stop' | 'pause'): readonly Obstacle[] {
   const { view, operation } = run;
   const groups = groupsOf(view, operation.volumes);
+  // A restore cannot cut off a migration on a lost node, and the site is down meanwhile.
+  const isAwaited = (task: Task | undefined): boolean =>
+    task !== undefined && (operation.kind !== 'restore' || !isOnDownNode(view, task));
   const migrations = view
     .list('service')
-    .filter((service) => groups.has(groupOf(service)) && runningMigrationOf(view, service) !== undefined)
+    .filter((service) => groups.has(groupOf(service)) && isAwaited(runningMigrationOf(view, service)))
     .map(({ spec }) => obstacleOf(`the migration ${spec.annotations.name}`, MIGRATION_WAIT_MS_MAX));
   const jobs = runningUsersOf(run).flatMap((service) => workObstacle(run, service, how) ?? []);
   if (operation.kind === 'restore') return [...migrations, ...jobs];
