@@ -2,7 +2,7 @@
 import type { Task } from '@skep/contracts';
 import { isOneOff, isTerminal } from '@skep/objects';
 import { ChangeDraft, PlanBuilder, type ServicePlan } from '../plan.ts';
-import { endedWhileNodeWasDown, wasStoppedOutside } from '../slots/restart.ts';
+import { wasStoppedOutside } from '../slots/restart.ts';
 import { DRAINED, isUnassigned, type ServiceContext } from '../task-condition.ts';
 import { NODE_DOWN } from './lost-node.ts';
 import { unrepeatableKindIn } from './run-once.ts';
@@ -22,7 +22,7 @@ export function computeInterruptions(context: ServiceContext): ServicePlan | und
   const plan = new PlanBuilder();
   for (const task of context.historyAmong(view.tasksOfService(service.id))) {
     const stopReason = evictionOf(context, task);
-    const cause = interruptionOf(context, task);
+    const cause = interruptionOf(task);
     if (stopReason !== undefined) {
       const draft = new ChangeDraft().requireService(service).requireNode(task.nodeId, context.nodeOf(task));
       plan.add(draft.stop({ ...task, stopReason }, stopReason));
@@ -49,10 +49,11 @@ function evictionOf(context: ServiceContext, task: Task): string | undefined {
 }
 
 /** What has cut the task off. Undefined if it never started, or ended in another way. */
-function interruptionOf(context: ServiceContext, task: Task): string | undefined {
+function interruptionOf(task: Task): string | undefined {
   const { state, runningSinceMs, container } = task.status;
   if (runningSinceMs === undefined && container?.exitCode === undefined) return undefined;
   if (state === 'shutdown') return task.stopReason;
-  if (!wasStoppedOutside(task) && !endedWhileNodeWasDown(context, task)) return undefined;
-  return container?.exitCode === 0 ? PERHAPS_STOPPED : STOPPED_OUTSIDE;
+  if (!wasStoppedOutside(task)) return undefined;
+  if (container?.exitCode === undefined) return 'it ended while its engine was unavailable, and may not have finished';
+  return container.exitCode === 0 ? PERHAPS_STOPPED : STOPPED_OUTSIDE;
 }

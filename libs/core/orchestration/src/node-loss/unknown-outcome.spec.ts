@@ -181,11 +181,13 @@ describe('an interruption', () => {
   });
 
   it.each([
-    [{}, 1],
-    [{ endpoint: { ports: [{ targetPort: 80 }] } }, 2],
-  ])('by a restart of the engine leaves a service without retries and with %j %i runs', (fields, runs) => {
+    [{}, { exitCode: 0 }, 1],
+    [{}, {}, 1],
+    [{ endpoint: { ports: [{ targetPort: 80 }] } }, { exitCode: 0 }, 2],
+    [{ endpoint: { ports: [{ targetPort: 80 }] } }, {}, 2],
+  ])('by a restart of the engine leaves a service with %j and %j %i runs', (fields, container, runs) => {
     const { world, id, ...run } = begin({ ...ONE_SHOT, ...fields });
-    const end = { state: 'failed', causedByNode: true, container: { exitCode: 0 } };
+    const end = { state: 'failed', causedByNode: true, container };
     change(world, id, ({ status }) => ({ status: { ...status, ...end } }));
     run.pass();
     expect(run.started.size).toBe(runs);

@@ -94,7 +94,7 @@ export function withoutBackOff(context: ServiceContext, task: Task): Task | unde
 }
 
 /** A node that returns from a reboot reports its tasks as failed. They were lost with it, and did not fail. */
-export function endedWhileNodeWasDown(context: ServiceContext, task: Task): boolean {
+function endedWhileNodeWasDown(context: ServiceContext, task: Task): boolean {
   if (task.status.causedByNode !== true) return false;
   // A worker that was away blames its node for any exit, but work that runs once may have failed by itself.
   if (context.runsOnce && !EXIT_CODES_OF_STOPS.includes(task.status.container?.exitCode ?? 0)) return false;
@@ -104,8 +104,11 @@ export function endedWhileNodeWasDown(context: ServiceContext, task: Task): bool
 }
 
 /** Whether the task's engine or machine went down, or somebody stopped its container. */
-export function wasStoppedOutside({ status }: Task): boolean {
-  return status.causedByNode === true && EXIT_CODES_OF_STOPS.some((code) => code === status.container?.exitCode);
+export function wasStoppedOutside({ status: { causedByNode, container, runningSinceMs } }: Task): boolean {
+  if (causedByNode !== true) return false;
+  // The worker may see the process end while the engine cannot tell how.
+  if (container?.exitCode === undefined) return runningSinceMs !== undefined;
+  return EXIT_CODES_OF_STOPS.includes(container.exitCode);
 }
 
 /** A server that is not restarted after an exit of its own still comes back after a restart of its engine. */
