@@ -34,7 +34,7 @@ exec >/dev/null 2>&1`;
  *
  * Under PostgreSQL the group is not killed. A loop is killed while it sleeps, since "sleep" exits with 0. One that
  * never sleeps is stopped for good, and keeps its dead children. Of the orphans, only a pg_dump that catches SIGTERM
- * gets it, because it then exits with 1. Its name is split, so that a script's "pgrep -f pg_dump" does not find this one.
+ * gets it, because it then exits with 1. Its name is split, so that "pgrep -f pg_dump" does not find this shell.
  *
  * The fields of a stat file are the PID, name, state, parent and group. Its 34th has a bit for each caught signal.
  */

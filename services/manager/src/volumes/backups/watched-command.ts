@@ -16,8 +16,10 @@ const SHEBANG = /^#! *(\S*\/(?:env +)?(?:ba|da|a)?sh(?: +-[eux]+)?) *\n/;
 /** It names the script's file only if the shell has read that itself. */
 const OWN_PATH = /\$(\{)?BASH_SOURCE(?:\[0\])?(?![\w[])/g;
 /** With these, a script could notice that it does not run from its file. */
-const INTROSPECTION =
-  /BASH_(SOURCE|LINENO)|FUNCNAME|\/proc\/|(^|[;&|({`!]|\b(if|then|else|do|while|until))[ \t]*(\S*\/)?(caller|pidof|pgrep|ps)\b/m;
+const INTROSPECTION = [
+  /BASH_(SOURCE|LINENO)|FUNCNAME|\/proc\//,
+  /(^|[;&|({`!]|\b(if|then|else|do|while|until))[ \t]*(\S*\/)?(caller|pidof|pgrep|ps)\b/m,
+];
 /** Taken for the script's directory. */
 const VARIABLE_PREFIX = /^\$.*?\/(?=[\w./+-]+$)/;
 
@@ -68,7 +70,7 @@ export async function toWatchedCommand(command: readonly string[], read: ReadOut
     // A caller that retries runs the whole script again.
     const handling = call.handling === 'ignored' ? 'ignored' : 'tested';
     const watched = withFailureReports(source, { fd, name: path, handling, hasPipefail: false, libraries });
-    const looksAtItself = INTROSPECTION.test(withoutComments(`${source}\n${libraries}`));
+    const looksAtItself = INTROSPECTION.some((pattern) => pattern.test(withoutComments(`${source}\n${libraries}`)));
     const entry = `${variable}=unset ${variable}; ${watched}`;
     const shell = isProgram ? SHEBANG.exec(text)?.[1] : '';
     if (watched === source || shell === undefined || looksAtItself) continue;
