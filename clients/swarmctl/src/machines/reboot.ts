@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs';
+import type { Task } from '@skep/contracts';
 import { PLAN_DEADLINE_MS } from '@skep/deploy/control';
 import { hostnameOf, isJob, isTerminal } from '@skep/objects';
 import { CliError } from '../cli/cli-error.ts';
 import { type Connection, withConnection } from '../client/connection.ts';
-import { listServices, listTasks } from '../client/listing.ts';
 import { describeFinding, findNetworkErrors } from '../client/network-errors.ts';
-import { listUnrepeatableWork } from '../client/unrepeatable-work.ts';
+import { listNodeWork } from '../client/node-work.ts';
 import { SshError } from '../ssh/root-process.ts';
 import { quote } from '../ssh/root-shell.ts';
 import { findClusterObstacles, readHealth } from './cluster-health.ts';
@@ -93,15 +93,12 @@ async function describeReboot(
 
 /** The names of the jobs that have an unfinished task on a node, and of the services that would not start again. */
 async function findRunningJobs(connection: Connection, nodeId: string): Promise<readonly string[]> {
-  const { control } = connection;
-  const [services, tasks] = await Promise.all([listServices(control), listTasks(control, { nodes: [nodeId] })]);
-  const unrepeatable = new Set((await listUnrepeatableWork(connection, nodeId)).map(({ id }) => id));
-  const running = tasks.filter(({ status }) => !isTerminal(status.state) && status.state !== 'ready');
-  return services
-    .map(({ service }) => service)
-    .filter(({ id, spec }) => isJob(spec.mode) || unrepeatable.has(id))
-    .filter(({ id }) => running.some(({ serviceId }) => serviceId === id))
-    .map(({ spec }) => spec.annotations.name);
+  const isUnfinished = ({ status }: Task): boolean => !isTerminal(status.state) && status.state !== 'ready';
+  return (await listNodeWork(connection, nodeId))
+    .filter(
+      ({ service, tasks, isUnrepeatable }) => isUnrepeatable || (isJob(service.spec.mode) && tasks.some(isUnfinished)),
+    )
+    .map(({ service }) => service.spec.annotations.name);
 }
 
 function mustBeRebootable({ node, name, facts }: Target): void {

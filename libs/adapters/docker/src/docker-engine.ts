@@ -344,14 +344,12 @@ export class DockerEngine implements ContainerEngine {
     sinceMs: number,
     signal: AbortSignal,
   ): Promise<boolean> {
-    // No API tells when the engine started, but a start without running containers creates the default network anew.
+    // No API tells when the engine started, but a start without running containers re-creates the default network.
     if (finishedAtMs < (await this.networks.createdAtMs('bridge', signal))) return true;
     // The engine keeps its last 256 events. It would wait for an end of the period that lies in the future.
     const untilMs = Math.min(finishedAtMs + KILL_EVENT_DELAY_MS, this.clock.wallTimeMs());
-    const [since, until] = [Math.min(sinceMs, untilMs), untilMs].map((ms) => (ms / 1000).toFixed(3)) as [
-      string,
-      string,
-    ];
+    const since = (Math.min(sinceMs, untilMs) / 1000).toFixed(3);
+    const until = (untilMs / 1000).toFixed(3);
     const filters = JSON.stringify({ container: [id], event: ['kill'] });
     const reply = await this.get('/events', signal, { since, until, filters });
     if (reply.status !== 200) throw toEngineError(reply, `read the events of container ${id}`);

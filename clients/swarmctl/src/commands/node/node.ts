@@ -39,7 +39,7 @@ import {
   moveVolumesAway,
   warnOfWaitingVolumes,
 } from './node-volumes.ts';
-import { listUnrepeatableWork } from '../../client/unrepeatable-work.ts';
+import { listNodeWork } from '../../client/node-work.ts';
 import { addNodeAdd } from './node-add.ts';
 import { addNodeRoles } from './node-roles.ts';
 
@@ -192,11 +192,13 @@ async function describeInterruptions(
 ): Promise<readonly string[]> {
   const { node } = await connection.control.getNode({ reference }, READ);
   const when = deadlineMs === undefined ? '' : ' if it still runs at the deadline';
-  return (await listUnrepeatableWork(connection, node.id)).map(
-    ({ spec: { annotations } }) =>
-      `${annotations.name}: The drain stops it${when}, and its restart policy forbids starting it again. ` +
-      `To do that, run "swarmctl job run ${annotations.name}".`,
-  );
+  return (await listNodeWork(connection, node.id))
+    .flatMap(({ service, isUnrepeatable }) => (isUnrepeatable ? service.spec.annotations.name : []))
+    .map(
+      (name) =>
+        `${name}: The drain stops it${when}, and its restart policy forbids starting it again. ` +
+        `To do that, run "swarmctl job run ${name}".`,
+    );
 }
 
 /** The drain comes last, so that services run while their volumes are copied. Returns the node as it was before. */

@@ -1,8 +1,7 @@
 // A script exits with 0 after "pg_dump | gpg" or "pg_dump; echo done", whatever became of pg_dump. So the commands that
 // handle the data report a failure on a descriptor of their own. The script goes on as written, and so still cleans up.
-import type { Pipeline } from 'unbash';
 import { type Call, callsIn, commandsIn, type Place } from './script-calls.ts';
-import { type Insertion, withInsertions, withoutComments } from './shell-syntax.ts';
+import { type Insertion, startOf, withInsertions, withoutComments } from './shell-syntax.ts';
 
 /** Also matches a path, or a variable such as $PG_DUMP. */
 const named = (names: string): RegExp => new RegExp(`(?<![\\w.-])(${names})(_bin|_cmd)?(?![\\w./-])`, 'i');
@@ -110,10 +109,6 @@ function insertionsFor(call: Call, script: string, name: string): readonly Inser
     [pipeline?.commands[0] === command ? startOf(pipeline) : command.pos, ' { '],
     [command.end, `${loop ? ` && ${report}` : ''} || ${report}; } `],
   ];
-}
-
-function startOf({ pos, prefixes }: Pipeline): number {
-  return prefixes.findLast(({ type }) => type === 'Negation')?.end ?? pos;
 }
 
 /** A program that dumps or loads, and any command in a pipeline with such a program, a compressor or a cipher. */

@@ -9,6 +9,7 @@ import {
   isItemLoop,
   SCRIPT_BYTES_MAX,
   spareDescriptors,
+  startOf,
   withInsertions,
   withoutComments,
 } from './shell-syntax.ts';
@@ -99,8 +100,8 @@ function grepArgumentsOf(node: CommandNode | undefined): readonly string[] | und
 }
 
 /** `reports` and `output` are file descriptors that the script does not use. */
-function insertionsFor({ pos, prefixes, commands }: Pipeline, reports: number, output: number): readonly Insertion[] {
-  const startAt = prefixes.findLast(({ type }) => type === 'Negation')?.end ?? pos;
+function insertionsFor(pipeline: Pipeline, reports: number, output: number): readonly Insertion[] {
+  const { commands } = pipeline;
   const start = ' ( { skep_clear_options; } 2>/dev/null; {';
   const end = `; } ${reports}>&1 >&${output} | skep_pipe_status ${commands.length} ) ${output}>&1`;
   return commands.flatMap((command, index): readonly Insertion[] => {
@@ -110,7 +111,7 @@ function insertionsFor({ pos, prefixes, commands }: Pipeline, reports: number, o
     // It also exits with the code, for a script that has set the shell's own option.
     const report = `skep_code=$?; echo "${index} $skep_code ${allowed}" >&${reports}; exit $skep_code`;
     return [
-      [isFirst ? startAt : command.pos, `${isFirst ? start : ''} { ( skep_restore_options; `],
+      [isFirst ? startOf(pipeline) : command.pos, `${isFirst ? start : ''} { ( skep_restore_options; `],
       [command.end, ` ) ${reports}>&- ${output}>&-; ${report}; }${isLast ? end : ''} `],
     ];
   });

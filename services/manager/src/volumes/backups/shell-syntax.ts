@@ -1,5 +1,5 @@
 // What the rewrites of a policy's shell commands have in common.
-import type { SyntaxNode } from 'unbash';
+import type { Pipeline, SyntaxNode } from 'unbash';
 
 export const SHELL = /(^|\/)(ba|da|a)?sh$/;
 /** Linux takes no longer argument or variable. */
@@ -30,6 +30,11 @@ export function findScript(command: readonly string[]): number {
 /** The file descriptors that the script does not use. */
 export function spareDescriptors(script: string): readonly number[] {
   return DESCRIPTORS.filter((fd) => !new RegExp(`\\b${fd}[<>]`).test(script));
+}
+
+/** After its `!`, if it has one. */
+export function startOf({ pos, prefixes }: Pipeline): number {
+  return prefixes.findLast(({ type }) => type === 'Negation')?.end ?? pos;
 }
 
 export function withoutComments(script: string): string {

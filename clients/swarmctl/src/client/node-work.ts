@@ -1,0 +1,33 @@
+import type { Service, Task } from '@skep/contracts';
+import { isOneOff, unrepeatableKindOf } from '@skep/objects';
+import { featureLevelOf, LEVEL_OF_SINGLE_RUNS } from '@skep/store';
+import type { Connection } from './connection.ts';
+import { listServices, listTasks, READ } from './listing.ts';
+
+interface NodeWork {
+  readonly service: Service;
+  /** Those on the node. */
+  readonly tasks: readonly Task[];
+  /** One of them runs, and would not start again after a drain or a reboot. */
+  readonly isUnrepeatable: boolean;
+}
+
+/** The services that have tasks on the node. */
+export async function listNodeWork({ control }: Connection, nodeId: string): Promise<readonly NodeWork[]> {
+  const [{ cluster }, listed, onNode] = await Promise.all([
+    control.getCluster({}, READ),
+    listServices(control),
+    listTasks(control, { nodes: [nodeId] }),
+  ]);
+  const hasSingleRuns = featureLevelOf(cluster) >= LEVEL_OF_SINGLE_RUNS;
+  const services = listed.map(({ service }) => service);
+  const byService = Map.groupBy(onNode, ({ serviceId }) => serviceId);
+  return services.flatMap((service) => {
+    const tasks = byService.get(service.id);
+    if (tasks === undefined) return [];
+    const isRunning = tasks.some(({ status }) => status.state === 'running');
+    const isUnrepeatable =
+      hasSingleRuns && isRunning && !isOneOff(service) && unrepeatableKindOf(service, services, tasks) !== undefined;
+    return { service, tasks, isUnrepeatable };
+  });
+}
