@@ -52,7 +52,14 @@ export { judgeChanges, judgeService, withAdvice } from './verdicts/judge-service
 export { computePolicyHandover } from './updates/policy-handover.ts';
 export { findOtherName, isAtWork } from './dependencies/former-names.ts';
 export { retiringInTheWay, urgentSuccessors, whyRemovedFirst } from './retirement.ts';
-export { completedReplicas, hasCompleted, hasCompletedLate, hasFailed, isOneShot } from './dependencies/completion.ts';
+export {
+  completedReplicas,
+  hasCompleted,
+  hasCompletedLate,
+  hasFailed,
+  hasUnfinishedRun,
+  isOneShot,
+} from './dependencies/completion.ts';
 export {
   isPausedByWait,
   withRerun,

@@ -4,6 +4,7 @@ import type { StackRevision } from '@skep/contracts';
 import { type DeployOptions, deployStack } from '@skep/deploy';
 import type { Command } from 'commander';
 import { CliError, isFailedCall, toCliError } from '../../cli/cli-error.ts';
+import { escapeLine } from '../../cli/escape.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { type Connection, withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
@@ -133,9 +134,9 @@ async function deploy(
     .catch(rethrowProblems('deploy'))
     .catch(async (error: unknown) => {
       if (!(error instanceof CliError || isFailedCall(error))) throw error;
-      const wayBack = await goBack(connection, outcome, waiting, terminal);
-      if (wayBack === undefined) throw error;
       const { code, message } = toCliError(error);
+      const wayBack = await goBack(connection, { ...outcome, message }, waiting, terminal);
+      if (wayBack === undefined) throw error;
       throw new CliError(code, `${message}\n${wayBack}`, { cause: error });
     });
   if (outcome.failed !== undefined && !waiting.detach) throw lastingFailure(outcome.failed);
@@ -156,22 +157,28 @@ async function readKnownWarnings({ stacks }: Connection, stack: string): Promise
 /** Follows the rollback of a failed deploy. Returns what became of it, or else the command that would go back. */
 async function goBack(
   connection: Connection,
-  { newest, fallbackNumber }: Outcome,
+  { newest, fallbackNumber, message }: Outcome & { readonly message: string },
   waiting: WaitOptions,
   terminal: Terminal,
 ): Promise<string | undefined> {
   if (newest === undefined) return undefined;
   const { stack } = newest;
   const number = newest.cause === 'rollback' ? newest.number - 1 : newest.number;
-  const { revisions } = await connection.stacks.listRevisions({ stack }, READ).catch(() => ({ revisions: [newest] }));
-  const [own, next] = [number, number + 1].map((wanted) => revisions.find((one) => one.number === wanted));
+  const readPair = async (): Promise<readonly (StackRevision | undefined)[]> => {
+    const { revisions } = await connection.stacks.listRevisions({ stack }, READ).catch(() => ({ revisions: [newest] }));
+    return [number, number + 1].map((wanted) => revisions.find((one) => one.number === wanted));
+  };
+  const [own, next] = await readPair();
   if (next?.cause === 'rollback' && next.user === '') {
     const target = describeTarget(next);
     if (!waiting.quiet) printLine(terminal.err, `The deploy failed. Rolling back to ${target}.`);
-    return waitForRelease(connection, next, { ...waiting, detach: false }, terminal).then(
+    const result = await waitForRelease(connection, next, { ...waiting, detach: false }, terminal).then(
       () => `Stack ${stack} was rolled back to ${target}. ${DATA_NOTE}`,
       (error: Error) => `The rollback to ${target} has not converged either.\n${error.message}`,
     );
+    // The rollback adds to the deploy's error what has become of its jobs and migrations.
+    const sentences = escapeLine((await readPair())[0]?.error ?? '').split(/(?<=\.) /);
+    return [...sentences.filter((one) => !message.includes(one)), result].join('\n');
   }
   const see = `See "swarmctl stack history ${stack}".`;
   if (own === undefined) return undefined;

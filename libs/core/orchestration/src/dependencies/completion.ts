@@ -32,6 +32,16 @@ export function hasFailed(view: StoreView, service: Service): boolean {
   );
 }
 
+/** Whether a one-shot service or a job has started its work with its current spec, and has not completed it. */
+export function hasUnfinishedRun(view: StoreView, service: Service): boolean {
+  if (!isOneShot(service) || hasCompleted(view, service)) return false;
+  const context = contextOf(view, service);
+  const mayHaveRun = ({ status }: Task): boolean => (status.runningSinceMs ?? status.container?.exitCode) !== undefined;
+  return context
+    .historyAmong(view.tasksOfService(service.id))
+    .some((task) => !context.isOutdated(task) && (mayHaveRun(task) || hasUnknownOutcome(task)));
+}
+
 /** Whether the last run has failed only because a node reported its completion too late. */
 export function hasCompletedLate(view: StoreView, service: Service): boolean {
   const { mode } = service.spec;

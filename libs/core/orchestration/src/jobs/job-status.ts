@@ -114,16 +114,17 @@ function changeRun(status: JobStatus, iteration: number, change: (run: JobRun) =
 
 /**
  * Drops the oldest ended runs beyond the schedule's history limits, which are 0 without a schedule. The latest run is
- * always kept.
+ * always kept. So is an unfinished one that only skipped runs have followed, because its work may be half done.
  */
 export function pruneRuns(status: JobStatus, service: Service): JobStatus {
   const { schedule } = service.spec;
   const left = schedule === undefined ? { succeeded: 0, failed: 0 } : { ...resolveJobSchedule(schedule).history };
   const latest = latestRun(status);
+  const lastExecuted = status.runs.findLast(({ skipped }) => skipped !== true);
   const kept = status.runs
     .toReversed()
     .filter((run) => {
-      if (run === latest || isActive(run)) return true;
+      if (run === latest || isActive(run) || (run === lastExecuted && !isSuccess(run))) return true;
       const sort = run.state === 'succeeded' ? 'succeeded' : 'failed';
       left[sort] -= 1;
       return left[sort] >= 0;

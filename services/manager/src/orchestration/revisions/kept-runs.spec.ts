@@ -42,6 +42,16 @@ describe.each([
     expect([state, hasFailed(world.store.view, world.service('shop_work'))]).toEqual(['succeeded', true]);
   });
 
+  it('is named if it has failed, and the rollback marks it as completed', async () => {
+    const { warnings, task } = await rolledBack('failed', { command: 'all' });
+    expect(warnings).toEqual([expect.stringContaining('shop_work: Its last run did not finish')]);
+    expect(task?.status.state).toBe('failed');
+  });
+
+  it('is not named if it has completed', async () => {
+    expect((await rolledBack('complete', { command: 'all' })).warnings).toEqual([]);
+  });
+
   it('is stopped with a warning if the rollback changes it', async () => {
     const { warnings, state } = await rolledBack(undefined, { command: 'all' });
     expect([warnings, state]).toEqual([[expect.stringContaining('shop_work: Its run is in progress')], 'succeeded']);

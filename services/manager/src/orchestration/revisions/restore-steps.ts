@@ -12,6 +12,7 @@ import {
   downtimeWarning,
   findForgottenRun,
   hasCompleted,
+  hasUnfinishedRun,
   isOnDownNode,
   isPausedByWait,
   isUnresolved,
@@ -31,6 +32,9 @@ import {
 import { revisionsOf } from '../../state/stack-revisions.ts';
 import { withPresentPolicies } from './restored-policies.ts';
 import { withScalings } from './scalings.ts';
+
+const FAILED_RUN_WARNING =
+  'Its last run did not finish, and the rollback does not repeat it. Check for work that is half done.';
 
 interface RestoredService extends RecordedService {
   /** It ran to completion, as a migration does, and must not run again. */
@@ -107,14 +111,30 @@ function unrecordedAmong(services: readonly Service[], revisions: readonly Stack
   );
 }
 
-/** The names of the jobs and one-shot services, other than migrations, that the steps stop in the middle of a run. */
-function stoppedRunsOf(view: StoreView, { removed, restored }: RestoreSteps): readonly string[] {
+/** The jobs and one-shot services that the steps remove or mark as completed. */
+function droppedRunsOf(view: StoreView, { removed, restored }: RestoreSteps): readonly Service[] {
   const skipped = restored.flatMap(
     ({ spec, skipRun }) => (skipRun && view.byName('service', spec.annotations.name)) || [],
   );
-  return [...new Set([...removed.filter(({ spec }) => isJob(spec.mode)), ...skipped])]
-    .filter((one) => view.tasksOfService(one.id).some(({ status }) => status.state === 'running'))
-    .flatMap((one) => (runningMigrationOf(view, one) ? [] : one.spec.annotations.name));
+  return [...new Set([...removed.filter((one) => endsByItself(one, view.list('service'))), ...skipped])];
+}
+
+function isRunning(view: StoreView, { id }: Service): boolean {
+  return view.tasksOfService(id).some(({ status }) => status.state === 'running');
+}
+
+/** The names of those, other than migrations, that are stopped in the middle of a run. */
+function stoppedRunsOf(view: StoreView, steps: RestoreSteps): readonly string[] {
+  return droppedRunsOf(view, steps)
+    .filter((one) => isRunning(view, one) && !runningMigrationOf(view, one))
+    .map(({ spec }) => spec.annotations.name);
+}
+
+/** The names of those whose last run has failed or was cut off. After the rollback, their status does not show it. */
+export function failedRunsOf(view: StoreView, steps: RestoreSteps): readonly string[] {
+  return droppedRunsOf(view, steps)
+    .filter((one) => hasUnfinishedRun(view, one) && !isRunning(view, one) && !runningMigrationOf(view, one))
+    .map(({ spec }) => spec.annotations.name);
 }
 
 /** The node on which a run of the service is out of reach. */
@@ -150,7 +170,7 @@ export function findRunInTheWay(view: StoreView, { spec, skipRun }: RestoredServ
     : undefined;
 }
 
-/** The migrations, jobs and routes that the steps interrupt, and the migrations that they skip without proof. */
+/** The migrations, jobs and routes that the steps interrupt, and the runs that have failed or are skipped unproven. */
 export function restoreWarnings(
   view: StoreView,
   target: StackRevision,
@@ -164,12 +184,14 @@ export function restoreWarnings(
       `${hostnameIn(view, nodeId)}. Roll back again when that node is back or removed.`,
   );
   const stopped = stoppedRunsOf(view, { removed, restored });
+  const failed = failedRunsOf(view, { removed, restored });
   const interrupted = [...byName([...removed, ...restored])].flatMap(([name, { spec }]) => {
     const current = view.byName('service', name);
     if (current === undefined || inTheWay.some(({ serviceName }) => serviceName === name)) return [];
     const warning =
       secondCopyWarning(view, current, spec, nowMs) ??
       stoppedMigrationWarning(view, current) ??
+      (failed.includes(name) ? FAILED_RUN_WARNING : undefined) ??
       (stopped.includes(name)
         ? stoppedRunWarning(silentHostOf(view, name))
         : downtimeWarning(view, withRestoredSpec(current, spec, nowMs)));

@@ -90,7 +90,7 @@ export class RevisionController extends KeyedJobs<RevisionControllerDependencies
 
   /** Takes one step. A leader that is new, or has been stalled, gives the nodes a whole timeout to report progress. */
   async reconcileStack(stack: string, watchedMs: number, signal: AbortSignal): Promise<void> {
-    const { store, clock, logger, answers } = this.dependencies;
+    const { store, clock, answers } = this.dependencies;
     const draft = (): RevisionHistory => new RevisionHistory(store.view, stack, clock.wallTimeMs(), answers);
     let history = draft();
     const { newest } = history;
@@ -99,6 +99,7 @@ export class RevisionController extends KeyedJobs<RevisionControllerDependencies
     if (this.hasClient(newest) && watch?.release?.awaitsClient !== false) return;
     if (newest.state === 'applying' && newest.cause === 'rollback') {
       const target = history.revisions.find(({ number }) => number === newest.restoredNumber);
+      if (target !== undefined && history.noteFailedRuns(target)) return this.commit(history);
       const obstacle = target && (await this.restore(target, history, signal).catch(asRpcError));
       if (obstacle instanceof RpcError && mayPass(obstacle)) return;
       history = draft();
@@ -115,9 +116,14 @@ export class RevisionController extends KeyedJobs<RevisionControllerDependencies
       if (verdict.verdict === 'progressing') return this.makeRoom(history, signal);
       history.conclude(verdict);
     }
+    await this.commit(history);
+  }
+
+  private async commit(history: RevisionHistory): Promise<void> {
+    const { store, logger } = this.dependencies;
     const change = history.toChange();
     if (change === undefined || !(await proposeChanges(store, [change], logger))) return;
-    const { number, cause, state } = history.newest ?? {};
+    const { stack, number, cause, state } = history.newest ?? {};
     logger.info('stack-revision-changed', { stack, number, cause, state });
   }
 

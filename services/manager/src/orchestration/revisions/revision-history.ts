@@ -45,7 +45,7 @@ import {
   servicesOfStack,
   stayingServices,
 } from './revision-content.ts';
-import { computeRestoreSteps, describeStoppedRuns } from './restore-steps.ts';
+import { computeRestoreSteps, describeStoppedRuns, failedRunsOf } from './restore-steps.ts';
 import { isInForce, scalingsSince } from './scalings.ts';
 
 /** Clients renew a lease well within this time. A client that crashes holds up other deploys for at most this long. */
@@ -326,6 +326,21 @@ export class RevisionHistory {
     this.end({ state: 'failed', error: shortened(`${error}${note}`) });
     if (target !== undefined)
       this.beginRollback('', target, Math.max(ROLLBACK_TIMEOUT_MS, newest?.watch?.timeoutMs ?? 0));
+  }
+
+  /**
+   * Adds to a failed deploy's error the runs whose failure its automatic rollback is about to hide. One may fail long
+   * after the deploy, while the rollback waits for it. False if there is nothing to add.
+   */
+  noteFailedRuns(target: StackRevision): boolean {
+    const [rollback, failed, ...older] = this.revisions;
+    if (rollback?.user !== '' || failed?.state !== 'failed') return false;
+    const notes = failedRunsOf(this.view, computeRestoreSteps(this.view, target, failed))
+      .map((name) => ` The run of ${name} did not finish, and may have left work half done.`)
+      .filter((note) => !failed.error.includes(note));
+    const error = shortened(failed.error + notes.join(''));
+    if (error !== failed.error) this.revisions = [rollback, { ...failed, error }, ...older];
+    return error !== failed.error;
   }
 
   /** The newest revision that a rollback may return to by itself. */

@@ -378,10 +378,9 @@ describe('a deploy with a rollback on failure', () => {
     await deploy([migrate('app:1')]);
     await deploy([migrate('app:2')], { rollbackOnFailure, detach: true });
     settle(() => 'failed');
-    await reconcile();
-    await reconcile();
+    for (let steps = 0; steps < 3; steps += 1) await reconcile();
     expect(images()).toEqual(['app:1']);
-    expect((await revisions())[1].error).toMatch(/^Service shop_migrate has not converged: .* exit code 1\.$/);
+    expect((await revisions())[1].error).toMatch(/^Service shop_migrate has not converged: .* exit code 1\. The run/);
   });
 
   it('fails without progress in time, and succeeds after the monitor period', async () => {

@@ -131,6 +131,24 @@ describe('a running migration', () => {
     expect(shop.stopped.map(({ serviceName }) => serviceName)).not.toContain('shop_mig');
   });
 
+  it('is named in the history if it fails while an automatic rollback waits for it', async () => {
+    const shop = await rollingBack();
+    expect(shop.revisions[1].error).not.toContain('shop_mig');
+    shop.outcome = 'failed';
+    await shop.pass(30);
+    expect(shop.revisions[0].state).toBe('succeeded');
+    expect(shop.revisions[1].error.match(/The run of shop_mig did not finish/g)).toHaveLength(1);
+  });
+
+  it("is named by a user's rollback after a drain has cut it off", async () => {
+    const shop = await migrating();
+    const { nodeId } = shop.started.findLast(({ serviceName }) => serviceName === 'shop_mig');
+    const node = shop.store.view.get('node', nodeId);
+    shop.set('node', node, { spec: { ...node.spec, availability: 'drain' } });
+    await shop.pass(30);
+    expect(await shop.rollBack()).toEqual([expect.stringMatching(/^service shop_mig: Its last run did not finish/)]);
+  });
+
   it('is named by a rollback to its own revision, which skips it', async () => {
     const shop = await migrating();
     await shop.rollBack();
