@@ -7,6 +7,7 @@ import { DRAINED, isUnassigned, type ServiceContext } from '../task-condition.ts
 import { NODE_DOWN } from './lost-node.ts';
 import { unrepeatableKindIn } from './run-once.ts';
 
+const INTERRUPTED = 'interrupted: ';
 const STOPPED_OUTSIDE = 'it was stopped outside Skep, as by a reboot or a restart of its engine';
 /** Nothing tells a program that has finished from one that exits with 0 when it is told to stop. */
 const PERHAPS_STOPPED =
@@ -28,7 +29,7 @@ export function computeInterruptions(context: ServiceContext): ServicePlan | und
       plan.add(draft.stop({ ...task, stopReason }, stopReason));
     } else if (cause !== undefined) {
       const error =
-        `interrupted: ${cause}. It is not retried, because its restart condition is none. ` +
+        `${INTERRUPTED}${cause}. It is not retried, because its restart condition is none. ` +
         `Check its work. To start it again, run "swarmctl job run ${task.serviceName}"`;
       const { causedByNode: _, ...status } = task.status;
       plan.add(new ChangeDraft().requireService(service).fail({ ...task, status }, { error }, now));
@@ -36,6 +37,10 @@ export function computeInterruptions(context: ServiceContext): ServicePlan | und
   }
   const built = plan.build();
   return built.changes.length === 0 ? undefined : built;
+}
+
+export function wasInterrupted({ status }: Task): boolean {
+  return status.state === 'failed' && status.error.startsWith(INTERRUPTED);
 }
 
 /** Why a task that may be running must stop. A node that is down is left to the service's policy. */

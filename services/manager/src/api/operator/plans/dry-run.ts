@@ -38,6 +38,7 @@ export class DryRun {
   /** Tasks whose worker may still have something to do. */
   private readonly unsettled = new Set<string>();
   private endingIds: ReadonlySet<string> = new Set();
+  private lastingTaskIds: ReadonlySet<string> = new Set();
   private nowMs: number;
   private lastChangeAtMs: number;
   private idsGiven = 0;
@@ -64,6 +65,12 @@ export class DryRun {
       if (action.kind === 'service' && action.action !== 'remove') this.changedIds.add(action.object.id);
     }
     return this.apply(change);
+  }
+
+  /** Lets no task complete that runs now, so that the end of its work is not taken for a consequence of a change. */
+  keepTasksRunning(): void {
+    const running = this.store.list('task').filter(({ status }) => status.state === 'running');
+    this.lastingTaskIds = new Set(running.map(({ id }) => id));
   }
 
   /**
@@ -167,7 +174,8 @@ export class DryRun {
     const node = this.store.get('node', task.nodeId);
     if (node?.status.state !== 'ready') return undefined;
     if (TASK_STATE_RANK[task.desiredState] > TASK_STATE_RANK.complete) return 'shutdown';
-    if (state === 'running' && this.endingIds.has(task.serviceId)) return 'complete';
+    const ends = this.endingIds.has(task.serviceId) && !this.lastingTaskIds.has(task.id);
+    if (state === 'running' && ends) return 'complete';
     const wanted = task.desiredState === 'ready' ? 'ready' : 'running';
     return TASK_STATE_RANK[wanted] > TASK_STATE_RANK[state] ? wanted : undefined;
   }

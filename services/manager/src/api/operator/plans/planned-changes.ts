@@ -28,7 +28,14 @@ import {
   TASK_STATE_RANK,
   withoutPolicies,
 } from '@skep/objects';
-import { downtimeWarning, hasFailed, hasHoldCode, isOnDownNode, updateHoldOf } from '@skep/orchestration';
+import {
+  downtimeWarning,
+  hasFailed,
+  hasHoldCode,
+  isOnDownNode,
+  updateHoldOf,
+  wasInterrupted,
+} from '@skep/orchestration';
 import { bindingHostDataOf, causesOf, VolumeNeeds } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 import { withNames } from '../../../state/named-spec.ts';
@@ -116,7 +123,7 @@ export function* plannedServices(
       if (slots.length === 0 && deepEqual(is?.spec, baseline.store.get('service', id)?.spec)) continue;
     }
     const service = plannedService(was, is, { slots, isWritten: changedIds.has(id) }, named);
-    const warning = is && (holdWarning(is) ?? downtimeWarning(before, is));
+    const warning = is && (interruptionWarning(after, is, slots) ?? holdWarning(is) ?? downtimeWarning(before, is));
     const notes = { ...(isRetried(before, was, is) && { retried: true }), ...(warning !== undefined && { warning }) };
     if (service !== undefined) planned.push({ ...service, ...notes });
     yield;
@@ -127,6 +134,12 @@ export function* plannedServices(
 /** Ignores the node of a replica's new task, which any other new task can change. */
 function outcomeOf(task: PlannedTask): string {
   return `${task.slot || nodeOf(task)} ${task.deed === 'move' ? 'update' : task.deed}`;
+}
+
+function interruptionWarning(after: StoreView, { id }: Service, slots: readonly PlannedTask[]): string | undefined {
+  const stoppedIds = new Set(slots.map(({ taskId }) => taskId));
+  if (!after.tasksOfService(id).some((task) => stoppedIds.has(task.id) && wasInterrupted(task))) return undefined;
+  return 'Its work is cut off and fails, because its restart policy forbids starting it again.';
 }
 
 /** Such an update replaces no task, so the plan would look harmless. */

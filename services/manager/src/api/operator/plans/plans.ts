@@ -124,6 +124,7 @@ export function planHandlers(
       // A refused service may be one that the caller cannot see.
       const standing =
         file && items.length === 0 && (await timeSliced(standingWarnings(dryRun.store, file, warnings), limit));
+      if (specs.length === 0) dryRun.keepTasksRunning();
       const incomplete =
         !validateOnly && items.length === 0 && (await timeSliced(dryRun.run(STEPS_MAX), limit)) !== true;
       const after = dryRun.store;
@@ -257,7 +258,9 @@ function storeChange(dryRun: DryRun, change: HypotheticalChange, circumstances: 
     }
     case 'node-availability': {
       const node = resolveNode(store, change.reference, circumstances.selfNodeId);
-      const object = withNodeSpec(node, { ...node.spec, availability: change.availability }, circumstances.nowMs);
+      // A drain that is ordered again loses its deadline.
+      const { drainDeadlineMs: _, ...spec } = node.spec;
+      const object = withNodeSpec(node, { ...spec, availability: change.availability }, circumstances.nowMs);
       return { preconditions: [], actions: [{ action: 'update', kind: 'node', object }] };
     }
     case 'node-loss': {
