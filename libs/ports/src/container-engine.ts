@@ -231,10 +231,10 @@ export interface ContainerEngine {
    */
   networkChanges(signal: AbortSignal): AsyncIterable<NetworkChange>;
   /**
-   * For a container that ended while nobody followed the events: whether the engine has restarted since, or still has
-   * the record of a signal that it sent the container after `sinceMs`.
+   * For a container that ended while nobody followed the events: whether the engine has restarted since, or has sent
+   * it a stop signal. Also true if that cannot be told.
    */
-  mayHaveStopped(container: ContainerInspection, sinceMs: number, signal: AbortSignal): Promise<boolean>;
+  mayHaveStopped(container: ContainerInspection, signal: AbortSignal): Promise<boolean>;
   listNetworks(
     label: string,
     signal: AbortSignal,

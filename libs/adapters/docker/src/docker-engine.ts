@@ -21,6 +21,7 @@ import { API_SINCE } from './api/api-versions.ts';
 import { wholeSeconds } from './containers/container-body.ts';
 import { createContainer } from './containers/container-creation.ts';
 import { toInspection } from './containers/container-inspection.ts';
+import { readStopMark } from './containers/stop-mark.ts';
 import { ContainerMeter } from './usage/container-meter.ts';
 import { toUsage } from './usage/container-usage.ts';
 import { EngineApi, parseReply } from './api/engine-api.ts';
@@ -42,8 +43,6 @@ import type { VolumeJson } from './containers/volume-warning.ts';
 const CALL_DEADLINE_MS = 30_000;
 /** Starting and removing wait for disks and for the runtime. */
 const CHANGE_DEADLINE_MS = 120_000;
-/** The engine records a signal after it has sent it, by when the container may have ended. */
-const KILL_EVENT_DELAY_MS = 1_000;
 /** Between two attempts to hear of networks' changes. */
 const CHANGES_RECONNECT_MS = 1_000;
 /** What a stop may take beyond its grace period: the kill and the clean-up. */
@@ -339,21 +338,10 @@ export class DockerEngine implements ContainerEngine {
     }
   }
 
-  async mayHaveStopped(
-    { id, finishedAtMs }: ContainerInspection,
-    sinceMs: number,
-    signal: AbortSignal,
-  ): Promise<boolean> {
+  async mayHaveStopped({ id, finishedAtMs }: ContainerInspection, signal: AbortSignal): Promise<boolean> {
     // No API tells when the engine started, but a start without running containers re-creates the default network.
     if (finishedAtMs < (await this.networks.createdAtMs('bridge', signal))) return true;
-    // The engine keeps its last 256 events. It would wait for an end of the period that lies in the future.
-    const untilMs = Math.min(finishedAtMs + KILL_EVENT_DELAY_MS, this.clock.wallTimeMs());
-    const since = (Math.min(sinceMs, untilMs) / 1000).toFixed(3);
-    const until = (untilMs / 1000).toFixed(3);
-    const filters = JSON.stringify({ container: [id], event: ['kill'] });
-    const reply = await this.get('/events', signal, { since, until, filters });
-    if (reply.status !== 200) throw toEngineError(reply, `read the events of container ${id}`);
-    return reply.text.trim() !== '';
+    return (await readStopMark(await this.api.recentInfo(signal), id)) ?? true;
   }
 
   async listNetworks(

@@ -481,8 +481,7 @@ export class TaskRunner {
 
   private async checkUnwatchedEnd(container: ContainerInspection, signal: AbortSignal): Promise<void> {
     if (container.exitCode !== 0 || !this.isUnwatched || isTerminal(this.current.state)) return;
-    const sinceMs = container.finishedAtMs - resolveStopGracePeriodMs(this.assigned.spec) - STOP_MARGIN_MS;
-    this.wasStoppedUnwatched = await this.parts.engine.mayHaveStopped(container, Math.max(0, sinceMs), signal);
+    this.wasStoppedUnwatched = await this.parts.engine.mayHaveStopped(container, signal);
   }
 
   private get isUnwatched(): boolean {

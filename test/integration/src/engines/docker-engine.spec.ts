@@ -52,6 +52,31 @@ describe('a real Docker Engine', () => {
     }, 60_000);
   }
 
+  it('tells a stop from an end, also after it has dropped their events', async () => {
+    const signal = new AbortController().signal;
+    const run = async (name, script) => {
+      const spec = { ...emptyContainerSpec(image), command: ['sh', '-c', script] };
+      const id = await engine.createContainer({ name, spec, labels: {}, env: [], networks: [], hostPorts: [] }, signal);
+      await engine.startContainer(id, signal);
+      return id;
+    };
+    const api = lab.host('e1').engine;
+    const stopped = await run('stopped', 'trap "exit 0" TERM; echo ready; sleep 100 & wait');
+    const ended = await run('ended', 'true');
+    await engine.logs(stopped, { follow: true }, signal).next();
+    await engine.stopContainer(stopped, 10_000, signal);
+    await api.json('POST', `/containers/${ended}/wait`);
+    for (let count = 0; count < 260; count += 1) await api.json('POST', '/volumes/create', { Name: 'noise' });
+    const verdictOn = async (id) => {
+      const container = await engine.inspectContainer(id, signal);
+      return [container.exitCode, await engine.mayHaveStopped(container, signal)];
+    };
+    expect([await verdictOn(stopped), await verdictOn(ended)]).toEqual([
+      [0, true],
+      [0, false],
+    ]);
+  });
+
   describe('with a container on several networks', () => {
     const signal = new AbortController().signal;
     const networks = [
