@@ -20,6 +20,11 @@ describe('a dump script beside PostgreSQL', needsPrograms({ postgres: POSTGRES, 
   const fixture = clusterForFile('it-dump-scripts', { managers: 1, workers: 1 });
   const must = (...args) => fixture.cluster.mustSwarmctl(args);
   const until = (what, check) => eventually(check, { timeoutMs: SETTLE_TIMEOUT_MS, what });
+  const backUp = async () => {
+    const { code, stdout, stderr } = await fixture.cluster.swarmctl(['volume', 'backup', VOLUME]);
+    expect(code, stderr).toBe(0);
+    return stdout + stderr;
+  };
   let container;
 
   async function docker(...args) {
@@ -50,7 +55,7 @@ describe('a dump script beside PostgreSQL', needsPrograms({ postgres: POSTGRES, 
   it('fails if a compressor hides that the dump was cut off', async () => {
     const dump = `${PREFIX}/bin/pg_dumpall -U postgres`;
     await setScript(`${dump} | bzip2`);
-    await must('volume', 'backup', VOLUME);
+    expect(await backUp()).not.toContain('cannot check');
     await setScript(`${dump} 2>/dev/null | head -c 900 | bzip2 || true`);
     await expect(must('volume', 'backup', VOLUME)).rejects.toThrow('a dump that lacks its end');
   });
@@ -67,7 +72,7 @@ describe('a dump script beside PostgreSQL', needsPrograms({ postgres: POSTGRES, 
     const script = (databases) =>
       `exec 2>/dev/null # a password\nfor db in ${databases}; do ${PG_DUMP} $db; done | base64\ntouch /started`;
     await setScript(script('postgres'));
-    await must('volume', 'backup', VOLUME);
+    expect(await backUp()).toContain('cannot check that a dump of this format is complete');
     await setScript(script('missing postgres'));
     await expect(must('volume', 'backup', VOLUME)).rejects.toThrow(/exit code 1 of \S*pg_dump in line 2 of \/dump.sh/);
     await inside('test -e /started');

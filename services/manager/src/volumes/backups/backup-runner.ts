@@ -126,7 +126,9 @@ async function backUp(run: OperationRun, turns: RepositoryTurns): Promise<void> 
   const writer = new SnapshotWriter({ ...run.context, turns }, restic, found ?? [], run.reportWait.bind(run));
   const parts = await planParts(run, restic, toVolumeSnapshots(found ?? []), request);
   const notes = found === undefined ? [`Created the repository ${restic.repository.address}.`] : [];
-  const drafts = request.method === 'dump' ? [await saveDump(run, writer, parts)] : await saveFiles(run, writer, parts);
+  const dump = request.method === 'dump' ? await saveDump(run, writer, parts) : undefined;
+  const drafts = dump ? [dump.draft] : await saveFiles(run, writer, parts);
+  if (dump?.isFormatKnown === false) notes.push(uncheckedDump(request.volume));
   for (const [index, { volume, isRequested, latest }] of parts.entries()) {
     if (!isRequested || drafts[index]?.fileCount !== 0 || request.allowsEmpty) continue;
     if ((latest?.fileCount ?? 0) === 0)
@@ -220,20 +222,34 @@ function emptied(volume: string, restic: Restic): OperationFailure {
   );
 }
 
-async function saveDump(run: OperationRun, writer: SnapshotWriter, [part]: readonly Part[]): Promise<Draft> {
+function uncheckedDump(volume: string): string {
+  return (
+    'Skep cannot check that a dump of this format is complete, and relies on the dump command to report errors. ' +
+    `To test it, run "swarmctl volume verify ${volume}".`
+  );
+}
+
+async function saveDump(
+  run: OperationRun,
+  writer: SnapshotWriter,
+  [part]: readonly Part[],
+): Promise<{ readonly draft: Draft; readonly isFormatKnown: boolean }> {
   const { volume, latest, optionsFor } = mustExist(part, "the backup's volume");
   const found = policyOf(run.view, volume);
   if (found === undefined || found.policy.dumpCommand.length === 0) {
     throw new OperationFailure("The volume's dump command has been removed. Try again with another method.");
   }
   const task = await findDumpTask(run, volume, found);
+  const { dumpCommand } = found.policy;
   await run.save({ phase: 'dumping' });
-  const produce = (signal: AbortSignal): AsyncIterable<Buffer> =>
-    dumpOutput(run, task, found.policy.dumpCommand, signal);
+  let isFormatKnown = true;
+  async function* produce(signal: AbortSignal): AsyncGenerator<Buffer> {
+    isFormatKnown = (yield* dumpOutput(run, task, dumpCommand, signal)) !== 'unknown';
+  }
   const draft = await writer.saveStream(DUMP_FILE, produce, optionsFor('dump'));
   const isChecked =
     run.keepsRestoreRecords && latest?.method === 'dump' && !BACKUP_STATE.read(run.operation).allowsEmpty;
-  if (!isChecked || !hasShrunkToStub(draft.sizeBytes, latest.sizeBytes)) return draft;
+  if (!isChecked || !hasShrunkToStub(draft.sizeBytes, latest.sizeBytes)) return { draft, isFormatKnown };
   throw new OperationFailure(
     `The dump of volume "${volume}" has only ${draft.sizeBytes} bytes, and the previous one had ${latest.sizeBytes}. ` +
       `Check the dump command. If the data is meant to be gone, run "swarmctl volume backup --allow-empty ${volume}".`,

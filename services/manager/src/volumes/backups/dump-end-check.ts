@@ -32,6 +32,8 @@ const ARCHIVES = [
 const CLOSING_MESSAGE = /[ -~][ -~\n]*\n$/;
 
 type Frame = (typeof FRAMES)[number];
+/** `unknown` is for a format whose end cannot be recognised. */
+export type DumpEnd = 'whole' | 'cut' | 'unknown';
 
 /** Reads a dump command's output, which may be compressed. */
 export class DumpEndCheck {
@@ -59,12 +61,13 @@ export class DumpEndCheck {
     else await this.decompressor.write(chunk);
   }
 
-  /** Ends the check. False for output of an unknown format. */
-  async isIncomplete(): Promise<boolean> {
+  /** Ends the check. */
+  async conclude(): Promise<DumpEnd> {
     const ending = await this.decompressor?.end();
-    if (this.isOther || ending === 'unread') return false;
+    if (this.isOther || ending === 'unread') return 'unknown';
     const endsInBlock = !this.tail.replace(CLOSING_MESSAGE, '').endsWith(this.terminator ?? '');
-    return ending === 'cut' || this.isCut || this.open.size > 0 || endsInBlock;
+    if (ending === 'cut' || this.isCut || this.open.size > 0 || endsInBlock) return 'cut';
+    return this.preamble === undefined ? 'whole' : 'unknown';
   }
 
   destroy(): void {

@@ -7,7 +7,7 @@ import { reportsFailedDump } from './dump-errors.ts';
 import { HEAD_BYTES, isEmptyDump } from './empty-dump.ts';
 import { FailureReports } from './ignored-failures.ts';
 import { toDataCommand } from './policy-command.ts';
-import { DumpEndCheck } from './dump-end-check.ts';
+import { type DumpEnd, DumpEndCheck } from './dump-end-check.ts';
 import { OUT_OF_MEMORY_CODE, TrailedCommand } from './trailed-command.ts';
 import { execInContainer } from './task-exec.ts';
 import type { ServicePolicy } from './volume-policies.ts';
@@ -39,7 +39,7 @@ export async function* dumpOutput(
   task: Task,
   command: readonly string[],
   signal: AbortSignal,
-): AsyncGenerator<Buffer> {
+): AsyncGenerator<Buffer, DumpEnd | undefined> {
   const { words, environment, hint } = await toDataCommand(run, task, command, signal);
   const trailed = new TrailedCommand(words);
   let failure: string | undefined;
@@ -55,7 +55,7 @@ export async function* dumpOutput(
   const subject = `The dump command in task ${fullTaskName(task)}`;
   const check = run.keepsRestoreRecords ? new DumpEndCheck() : undefined;
   let head = Buffer.alloc(0);
-  let isIncomplete: boolean | undefined;
+  let end: DumpEnd | undefined;
   try {
     for await (const chunk of trailed.output(exec.stdout.iterator({ destroyOnReturn: false }))) {
       if (head.length < HEAD_BYTES) head = Buffer.concat([head, chunk.subarray(0, HEAD_BYTES)]);
@@ -63,7 +63,7 @@ export async function* dumpOutput(
       await check?.write(chunk);
       yield chunk;
     }
-    isIncomplete = await check?.isIncomplete();
+    end = await check?.conclude();
     // The shell now exits, after the last of the error output.
     exec.stdin.end();
     const loss = await exec.ended;
@@ -90,7 +90,7 @@ export async function* dumpOutput(
     );
   }
   const isEmpty = run.keepsRestoreRecords ? isEmptyDump(head) : head.length === 0;
-  if (trailed.exitCode === 0 && !isEmpty && !isIncomplete) return;
+  if (trailed.exitCode === 0 && !isEmpty && end !== 'cut') return end;
   const output = head.length === 0 ? 'nothing' : isEmpty ? 'an empty archive' : 'a dump that lacks its end';
   const problem = trailed.exitCode === 0 ? `printed ${output}` : `exited with code ${trailed.exitCode}`;
   const errors = run.quote(exec.errors().replace(/\.$/, ''));
