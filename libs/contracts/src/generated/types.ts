@@ -107,7 +107,7 @@ export interface TaskStatus {
    * byte and after the pull. During a `transfer`, its `done_bytes`.
    */
   readonly pulledBytes?: number;
-  /** A part of the spec that is not in effect on the node, although the task runs. */
+  /** A part of the spec that is not in effect on the node, although the task runs, or a doubt about its completion. */
   readonly warning?: string;
   /** The pull of the image that is to replace this task's. Set on at most one task of the service on each node. */
   readonly prepull?: PrepullStatus;

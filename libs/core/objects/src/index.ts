@@ -183,6 +183,7 @@ export { isStackName, STACK_LABEL, stackOfSpec, VERSION_OF_LABEL } from './servi
 export { describeProblems, type SpecProblem } from './validation/spec-problem.ts';
 export { fullTaskName, isSwarmContainer, NODE_ID_LABEL, TASK_ID_LABEL, taskName } from './services/task-names.ts';
 export {
+  FINISHED_AFTER_STOP,
   agentMayWrite,
   canAdvance,
   canRaiseDesired,

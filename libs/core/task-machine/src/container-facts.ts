@@ -22,6 +22,8 @@ export interface ContainerFacts {
   readonly attached: boolean;
   /** It has ended because somebody stopped it, or its engine or machine went down: exit code 0 then says nothing. */
   readonly wasStopped: boolean;
+  /** Exit code 0 counts even after a stop, because the job may have completed, and a failure would repeat it. */
+  readonly trustsExitCode?: boolean;
   /** It ended with its machine or engine, or was asked to stop from outside: no fault of the task. */
   readonly wasInterrupted?: boolean;
 }

@@ -1,6 +1,13 @@
 import { assert, assertNever } from '@skep/base';
 import type { ContainerStatus, ImageTransfer, PortConfig, TaskState, TaskStatus } from '@skep/contracts';
-import { canAdvance, compareTaskStates, describeTransfer, isTerminal, isTransferred } from '@skep/objects';
+import {
+  canAdvance,
+  compareTaskStates,
+  describeTransfer,
+  FINISHED_AFTER_STOP,
+  isTerminal,
+  isTransferred,
+} from '@skep/objects';
 import { type ContainerFacts, phaseOf } from './container-facts.ts';
 import { hasBegunToStart, mustStop, type TaskStep } from './task-step.ts';
 
@@ -133,6 +140,11 @@ function ended(status: TaskStatus, container: ContainerFacts, nowMs: number): Ta
   // `oomKilled` is also set when only a child process was killed.
   const endedWell = container.exitCode === 0 && container.error === '';
   const causedByNode = container.wasInterrupted === true;
+  if (endedWell && container.wasStopped && container.trustsExitCode === true) {
+    const warning = 'it exited with 0, but a reboot, a restart of its engine or "docker stop" may have cut it off';
+    const move = { state: 'complete', message: FINISHED_AFTER_STOP, error: '', nowMs, container: seen } as const;
+    return moveTo({ ...status, warning }, move);
+  }
   if (endedWell && container.wasStopped) {
     const error = 'task: its container was stopped outside Skep';
     return moveTo(status, { state: 'failed', message: 'ended', error, nowMs, container: seen, causedByNode });

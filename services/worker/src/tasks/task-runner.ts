@@ -496,12 +496,11 @@ export class TaskRunner {
       container.finishedAtMs <= atMs + resolveStopGracePeriodMs(spec) + STOP_MARGIN_MS;
     // After a power cut the engine dates the end to its own start, so the time alone does not tell.
     const endedUnwatched = this.isUnwatched && !container.oomKilled;
-    // A job that exits with 0 after a signal may have completed, and a failure would make it run again.
-    const trustsExitCode = jobIteration !== undefined && resolveRestartPolicy(spec).condition !== 'none';
     return {
       ...container,
       attached: this.attachedRun === runOf(container),
-      wasStopped: !trustsExitCode && (wentDown || endedAfter(this.signalledAtMs)),
+      wasStopped: wentDown || endedAfter(this.signalledAtMs),
+      trustsExitCode: jobIteration !== undefined && resolveRestartPolicy(spec).condition !== 'none',
       wasInterrupted: wentDown || endedUnwatched || endedAfter(this.askedToStopAtMs),
     };
   }

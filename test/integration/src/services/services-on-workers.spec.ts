@@ -1,3 +1,4 @@
+import { writeFileSync } from 'node:fs';
 import { eventually } from '@skep/testing';
 import { describe, expect, it } from 'vitest';
 import { clusterForFile, containerOf, DEADLINE_MS, SETTLE_TIMEOUT_MS } from '../cluster-fixture.ts';
@@ -196,6 +197,30 @@ describe('a worker', () => {
     await eventually(isReplaced, { timeoutMs: SETTLE_TIMEOUT_MS, what: 'another task runs in its place' });
     expect((await fixture.tasks('shop')).find(({ id }) => id === before.id).status.container.exitCode).toBe(0);
     await cluster.mustSwarmctl(['service', 'rm', 'shop']);
+  });
+
+  it('retries a job that exits with 0 when it is stopped only if a service waits for it', async () => {
+    const { cluster } = fixture;
+    const { host } = cluster.node('w2');
+    const job = {
+      image: 'skep/web:1',
+      entrypoint: ['sh', '-c', 'trap "exit 0" TERM; touch /tmp/ready; sleep 500 & wait'],
+      healthcheck: { test: 'test -e /tmp/ready', interval: '200ms' },
+      deploy: { mode: 'replicated-job', placement: { constraints: ['node.hostname==w2'] } },
+    };
+    const web = { image: 'skep/web:1', depends_on: { schema: { condition: 'service_completed_successfully' } } };
+    const file = `${cluster.client.directory}/stopped-jobs.json`;
+    writeFileSync(file, JSON.stringify({ services: { schema: job, mails: job, web } }));
+    await cluster.mustSwarmctl(['stack', 'deploy', '--detach', '-c', file, 'cut']);
+    const tasks = [...(await fixture.running('cut_schema', 1)), ...(await fixture.running('cut_mails', 1))];
+    await host.exec(['docker', '-H', `unix://${host.dockerSocket}`, 'stop', ...tasks.map(containerOf)]);
+    const isRetried = async () => expect((await fixture.running('cut_schema', 1))[0].id).not.toBe(tasks[0].id);
+    await eventually(isRetried, { timeoutMs: SETTLE_TIMEOUT_MS, what: 'the migration runs again' });
+    expect(await fixture.runningTasks('cut_web')).toEqual([]);
+    expect(await fixture.tasks('cut_mails')).toMatchObject([
+      { status: { state: 'complete', warning: expect.stringContaining('may have cut it off') } },
+    ]);
+    await cluster.mustSwarmctl(['stack', 'rm', 'cut']);
   });
 
   it('does not repeat work without retries after a drain or a restart of its engine', async () => {

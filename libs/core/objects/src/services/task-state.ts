@@ -96,3 +96,6 @@ export function canRaiseDesired(from: TaskState, to: TaskState): boolean {
 export function listedDesiredState({ desiredState, stranded }: Task): TaskState {
   return stranded === true ? 'shutdown' : desiredState;
 }
+
+/** The message of a job's task that has exited with 0 after it was stopped outside Skep. */
+export const FINISHED_AFTER_STOP = 'finished after a stop';

@@ -1,6 +1,6 @@
 import type { Task, TaskStatus } from '@skep/contracts';
 import { agentMayWrite, canAdvance, deepEqual, isTerminal } from '@skep/objects';
-import { servedUntilOf, withLateCompletion } from '@skep/orchestration';
+import { servedUntilOf, withLateCompletion, withoutDoubtfulCompletion } from '@skep/orchestration';
 import type { Clock, Logger, Runnable } from '@skep/ports';
 import { type Change, type StoreView, updateOf } from '@skep/store';
 import { ALL_KEYS, DirtyKeys } from '../../state/reconcile/dirty-keys.ts';
@@ -97,9 +97,10 @@ export function computeStatusChanges(
   nowMs: number,
 ): readonly Change[] {
   const changes: Change[] = [];
-  for (const [taskId, { nodeId, status: reported }] of batch) {
+  for (const [taskId, { nodeId, status: given }] of batch) {
     const task = view.get('task', taskId);
     if (task === undefined || task.nodeId !== nodeId) continue;
+    const reported = withoutDoubtfulCompletion(view, task, given);
     const late = reported.state === 'complete' ? withLateCompletion(task) : undefined;
     if (late !== undefined) changes.push(updateOf('task', late));
     if (late ?? task.completedLate) continue;
