@@ -24,7 +24,11 @@ export function looksLikeSetUpStep(spec: ServiceSpec): boolean {
   const { name } = spec.annotations;
   const prefix = `${stackOfSpec(spec) ?? ''}_`;
   const words = (name.startsWith(prefix) ? name.slice(prefix.length) : name).toLowerCase().match(/[a-z]+/g) ?? [];
-  if (STEP_NAMES.some((pattern) => pattern.test(words.join('-')))) return true;
+  return STEP_NAMES.some((pattern) => pattern.test(words.join('-'))) || endsWithMigration(spec);
+}
+
+/** Whether the last step of the service's command is a migration. */
+export function endsWithMigration(spec: ServiceSpec): boolean {
   const { command, args } = spec.task.container;
   const script = [...command, ...args].join(' ').slice(-SCRIPT_LENGTH_MAX);
   const steps = script.replace(/^\S*sh -\w*c | ?\d?>&\d/g, '').split(/;|&&?|\|\||\n/);

@@ -4,7 +4,7 @@ import { routesOf } from '../networks/routes.ts';
 import { isJob, resolveDependencies, resolveRestartPolicy } from '../specs/defaults.ts';
 import { OPERATION_LABEL, runsOneTask } from '../volumes/local-volumes.ts';
 import { resolveJobSchedule } from './job-schedule.ts';
-import { looksLikeSetUpStep } from './set-up-step.ts';
+import { endsWithMigration, looksLikeSetUpStep } from './set-up-step.ts';
 import { isOneOffContainer } from './side-task.ts';
 import { STACK_LABEL, stackOfSpec } from './stack.ts';
 
@@ -77,14 +77,20 @@ export function mayBeServer(service: Service, services: readonly Service[]): boo
 
 /** Compose files also give servers `restart: "no"`, and those must fail over. A restore's scratch copy is one too. */
 export function isServer({ spec }: Service, services: readonly Service[]): boolean {
-  const [healthTest = 'NONE'] = spec.task.container.health?.test ?? [];
   return (
     isExposed(spec) ||
-    healthTest !== 'NONE' ||
+    hasOwnHealthCheck(spec) ||
     spec.onNodeDown?.action === 'replace' ||
     OPERATION_LABEL in spec.annotations.labels ||
     awaitedNames(services).healthy.has(spec.annotations.name)
   );
+}
+
+/** A migration often inherits its application's health check, through a YAML anchor or `extends`. */
+function hasOwnHealthCheck(spec: ServiceSpec): boolean {
+  const [test = 'NONE'] = spec.task.container.health?.test ?? [];
+  if (test === 'NONE') return false;
+  return !isSetUpStep(spec) || (resolveRestartPolicy(spec.task).condition !== 'none' && !endsWithMigration(spec));
 }
 
 /** Whether the service has a published port or a route. */

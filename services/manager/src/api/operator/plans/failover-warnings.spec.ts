@@ -11,3 +11,20 @@ it('says once what it takes a service for, if the file leaves that open', async 
   ]);
   expect(await world.release(services)).toEqual([]);
 });
+
+it.each([
+  ['migrate', { restart: 'no' }, true, undefined],
+  ['step', { restart: 'on-failure', command: 'python manage.py migrate' }, true, 'it runs once'],
+  ['import', { restart: 'no' }, false, 'By its health check'],
+  ['create-order', { restart: 'on-failure' }, false, 'By its health check'],
+  ['api', { restart: 'on-failure' }, false, undefined],
+  ['shop', { restart: 'no', ports: ['80:80'] }, false, undefined],
+])('with a health check, holds %s %j on a lost node: %s', async (name, keys, isHeld, warning) => {
+  const world = new StackWorld();
+  world.outcome = 'running';
+  const warnings = await world.release({ [name]: { image: 'app', healthcheck: { test: 'true' }, ...keys } });
+  expect(warnings).toEqual(warning ? [expect.stringContaining(warning)] : []);
+  world.setNodeState(world.started[0].nodeId, 'down');
+  await world.pass(60);
+  expect(world.started).toHaveLength(isHeld ? 1 : 2);
+});
