@@ -66,6 +66,15 @@ describe('x-backup', () => {
     expect(warnings).toEqual(Array(count).fill(expect.stringContaining('x-backup.dump runs a script')));
   });
 
+  it.each([
+    ['psql -U shop', 1],
+    ['psql -v ON_ERROR_STOP=1', 0],
+    ['psql -c "create database shop" && pg_restore -d shop', 0],
+  ])('warns of a restore command that ignores errors: %s', (restore, count) => {
+    const { warnings } = read(`x-backup: ${JSON.stringify({ dump: 'pg_dump', restore })}`);
+    expect(warnings).toEqual(Array(count).fill(expect.stringContaining('x-backup.restore runs psql')));
+  });
+
   it('verifies in the time zone of the policy, also without a schedule of backups', () => {
     const stack = read('x-backup: { verify: "0 5 * * 0", time_zone: Asia/Tokyo, check: "test -s /data/rows" }');
     expect(specsOf(stack)[0].backups.items[0].verification).toEqual({

@@ -61,6 +61,10 @@ export function toPolicy(volume: string, document: BackupDocument, report: Repor
     const problem = 'runs a script, which can exit with 0 after a failure inside it';
     report.warn([KEY, 'dump'], `${problem}. Set its options errexit and pipefail, and add a check command.`);
   }
+  const loader = [restore ?? []].flat().join(' ');
+  if (/\bpsql\b/.test(loader) && !/ON_ERROR_STOP|pg_restore/.test(loader)) {
+    report.warn([KEY, 'restore'], 'runs psql, which exits with 0 after errors in a dump. Add "-v ON_ERROR_STOP=1".');
+  }
   const scheduleOf = (cron: string | undefined): Pick<VolumeBackupPolicy, 'schedule'> =>
     cron === undefined ? {} : { schedule: { cron, timeZone: timeZone ?? '' } };
   const checkCommand = toCommand(check);
