@@ -38,7 +38,6 @@ export class DryRun {
   /** Tasks whose worker may still have something to do. */
   private readonly unsettled = new Set<string>();
   private endingIds: ReadonlySet<string> = new Set();
-  private lastingTaskIds: ReadonlySet<string> = new Set();
   private nowMs: number;
   private lastChangeAtMs: number;
   private idsGiven = 0;
@@ -67,18 +66,12 @@ export class DryRun {
     return this.apply(change);
   }
 
-  /** Lets no task complete that runs now, so that the end of its work is not taken for a consequence of a change. */
-  keepTasksRunning(): void {
-    const running = this.store.list('task').filter(({ status }) => status.state === 'running');
-    this.lastingTaskIds = new Set(running.map(({ id }) => id));
-  }
-
   /**
    * Steps until the cluster has come to rest, or as many as are allowed: then it returns false. Yields wherever the
-   * caller may do something else for a while.
+   * caller may do something else for a while. Without `completes`, all tasks keep running.
    */
-  *run(stepsMax: number): Steps<boolean> {
-    this.endingIds = endingServices(this.store, this.changedIds);
+  *run(stepsMax: number, completes = true): Steps<boolean> {
+    if (completes) this.endingIds = endingServices(this.store, this.changedIds);
     yield* inSteps(this.store.capture('task'), ({ id }) => this.unsettled.add(id));
     for (const [at, decision] of this.decisions.entries()) {
       if (decision.initialSync !== undefined)
@@ -174,8 +167,7 @@ export class DryRun {
     const node = this.store.get('node', task.nodeId);
     if (node?.status.state !== 'ready') return undefined;
     if (TASK_STATE_RANK[task.desiredState] > TASK_STATE_RANK.complete) return 'shutdown';
-    const ends = this.endingIds.has(task.serviceId) && !this.lastingTaskIds.has(task.id);
-    if (state === 'running' && ends) return 'complete';
+    if (state === 'running' && this.endingIds.has(task.serviceId)) return 'complete';
     const wanted = task.desiredState === 'ready' ? 'ready' : 'running';
     return TASK_STATE_RANK[wanted] > TASK_STATE_RANK[state] ? wanted : undefined;
   }

@@ -124,9 +124,10 @@ export function planHandlers(
       // A refused service may be one that the caller cannot see.
       const standing =
         file && items.length === 0 && (await timeSliced(standingWarnings(dryRun.store, file, warnings), limit));
-      if (specs.length === 0) dryRun.keepTasksRunning();
+      // The end of a migration is no consequence of a change of nodes.
+      const completes = dryRun.changedIds.size > 0;
       const incomplete =
-        !validateOnly && items.length === 0 && (await timeSliced(dryRun.run(STEPS_MAX), limit)) !== true;
+        !validateOnly && items.length === 0 && (await timeSliced(dryRun.run(STEPS_MAX, completes), limit)) !== true;
       const after = dryRun.store;
       const unlimited = { clock, signal: context.signal };
       let services = await timeSliced(plannedServices(before, dryRun), unlimited);
