@@ -191,14 +191,18 @@ async function describeInterruptions(
   deadlineMs: number | undefined,
 ): Promise<readonly string[]> {
   const { node } = await connection.control.getNode({ reference }, READ);
-  const when = deadlineMs === undefined ? '' : ' if it still runs at the deadline';
-  return (await listNodeWork(connection, node.id))
-    .flatMap(({ service, isUnrepeatable }) => (isUnrepeatable ? service.spec.annotations.name : []))
-    .map(
-      (name) =>
+  const work = await listNodeWork(connection, node.id);
+  return work
+    .filter(({ isUnrepeatable }) => isUnrepeatable)
+    .map(({ service: { spec } }) => {
+      const { name } = spec.annotations;
+      const when =
+        deadlineMs === undefined || spec.mode.kind.startsWith('global') ? '' : ' if it still runs at the deadline';
+      return (
         `${name}: The drain stops it${when}, and its restart policy forbids starting it again. ` +
-        `To do that, run "swarmctl job run ${name}".`,
-    );
+        `To do that, run "swarmctl job run ${name}".`
+      );
+    });
 }
 
 /** The drain comes last, so that services run while their volumes are copied. Returns the node as it was before. */

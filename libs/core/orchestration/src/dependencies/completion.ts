@@ -91,7 +91,7 @@ function isComplete(context: ServiceContext, [newest]: readonly Task[]): boolean
 
 /**
  * Each slot's tasks, newest first. In a global service, a node that is not to get a task counts only if it has one that
- * is live, complete or of unknown outcome.
+ * is live, complete, of unknown outcome or failed for good.
  */
 function slotHistories(context: ServiceContext): readonly (readonly Task[])[] {
   const { view, service } = context;
@@ -103,7 +103,10 @@ function slotHistories(context: ServiceContext): readonly (readonly Task[])[] {
     const tasks = context.historyAmong(slot.tasks);
     const counts = slot.purpose === 'fill' || isComplete(context, tasks) || tasks.some((task) => context.isLive(task));
     const isUnknown = tasks.some((task) => hasUnknownOutcome(task) && !context.isOutdated(task));
-    return counts || isUnknown ? [tasks] : [];
+    const [newest] = tasks;
+    const isFailed = newest?.status.state === 'failed' && !context.isOutdated(newest);
+    const isGivenUp = isFailed && computeRestart(context, tasks, service.specVersion).kind === 'rest';
+    return counts || isUnknown || isGivenUp ? [tasks] : [];
   });
 }
 

@@ -154,8 +154,12 @@ function isHeldBack(context: ServiceContext, { slots }: RunSummary): boolean {
   return context.dependencyHold !== undefined && slots.every(({ slot }) => slot.tasks.length === 0);
 }
 
-function endOf({ completedTasks, desiredTasks, failed }: RunSummary): RunEnd {
+function endOf({ completedTasks, desiredTasks, failed, cutOff }: RunSummary): RunEnd {
   const counts = { completedTasks, desiredTasks };
+  if (failed === undefined && cutOff !== undefined) {
+    const message = `task ${cutOff.id} on node ${cutOff.nodeId} did not finish, and that node no longer runs the job`;
+    return { state: completedTasks === 0 ? 'failed' : 'succeeded', message, ...counts };
+  }
   if (failed === undefined) return { state: 'succeeded', message: 'all tasks completed', ...counts };
   const location = failed.slot === 0 ? `on node ${failed.nodeId}` : `in slot ${failed.slot}`;
   const cause = failed.status.error === '' ? failed.status.state : failed.status.error;

@@ -46,6 +46,8 @@ export interface RunSummary {
   readonly isOver: boolean;
   /** The last task of the first slot that has failed permanently. */
   readonly failed: Task | undefined;
+  /** A global job's task that had started, and is not retried because its node no longer gets any. */
+  readonly cutOff: Task | undefined;
 }
 
 /** Summarises a run from its tasks alone, so that every leader gets the same result. */
@@ -71,6 +73,9 @@ export function* summariseRun(context: ServiceContext, run: JobRun, slotMax = In
     maxConcurrent: job?.maxConcurrent ?? Number.POSITIVE_INFINITY,
     isOver: busyTasks === 0 && count('open') === 0 && count('busy') === 0,
     failed: failed[0],
+    cutOff: slots
+      .flatMap(({ slot, state }) => (slot.purpose === 'stop' && state.kind === 'idle' ? slot.tasks : []))
+      .find(({ status }) => status.runningSinceMs !== undefined),
   };
 }
 
@@ -123,7 +128,9 @@ function classifySlot(context: ServiceContext, slot: Slot): RunSlot {
   if (slot.tasks.some((task) => mayRun(context, task) || hasReturned(context.view, task))) {
     return { slot, state: { kind: 'busy' }, live: undefined };
   }
-  if (slot.purpose === 'stop') return { slot, state: { kind: 'idle' }, live: undefined };
+  // A drain does not make up for a failure.
+  if (slot.purpose === 'stop' && newest?.status.state !== 'failed')
+    return { slot, state: { kind: 'idle' }, live: undefined };
   if (newest === undefined && slot.purpose === 'keep') return { slot, state: { kind: 'idle' }, live: undefined };
   // Whatever has ended a one-off command, only its user may repeat it.
   if (newest !== undefined && isOneOff(context.service)) {
@@ -135,7 +142,7 @@ function classifySlot(context: ServiceContext, slot: Slot): RunSlot {
     if (known.some((task) => mayBeStalled(context, task))) return { slot, state: { kind: 'busy' }, live: undefined };
     return { slot, state: { kind: 'failed', task: newest }, live: undefined };
   }
-  if (slot.purpose === 'keep' || verdict.kind === 'rest') return { slot, state: { kind: 'idle' }, live: undefined };
+  if (slot.purpose !== 'fill' || verdict.kind === 'rest') return { slot, state: { kind: 'idle' }, live: undefined };
   return { slot, state: { kind: 'open', verdict }, live: undefined };
 }
 
