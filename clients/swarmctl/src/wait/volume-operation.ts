@@ -15,15 +15,16 @@ const RETRIES_MAX = 240;
 /**
  * Follows an operation to its end, with its progress and notes on stderr. Returns it if it succeeded, and throws
  * CliError otherwise. Ctrl-C ends only the wait. The caller prints its result, and then calls `mustBeHealthy`.
+ * `shown` are the warnings that it has printed, which are not repeated as notes.
  */
 export async function followOperation(
   connection: Pick<Connection, 'volumeOperations'>,
   started: VolumeOperation,
   terminal: Terminal,
-  options: { readonly quiet?: boolean } = {},
+  options: { readonly quiet?: boolean; readonly shown?: readonly string[] } = {},
 ): Promise<VolumeOperation> {
   const ended = await awaitOperation(connection, started, terminal, options);
-  for (const note of ended.notes) printLine(terminal.err, note);
+  for (const note of ended.notes) if (options.shown?.includes(note) !== true) printLine(terminal.err, note);
   if (ended.state === 'succeeded') return ended;
   const outcome = ended.state === 'failed' ? `failed. ${ended.error}` : 'was cancelled.';
   throw new CliError('failed', `${subjectOf(ended)} ${outcome}`);

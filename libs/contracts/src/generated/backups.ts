@@ -344,6 +344,8 @@ export interface RestoreVolumeResponse {
 
 export interface UndoVolumeRestoreRequest {
   readonly name: string;
+  /** Undo the last successful restore, although a later one has failed or was cancelled. */
+  readonly force?: boolean;
 }
 
 export interface UndoVolumeRestoreResponse {

@@ -184,6 +184,10 @@ export interface RestoreRecord {
   /** False if this volume did not exist before. */
   readonly hadCopy: boolean;
   readonly runs?: RestoreRuns;
+  /** Another restore has failed or was cancelled since. An undo then needs `force`. */
+  readonly hasLaterAttempt?: boolean;
+  /** Set if the node with the replaced data was down: since when. */
+  readonly nodeLostAtMs?: number;
 }
 
 /** The last runs of the stack's one-shot services when a restore replaced the data. */

@@ -6273,10 +6273,24 @@ export const descriptor = {
        }
       },
       "UndoVolumeRestoreRequest": {
+       "oneofs": {
+        "_force": {
+         "oneof": [
+          "force"
+         ]
+        }
+       },
        "fields": {
         "name": {
          "type": "string",
          "id": 1
+        },
+        "force": {
+         "type": "bool",
+         "id": 2,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -12322,6 +12336,18 @@ export const descriptor = {
        }
       },
       "RestoreRecord": {
+       "oneofs": {
+        "_hasLaterAttempt": {
+         "oneof": [
+          "hasLaterAttempt"
+         ]
+        },
+        "_nodeLostAtMs": {
+         "oneof": [
+          "nodeLostAtMs"
+         ]
+        }
+       },
        "fields": {
         "operationId": {
          "type": "string",
@@ -12339,6 +12365,20 @@ export const descriptor = {
         "runs": {
          "type": "RestoreRuns",
          "id": 4
+        },
+        "hasLaterAttempt": {
+         "type": "bool",
+         "id": 5,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "nodeLostAtMs": {
+         "type": "int64",
+         "id": 6,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },

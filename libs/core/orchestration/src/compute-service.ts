@@ -2,6 +2,7 @@ import { atOnce, inSteps, mapInSteps, pauseAfter, type Steps } from '@skep/base'
 import { isJob, isTerminal } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { computeDependencyHold } from './dependencies/dependency.ts';
+import { computeRestoreHold } from './dependencies/restore-hold.ts';
 import { globalSlots } from './slots/global.ts';
 import { computeJob } from './jobs/compute-job.ts';
 import { stepMoves } from './node-loss/move.ts';
@@ -57,7 +58,8 @@ export function* computeServiceInSteps(
   const moment = new Moment(now, answers?.timeline);
   if (service === undefined) return yield* computeRemovedService(view, serviceId, moment);
   const { timeline } = moment;
-  const dependencyHold = computeDependencyHold(timeline.convertView(view), timeline.convert(service));
+  const dependencyHold =
+    computeRestoreHold(view, service) ?? computeDependencyHold(timeline.convertView(view), timeline.convert(service));
   const context = new ServiceContext(view, service, now, newId, { dependencyHold, timeline });
   const plan = awaitsStoppingCopy(context)
     ? new PlanBuilder().build()

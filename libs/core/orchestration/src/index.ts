@@ -96,6 +96,7 @@ export {
 export { computeHostDataRecords, hostDataOf } from './volumes/host-data.ts';
 export { withDueRestart } from './dependencies/dependency-restarts.ts';
 export { computeDependencyHold, dependenciesOf } from './dependencies/dependency.ts';
+export { mayReach } from './dependencies/restore-hold.ts';
 export { ANSWERS_HOLD_MS_MAX, isJudged } from './verdicts/judge-answers.ts';
 export { chainsOf } from './verdicts/backends.ts';
 export { listBaselines } from './verdicts/baselines.ts';

@@ -16,6 +16,7 @@ interface RestoreFlags {
   readonly snapshot?: string;
   readonly from?: string;
   readonly undo?: boolean;
+  readonly force?: boolean;
   readonly lostNode?: string;
   readonly path?: string;
   readonly output?: string;
@@ -27,11 +28,22 @@ type Flag = keyof RestoreFlags;
 
 /** The flags that choose another kind of restore, each with the flags that go with it. */
 const MODES: readonly (readonly [Flag, readonly Flag[]])[] = [
-  ['undo', ['detach', 'quiet']],
+  ['undo', ['force', 'detach', 'quiet']],
   ['lostNode', ['node', 'detach', 'quiet']],
   ['path', ['output', 'snapshot', 'quiet']],
 ];
-const FLAGS: readonly Flag[] = ['node', 'snapshot', 'from', 'undo', 'lostNode', 'path', 'output', 'detach', 'quiet'];
+const FLAGS: readonly Flag[] = [
+  'node',
+  'snapshot',
+  'from',
+  'undo',
+  'force',
+  'lostNode',
+  'path',
+  'output',
+  'detach',
+  'quiet',
+];
 
 const HELP = `
 The volume's services are stopped only when the restored data is complete, and then start with it. Volumes that were
@@ -58,6 +70,7 @@ export function addVolumeRestore(parent: Command, terminal: Terminal): void {
     .option('--snapshot <id>', 'Backup to restore (default: the latest)')
     .option('--from <volume>', 'Restore a backup of another volume')
     .option('--undo', 'Swap back the data that the latest restore replaced')
+    .option('--force', 'With --undo: undo the last successful restore, although a later one has failed')
     .option('--lost-node <node>', 'Restore every volume that is pinned to this down or removed node')
     .option('--path <path>', 'Only fetch this file or directory of the backup to this machine')
     .option('--output <directory>', 'Directory that receives the file or directory of --path')
@@ -72,8 +85,9 @@ export function addVolumeRestore(parent: Command, terminal: Terminal): void {
     await withConnection(addressFor(command, terminal), async (connection) => {
       if (lostNode !== undefined) return restoreLostNode(connection, lostNode, flags, terminal);
       if (path !== undefined) return fetchFiles(connection, { name, snapshot, path }, output, terminal);
-      const operation = await start(connection, name, flags, terminal);
-      const latest = flags.detach === true ? operation : await followOperation(connection, operation, terminal, flags);
+      const { operation, warnings: shown } = await start(connection, name, flags, terminal);
+      const latest =
+        flags.detach === true ? operation : await followOperation(connection, operation, terminal, { ...flags, shown });
       printLine(terminal.out, name);
       mustBeHealthy(latest);
     });
@@ -92,6 +106,8 @@ function checkFlags(name: string | undefined, flags: RestoreFlags): void {
     if (other === undefined) continue;
     throw new CliError('usage', `${spell(mode)} cannot be combined with ${spell(other)}. Leave out one of them.`);
   }
+  if (flags.force === true && flags.undo !== true)
+    throw new CliError('usage', '--force only applies to --undo. Leave it out.');
   if ((flags.path === undefined) !== (flags.output === undefined)) {
     throw new CliError('usage', '--path and --output go together. Give the path in the volume, and a local directory.');
   }
@@ -105,17 +121,18 @@ async function start(
   name: string,
   flags: RestoreFlags,
   terminal: Terminal,
-): Promise<VolumeOperation> {
+): Promise<{ readonly operation: VolumeOperation; readonly warnings: readonly string[] }> {
   if (flags.undo === true) {
-    const { operation, replacedAtMs, warnings } = await backups.undoVolumeRestore({ name }, REPOSITORY_CALL);
+    const request = { name, ...(flags.force === true && { force: true }) };
+    const { operation, replacedAtMs, warnings } = await backups.undoVolumeRestore(request, REPOSITORY_CALL);
     const date = replacedAtMs === undefined ? 'before the restore' : describeTime(replacedAtMs, terminal.now());
     printLine(terminal.err, `Returning ${operation.volumes.join(', ')} to the data from ${date}.`);
     warn(terminal, ...warnings);
-    return operation;
+    return { operation, warnings };
   }
   const request = { name, node: flags.node ?? '', snapshot: flags.snapshot ?? '', source: flags.from ?? '' };
   const { operation, snapshot, warnings } = await backups.restoreVolume(request, REPOSITORY_CALL);
   warn(terminal, ...warnings);
   printLine(terminal.err, `Restoring ${describeSnapshot(snapshot, terminal.now())}.`);
-  return operation;
+  return { operation, warnings };
 }

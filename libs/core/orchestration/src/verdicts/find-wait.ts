@@ -1,7 +1,8 @@
-import type { ServiceWait, Task, UpdateStatus, VolumePin, WaitCause } from '@skep/contracts';
+import type { ServiceWait, Task, UpdateStatus, VolumeOperation, VolumePin, WaitCause } from '@skep/contracts';
 import { attemptStartedAtMs, hostnameIn, isLocalVolume } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { findUnmetDependency } from '../dependencies/dependency.ts';
+import { findAwaitedRestore } from '../dependencies/restore-hold.ts';
 import { hasHoldCode } from '../hold.ts';
 import { awaitsProxies, describeAwaitedProxies, servingSinceMs } from '../serving.ts';
 import { isOnDownNode, isRunning } from '../task-condition.ts';
@@ -66,8 +67,7 @@ function findVolumeWait(census: Census): ServiceWait | undefined {
   for (const { id, nodeId, operation } of pins) {
     if (operation === undefined || view.get('node', nodeId)?.status.state === 'down') continue;
     if (!operation.stopsUsers && stuck === undefined && !isHeld) continue;
-    const text = `waiting for the ${operation.kind} of volume "${id}"`;
-    return { cause: 'volume-operation', text, sinceAtMs: operation.startedAtMs, nodeId };
+    return operationWait({ id, nodeId }, operation);
   }
   if (stuck === undefined && !isHeld) return undefined;
   const [pin] = stuck === undefined ? pins : pinsOf(view, stuck);
@@ -81,6 +81,11 @@ function findPlacementWait(census: Census): ServiceWait | undefined {
   return stuck && waitOf(census, 'placement', stuck.status.error, stuck);
 }
 
+function operationWait({ id, nodeId }: Pick<VolumePin, 'id' | 'nodeId'>, operation: VolumeOperation): ServiceWait {
+  const text = `waiting for the ${operation.kind} of volume "${id}"`;
+  return { cause: 'volume-operation', text, sinceAtMs: operation.startedAtMs, nodeId };
+}
+
 /** Only a first start and the next step of an update wait for other services. */
 function findDependencyWait(census: Census): ServiceWait | undefined {
   const { view, service } = census.rules.context;
@@ -88,6 +93,8 @@ function findDependencyWait(census: Census): ServiceWait | undefined {
   const isUnderWay = census.unsettled.some(({ current, isGivenUp }) => current !== undefined || isGivenUp);
   if (held === undefined && (isUnderWay || service.updateStatus?.state === 'rollback-started')) return undefined;
   if (census.counts.settledCount >= census.counts.desiredCount) return undefined;
+  const pin = findAwaitedRestore(view, service);
+  if (pin?.operation !== undefined) return operationWait(pin, pin.operation);
   const unmet = findUnmetDependency(view, service);
   return unmet && { ...waitOf(census, 'dependency', unmet.text, held), service: unmet.service };
 }

@@ -17,6 +17,7 @@ import {
   resolveUpdateConfig,
 } from '@skep/objects';
 import type { StoreView } from '@skep/store';
+import { restoreEndedAtMs } from '../dependencies/restore-hold.ts';
 import { hasHoldCode } from '../hold.ts';
 import { hasCompletedLate } from '../dependencies/completion.ts';
 import { startingPeersHint } from '../dependencies/starting-peers.ts';
@@ -224,6 +225,7 @@ function lastProgressMs(trial: Trial, census: Census, wait: ServiceWait | undefi
     latest(nodes, ({ status }) => (status.state === 'ready' ? (status.sinceAtMs ?? 0) : 0)),
     trial.sinceMs,
     trial.heldUntilMs ?? 0,
+    census.rules.mustComplete && isUnstarted ? restoreEndedAtMs(trial.view, census.rules.context.service) : 0,
     census.progressAtMs,
     update?.startedAtMs ?? 0,
     update?.resumedAtMs ?? 0,

@@ -1,3 +1,4 @@
+import type { VolumeOperation, VolumePin } from '@skep/contracts';
 import { runsInBackup } from '@skep/orchestration';
 import { findAnonymousData } from '../local-volumes/checks/anonymous-volumes.ts';
 import { secureImages } from '../local-volumes/checks/service-images.ts';
@@ -10,6 +11,7 @@ import { isInPhase } from '../local-volumes/operations/phases.ts';
 import { createStaging, stagedNameOf } from '../local-volumes/operations/staging.ts';
 import { takeStopTurn } from '../local-volumes/operations/stop-turn.ts';
 import { awaitStopped, checkStoppable } from '../local-volumes/operations/volume-users.ts';
+import { migrationWarnings } from './migration-warnings.ts';
 import type { RepositoryTurns } from './repository-turns.ts';
 import { restoredLabels } from './restored-labels.ts';
 import { removeScratch } from './scratch-service.ts';
@@ -24,12 +26,28 @@ export function restoreRunner(turns: RepositoryTurns): OperationRunner {
       if (isInPhase(run.operation, 'stopping')) await stop(run);
       const { staged, labels, copies } = RESTORE_STATE.read(run.operation);
       await completeInstallation(run, (volume) => staged[run.operation.volumes.indexOf(volume)] ?? { labels });
+      await noteMissingRuns(run);
       if (copies.length > 0) await removeEmptiedCopies(run);
     },
     cleanUp: removeScratch,
-    conclude: (pin, { state, endedAtMs }) =>
-      state === 'succeeded' ? { ...pin, backup: { ...pin.backup, restoredAtMs: endedAtMs } } : pin,
+    conclude: withRestoreResult,
   };
+}
+
+function withRestoreResult(pin: VolumePin, ended: VolumeOperation): VolumePin {
+  if (ended.state === 'succeeded') return { ...pin, backup: { ...pin.backup, restoredAtMs: ended.endedAtMs } };
+  const { lastRestore } = pin;
+  const isUndo = RESTORE_STATE.read(ended).copies.length > 0;
+  if (isUndo || lastRestore === undefined || lastRestore.operationId === ended.id) return pin;
+  return { ...pin, lastRestore: { ...lastRestore, hasLaterAttempt: true } };
+}
+
+/** A migration that was running when the restore began has completed since, on the data that was then replaced. */
+async function noteMissingRuns(run: OperationRun): Promise<void> {
+  const pins = run.operation.volumes.flatMap((name) => run.view.get('pin', name) ?? []);
+  const runs = pins[0]?.lastRestore?.runs;
+  const notes = runs === undefined ? [] : migrationWarnings(run.view, pins, runs.restored);
+  if (notes.length > 0) await run.save({ notes });
 }
 
 async function prepare(run: OperationRun, turns: RepositoryTurns): Promise<void> {

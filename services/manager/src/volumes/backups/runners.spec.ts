@@ -86,7 +86,7 @@ function aWorld(spec = {}) {
     backups,
     backUp: (name = 'data', method) => start((facts) => planBackup(view, { name, method }, facts)),
     restore: (node = world.source) => start((facts) => planRestore(view, choice(node), facts)),
-    undo: () => start((facts) => planUndo(view, 'wal', facts)),
+    undo: (force) => start((facts) => planUndo(view, { name: 'wal', force }, facts)),
     verify: (snapshot = backups('data').at(-1)) =>
       start((facts) => planVerification(view, { ...choice(world.source), snapshot }, facts)),
     setLevel: (featureLevel) => world.put('cluster', { ...view.cluster(), featureLevel }),
@@ -722,7 +722,12 @@ describe.each([
       backUp(world, 3),
       expecting(false, world.restore),
     );
-    await world.stop();
+    expect(world.operation.notes.join()).not.toContain('job run migrate');
+    // One that completes while the restore loads its data is named at the end.
+    world.restore();
+    migrate(4)();
+    await world.finish();
+    expect(world.operation.notes.join()).toContain('job run migrate');
   });
 });
 
@@ -769,7 +774,7 @@ describe('an undo', () => {
     const world = await aBackedUpWorld();
     const facts = { principal: { role: 'admin', stacks: [] }, id: 'plan' };
     const warnings = () =>
-      planUndo(world.store.view, 'data', { ...facts, nowMs: world.clock.wallTimeMs() }).result().warnings;
+      planUndo(world.store.view, { name: 'data' }, { ...facts, nowMs: world.clock.wallTimeMs() }).result().warnings;
     await world.restore().settle();
     expect(warnings()).toEqual([]);
     await world.undo().settle();
@@ -778,6 +783,33 @@ describe('an undo', () => {
     expect(warnings()).toEqual([expect.stringContaining(period)]);
     await world.undo().finish();
     expect(warnings()).toEqual([expect.stringMatching(/written between its replacement .* and the undo/)]);
+  });
+
+  it('goes back past a restore that was taken back only if it is forced', async () => {
+    const world = await aBackedUpWorld();
+    await world.restore().settle();
+    world.write(3);
+    await writesAndCrashes(world, 'data 1').restore().settle();
+    expect(world.undo).toThrow(/did not succeed, so there is nothing to undo.*--force/);
+    await world.undo(true).settle();
+    expect(dataOf(world.source)).toEqual(version(2));
+    await world.undo().finish();
+    expectServing(world, 3);
+  });
+
+  it('dates the data of a lost node by its loss', async () => {
+    const world = await aBackedUpWorld();
+    const node = world.store.view.get('node', world.source.nodeId);
+    const lostAtMs = world.clock.wallTimeMs() - 3 * 86_400_000;
+    world.source.isUp = false;
+    world.put('node', { ...node, status: { ...node.status, state: 'down', sinceAtMs: lostAtMs } });
+    await world.restore(world.target).settle();
+    expect(world.undo).toThrow('which has the replaced data, is down');
+    world.source.isUp = true;
+    world.put('node', node);
+    const warnings = [expect.stringContaining(`was lost at ${minuteOf(lostAtMs)}`)];
+    expect(world.undo().result()).toMatchObject({ replacedAtMs: lostAtMs, warnings });
+    await world.finish();
   });
 
   it('is refused if one of the volumes has been restored alone since', async () => {

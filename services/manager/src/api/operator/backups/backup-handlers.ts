@@ -79,9 +79,9 @@ export function backupHandlers(
       };
     }),
 
-    undoVolumeRestore: handle(({ name }, context) => {
+    undoVolumeRestore: handle((request, context) => {
       const facts = { principal: guard.principalOf(context), id: random.objectId(), nowMs: clock.wallTimeMs() };
-      return access.write(context, (view) => planUndo(view, name, facts));
+      return access.write(context, (view) => planUndo(view, request, facts));
     }),
 
     verifyVolume: handle(async ({ name, snapshot: reference }, context, view) => {

@@ -33,7 +33,7 @@ import { deny } from '../base/errors.ts';
 import type { WritePlan } from '../base/store-access.ts';
 import { resolvePin } from '../local-volumes/resolve-pin.ts';
 import type { OperationFacts } from './backup-plan.ts';
-import { migrationWarnings } from './migration-warnings.ts';
+import { migrationWarnings } from '../../../volumes/backups/migration-warnings.ts';
 import { separationWarnings } from './restore-target.ts';
 
 /** The Docker Engine's rule. */

@@ -1,11 +1,18 @@
 import { compareText } from '@skep/base';
-import type { CompletedRun, DataGaps, UndoVolumeRestoreResponse, VolumeCopyRecord, VolumePin } from '@skep/contracts';
+import type {
+  CompletedRun,
+  DataGaps,
+  UndoVolumeRestoreRequest,
+  UndoVolumeRestoreResponse,
+  VolumeCopyRecord,
+  VolumePin,
+} from '@skep/contracts';
 import { hostnameIn, minuteOf, replacedCopyOf, restoredTogether, shortSnapshotId } from '@skep/objects';
 import { lastRunsOf } from '@skep/orchestration';
 import { RpcError } from '@skep/ports';
 import { LEVEL_OF_VOLUME_COPIES, type StoreView } from '@skep/store';
 import { restoredLabels } from '../../../volumes/backups/restored-labels.ts';
-import { standaloneRefusal, targetRefusal } from '../../../volumes/local-volumes/moves/move-refusals.ts';
+import { isAway, standaloneRefusal, targetRefusal } from '../../../volumes/local-volumes/moves/move-refusals.ts';
 import { firstBusyRefusal, startOperation } from '../../../volumes/local-volumes/operations/operation-records.ts';
 import { RESTORE_STATE } from '../../../volumes/local-volumes/operations/operation-state.ts';
 import { temporaryNameOf } from '../../../volumes/local-volumes/operations/staging.ts';
@@ -13,13 +20,13 @@ import { refuseBelowLevel } from '../base/errors.ts';
 import type { WritePlan } from '../base/store-access.ts';
 import { resolvePin } from '../local-volumes/resolve-pin.ts';
 import type { OperationFacts } from './backup-plan.ts';
-import { migrationWarnings } from './migration-warnings.ts';
+import { migrationWarnings } from '../../../volumes/backups/migration-warnings.ts';
 import { separationWarnings } from './restore-target.ts';
 
 /** The change that starts to swap back what a restore replaced, in all of its volumes. Throws RpcError if it cannot. */
 export function planUndo(
   view: StoreView,
-  name: string,
+  { name, force }: UndoVolumeRestoreRequest,
   { principal, id, nowMs }: OperationFacts,
 ): WritePlan<UndoVolumeRestoreResponse> {
   refuseBelowLevel(view, LEVEL_OF_VOLUME_COPIES, 'undo a restore');
@@ -28,10 +35,21 @@ export function planUndo(
     .map((one) => resolvePin(view, principal, one.id))
     .sort((a, b) => compareText(a.id, b.id));
   refuse(firstBusyRefusal([pin, ...pins]));
-  const { nodeId: targetNodeId, retiredAtMs: replacedAtMs = 0, gaps } = mustFindReplaced(view, pin, pins);
+  const { nodeId: targetNodeId, retiredAtMs = 0, gaps } = mustFindReplaced(view, pin, pins);
+  const { nodeLostAtMs, hasLaterAttempt } = pin.lastRestore ?? {};
+  const replacedAtMs = nodeLostAtMs ?? retiredAtMs;
+  if (hasLaterAttempt === true && force !== true) {
+    refuse(
+      `The latest restore of volume "${name}" did not succeed, so there is nothing to undo. ` +
+        `To undo the one before it, and return to the data from ${minuteOf(replacedAtMs)}, add --force.`,
+    );
+  }
   const volumes = pins.map((one) => one.id);
   const node = view.get('node', targetNodeId);
   if (node === undefined) throw cannotUndo(name, 'the node with the replaced data has left the cluster');
+  if (targetNodeId !== pin.nodeId && isAway(node)) {
+    throw cannotUndo(name, `node ${hostnameIn(view, node.id)}, which has the replaced data, is ${node.status.state}`);
+  }
   if (targetNodeId !== pin.nodeId) refuse(standaloneRefusal(view, volumes) ?? targetRefusal(view, volumes, node));
   const runsOf = ({ lastRestore, stack }: VolumePin): readonly CompletedRun[] =>
     lastRestore?.runs?.replaced ?? lastRunsOf(view, stack, replacedAtMs);
@@ -49,6 +67,7 @@ export function planUndo(
   });
   const { operation, change } = startOperation(pins, { id, kind: 'restore', nowMs, targetNodeId, parameters });
   const warnings = [
+    ...(nodeLostAtMs === undefined ? [] : [describeLoss(hostnameIn(view, targetNodeId), nodeLostAtMs)]),
     ...(gaps ? [describeGaps(gaps)] : []),
     ...separationWarnings(view, volumes, targetNodeId),
     ...migrationWarnings(view, pins, runsOf(pin)),
@@ -80,6 +99,10 @@ function mustFindReplaced(view: StoreView, pin: VolumePin, pins: readonly Volume
   return copy;
 }
 
+function describeLoss(host: string, atMs: number): string {
+  return `Node ${host} was lost at ${minuteOf(atMs)}. Its data has later writes only if its tasks went on running.`;
+}
+
 /** Names the events that bound each gap, since their dates are only as right as the clocks were. */
 function describeGaps({ items }: DataGaps): string {
   const periods = items.map(({ fromMs, untilMs, snapshotId }) => {
@@ -89,7 +112,8 @@ function describeGaps({ items }: DataGaps): string {
         : [`the backup ${shortSnapshotId(snapshotId)}`, 'its restore'];
     return `between ${from} (dated ${minuteOf(fromMs)}) and ${until} (dated ${minuteOf(untilMs)})`;
   });
-  return `That data came from an earlier restore or undo, so it lacks what was written ${periods.join(', and ')}.`;
+  const list = [...new Set(periods)].join(', and ');
+  return `That data came from an earlier restore or undo, so it lacks what was written ${list}.`;
 }
 
 function cannotUndo(name: string, reason: string): RpcError {

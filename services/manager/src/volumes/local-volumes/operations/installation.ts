@@ -93,7 +93,9 @@ async function switchPins(
       // A move back replaces the copy that the failed move left behind, and not the present data.
       replaced: kind === 'restore' ? present : present.filter((one) => one.endedAtMs <= (replaced?.retiredAtMs ?? 0)),
     };
-    const lastRestore = { operationId: id, volumes, hadCopy: replaced !== undefined, runs };
+    const former = kind === 'restore' ? view.get('node', pin.nodeId)?.status : undefined;
+    const loss = former?.state === 'down' && { nodeLostAtMs: former.sinceAtMs };
+    const lastRestore = { operationId: id, volumes, hadCopy: replaced !== undefined, runs, ...loss };
     return withCopyRecords({ ...switched, lastRestore }, records);
   });
 }

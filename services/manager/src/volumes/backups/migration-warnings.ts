@@ -1,8 +1,7 @@
 // A migration counts as completed whatever becomes of its data, so no deploy runs it again after a restore.
 import type { CompletedRun, Service, VolumePin } from '@skep/contracts';
 import { deepEqual, isJob, minuteOf } from '@skep/objects';
-import { completedRunsOf, dependenciesOf, includesRun, isSkipped, oneShotServicesOf } from '@skep/orchestration';
-import { servicesMounting } from '@skep/scheduling';
+import { completedRunsOf, includesRun, isSkipped, mayReach, oneShotServicesOf } from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
 
 /** For the one-shot services of the volumes' stack that have run since the `included` runs, in their order. */
@@ -11,10 +10,8 @@ export function migrationWarnings(
   pins: readonly VolumePin[],
   included: readonly CompletedRun[],
 ): readonly string[] {
-  const users = new Set(pins.flatMap(({ id }) => servicesMounting(view, id)).map(({ service }) => service.id));
-  if (users.size === 0) return [];
   return oneShotServicesOf(view, pins[0]?.stack)
-    .filter((service) => service.retiring !== true && !isServing(view, service) && mayReach(view, service, users))
+    .filter((service) => service.retiring !== true && !isServing(view, service) && mayReach(view, service, pins))
     .flatMap((service) => {
       const last = completedRunsOf(view, service).at(-1);
       return last === undefined || includesRun(included, last) ? [] : [{ service, atMs: last.endedAtMs }];
@@ -39,12 +36,6 @@ function rerunCondition(view: StoreView, service: Service, included: readonly Co
   return isRolledBack
     ? 'It has been rolled back since. Only if the data lacks the work of its present version'
     : 'If that is a migration of this data';
-}
-
-/** Whether it is one of the users or depends on one. Without any dependency, it may use whichever service. */
-function mayReach(view: StoreView, service: Service, users: ReadonlySet<string>): boolean {
-  const dependencies = dependenciesOf(view, service);
-  return dependencies.length === 0 || [service, ...dependencies].some(({ id }) => users.has(id));
 }
 
 /** A server with the restart condition `on-failure` can have completed tasks too. */

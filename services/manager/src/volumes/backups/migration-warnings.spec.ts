@@ -1,7 +1,7 @@
 import { anId, aService, aTask } from '@skep/objects/testing';
 import { lastRunsOf, runsInBackup } from '@skep/orchestration';
 import { expect, it } from 'vitest';
-import { VolumeWorld } from '../../../../testing/volume-world.ts';
+import { VolumeWorld } from '../../../testing/volume-world.ts';
 import { migrationWarnings } from './migration-warnings.ts';
 
 const ONCE = { restart: { condition: 'none' } };
