@@ -33,7 +33,7 @@ import { revisionsOf } from '../../state/stack-revisions.ts';
 import { withPresentPolicies } from './restored-policies.ts';
 import { withScalings } from './scalings.ts';
 
-const FAILED_RUN_WARNING =
+const UNFINISHED_RUN_WARNING =
   'Its last run did not finish, and the rollback does not repeat it. Check for work that is half done.';
 
 interface RestoredService extends RecordedService {
@@ -46,6 +46,8 @@ export interface RestoreSteps {
   readonly removed: readonly Service[];
   /** Only those that differ, each after the dependencies that must be created. */
   readonly restored: readonly RestoredService[];
+  /** The names of the migrations in the revisions that are rolled back. */
+  readonly migrations: ReadonlySet<string>;
 }
 
 /** What is left to do until the stack's services are those of `target`. `replaced` is the revision that ran before. */
@@ -68,7 +70,7 @@ export function computeRestoreSteps(
   const oneShots = new Set([
     ...target.completedServices,
     ...present.filter(mayStillRun).map(({ spec }) => spec.annotations.name),
-    ...awaited.flatMap(({ service, condition }) => (condition === 'completed' ? [service] : [])),
+    ...migrationsAmong(recorded),
   ]);
   const revisions = revisionsOf(view, target.stack);
   const later = revisions.filter(({ number }) => number > target.number);
@@ -99,7 +101,20 @@ export function computeRestoreSteps(
   return {
     removed: present.filter((service) => !isKept(service)),
     restored: [...restored.filter((one) => !last.includes(one)), ...last],
+    migrations: migrationsSince(revisions, target.number),
   };
+}
+
+/** The names of the migrations in the revisions after this one. A rollback to it may end all waiting for them. */
+export function migrationsSince(revisions: readonly StackRevision[], number: number): ReadonlySet<string> {
+  const later = revisions.filter((one) => one.number > number);
+  return new Set(migrationsAmong(later.flatMap((one) => contentOf(one)?.services ?? [])));
+}
+
+function migrationsAmong(services: readonly RecordedService[]): readonly string[] {
+  return services
+    .flatMap(({ spec }) => resolveDependencies(spec))
+    .flatMap(({ service, condition }) => (condition === 'completed' ? [service] : []));
 }
 
 /** The services whose spec no revision has. */
@@ -112,11 +127,13 @@ function unrecordedAmong(services: readonly Service[], revisions: readonly Stack
 }
 
 /** The jobs and one-shot services that the steps remove or mark as completed. */
-function droppedRunsOf(view: StoreView, { removed, restored }: RestoreSteps): readonly Service[] {
+function droppedRunsOf(view: StoreView, { removed, restored, migrations }: RestoreSteps): readonly Service[] {
   const skipped = restored.flatMap(
     ({ spec, skipRun }) => (skipRun && view.byName('service', spec.annotations.name)) || [],
   );
-  return [...new Set([...removed.filter((one) => endsByItself(one, view.list('service'))), ...skipped])];
+  const ends = (one: Service): boolean =>
+    migrations.has(one.spec.annotations.name) || endsByItself(one, view.list('service'));
+  return [...new Set([...removed.filter(ends), ...skipped])];
 }
 
 function isRunning(view: StoreView, { id }: Service): boolean {
@@ -130,10 +147,13 @@ function stoppedRunsOf(view: StoreView, steps: RestoreSteps): readonly string[] 
     .map(({ spec }) => spec.annotations.name);
 }
 
-/** The names of those whose last run has failed or was cut off. After the rollback, their status does not show it. */
-export function failedRunsOf(view: StoreView, steps: RestoreSteps): readonly string[] {
+/** The names of the others whose last run has not completed. After the rollback, their status does not show it. */
+export function unfinishedRunsOf(view: StoreView, steps: RestoreSteps): readonly string[] {
   return droppedRunsOf(view, steps)
-    .filter((one) => hasUnfinishedRun(view, one) && !isRunning(view, one) && !runningMigrationOf(view, one))
+    .filter(
+      (one) =>
+        hasUnfinishedRun(view, one) && (!isRunning(view, one) || runningMigrationOf(view, one, steps.migrations)),
+    )
     .map(({ spec }) => spec.annotations.name);
 }
 
@@ -174,26 +194,27 @@ export function findRunInTheWay(view: StoreView, { spec, skipRun }: RestoredServ
 export function restoreWarnings(
   view: StoreView,
   target: StackRevision,
-  { removed, restored }: RestoreSteps,
+  steps: RestoreSteps,
   nowMs: number,
 ): readonly string[] {
+  const { removed, restored } = steps;
   const inTheWay = restored.flatMap((one) => findRunInTheWay(view, one, nowMs) ?? []);
   const leftOut = inTheWay.map(
     ({ serviceName, nodeId }) =>
       `service ${serviceName}: It is not rolled back, because it may still be running on node ` +
       `${hostnameIn(view, nodeId)}. Roll back again when that node is back or removed.`,
   );
-  const stopped = stoppedRunsOf(view, { removed, restored });
-  const failed = failedRunsOf(view, { removed, restored });
+  const stopped = stoppedRunsOf(view, steps);
+  const unfinished = unfinishedRunsOf(view, steps);
   const interrupted = [...byName([...removed, ...restored])].flatMap(([name, { spec }]) => {
     const current = view.byName('service', name);
     if (current === undefined || inTheWay.some(({ serviceName }) => serviceName === name)) return [];
     const warning =
       secondCopyWarning(view, current, spec, nowMs) ??
       stoppedMigrationWarning(view, current) ??
-      (failed.includes(name) ? FAILED_RUN_WARNING : undefined) ??
-      (stopped.includes(name)
-        ? stoppedRunWarning(silentHostOf(view, name))
+      (stopped.includes(name) ? stoppedRunWarning(silentHostOf(view, name)) : undefined) ??
+      (unfinished.includes(name)
+        ? UNFINISHED_RUN_WARNING
         : downtimeWarning(view, withRestoredSpec(current, spec, nowMs)));
     return warning === undefined ? [] : `service ${name}: ${warning}`;
   });

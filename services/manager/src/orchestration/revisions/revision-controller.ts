@@ -164,8 +164,9 @@ export class RevisionController extends KeyedJobs<RevisionControllerDependencies
     };
     const overtaken = [...removed, ...restored].find(isOvertaken);
     if (overtaken !== undefined) return { kind: 'changed', name: overtaken.spec.annotations.name };
+    const awaited = rollback?.user === '' ? protectedMigrations : [];
     const postponed = new Set(
-      (rollback?.user === '' ? protectedMigrations : []).flatMap(({ spec }) => [
+      awaited.flatMap(({ spec }) => [
         spec.annotations.name,
         ...resolveDependencies(spec).map(({ service }) => service),
       ]),
@@ -179,6 +180,7 @@ export class RevisionController extends KeyedJobs<RevisionControllerDependencies
       return { kind: 'migration' };
     }
     for (const { service, retire } of removals) {
+      if (awaited.some(({ id }) => id === service.id)) continue;
       if (!retire || !service.retiring) await control.removeService({ reference: service.id, retire }, context);
     }
     for (const { skipRun, ...recorded } of restored) {

@@ -45,7 +45,7 @@ import {
   servicesOfStack,
   stayingServices,
 } from './revision-content.ts';
-import { computeRestoreSteps, describeStoppedRuns, failedRunsOf } from './restore-steps.ts';
+import { computeRestoreSteps, describeStoppedRuns, migrationsSince, unfinishedRunsOf } from './restore-steps.ts';
 import { isInForce, scalingsSince } from './scalings.ts';
 
 /** Clients renew a lease well within this time. A client that crashes holds up other deploys for at most this long. */
@@ -121,11 +121,13 @@ export class RevisionHistory {
 
   /** The running migrations, which a deploy and an automatic rollback wait for. */
   get protectedMigrations(): readonly Service[] {
-    const { view, timeline } = this;
+    const { view, timeline, newest } = this;
     if (featureLevelOf(view.cluster()) < LEVEL_OF_VERDICTS) return [];
     const nowMs = timeline.nowMs();
+    const restoredNumber = newest?.state === 'applying' ? newest.restoredNumber : undefined;
+    const formerNames = restoredNumber === undefined ? undefined : migrationsSince(this.revisions, restoredNumber);
     return servicesOfStack(view, this.stack).filter((service) => {
-      const task = runningMigrationOf(view, service);
+      const task = runningMigrationOf(view, service, formerNames);
       const status = task && timeline.convert(task).status;
       return status !== undefined && nowMs - (status.appliedAtMs ?? status.timestampMs) < MIGRATION_PROTECTED_MS;
     });
@@ -335,7 +337,9 @@ export class RevisionHistory {
   noteFailedRuns(target: StackRevision): boolean {
     const [rollback, failed, ...older] = this.revisions;
     if (rollback?.user !== '' || failed?.state !== 'failed') return false;
-    const notes = failedRunsOf(this.view, computeRestoreSteps(this.view, target, failed))
+    const awaited = this.protectedMigrations.map(nameOf);
+    const notes = unfinishedRunsOf(this.view, computeRestoreSteps(this.view, target, failed))
+      .filter((name) => !awaited.includes(name))
       .map((name) => ` The run of ${name} did not finish, and may have left work half done.`)
       .filter((note) => !failed.error.includes(note));
     const error = shortened(failed.error + notes.join(''));

@@ -149,6 +149,28 @@ describe('a running migration', () => {
     expect(await shop.rollBack()).toEqual([expect.stringMatching(/^service shop_mig: Its last run did not finish/)]);
   });
 
+  it.each([
+    ['complete', false],
+    ['failed', true],
+    ['running', true],
+  ])('that the failed deploy has added is awaited by the rollback, and ends as %s', async (outcome, isNamed) => {
+    const shop = new Shop();
+    await shop.release({ api: { image: 'api:1' }, web: { image: 'web:1' } });
+    shop.outcome = 'running';
+    const web = { image: 'web:2', depends_on: { mig: { condition: 'service_completed_successfully' } } };
+    await shop.release({ api: { image: 'api:2' }, mig: { image: 'once:2', restart: 'no' }, web });
+    shop.askForRollback();
+    shop.set('service', shop.service('shop_api'), {
+      updateStatus: { state: 'paused', startedAtMs: 0, message: '', failureReason: 'due to a test' },
+    });
+    await shop.pass(200);
+    expect(shop.running).toEqual(['api:1', 'once:2', 'web:1']);
+    shop.outcome = outcome;
+    await shop.pass(outcome === 'running' ? 600 : 30);
+    expect([shop.revisions[0].state, ...shop.running]).toEqual(['succeeded', 'api:1', 'web:1']);
+    expect(shop.revisions[1].error.includes('The run of shop_mig did not finish')).toBe(isNamed);
+  });
+
   it('is named by a rollback to its own revision, which skips it', async () => {
     const shop = await migrating();
     await shop.rollBack();
@@ -159,6 +181,61 @@ describe('a running migration', () => {
     const shop = await start();
     expect(await shop.rollBack()).toEqual([stopped]);
     expect([shop.revisions[0].state, ...shop.running]).toEqual(['succeeded', 'api:1', 'db:1', 'web:1']);
+  });
+});
+
+it.each([{}, { mode: 'replicated-job' }])('holds a migration and its deploy during a restore (%j)', async (deploy) => {
+  const file = (tag) => ({
+    db: { image: 'db:1', volumes: ['rows:/data'] },
+    mig: { image: `once:${tag}`, restart: 'no', depends_on: ['db'], deploy },
+    web: { image: `web:${tag}`, depends_on: { mig: { condition: 'service_completed_successfully' } } },
+  });
+  const shop = new Shop();
+  await shop.release(file(1));
+  const pin = shop.store.view.get('pin', 'shop_rows');
+  const { clock } = shop.fixture;
+  const operation = { id: 'o', kind: 'restore', stopsUsers: false, targetNodeId: '', startedAtMs: clock.nowMs };
+  shop.set('pin', pin, { operation });
+  await shop.release(file(2), 400);
+  const hasMigrated = () => shop.started.some(({ spec }) => spec.container.image.startsWith('once:2'));
+  expect([shop.revisions[0].state, hasMigrated(), ...shop.running]).toEqual(['converging', false, 'db:1', 'web:1']);
+  shop.set('pin', pin, { history: { items: [{ ...operation, state: 'failed', endedAtMs: clock.nowMs }] } });
+  await shop.pass(30);
+  expect([shop.revisions[0].state, hasMigrated(), ...shop.running]).toEqual(['succeeded', true, 'db:1', 'web:2']);
+});
+
+describe('global work that a drain cuts off', () => {
+  /** It completes on the other nodes, if it has any. */
+  async function drained(keys) {
+    const shop = new Shop();
+    shop.outcome = 'running';
+    const web = { image: 'web:1', depends_on: { prep: { condition: 'service_completed_successfully' } } };
+    const [node] = shop.store.view.list('node');
+    await shop.release({ prep: { image: 'once', ...keys(node) }, web });
+    shop.set('node', node, { spec: { ...node.spec, availability: 'drain' } });
+    await shop.pass(10);
+    shop.outcome = 'complete';
+    await shop.pass(200);
+    return shop;
+  }
+
+  it.each(['global', 'global-job'])('fails as %s without retries, until it is run again', async (mode) => {
+    const shop = await drained(() => ({ restart: 'no', deploy: { mode } }));
+    expect([shop.revisions[0].state, ...shop.running]).toEqual(['failed']);
+    await shop.control.runJob({ reference: 'shop_prep' });
+    await shop.pass(30);
+    expect(shop.running).toEqual(['web:1']);
+  });
+
+  it.each([
+    [false, 'succeeded', ['web:1']],
+    [true, 'failed', []],
+  ])('is named by a job with retries; it had no other node: %s', async (isAlone, state, running) => {
+    const shop = await drained(({ id }) => ({
+      deploy: { mode: 'global-job', placement: { constraints: isAlone ? [`node.id==${id}`] : [] } },
+    }));
+    const run = shop.service('shop_prep').jobStatus.runs.at(-1);
+    expect([run.state, run.message, shop.running]).toEqual([state, expect.stringContaining('did not finish'), running]);
   });
 });
 
