@@ -95,8 +95,8 @@ export {
 } from './node-loss/unknown-outcome.ts';
 export { computeHostDataRecords, hostDataOf } from './volumes/host-data.ts';
 export { withDueRestart } from './dependencies/dependency-restarts.ts';
-export { computeDependencyHold, dependenciesOf } from './dependencies/dependency.ts';
-export { mayReach } from './dependencies/restore-hold.ts';
+export { computeDependencyHold } from './dependencies/dependency.ts';
+export { mayReach, servicesHeldByPin } from './dependencies/restore-hold.ts';
 export { ANSWERS_HOLD_MS_MAX, isJudged } from './verdicts/judge-answers.ts';
 export { chainsOf } from './verdicts/backends.ts';
 export { listBaselines } from './verdicts/baselines.ts';

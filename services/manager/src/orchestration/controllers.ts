@@ -7,6 +7,7 @@ import {
   findLostOwners,
   hasUnknownOutcome,
   isStepOfFirstStart,
+  servicesHeldByPin,
   servicesLosingVolume,
   servicesOfPin,
 } from '@skep/orchestration';
@@ -107,7 +108,7 @@ const servicesConcerned = followKinds<Iterable<string>, [StoreView, GlobalServic
     },
     cluster: (_event, view) => view.list('service').map((service) => service.id),
     volume: (event, view) => servicesLosingVolume(view, event),
-    pin: (event, view) => servicesOfPin(view, event),
+    pin: (event, view) => [...servicesOfPin(view, event), ...servicesHeldByPin(view, event)],
   },
   [],
 );

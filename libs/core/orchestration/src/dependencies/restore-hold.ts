@@ -2,14 +2,22 @@
 import type { Service, VolumePin } from '@skep/contracts';
 import { endsByItself, isOneOff, OPERATION_LABEL, stackOfSpec } from '@skep/objects';
 import { servicesMounting } from '@skep/scheduling';
-import { featureLevelOf, LEVEL_OF_SINGLE_RUNS, type StoreView } from '@skep/store';
+import { type EventOf, featureLevelOf, LEVEL_OF_SINGLE_RUNS, type StoreView } from '@skep/store';
 import { isOneShot } from './completion.ts';
 import { holdReason } from '../hold.ts';
 import { dependenciesOf } from './dependency.ts';
+import { oneShotServicesOf } from './included-runs.ts';
 
 export function computeRestoreHold(view: StoreView, service: Service): string | undefined {
   const pin = findAwaitedRestore(view, service);
   return pin && holdReason('dependency', `waiting for the restore of volume "${pin.id}"`);
+}
+
+/** The IDs of the services whose hold a change of a pin may begin or end. */
+export function servicesHeldByPin(view: StoreView, event: EventOf<'pin'>): readonly string[] {
+  const pins = event.action === 'updated' ? [event.object, event.previous] : [event.object];
+  if (pins.every(({ operation }) => operation?.kind !== 'restore')) return [];
+  return oneShotServicesOf(view, event.object.stack).map(({ id }) => id);
 }
 
 /** A volume of the service's stack whose restore must end before the service's next run. */

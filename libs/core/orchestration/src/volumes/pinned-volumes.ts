@@ -2,7 +2,6 @@ import type { Task, VolumePin } from '@skep/contracts';
 import { compareTaskStates, isTerminal, localVolumesOf } from '@skep/objects';
 import { servicesMounting, tasksMounting, VolumeNeeds } from '@skep/scheduling';
 import type { EventOf, StoreView } from '@skep/store';
-import { oneShotServicesOf } from '../dependencies/included-runs.ts';
 
 /**
  * Why a task must stop using a local volume, or undefined if it may continue. A task that merely runs on a node other
@@ -25,13 +24,9 @@ export function pinnedVolumeReason(view: StoreView, task: Task): string | undefi
   return undefined;
 }
 
-/** The services that a change of a pin may affect, by stopping their tasks or unblocking their update or run. */
-export function servicesOfPin(view: StoreView, event: EventOf<'pin'>): Set<string> {
-  const pin = event.object;
-  const before = event.action === 'updated' ? event.previous : pin;
-  const isRestoreStep = [pin, before].some(({ operation }) => operation?.kind === 'restore');
+/** The services that a change of a pin may affect, by stopping their tasks or unblocking their update. */
+export function servicesOfPin(view: StoreView, { object: pin }: EventOf<'pin'>): Set<string> {
   return new Set([
-    ...(isRestoreStep ? oneShotServicesOf(view, pin.stack).map(({ id }) => id) : []),
     ...servicesMounting(view, pin.id).map(({ service }) => service.id),
     ...nodesOf(pin).flatMap((nodeId) => tasksMounting(view, pin.id, nodeId).map(({ serviceId }) => serviceId)),
   ]);
