@@ -6,8 +6,10 @@ import { findEngineRoot } from '../images/image-directory.ts';
 
 /** Undefined if the container's state file cannot be read, or has no such mark. */
 export async function readStopMark(info: InfoJson, containerId: string): Promise<boolean | undefined> {
-  const readBelow = async (root: string): Promise<unknown> =>
-    JSON.parse(await readFile(`${root}/containers/${containerId}/config.v2.json`, 'utf8')).HasBeenManuallyStopped;
+  const readBelow = async (root: string): Promise<unknown> => {
+    const text = await readFile(`${root}/containers/${containerId}/config.v2.json`, 'utf8');
+    return (JSON.parse(text) as { readonly HasBeenManuallyStopped?: unknown }).HasBeenManuallyStopped;
+  };
   const mark = await readBelow(info.DockerRootDir ?? '')
     .catch(async () => readBelow(await findEngineRoot(info)))
     .catch(() => undefined);

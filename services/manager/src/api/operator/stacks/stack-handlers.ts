@@ -52,8 +52,7 @@ export function stackHandlers(
 
   /** The leader restores with all rights, so the caller's are checked first, with everything else that could fail. */
   const checkRestore = async (view: StoreView, target: StackRevision, context: CallContext): Promise<RestoreSteps> => {
-    const steps = computeRestoreSteps(view, target, revisionsOf(view, target.stack)[0]);
-    const { removed, restored } = steps;
+    const { removed, restored } = computeRestoreSteps(view, target, revisionsOf(view, target.stack)[0]);
     const changes = [
       ...removed.map(({ id }) => ({ kind: 'service-removal', reference: id }) as const),
       ...restored.map(({ spec, skipRun }) => ({ kind: 'service', spec, restore: { skipRun } }) as const),
@@ -63,7 +62,7 @@ export function stackHandlers(
       const message = `Cannot restore revision ${target.number} of stack "${target.stack}": ${error.message}`;
       throw new RpcError(error.code === 'permission-denied' ? error.code : 'invalid-argument', message);
     });
-    return steps;
+    return { removed, restored };
   };
 
   return {
