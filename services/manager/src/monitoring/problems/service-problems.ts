@@ -1,6 +1,6 @@
 // Which states of a service are problems, and after how long.
 import type { Problem, Service, ServiceState, ServiceWait, WaitCause } from '@skep/contracts';
-import { isJob, isOneOff, isTerminal, STACK_LABEL } from '@skep/objects';
+import { endsByItself, isJob, isOneOff, isTerminal, STACK_LABEL } from '@skep/objects';
 import { hasCompletedLate, isOneShot, lacksReplicas, updateFailureOf } from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
 import { nodeDownId, toProblem } from './problem.ts';
@@ -98,7 +98,9 @@ function findShortfall(view: StoreView, service: Service, state: ServiceState, n
   const { wait, servingCount, unstable, lastError, outageSinceAtMs = nowMs } = state;
   const wantedCount = state.desiredCount - state.completedCount;
   const finding = { kind: 'replicas', key: 'tasks', severity: servingCount === 0 ? 'error' : 'warning' } as const;
-  const isUnexcused = wait?.cause === 'volume-operation' && !hasStoppedUsers(view, wait);
+  // A migration waits for a restore by design.
+  const isUnexcused =
+    wait?.cause === 'volume-operation' && !hasStoppedUsers(view, wait) && !endsByItself(service, view.list('service'));
   if (wait !== undefined && (isUnexcused || isOverdue(wait, nowMs) || nowMs - outageSinceAtMs >= OUTAGE_MS)) {
     const explained = { ...finding, ...explain(wait) };
     if (wait.cause === 'closed-port')

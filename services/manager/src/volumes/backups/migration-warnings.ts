@@ -1,7 +1,7 @@
 // A migration counts as completed whatever becomes of its data, so no deploy runs it again after a restore.
 import type { CompletedRun, Service, VolumePin } from '@skep/contracts';
 import { deepEqual, isJob, minuteOf } from '@skep/objects';
-import { completedRunsOf, includesRun, isSkipped, mayReach, oneShotServicesOf } from '@skep/orchestration';
+import { completedRunsOf, hasHoldCode, includesRun, isSkipped, mayReach, oneShotServicesOf } from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
 
 /** For the one-shot services of the volumes' stack that have run since the `included` runs, in their order. */
@@ -20,6 +20,9 @@ export function migrationWarnings(
     .map(({ service, atMs }) => {
       const { name } = service.spec.annotations;
       const fact = `The data does not include the last run of ${name}, at ${minuteOf(atMs)}.`;
+      if (isAboutToRun(service)) {
+        return `${fact} Its next run waits for the restore. If that is called off, run "swarmctl job run ${name}".`;
+      }
       const condition = rerunCondition(view, service, included);
       return `${fact} ${condition}, run "swarmctl job run ${name}" after the restore. A deploy does not run it again.`;
     });
@@ -27,15 +30,23 @@ export function migrationWarnings(
 
 /** When the user should run it again. That runs its present version, whose work the data may already have. */
 function rerunCondition(view: StoreView, service: Service, included: readonly CompletedRun[]): string {
-  const earlier = runsOfPresentSpec(view, service).findLast((run) => includesRun(included, run));
+  const presentRuns = runsOfPresentSpec(view, service);
+  const earlier = presentRuns.findLast((run) => includesRun(included, run));
   if (earlier !== undefined) {
     const time = minuteOf(earlier.endedAtMs);
     return `Its present version ran at ${time}, before that data. Only if the data lacks its work`;
   }
   const isRolledBack = service.jobStatus?.runs.at(-1)?.skipped ?? isSkipped(service);
-  return isRolledBack
+  return isRolledBack && !deepEqual(presentRuns.at(-1), completedRunsOf(view, service).at(-1))
     ? 'It has been rolled back since. Only if the data lacks the work of its present version'
     : 'If that is a migration of this data';
+}
+
+/** For a service that is not running. */
+function isAboutToRun({ jobStatus, updateStatus }: Service): boolean {
+  const run = jobStatus?.runs.at(-1);
+  if (run === undefined) return updateStatus?.state === 'updating';
+  return run.state === 'running' && hasHoldCode('dependency', run.message);
 }
 
 /** A server with the restart condition `on-failure` can have completed tasks too. */

@@ -112,7 +112,8 @@ function describeGaps({ items }: DataGaps): string {
         : [`the backup ${shortSnapshotId(snapshotId)}`, 'its restore'];
     return `between ${from} (dated ${minuteOf(fromMs)}) and ${until} (dated ${minuteOf(untilMs)})`;
   });
-  const list = [...new Set(periods)].join(', and ');
+  const list =
+    periods.length > 2 ? `${periods[0]}, and in ${periods.length - 1} later periods` : periods.join(', and ');
   return `That data came from an earlier restore or undo, so it lacks what was written ${list}.`;
 }
 
