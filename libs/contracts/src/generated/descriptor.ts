@@ -4343,6 +4343,11 @@ export const descriptor = {
          "oneof": [
           "requestedSpecVersion"
          ]
+        },
+        "_migrationSpecVersion": {
+         "oneof": [
+          "migrationSpecVersion"
+         ]
         }
        },
        "fields": {
@@ -4433,6 +4438,13 @@ export const descriptor = {
         "requestedSpecVersion": {
          "type": "uint64",
          "id": 724,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "migrationSpecVersion": {
+         "type": "uint64",
+         "id": 725,
          "options": {
           "proto3_optional": true
          }

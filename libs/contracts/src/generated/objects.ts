@@ -273,6 +273,11 @@ export interface Service {
    * feature level 11.
    */
   readonly requestedSpecVersion?: number;
+  /**
+   * At this spec version it is a migration, even if no service awaits it any more. An automatic rollback sets it before
+   * it restores the dependents. Needs feature level 11.
+   */
+  readonly migrationSpecVersion?: number;
 }
 
 export interface RunOrder {

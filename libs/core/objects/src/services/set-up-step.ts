@@ -27,6 +27,11 @@ export function looksLikeSetUpStep(spec: ServiceSpec): boolean {
   return STEP_NAMES.some((pattern) => pattern.test(words.join('-'))) || endsWithMigration(spec);
 }
 
+/** A surer sign than a name such as `api-setup`, which a server may have too. */
+export function hasMigrationName({ annotations }: ServiceSpec): boolean {
+  return /(migrat(e|ions?)|flyway|liquibase|alembic)([-_]?(db|database|job|task))?$/i.test(annotations.name);
+}
+
 /** Whether the last step of the service's command is a migration. */
 export function endsWithMigration(spec: ServiceSpec): boolean {
   const { command, args } = spec.task.container;

@@ -4,7 +4,7 @@ import { routesOf } from '../networks/routes.ts';
 import { isJob, resolveDependencies, resolveRestartPolicy } from '../specs/defaults.ts';
 import { OPERATION_LABEL, runsOneTask } from '../volumes/local-volumes.ts';
 import { resolveJobSchedule } from './job-schedule.ts';
-import { endsWithMigration, looksLikeSetUpStep } from './set-up-step.ts';
+import { endsWithMigration, hasMigrationName, looksLikeSetUpStep } from './set-up-step.ts';
 import { isOneOffContainer } from './side-task.ts';
 import { STACK_LABEL, stackOfSpec } from './stack.ts';
 
@@ -62,10 +62,11 @@ function isSetUpStep(spec: ServiceSpec): boolean {
   return !spec.mode.kind.startsWith('global') && runsOneTask(spec) && !spec.schedule && looksLikeSetUpStep(spec);
 }
 
-/** Whether one of `services` waits for the service to complete. */
-export function isMigration({ spec }: Service, services: readonly Service[]): boolean {
+/** Whether one of `services` waits for the service to complete, or did so until a rollback. */
+export function isMigration(service: Service, services: readonly Service[]): boolean {
+  const { spec, specVersion, migrationSpecVersion } = service;
   if (resolveRestartPolicy(spec.task).condition === 'any') return false;
-  return awaitedNames(services).completed.has(spec.annotations.name);
+  return migrationSpecVersion === specVersion || awaitedNames(services).completed.has(spec.annotations.name);
 }
 
 /** A short `depends_on` names servers and migrations alike, so only the service's tasks can tell which it is. */
@@ -90,7 +91,8 @@ export function isServer({ spec }: Service, services: readonly Service[]): boole
 function hasOwnHealthCheck(spec: ServiceSpec): boolean {
   const [test = 'NONE'] = spec.task.container.health?.test ?? [];
   if (test === 'NONE') return false;
-  return !isSetUpStep(spec) || (resolveRestartPolicy(spec.task).condition !== 'none' && !endsWithMigration(spec));
+  const isNamedSo = resolveRestartPolicy(spec.task).condition === 'none' && hasMigrationName(spec);
+  return !(isSetUpStep(spec) && (isNamedSo || endsWithMigration(spec)));
 }
 
 /** Whether the service has a published port or a route. */

@@ -11,15 +11,9 @@ export function isAwaitedToComplete(view: StoreView, service: Service): boolean 
 
 /**
  * A migration's running task. `starting` counts, since a task whose image has a health check may stay in that state.
- * `formerNames` are the services that were awaited before a rollback took the dependency away.
  */
-export function runningMigrationOf(
-  view: StoreView,
-  service: Service,
-  formerNames?: ReadonlySet<string>,
-): Task | undefined {
-  const wasAwaited = formerNames?.has(service.spec.annotations.name) === true && isOneShot(service);
-  if (!wasAwaited && !isAwaitedToComplete(view, service)) return undefined;
+export function runningMigrationOf(view: StoreView, service: Service): Task | undefined {
+  if (!isAwaitedToComplete(view, service)) return undefined;
   return view
     .tasksOfService(service.id)
     .find(

@@ -1,6 +1,6 @@
 import { inSteps, type Steps } from '@skep/base';
 import type { JobRun, JobStatus, Task } from '@skep/contracts';
-import { deepEqual, isOneOff, isTerminal } from '@skep/objects';
+import { deepEqual, FINISHED_AFTER_STOP, isOneOff, isTerminal } from '@skep/objects';
 import { featureLevelOf, LEVEL_OF_SINGLE_RUNS } from '@skep/store';
 import { ChangeDraft, PlanBuilder, type ServicePlan } from '../plan.ts';
 import { isOrderedToStop, isUnassigned, type ServiceContext } from '../task-condition.ts';
@@ -154,13 +154,19 @@ function isHeldBack(context: ServiceContext, { slots }: RunSummary): boolean {
   return context.dependencyHold !== undefined && slots.every(({ slot }) => slot.tasks.length === 0);
 }
 
-function endOf({ completedTasks, desiredTasks, failed, cutOff }: RunSummary): RunEnd {
+function endOf({ completedTasks, desiredTasks, failed, cutOff, slots }: RunSummary): RunEnd {
   const counts = { completedTasks, desiredTasks };
   if (failed === undefined && cutOff !== undefined) {
     const message = `task ${cutOff.id} on node ${cutOff.nodeId} did not finish, and that node no longer runs the job`;
     return { state: completedTasks === 0 ? 'failed' : 'succeeded', message, ...counts };
   }
-  if (failed === undefined) return { state: 'succeeded', message: 'all tasks completed', ...counts };
+  if (failed === undefined) {
+    const doubtful = slots
+      .flatMap(({ slot }) => slot.tasks)
+      .find(({ status }) => status.message === FINISHED_AFTER_STOP);
+    const doubt = doubtful === undefined ? '' : `; task ${doubtful.id}: ${doubtful.status.warning}`;
+    return { state: 'succeeded', message: `all tasks completed${doubt}`, ...counts };
+  }
   const location = failed.slot === 0 ? `on node ${failed.nodeId}` : `in slot ${failed.slot}`;
   const cause = failed.status.error === '' ? failed.status.state : failed.status.error;
   return { state: 'failed', message: `task ${failed.id} ${location}: ${cause}`, ...counts };

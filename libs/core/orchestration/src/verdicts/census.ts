@@ -147,7 +147,10 @@ function nodeSlots(rules: SlotRules, tasks: readonly Task[]): readonly SlotStand
     const slot = slotOn(node);
     const { purpose } = purposeOf(context, node);
     const isKept =
-      slot.isCompleted || hasUnknownOutcome(slot.ended) || (purpose !== 'stop' && slot.tasks.some(isWanted));
+      slot.isCompleted ||
+      (rules.mustComplete && slot.isGivenUp && slot.ended?.status.state === 'failed') ||
+      hasUnknownOutcome(slot.ended) ||
+      (purpose !== 'stop' && slot.tasks.some(isWanted));
     return isKept || (purpose === 'fill' && node.status.state === 'ready') ? [slot] : [];
   });
   if (slots.length > 0) return slots;

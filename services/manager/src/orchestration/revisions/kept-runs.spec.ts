@@ -66,6 +66,7 @@ it('says that an automatic rollback cannot stop a job on a down node', async () 
   const history = new RevisionHistory(world.store.view, 'shop', world.fixture.clock.nowMs, world.traffic);
   world.setNodeState(world.started.at(-1).nodeId, 'down');
   history.fail('It failed.');
+  history.noteUnfinishedRuns(history.lastGood());
   expect(history.revisions[1].error).toMatch(/^It failed. shop_batch may still be running on node \w+, which is down/);
 });
 
@@ -83,6 +84,6 @@ it("names in a failed deploy's error the jobs that its rollback stops", async ()
   await world.release(failing, { rollbackOnFailure: true, seconds: 60 });
   expect(revisionsOf(world.store.view, 'shop').slice(0, 2)).toMatchObject([
     { cause: 'rollback', state: 'succeeded' },
-    { error: expect.stringContaining('The rollback stops the unfinished work of shop_extra, shop_batch.') },
+    { error: expect.stringMatching(/The run of shop_extra did not finish.* The run of shop_batch did not finish/) },
   ]);
 });

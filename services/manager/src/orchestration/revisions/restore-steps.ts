@@ -16,7 +16,6 @@ import {
   isOnDownNode,
   isPausedByWait,
   isUnresolved,
-  runningMigrationOf,
   stoppedMigrationWarning,
   tasksOnDownNodes,
   withRestoredSpec,
@@ -33,9 +32,6 @@ import { revisionsOf } from '../../state/stack-revisions.ts';
 import { withPresentPolicies } from './restored-policies.ts';
 import { withScalings } from './scalings.ts';
 
-const UNFINISHED_RUN_WARNING =
-  'Its last run did not finish, and the rollback does not repeat it. Check for work that is half done.';
-
 interface RestoredService extends RecordedService {
   /** It ran to completion, as a migration does, and must not run again. */
   readonly skipRun: boolean;
@@ -46,8 +42,6 @@ export interface RestoreSteps {
   readonly removed: readonly Service[];
   /** Only those that differ, each after the dependencies that must be created. */
   readonly restored: readonly RestoredService[];
-  /** The names of the migrations in the revisions that are rolled back. */
-  readonly migrations: ReadonlySet<string>;
 }
 
 /** What is left to do until the stack's services are those of `target`. `replaced` is the revision that ran before. */
@@ -70,7 +64,7 @@ export function computeRestoreSteps(
   const oneShots = new Set([
     ...target.completedServices,
     ...present.filter(mayStillRun).map(({ spec }) => spec.annotations.name),
-    ...migrationsAmong(recorded),
+    ...awaited.flatMap(({ service, condition }) => (condition === 'completed' ? [service] : [])),
   ]);
   const revisions = revisionsOf(view, target.stack);
   const later = revisions.filter(({ number }) => number > target.number);
@@ -101,20 +95,7 @@ export function computeRestoreSteps(
   return {
     removed: present.filter((service) => !isKept(service)),
     restored: [...restored.filter((one) => !last.includes(one)), ...last],
-    migrations: migrationsSince(revisions, target.number),
   };
-}
-
-/** The names of the migrations in the revisions after this one. A rollback to it may end all waiting for them. */
-export function migrationsSince(revisions: readonly StackRevision[], number: number): ReadonlySet<string> {
-  const later = revisions.filter((one) => one.number > number);
-  return new Set(migrationsAmong(later.flatMap((one) => contentOf(one)?.services ?? [])));
-}
-
-function migrationsAmong(services: readonly RecordedService[]): readonly string[] {
-  return services
-    .flatMap(({ spec }) => resolveDependencies(spec))
-    .flatMap(({ service, condition }) => (condition === 'completed' ? [service] : []));
 }
 
 /** The services whose spec no revision has. */
@@ -126,35 +107,18 @@ function unrecordedAmong(services: readonly Service[], revisions: readonly Stack
   );
 }
 
-/** The jobs and one-shot services that the steps remove or mark as completed. */
-function droppedRunsOf(view: StoreView, { removed, restored, migrations }: RestoreSteps): readonly Service[] {
+/** The names of the jobs and one-shot services whose run the steps stop, or whose failure they take out of sight. */
+function unfinishedRunsOf(view: StoreView, { removed, restored }: RestoreSteps): readonly string[] {
   const skipped = restored.flatMap(
     ({ spec, skipRun }) => (skipRun && view.byName('service', spec.annotations.name)) || [],
   );
-  const ends = (one: Service): boolean =>
-    migrations.has(one.spec.annotations.name) || endsByItself(one, view.list('service'));
-  return [...new Set([...removed.filter(ends), ...skipped])];
+  return [...new Set([...removed.filter((one) => endsByItself(one, view.list('service'))), ...skipped])]
+    .filter((one) => isRunning(view, one) || hasUnfinishedRun(view, one))
+    .map(({ spec }) => spec.annotations.name);
 }
 
 function isRunning(view: StoreView, { id }: Service): boolean {
   return view.tasksOfService(id).some(({ status }) => status.state === 'running');
-}
-
-/** The names of those, other than migrations, that are stopped in the middle of a run. */
-function stoppedRunsOf(view: StoreView, steps: RestoreSteps): readonly string[] {
-  return droppedRunsOf(view, steps)
-    .filter((one) => isRunning(view, one) && !runningMigrationOf(view, one))
-    .map(({ spec }) => spec.annotations.name);
-}
-
-/** The names of the others whose last run has not completed. After the rollback, their status does not show it. */
-export function unfinishedRunsOf(view: StoreView, steps: RestoreSteps): readonly string[] {
-  return droppedRunsOf(view, steps)
-    .filter(
-      (one) =>
-        hasUnfinishedRun(view, one) && (!isRunning(view, one) || runningMigrationOf(view, one, steps.migrations)),
-    )
-    .map(({ spec }) => spec.annotations.name);
 }
 
 /** The node on which a run of the service is out of reach. */
@@ -164,15 +128,20 @@ function silentHostOf(view: StoreView, name: string): string | undefined {
   return task && hostnameIn(view, task.nodeId);
 }
 
-/** What an automatic rollback does to work in progress. It has no client that would get its warnings. */
-export function describeStoppedRuns(view: StoreView, steps: RestoreSteps): string {
-  const names = stoppedRunsOf(view, steps);
-  const stopped = names.filter((name) => silentHostOf(view, name) === undefined);
-  const silent = names.filter((name) => !stopped.includes(name));
-  return [
-    stopped.length === 0 ? '' : ` The rollback stops the unfinished work of ${stopped.join(', ')}.`,
-    ...silent.map((name) => ` ${name} may still be running on node ${silentHostOf(view, name)}, which is down.`),
-  ].join('');
+/** For an automatic rollback, which has no client that would get its warnings. It lets the `awaited` runs end. */
+export function describeUnfinishedRuns(
+  view: StoreView,
+  steps: RestoreSteps,
+  awaited: readonly string[],
+): readonly string[] {
+  return unfinishedRunsOf(view, steps)
+    .filter((name) => !awaited.includes(name))
+    .map((name) => {
+      const host = silentHostOf(view, name);
+      return host === undefined
+        ? `The run of ${name} did not finish, and may have left work half done.`
+        : `${name} may still be running on node ${host}, which is down.`;
+    });
 }
 
 /**
@@ -204,7 +173,6 @@ export function restoreWarnings(
       `service ${serviceName}: It is not rolled back, because it may still be running on node ` +
       `${hostnameIn(view, nodeId)}. Roll back again when that node is back or removed.`,
   );
-  const stopped = stoppedRunsOf(view, steps);
   const unfinished = unfinishedRunsOf(view, steps);
   const interrupted = [...byName([...removed, ...restored])].flatMap(([name, { spec }]) => {
     const current = view.byName('service', name);
@@ -212,9 +180,8 @@ export function restoreWarnings(
     const warning =
       secondCopyWarning(view, current, spec, nowMs) ??
       stoppedMigrationWarning(view, current) ??
-      (stopped.includes(name) ? stoppedRunWarning(silentHostOf(view, name)) : undefined) ??
       (unfinished.includes(name)
-        ? UNFINISHED_RUN_WARNING
+        ? unfinishedRunWarning(view, current)
         : downtimeWarning(view, withRestoredSpec(current, spec, nowMs)));
     return warning === undefined ? [] : `service ${name}: ${warning}`;
   });
@@ -236,7 +203,11 @@ function secondCopyWarning(view: StoreView, current: Service, spec: ServiceSpec,
   return `It starts to serve requests, although it may still be running on node ${hostnameIn(view, lost.nodeId)}.`;
 }
 
-function stoppedRunWarning(silentHost: string | undefined): string {
+function unfinishedRunWarning(view: StoreView, service: Service): string {
+  if (!isRunning(view, service)) {
+    return 'Its last run did not finish, and the rollback does not repeat it. Check for work that is half done.';
+  }
+  const silentHost = silentHostOf(view, service.spec.annotations.name);
   const fate = silentHost ? `may go on until node ${silentHost} is back` : 'is in progress, and is stopped';
   return `Its run ${fate}. Check for work that is half done.`;
 }

@@ -1,6 +1,6 @@
 import { messageOf } from '@skep/base';
-import type { ControlMethods, ServiceSpec, StackRevision } from '@skep/contracts';
-import { resolveDependencies, STACK_LABEL, stackOfSpec } from '@skep/objects';
+import type { ControlMethods, Service, ServiceSpec, StackRevision } from '@skep/contracts';
+import { resolveDependencies, routesOf, STACK_LABEL, stackOfSpec } from '@skep/objects';
 import { type AnswerSource, isChangedByOthers, retiringInTheWay, whyRemovedFirst } from '@skep/orchestration';
 import { isTransient, ownCall, RpcError, type RpcHandlers } from '@skep/ports';
 import type { ChangeEvent } from '@skep/store';
@@ -99,7 +99,7 @@ export class RevisionController extends KeyedJobs<RevisionControllerDependencies
     if (this.hasClient(newest) && watch?.release?.awaitsClient !== false) return;
     if (newest.state === 'applying' && newest.cause === 'rollback') {
       const target = history.revisions.find(({ number }) => number === newest.restoredNumber);
-      if (target !== undefined && history.noteFailedRuns(target)) return this.commit(history);
+      if (target !== undefined && history.noteUnfinishedRuns(target)) return this.commit(history);
       const obstacle = target && (await this.restore(target, history, signal).catch(asRpcError));
       if (obstacle instanceof RpcError && mayPass(obstacle)) return;
       history = draft();
@@ -164,23 +164,13 @@ export class RevisionController extends KeyedJobs<RevisionControllerDependencies
     };
     const overtaken = [...removed, ...restored].find(isOvertaken);
     if (overtaken !== undefined) return { kind: 'changed', name: overtaken.spec.annotations.name };
-    const awaited = rollback?.user === '' ? protectedMigrations : [];
-    const postponed = new Set(
-      awaited.flatMap(({ spec }) => [
-        spec.annotations.name,
-        ...resolveDependencies(spec).map(({ service }) => service),
-      ]),
-    );
     const successors = successorsOf(store.view, { removed, restored });
-    const removals = removed.map((service) => ({
-      service,
-      retire: whyRemovedFirst(service, successors) === undefined,
-    }));
-    if (removals.some(({ service, retire }) => !retire && postponed.has(service.spec.annotations.name))) {
-      return { kind: 'migration' };
-    }
-    for (const { service, retire } of removals) {
-      if (awaited.some(({ id }) => id === service.id)) continue;
+    const postponed = postponedBy(rollback?.user === '' ? protectedMigrations : [], removed, successors);
+    for (const service of removed) {
+      const stays = postponed.has(service.spec.annotations.name);
+      // Retiring stops work that runs once, but a server must retire to give up its routes.
+      if (stays && routesOf(service.spec).length === 0) continue;
+      const retire = stays || whyRemovedFirst(service, successors) === undefined;
       if (!retire || !service.retiring) await control.removeService({ reference: service.id, retire }, context);
     }
     for (const { skipRun, ...recorded } of restored) {
@@ -199,6 +189,27 @@ export class RevisionController extends KeyedJobs<RevisionControllerDependencies
     }
     return postponed.size === 0 ? undefined : { kind: 'migration' };
   }
+}
+
+/** The names of the running migrations, their dependencies, and the successors that need one of those gone. */
+function postponedBy(
+  migrations: readonly Service[],
+  removed: readonly Service[],
+  successors: ReturnType<typeof successorsOf>,
+): ReadonlySet<string> {
+  const dependenciesOf = (spec: ServiceSpec): readonly string[] =>
+    resolveDependencies(spec).map(({ service }) => service);
+  const kept = new Set(migrations.flatMap(({ spec }) => [spec.annotations.name, ...dependenciesOf(spec)]));
+  const staying = removed.filter(({ spec }) => kept.has(spec.annotations.name));
+  const blocked = new Set<string>();
+  for (const one of successors) {
+    const { name } = one.spec.annotations;
+    // A run that is skipped uses no port and no volume.
+    const isInTheWay = (old: Service): boolean =>
+      old.spec.annotations.name === name || (!one.skipRun && whyRemovedFirst(old, [one]) !== undefined);
+    if (staying.some(isInTheWay) || dependenciesOf(one.spec).some((other) => blocked.has(other))) blocked.add(name);
+  }
+  return new Set([...kept, ...blocked]);
 }
 
 function isOpen({ watch, unpromoted }: StackRevision): boolean {

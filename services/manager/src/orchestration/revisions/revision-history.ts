@@ -8,7 +8,7 @@ import type {
   StackRevision,
   WrittenServices,
 } from '@skep/contracts';
-import { EMPTY_META, isJob, isPreStartStep, normaliseOrigin, stackOfSpec } from '@skep/objects';
+import { EMPTY_META, isJob, isMigration, isPreStartStep, normaliseOrigin, stackOfSpec } from '@skep/objects';
 import {
   type AnswerSource,
   hasCompleted,
@@ -30,6 +30,7 @@ import {
   type Change,
   featureLevelOf,
   LEVEL_OF_REVISION_ORIGINS,
+  LEVEL_OF_SINGLE_RUNS,
   LEVEL_OF_VERDICTS,
   type StoreAction,
   type StoreView,
@@ -45,7 +46,7 @@ import {
   servicesOfStack,
   stayingServices,
 } from './revision-content.ts';
-import { computeRestoreSteps, describeStoppedRuns, migrationsSince, unfinishedRunsOf } from './restore-steps.ts';
+import { computeRestoreSteps, describeUnfinishedRuns } from './restore-steps.ts';
 import { isInForce, scalingsSince } from './scalings.ts';
 
 /** Clients renew a lease well within this time. A client that crashes holds up other deploys for at most this long. */
@@ -87,7 +88,7 @@ export class RevisionHistory {
   private readonly answers: AnswerSource | undefined;
   private readonly timeline: Timeline;
   private retired: readonly Service[] = [];
-  private resumed: readonly Service[] = [];
+  private updated: readonly Service[] = [];
 
   constructor(view: StoreView, stack: string, nowMs: number, answers?: AnswerSource) {
     this.answers = answers;
@@ -121,13 +122,11 @@ export class RevisionHistory {
 
   /** The running migrations, which a deploy and an automatic rollback wait for. */
   get protectedMigrations(): readonly Service[] {
-    const { view, timeline, newest } = this;
+    const { view, timeline } = this;
     if (featureLevelOf(view.cluster()) < LEVEL_OF_VERDICTS) return [];
     const nowMs = timeline.nowMs();
-    const restoredNumber = newest?.state === 'applying' ? newest.restoredNumber : undefined;
-    const formerNames = restoredNumber === undefined ? undefined : migrationsSince(this.revisions, restoredNumber);
     return servicesOfStack(view, this.stack).filter((service) => {
-      const task = runningMigrationOf(view, service, formerNames);
+      const task = runningMigrationOf(view, service);
       const status = task && timeline.convert(task).status;
       return status !== undefined && nowMs - (status.appliedAtMs ?? status.timestampMs) < MIGRATION_PROTECTED_MS;
     });
@@ -224,7 +223,7 @@ export class RevisionHistory {
   /** Any change to the stack may be the fix for errors that have paused a backend's update. */
   resumeBackends(): void {
     const { view, services, nowMs } = this;
-    this.resumed = services
+    this.updated = services
       .map((one) => withResumedBackend(view, one, nowMs))
       .filter((one, at) => one !== services[at]);
   }
@@ -324,25 +323,27 @@ export class RevisionHistory {
       if (newest.cause === 'deploy' && this.recordsOrigins) this.change(() => ({ incomplete: true }));
     }
     const target = newest?.watch?.rollbackOnFailure === true ? this.lastGood() : undefined;
-    const note = target ? describeStoppedRuns(this.view, computeRestoreSteps(this.view, target, this.newest)) : '';
-    this.end({ state: 'failed', error: shortened(`${error}${note}`) });
-    if (target !== undefined)
-      this.beginRollback('', target, Math.max(ROLLBACK_TIMEOUT_MS, newest?.watch?.timeoutMs ?? 0));
+    this.end({ state: 'failed', error: shortened(error) });
+    if (target === undefined) return;
+    this.beginRollback('', target, Math.max(ROLLBACK_TIMEOUT_MS, newest?.watch?.timeoutMs ?? 0));
+    if (featureLevelOf(this.view.cluster()) < LEVEL_OF_SINGLE_RUNS) return;
+    // It restores their dependents first, and that must not end what protects a migration.
+    const migrations = this.services.filter(
+      (one) => isMigration(one, this.view.list('service')) && !hasCompleted(this.view, one),
+    );
+    this.updated = migrations.map((one) => ({ ...one, migrationSpecVersion: one.specVersion }));
   }
 
   /**
-   * Adds to a failed deploy's error the runs whose failure its automatic rollback is about to hide. One may fail long
+   * Adds to a failed deploy's error the runs that its automatic rollback is about to stop or hide. One may fail long
    * after the deploy, while the rollback waits for it. False if there is nothing to add.
    */
-  noteFailedRuns(target: StackRevision): boolean {
+  noteUnfinishedRuns(target: StackRevision): boolean {
     const [rollback, failed, ...older] = this.revisions;
     if (rollback?.user !== '' || failed?.state !== 'failed') return false;
-    const awaited = this.protectedMigrations.map(nameOf);
-    const notes = unfinishedRunsOf(this.view, computeRestoreSteps(this.view, target, failed))
-      .filter((name) => !awaited.includes(name))
-      .map((name) => ` The run of ${name} did not finish, and may have left work half done.`)
-      .filter((note) => !failed.error.includes(note));
-    const error = shortened(failed.error + notes.join(''));
+    const steps = computeRestoreSteps(this.view, target, failed);
+    const notes = describeUnfinishedRuns(this.view, steps, this.protectedMigrations.map(nameOf));
+    const error = shortened([failed.error, ...notes.filter((note) => !failed.error.includes(note))].join(' '));
     if (error !== failed.error) this.revisions = [rollback, { ...failed, error }, ...older];
     return error !== failed.error;
   }
@@ -374,7 +375,7 @@ export class RevisionHistory {
   /** Undefined if nothing has changed. A concurrent change of the stack's revisions makes it conflict. */
   toChange(): Change | undefined {
     const actions: StoreAction[] = this.retired.map(({ id }) => ({ action: 'remove', kind: 'service', id }));
-    for (const object of this.resumed) actions.push({ action: 'update', kind: 'service', object });
+    for (const object of this.updated) actions.push({ action: 'update', kind: 'service', object });
     for (const { id } of this.stored) {
       if (!this.revisions.some((one) => one.id === id)) actions.push({ action: 'remove', kind: 'revision', id });
     }
@@ -384,7 +385,7 @@ export class RevisionHistory {
     }
     const preconditions = [
       ...this.stored.map((one) => versionOf('revision', one)),
-      ...[...this.retired, ...this.resumed].map((one) => versionOf('service', one)),
+      ...[...this.retired, ...this.updated].map((one) => versionOf('service', one)),
     ];
     return actions.length === 0 ? undefined : { preconditions, actions };
   }

@@ -5,6 +5,7 @@ import { aCall } from '../../../testing/control-fixture.ts';
 import { NO_FAILURES } from '../../../testing/no-failures.ts';
 import { ReleaseWorld } from '../../../testing/release-world.ts';
 import { computeProblems } from '../../monitoring/problems/problems.ts';
+import { migrationWarnings } from '../../volumes/backups/migration-warnings.ts';
 import { RevisionController } from './revision-controller.ts';
 
 class Shop extends ReleaseWorld {
@@ -149,26 +150,57 @@ describe('a running migration', () => {
     expect(await shop.rollBack()).toEqual([expect.stringMatching(/^service shop_mig: Its last run did not finish/)]);
   });
 
+  /** The failed deploy has added the migration "schema", which may be retried. */
+  async function rollingBackNew(before = {}, keys = {}) {
+    const shop = new Shop();
+    const after = (name) => ({ depends_on: { [name]: { condition: 'service_completed_successfully' } } });
+    const oldWeb = { image: 'web:1', ...(before.mig && after('mig')) };
+    await shop.release({ api: { image: 'api:1' }, web: oldWeb, ...before });
+    shop.outcome = 'running';
+    const schema = { image: 'once:2', restart: 'on-failure', ...keys };
+    await shop.release({ api: { image: 'api:2' }, schema, web: { image: 'web:2', ...after('schema') } });
+    shop.askForRollback();
+    shop.set('service', shop.service('shop_api'), {
+      updateStatus: { state: 'paused', startedAtMs: 0, message: '', failureReason: 'due to a test' },
+    });
+    await shop.pass(100);
+    expect(shop.running).toEqual(['api:1', 'once:2', 'web:1']);
+    return shop;
+  }
+  const isNamedIn = (shop) => shop.revisions[1].error.includes('The run of shop_schema did not finish');
+
   it.each([
     ['complete', false],
     ['failed', true],
     ['running', true],
   ])('that the failed deploy has added is awaited by the rollback, and ends as %s', async (outcome, isNamed) => {
-    const shop = new Shop();
-    await shop.release({ api: { image: 'api:1' }, web: { image: 'web:1' } });
-    shop.outcome = 'running';
-    const web = { image: 'web:2', depends_on: { mig: { condition: 'service_completed_successfully' } } };
-    await shop.release({ api: { image: 'api:2' }, mig: { image: 'once:2', restart: 'no' }, web });
-    shop.askForRollback();
-    shop.set('service', shop.service('shop_api'), {
-      updateStatus: { state: 'paused', startedAtMs: 0, message: '', failureReason: 'due to a test' },
-    });
-    await shop.pass(200);
-    expect(shop.running).toEqual(['api:1', 'once:2', 'web:1']);
+    const shop = await rollingBackNew();
     shop.outcome = outcome;
     await shop.pass(outcome === 'running' ? 600 : 30);
     expect([shop.revisions[0].state, ...shop.running]).toEqual(['succeeded', 'api:1', 'web:1']);
-    expect(shop.revisions[1].error.includes('The run of shop_mig did not finish')).toBe(isNamed);
+    expect(isNamedIn(shop)).toBe(isNamed);
+  });
+
+  it.each([
+    ['lost', ({ status }, nowMs) => ({ status: { ...status, state: 'down', sinceAtMs: nowMs } })],
+    ['drained', ({ spec }) => ({ spec: { ...spec, availability: 'drain' } })],
+  ])('that the failed deploy has added gets no second copy if its node is %s', async (how, change) => {
+    const shop = await rollingBackNew();
+    const runs = () => shop.started.filter(({ serviceName }) => serviceName === 'shop_schema');
+    const node = shop.store.view.get('node', runs()[0].nodeId);
+    shop.set('node', node, change(node, shop.fixture.clock.nowMs));
+    await shop.pass(how === 'lost' ? 120 : 900);
+    if (how === 'lost') expect(runs()).toHaveLength(1);
+    else expect(isNamedIn(shop)).toBe(true);
+  });
+
+  it('that the failed deploy has renamed holds up no other service, although it has a volume', async () => {
+    const volumes = ['rows:/data'];
+    const shop = await rollingBackNew({ mig: { image: 'once:1', restart: 'no', volumes } }, { volumes });
+    shop.outcome = 'complete';
+    await shop.pass(30);
+    expect([shop.revisions[0].state, ...shop.running]).toEqual(['succeeded', 'api:1', 'web:1']);
+    expect(shop.stopped.map(({ serviceName }) => serviceName)).not.toContain('shop_web');
   });
 
   it('is named by a rollback to its own revision, which skips it', async () => {
@@ -199,6 +231,8 @@ it.each([{}, { mode: 'replicated-job' }])('holds a migration and its deploy duri
   await shop.release(file(2), 400);
   const hasMigrated = () => shop.started.some(({ spec }) => spec.container.image.startsWith('once:2'));
   expect([shop.revisions[0].state, hasMigrated(), ...shop.running]).toEqual(['converging', false, 'db:1', 'web:1']);
+  const [warning] = migrationWarnings(shop.store.view, [pin], []);
+  expect(warning).toContain('Its next run waits for the restore');
   shop.set('pin', pin, { history: { items: [{ ...operation, state: 'failed', endedAtMs: clock.nowMs }] } });
   await shop.pass(30);
   expect([shop.revisions[0].state, hasMigrated(), ...shop.running]).toEqual(['succeeded', true, 'db:1', 'web:2']);
@@ -222,6 +256,7 @@ describe('global work that a drain cuts off', () => {
   it.each(['global', 'global-job'])('fails as %s without retries, until it is run again', async (mode) => {
     const shop = await drained(() => ({ restart: 'no', deploy: { mode } }));
     expect([shop.revisions[0].state, ...shop.running]).toEqual(['failed']);
+    expect(shop.revisions[0].error).toMatch(/^\w+ shop_prep .*interrupted/);
     await shop.control.runJob({ reference: 'shop_prep' });
     await shop.pass(30);
     expect(shop.running).toEqual(['web:1']);
