@@ -11,6 +11,7 @@ import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { READ } from '../../client/listing.ts';
 import { addImageFlags } from '../../registry/image-flags.ts';
 import { addProgressFlags } from '../../spec/service-flags.ts';
+import { NotConverged } from '../../wait/not-converged.ts';
 import { lastingFailure, waitForRelease } from '../../wait/release.ts';
 import { isInterruption, type ProgressFlags, readProgressFlags, type WaitOptions } from '../../wait/wait.ts';
 import { printStep, rethrowProblems, waitForApplied } from '../apply/deploy-shell.ts';
@@ -174,7 +175,10 @@ async function goBack(
     if (!waiting.quiet) printLine(terminal.err, `The deploy failed. Rolling back to ${target}.`);
     const result = await waitForRelease(connection, next, { ...waiting, detach: false }, terminal).then(
       () => `Stack ${stack} was rolled back to ${target}. ${DATA_NOTE}`,
-      (error: Error) => `The rollback to ${target} has not converged either.\n${error.message}`,
+      (error: Error) =>
+        error instanceof NotConverged && error.verdict === 'superseded'
+          ? error.message
+          : `The rollback to ${target} has not converged either.\n${error.message}`,
     );
     // The rollback adds to the deploy's error what has become of its jobs and migrations.
     const sentences = escapeLine((await readPair())[0]?.error ?? '').split(/(?<=\.) /);

@@ -338,14 +338,20 @@ export class RevisionHistory {
    * Adds to a failed deploy's error the runs that its automatic rollback is about to stop or hide. One may fail long
    * after the deploy, while the rollback waits for it. False if there is nothing to add.
    */
-  noteUnfinishedRuns(target: StackRevision): boolean {
+  noteUnfinishedRuns(target: StackRevision, awaited = this.protectedMigrations): boolean {
     const [rollback, failed, ...older] = this.revisions;
     if (rollback?.user !== '' || failed?.state !== 'failed') return false;
     const steps = computeRestoreSteps(this.view, target, failed);
-    const notes = describeUnfinishedRuns(this.view, steps, this.protectedMigrations.map(nameOf));
+    const notes = describeUnfinishedRuns(this.view, steps, awaited.map(nameOf));
     const error = shortened([failed.error, ...notes.filter((note) => !failed.error.includes(note))].join(' '));
     if (error !== failed.error) this.revisions = [rollback, { ...failed, error }, ...older];
     return error !== failed.error;
+  }
+
+  /** Ends an automatic rollback that waits for a migration, because a user's rollback to `target` stops that. */
+  handOver(target: StackRevision): void {
+    this.noteUnfinishedRuns(target, []);
+    this.supersede('Another rollback has taken over.');
   }
 
   /** The newest revision that a rollback may return to by itself. */

@@ -209,6 +209,13 @@ describe('a running migration', () => {
     expect(await shop.rollBack({ toNumber: 2 })).toEqual([expect.stringContaining('job run shop_mig')]);
   });
 
+  it("is named in the history if a user's rollback takes over, and no change is made up", async () => {
+    const shop = await rollingBack();
+    await shop.rollBack();
+    expect(shop.revisions.map(({ cause }) => cause)).toEqual(['rollback', 'rollback', 'deploy', 'deploy']);
+    expect(shop.revisions[2].error).toContain('The run of shop_mig did not finish');
+  });
+
   it.each([migrating, rollingBack])("is stopped with a warning by a user's rollback (%#)", async (start) => {
     const shop = await start();
     expect(await shop.rollBack()).toEqual([stopped]);

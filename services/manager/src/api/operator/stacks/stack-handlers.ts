@@ -146,7 +146,8 @@ export function stackHandlers(
         if (holdsUpRollback(history) || history.newest?.number !== checked.revisions[0]?.number) {
           throw new RpcError('aborted', `Stack "${stack}" was deployed meanwhile. Check its history, and try again.`);
         }
-        history.recordPresent();
+        if (history.newest?.state === 'applying') history.handOver(target);
+        else history.recordPresent();
         history.beginRollback(callerNameOf(view, context.caller), target, timeoutMs, acceptedOrigin(context, origin));
         return planOf(
           history,
