@@ -90,9 +90,7 @@ export function isServer({ spec }: Service, services: readonly Service[]): boole
 /** A migration often inherits its application's health check, through a YAML anchor or `extends`. */
 function hasOwnHealthCheck(spec: ServiceSpec): boolean {
   const [test = 'NONE'] = spec.task.container.health?.test ?? [];
-  if (test === 'NONE') return false;
-  const isNamedSo = resolveRestartPolicy(spec.task).condition === 'none' && hasMigrationName(spec);
-  return !(isSetUpStep(spec) && (isNamedSo || endsWithMigration(spec)));
+  return test !== 'NONE' && !(isSetUpStep(spec) && (hasMigrationName(spec) || endsWithMigration(spec)));
 }
 
 /** Whether the service has a published port or a route. */

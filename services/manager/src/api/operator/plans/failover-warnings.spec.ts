@@ -16,6 +16,7 @@ it.each([
   ['migrate', { restart: 'no' }, true, undefined],
   ['step', { restart: 'on-failure', command: 'python manage.py migrate' }, true, 'it runs once'],
   ['import', { restart: 'no' }, false, 'By its health check'],
+  ['db-migrate', { restart: 'on-failure' }, true, 'it runs once'],
   ['api-setup', { restart: 'no' }, false, 'By its health check'],
   ['create-order', { restart: 'on-failure' }, false, 'By its health check'],
   ['api', { restart: 'on-failure' }, false, undefined],
