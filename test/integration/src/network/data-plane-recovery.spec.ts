@@ -28,8 +28,10 @@ const GATEWAY = '10.199.0.1';
 const RELAYED = { protocol: 'tcp', publishedPort: 8081, targetPort: 80, proxyProtocol: 'v1' } as const;
 /** Faults are left to the regular look, which a test does not wait half a minute for. */
 const LOOKS_OFTEN = ['--look-period-ms', '1000'];
-/** A request that is sent during a repair may be lost, and then takes the probe's 5 s before the next attempt. */
-const MENDED_MS = 15_000;
+/** From the moment that something is found broken, or a node is back, until all works again. */
+const MENDED_MS = 5_000;
+/** A request that is sent during a repair may be lost, and then takes the probe's timeout. */
+const LOST_REQUEST_MS = 5_000;
 /** A program of the node that is none of the cluster's. */
 const SAY_HELLO = "require('http').createServer((_, reply) => reply.end('hello')).listen(process.argv[1])";
 
@@ -239,7 +241,7 @@ describe('what somebody else has broken', () => {
     const before = await count();
     await breakIt();
     await eventually(async () => (await count()) > before, { timeoutMs: 15_000, what: `drift of a ${kind} counted` });
-    await eventually(expectAllWorks, { timeoutMs: MENDED_MS, what: 'all working again' });
+    await eventually(expectAllWorks, { timeoutMs: MENDED_MS + LOST_REQUEST_MS, what: 'all working again' });
   });
 });
 
