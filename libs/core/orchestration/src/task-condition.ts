@@ -109,6 +109,11 @@ export function compareByProgress(a: Task, b: Task): number {
   );
 }
 
+/** Whether the task was seen running, or has exited before that. */
+export function hasBegunWork({ status }: Task): boolean {
+  return status.runningSinceMs !== undefined || status.container?.exitCode !== undefined;
+}
+
 /** Whether a rollback restored the service's current spec without running it. */
 export function isSkipped(service: Service): boolean {
   return service.skippedSpecVersion === service.specVersion;

@@ -50,8 +50,13 @@ async function findImageDirectory(info: InfoJson): Promise<string> {
   );
 }
 
+/** Reads from the engine's data directory by its own path, or else through the daemon's process. */
+export function readBelowEngineRoot<T>(info: InfoJson, read: (root: string) => Promise<T>): Promise<T> {
+  return read(info.DockerRootDir ?? '').catch(async () => read(await findEngineRoot(info)));
+}
+
 /** The engine's data directory, as this process reaches it. */
-export async function findEngineRoot(info: InfoJson): Promise<string> {
+async function findEngineRoot(info: InfoJson): Promise<string> {
   const engine = (await findDaemons('dockerd')).find((daemon) => worksBelow(daemon, info));
   return `${engine === undefined ? '' : `${engine.directory}/root`}${info.DockerRootDir ?? ''}`;
 }

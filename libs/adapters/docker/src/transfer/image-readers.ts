@@ -2,7 +2,7 @@
 import { join, posix } from 'node:path';
 import { buffer, text } from 'node:stream/consumers';
 import { usesContainerdStore } from '../api/engine-traits.ts';
-import { findEngineRoot } from '../images/image-directory.ts';
+import { readBelowEngineRoot } from '../images/image-directory.ts';
 import { type Blobs, ContentStore, readStoredImage } from './content-store.ts';
 import { FileReader } from './file-reader.ts';
 import { archiveTree, directoryTree, type FileTree } from './file-tree.ts';
@@ -57,7 +57,7 @@ export function readersOf(source: ImageSource): readonly (() => Promise<ImageRea
     const reader = resources.adopt(FileReader.acquire(), (acquired) => acquired.release());
     const below = (root: string): Promise<ImageReader> =>
       openLayerStore((path) => directoryTree(join(root, posix.dirname(path)), reader), source);
-    return below(info.DockerRootDir ?? '').catch(async () => below(await findEngineRoot(info)));
+    return readBelowEngineRoot(info, below);
   };
   const contained = async (): Promise<ImageReader> => {
     const container = resources.adopt(await StoreContainer.create(source), (created) => created.remove());

@@ -5,7 +5,7 @@ import { globalSlots } from '../slots/global.ts';
 import { latestRun, NO_RUNS } from '../jobs/job-status.ts';
 import { computeRestart } from '../slots/restart.ts';
 import { hasUnknownOutcome } from '../hold.ts';
-import { compareNewestFirst, isSkipped, ServiceContext } from '../task-condition.ts';
+import { compareNewestFirst, hasBegunWork, isSkipped, ServiceContext } from '../task-condition.ts';
 
 /** Whether the service can end for good: a job without a schedule, or one that is not restarted after a success. */
 export function isOneShot({ spec }: Service): boolean {
@@ -36,10 +36,9 @@ export function hasFailed(view: StoreView, service: Service): boolean {
 export function hasUnfinishedRun(view: StoreView, service: Service): boolean {
   if (!isOneShot(service) || hasCompleted(view, service)) return false;
   const context = contextOf(view, service);
-  const mayHaveRun = ({ status }: Task): boolean => (status.runningSinceMs ?? status.container?.exitCode) !== undefined;
   return context
     .historyAmong(view.tasksOfService(service.id))
-    .some((task) => !context.isOutdated(task) && (mayHaveRun(task) || hasUnknownOutcome(task)));
+    .some((task) => !context.isOutdated(task) && (hasBegunWork(task) || hasUnknownOutcome(task)));
 }
 
 /** Whether the last run has failed only because a node reported its completion too late. */

@@ -3,7 +3,7 @@ import type { Task } from '@skep/contracts';
 import { isOneOff, isTerminal } from '@skep/objects';
 import { ChangeDraft, PlanBuilder, type ServicePlan } from '../plan.ts';
 import { wasStoppedOutside } from '../slots/restart.ts';
-import { DRAINED, isUnassigned, type ServiceContext } from '../task-condition.ts';
+import { DRAINED, hasBegunWork, isUnassigned, type ServiceContext } from '../task-condition.ts';
 import { NODE_DOWN } from './lost-node.ts';
 import { unrepeatableKindIn } from './run-once.ts';
 
@@ -55,8 +55,8 @@ function evictionOf(context: ServiceContext, task: Task): string | undefined {
 
 /** What has cut the task off. Undefined if it never started, or ended in another way. */
 function interruptionOf(task: Task): string | undefined {
-  const { state, runningSinceMs, container } = task.status;
-  if (runningSinceMs === undefined && container?.exitCode === undefined) return undefined;
+  const { state, container } = task.status;
+  if (!hasBegunWork(task)) return undefined;
   if (state === 'shutdown') return task.stopReason;
   if (!wasStoppedOutside(task)) return undefined;
   if (container?.exitCode === undefined) return 'it ended while its engine was unavailable, and may not have finished';
