@@ -26,8 +26,9 @@ export async function listNodeWork({ control }: Connection, nodeId: string): Pro
     const tasks = byService.get(service.id);
     if (tasks === undefined) return [];
     const isRunning = tasks.some(({ status }) => status.state === 'running');
+    const view = { list: () => services, tasksOfService: () => tasks };
     const isUnrepeatable =
-      hasSingleRuns && isRunning && !isOneOff(service) && unrepeatableKindOf(service, services, tasks) !== undefined;
+      hasSingleRuns && isRunning && !isOneOff(service) && unrepeatableKindOf(view, service) !== undefined;
     return { service, tasks, isUnrepeatable };
   });
 }

@@ -128,6 +128,7 @@ export { resolveNodeDownPolicy } from './nodes/node-loss.ts';
 export {
   endsByItself,
   isExposed,
+  isKnownToEnd,
   isMigration,
   isServer,
   isSingleRun,

@@ -50,7 +50,6 @@ export {
 } from './verdicts/judge-release.ts';
 export { judgeChanges, judgeService, withAdvice } from './verdicts/judge-service.ts';
 export { computePolicyHandover } from './updates/policy-handover.ts';
-export { wasInterrupted } from './node-loss/interrupted-run.ts';
 export { findOtherName, isAtWork } from './dependencies/former-names.ts';
 export { retiringInTheWay, urgentSuccessors, whyRemovedFirst } from './retirement.ts';
 export {
@@ -81,7 +80,7 @@ export { withSkippedRun } from './dependencies/skip-run.ts';
 export { updateFailureOf, updateHoldOf } from './updates/update-reasons.ts';
 export { runningMigrationOf, stoppedMigrationWarning, withoutDoubtfulCompletion } from './dependencies/migrations.ts';
 export { findAbsentPeer, judgeMember, type Member, type MemberVerdict, membersOf } from './volumes/volume-members.ts';
-export { isOnDownNode, isSkipped, isUp, ServiceContext } from './task-condition.ts';
+export { isOnDownNode, isSkipped, isUp, ServiceContext, wasInterrupted } from './task-condition.ts';
 export { servedUntilOf } from './serving.ts';
 export {
   awaitsSilentNode,

@@ -44,6 +44,7 @@ import { mustRunOnce } from './node-loss/run-once.ts';
 import { Moment, type Timeline } from './time-repair/timeline.ts';
 
 export const DRAINED = 'its node is drained';
+export const INTERRUPTED = 'interrupted: ';
 
 /** Predicates on tasks. They depend only on stored objects. */
 
@@ -74,6 +75,11 @@ export function isOnDownNode(view: StoreView, { nodeId }: Task): boolean {
 export function endedByItself(task: Task): boolean {
   const { state, causedByNode } = task.status;
   return state === 'complete' || state === 'failed' || (state === 'rejected' && causedByNode !== true);
+}
+
+/** Whether the task was cut off, and then failed so that it is not started again. */
+export function wasInterrupted({ status }: Task): boolean {
+  return status.state === 'failed' && status.error.startsWith(INTERRUPTED);
 }
 
 /** When the task reached its state, by the leader's clock if that was recorded, and never later than `now`. */

@@ -122,7 +122,7 @@ class RebalanceRun {
 
   /** Finds a service's movable tasks, and counts its moves in progress. Undefined if it must be skipped for now. */
   private survey(service: Service): MovableService | undefined {
-    if (isSingleRun(service, this.view.list('service'))) return undefined;
+    if (isSingleRun(this.view, service)) return undefined;
     const tasks = this.view.tasksOfService(service.id);
     const live = tasks.filter((task) => isDesired(task) && !isTerminal(task.status.state));
     const running = live.filter(({ status, desiredState }) => status.state === 'running' && desiredState === 'running');

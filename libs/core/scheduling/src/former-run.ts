@@ -25,13 +25,13 @@ export function findFormerRun(view: StoreView, task: Task, serviceIds: Iterable<
   const isDeploying = (): boolean =>
     view.list('revision').some(({ stack, state }) => state === 'applying' && stack === stackOfSpec(service.spec));
   const services = view.list('service');
-  if (!isSingleRun(service, services) && !isDeploying()) return undefined;
+  if (!isSingleRun(view, service) && !isDeploying()) return undefined;
   // A one-off run of the service's own program is a copy of it too.
   const names = [task.serviceName, oneOffNameOf(service.spec)];
   const isNew = !view.tasksOfService(service.id).some(wasAssigned);
   const mayAwaitLostNode = isNew && service.spec.onNodeDown === undefined;
   const mayRun = (former: Task): boolean => {
-    const isRenamed = mayContinue(service, former, services);
+    const isRenamed = mayContinue(view, service, former);
     // A removed service keeps a failed task only while its outcome is unknown.
     if (former.status.state === 'failed') {
       // A rollback may bring back a worker, which must not wait for another service's lost work.

@@ -100,7 +100,8 @@ describe.each([
 
 it.each([
   [{ restart: 'no' }, 1],
-  [{ restart: 'no', healthcheck: { test: 'true' } }, 2],
+  [{ restart: 'no', healthcheck: { test: 'true' } }, 1],
+  [{ restart: 'no', ports: ['80'] }, 2],
   [{ restart: 'on-failure' }, 2],
 ])('beside a stopping task of its stack, a new service with %j makes %i starts', async (more, count) => {
   const world = new StackWorld();

@@ -199,7 +199,7 @@ describe('a worker', () => {
     await cluster.mustSwarmctl(['service', 'rm', 'shop']);
   });
 
-  it('retries a job that exits with 0 when it is stopped only if a service waits for it', async () => {
+  it('fails a job that exits with 0 when it is stopped only if a service waits for it', async () => {
     const { cluster } = fixture;
     const { host } = cluster.node('w2');
     const job = {
@@ -214,8 +214,10 @@ describe('a worker', () => {
     await cluster.mustSwarmctl(['stack', 'deploy', '--detach', '-c', file, 'cut']);
     const tasks = [...(await fixture.running('cut_schema', 1)), ...(await fixture.running('cut_mails', 1))];
     await host.exec(['docker', '-H', `unix://${host.dockerSocket}`, 'stop', ...tasks.map(containerOf)]);
-    const isRetried = async () => expect((await fixture.running('cut_schema', 1))[0].id).not.toBe(tasks[0].id);
-    await eventually(isRetried, { timeoutMs: SETTLE_TIMEOUT_MS, what: 'the migration runs again' });
+    const hasFailed = async () =>
+      expect(await cluster.mustSwarmctl(['job', 'history', 'cut_schema'])).toMatch(/failed.*interrupted: /);
+    await eventually(hasFailed, { timeoutMs: SETTLE_TIMEOUT_MS, what: "the migration's run fails" });
+    expect(await fixture.tasks('cut_schema')).toHaveLength(1);
     expect(await fixture.runningTasks('cut_web')).toEqual([]);
     expect(await fixture.tasks('cut_mails')).toMatchObject([
       { status: { state: 'complete', warning: expect.stringContaining('may have cut it off') } },

@@ -11,18 +11,25 @@ import { STACK_LABEL, stackOfSpec } from './stack.ts';
 /** `renamed` has the services that another one waits for, because it may be their work under a new name. */
 type AwaitedNames = Readonly<Record<DependencyCondition | 'renamed', ReadonlySet<string>>>;
 
+/** The part of the store that these rules read. */
+export interface RunView {
+  list(kind: 'service'): readonly Service[];
+  tasksOfService(serviceId: string): readonly Task[];
+}
+
 /** The store gives the same list of services until one of them changes. */
 const AWAITED_NAMES = new WeakMap<readonly Service[], AwaitedNames>();
 
 /** Whether the service is a migration, may not be retried, or has a schedule whose runs may not overlap. */
-export function isSingleRun(service: Service, services: readonly Service[]): boolean {
+export function isSingleRun(view: RunView, service: Service): boolean {
+  const services = view.list('service');
   const { mode, schedule, task } = service.spec;
   if (schedule !== undefined && resolveJobSchedule(schedule).concurrency !== 'allow') return true;
   if (isMigration(service, services)) return true;
   const { condition } = resolveRestartPolicy(task);
   // Its dependents now wait for the new name.
   if (condition !== 'any' && awaitedNames(services).renamed.has(service.spec.annotations.name)) return true;
-  if (condition === 'any' || (!isJob(mode) && isServer(service, services))) return false;
+  if (condition === 'any' || (!isJob(mode) && isServer(view, service))) return false;
   return condition === 'none' || isSetUpStep(service.spec);
 }
 
@@ -31,30 +38,31 @@ export function endsByItself(service: Service, services: readonly Service[]): bo
   return isJob(service.spec.mode) || isMigration(service, services) || isSetUpStep(service.spec);
 }
 
+/** Like `endsByItself`, but also true if one of its tasks has completed. */
+export function isKnownToEnd(view: RunView, service: Service): boolean {
+  if (endsByItself(service, view.list('service'))) return true;
+  return view.tasksOfService(service.id).some(({ status }) => status.state === 'complete');
+}
+
 /**
  * What a service is if it may not start again after an interruption: work that ends, or `unknown`, which may also be a
- * worker. Undefined if it may start again. `tasks` are its own.
+ * worker. Undefined if it may start again.
  */
-export function unrepeatableKindOf(
-  service: Service,
-  services: readonly Service[],
-  tasks: readonly Task[],
-): 'ends' | 'unknown' | undefined {
-  const { task, mode, onNodeDown } = service.spec;
+export function unrepeatableKindOf(view: RunView, service: Service): 'ends' | 'unknown' | undefined {
+  const { task, onNodeDown } = service.spec;
   if (resolveRestartPolicy(task).condition !== 'none' || onNodeDown?.action === 'replace') return undefined;
-  if (!isSingleRun(service, services)) return undefined;
-  if (endsByItself(service, services) || tasks.some(({ status }) => status.state === 'complete')) return 'ends';
-  const isDaemon = mode.kind === 'global' || tasks.some(({ status }) => status.observations?.listens === true);
-  return isDaemon ? undefined : 'unknown';
+  if (!isSingleRun(view, service)) return undefined;
+  if (isKnownToEnd(view, service)) return 'ends';
+  return view.tasksOfService(service.id).some(({ status }) => status.observations?.listens) ? undefined : 'unknown';
 }
 
 /** Whether a new service is no server, and may do the work of a removed service's task, under another name. */
-export function mayContinue(service: Service, { spec: former }: Task, services: readonly Service[]): boolean {
+export function mayContinue(view: RunView, service: Service, { spec: former }: Task): boolean {
   const [own, other] = [service.spec.task.container, former.container];
   const stack = stackOfSpec(service.spec);
   if (stack === undefined || other.labels[STACK_LABEL] !== stack || [own, other].some(isOneOffContainer)) return false;
   if (resolveRestartPolicy(former).condition === 'any') return false;
-  return isSingleRun(service, services) || !isServer(service, services);
+  return isSingleRun(view, service) || !isServer(view, service);
 }
 
 /** Work that is spread over several tasks is made to run beside itself. */
@@ -77,20 +85,26 @@ export function mayBeServer(service: Service, services: readonly Service[]): boo
 }
 
 /** Compose files also give servers `restart: "no"`, and those must fail over. A restore's scratch copy is one too. */
-export function isServer({ spec }: Service, services: readonly Service[]): boolean {
+export function isServer(view: RunView, service: Service): boolean {
+  const { spec } = service;
   return (
     isExposed(spec) ||
-    hasOwnHealthCheck(spec) ||
+    isServerByHealth(view, service) ||
     spec.onNodeDown?.action === 'replace' ||
     OPERATION_LABEL in spec.annotations.labels ||
-    awaitedNames(services).healthy.has(spec.annotations.name)
+    awaitedNames(view.list('service')).healthy.has(spec.annotations.name)
   );
 }
 
-/** A migration often inherits its application's health check, through a YAML anchor or `extends`. */
-function hasOwnHealthCheck(spec: ServiceSpec): boolean {
+/**
+ * A migration often inherits its application's health check, through a YAML anchor or `extends`. So a service that may
+ * complete must also have passed it and listened. Workers of earlier releases report only the former.
+ */
+function isServerByHealth(view: RunView, { id, spec }: Service): boolean {
   const [test = 'NONE'] = spec.task.container.health?.test ?? [];
-  return test !== 'NONE' && !(isSetUpStep(spec) && (hasMigrationName(spec) || endsWithMigration(spec)));
+  if (test === 'NONE' || (isSetUpStep(spec) && (hasMigrationName(spec) || endsWithMigration(spec)))) return false;
+  if (resolveRestartPolicy(spec.task).condition === 'any') return true;
+  return view.tasksOfService(id).some(({ status }) => status.observations?.listens ?? status.state === 'running');
 }
 
 /** Whether the service has a published port or a route. */

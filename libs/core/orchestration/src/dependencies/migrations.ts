@@ -23,8 +23,8 @@ export function runningMigrationOf(view: StoreView, service: Service): Task | un
 }
 
 /**
- * Turns the doubtful completion of a migration into a failure, so that it is retried. Its dependents must not start on
- * half-done work. Only the leader knows which jobs are migrations.
+ * Turns the doubtful completion of a migration into a failure, because its dependents must not start on half-done
+ * work. Only the leader knows which jobs are migrations.
  */
 export function withoutDoubtfulCompletion(view: StoreView, task: Task, status: TaskStatus): TaskStatus {
   if (status.message !== FINISHED_AFTER_STOP || featureLevelOf(view.cluster()) < LEVEL_OF_SINGLE_RUNS) return status;

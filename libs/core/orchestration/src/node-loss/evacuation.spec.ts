@@ -37,7 +37,8 @@ describe('whyNotEvacuated', () => {
   ])('%s', (_name, spec, want) => {
     const service = aService({ spec });
     const app = aService({ spec: { dependsOn: { services: [{ service: 'migrate', condition: 'completed' }] } } });
-    const reason = whyNotEvacuated(service, aTask({ spec: service.spec.task }), [service, app]);
+    const task = aTask({ spec: service.spec.task, status: { state: 'running' } });
+    const reason = whyNotEvacuated(service, task, [service, app]);
     expect(reason).toEqual(want && expect.stringContaining(want));
   });
 });

@@ -13,7 +13,8 @@ export const EVACUATED = 'its node is about to reboot';
 export function whyNotEvacuated(service: Service, task: Task, services: readonly Service[]): string | undefined {
   const { spec } = service;
   if (spec.mode.kind === 'global') return 'it is global, and runs on no other node';
-  if (spec.mode.kind !== 'replicated' || isSingleRun(service, services)) return 'it runs to completion';
+  const view = { list: () => services, tasksOfService: () => [task] };
+  if (spec.mode.kind !== 'replicated' || isSingleRun(view, service)) return 'it runs to completion';
   const { action, delayMs } = resolveNodeDownPolicy(spec);
   if (action === 'keep' || delayMs > 0) return 'its --on-node-down policy makes it wait for this node';
   const gap = 'so its replacement starts only after it has stopped';

@@ -1,13 +1,13 @@
-// Work that may not be retried fails if a drain, a reboot or a preemption cuts it off. Other tasks just start again.
+// Work that may not be retried fails if a drain, a reboot or a preemption cuts it off. So does a migration with retries
+// that then exits with 0, because it may have finished. Other tasks just start again.
 import type { Task } from '@skep/contracts';
-import { isOneOff, isTerminal } from '@skep/objects';
+import { isKnownToEnd, isOneOff, isTerminal } from '@skep/objects';
 import { ChangeDraft, PlanBuilder, type ServicePlan } from '../plan.ts';
 import { wasStoppedOutside } from '../slots/restart.ts';
-import { DRAINED, hasBegunWork, isUnassigned, type ServiceContext } from '../task-condition.ts';
+import { DRAINED, hasBegunWork, INTERRUPTED, isUnassigned, type ServiceContext } from '../task-condition.ts';
 import { NODE_DOWN } from './lost-node.ts';
 import { unrepeatableKindIn } from './run-once.ts';
 
-const INTERRUPTED = 'interrupted: ';
 const STOPPED_OUTSIDE = 'it was stopped outside Skep, as by a reboot or a restart of its engine';
 /** Nothing tells a program that has finished from one that exits with 0 when it is told to stop. */
 const PERHAPS_STOPPED =
@@ -19,7 +19,10 @@ const PERHAPS_STOPPED =
  */
 export function computeInterruptions(context: ServiceContext): ServicePlan | undefined {
   const { view, service, now } = context;
-  if (!context.runsOnce || isOneOff(service) || unrepeatableKindIn(view, service) === undefined) return undefined;
+  if (!context.runsOnce || isOneOff(service)) return undefined;
+  const mayRetry = unrepeatableKindIn(view, service) === undefined;
+  if (mayRetry && (service.spec.onNodeDown?.action === 'replace' || !isKnownToEnd(view, service))) return undefined;
+  const why = mayRetry ? 'it may have done its work' : 'its restart condition is none';
   const plan = new PlanBuilder();
   for (const task of context.historyAmong(view.tasksOfService(service.id))) {
     const stopReason = evictionOf(context, task);
@@ -27,9 +30,9 @@ export function computeInterruptions(context: ServiceContext): ServicePlan | und
     if (stopReason !== undefined) {
       const draft = new ChangeDraft().requireService(service).requireNode(task.nodeId, context.nodeOf(task));
       plan.add(draft.stop({ ...task, stopReason }, stopReason));
-    } else if (cause !== undefined) {
+    } else if (cause !== undefined && (!mayRetry || task.status.container?.exitCode === 0)) {
       const error =
-        `${INTERRUPTED}${cause}. It is not retried, because its restart condition is none. ` +
+        `${INTERRUPTED}${cause}. It is not retried, because ${why}. ` +
         `Check its work. To start it again, run "swarmctl job run ${task.serviceName}"`;
       const { causedByNode: _, ...status } = task.status;
       plan.add(new ChangeDraft().requireService(service).fail({ ...task, status }, { error }, now));
@@ -37,10 +40,6 @@ export function computeInterruptions(context: ServiceContext): ServicePlan | und
   }
   const built = plan.build();
   return built.changes.length === 0 ? undefined : built;
-}
-
-export function wasInterrupted({ status }: Task): boolean {
-  return status.state === 'failed' && status.error.startsWith(INTERRUPTED);
 }
 
 /** Why a task that may be running must stop. A node that is down is left to the service's policy. */

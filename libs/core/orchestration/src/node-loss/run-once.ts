@@ -12,16 +12,15 @@ const SERVER_AFTER_MS = 10 * 60_000;
 
 /** Whether a task must not be replaced while it may still run. For services that are not restarted after a success. */
 export function mustRunOnce(view: StoreView, service: Service, now: number): boolean {
-  const services = view.list('service');
   const tasks = view.tasksOfService(service.id);
   const hasCompleted = (): boolean => tasks.some(({ status }) => status.state === 'complete');
   const hasLasted = (): boolean => tasks.some((task) => knownRunTimeMs(view, task, now) >= SERVER_AFTER_MS);
   const listens = tasks.map(({ status }) => status.observations?.listens);
   // A service that listens on no port cannot be a server, so its dependents must be waiting for its work.
   const servesNobody = listens.includes(false) && !listens.includes(true);
-  const isDependency = mayBeServer(service, services);
-  if (isSingleRun(service, services)) return !isDependency || servesNobody || hasCompleted() || !hasLasted();
-  const isCandidate = resolveReplicas(service.spec.mode) === 1 && !isServer(service, services);
+  const isDependency = mayBeServer(service, view.list('service'));
+  if (isSingleRun(view, service)) return !isDependency || servesNobody || hasCompleted() || !hasLasted();
+  const isCandidate = resolveReplicas(service.spec.mode) === 1 && !isServer(view, service);
   if (!isCandidate || hasLasted()) return false;
   // It may also be a queue worker or a slow server, and it allows retries. So it is replaced when the wait is over.
   return hasCompleted() || (isDependency && servesNobody && !tasks.some((task) => isOverdue(view, task, now)));
@@ -30,7 +29,7 @@ export function mustRunOnce(view: StoreView, service: Service, now: number): boo
 /** `unrepeatableKindOf` for a stored service. Below the feature level, any work starts again. */
 export function unrepeatableKindIn(view: StoreView, service: Service): ReturnType<typeof unrepeatableKindOf> {
   if (featureLevelOf(view.cluster()) < LEVEL_OF_SINGLE_RUNS) return undefined;
-  return unrepeatableKindOf(service, view.list('service'), view.tasksOfService(service.id));
+  return unrepeatableKindOf(view, service);
 }
 
 function isOverdue(view: StoreView, { nodeId, status }: Task, now: number): boolean {

@@ -167,17 +167,53 @@ describe('an interruption', () => {
     });
   });
 
-  it.each([
-    ['global-job', 2],
-    ['global', 3],
-  ])('of a %s without retries, by a drain that ends, leaves %i runs on two nodes', (kind, runs) => {
+  describe.each([
+    ['a migration', { mode: ONE, task: RETRY }, { condition: 'completed' }, 1],
+    ['a job that is a migration', { mode: JOB, task: RETRY }, { condition: 'completed' }, 1],
+    ['a set-up step', { mode: ONE, task: { ...RETRY, container: { args: ['rake', 'db:migrate'] } } }, {}, 1],
+    ['a worker', { mode: ONE, task: RETRY }, {}, 2],
+    [
+      'a migration with a policy',
+      { mode: ONE, task: RETRY, onNodeDown: { action: 'replace' } },
+      { condition: 'completed' },
+      2,
+    ],
+  ])('of %s with retries', (_name, spec, options, runsAfterZero) => {
+    it.each([
+      ['drain', 0],
+      ['drain', 143],
+      ['reboot', 0],
+      ['reboot', 137],
+    ])('by a %s, with exit code %i, repeats only work that cannot have finished', (event, exitCode) => {
+      const { world, id, ...run } = begin(spec, options);
+      const [{ id: taskId, nodeId }] = world.running(id);
+      world.silence(nodeId);
+      if (event === 'drain') run.drain(undefined);
+      run.pass(2_000);
+      const task = world.store.get('task', taskId);
+      const end = event === 'drain' ? { state: 'shutdown' } : { state: 'failed', causedByNode: true };
+      const status = { ...task.status, ...end, container: { exitCode } };
+      world.apply([{ action: 'update', kind: 'task', object: { ...task, status } }]);
+      world.silent.clear();
+      run.pass(120_000);
+      expect(run.started.size).toBe(exitCode === 0 ? runsAfterZero : 2);
+      if (run.started.size === 2) return;
+      expect(hasFailed(world.store, world.service(id))).toBe(true);
+      expect(run.state()).toMatchObject({ verdict: 'failed', message: expect.stringContaining('may have done its') });
+      runAgain(world, id);
+      run.pass();
+      expect(run.started.size).toBe(2);
+    });
+  });
+
+  it.each(['global-job', 'global'])('of a %s without retries, by a drain that ends, starts nothing', (kind) => {
     const run = begin({ mode: { kind }, task: NO_RETRY });
     const [{ nodeId }] = run.world.running(run.id);
     run.drain(600_000);
     run.pass();
     run.world.setNode(nodeId, (node) => ({ ...node, spec: { ...node.spec, availability: 'active' } }));
     run.pass();
-    expect(run.started.size).toBe(runs);
+    expect(run.started.size).toBe(2);
   });
 
   it.each([

@@ -64,7 +64,7 @@ export function tasksUnderNameOf(view: StoreView, { id, spec }: Service): readon
 export function findForgottenRun(view: StoreView, before: Service, after: Service, now: number): Task | undefined {
   const contextOf = (service: Service): ServiceContext => new ServiceContext(view, service, now, () => '');
   if (isJob(after.spec.mode) || (after.spec.onNodeDown ?? before.spec.onNodeDown) !== undefined) return undefined;
-  const addsCopies = runsOneTask(before.spec) && !runsOneTask(after.spec) && isSingleRun(before, view.list('service'));
+  const addsCopies = runsOneTask(before.spec) && !runsOneTask(after.spec) && isSingleRun(view, before);
   // A service that only seems to run once may be a queue worker, whose scale is the user's choice.
   if (!addsCopies && isSameVersion(before.spec, after.spec)) return undefined;
   const lost = tasksUnderNameOf(view, before).find((task) => isUnresolved(view, task));
@@ -137,10 +137,9 @@ function isSilentRun(view: StoreView, task: Task): boolean {
 
 /** The services that have yet to start, and may be the task's removed service under another name. */
 function newServicesAfter(view: StoreView, task: Task): readonly Service[] {
-  const services = view.list('service');
   const waits = ({ id, runOrder }: Service): boolean =>
     runOrder?.afterServiceIds.includes(task.serviceId) === true || view.tasksOfService(id).every(isUnassigned);
-  return services.filter((one) => mayContinue(one, task, services) && waits(one));
+  return view.list('service').filter((one) => mayContinue(view, one, task) && waits(one));
 }
 
 /** Whether the task's outcome is unknown, its node has not been back since, and nobody has run its service again. */

@@ -1,10 +1,10 @@
 import type { RestartRecord, Task } from '@skep/contracts';
-import { durationText, endsByItself, type ResolvedRestartPolicy, resolveRestartPolicy } from '@skep/objects';
+import { durationText, isKnownToEnd, type ResolvedRestartPolicy, resolveRestartPolicy } from '@skep/objects';
 import { featureLevelOf, LEVEL_OF_SINGLE_RUNS } from '@skep/store';
 import { unrepeatableKindIn } from '../node-loss/run-once.ts';
 import { computeBackOff, inheritedRecord, RESTART_HISTORY_MAX } from './back-off.ts';
 import { hasHoldCode, hasUnknownOutcome, holdReason } from '../hold.ts';
-import { endedByItself, type ServiceContext, stateSinceMs } from '../task-condition.ts';
+import { endedByItself, type ServiceContext, stateSinceMs, wasInterrupted } from '../task-condition.ts';
 import { pinsOf } from '../volumes/pinned-volumes.ts';
 
 /** How long after its return a node may take to find out that its containers are gone. */
@@ -40,6 +40,7 @@ export function computeRestart(context: ServiceContext, history: readonly Task[]
   const [newest] = history;
   if (newest === undefined) return { kind: 'start', notBeforeMs: context.now, reason: 'the slot is empty' };
   if (hasUnknownOutcome(newest)) return { kind: 'rest', reason: 'the previous task may still be running' };
+  if (wasInterrupted(newest)) return { kind: 'rest', reason: 'the previous task was interrupted' };
   if (!endedByItself(newest) || endedWhileNodeWasDown(context, newest) || isStoppedServer(context, newest)) {
     // The task was told to stop or was lost with its node. That is not a failure, so it is not delayed or counted.
     const reason = context.evictionReason(newest) ?? 'the previous task was stopped';
@@ -114,10 +115,8 @@ export function wasStoppedOutside({ status: { causedByNode, container, runningSi
 /** A server that is not restarted after an exit of its own still comes back after a restart of its engine. */
 function isStoppedServer({ view, service }: ServiceContext, task: Task): boolean {
   if (resolveRestartPolicy(service.spec.task).condition !== 'none' || !wasStoppedOutside(task)) return false;
-  if (featureLevelOf(view.cluster()) < LEVEL_OF_SINGLE_RUNS || endsByItself(service, view.list('service')))
-    return false;
-  const hasCompleted = view.tasksOfService(service.id).some(({ status }) => status.state === 'complete');
-  return !hasCompleted && unrepeatableKindIn(view, service) === undefined;
+  if (featureLevelOf(view.cluster()) < LEVEL_OF_SINGLE_RUNS) return false;
+  return !isKnownToEnd(view, service) && unrepeatableKindIn(view, service) === undefined;
 }
 
 function isLimitReached(context: ServiceContext, history: readonly Task[], policy: ResolvedRestartPolicy): boolean {

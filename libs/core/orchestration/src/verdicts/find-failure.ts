@@ -3,7 +3,7 @@ import { isJob } from '@skep/objects';
 import { STABLE_RUN_MS } from '../slots/back-off.ts';
 import { hasHoldCode, hasUnknownOutcome } from '../hold.ts';
 import { servingSinceMs } from '../serving.ts';
-import { compareNewestFirst, isRunning } from '../task-condition.ts';
+import { compareNewestFirst, isRunning, wasInterrupted } from '../task-condition.ts';
 import { updateFailureOf } from '../updates/update-reasons.ts';
 import { type Census, changedAtMs, lastOf } from './census.ts';
 import { describeExit, isUpdating } from './find-wait.ts';
@@ -46,7 +46,8 @@ export function findFailure(
   if (isUpdating(update)) return undefined;
   const givenUp = census.unsettled.find(({ isGivenUp }) => isGivenUp)?.ended;
   if (givenUp !== undefined) {
-    if (hasUnknownOutcome(givenUp)) return { failure: 'given-up', message: `task ${givenUp.id} was given up` };
+    if (hasUnknownOutcome(givenUp) || wasInterrupted(givenUp))
+      return { failure: 'given-up', message: `task ${givenUp.id} was given up` };
     const isExhausted = hasHoldCode('max-attempts', givenUp.holdReason);
     const end = isExhausted ? 'has used up its restart attempts' : 'failed, and its restart condition is none';
     return { failure: 'given-up', message: `task ${givenUp.id} ${end}` };

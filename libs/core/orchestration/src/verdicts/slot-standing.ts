@@ -2,7 +2,14 @@ import type { Task } from '@skep/contracts';
 import { isTerminal } from '@skep/objects';
 import { hasHoldCode, hasUnknownOutcome } from '../hold.ts';
 import { closedPortsOf, describeClosedPorts, isRouted } from '../serving.ts';
-import { endedByItself, isOrderedToStop, isRunning, isUp, type ServiceContext } from '../task-condition.ts';
+import {
+  endedByItself,
+  isOrderedToStop,
+  isRunning,
+  isUp,
+  type ServiceContext,
+  wasInterrupted,
+} from '../task-condition.ts';
 
 const NONE: readonly never[] = [];
 
@@ -88,7 +95,10 @@ export function standingOf(rules: SlotRules, key: number | string, tasks: readon
     isGivenUp:
       last !== undefined &&
       last === exits[0] &&
-      (!restartsFailures || hasUnknownOutcome(last) || hasHoldCode('max-attempts', last.holdReason)),
+      (!restartsFailures ||
+        hasUnknownOutcome(last) ||
+        wasInterrupted(last) ||
+        hasHoldCode('max-attempts', last.holdReason)),
   };
 }
 

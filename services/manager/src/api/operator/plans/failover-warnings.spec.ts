@@ -13,20 +13,25 @@ it('says once what it takes a service for, if the file leaves that open', async 
 });
 
 it.each([
-  ['migrate', { restart: 'no' }, true, undefined],
-  ['step', { restart: 'on-failure', command: 'python manage.py migrate' }, true, 'it runs once'],
-  ['import', { restart: 'no' }, false, 'By its health check'],
-  ['db-migrate', { restart: 'on-failure' }, true, 'it runs once'],
-  ['api-setup', { restart: 'no' }, false, 'By its health check'],
-  ['create-order', { restart: 'on-failure' }, false, 'By its health check'],
-  ['api', { restart: 'on-failure' }, false, undefined],
-  ['shop', { restart: 'no', ports: ['80:80'] }, false, undefined],
-])('with a health check, holds %s %j on a lost node: %s', async (name, keys, isHeld, warning) => {
+  ['migrate', { restart: 'no' }, true, true],
+  ['step', { restart: 'on-failure', command: 'python manage.py migrate' }, true, true],
+  ['db-migrate', { restart: 'on-failure' }, true, true],
+  ['import', { restart: 'no' }, false, true],
+  ['import', { restart: 'no' }, 'starting', true],
+  ['api', { restart: 'no' }, true, false],
+  ['api', { restart: 'no' }, undefined, false],
+  ['api-setup', { restart: 'on-failure' }, false, true],
+  ['api-setup', { restart: 'on-failure' }, true, false],
+  ['mailer', { restart: 'on-failure' }, false, false],
+  ['shop', { restart: 'no', ports: ['80:80'] }, false, false],
+])('with a health check, %s %j that listens (%s) is held on a lost node: %s', async (name, keys, listens, isHeld) => {
   const world = new StackWorld();
   world.outcome = 'running';
-  const warnings = await world.release({ [name]: { image: 'app', healthcheck: { test: 'true' }, ...keys } });
-  expect(warnings).toEqual(warning ? [expect.stringContaining(warning)] : []);
-  world.setNodeState(world.started[0].nodeId, 'down');
+  await world.release({ [name]: { image: 'app', healthcheck: { test: 'true' }, ...keys } });
+  const task = world.store.view.get('task', world.started[0].id);
+  const seen = listens === 'starting' ? { state: listens } : { observations: { listens, dataPaths: [] } };
+  world.store.seed({ action: 'update', kind: 'task', object: { ...task, status: { ...task.status, ...seen } } });
+  world.setNodeState(task.nodeId, 'down');
   await world.pass(60);
   expect(world.started).toHaveLength(isHeld ? 1 : 2);
 });

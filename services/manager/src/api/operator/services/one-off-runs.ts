@@ -107,7 +107,7 @@ function planOneOff(
 function mustRunAlone(view: StoreView, service: Service): boolean {
   const { spec } = service;
   const hasData = writesOf(service).length > 0 || unpinnedBindsOf(spec.task).length > 0;
-  return isSingleRun(service, view.list('service')) || (hasData && !isJob(spec.mode) && !sharesVolumes(spec));
+  return isSingleRun(view, service) || (hasData && !isJob(spec.mode) && !sharesVolumes(spec));
 }
 
 /** Throws RpcError if the service's program is running or about to: in the service, its successor or another run. */
@@ -142,7 +142,7 @@ function isActive(view: StoreView, service: Service): boolean {
 function remedyFor(view: StoreView, first: Service): string {
   const { name } = first.spec.annotations;
   if (isOneOff(first)) return `Wait for the one-off run ${name}, or end it with "swarmctl service rm ${name}".`;
-  if (isSingleRun(first, view.list('service'))) return `Give another command, or wait until ${name} has ended.`;
+  if (isSingleRun(view, first)) return `Give another command, or wait until ${name} has ended.`;
   return (
     'Two servers on one volume can corrupt its data. Give another command, or first run ' +
     `"swarmctl service scale ${name}=0". If the program allows two writers, give the service the label ` +

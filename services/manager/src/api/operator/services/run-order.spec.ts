@@ -115,7 +115,7 @@ it.each([
   ['a job with another image', job, { ...job, image: 'report' }],
   ['a worker for another queue', oneShot, { ...oneShot, environment: { QUEUE: 'mail' } }],
   ['a copy of a job that may be retried', { ...job, restart: 'on-failure' }, job],
-  ['a server beside a migration', migration, { image: 'app:1', restart: 'no', healthcheck: { test: 'true' } }],
+  ['a server beside a migration', migration, { image: 'app:1', restart: 'no', ports: ['80:80'] }],
 ])('starts %s from another file at once', async (_, old, other) => {
   expect(startsOf((await afterRename(old, { new: other })).world)).toBe(1);
 });

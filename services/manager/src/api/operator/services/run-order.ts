@@ -28,7 +28,7 @@ export function withFormerNames(view: StoreView, created: Service, deployedWith:
   const services = view.list('service');
   const isRestarted = resolveRestartPolicy(created.spec.task).condition === 'any';
   if (!isJob(created.spec.mode) && isRestarted) return created;
-  if (isServer(created, services) && !endsByItself(created, services)) return created;
+  if (isServer(view, created) && !endsByItself(created, services)) return created;
   const hasLeft = (other: Service): boolean =>
     stackOfSpec(other.spec) === stack &&
     !isNamed(other, deployedWith) &&
@@ -72,7 +72,7 @@ function isNamed({ spec }: Service, { items }: ServiceNames): boolean {
 /** The longer the wait may last, the more alike the two must be. */
 function mayRepeat(view: StoreView, created: Service, former: Service): boolean {
   const services = view.list('service');
-  if (isOneOff(former) || !isSingleRun(former, services)) return false;
+  if (isOneOff(former) || !isSingleRun(view, former)) return false;
   const [own, other] = [created.spec, former.spec];
   const isSameProgram = runsSameProgram(own, other, 'any-tag');
   const isCopy = isSameProgram && deepEqual(own.task.container.env.toSorted(), other.task.container.env.toSorted());

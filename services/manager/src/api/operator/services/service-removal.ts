@@ -43,7 +43,7 @@ export function withoutRetirement({ retiring: _, ...service }: Service): Service
 /** Work that runs once serves nobody. It must stop before it starts again under another name. */
 function mustStopFirst(view: StoreView, service: Service): boolean {
   const services = view.list('service');
-  if (featureLevelOf(view.cluster()) < LEVEL_OF_SINGLE_RUNS || !isSingleRun(service, services)) return false;
+  if (featureLevelOf(view.cluster()) < LEVEL_OF_SINGLE_RUNS || !isSingleRun(view, service)) return false;
   if (endsByItself(service, services)) return isAtWork(view, service);
   const running = view
     .tasksOfService(service.id)
