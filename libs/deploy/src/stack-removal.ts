@@ -1,5 +1,5 @@
 import type { StacksMethods, Task } from '@skep/contracts';
-import { STACK_LABEL } from '@skep/objects';
+import { durationText, STACK_LABEL } from '@skep/objects';
 import type { RpcClient } from '@skep/ports';
 import { type Control, READ } from './control/control.ts';
 import { failedWith } from './control/failed-call.ts';
@@ -30,10 +30,13 @@ export async function removeStack(control: Control, stack: string, options: Remo
   const { onStep, detach = false } = options;
   // A deploy or rollback that is still writing would create services again.
   const isStill = async (): Promise<boolean> => (await listRevisions(options.stacks, stack))[0]?.state !== 'applying';
-  if (!(await poll(isStill, options.clock.monotonicMs() + REMOVAL_TIMEOUT_MS, options))) {
-    throw new DeployError([
-      refused(`Stack "${stack}" is being deployed, so nothing was removed. Try again afterwards.`),
-    ]);
+  if (!(await isStill())) {
+    const busy = `Stack "${stack}" is being deployed or rolled back`;
+    onStep({ kind: 'warning', message: `${busy}. Waiting up to ${durationText(REMOVAL_TIMEOUT_MS)} for that.` });
+    if (!(await poll(isStill, options.clock.monotonicMs() + REMOVAL_TIMEOUT_MS, options))) {
+      const remedy = `Try again when "swarmctl stack history ${stack}" shows that it has ended.`;
+      throw new DeployError([refused(`${busy}, so nothing was removed. ${remedy}`)]);
+    }
   }
   const inventory = await readInventory(control);
   const own = <T extends Named>(objects: Iterable<T>): readonly T[] =>

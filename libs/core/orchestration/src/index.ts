@@ -54,6 +54,7 @@ export { findOtherName, isAtWork } from './dependencies/former-names.ts';
 export { retiringInTheWay, urgentSuccessors, whyRemovedFirst } from './retirement.ts';
 export {
   completedReplicas,
+  failedNodeCount,
   hasCompleted,
   hasCompletedLate,
   hasFailed,

@@ -1,6 +1,14 @@
 import type { Node, Service, ServiceStatus, Task } from '@skep/contracts';
 import { isJob, resolveReplicas } from '@skep/objects';
-import { completedReplicas, hasCompleted, isUp, jobProgress, nextRunAtMs, updatedTasks } from '@skep/orchestration';
+import {
+  completedReplicas,
+  failedNodeCount,
+  hasCompleted,
+  isUp,
+  jobProgress,
+  nextRunAtMs,
+  updatedTasks,
+} from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
 
 /** How much of a service, or of a job's latest run, is there. `nowMs` is for when a job runs next. */
@@ -38,7 +46,7 @@ const DOWN_KEYS = new WeakMap<readonly Node[], string>();
 
 /**
  * Tasks that are to run and do, on a node that is not down. A global service wants as many as the orchestrator found
- * nodes for.
+ * nodes for, including those on which it has failed for good.
  */
 export function taskCounts(view: StoreView, service: Service): ServiceStatus {
   const tasks = view.tasksOfService(service.id);
@@ -54,7 +62,7 @@ export function taskCounts(view: StoreView, service: Service): ServiceStatus {
   return {
     serviceId: service.id,
     runningTasks: counts.running,
-    desiredTasks: resolveReplicas(service.spec.mode) ?? counts.desired,
+    desiredTasks: resolveReplicas(service.spec.mode) ?? counts.desired + failedNodeCount(view, service),
   };
 }
 

@@ -5,7 +5,7 @@ import { globalSlots } from '../slots/global.ts';
 import { latestRun, NO_RUNS } from '../jobs/job-status.ts';
 import { computeRestart } from '../slots/restart.ts';
 import { hasUnknownOutcome } from '../hold.ts';
-import { compareNewestFirst, hasBegunWork, isSkipped, ServiceContext } from '../task-condition.ts';
+import { compareNewestFirst, hasBegunWork, isOrderedToStop, isSkipped, ServiceContext } from '../task-condition.ts';
 
 /** Whether the service can end for good: a job without a schedule, or one that is not restarted after a success. */
 export function isOneShot({ spec }: Service): boolean {
@@ -24,12 +24,15 @@ export function hasFailed(view: StoreView, service: Service): boolean {
   if (isJob(service.spec.mode)) return hasRunEnded(service, 'failed');
   const context = contextOf(view, service);
   const slots = slotHistories(context);
-  const hasEnded = (tasks: readonly Task[]): boolean =>
-    !tasks.some((task) => context.isLive(task)) && computeRestart(context, tasks, service.specVersion).kind === 'rest';
-  return (
-    slots.every(hasEnded) &&
-    slots.some(([newest]) => newest !== undefined && newest.status.state !== 'complete' && !context.isOutdated(newest))
-  );
+  return slots.every((tasks) => hasEnded(context, tasks)) && slots.some((tasks) => isFailed(context, tasks));
+}
+
+/** The number of nodes on which a global one-shot service has failed, and is not retried. */
+export function failedNodeCount(view: StoreView, service: Service): number {
+  if (service.spec.mode.kind !== 'global' || !isOneShot(service)) return 0;
+  const context = contextOf(view, service);
+  const isRetired = (tasks: readonly Task[]): boolean => tasks.every(isOrderedToStop) && isFailed(context, tasks);
+  return slotHistories(context).filter(isRetired).length;
 }
 
 /** Whether a one-shot service or a job has started its work with its current spec, and has not completed it. */
@@ -84,6 +87,17 @@ function countSlots(view: StoreView, service: Service): { readonly completed: nu
   return { completed: slots.filter((tasks) => isComplete(context, tasks)).length, wanted: replicas ?? slots.length };
 }
 
+function hasEnded(context: ServiceContext, tasks: readonly Task[]): boolean {
+  if (tasks.some((task) => context.isLive(task))) return false;
+  return computeRestart(context, tasks, context.service.specVersion).kind === 'rest';
+}
+
+function isFailed(context: ServiceContext, tasks: readonly Task[]): boolean {
+  const [newest] = tasks;
+  if (newest === undefined || newest.status.state === 'complete' || context.isOutdated(newest)) return false;
+  return hasEnded(context, tasks);
+}
+
 function isComplete(context: ServiceContext, [newest]: readonly Task[]): boolean {
   return newest?.status.state === 'complete' && !context.isOutdated(newest);
 }
@@ -102,10 +116,7 @@ function slotHistories(context: ServiceContext): readonly (readonly Task[])[] {
     const tasks = context.historyAmong(slot.tasks);
     const counts = slot.purpose === 'fill' || isComplete(context, tasks) || tasks.some((task) => context.isLive(task));
     const isUnknown = tasks.some((task) => hasUnknownOutcome(task) && !context.isOutdated(task));
-    const [newest] = tasks;
-    const isFailed = newest?.status.state === 'failed' && !context.isOutdated(newest);
-    const isGivenUp = isFailed && computeRestart(context, tasks, service.specVersion).kind === 'rest';
-    return counts || isUnknown || isGivenUp ? [tasks] : [];
+    return counts || isUnknown || (tasks[0]?.status.state === 'failed' && isFailed(context, tasks)) ? [tasks] : [];
   });
 }
 

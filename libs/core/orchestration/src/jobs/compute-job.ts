@@ -1,6 +1,6 @@
 import { inSteps, type Steps } from '@skep/base';
 import type { JobRun, JobStatus, Task } from '@skep/contracts';
-import { deepEqual, FINISHED_AFTER_STOP, isOneOff, isTerminal } from '@skep/objects';
+import { deepEqual, FINISHED_AFTER_STOP, hostnameIn, isOneOff, isTerminal } from '@skep/objects';
 import { featureLevelOf, LEVEL_OF_SINGLE_RUNS } from '@skep/store';
 import { ChangeDraft, PlanBuilder, type ServicePlan } from '../plan.ts';
 import { isOrderedToStop, isUnassigned, type ServiceContext } from '../task-condition.ts';
@@ -122,7 +122,7 @@ function endStuckRuns(context: ServiceContext, before: JobStatus, summaries: rea
   for (const summary of summaries) {
     const failed = isActive(summary.run) && !summary.isOver ? stuckTaskOf(context, summary) : undefined;
     if (failed === undefined) continue;
-    const end = endOf({ ...summary, failed });
+    const end = endOf(context, { ...summary, failed });
     const message = `given up for the next scheduled run; ${end.message}`;
     status = endRun(status, summary.run.iteration, { ...end, message }, context.now);
   }
@@ -132,7 +132,7 @@ function endStuckRuns(context: ServiceContext, before: JobStatus, summaries: rea
 function settleRun(context: ServiceContext, status: JobStatus, summary: RunSummary): JobStatus {
   const { run } = summary;
   if (isActive(run)) {
-    if (summary.isOver) return endRun(status, run.iteration, endOf(summary), context.now);
+    if (summary.isOver) return endRun(status, run.iteration, endOf(context, summary), context.now);
     return holdRun(status, run.iteration, isHeldBack(context, summary) ? (context.dependencyHold ?? '') : '');
   }
   // A scheduled job never reopens a run. New nodes or completions wait for the next one.
@@ -146,7 +146,7 @@ function settleRun(context: ServiceContext, status: JobStatus, summary: RunSumma
   if (!summary.isOver) return reopenRun(status, run.iteration);
   // The job was scaled down during the run and up again later, so the added slots may have completed already.
   const isLarger = summary.desiredTasks > run.desiredTasks;
-  return isLarger ? endRun(status, run.iteration, endOf(summary), run.endedAtMs ?? context.now) : status;
+  return isLarger ? endRun(status, run.iteration, endOf(context, summary), run.endedAtMs ?? context.now) : status;
 }
 
 /** Whether a run must wait for its service's dependencies. Once it has any task, it no longer waits. */
@@ -154,10 +154,11 @@ function isHeldBack(context: ServiceContext, { slots }: RunSummary): boolean {
   return context.dependencyHold !== undefined && slots.every(({ slot }) => slot.tasks.length === 0);
 }
 
-function endOf({ completedTasks, desiredTasks, failed, cutOff, slots }: RunSummary): RunEnd {
+function endOf({ view }: ServiceContext, { completedTasks, desiredTasks, failed, cutOff, slots }: RunSummary): RunEnd {
   const counts = { completedTasks, desiredTasks };
   if (failed === undefined && cutOff !== undefined) {
-    const message = `task ${cutOff.id} on node ${cutOff.nodeId} did not finish, and that node no longer runs the job`;
+    const host = hostnameIn(view, cutOff.nodeId);
+    const message = `task ${cutOff.id} on node ${host} did not finish, and that node no longer runs the job`;
     return { state: completedTasks === 0 ? 'failed' : 'succeeded', message, ...counts };
   }
   if (failed === undefined) {
@@ -167,7 +168,7 @@ function endOf({ completedTasks, desiredTasks, failed, cutOff, slots }: RunSumma
     const doubt = doubtful === undefined ? '' : `; task ${doubtful.id}: ${doubtful.status.warning}`;
     return { state: 'succeeded', message: `all tasks completed${doubt}`, ...counts };
   }
-  const location = failed.slot === 0 ? `on node ${failed.nodeId}` : `in slot ${failed.slot}`;
+  const location = failed.slot === 0 ? `on node ${hostnameIn(view, failed.nodeId)}` : `in slot ${failed.slot}`;
   const cause = failed.status.error === '' ? failed.status.state : failed.status.error;
   return { state: 'failed', message: `task ${failed.id} ${location}: ${cause}`, ...counts };
 }

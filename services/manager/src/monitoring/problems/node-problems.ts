@@ -4,6 +4,7 @@ import { hostnameIn, hostnameOf, isBeingRestoredElsewhere, routesOf } from '@ske
 import { quorumSize } from '@skep/raft';
 import { isUnconfirmed, type StoreView } from '@skep/store';
 import type { ManagerMember } from '../../state/replicated-store.ts';
+import { isCancellable, mustFinish } from '../../volumes/local-volumes/operations/phases.ts';
 import { nodeDownId, toProblem } from './problem.ts';
 
 const FAULT_COMMANDS = new Map([
@@ -148,7 +149,13 @@ function remedyForVolumes(view: StoreView, node: Node): string | undefined {
   if (pins.every(isBeingRestoredElsewhere)) return 'Its volumes are being restored.';
   const hasNamesake = view.list('node').some((one) => one.id !== node.id && hostnameOf(one) === hostnameOf(node));
   const reference = hasNamesake ? node.id : hostnameOf(node);
-  return `If the machine is lost for good, run "swarmctl volume restore --lost-node ${reference}".`;
+  const [blocker] = pins.flatMap((pin) => {
+    if (pin.operation === undefined || isBeingRestoredElsewhere(pin)) return [];
+    if (mustFinish(pin.operation)) return `node rm --force ${reference}`;
+    return isCancellable(pin.operation) ? `volume cancel ${pin.id}` : [];
+  });
+  const first = blocker === undefined ? '' : `"swarmctl ${blocker}", and then `;
+  return `If the machine is lost for good, run ${first}"swarmctl volume restore --lost-node ${reference}".`;
 }
 
 /** For a worker that cannot find any manager, even if it runs. */

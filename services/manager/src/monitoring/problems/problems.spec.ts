@@ -305,6 +305,16 @@ it.each([
   expect(lines).toEqual([`error: Node alpha is down: no heartbeat. ${remedy}`]);
 });
 
+it.each([
+  ['copying', 'volume cancel rows'],
+  ['installing', 'node rm --force alpha'],
+])('says how to end a restore that is %s on a lost node', (phase, command) => {
+  const operation = { kind: 'restore', phase, volumes: ['rows'], sourceNodeId: 'n1', targetNodeId: 'n1' };
+  expect(linesOf([down(), ['pin', { id: 'rows', nodeId: 'n1', operation }]])).toContainEqual(
+    expect.stringContaining(`run "swarmctl ${command}", and then "swarmctl volume restore --lost-node alpha".`),
+  );
+});
+
 it('names a lost node by its ID once its replacement has the same name', () => {
   const replacement = ['node', aNode({ id: 'n9', description: { hostname: 'alpha' } })];
   expect(linesOf([down(), replacement, ['pin', { id: 'rows', nodeId: 'n1' }]])[0]).toContain('--lost-node n1"');

@@ -264,6 +264,8 @@ describe('global work that a drain cuts off', () => {
     const shop = await drained(() => ({ restart: 'no', deploy: { mode } }));
     expect([shop.revisions[0].state, ...shop.running]).toEqual(['failed']);
     expect(shop.revisions[0].error).toMatch(/^\w+ shop_prep .*interrupted/);
+    const { desiredTasks, completedTasks = 0 } = shop.status('shop_prep');
+    expect(desiredTasks).toBeGreaterThan(completedTasks);
     await shop.control.runJob({ reference: 'shop_prep' });
     await shop.pass(30);
     expect(shop.running).toEqual(['web:1']);
@@ -277,7 +279,8 @@ describe('global work that a drain cuts off', () => {
       deploy: { mode: 'global-job', placement: { constraints: isAlone ? [`node.id==${id}`] : [] } },
     }));
     const run = shop.service('shop_prep').jobStatus.runs.at(-1);
-    expect([run.state, run.message, shop.running]).toEqual([state, expect.stringContaining('did not finish'), running]);
+    const message = `on node ${shop.store.view.list('node')[0].description.hostname} did not finish`;
+    expect([run.state, run.message, shop.running]).toEqual([state, expect.stringContaining(message), running]);
   });
 });
 

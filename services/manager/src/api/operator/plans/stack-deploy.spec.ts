@@ -149,4 +149,21 @@ describe('a stack', () => {
     await expect(removeStack(control, 'shop', { clock, onStep: () => undefined })).rejects.toThrow(`task ${task.id}`);
     expect(names('secret')).toEqual([]);
   });
+
+  it('says why its removal waits, and stays if a rollback does not end', async () => {
+    const { control, deploy, names } = cluster();
+    await deploy(shop('one'));
+    let nowMs = 0;
+    const clock = { monotonicMs: () => nowMs, sleep: async (ms: number) => void (nowMs += ms) };
+    const stacks = { listRevisions: async () => ({ revisions: [{ state: 'applying' }] }) };
+    const steps = [];
+    const removal = removeStack(control, 'shop', {
+      clock,
+      stacks,
+      onStep: (step) => steps.push([nowMs, step.message]),
+    });
+    await expect(removal).rejects.toThrow('stack history shop');
+    expect(steps).toEqual([[0, expect.stringContaining('Waiting up to 1')]]);
+    expect(names('service')).not.toEqual([]);
+  });
 });
