@@ -70,9 +70,13 @@ describe('x-backup', () => {
     ['psql -U shop', 1],
     ['psql -v ON_ERROR_STOP=1', 0],
     ['psql -c "create database shop" && pg_restore -d shop', 0],
+    ['mongorestore --archive --quiet', 1],
+    ['mongorestore --archive --quiet --stopOnError', 0],
   ])('warns of a restore command that ignores errors: %s', (restore, count) => {
     const { warnings } = read(`x-backup: ${JSON.stringify({ dump: 'pg_dump', restore })}`);
-    expect(warnings).toEqual(Array(count).fill(expect.stringContaining('x-backup.restore runs psql')));
+    expect(warnings).toEqual(
+      Array(count).fill(expect.stringContaining(`x-backup.restore runs ${restore.split(' ')[0]}`)),
+    );
   });
 
   it('verifies in the time zone of the policy, also without a schedule of backups', () => {

@@ -65,6 +65,9 @@ export function toPolicy(volume: string, document: BackupDocument, report: Repor
   if (/\bpsql\b/.test(loader) && !/ON_ERROR_STOP|pg_restore/.test(loader)) {
     report.warn([KEY, 'restore'], 'runs psql, which exits with 0 after errors in a dump. Add "-v ON_ERROR_STOP=1".');
   }
+  if (/\bmongorestore\b.* --quiet\b/.test(loader) && !loader.includes('--stopOnError')) {
+    report.warn([KEY, 'restore'], 'runs mongorestore with --quiet, which hides lost documents. Add "--stopOnError".');
+  }
   const scheduleOf = (cron: string | undefined): Pick<VolumeBackupPolicy, 'schedule'> =>
     cron === undefined ? {} : { schedule: { cron, timeZone: timeZone ?? '' } };
   const checkCommand = toCommand(check);

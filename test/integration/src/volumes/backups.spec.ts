@@ -30,7 +30,11 @@ x-app: &app
   healthcheck: { test: [CMD, "true"], interval: 1s }
   deploy: { update_config: { monitor: 1s } }
 services:
-  db: { <<: *app, volumes: ["rows:/data"], secrets: [key] }
+  db:
+    <<: *app
+    command: [sh, -c, 'grep -qs poison /data/rows && exit 1; trap exit TERM; sleep 9000 & wait']
+    volumes: ["rows:/data"]
+    secrets: [key]
   web: { <<: *app, volumes: ["files:/data", ${webMount}] }
 secrets: { key: { file: ./key } }
 volumes:
@@ -39,7 +43,8 @@ volumes:
     x-backup:
       dump: 'cat /data/rows; [ ! -e /data/script ] || sh /data/script;
         [ ! -e /data/broken ] || { echo no such table >&2; exit 7; } | cat'
-      restore: 'test -s /run/secrets/key && cat > /data/rows && (! grep bad /data/rows) | cat >&2'
+      restore: 'test -s /run/secrets/key && cat > /data/rows && (! grep bad /data/rows) | cat >&2 &&
+        { ! grep -q refused /data/rows || echo "CONTEXT:  COPY rows, line 1" >&2; }'
       check: [sh, -c, '(! grep wrong /data/rows) | cat >&2']
 `;
 
@@ -214,6 +219,19 @@ describe('backups', needsPrograms({ rclone: RCLONE }), () => {
     await inside('shop_db', 'echo done > /data/rows');
     expect(await swarmctl('volume', 'backup', 'shop_rows')).toMatchObject(failed('has only 5 bytes'));
     await inside('shop_db', 'seq 500000 > /data/rows');
+  });
+
+  it.each([
+    ['refused', 'left out rows that PostgreSQL refused'],
+    ['poison', 'To restore anyway, scale the service to 0 first'],
+  ])('keep the service running instead of restoring a dump with the row "%s"', async (row, error) => {
+    await inside('shop_db', `echo ${row} >> /data/rows`);
+    await must('volume', 'backup', 'shop_rows');
+    await inside('shop_db', 'seq 500000 > /data/rows');
+    const before = await taskOf('shop_db');
+    expect(await swarmctl('volume', 'restore', 'shop_rows')).toMatchObject(failed(error));
+    expect((await taskOf('shop_db')).id).toBe(before.id);
+    await must('volume', 'backup', 'shop_rows');
   });
 
   it('are verified in a copy of the service, beside the live one', async () => {

@@ -132,10 +132,10 @@ describe('local volumes', () => {
       backupSchedule: { cron: '0 3 * * *', timeZone: '' },
       verified: { ...times, passedHealthCheck: health, passedCheckCommand: command },
       verifying: true,
-      copies: [copy('w2', { newer: true, currentUntilMs: 41_000 })],
+      copies: [copy('w3'), copy('w4'), copy('w5'), copy('w2', { newer: true, currentUntilMs: 41_000 })],
     });
     const table = (await swarmctl('volume', 'ls', '--local')).out;
-    expect(table).toMatch(/pinned, verifying .* w2 \(may be newer\) .* 0 3 \* \* \* +10 seconds ago/);
+    expect(table).toMatch(/pinned, verifying .* w2 \(may be newer\), .* 0 3 \* \* \* +10 seconds ago/);
     expect(table).toContain(`(${proof})\n`);
     const { out } = await swarmctl('volume', 'inspect', '--pretty', 'db');
     expect(out).toContain(`abcdef01, taken 10 seconds ago, verified 3 seconds ago (${proof})\n`);

@@ -22,13 +22,15 @@ const NAMES_SHOWN_MAX = 3;
 export function localVolumeRow(volume: LocalVolume, nowMs: number): readonly string[] {
   const { name, hostname, copies, services, containers, verified } = volume;
   const current = copies.filter(({ stale }) => !stale);
+  // Only the first few are shown, so those that may have newer data come first.
+  const stale = copies.filter((copy) => copy.stale).sort((a, b) => Number(b.newer === true) - Number(a.newer === true));
   return [
     name,
     hostname || someOf(current.map((copy) => copy.hostname)),
     stateOf(volume),
     totalSize(current),
     someOf([...services, ...containers]),
-    someOf(copies.filter(({ stale }) => stale).map((copy) => placeOfCopy(volume, copy))),
+    someOf(stale.map((copy) => placeOfCopy(volume, copy))),
     describeLastBackup(volume, nowMs),
     volume.backupSchedule?.cron ?? '-',
     withFailure(

@@ -136,11 +136,11 @@ describe("a volume's last backup", () => {
     expect([begunAt(24), begunAt(26)]).toEqual([undefined, 30]);
   });
 
-  it('stays rejected when the schedule of verifications is removed', () => {
+  it('stays rejected, and a problem, when the schedule of verifications is removed', () => {
     const { view, put, tick } = setUp();
-    const verification = { schedule: { schedule: POLICY.schedule }, failedSnapshotId: 'ab' };
+    const verification = { schedule: { schedule: POLICY.schedule }, failedSnapshotId: 'ab', error: 'no rows' };
     put('pin', { ...view.get('pin', 'shop_db'), backup: { verification } });
-    expect(tick(0).backup.verification).toEqual({ failedSnapshotId: 'ab' });
+    expect(tick(0).backup.verification).toEqual({ failedSnapshotId: 'ab', error: 'no rows' });
   });
 });
 

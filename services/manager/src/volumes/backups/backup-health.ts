@@ -2,7 +2,7 @@ import type { BackupSchedule, QuotedOutput } from '@skep/contracts';
 import { isBackupOverdue, isStateBackupElsewhere, lastBackupOf } from '@skep/objects';
 import { isInFuture } from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
-import { volumesWithPolicies } from './volume-policies.ts';
+import { isPolicySuspended, volumesWithPolicies } from './volume-policies.ts';
 
 /** How the backups of a volume, or of the cluster's state, are going. */
 export interface BackupHealth {
@@ -26,7 +26,8 @@ export function volumeBackupHealth(view: StoreView, nowMs: number): readonly Bac
   const backedUp = view.list('pin').filter(({ backup }) => (backup?.succeededAtMs ?? backup?.error) !== undefined);
   return [...new Set([...policies.keys(), ...backedUp.map(({ id }) => id)])].map((name) => {
     const pin = view.get('pin', name);
-    const { error, quoted, succeededAtMs, schedule } = pin?.backup ?? {};
+    const { quoted, succeededAtMs, schedule } = pin?.backup ?? {};
+    const error = isPolicySuspended(view, name) ? undefined : pin?.backup?.error;
     const { atMs, nodeAtMs, isElsewhere } = lastBackupOf(view.cluster(), pin);
     const { service, policy } = policies.get(name) ?? {};
     const sinceMs = schedule?.sinceMs ?? service?.meta.updatedAtMs ?? 0;
@@ -39,7 +40,7 @@ export function volumeBackupHealth(view: StoreView, nowMs: number): readonly Bac
 export function verificationHealth(view: StoreView, nowMs: number): readonly BackupHealth[] {
   return view.list('pin').flatMap((pin) => {
     const { error, quoted, succeededAtMs, schedule: status } = pin.backup?.verification ?? {};
-    if (error === undefined && status === undefined) return [];
+    if ((error === undefined && status === undefined) || isPolicySuspended(view, pin.id)) return [];
     const { atMs, verified } = lastBackupOf(view.cluster(), pin);
     // Without a backup, that is the problem.
     const schedule = atMs === undefined ? undefined : status?.schedule;

@@ -17,7 +17,7 @@ import { withBackupResult } from './backup-runner.ts';
 import { backupSetOf, methodOfSet, verifiedSetOf } from './backup-sets.ts';
 import { withStoredPolicy } from './stored-policies.ts';
 import { withVerification } from './verification-status.ts';
-import { volumesWithPolicies } from './volume-policies.ts';
+import { isPolicySuspended, volumesWithPolicies } from './volume-policies.ts';
 
 const ALL = ['schedules'];
 /** Limits how late a backup is after the clock has been set. */
@@ -96,8 +96,9 @@ function computePolicy({ view }: Pass, pin: VolumePin): Step {
 }
 
 function computeBackup(pass: Pass, pin: VolumePin, policy: VolumeBackupPolicy | undefined): Step {
-  if (policy?.schedule === undefined) return pin.backup?.schedule === undefined ? {} : { pins: [withoutSchedule(pin)] };
   const { view, nowMs, newId } = pass;
+  if (policy?.schedule === undefined)
+    return pin.backup?.schedule === undefined ? {} : { pins: [withoutSchedule(view, pin)] };
   const step = computeScheduleStep(policy.schedule, pin.backup?.schedule, nowMs);
   const obstacle = backupObstacleOf(view, pin);
   const request = { volume: pin.id, method: policy.method, isScheduled: true, allowsEmpty: false };
@@ -132,8 +133,9 @@ function computeBackup(pass: Pass, pin: VolumePin, policy: VolumeBackupPolicy | 
 /** A verification stops nothing, so it runs however late it is. */
 function computeVerification(pass: Pass, pin: VolumePin, policy: VolumeBackupPolicy | undefined): Step {
   const { view, nowMs, newId } = pass;
-  const { schedule: before, error: _, quoted: __, ...results } = pin.backup?.verification ?? {};
+  const { schedule: before, ...results } = pin.backup?.verification ?? {};
   const schedule = policy?.verification?.schedule;
+  // A failure stays, because a verification by hand ends it, and a rename suspends the schedule for a moment.
   if (policy === undefined || schedule === undefined)
     return before === undefined ? {} : { pins: [withVerification(pin, results)] };
   const step = computeScheduleStep(schedule, before, nowMs);
@@ -161,8 +163,9 @@ function withStatus(pin: VolumePin, schedule: BackupScheduleStatus): VolumePin {
   return { ...pin, backup: { ...pin.backup, schedule } };
 }
 
-/** A failure of a schedule that no longer exists would raise an alert for ever. */
-function withoutSchedule(pin: VolumePin): VolumePin {
-  const { schedule: _, error: __, quoted: ___, ...backup } = pin.backup ?? {};
-  return { ...pin, backup };
+/** A failure of a schedule that no longer exists would raise an alert for ever. A suspended one may come back. */
+function withoutSchedule(view: StoreView, pin: VolumePin): VolumePin {
+  const { schedule: _, ...results } = pin.backup ?? {};
+  const { error, quoted: __, ...cleared } = results;
+  return { ...pin, backup: error !== NO_BACKUP_REPOSITORY && isPolicySuspended(view, pin.id) ? results : cleared };
 }

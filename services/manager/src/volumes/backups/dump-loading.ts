@@ -3,6 +3,7 @@ import { timeoutSignal } from '@skep/ports';
 import { Interruption, OperationFailure } from '../local-volumes/operation-errors.ts';
 import type { OperationRun } from '../local-volumes/operations/operation-run.ts';
 import { FailureReports } from './ignored-failures.ts';
+import { LostRows } from './lost-rows.ts';
 import { toDataCommand } from './policy-command.ts';
 import { TrailedCommand, writeChunk } from './trailed-command.ts';
 import type { Restic } from './restic/restic.ts';
@@ -23,9 +24,13 @@ export async function loadDump(
   try {
     const { words, environment, hint } = await toDataCommand(run, task, command, signal);
     const reports = new FailureReports();
+    const lostRows = new LostRows();
     const exec = await execInContainer(restic.engine, task.status.container?.containerId ?? '', words, signal, {
       environment,
-      onErrorLine: (line) => reports.take(line),
+      onErrorLine: (line) => {
+        lostRows.read(line);
+        return reports.take(line);
+      },
     });
     exec.stdout.resume();
     const isComplete = await sendDump(run, restic, { dump, exec }, signal);
@@ -35,16 +40,21 @@ export async function loadDump(
     await run.waitUntil(async () => loss !== undefined || (await exec.exitCode()) !== undefined, EXIT_WAIT_MS_MAX);
     const exitCode = await exec.exitCode();
     if (exitCode === undefined) throw loss ?? new Interruption('the restore command lost its input');
-    if (exitCode === 0 && isComplete && reports.first === undefined && loss === undefined) return;
     if (exitCode === 0 && loss !== undefined) throw loss;
+    const errors = run.quote(exec.errors().replace(/[.;]$/, ''));
+    const failure = (problem: string, remedy: string): Error =>
+      new OperationFailure(
+        `The restore command ${problem}${errors && `: ${errors}`}. The live data has not changed. ${remedy}`,
+      );
+    if (exitCode === 0 && isComplete && reports.first === undefined) {
+      const lost = lostRows.conclude(dump.sizeBytes);
+      if (lost === undefined) return;
+      throw failure(lost.problem, `${lost.remedy}, deploy, and try again. "2>/dev/null" in it accepts the loss.`);
+    }
     const hidden = reports.first ? `ignored the ${run.quote(reports.first)}` : 'did not read the whole dump';
     const problem = exitCode === 0 ? hidden : `exited with code ${exitCode}`;
-    const errors = run.quote(exec.errors().replace(/[.;]$/, ''));
     const remedy = reports.first ? ' If that failure is expected, end that command with "|| true".' : hint;
-    throw new OperationFailure(
-      `The restore command ${problem}${errors && `: ${errors}`}. The live data has not changed. ` +
-        `Either the dump is damaged, or the command in x-backup is wrong. Check both.${remedy}`,
-    );
+    throw failure(problem, `Either the dump is damaged, or the command in x-backup is wrong. Check both.${remedy}`);
   } finally {
     over.abort();
   }

@@ -1,10 +1,11 @@
 // Fills an operation's staging volumes from a backup, for a restore and for a verification.
 
 import { mustExist } from '@skep/base';
-import type { VolumeSnapshot } from '@skep/contracts';
+import type { Service, VolumeSnapshot } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api';
 import { currentCopyOf, isSnapshot, latestSnapshot, setOf, shortSnapshotId, toVolumeSnapshots } from '@skep/objects';
 import { ALL_XATTRS, WRITE_CAPABILITIES } from '@skep/helper-containers';
+import { membersOf } from '@skep/orchestration';
 import { withFreeSpace } from '../local-volumes/checks/free-space.ts';
 import { Interruption, OperationFailure } from '../local-volumes/operation-errors.ts';
 import type { OperationRun } from '../local-volumes/operations/operation-run.ts';
@@ -15,7 +16,7 @@ import type { RepositoryTurns } from './repository-turns.ts';
 import { resticOf } from './restic/operation-restic.ts';
 import type { Restic } from './restic/restic.ts';
 import { DATA_PATH, DUMP_FILE } from './restic/snapshot-writer.ts';
-import { finishScratchTask, startScratchService, stopScratchService } from './scratch-service.ts';
+import { finishScratchTask, startScratchService, stopScratchService, UnhealthyCopy } from './scratch-service.ts';
 import { policyOf, type ServicePolicy } from './volume-policies.ts';
 
 const RELEASE_WAIT_MS_MAX = 15_000;
@@ -128,6 +129,24 @@ async function loadInto(run: OperationRun, restic: Restic, dump: VolumeSnapshot,
   const task = await startScratchService(run, loader.service, 'empty');
   await run.save({ phase: 'loading' });
   await loadDump(run, restic, { dump, task, command: loader.policy.restoreCommand });
+  await finishScratchTask(run, task);
+  await stopScratchService(run);
+  if (run.operation.verifies !== true) await mustStartAgain(run, loader.service);
+}
+
+/**
+ * A dump can break a server at its next start, as by replacing the account of its health check. The copy finds that
+ * without an outage. A service that does not serve has nothing to lose, and may need its network with this data.
+ */
+async function mustStartAgain(run: OperationRun, service: Service): Promise<void> {
+  const members = membersOf(run.view, run.operation.volumes);
+  if (!members.some(({ serviceId, wasServing }) => serviceId === service.id && wasServing)) return;
+  const task = await startScratchService(run, service, 'restored').catch((error: unknown) => {
+    if (!(error instanceof UnhealthyCopy)) throw error;
+    throw new OperationFailure(
+      `${error.message} The live data has not changed. To restore anyway, scale the service to 0 first.`,
+    );
+  });
   await finishScratchTask(run, task);
   await stopScratchService(run);
 }

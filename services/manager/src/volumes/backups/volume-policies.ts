@@ -37,6 +37,11 @@ export function orphanedPolicyOf(view: StoreView, volume: string): StoredBackupP
   return servicesMounting(view, volume).some(({ service }) => service.id === stored.serviceId) ? undefined : stored;
 }
 
+/** Whether the stored policy waits for a service to mount the volume again, as in the middle of a rename. */
+export function isPolicySuspended(view: StoreView, volume: string): boolean {
+  return orphanedPolicyOf(view, volume) !== undefined && policyOf(view, volume) === undefined;
+}
+
 /** There is no command for a dump then. A pause is safe for a database too, and fails no request as a stop would. */
 function inheritedPolicyOf(view: StoreView, volume: string): ServicePolicy | undefined {
   const stored = orphanedPolicyOf(view, volume);

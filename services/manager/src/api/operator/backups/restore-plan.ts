@@ -96,7 +96,8 @@ export function refuseDoubtfulDefault(
     throw new RpcError(
       'failed-precondition',
       `The latest backup of volume "${snapshot.volume}" has failed its verification. ` +
-        `${describeAlternative(view, snapshot, snapshots, commandFor)} ${remedy}`,
+        `${describeAlternative(view, snapshot, snapshots, commandFor)} ${remedy} ` +
+        `If a command in x-backup was at fault, correct it, and run "swarmctl volume verify ${snapshot.volume}".`,
     );
   }
   const pin = view.get('pin', name);

@@ -46,7 +46,9 @@ function lossesOf(before: VolumeBackupPolicy, after: VolumeBackupPolicy | undefi
   const subject = `Volume "${before.volume}"`;
   const losses: string[] = [];
   if (before.schedule !== undefined && after?.schedule === undefined) {
-    losses.push(`${subject} loses its backup schedule "${before.schedule.cron}". Its existing backups are kept.`);
+    losses.push(
+      `${subject} loses its backup schedule "${before.schedule.cron}". Retention now runs after every backup.`,
+    );
   }
   if (before.verification?.schedule !== undefined && after?.verification?.schedule === undefined) {
     losses.push(`${subject} loses its verification schedule "${before.verification.schedule.cron}".`);

@@ -253,6 +253,24 @@ describe('the policy of a volume that loses the service that declared it', () =>
     expect([await world.preview(web), await world.release(web), world.policy()]).toEqual([ended, ended, undefined]);
   });
 
+  it('keeps its failures, which are problems only while a service mounts the volume', async () => {
+    const policy = scheduled('@daily', { verify: '@weekly', check: 'true' });
+    const world = await worldWith({ db: server() }, policy);
+    const pin = world.store.view.get('pin', 'shop_data');
+    const backup = { ...pin.backup, error: 'full', verification: { ...pin.backup.verification, error: 'no rows' } };
+    world.store.seed({ action: 'update', kind: 'pin', object: { ...pin, backup } });
+    world.store.seed({
+      action: 'update',
+      kind: 'cluster',
+      object: { ...world.store.view.cluster(), backups: { repository: '/backups' } },
+    });
+    const reasons = () => backupProblems(world.store.view, world.fixture.clock.nowMs).map(({ reason }) => reason);
+    await world.remove('shop_db');
+    expect(reasons()).toEqual([]);
+    await world.release({ sql: server() }, policy);
+    expect(reasons()).toEqual([expect.stringContaining('full'), expect.stringContaining('no rows')]);
+  });
+
   it('stays when that service drops the mount, and when it returns', async () => {
     const world = await worldWith(both, scheduled('@daily'));
     const { id, meta, spec } = world.service('shop_app');
