@@ -34,7 +34,9 @@ export async function removeStack(control: Control, stack: string, options: Remo
     const busy = `Stack "${stack}" is being deployed or rolled back`;
     onStep({ kind: 'warning', message: `${busy}. Waiting up to ${durationText(REMOVAL_TIMEOUT_MS)} for that.` });
     if (!(await poll(isStill, options.clock.monotonicMs() + REMOVAL_TIMEOUT_MS, options))) {
-      const remedy = `Try again when "swarmctl stack history ${stack}" shows that it has ended.`;
+      const remedy =
+        `Try again when "swarmctl stack history ${stack}" shows its end. ` +
+        `A rollback first waits for a running migration, unless you remove that service.`;
       throw new DeployError([refused(`${busy}, so nothing was removed. ${remedy}`)]);
     }
   }

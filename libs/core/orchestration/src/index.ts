@@ -79,7 +79,8 @@ export {
 } from './dependencies/included-runs.ts';
 export { withSkippedRun } from './dependencies/skip-run.ts';
 export { updateFailureOf, updateHoldOf } from './updates/update-reasons.ts';
-export { runningMigrationOf, stoppedMigrationWarning, withoutDoubtfulCompletion } from './dependencies/migrations.ts';
+export { runningMigrationOf, stoppedMigrationWarning } from './dependencies/migrations.ts';
+export { withoutDoubtfulCompletion } from './node-loss/interrupted-run.ts';
 export { findAbsentPeer, judgeMember, type Member, type MemberVerdict, membersOf } from './volumes/volume-members.ts';
 export { isOnDownNode, isSkipped, isUp, ServiceContext, wasInterrupted } from './task-condition.ts';
 export { servedUntilOf } from './serving.ts';

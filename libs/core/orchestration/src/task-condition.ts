@@ -115,9 +115,9 @@ export function compareByProgress(a: Task, b: Task): number {
   );
 }
 
-/** Whether the task was seen running, or has exited before that. */
-export function hasBegunWork({ status }: Task): boolean {
-  return status.runningSinceMs !== undefined || status.container?.exitCode !== undefined;
+/** Whether the task's process was seen, even if only before its first health check or after its exit. */
+export function hasBegunWork({ status: { runningSinceMs, container } }: Task): boolean {
+  return runningSinceMs !== undefined || (container?.pid ?? 0) > 0 || container?.exitCode !== undefined;
 }
 
 /** Whether a rollback restored the service's current spec without running it. */

@@ -11,7 +11,7 @@ const LIST_MAX_MS = 30_000;
 const LOOPBACK = /^(127\.|\[::1\]|\[::ffff:(127\.|7f))/;
 
 export interface TaskObserverDependencies {
-  readonly tasks: Pick<TaskExecutor, 'runningTasks' | 'noteObservations'>;
+  readonly tasks: Pick<TaskExecutor, 'allTasks' | 'noteObservations'>;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -32,15 +32,18 @@ export class TaskObserver implements Runnable {
     const failureOf = (task: Task) => (error: unknown) => logger.debug('task-not-observed', { taskId: task.id, error });
     while (!signal.aborted) {
       // It fails for a container that has just ended.
-      for (const { task } of tasks.runningTasks()) await this.observe(task).catch(failureOf(task));
+      for (const task of tasks.allTasks()) await this.observe(task).catch(failureOf(task));
       await clock.sleep(PERIOD_MS, signal);
     }
   }
 
   private async observe(task: Task): Promise<void> {
-    const { observations: before, container } = task.status;
+    const { observations: before, container, state } = task.status;
     const mayComplete = task.jobIteration === undefined && resolveRestartPolicy(task.spec).condition !== 'any';
-    if (container === undefined || (unpinnedBindsOf(task.spec).length === 0 && !mayComplete)) return;
+    if (container === undefined || container.pid === 0) return;
+    // A server listens before its first health check passes, and must be known as one if its node fails by then.
+    const isDue = state === 'running' || (state === 'starting' && mayComplete);
+    if (!isDue || (unpinnedBindsOf(task.spec).length === 0 && !mayComplete)) return;
     const found: TaskObservations = {
       dataPaths: before?.dataPaths ?? (await localPathsOf(container.pid, unpinnedBindsOf(task.spec))),
       ...(mayComplete && { listens: await this.listens(task, container.pid) }),

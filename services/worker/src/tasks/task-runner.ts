@@ -196,7 +196,7 @@ export class TaskRunner {
   }
 
   noteObservations(observations: TaskObservations): void {
-    if (this.current.state === 'running') this.setStatus({ ...this.current, observations });
+    if (!isTerminal(this.current.state)) this.setStatus({ ...this.current, observations });
   }
 
   /** Something may have happened to the container. */

@@ -199,7 +199,33 @@ describe('a worker', () => {
     await cluster.mustSwarmctl(['service', 'rm', 'shop']);
   });
 
-  it('fails a job that exits with 0 when it is stopped only if a service waits for it', async () => {
+  it('brings back a server without retries whose engine restarts before its health check has passed', async () => {
+    const { cluster } = fixture;
+    const { host } = cluster.node('w2');
+    const flags = '--detach --name slow --constraint node.hostname==w2 --restart-condition none --health-cmd false';
+    await cluster.mustSwarmctl(['service', 'create', ...flags.split(' '), '--health-start-period', '9m', 'skep/web:1']);
+    const until = (what, want) =>
+      eventually(
+        async () => {
+          const states = (await fixture.tasks('slow')).map(({ status }) => [
+            status.state,
+            status.observations?.listens,
+          ]);
+          expect(states.sort()).toEqual(want);
+        },
+        { timeoutMs: SETTLE_TIMEOUT_MS, what },
+      );
+    await until('it listens', [['starting', true]]);
+    await host.stopEngine();
+    await host.startEngine();
+    await until('another task starts', [
+      ['failed', true],
+      ['starting', true],
+    ]);
+    await cluster.mustSwarmctl(['service', 'rm', 'slow']);
+  });
+
+  it('fails a job that exits with 0 when it is stopped, and does not retry it', async () => {
     const { cluster } = fixture;
     const { host } = cluster.node('w2');
     const job = {
@@ -214,14 +240,13 @@ describe('a worker', () => {
     await cluster.mustSwarmctl(['stack', 'deploy', '--detach', '-c', file, 'cut']);
     const tasks = [...(await fixture.running('cut_schema', 1)), ...(await fixture.running('cut_mails', 1))];
     await host.exec(['docker', '-H', `unix://${host.dockerSocket}`, 'stop', ...tasks.map(containerOf)]);
-    const hasFailed = async () =>
-      expect(await cluster.mustSwarmctl(['job', 'history', 'cut_schema'])).toMatch(/failed.*interrupted: /);
-    await eventually(hasFailed, { timeoutMs: SETTLE_TIMEOUT_MS, what: "the migration's run fails" });
-    expect(await fixture.tasks('cut_schema')).toHaveLength(1);
+    for (const name of ['cut_schema', 'cut_mails']) {
+      const hasFailed = async () =>
+        expect(await cluster.mustSwarmctl(['job', 'history', name])).toMatch(/failed.*interrupted: /);
+      await eventually(hasFailed, { timeoutMs: SETTLE_TIMEOUT_MS, what: `the run of ${name} fails` });
+      expect(await fixture.tasks(name)).toHaveLength(1);
+    }
     expect(await fixture.runningTasks('cut_web')).toEqual([]);
-    expect(await fixture.tasks('cut_mails')).toMatchObject([
-      { status: { state: 'complete', warning: expect.stringContaining('may have cut it off') } },
-    ]);
     await cluster.mustSwarmctl(['stack', 'rm', 'cut']);
   });
 

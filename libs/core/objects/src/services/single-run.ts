@@ -98,7 +98,7 @@ export function isServer(view: RunView, service: Service): boolean {
 
 /**
  * A migration often inherits its application's health check, through a YAML anchor or `extends`. So a service that may
- * complete must also have passed it and listened. Workers of earlier releases report only the former.
+ * complete must also have listened. Workers of earlier releases report only that it has passed the check.
  */
 function isServerByHealth(view: RunView, { id, spec }: Service): boolean {
   const [test = 'NONE'] = spec.task.container.health?.test ?? [];

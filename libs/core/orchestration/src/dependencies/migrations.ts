@@ -1,7 +1,7 @@
 // A migration is a job or a one-shot service whose completion another service waits for.
-import type { Service, Task, TaskStatus } from '@skep/contracts';
-import { FINISHED_AFTER_STOP, hostnameIn, isMigration } from '@skep/objects';
-import { featureLevelOf, LEVEL_OF_SINGLE_RUNS, type StoreView } from '@skep/store';
+import type { Service, Task } from '@skep/contracts';
+import { hostnameIn, isMigration } from '@skep/objects';
+import type { StoreView } from '@skep/store';
 import { isOnDownNode } from '../task-condition.ts';
 import { isOneShot } from './completion.ts';
 
@@ -20,18 +20,6 @@ export function runningMigrationOf(view: StoreView, service: Service): Task | un
       ({ desiredState, status: { state } }) =>
         desiredState === 'running' && (state === 'starting' || state === 'running'),
     );
-}
-
-/**
- * Turns the doubtful completion of a migration into a failure, because its dependents must not start on half-done
- * work. Only the leader knows which jobs are migrations.
- */
-export function withoutDoubtfulCompletion(view: StoreView, task: Task, status: TaskStatus): TaskStatus {
-  if (status.message !== FINISHED_AFTER_STOP || featureLevelOf(view.cluster()) < LEVEL_OF_SINGLE_RUNS) return status;
-  const service = view.get('service', task.serviceId);
-  if (service === undefined || !isAwaitedToComplete(view, service)) return status;
-  const { warning: error = '', ...rest } = status;
-  return { ...rest, state: 'failed', message: 'ended', error, causedByNode: true };
 }
 
 /** The warning for a change that replaces the service's tasks. Undefined unless it is a running migration. */

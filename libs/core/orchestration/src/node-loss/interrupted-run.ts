@@ -1,17 +1,19 @@
 // Work that may not be retried fails if a drain, a reboot or a preemption cuts it off. So does a migration with retries
-// that then exits with 0, because it may have finished. Other tasks just start again.
-import type { Task } from '@skep/contracts';
-import { isKnownToEnd, isOneOff, isTerminal } from '@skep/objects';
+// whose exit code does not rule out that it had finished. Other tasks just start again.
+import type { Task, TaskStatus } from '@skep/contracts';
+import { FINISHED_AFTER_STOP, isKnownToEnd, isOneOff, isTerminal } from '@skep/objects';
+import { featureLevelOf, LEVEL_OF_SINGLE_RUNS, type StoreView } from '@skep/store';
 import { ChangeDraft, PlanBuilder, type ServicePlan } from '../plan.ts';
 import { wasStoppedOutside } from '../slots/restart.ts';
 import { DRAINED, hasBegunWork, INTERRUPTED, isUnassigned, type ServiceContext } from '../task-condition.ts';
 import { NODE_DOWN } from './lost-node.ts';
-import { unrepeatableKindIn } from './run-once.ts';
+import { rerunRemedy, unrepeatableKindIn } from './run-once.ts';
 
 const STOPPED_OUTSIDE = 'it was stopped outside Skep, as by a reboot or a restart of its engine';
 /** Nothing tells a program that has finished from one that exits with 0 when it is told to stop. */
 const PERHAPS_STOPPED =
   'it exited with 0, but a reboot, a restart of its engine or "docker stop" may have ended it before it had finished';
+const MAY_BE_DONE = 'it may have done its work';
 
 /**
  * Stops evicted tasks with a reason, which tells them from those that an update stops, and fails them once they have
@@ -22,7 +24,7 @@ export function computeInterruptions(context: ServiceContext): ServicePlan | und
   if (!context.runsOnce || isOneOff(service)) return undefined;
   const mayRetry = unrepeatableKindIn(view, service) === undefined;
   if (mayRetry && (service.spec.onNodeDown?.action === 'replace' || !isKnownToEnd(view, service))) return undefined;
-  const why = mayRetry ? 'it may have done its work' : 'its restart condition is none';
+  const why = mayRetry ? MAY_BE_DONE : 'its restart condition is none';
   const plan = new PlanBuilder();
   for (const task of context.historyAmong(view.tasksOfService(service.id))) {
     const stopReason = evictionOf(context, task);
@@ -30,16 +32,34 @@ export function computeInterruptions(context: ServiceContext): ServicePlan | und
     if (stopReason !== undefined) {
       const draft = new ChangeDraft().requireService(service).requireNode(task.nodeId, context.nodeOf(task));
       plan.add(draft.stop({ ...task, stopReason }, stopReason));
-    } else if (cause !== undefined && (!mayRetry || task.status.container?.exitCode === 0)) {
-      const error =
-        `${INTERRUPTED}${cause}. It is not retried, because ${why}. ` +
-        `Check its work. To start it again, run "swarmctl job run ${task.serviceName}"`;
+    } else if (cause !== undefined && (!mayRetry || mayHaveFinished(task))) {
+      const error = describeInterruption(task, cause, why);
       const { causedByNode: _, ...status } = task.status;
       plan.add(new ChangeDraft().requireService(service).fail({ ...task, status }, { error }, now));
     }
   }
   const built = plan.build();
   return built.changes.length === 0 ? undefined : built;
+}
+
+/**
+ * Fails a job's task that exited with 0 after a stop, because it may be half done. A worker reports it as complete,
+ * since managers below the feature level would repeat it.
+ */
+export function withoutDoubtfulCompletion(view: StoreView, task: Task, status: TaskStatus): TaskStatus {
+  if (status.message !== FINISHED_AFTER_STOP || featureLevelOf(view.cluster()) < LEVEL_OF_SINGLE_RUNS) return status;
+  const { warning: _, ...rest } = status;
+  const error = describeInterruption(task, PERHAPS_STOPPED, MAY_BE_DONE);
+  return { ...rest, state: 'failed', message: 'ended', error };
+}
+
+function describeInterruption(task: Task, cause: string, why: string): string {
+  return `${INTERRUPTED}${cause}. It is not retried, because ${why}. Check its work. ${rerunRemedy(task)}`;
+}
+
+/** A worker that has lost its engine sees a process end, but not its exit code. */
+function mayHaveFinished({ status: { state, container } }: Task): boolean {
+  return container?.exitCode === 0 || (state === 'failed' && container?.exitCode === undefined);
 }
 
 /** Why a task that may be running must stop. A node that is down is left to the service's policy. */

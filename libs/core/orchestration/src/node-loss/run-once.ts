@@ -1,7 +1,15 @@
 // Tells work that must not run twice, such as a migration, from a server. If the spec fits both, the behaviour of the
 // service's tasks decides.
 import type { Service, Task } from '@skep/contracts';
-import { isServer, isSingleRun, isTerminal, mayBeServer, resolveReplicas, unrepeatableKindOf } from '@skep/objects';
+import {
+  isServer,
+  isSingleRun,
+  isTerminal,
+  mayBeServer,
+  resolveReplicas,
+  STACK_LABEL,
+  unrepeatableKindOf,
+} from '@skep/objects';
 import { featureLevelOf, LEVEL_OF_SINGLE_RUNS, type StoreView } from '@skep/store';
 import { hasUnknownOutcome } from '../hold.ts';
 
@@ -30,6 +38,12 @@ export function mustRunOnce(view: StoreView, service: Service, now: number): boo
 export function unrepeatableKindIn(view: StoreView, service: Service): ReturnType<typeof unrepeatableKindOf> {
   if (featureLevelOf(view.cluster()) < LEVEL_OF_SINGLE_RUNS) return undefined;
   return unrepeatableKindOf(view, service);
+}
+
+/** The error stays with the task, and after a rollback "job run" would run the earlier version. */
+export function rerunRemedy({ serviceName, spec }: Task): string {
+  const afterRollback = STACK_LABEL in spec.container.labels ? ', or deploy again if the stack was rolled back' : '';
+  return `To repeat it, run "swarmctl job run ${serviceName}"${afterRollback}`;
 }
 
 function isOverdue(view: StoreView, { nodeId, status }: Task, now: number): boolean {

@@ -183,8 +183,9 @@ describe('an interruption', () => {
       ['drain', 0],
       ['drain', 143],
       ['reboot', 0],
+      ['reboot', undefined],
       ['reboot', 137],
-    ])('by a %s, with exit code %i, repeats only work that cannot have finished', (event, exitCode) => {
+    ])('by a %s, with exit code %s, repeats only work that cannot have finished', (event, exitCode) => {
       const { world, id, ...run } = begin(spec, options);
       const [{ id: taskId, nodeId }] = world.running(id);
       world.silence(nodeId);
@@ -196,7 +197,7 @@ describe('an interruption', () => {
       world.apply([{ action: 'update', kind: 'task', object: { ...task, status } }]);
       world.silent.clear();
       run.pass(120_000);
-      expect(run.started.size).toBe(exitCode === 0 ? runsAfterZero : 2);
+      expect(run.started.size).toBe(exitCode ? 2 : runsAfterZero);
       if (run.started.size === 2) return;
       expect(hasFailed(world.store, world.service(id))).toBe(true);
       expect(run.state()).toMatchObject({ verdict: 'failed', message: expect.stringContaining('may have done its') });
@@ -227,6 +228,17 @@ describe('an interruption', () => {
     change(world, id, ({ status }) => ({ status: { ...status, ...end } }));
     run.pass();
     expect(run.started.size).toBe(runs);
+  });
+
+  it.each([
+    [{ endpoint: { ports: [{ targetPort: 80 }] } }, 2, ''],
+    [{}, 1, 'interrupted'],
+  ])('by a restart of the engine before the first health check leaves %j %i runs', (fields, runs, error) => {
+    const { world, id, ...run } = begin({ ...ONE_SHOT, ...fields });
+    const end = { state: 'failed', causedByNode: true, container: { pid: 7 }, runningSinceMs: undefined };
+    change(world, id, ({ status }) => ({ status: { ...status, ...end } }));
+    run.pass();
+    expect([run.started.size, world.tasks(id)[0].status.error]).toEqual([runs, expect.stringContaining(error)]);
   });
 
   it('does not fail a task that had not started', () => {

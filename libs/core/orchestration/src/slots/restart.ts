@@ -4,7 +4,7 @@ import { featureLevelOf, LEVEL_OF_SINGLE_RUNS } from '@skep/store';
 import { unrepeatableKindIn } from '../node-loss/run-once.ts';
 import { computeBackOff, inheritedRecord, RESTART_HISTORY_MAX } from './back-off.ts';
 import { hasHoldCode, hasUnknownOutcome, holdReason } from '../hold.ts';
-import { endedByItself, type ServiceContext, stateSinceMs, wasInterrupted } from '../task-condition.ts';
+import { endedByItself, hasBegunWork, type ServiceContext, stateSinceMs, wasInterrupted } from '../task-condition.ts';
 import { pinsOf } from '../volumes/pinned-volumes.ts';
 
 /** How long after its return a node may take to find out that its containers are gone. */
@@ -105,10 +105,11 @@ function endedWhileNodeWasDown(context: ServiceContext, task: Task): boolean {
 }
 
 /** Whether the task's engine or machine went down, or somebody stopped its container. */
-export function wasStoppedOutside({ status: { causedByNode, container, runningSinceMs } }: Task): boolean {
+export function wasStoppedOutside(task: Task): boolean {
+  const { causedByNode, container } = task.status;
   if (causedByNode !== true) return false;
   // The worker may see the process end while the engine cannot tell how.
-  if (container?.exitCode === undefined) return runningSinceMs !== undefined;
+  if (container?.exitCode === undefined) return hasBegunWork(task);
   return EXIT_CODES_OF_STOPS.includes(container.exitCode);
 }
 
