@@ -231,8 +231,8 @@ export interface ContainerEngine {
    */
   networkChanges(signal: AbortSignal): AsyncIterable<NetworkChange>;
   /**
-   * For a container that ended while nobody followed the events: whether the engine has restarted since, or has sent
-   * it a stop signal. Also true if that cannot be told.
+   * For a container that ended while nobody followed the events: whether the engine has sent it a stop signal, as at
+   * a shutdown. Also true if that cannot be told.
    */
   mayHaveStopped(container: ContainerInspection, signal: AbortSignal): Promise<boolean>;
   listNetworks(

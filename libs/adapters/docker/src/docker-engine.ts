@@ -21,6 +21,7 @@ import { API_SINCE } from './api/api-versions.ts';
 import { wholeSeconds } from './containers/container-body.ts';
 import { createContainer } from './containers/container-creation.ts';
 import { toInspection } from './containers/container-inspection.ts';
+import { type Uptime, uptimeShownBy } from './containers/engine-uptime.ts';
 import { readStopMark } from './containers/stop-mark.ts';
 import { ContainerMeter } from './usage/container-meter.ts';
 import { toUsage } from './usage/container-usage.ts';
@@ -73,6 +74,7 @@ export class DockerEngine implements ContainerEngine {
   private readonly clock: Clock;
   private readonly logger: Logger | undefined;
   private readonly pullStallMs: number | undefined;
+  private uptimes: { readonly startedAtMs: number; readonly read: Promise<readonly Uptime[]> } | undefined;
 
   constructor(options: DockerEngineOptions) {
     this.api = new EngineApi(options.socketPath);
@@ -340,7 +342,11 @@ export class DockerEngine implements ContainerEngine {
 
   async mayHaveStopped({ id, finishedAtMs }: ContainerInspection, signal: AbortSignal): Promise<boolean> {
     // No API tells when the engine started, but a start without running containers re-creates the default network.
-    if (finishedAtMs < (await this.networks.createdAtMs('bridge', signal))) return true;
+    const startedAtMs = await this.networks.createdAtMs('bridge', signal);
+    if (finishedAtMs < startedAtMs) {
+      const uptimes = await this.uptimesBefore(startedAtMs, signal);
+      if (!uptimes.some(({ fromMs, toMs }) => fromMs <= finishedAtMs && finishedAtMs <= toMs)) return true;
+    }
     return (await readStopMark(await this.api.recentInfo(signal), id)) ?? true;
   }
 
@@ -349,6 +355,26 @@ export class DockerEngine implements ContainerEngine {
     signal: AbortSignal,
   ): Promise<readonly { readonly name: string; readonly labels: Readonly<Record<string, string>> }[]> {
     return await this.networks.list(label, signal);
+  }
+
+  /** Read once for each start of the engine, because every task of a rebooted node asks. */
+  private uptimesBefore(startedAtMs: number, signal: AbortSignal): Promise<readonly Uptime[]> {
+    if (this.uptimes?.startedAtMs === startedAtMs) return this.uptimes.read;
+    const read = this.readUptimes(signal);
+    this.uptimes = { startedAtMs, read };
+    read.catch(() => (this.uptimes = undefined));
+    return read;
+  }
+
+  private async readUptimes(signal: AbortSignal): Promise<readonly Uptime[]> {
+    const reply = await this.get('/containers/json', signal, { filters: JSON.stringify({ status: ['exited'] }) });
+    if (reply.status !== 200) throw toEngineError(reply, 'list containers');
+    const uptimes: Uptime[] = [];
+    for (const { Id: id = '' } of parseReply<ContainerJson[]>(reply)) {
+      const uptime = uptimeShownBy((await this.inspect(id, signal)) ?? {});
+      if (uptime !== undefined) uptimes.push(uptime);
+    }
+    return uptimes;
   }
 
   private async inspect(id: string, signal: AbortSignal): Promise<ContainerJson | undefined> {

@@ -66,6 +66,10 @@ describe('x-backup', () => {
     expect(warnings).toEqual(Array(count).fill(expect.stringContaining('x-backup.dump runs a script')));
   });
 
+  it('does not ask for ON_ERROR_STOP with a dump that always has an error', () => {
+    expect(read('x-backup: { dump: pg_dumpall, restore: psql }').warnings).toEqual([]);
+  });
+
   it.each([
     ['psql -U shop', 1],
     ['psql -v ON_ERROR_STOP=1', 0],

@@ -62,7 +62,9 @@ export function toPolicy(volume: string, document: BackupDocument, report: Repor
     report.warn([KEY, 'dump'], `${problem}. Set its options errexit and pipefail, and add a check command.`);
   }
   const loader = [restore ?? []].flat().join(' ');
-  if (/\bpsql\b/.test(loader) && !/ON_ERROR_STOP|pg_restore/.test(loader)) {
+  // A dump of a whole cluster always has an error, because it creates the role that loads it.
+  const isWholeCluster = [dump ?? []].flat().join(' ').includes('pg_dumpall');
+  if (/\bpsql\b/.test(loader) && !/ON_ERROR_STOP|pg_restore/.test(loader) && !isWholeCluster) {
     report.warn([KEY, 'restore'], 'runs psql, which exits with 0 after errors in a dump. Add "-v ON_ERROR_STOP=1".');
   }
   if (/\bmongorestore\b.* --quiet\b/.test(loader) && !loader.includes('--stopOnError')) {

@@ -77,6 +77,27 @@ describe('a real Docker Engine', () => {
     ]);
   });
 
+  it('tells an end from its own shutdown by a container that outlived the former', async () => {
+    const signal = new AbortController().signal;
+    const host = lab.host('e1');
+    const run = async (name, script) => {
+      const spec = { ...emptyContainerSpec(image), command: ['sh', '-c', script], stopGracePeriodMs: 1_000 };
+      const id = await engine.createContainer({ name, spec, labels: {}, env: [], networks: [], hostPorts: [] }, signal);
+      await engine.startContainer(id, signal);
+      return id;
+    };
+    const server = await run('server', 'trap "exit 0" TERM; sleep 100 & wait');
+    const early = await run('early', 'true');
+    await host.engine.json('POST', `/containers/${early}/wait`);
+    // It ends within the server's stop timeout and the margin, so it proves nothing and stays in doubt.
+    const late = await run('late', 'sleep 7');
+    await host.engine.json('POST', `/containers/${late}/wait`);
+    await host.stopEngine();
+    await host.startEngine();
+    const verdictOn = async (id) => engine.mayHaveStopped(await engine.inspectContainer(id, signal), signal);
+    expect(await Promise.all([server, early, late].map(verdictOn))).toEqual([true, false, true]);
+  }, 60_000);
+
   describe('with a container on several networks', () => {
     const signal = new AbortController().signal;
     const networks = [

@@ -44,7 +44,7 @@ volumes:
       dump: 'cat /data/rows; [ ! -e /data/script ] || sh /data/script;
         [ ! -e /data/broken ] || { echo no such table >&2; exit 7; } | cat'
       restore: 'test -s /run/secrets/key && cat > /data/rows && (! grep bad /data/rows) | cat >&2 &&
-        { ! grep -q refused /data/rows || echo "CONTEXT:  COPY rows, line 1" >&2; }'
+        { ! grep -q refused /data/rows || echo "ERROR:  duplicate key value" >&2; }'
       check: [sh, -c, '(! grep wrong /data/rows) | cat >&2']
 `;
 
@@ -222,7 +222,7 @@ describe('backups', needsPrograms({ rclone: RCLONE }), () => {
   });
 
   it.each([
-    ['refused', 'left out rows that PostgreSQL refused'],
+    ['refused', 'that PostgreSQL refused: ERROR:  duplicate key'],
     ['poison', 'To restore anyway, scale the service to 0 first'],
   ])('keep the service running instead of restoring a dump with the row "%s"', async (row, error) => {
     await inside('shop_db', `echo ${row} >> /data/rows`);

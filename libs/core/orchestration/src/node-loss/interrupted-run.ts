@@ -54,7 +54,8 @@ export function withoutDoubtfulCompletion(view: StoreView, task: Task, status: T
 }
 
 function describeInterruption(task: Task, cause: string, why: string): string {
-  return `${INTERRUPTED}${cause}. It is not retried, because ${why}. Check its work. ${rerunRemedy(task)}`;
+  const check = 'Check its work before the next deploy, which may start it again';
+  return `${INTERRUPTED}${cause}. It is not retried, because ${why}. ${check}. ${rerunRemedy(task)}`;
 }
 
 /** A worker that has lost its engine sees a process end, but not its exit code. */

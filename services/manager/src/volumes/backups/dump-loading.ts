@@ -41,20 +41,22 @@ export async function loadDump(
     const exitCode = await exec.exitCode();
     if (exitCode === undefined) throw loss ?? new Interruption('the restore command lost its input');
     if (exitCode === 0 && loss !== undefined) throw loss;
-    const errors = run.quote(exec.errors().replace(/[.;]$/, ''));
-    const failure = (problem: string, remedy: string): Error =>
-      new OperationFailure(
+    const failure = (problem: string, output: string, remedy: string): Error => {
+      const errors = run.quote(output.replace(/[.;]$/, ''));
+      return new OperationFailure(
         `The restore command ${problem}${errors && `: ${errors}`}. The live data has not changed. ${remedy}`,
       );
+    };
     if (exitCode === 0 && isComplete && reports.first === undefined) {
       const lost = lostRows.conclude(dump.sizeBytes);
       if (lost === undefined) return;
-      throw failure(lost.problem, `${lost.remedy}, deploy, and try again. "2>/dev/null" in it accepts the loss.`);
+      const remedy = `${lost.remedy}, deploy, and try again. "2>/dev/null" in it accepts any loss.`;
+      throw failure(lost.problem, lost.error ?? '', remedy);
     }
     const hidden = reports.first ? `ignored the ${run.quote(reports.first)}` : 'did not read the whole dump';
-    const problem = exitCode === 0 ? hidden : `exited with code ${exitCode}`;
-    const remedy = reports.first ? ' If that failure is expected, end that command with "|| true".' : hint;
-    throw failure(problem, `Either the dump is damaged, or the command in x-backup is wrong. Check both.${remedy}`);
+    const advice = reports.first ? ' If that failure is expected, end that command with "|| true".' : hint;
+    const remedy = `Either the dump is damaged, or the command in x-backup is wrong. Check both.${advice}`;
+    throw failure(exitCode === 0 ? hidden : `exited with code ${exitCode}`, exec.errors(), remedy);
   } finally {
     over.abort();
   }

@@ -8,12 +8,22 @@ const summary = (restored, failed) =>
 it.each([
   [[summary(100, 900)], 15_000, "left out 900 of the dump's documents"],
   [[summary(5, 1), summary(7, 0)], 15_000, "left out 1 of the dump's documents"],
-  [[summary(0, 0)], 15_000, 'restored no document'],
+  [[summary(0, 0)], 15_000, 'restored no collection'],
+  [
+    ['2027-01-04T23:37:06.547+0000\tfinished restoring e.col (0 documents, 0 failures)', summary(0, 0)],
+    15_000,
+    undefined,
+  ],
   [[summary(0, 0)], 900, undefined],
   [[summary(0, 0), summary(7, 0)], 15_000, undefined],
-  [['ERROR:  invalid input syntax for type integer: "x"', 'CONTEXT:  COPY t, line 1'], 15_000, 'left out rows'],
-  [['psql:<stdin>:41: ERROR:  duplicate key value violates unique constraint "t_pkey"'], 15_000, 'left out rows'],
+  [['ERROR:  invalid input syntax for type integer: "x"', 'CONTEXT:  COPY t, line 1'], 15_000, 'left out'],
+  [['psql:<stdin>:41: ERROR:  duplicate key value violates unique constraint "t_pkey"'], 15_000, 'left out'],
   [['ERROR:  role "postgres" already exists', 'ERROR:  relation "t" already exists'], 15_000, undefined],
+  [['ERROR:  function clean(text) does not exist', 'LINE 1: select clean($1) = $1'], 15_000, 'left out'],
+  [['ERROR:  extension "postgis" is not available'], 15_000, 'left out'],
+  [['ERROR:  tablespace "fast" does not exist'], 15_000, 'left out'],
+  [['ERROR:  function public.clean(text) does not exist', 'ERROR:  table "t" does not exist'], 15_000, undefined],
+  [['ERROR:  role "app" does not exist', 'ERROR:  current user cannot be dropped'], 15_000, undefined],
   [[], 15_000, undefined],
 ])('after %j for %i bytes, finds: %s', (lines, dumpBytes, problem) => {
   const lost = new LostRows();

@@ -2,31 +2,50 @@
 import { stripVTControlCharacters } from 'node:util';
 
 const MONGO_SUMMARY = /\t(\d+) document\(s\) restored successfully\. (\d+) document\(s\) failed to restore/;
-/** Only errors that cost rows. A dump of a whole cluster has others, such as for a role that exists. */
-const REFUSED_ROWS =
-  /^CONTEXT: {2}COPY |^(psql:\S+ )?ERROR: {2}(duplicate key value|new row .* violates|insert or update)/;
-/** Up to this size, a dump may hold nothing but the definitions of empty collections. */
-const DEFINITIONS_BYTES_MAX = 4_096;
+const MONGO_COLLECTION = /\t(finished restoring|reading metadata for) /;
+/** Up to this size, a dump may hold nothing but the server's own collections. */
+const EMPTY_DUMP_BYTES_MAX = 4_096;
+
+const POSTGRES_ERROR = /^(?:psql:\S+ )?(ERROR: {2}.*)/;
+/** These cost no data: an object that the new database has already, or one's owner, rights or a newer setting. */
+const HARMLESS_ERRORS = [
+  /already exists|multiple primary keys|already a (member|partition)/,
+  /^ERROR: {2}(role ".*" does not exist|must be (owner|member|able to SET ROLE)|unrecognized configuration parameter)/,
+  /^ERROR: {2}(cannot drop |(current user|role ".*") cannot be dropped|database ".*" is being accessed)/,
+];
+/** "pg_dump --clean" drops what a new database lacks. If a definition needs it instead, the next line says where. */
+const MISSING_OBJECT = /^ERROR: {2}(?!tablespace|access method).* does not exist/;
+const POSITION = /^(LINE \d+|QUERY|CONTEXT): /;
 
 interface Loss {
   /** Continues "The restore command". */
   readonly problem: string;
+  /** The database's own words. */
+  readonly error?: string;
   readonly remedy: string;
 }
 
 /** Reads a restore command's error output. */
 export class LostRows {
-  private restoredCount: number | undefined;
+  private hasSummary = false;
+  private hasCollections = false;
   private failedCount = 0;
-  private hasRefusedRows = false;
+  /** The latest error, if the lines after it decide whether it counts. */
+  private doubtful: string | undefined;
+  private refusal: string | undefined;
 
   read(errorLine: string): void {
     const line = stripVTControlCharacters(errorLine);
-    this.hasRefusedRows ||= REFUSED_ROWS.test(line);
-    const [, restored, failed] = MONGO_SUMMARY.exec(line) ?? [];
-    if (restored === undefined) return;
-    this.restoredCount = (this.restoredCount ?? 0) + Number(restored);
+    const [, restored = '', failed = '0'] = MONGO_SUMMARY.exec(line) ?? [];
+    this.hasSummary ||= restored !== '';
+    this.hasCollections ||= Number(restored) > 0 || MONGO_COLLECTION.test(line);
     this.failedCount += Number(failed);
+    if (POSITION.test(line)) this.refusal ??= this.doubtful;
+    const [, error] = POSTGRES_ERROR.exec(line) ?? [];
+    if (error === undefined) return;
+    const isHarmless = HARMLESS_ERRORS.some((pattern) => pattern.test(error));
+    this.doubtful = isHarmless ? undefined : error;
+    if (!MISSING_OBJECT.test(error)) this.refusal ??= this.doubtful;
   }
 
   /** Undefined if the output shows no loss. */
@@ -35,14 +54,11 @@ export class LostRows {
       const remedy = 'Add "--drop --bypassDocumentValidation" to mongorestore in x-backup';
       return { problem: `left out ${this.failedCount} of the dump's documents`, remedy };
     }
-    if (this.restoredCount === 0 && dumpBytes > DEFINITIONS_BYTES_MAX) {
-      return {
-        problem: 'restored no document',
-        remedy: 'Correct the namespaces that mongorestore selects in x-backup',
-      };
+    if (this.hasSummary && !this.hasCollections && dumpBytes > EMPTY_DUMP_BYTES_MAX) {
+      return { problem: 'restored no collection', remedy: 'Correct the namespaces of mongorestore in x-backup' };
     }
-    if (!this.hasRefusedRows) return undefined;
-    const remedy = 'If the service fills a new database itself, make the restore command in x-backup empty it first';
-    return { problem: 'left out rows that PostgreSQL refused', remedy };
+    if (this.refusal === undefined) return undefined;
+    const remedy = 'Make the restore command in x-backup prevent that error, as by emptying a table first';
+    return { problem: 'left out a part of the dump that PostgreSQL refused', error: this.refusal, remedy };
   }
 }
