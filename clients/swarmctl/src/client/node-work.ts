@@ -25,7 +25,7 @@ export async function listNodeWork({ control }: Connection, nodeId: string): Pro
   return services.flatMap((service) => {
     const tasks = byService.get(service.id);
     if (tasks === undefined) return [];
-    const isRunning = tasks.some(({ status }) => status.state === 'running');
+    const isRunning = tasks.some(({ status }) => status.state === 'running' || status.state === 'starting');
     const view = { list: () => services, tasksOfService: () => tasks };
     const isUnrepeatable =
       hasSingleRuns && isRunning && !isOneOff(service) && unrepeatableKindOf(view, service) !== undefined;

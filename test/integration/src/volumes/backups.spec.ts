@@ -44,7 +44,8 @@ volumes:
       dump: 'cat /data/rows; [ ! -e /data/script ] || sh /data/script;
         [ ! -e /data/broken ] || { echo no such table >&2; exit 7; } | cat'
       restore: 'test -s /run/secrets/key && cat > /data/rows && (! grep bad /data/rows) | cat >&2 &&
-        { ! grep -q refused /data/rows || echo "ERROR:  duplicate key value" >&2; }'
+        { ! grep -q refused /data/rows || echo "ERROR:  duplicate key value" >&2; } &&
+        { ! grep -q merged /data/rows || echo "ERROR:  invalid input"; }'
       check: [sh, -c, '(! grep wrong /data/rows) | cat >&2']
 `;
 
@@ -223,6 +224,7 @@ describe('backups', needsPrograms({ rclone: RCLONE }), () => {
 
   it.each([
     ['refused', 'that PostgreSQL refused: ERROR:  duplicate key'],
+    ['merged', 'that PostgreSQL refused: ERROR:  invalid input'],
     ['poison', 'To restore anyway, scale the service to 0 first'],
   ])('keep the service running instead of restoring a dump with the row "%s"', async (row, error) => {
     await inside('shop_db', `echo ${row} >> /data/rows`);

@@ -1,4 +1,6 @@
+import { finished } from 'node:stream/promises';
 import type { Task, VolumeSnapshot } from '@skep/contracts';
+import { ErrorLines } from '@skep/helper-containers';
 import { timeoutSignal } from '@skep/ports';
 import { Interruption, OperationFailure } from '../local-volumes/operation-errors.ts';
 import type { OperationRun } from '../local-volumes/operations/operation-run.ts';
@@ -12,6 +14,9 @@ import { execInContainer, type TaskExec } from './task-exec.ts';
 
 const LOAD_DEADLINE_MS = 48 * 3_600_000;
 const EXIT_WAIT_MS_MAX = 30_000;
+const HIDDEN_ERRORS =
+  'Rows may be missing, because the restore command silences or redirects its errors. Check the data, and add ' +
+  '"-v ON_ERROR_STOP=1" to psql, or "--stopOnError" to mongorestore.';
 
 /** Feeds a dump to a restore command. Resolves if all of it was sent and the command succeeded. */
 export async function loadDump(
@@ -22,9 +27,9 @@ export async function loadDump(
   const over = new AbortController();
   const signal = AbortSignal.any([run.signal, over.signal, timeoutSignal(LOAD_DEADLINE_MS)]);
   try {
-    const { words, environment, hint } = await toDataCommand(run, task, command, signal);
+    const { words, environment, hint, source } = await toDataCommand(run, task, command, signal);
     const reports = new FailureReports();
-    const lostRows = new LostRows();
+    const lostRows = new LostRows(source);
     const exec = await execInContainer(restic.engine, task.status.container?.containerId ?? '', words, signal, {
       environment,
       onErrorLine: (line) => {
@@ -32,24 +37,29 @@ export async function loadDump(
         return reports.take(line);
       },
     });
-    exec.stdout.resume();
+    const output = new ErrorLines((line) => {
+      lostRows.read(line);
+      return true;
+    });
+    exec.stdout.on('data', (chunk: Buffer) => output.write(chunk));
     const isComplete = await sendDump(run, restic, { dump, exec }, signal);
     exec.stdin.end();
     const loss = await exec.ended;
+    await finished(exec.stdout);
     signal.throwIfAborted();
     await run.waitUntil(async () => loss !== undefined || (await exec.exitCode()) !== undefined, EXIT_WAIT_MS_MAX);
     const exitCode = await exec.exitCode();
     if (exitCode === undefined) throw loss ?? new Interruption('the restore command lost its input');
     if (exitCode === 0 && loss !== undefined) throw loss;
-    const failure = (problem: string, output: string, remedy: string): Error => {
-      const errors = run.quote(output.replace(/[.;]$/, ''));
+    const failure = (problem: string, quoted: string, remedy: string): Error => {
+      const errors = run.quote(quoted.replace(/[.;]$/, ''));
       return new OperationFailure(
         `The restore command ${problem}${errors && `: ${errors}`}. The live data has not changed. ${remedy}`,
       );
     };
     if (exitCode === 0 && isComplete && reports.first === undefined) {
       const lost = lostRows.conclude(dump.sizeBytes);
-      if (lost === undefined) return;
+      if (lost === undefined) return lostRows.mayBeHidden ? await run.save({ notes: [HIDDEN_ERRORS] }) : undefined;
       const remedy = `${lost.remedy}, deploy, and try again. "2>/dev/null" in it accepts any loss.`;
       throw failure(lost.problem, lost.error ?? '', remedy);
     }

@@ -23,10 +23,45 @@ it.each([
   [['ERROR:  extension "postgis" is not available'], 15_000, 'left out'],
   [['ERROR:  tablespace "fast" does not exist'], 15_000, 'left out'],
   [['ERROR:  function public.clean(text) does not exist', 'ERROR:  table "t" does not exist'], 15_000, undefined],
-  [['ERROR:  role "app" does not exist', 'ERROR:  current user cannot be dropped'], 15_000, undefined],
+  [['ERROR:  role "app" does not exist'], 15_000, 'privileges or policies of a role'],
+  [
+    [
+      'ERROR:  role "app" does not exist',
+      'ERROR:  current user cannot be dropped',
+      'ERROR:  role "postgres" already exists',
+    ],
+    15_000,
+    undefined,
+  ],
+  [['ROLLBACK', 'ERROR:  publication "all" already exists'], 15_000, 'rolled back'],
+  [['ROLLBACK'], 15_000, undefined],
   [[], 15_000, undefined],
 ])('after %j for %i bytes, finds: %s', (lines, dumpBytes, problem) => {
-  const lost = new LostRows();
+  const lost = new LostRows('psql');
   for (const line of lines) lost.read(line);
   expect(lost.conclude(dumpBytes)?.problem).toEqual(problem && expect.stringContaining(problem));
+});
+
+it.each([
+  ['psql -1 -U app', true],
+  ['gunzip | psql -U app \\\n  -qX1', true],
+  ['flags=--single-transaction; psql $flags', true],
+  ['psql -1 -v ON_ERROR_ROLLBACK=on', false],
+  ['psql -Uapp1 -d db-1 | tail -1', false],
+  ['# not psql -1\npsql', false],
+])('after a harmless error of %j, finds a rollback: %s', (script, isLost) => {
+  const lost = new LostRows(script);
+  lost.read('ERROR:  publication "all" already exists');
+  expect(lost.conclude(15_000)?.problem).toBe(isLost ? 'rolled back its transaction' : undefined);
+});
+
+it.each([
+  ['psql -U app >/dev/null 2>&1', true],
+  ['psql 2>&1 | tail', true],
+  ['mongorestore --archive --quiet', true],
+  ['psql --quiet >/dev/null', false],
+  ['psql -v ON_ERROR_STOP=1 2>/dev/null', false],
+  ['cat >/data/rows 2>/dev/null', false],
+])('knows whether %j may hide a loss: %s', (script, mayBeHidden) => {
+  expect(new LostRows(script).mayBeHidden).toBe(mayBeHidden);
 });

@@ -28,10 +28,10 @@ export async function toDataCommand(
   command: readonly string[],
   signal: AbortSignal,
 ): Promise<PolicyCommand & WatchedCommand> {
-  const { words, environment } = run.keepsRestoreRecords
+  const { words, ...rest } = run.keepsRestoreRecords
     ? await toWatchedCommand(command, (reader) => outputOf(run, task, reader, signal))
-    : { words: command, environment: [] };
-  return { ...toPolicyCommand(run, words), environment };
+    : { words: command, environment: [], source: command.join(' ') };
+  return { ...toPolicyCommand(run, words), ...rest };
 }
 
 async function outputOf(

@@ -33,6 +33,8 @@ export interface WatchedCommand {
   readonly words: readonly string[];
   /** As NAME=VALUE. */
   readonly environment: readonly string[];
+  /** The command as written, and the text of the script files that it runs. */
+  readonly source: string;
 }
 
 /** Runs a command where the policy's command will run. Gives its output, or undefined if it fails. */
@@ -54,13 +56,14 @@ interface ScriptFile extends FileCall {
 
 /** The words are the same array if there is nothing to watch. */
 export async function toWatchedCommand(command: readonly string[], read: ReadOutput): Promise<WatchedCommand> {
-  const unchanged = { words: command, environment: [] };
   const words = findScript(command) === -1 ? ['/bin/sh', '-c', command.map(shellQuote).join(' ')] : command;
   const scriptAt = findScript(words);
   const script = words[scriptAt] ?? '';
   const keepsEnvironment = SHELL.test(words[0] ?? '') || WRAPPER.test(words[0] ?? '');
   const files = keepsEnvironment ? await readFiles(script, read) : [];
-  const [fd] = spareDescriptors([script, ...files.flatMap(({ text, libraries }) => [text, libraries])].join('\n'));
+  const whole = [script, ...files.flatMap(({ text, libraries }) => [text, libraries])].join('\n');
+  const unchanged = { words: command, environment: [], source: whole };
+  const [fd] = spareDescriptors(whole);
   if (fd === undefined) return unchanged;
   const environment: string[] = [];
   let rewritten = script;
@@ -85,7 +88,7 @@ export async function toWatchedCommand(command: readonly string[], read: ReadOut
   }
   const final = `exec ${fd}>&2; ${rewritten}`;
   if (rewritten === script || Buffer.byteLength(final) > SCRIPT_BYTES_MAX) return unchanged;
-  return { words: words.with(scriptAt, final), environment };
+  return { words: words.with(scriptAt, final), environment, source: whole };
 }
 
 async function readFiles(script: string, read: ReadOutput): Promise<readonly ScriptFile[]> {
