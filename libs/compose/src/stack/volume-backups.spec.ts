@@ -70,6 +70,11 @@ describe('x-backup', () => {
     expect(read('x-backup: { dump: pg_dumpall, restore: psql }').warnings).toEqual([]);
   });
 
+  it('asks for --if-exists first, because ON_ERROR_STOP would fail every dump with --clean', () => {
+    const { warnings } = read('x-backup: { dump: pg_dump --clean, restore: psql }');
+    expect(warnings).toEqual([expect.stringContaining('Add "--if-exists" to pg_dump')]);
+  });
+
   it.each([
     ['psql -U shop', 1],
     ['psql -v ON_ERROR_STOP=1', 0],

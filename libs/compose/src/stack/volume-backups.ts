@@ -57,15 +57,20 @@ export function toPolicy(volume: string, document: BackupDocument, report: Repor
     const problem = 'passes a pipe to another shell, which hides the failure of every command but the last';
     report.warn([KEY, key], `${problem}. Move the pipe out of the quotes.`);
   }
-  if (check === undefined && SCRIPT_FILE.test([dump ?? []].flat().join(' '))) {
+  const dumper = [dump ?? []].flat().join(' ');
+  if (check === undefined && SCRIPT_FILE.test(dumper)) {
     const problem = 'runs a script, which can exit with 0 after a failure inside it';
     report.warn([KEY, 'dump'], `${problem}. Set its options errexit and pipefail, and add a check command.`);
   }
   const loader = [restore ?? []].flat().join(' ');
   // A dump of a whole cluster always has an error, because it creates the role that loads it.
-  const isWholeCluster = [dump ?? []].flat().join(' ').includes('pg_dumpall');
+  const isWholeCluster = dumper.includes('pg_dumpall');
   if (/\bpsql\b/.test(loader) && !/ON_ERROR_STOP|pg_restore/.test(loader) && !isWholeCluster) {
-    report.warn([KEY, 'restore'], 'runs psql, which exits with 0 after errors in a dump. Add "-v ON_ERROR_STOP=1".');
+    const hasFailingDrops = /pg_dump.* (--clean|-c)\b/.test(dumper) && !dumper.includes('--if-exists');
+    const remedy = hasFailingDrops
+      ? 'Add "--if-exists" to pg_dump, and after the next backup, "-v ON_ERROR_STOP=1" to psql.'
+      : 'Add "-v ON_ERROR_STOP=1".';
+    report.warn([KEY, 'restore'], `runs psql, which exits with 0 after errors in a dump. ${remedy}`);
   }
   if (/\bmongorestore\b.* --quiet\b/.test(loader) && !loader.includes('--stopOnError')) {
     report.warn([KEY, 'restore'], 'runs mongorestore with --quiet, which hides lost documents. Add "--stopOnError".');

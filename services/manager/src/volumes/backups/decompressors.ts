@@ -5,6 +5,7 @@ import { finished } from 'node:stream/promises';
 import { createGunzip, createZstdDecompress, type Gunzip, type ZstdDecompress } from 'node:zlib';
 
 export const MAGIC_BYTES = 4;
+export const XZ_MAGIC = 'fd377a58';
 const ZLIB_OPTIONS = { chunkSize: 256 * 1_024 };
 const MESSAGE_BYTES_MAX = 256;
 const ERROR_LENGTH_MAX = 1_000;
@@ -31,7 +32,7 @@ export function decompressorFor(head: Buffer, onText: OnText): Decompressor | un
   if (magic.startsWith('1f8b')) return gzipMembers(onText);
   // pzstd begins with a skippable frame.
   if (magic === '28b52ffd' || magic === '502a4d18') return zstdFrames(onText);
-  if (magic === 'fd377a58') return running('xz', [XZ_MEMORY_LIMIT], onText);
+  if (magic === XZ_MAGIC) return running('xz', [XZ_MEMORY_LIMIT], onText);
   if (/^425a683[1-9]/.test(magic)) return running('bzip2', [], onText);
   return magic === '04224d18' ? running('lz4', [], onText) : undefined;
 }

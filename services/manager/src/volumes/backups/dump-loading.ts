@@ -4,6 +4,7 @@ import { ErrorLines } from '@skep/helper-containers';
 import { timeoutSignal } from '@skep/ports';
 import { Interruption, OperationFailure } from '../local-volumes/operation-errors.ts';
 import type { OperationRun } from '../local-volumes/operations/operation-run.ts';
+import { DumpHead } from './dump-head.ts';
 import { FailureReports } from './ignored-failures.ts';
 import { LostRows } from './lost-rows.ts';
 import { toDataCommand } from './policy-command.ts';
@@ -14,9 +15,8 @@ import { execInContainer, type TaskExec } from './task-exec.ts';
 
 const LOAD_DEADLINE_MS = 48 * 3_600_000;
 const EXIT_WAIT_MS_MAX = 30_000;
-const HIDDEN_ERRORS =
-  'Rows may be missing, because the restore command silences or redirects its errors. Check the data, and add ' +
-  '"-v ON_ERROR_STOP=1" to psql, or "--stopOnError" to mongorestore.';
+const OVERRIDE = ' "2>/dev/null" in it skips this check, and can put an empty database into service.';
+const NOT_THE_LOADER = ' Do not do that for the command that loads the dump.';
 
 /** Feeds a dump to a restore command. Resolves if all of it was sent and the command succeeded. */
 export async function loadDump(
@@ -26,6 +26,7 @@ export async function loadDump(
 ): Promise<void> {
   const over = new AbortController();
   const signal = AbortSignal.any([run.signal, over.signal, timeoutSignal(LOAD_DEADLINE_MS)]);
+  const head = new DumpHead();
   try {
     const { words, environment, hint, source } = await toDataCommand(run, task, command, signal);
     const reports = new FailureReports();
@@ -42,7 +43,7 @@ export async function loadDump(
       return true;
     });
     exec.stdout.on('data', (chunk: Buffer) => output.write(chunk));
-    const isComplete = await sendDump(run, restic, { dump, exec }, signal);
+    const isComplete = await sendDump(run, restic, { dump, exec, head }, signal);
     exec.stdin.end();
     const loss = await exec.ended;
     await finished(exec.stdout);
@@ -58,17 +59,22 @@ export async function loadDump(
       );
     };
     if (exitCode === 0 && isComplete && reports.first === undefined) {
-      const lost = lostRows.conclude(dump.sizeBytes);
-      if (lost === undefined) return lostRows.mayBeHidden ? await run.save({ notes: [HIDDEN_ERRORS] }) : undefined;
-      const remedy = `${lost.remedy}, deploy, and try again. "2>/dev/null" in it accepts any loss.`;
-      throw failure(lost.problem, lost.error ?? '', remedy);
+      const lost = lostRows.conclude(dump.sizeBytes, await head.conclude());
+      if (lost === undefined) return lostRows.doubt ? await run.save({ notes: [lostRows.doubt] }) : undefined;
+      const override = lost.isCertain ? '' : OVERRIDE;
+      throw failure(lost.problem, lost.error ?? '', `${lost.remedy}, deploy, and try again.${override}`);
     }
     const hidden = reports.first ? `ignored the ${run.quote(reports.first)}` : 'did not read the whole dump';
     const advice = reports.first ? ' If that failure is expected, end that command with "|| true".' : hint;
     const remedy = `Either the dump is damaged, or the command in x-backup is wrong. Check both.${advice}`;
-    throw failure(exitCode === 0 ? hidden : `exited with code ${exitCode}`, exec.errors(), remedy);
+    throw failure(
+      exitCode === 0 ? hidden : `exited with code ${exitCode}`,
+      exec.errors(),
+      remedy + (advice && NOT_THE_LOADER),
+    );
   } finally {
     over.abort();
+    head.destroy();
   }
 }
 
@@ -76,7 +82,7 @@ export async function loadDump(
 async function sendDump(
   run: OperationRun,
   restic: Restic,
-  { dump, exec }: { readonly dump: VolumeSnapshot; readonly exec: TaskExec },
+  { dump, exec, head }: { readonly dump: VolumeSnapshot; readonly exec: TaskExec; readonly head: DumpHead },
   signal: AbortSignal,
 ): Promise<boolean> {
   const { id: snapshotId, sizeBytes } = dump;
@@ -89,6 +95,7 @@ async function sendDump(
   let sentBytes = 0;
   for await (const chunk of trailed.output(helper.stdout.iterator({ destroyOnReturn: false }))) {
     if (!(await writeChunk(exec.stdin, chunk, exited.signal))) return false;
+    await head.write(chunk);
     sentBytes += chunk.length;
     run.report(sentBytes, sizeBytes);
   }

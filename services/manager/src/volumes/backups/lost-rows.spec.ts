@@ -34,12 +34,16 @@ it.each([
     undefined,
   ],
   [['ROLLBACK', 'ERROR:  publication "all" already exists'], 15_000, 'rolled back'],
+  [Array(3).fill('ERROR:  schema "auth" does not exist'), 15_000, 'left out'],
+  [['pg_restore: error: COPY failed for table "t": ERROR:  invalid input syntax'], 15_000, 'left out'],
+  [["ERROR 1062 (23000) at line 41: Duplicate entry '1' for key 'PRIMARY'"], 15_000, 'left out'],
+  [['ERROR 1396 (HY000) at line 1: Operation CREATE USER failed'], 15_000, undefined],
   [['ROLLBACK'], 15_000, undefined],
   [[], 15_000, undefined],
 ])('after %j for %i bytes, finds: %s', (lines, dumpBytes, problem) => {
   const lost = new LostRows('psql');
   for (const line of lines) lost.read(line);
-  expect(lost.conclude(dumpBytes)?.problem).toEqual(problem && expect.stringContaining(problem));
+  expect(lost.conclude(dumpBytes, { dropCount: 2 })?.problem).toEqual(problem && expect.stringContaining(problem));
 });
 
 it.each([
@@ -52,16 +56,48 @@ it.each([
 ])('after a harmless error of %j, finds a rollback: %s', (script, isLost) => {
   const lost = new LostRows(script);
   lost.read('ERROR:  publication "all" already exists');
-  expect(lost.conclude(15_000)?.problem).toBe(isLost ? 'rolled back its transaction' : undefined);
+  expect(lost.conclude(15_000, { dropCount: 0 })?.problem).toBe(isLost ? 'rolled back its transaction' : undefined);
 });
 
 it.each([
   ['psql -U app >/dev/null 2>&1', true],
   ['psql 2>&1 | tail', true],
   ['mongorestore --archive --quiet', true],
+  ['mysql 2>/dev/null || true', true],
+  ['mysql 2>/dev/null', false],
   ['psql --quiet >/dev/null', false],
   ['psql -v ON_ERROR_STOP=1 2>/dev/null', false],
   ['cat >/data/rows 2>/dev/null', false],
 ])('knows whether %j may hide a loss: %s', (script, mayBeHidden) => {
-  expect(new LostRows(script).mayBeHidden).toBe(mayBeHidden);
+  expect(new LostRows(script).doubt !== undefined).toBe(mayBeHidden);
+});
+
+it.each([
+  ['psql -v ON_ERROR_STOP=1 || true', 'role "postgres" already exists', 'stopped loading'],
+  ['pg_restore -e -d app || true', 'table "t" does not exist', 'stopped loading'],
+  ['psql -c "create role app" || true; psql -1 -v ON_ERROR_STOP=1', 'role "app" already exists', undefined],
+  ['psql -v ON_ERROR_STOP=0', 'relation "t" already exists', undefined],
+  ['/outer.sh\n/inner.sh', 'publication "all" already exists', 'may have stopped or rolled back'],
+  ['/outer.sh\n/inner.sh', 'role "postgres" already exists', undefined],
+])('if %j exits with 0 after the error %j, finds: %s', (script, error, problem) => {
+  const lost = new LostRows(script);
+  lost.read(`ERROR:  ${error}`);
+  expect(lost.conclude(15_000, { dropCount: 1 })?.problem).toEqual(problem && expect.stringContaining(problem));
+});
+
+it.each([1, undefined])('doubts a load that lacked an object, if %s statements drop one', (dropCount) => {
+  const lost = new LostRows('psql');
+  lost.read('ERROR:  schema "auth" does not exist');
+  expect(lost.conclude(15_000, { dropCount })).toBeUndefined();
+  expect(lost.doubt).toContain('--if-exists');
+});
+
+it.each([
+  ['unxz | psql', true, true],
+  ['xzcat | mysql', true, true],
+  ['unxz | psql', false, false],
+  ['xz -dcf | psql', true, false],
+  ['cat >/d; { unxz </d; gunzip </d; } | psql', true, false],
+])('for %j and a dump that is SQL without xz (%s), finds a loss: %s', (script, isSqlWithoutXz, isLost) => {
+  expect(new LostRows(script).conclude(15_000, { isSqlWithoutXz }) !== undefined).toBe(isLost);
 });
