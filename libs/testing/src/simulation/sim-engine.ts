@@ -197,6 +197,10 @@ export class SimEngine {
     return reader.feed.read();
   }
 
+  get hasEverStopped(): boolean {
+    return this.epoch > 0;
+  }
+
   /** Its process ends. Its containers do too, unless it is set to leave them running (`live-restore`). */
   stop({ keepsContainers }: { readonly keepsContainers: boolean }): void {
     if (this.isDown) return;

@@ -5,6 +5,8 @@ import { meetsAll, obstacleTo } from './placement-rules.ts';
 import type { SimLoad } from './sim-load.ts';
 import type { SimWorker } from './sim-worker.ts';
 
+const DOUBTFUL_EXIT = 'interrupted: it exited with 0';
+
 /** A container, by the task that it was made for. */
 export interface TaskContainer {
   readonly taskId: string;
@@ -33,6 +35,15 @@ export function findMissing(view: StoreView, containers: Containers, load: SimLo
 replicas; its tasks: ${told.join(', ')}`;
   }
   return findStray(view, containers);
+}
+
+/** A task that counts as cut off by its engine, although that has never stopped. */
+export function findFalseInterruption(view: StoreView, machines: readonly SimWorker[]): string | undefined {
+  const steady = new Set(machines.filter(({ engine }) => !engine.hasEverStopped).map(({ nodeId }) => nodeId));
+  const task = view
+    .list('task')
+    .find(({ nodeId, status }) => steady.has(nodeId) && status.error.startsWith(DOUBTFUL_EXIT));
+  return task && `task ${task.id} counts as interrupted, but the engine of ${task.nodeId} has never stopped`;
 }
 
 /** A release or an operation that has not ended, or something temporary that an operation has left on a machine. */
@@ -96,8 +107,9 @@ function isAsAsked(service: Service, live: readonly Task[], view: StoreView, con
     const run = service.jobStatus?.runs.at(-1);
     // One with a schedule never comes to its end; ScheduleChecker sees to its runs.
     if (service.spec.schedule !== undefined) return run !== undefined;
-    // A migration that has lost its node is left to its user.
-    const isLost = run?.state === 'failed' && run.message.includes('outcome unknown');
+    // A migration that has lost its node is left to its user. So is a task that an engine's stop may have cut off.
+    const isLost =
+      run?.state === 'failed' && ['outcome unknown', DOUBTFUL_EXIT].some((why) => run.message.includes(why));
     const isDone =
       (run?.state === 'succeeded' || isLost) && run.specVersion === service.specVersion && live.length === 0;
     return isDone || (live.length > 0 && live.every((task) => hasNowhereToGo(task, view)));

@@ -20,7 +20,7 @@ import { OperationChecker } from './operation-checker.ts';
 import { OutageChecker } from './outage-checker.ts';
 import { PlaneChecker } from './plane-checker.ts';
 import { drawResources } from './plane-draws.ts';
-import { findLeftover, findMissing } from './plane-goal.ts';
+import { findFalseInterruption, findLeftover, findMissing } from './plane-goal.ts';
 import { PlaneLeaders } from './plane-leaders.ts';
 import { PlaneMachines } from './plane-machines.ts';
 import { PlaneUsers } from './plane-users.ts';
@@ -429,6 +429,7 @@ class PlaneRun {
     return (
       stackUsers.unfinished ??
       findMissing(log.store, machines.containers, machines.load) ??
+      findFalseInterruption(log.store, machines.all) ??
       findLeftover(log.store, machines.all)
     );
   }

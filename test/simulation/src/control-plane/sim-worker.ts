@@ -67,6 +67,7 @@ export class SimWorker {
     this.engineApi = new SimEngineApi(parts);
     this.clock = new SimMachineClock(parts.scheduler);
     this.clock.drift(1 + (2 * parts.random.nextFloat() - 1) * CLOCK_DRIFT_MAX);
+    this.engine.truth.wallTimeMs = () => this.clock.wallTimeMs();
     this.link = new SimLink(parts.scheduler, parts.random);
   }
 
