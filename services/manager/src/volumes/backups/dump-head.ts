@@ -22,9 +22,12 @@ export class DumpHead {
   private head = '';
 
   async write(chunk: Buffer): Promise<void> {
-    if (this.isFirst) this.decompressor = decompressorFor(chunk, (text) => this.read(text));
-    this.isXz ||= this.isFirst && chunk.toString('hex', 0, MAGIC_BYTES) === XZ_MAGIC;
-    this.isFirst = false;
+    if (this.head.length >= HEAD_BYTES_MAX) return;
+    if (this.isFirst) {
+      this.isFirst = false;
+      this.decompressor = decompressorFor(chunk, (text) => this.read(text));
+      this.isXz = chunk.toString('hex', 0, MAGIC_BYTES) === XZ_MAGIC;
+    }
     if (this.decompressor === undefined) this.read(chunk);
     else await this.decompressor.write(chunk);
   }
@@ -47,6 +50,6 @@ export class DumpHead {
 
   private read(text: Buffer): void {
     if (this.head.length < HEAD_BYTES_MAX) this.head += text.toString('latin1');
-    else this.destroy();
+    if (this.head.length >= HEAD_BYTES_MAX) this.destroy();
   }
 }
