@@ -1,4 +1,6 @@
+import { once } from 'node:events';
 import { existsSync, writeFileSync } from 'node:fs';
+import { connect } from 'node:net';
 import { fileURLToPath } from 'node:url';
 import { eventually } from '../lab/eventually.ts';
 import { LabError } from '../lab/lab-error.ts';
@@ -79,7 +81,7 @@ export class ClusterNode {
   }
 
   /**
-   * Starts the process and waits until its local socket is there. `env` is added to its environment; `wrapper` is a
+   * Starts the process and waits until it listens on its socket. `env` is added to its environment; `wrapper` is a
    * command that prepares its surroundings and then executes it.
    */
   async start(env: Readonly<Record<string, string>> = {}, wrapper: readonly string[] = []): Promise<void> {
@@ -100,9 +102,11 @@ export class ClusterNode {
     });
     this.#process = started;
     await eventually(
-      () => {
+      async () => {
         if (started.exit !== undefined) throw new Error(`it ended:\n${started.logTail()}`);
-        if (!existsSync(this.socketPath)) throw new Error(`no socket at ${this.socketPath}`);
+        // A killed process leaves its socket file behind.
+        const socket = connect(this.socketPath);
+        await once(socket, 'connect').finally(() => socket.destroy());
       },
       { timeoutMs: START_TIMEOUT_MS, what: `the ${this.kind} on ${this.name} answers` },
     );
