@@ -120,6 +120,8 @@ export interface ContainerInspection {
 export interface EngineReach {
   /** `interrupted`: the engine is not heard any more. `resynchronise`: it is again, and may have forgotten events. */
   readonly action: 'interrupted' | 'resynchronise';
+  /** With `interrupted`: it had `live-restore`, so a shutdown has left its containers running. */
+  readonly keepsContainers?: boolean;
 }
 
 export interface EngineEvent {
@@ -232,9 +234,9 @@ export interface ContainerEngine {
   networkChanges(signal: AbortSignal): AsyncIterable<NetworkChange>;
   /**
    * For a container that ended while nobody followed the events: whether the engine has sent it a stop signal, as at
-   * a shutdown. Also true if that cannot be told.
+   * a shutdown. Also true if that cannot be told. `wasKept`: it ended during an outage that began with `live-restore`.
    */
-  mayHaveStopped(container: ContainerInspection, signal: AbortSignal): Promise<boolean>;
+  mayHaveStopped(container: ContainerInspection, signal: AbortSignal, wasKept?: boolean): Promise<boolean>;
   listNetworks(
     label: string,
     signal: AbortSignal,

@@ -87,9 +87,9 @@ export class FakeEngine implements ContainerEngine {
   }
 
   /** The engine stops answering; its containers live on. */
-  becomeUnavailable(): void {
+  becomeUnavailable({ keepsContainers = false }: Pick<EngineReach, 'keepsContainers'> = {}): void {
     this.away = true;
-    for (const listener of this.listeners) listener.push({ action: 'interrupted' });
+    for (const listener of this.listeners) listener.push({ action: 'interrupted', keepsContainers });
   }
 
   comeBack(): void {

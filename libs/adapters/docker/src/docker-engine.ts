@@ -251,6 +251,7 @@ export class DockerEngine implements ContainerEngine {
         return await this.follow('/events', { since, filters }, 'follow events', signal);
       },
       sinceNano,
+      keepsContainers: () => this.api.hadLiveRestore,
       sleep: (durationMs, until) => this.clock.sleep(durationMs, until),
       signal,
     });
@@ -340,14 +341,12 @@ export class DockerEngine implements ContainerEngine {
     }
   }
 
-  async mayHaveStopped({ id, finishedAtMs }: ContainerInspection, signal: AbortSignal): Promise<boolean> {
-    // No API tells when the engine started, but a start without running containers re-creates the default network.
-    const startedAtMs = await this.networks.createdAtMs('bridge', signal);
-    if (finishedAtMs < startedAtMs) {
-      const uptimes = await this.uptimesBefore(startedAtMs, signal);
-      if (!uptimes.some(({ fromMs, toMs }) => fromMs <= finishedAtMs && finishedAtMs <= toMs)) return true;
-    }
-    return (await readStopMark(await this.api.recentInfo(signal), id)) ?? true;
+  async mayHaveStopped(container: ContainerInspection, signal: AbortSignal, wasKept = false): Promise<boolean> {
+    // An engine that starts without `live-restore` stops the containers that it finds running.
+    const mayHaveGoneDown = wasKept
+      ? (await this.api.info(signal)).LiveRestoreEnabled !== true
+      : await this.mayHaveShutDownAt(container.finishedAtMs, signal);
+    return mayHaveGoneDown || ((await readStopMark(await this.api.recentInfo(signal), container.id)) ?? true);
   }
 
   async listNetworks(
@@ -355,6 +354,14 @@ export class DockerEngine implements ContainerEngine {
     signal: AbortSignal,
   ): Promise<readonly { readonly name: string; readonly labels: Readonly<Record<string, string>> }[]> {
     return await this.networks.list(label, signal);
+  }
+
+  private async mayHaveShutDownAt(atMs: number, signal: AbortSignal): Promise<boolean> {
+    // No API tells when the engine started, but a start without running containers re-creates the default network.
+    const startedAtMs = await this.networks.createdAtMs('bridge', signal);
+    if (atMs >= startedAtMs) return false;
+    const uptimes = await this.uptimesBefore(startedAtMs, signal);
+    return !uptimes.some(({ fromMs, toMs }) => fromMs <= atMs && atMs <= toMs);
   }
 
   /** Read once for each start of the engine, because every task of a rebooted node asks. */

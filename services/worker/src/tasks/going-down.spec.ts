@@ -20,6 +20,23 @@ describe('an engine that goes down with its containers', () => {
     expect([world.state('t1'), world.state('t2')]).toEqual([STOPPED, 'complete']);
   });
 
+  it.each([
+    [false, 'complete'],
+    [true, STOPPED],
+  ])('has, with live-restore, stopped only what it says that it has: %s', async (hasStopped, state) => {
+    const world = await World.create();
+    const job = task('t1', { jobIteration: 1 });
+    await world.assign({ ...job, spec: { ...job.spec, restart: { condition: 'none' } } });
+    world.engine.mayHaveStopped = async (_container, _signal, wasKept) => hasStopped || !wasKept;
+    world.engine.becomeUnavailable({ keepsContainers: true });
+    await world.clock.advance(100);
+    world.engine.exit('web.1.t1', 0, { isUnheard: true });
+    await world.clock.advance(100);
+    world.engine.comeBack();
+    await world.clock.settle();
+    expect(world.state('t1')).toBe(state);
+  });
+
   it('has stopped a job that may not be retried', async () => {
     const world = await World.create();
     const job = task('t1', { jobIteration: 1 });

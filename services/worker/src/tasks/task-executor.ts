@@ -94,7 +94,7 @@ export class TaskExecutor implements Runnable {
   private hasSwept = false;
   private directives: NodeDirectives | undefined;
   /** The last time that the engine's events broke off, and that they came again; by the wall clock. */
-  private engineAway = { fromMs: Number.POSITIVE_INFINITY, toMs: Number.POSITIVE_INFINITY };
+  private engineAway = { fromMs: Number.POSITIVE_INFINITY, toMs: Number.POSITIVE_INFINITY, keepsContainers: false };
   private signal: AbortSignal | undefined;
 
   constructor(parts: TaskExecutorDependencies) {
@@ -118,6 +118,7 @@ export class TaskExecutor implements Runnable {
       hasProcess: parts.hasProcess,
       signalProcess: parts.signalProcess,
       wentDownAt: (atMs) => this.wentDownAt(atMs),
+      wasKeptAt: (atMs) => this.engineAway.keepsContainers && this.wasEngineAwayAt(atMs),
       nowMs: () => clock.wallTimeMs(),
       defaultLogDriver: () => this.directives?.defaultLogDriver,
       knownVolumes: () => this.directives && (this.directives.knownVolumes?.items ?? []),
@@ -353,7 +354,11 @@ export class TaskExecutor implements Runnable {
       this.parts.onEngineReach();
       const nowMs = this.parts.clock.wallTimeMs();
       if (event.action === 'interrupted') {
-        this.engineAway = { fromMs: nowMs, toMs: Number.POSITIVE_INFINITY };
+        this.engineAway = {
+          fromMs: nowMs,
+          toMs: Number.POSITIVE_INFINITY,
+          keepsContainers: event.keepsContainers === true,
+        };
         continue;
       }
       this.engineAway = { ...this.engineAway, toMs: nowMs };
@@ -365,9 +370,12 @@ export class TaskExecutor implements Runnable {
   }
 
   private wentDownAt(atMs: number): boolean {
-    const { fromMs, toMs } = this.engineAway;
     // 0 for a container that has not ended.
-    return atMs > 0 && (atMs < this.parts.bootedAtMs() || (atMs >= fromMs && atMs <= toMs));
+    return atMs > 0 && (atMs < this.parts.bootedAtMs() || this.wasEngineAwayAt(atMs));
+  }
+
+  private wasEngineAwayAt(atMs: number): boolean {
+    return atMs >= this.engineAway.fromMs && atMs <= this.engineAway.toMs;
   }
 
   private async resynchronise(signal: AbortSignal): Promise<void> {

@@ -70,6 +70,8 @@ export interface TaskRunnerDependencies extends TaskStepDependencies, EngineAbse
   readonly partitionedMs: () => number;
   /** Whether the engine or the machine was going down at that time of the wall clock, and took containers with it. */
   readonly wentDownAt: (atMs: number) => boolean;
+  /** Whether the engine was away at that time, but had left its containers running, as with `live-restore`. */
+  readonly wasKeptAt: (atMs: number) => boolean;
 }
 
 /**
@@ -112,8 +114,8 @@ export class TaskRunner {
   private askedToStopAtMs = Number.NEGATIVE_INFINITY;
   /** The task was running before this process took it on. */
   private readonly isAdopted: boolean;
-  /** Its container exited with 0 while no worker was watching, perhaps because it was told to stop. */
-  private wasStoppedUnwatched = false;
+  /** Set if its container exited with 0 while no worker was watching: whether it may have been told to stop. */
+  private wasStoppedUnwatched: boolean | undefined;
   private step: { readonly kind: TaskStep; readonly stop: AbortController } | undefined;
 
   constructor(parts: TaskRunnerDependencies, task: Task) {
@@ -480,8 +482,11 @@ export class TaskRunner {
   }
 
   private async checkUnwatchedEnd(container: ContainerInspection, signal: AbortSignal): Promise<void> {
-    if (container.exitCode !== 0 || !this.isUnwatched || isTerminal(this.current.state)) return;
-    this.wasStoppedUnwatched = await this.parts.engine.mayHaveStopped(container, signal);
+    const { engine, wasKeptAt, wentDownAt } = this.parts;
+    const wasKept = wasKeptAt(container.finishedAtMs);
+    if (container.exitCode !== 0 || isTerminal(this.current.state)) return;
+    if (!wasKept && (!this.isUnwatched || wentDownAt(container.finishedAtMs))) return;
+    this.wasStoppedUnwatched = await engine.mayHaveStopped(container, signal, wasKept);
   }
 
   private get isUnwatched(): boolean {
@@ -491,7 +496,7 @@ export class TaskRunner {
   private toFacts(container: ContainerInspection | undefined): ContainerFacts | undefined {
     if (container === undefined) return undefined;
     const { jobIteration, spec } = this.assigned;
-    const wentDown = this.parts.wentDownAt(container.finishedAtMs) || this.wasStoppedUnwatched;
+    const wentDown = this.wasStoppedUnwatched ?? this.parts.wentDownAt(container.finishedAtMs);
     const endedAfter = (atMs: number): boolean =>
       container.finishedAtMs <= atMs + resolveStopGracePeriodMs(spec) + STOP_MARGIN_MS;
     // After a power cut the engine dates the end to its own start, so the time alone does not tell.

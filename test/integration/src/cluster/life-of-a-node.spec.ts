@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { type ClusterNode, eventually, type LocalApi } from '@skep/testing';
 import { describe, expect, it } from 'vitest';
 import { clusterForFile, containerOf, SETTLE_TIMEOUT_MS } from '../cluster-fixture.ts';
@@ -101,5 +101,29 @@ describe('a node whose engine is away', () => {
     await inTime('it obeys again', async () =>
       expect((await host.engine.request('GET', `/containers/${containerOf(first)}/json`)).status).toBe(404),
     );
+  });
+
+  it('completes a job that finished meanwhile', async () => {
+    const { host } = fixture.cluster.node('w2');
+    const flags =
+      '--detach --name report --mode replicated-job --restart-condition none --constraint node.hostname==w2';
+    const script = 'until [ -e /done ]; do sleep 0.1; done';
+    await fixture.cluster.mustSwarmctl(['service', 'create', ...flags.split(' '), 'skep/web:1', 'sh', '-c', script]);
+    const pid = await inTime('it runs', async () => {
+      const [task] = await fixture.tasks('report');
+      expect(task.status.state).toBe('running');
+      return task.status.container.pid;
+    });
+
+    await host.stopEngine();
+    writeFileSync(`/proc/${pid}/root/done`, '');
+    await inTime('its process ends', async () => expect(existsSync(`/proc/${pid}`)).toBe(false));
+    await host.startEngine();
+    const status = await inTime('its end is reported', async () => {
+      const [task] = await fixture.tasks('report');
+      expect(task.status.state).not.toBe('running');
+      return task.status;
+    });
+    expect(status).toMatchObject({ state: 'complete', error: '' });
   });
 });

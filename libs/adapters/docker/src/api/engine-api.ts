@@ -24,6 +24,8 @@ export interface ApiVersion {
  * unavailable or a reply names another one: an engine may be upgraded at any time.
  */
 export class EngineApi {
+  /** Whether the last answer to `info` showed `live-restore`. Unlike that answer, it outlasts an outage. */
+  hadLiveRestore = false;
   private readonly http: EngineHttp;
   private negotiated: ApiVersion | undefined;
   /** The version in the header of the reply that `negotiated` comes from. */
@@ -58,6 +60,7 @@ export class EngineApi {
     const reply = await this.call({ method: 'GET', path: '/info', lane: 'call', deadlineMs: INFO_DEADLINE_MS, signal });
     if (reply.status !== 200) throw toEngineError(reply, 'describe the engine');
     this.lastInfo = parseReply<InfoJson>(reply);
+    this.hadLiveRestore = this.lastInfo.LiveRestoreEnabled === true;
     return this.lastInfo;
   }
 

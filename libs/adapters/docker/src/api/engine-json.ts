@@ -35,6 +35,7 @@ export interface InfoJson {
   readonly NCPU?: number;
   readonly MemTotal?: number;
   readonly ServerVersion?: string;
+  readonly LiveRestoreEnabled?: boolean;
   /** From API 1.49 on: "iptables" or "nftables", either perhaps with "+firewalld". */
   readonly FirewallBackend?: { readonly Driver?: string } | null;
   readonly Labels?: readonly string[] | null;

@@ -30,6 +30,7 @@ export interface EventStreamOptions {
   readonly open: OpenEvents;
   /** Where to begin, in nanoseconds since the epoch by the engine's clock. */
   readonly sinceNano: bigint;
+  readonly keepsContainers?: () => boolean;
   readonly sleep: (durationMs: number, signal: AbortSignal) => Promise<void>;
   readonly signal: AbortSignal;
 }
@@ -63,7 +64,8 @@ export async function* followEvents(options: EventStreamOptions): AsyncGenerator
     } catch {
       // Reconnect, whatever broke the connection. Other calls to the engine report why it is unavailable.
     }
-    if (isHeard && !signal.aborted) yield { action: 'interrupted' };
+    if (isHeard && !signal.aborted)
+      yield { action: 'interrupted', keepsContainers: options.keepsContainers?.() === true };
     isHeard = false;
     failureCount += 1;
     await options.sleep(backOffMs(failureCount, RECONNECT_DELAY_MS, RECONNECT_DELAY_MAX_MS), signal);
