@@ -21,7 +21,7 @@ import { API_SINCE } from './api/api-versions.ts';
 import { wholeSeconds } from './containers/container-body.ts';
 import { createContainer } from './containers/container-creation.ts';
 import { toInspection } from './containers/container-inspection.ts';
-import { type Uptime, uptimeShownBy } from './containers/engine-uptime.ts';
+import { restoresExitCodes, type Uptime, uptimeShownBy } from './containers/engine-uptime.ts';
 import { readStopMark } from './containers/stop-mark.ts';
 import { ContainerMeter } from './usage/container-meter.ts';
 import { toUsage } from './usage/container-usage.ts';
@@ -342,9 +342,8 @@ export class DockerEngine implements ContainerEngine {
   }
 
   async mayHaveStopped(container: ContainerInspection, signal: AbortSignal, wasKept = false): Promise<boolean> {
-    // An engine that starts without `live-restore` stops the containers that it finds running.
     const mayHaveGoneDown = wasKept
-      ? (await this.api.info(signal)).LiveRestoreEnabled !== true
+      ? !restoresExitCodes(await this.api.info(signal))
       : await this.mayHaveShutDownAt(container.finishedAtMs, signal);
     return mayHaveGoneDown || ((await readStopMark(await this.api.recentInfo(signal), container.id)) ?? true);
   }

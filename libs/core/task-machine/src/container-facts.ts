@@ -26,6 +26,8 @@ export interface ContainerFacts {
   readonly trustsExitCode?: boolean;
   /** It ended with its machine or engine, or was asked to stop from outside: no fault of the task. */
   readonly wasInterrupted?: boolean;
+  /** It ended while its engine was away, and `exitCode` may be the engine's placeholder. */
+  readonly isExitCodeLost?: boolean;
 }
 
 /** Where a container stands, as far as the next step depends on it. */

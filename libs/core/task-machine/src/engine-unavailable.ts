@@ -1,6 +1,6 @@
 import type { TaskStatus } from '@skep/contracts';
 import { isTerminal } from '@skep/objects';
-import { moveTo, type TaskInProgress } from './task-progress.ts';
+import { endedWithoutEngine, moveTo, type TaskInProgress } from './task-progress.ts';
 import { hasBegunToStart, mustStop } from './task-step.ts';
 
 /**
@@ -44,10 +44,7 @@ export function judgeWithoutEngine(task: TaskInProgress, facts: EngineUnavailabl
   }
   const isGraceOver = facts.unavailableMs >= ENGINE_GRACE_MS;
   const mayStillSay = facts.isJob || facts.problem !== undefined;
-  if (facts.process === 'ended' && (!mayStillSay || isGraceOver)) {
-    const error = 'task: its process exited while the container engine was unavailable';
-    return moveTo(status, { state: 'failed', message: 'ended', error, nowMs, causedByNode: true });
-  }
+  if (facts.process === 'ended' && (!mayStillSay || isGraceOver)) return endedWithoutEngine(status, nowMs);
   if (!isGraceOver || (hasBegun && facts.isSingle)) return status;
   const grace = `${ENGINE_GRACE_MS / 1000} s`;
   const error =

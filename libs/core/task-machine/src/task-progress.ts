@@ -135,7 +135,14 @@ function lostOrNotYet(task: TaskInProgress, container: ContainerFacts | undefine
   return moveTo(status, { state: 'failed', message: 'container lost', error, nowMs });
 }
 
+/** Fails a task whose exit code is unknown. It reports none, so that managers know that it may have finished. */
+export function endedWithoutEngine(status: TaskStatus, nowMs: number): TaskStatus {
+  const error = 'task: its process exited while the container engine was unavailable';
+  return moveTo(status, { state: 'failed', message: 'ended', error, nowMs, causedByNode: true });
+}
+
 function ended(status: TaskStatus, container: ContainerFacts, nowMs: number): TaskStatus {
+  if (container.isExitCodeLost === true) return endedWithoutEngine(status, nowMs);
   const seen = containerStatus(container);
   // `oomKilled` is also set when only a child process was killed.
   const endedWell = container.exitCode === 0 && container.error === '';

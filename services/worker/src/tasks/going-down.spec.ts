@@ -37,6 +37,17 @@ describe('an engine that goes down with its containers', () => {
     expect(world.state('t1')).toBe(state);
   });
 
+  it('reports no exit code if it has lost that, because the job may have finished', async () => {
+    const world = await World.create();
+    await world.assign(task('t1', { jobIteration: 1 }));
+    world.engine.becomeUnavailable();
+    await world.clock.advance(100);
+    world.engine.exit('web.1.t1', 255, { isUnheard: true });
+    world.engine.comeBack();
+    await world.clock.settle();
+    expect(world.state('t1')).toBe('failed: task: its process exited while the container engine was unavailable');
+  });
+
   it('has stopped a job that may not be retried', async () => {
     const world = await World.create();
     const job = task('t1', { jobIteration: 1 });

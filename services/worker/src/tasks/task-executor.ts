@@ -118,7 +118,7 @@ export class TaskExecutor implements Runnable {
       hasProcess: parts.hasProcess,
       signalProcess: parts.signalProcess,
       wentDownAt: (atMs) => this.wentDownAt(atMs),
-      wasKeptAt: (atMs) => this.engineAway.keepsContainers && this.wasEngineAwayAt(atMs),
+      outageAt: (atMs) => (this.wasEngineAwayAt(atMs) ? this.engineAway : undefined),
       nowMs: () => clock.wallTimeMs(),
       defaultLogDriver: () => this.directives?.defaultLogDriver,
       knownVolumes: () => this.directives && (this.directives.knownVolumes?.items ?? []),

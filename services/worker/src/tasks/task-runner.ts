@@ -59,6 +59,8 @@ const PROCESS_LOOK_MS = 1_000;
 const STOP_MARGIN_MS = 1_000;
 /** The exit code after SIGKILL, which includes kills for lack of memory. */
 const EXIT_CODE_KILLED = 137;
+/** What an engine reports for a container whose exit it has missed, as when containerd restarted too. */
+const EXIT_CODE_LOST = 255;
 /** As the engine's events name it. */
 const SIGKILL = '9';
 
@@ -70,8 +72,8 @@ export interface TaskRunnerDependencies extends TaskStepDependencies, EngineAbse
   readonly partitionedMs: () => number;
   /** Whether the engine or the machine was going down at that time of the wall clock, and took containers with it. */
   readonly wentDownAt: (atMs: number) => boolean;
-  /** Whether the engine was away at that time, but had left its containers running, as with `live-restore`. */
-  readonly wasKeptAt: (atMs: number) => boolean;
+  /** Undefined unless the engine was away at that time. With `live-restore`, it has left its containers running. */
+  readonly outageAt: (atMs: number) => { readonly keepsContainers: boolean } | undefined;
 }
 
 /**
@@ -482,8 +484,8 @@ export class TaskRunner {
   }
 
   private async checkUnwatchedEnd(container: ContainerInspection, signal: AbortSignal): Promise<void> {
-    const { engine, wasKeptAt, wentDownAt } = this.parts;
-    const wasKept = wasKeptAt(container.finishedAtMs);
+    const { engine, outageAt, wentDownAt } = this.parts;
+    const wasKept = outageAt(container.finishedAtMs)?.keepsContainers === true;
     if (container.exitCode !== 0 || isTerminal(this.current.state)) return;
     if (!wasKept && (!this.isUnwatched || wentDownAt(container.finishedAtMs))) return;
     this.wasStoppedUnwatched = await engine.mayHaveStopped(container, signal, wasKept);
@@ -507,6 +509,8 @@ export class TaskRunner {
       wasStopped: wentDown || endedAfter(this.signalledAtMs),
       trustsExitCode: jobIteration !== undefined && resolveRestartPolicy(spec).condition !== 'none',
       wasInterrupted: wentDown || endedUnwatched || endedAfter(this.askedToStopAtMs),
+      isExitCodeLost:
+        container.exitCode === EXIT_CODE_LOST && this.parts.outageAt(container.finishedAtMs) !== undefined,
     };
   }
 

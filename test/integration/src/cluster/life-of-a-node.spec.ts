@@ -103,7 +103,7 @@ describe('a node whose engine is away', () => {
     );
   });
 
-  it('completes a job that finished meanwhile', async () => {
+  it('completes a job that finished meanwhile, unless the engine has lost its exit code', async () => {
     const { host } = fixture.cluster.node('w2');
     const flags =
       '--detach --name report --mode replicated-job --restart-condition none --constraint node.hostname==w2';
@@ -119,11 +119,14 @@ describe('a node whose engine is away', () => {
     writeFileSync(`/proc/${pid}/root/done`, '');
     await inTime('its process ends', async () => expect(existsSync(`/proc/${pid}`)).toBe(false));
     await host.startEngine();
-    const status = await inTime('its end is reported', async () => {
+    const ended = await inTime('its end is reported', async () => {
       const [task] = await fixture.tasks('report');
       expect(task.status.state).not.toBe('running');
-      return task.status;
+      return task;
     });
-    expect(status).toMatchObject({ state: 'complete', error: '' });
+    // The lab restarts containerd with the engine, and newer ones then lose the exit code.
+    const { State } = await host.engine.inspect(containerOf(ended));
+    const lost = { state: 'failed', error: expect.stringContaining('while its engine was unavailable') };
+    expect(ended.status).toMatchObject(State.ExitCode === 255 ? lost : { state: 'complete', error: '' });
   });
 });
