@@ -116,7 +116,7 @@ describe('the status after a step', () => {
       'running',
       status('running'),
       { kind: 'observed', container: { ...exited, wasStopped: true } },
-      { state: 'failed', error: 'task: its container was stopped outside Skep' },
+      { state: 'failed', error: 'task: it exited with 0, but may have been stopped outside Skep' },
     ],
     [
       'is failed after another exit code, and says which',

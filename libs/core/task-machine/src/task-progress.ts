@@ -153,7 +153,7 @@ function ended(status: TaskStatus, container: ContainerFacts, nowMs: number): Ta
     return moveTo({ ...status, warning }, move);
   }
   if (endedWell && container.wasStopped) {
-    const error = 'task: its container was stopped outside Skep';
+    const error = 'task: it exited with 0, but may have been stopped outside Skep';
     return moveTo(status, { state: 'failed', message: 'ended', error, nowMs, container: seen, causedByNode });
   }
   if (endedWell) {

@@ -4,7 +4,7 @@ import { endWorlds, task, World } from '../../testing/executor-world.ts';
 
 afterEach(endWorlds);
 
-const STOPPED = 'failed: task: its container was stopped outside Skep';
+const STOPPED = 'failed: task: it exited with 0, but may have been stopped outside Skep';
 
 describe('an engine that goes down with its containers', () => {
   it('has stopped a service, and ended a job', async () => {
