@@ -79,6 +79,8 @@ describe('x-backup', () => {
     ['psql -U shop', 1],
     ['psql -v ON_ERROR_STOP=1', 0],
     ['psql -c "create database shop" && pg_restore -d shop', 0],
+    ['mariadb --force', 1],
+    ['mysql -uroot; rm -f /tmp/dump', 0],
     ['mongorestore --archive --quiet', 1],
     ['mongorestore --archive --quiet --stopOnError', 0],
   ])('warns of a restore command that ignores errors: %s', (restore, count) => {

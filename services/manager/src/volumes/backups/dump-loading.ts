@@ -1,6 +1,5 @@
 import { finished } from 'node:stream/promises';
 import type { Task, VolumeSnapshot } from '@skep/contracts';
-import { ErrorLines } from '@skep/helper-containers';
 import { timeoutSignal } from '@skep/ports';
 import { Interruption, OperationFailure } from '../local-volumes/operation-errors.ts';
 import type { OperationRun } from '../local-volumes/operations/operation-run.ts';
@@ -38,11 +37,7 @@ export async function loadDump(
         return reports.take(line);
       },
     });
-    const output = new ErrorLines((line) => {
-      lostRows.read(line);
-      return true;
-    });
-    exec.stdout.on('data', (chunk: Buffer) => output.write(chunk));
+    exec.stdout.on('data', (chunk: Buffer) => lostRows.write(chunk));
     const isComplete = await sendDump(run, restic, { dump, exec, head }, signal);
     exec.stdin.end();
     const loss = await exec.ended;

@@ -62,6 +62,15 @@ it.each([
 it.each([
   ['psql -U app >/dev/null 2>&1', true],
   ['psql 2>&1 | tail', true],
+  ['mariadb --force 2>/dev/null', true],
+  ['mysql -uroot -f >/tmp/log 2>&1', true],
+  ["mariadb -e 'source /tmp/dump' 2>/dev/null", true],
+  ['{ gunzip | psql; } 2>/tmp/log', true],
+  ['exec >/tmp/log 2>&1; psql', true],
+  ['psql -v ON_ERROR_STOP=0 2>/dev/null', true],
+  ['log=$(psql 2>&1)', true],
+  ['gunzip | mariadb 2>&1 || true', false],
+  ['mysql -pfoo 2>/dev/null', false],
   ['mongorestore --archive --quiet', true],
   ['mysql 2>/dev/null || true', true],
   ['mysql 2>/dev/null', false],
@@ -100,4 +109,14 @@ it.each([
   ['cat >/d; { unxz </d; gunzip </d; } | psql', true, false],
 ])('for %j and a dump that is SQL without xz (%s), finds a loss: %s', (script, isSqlWithoutXz, isLost) => {
   expect(new LostRows(script).conclude(15_000, { isSqlWithoutXz }) !== undefined).toBe(isLost);
+});
+
+it.each([
+  ['mariadb -v --force 2>&1', [`${'x'.repeat(10_000)}ERR`, 'OR 1062 (23000) at line 41: Duplicate entry\n'], true],
+  ['psql 2>&1 | sed "s/^/log: /"', ['log: ERROR:  invalid input syntax\n'], true],
+  ['mariadb -v --force', ["('ERROR 1062 (23000) at line 41: Duplicate entry')\n"], false],
+])('finds an error inside a line of the output only if errors join it: %s', (script, chunks, isLost) => {
+  const lost = new LostRows(script);
+  for (const chunk of chunks) lost.write(Buffer.from(chunk));
+  expect(lost.conclude(15_000, {}) !== undefined).toBe(isLost);
 });

@@ -1,7 +1,9 @@
 // mongorestore, psql without ON_ERROR_STOP, and any loader before "|| true" exit with 0 after the database has refused
 // a part of the dump.
 import { stripVTControlCharacters } from 'node:util';
+import { ErrorLines } from '@skep/helper-containers';
 import type { DumpFacts } from './dump-head.ts';
+import { mayHideErrors, mergesErrors } from './hidden-errors.ts';
 import { type Loss, PostgresErrors, PREVENT } from './postgres-errors.ts';
 import { withoutComments } from './shell-syntax.ts';
 
@@ -11,22 +13,28 @@ const MONGO_COLLECTION = /\t(finished restoring|reading metadata for) /;
 const EMPTY_DUMP_BYTES_MAX = 4_096;
 /** Line 1 is that of "mysql -e". A dump begins with comments. */
 const MYSQL_ERROR = /^ERROR \d+ \(\w+\) at line (?!1:)\d+/;
+/** The start of an error, which the next chunk may continue. */
+const OPEN_ERROR = /E(R(RO?)?)?$/;
 
 /** BusyBox's xz turns any other input into nothing, and exits with 0. */
 const XZ = /\b(unxz|xzcat|xz -\w*d)/;
 const OTHER_FORMATS = /\b(g(un)?zip|pigz|(bz|z|zstd)cat|(un)?(zstd|lz4)|b(un)?zip2|if|case)\b|xz\w* -\w*f|--force/;
 
-const HIDDEN_OUTPUT = /\b(psql|pg_restore|mysql|mariadb|mongorestore)\b[^\n;]*(2>|&>|\|&)|\bmongorestore\b.* --quiet\b/;
-const EXITS_ON_ERROR = /ON_ERROR_STOP|--stopOnError|\b(pg_restore|mysql|mariadb)\b/;
 const HIDDEN_ERRORS =
-  'Some or all of the data may be missing, because the restore command hides its errors. Check the data, and remove ' +
-  'the redirection or "--quiet" from the command.';
+  'Some or all of the data may be missing, because the restore command may hide its errors. Check the data, and ' +
+  'remove the redirection or "--quiet" from the command.';
 
 /** Reads both outputs of a restore command. */
 export class LostRows {
   private readonly mayBeHidden: boolean;
+  private readonly isMerged: boolean;
   private readonly needsXz: boolean;
   private readonly postgres: PostgresErrors;
+  private readonly outputLines = new ErrorLines((line) => {
+    this.read(line);
+    return true;
+  });
+  private openError = '';
   private hasSummary = false;
   private hasCollections = false;
   private failedCount = 0;
@@ -34,7 +42,8 @@ export class LostRows {
 
   constructor(source: string) {
     const script = withoutComments(source).replaceAll('\\\n', ' ');
-    this.mayBeHidden = HIDDEN_OUTPUT.test(script) && (!EXITS_ON_ERROR.test(script) || /\|\| *(true|:)/.test(script));
+    this.mayBeHidden = mayHideErrors(script);
+    this.isMerged = mergesErrors(script);
     this.needsXz = XZ.test(script) && !OTHER_FORMATS.test(script);
     this.postgres = new PostgresErrors(script);
   }
@@ -42,6 +51,14 @@ export class LostRows {
   /** For a load that shows no loss, why there may be one all the same. */
   get doubt(): string | undefined {
     return this.mayBeHidden ? HIDDEN_ERRORS : this.postgres.doubt;
+  }
+
+  /** Takes a chunk of the standard output. An error that was merged into it is given a line of its own. */
+  write(chunk: Buffer): void {
+    const text = this.openError + chunk.toString('latin1');
+    this.openError = OPEN_ERROR.exec(text.slice(-'ERROR'.length))?.[0] ?? '';
+    const settled = text.slice(0, text.length - this.openError.length);
+    this.outputLines.write(Buffer.from(this.isMerged ? settled.replaceAll('ERROR', '\nERROR') : settled, 'latin1'));
   }
 
   read(outputLine: string): void {
