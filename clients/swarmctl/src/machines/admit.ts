@@ -34,22 +34,22 @@ export async function admit(
   const readNode = async (): Promise<Node> => (await connection.control.getNode({ reference: nodeId }, READ)).node;
   const { hostname: subject, isJoining } = facts;
   const member = await readNode();
+  const isWorker = roleOf(member) === 'worker';
   if (!isJoining) mustHaveSettings(member, facts, options);
   await changeSpec(connection, nodeId, ({ labels, ...spec }) => ({
     ...spec,
     labels: { ...labels, [SSH_LABEL]: machine.name },
     // An older manager does not know that a node can join paused.
-    ...(isJoining && member.role === 'worker' && { availability: 'pause' }),
+    ...(isJoining && isWorker && { availability: 'pause' }),
   }));
-  const outlook = isJoining && member.role === 'worker' ? 'It has joined, but is paused and gets no tasks. ' : '';
+  const outlook = isJoining && isWorker ? 'It has joined, but is paused and gets no tasks. ' : '';
   const failure = (missing: string): CliError =>
     new CliError('failed', `${subject} is not ready:\n${missing}\n${outlook}Fix that, and run this command again.`);
   await waitUntil(options, { subject, failure, look: async () => whyNotReady(await readNode()) });
   options.progress.note(`${subject}: checking the network`);
   const connecting = { ...options, timeoutMs: Math.min(options.timeoutMs, CONNECT_MS) };
   await waitUntil(connecting, { subject, failure, look: () => findClosedPaths(connection, nodeId) });
-  if (options.role === 'manager' && member.role === 'worker')
-    await promote(connection, nodeId, subject, options, failure);
+  if (options.role === 'manager' && isWorker) await promote(connection, nodeId, subject, options, failure);
   if (isJoining) {
     await changeSpec(connection, nodeId, (spec) => ({ ...spec, availability: 'active' }));
     await machine.run('note that it has joined', `rm -f ${JOINING_NOTE}`);
@@ -59,6 +59,11 @@ export async function admit(
   options.progress.note(`${subject} is ready, as a ${role} at ${status.address}: node ${nodeId}.${availability}`);
 }
 
+/** A node keeps the role of manager until its demotion ends, as just after a failed promotion. */
+function roleOf({ role, spec }: Node): NodeRole {
+  return spec.role === 'worker' ? 'worker' : role;
+}
+
 /** Flags that ask a finished node to change are refused, and not ignored. */
 function mustHaveSettings(
   node: Node,
@@ -66,9 +71,10 @@ function mustHaveSettings(
   { role, advertiseAddress, packages, progress }: AddOptions,
 ): void {
   const name = hostnameOf(node);
-  if (role !== undefined && role !== node.role) {
+  const current = roleOf(node);
+  if (role !== undefined && role !== current) {
     const command = `swarmctl node ${role === 'manager' ? 'promote' : 'demote'} ${name}`;
-    throw new CliError('failed', `${name} is already a ${node.role} of the cluster. To change that, run "${command}".`);
+    throw new CliError('failed', `${name} is already a ${current} of the cluster. To change that, run "${command}".`);
   }
   if (advertiseAddress !== undefined && ![node.status.address, node.manager?.address].includes(advertiseAddress)) {
     const remedy = 'To change that, run "swarmctl set-address" on it.';
