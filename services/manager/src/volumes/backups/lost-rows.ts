@@ -55,10 +55,14 @@ export class LostRows {
 
   /** Takes a chunk of the standard output. An error that was merged into it is given a line of its own. */
   write(chunk: Buffer): void {
+    this.outputLines.write(this.isMerged ? this.separateErrors(chunk) : chunk);
+  }
+
+  private separateErrors(chunk: Buffer): Buffer {
     const text = this.openError + chunk.toString('latin1');
     this.openError = OPEN_ERROR.exec(text.slice(-'ERROR'.length))?.[0] ?? '';
     const settled = text.slice(0, text.length - this.openError.length);
-    this.outputLines.write(Buffer.from(this.isMerged ? settled.replaceAll('ERROR', '\nERROR') : settled, 'latin1'));
+    return Buffer.from(settled.replaceAll('ERROR', '\nERROR'), 'latin1');
   }
 
   read(outputLine: string): void {
