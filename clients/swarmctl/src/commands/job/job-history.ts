@@ -5,7 +5,14 @@ import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { resolveService } from '../../client/service-reference.ts';
 import { requireJob } from './require-job.ts';
 import { listTasks, READ } from '../../client/listing.ts';
-import { checkListFormat, LIST_FORMATS, type ListFlags, printListing } from '../../output/formatting/format.ts';
+import { findWaitingRuns } from '../../client/waiting-runs.ts';
+import {
+  checkListFormat,
+  isPlainTable,
+  LIST_FORMATS,
+  type ListFlags,
+  printListing,
+} from '../../output/formatting/format.ts';
 import { RUN_HEADER, runRows } from '../../output/services/job-rows.ts';
 import type { Terminal } from '../../cli/terminal.ts';
 
@@ -26,9 +33,10 @@ export function addJobHistory(parent: Command, terminal: Terminal): void {
       requireJob(service, 'list the runs of');
       const tasks = await listTasks(control, { services: [service.id] });
       const runs = (service.jobStatus?.runs ?? []).map((run) => withLateOutcome(run, tasks));
+      const waiting = isPlainTable(flags) ? await findWaitingRuns(control, [service]) : undefined;
       printListing(terminal.out, flags, {
         header: RUN_HEADER,
-        rows: runRows(runs, status, terminal.now()),
+        rows: runRows(runs, status, terminal.now(), waiting),
         objects: runs.toReversed(),
         ids: runs.toReversed().map((run) => String(run.iteration)),
       });

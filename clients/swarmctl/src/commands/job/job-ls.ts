@@ -3,7 +3,8 @@ import type { Command } from 'commander';
 import { withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { listServices } from '../../client/listing.ts';
-import { checkListFormat, type ListFlags, printListing } from '../../output/formatting/format.ts';
+import { findWaitingRuns } from '../../client/waiting-runs.ts';
+import { checkListFormat, isPlainTable, type ListFlags, printListing } from '../../output/formatting/format.ts';
 import { JOB_HEADER, jobRows } from '../../output/services/job-rows.ts';
 import { addListFlags, ANNOTATED_FILTERS, readFilters, sortByName } from '../../output/formatting/selection.ts';
 import type { Terminal } from '../../cli/terminal.ts';
@@ -25,9 +26,11 @@ export function addJobLs(parent: Command, terminal: Terminal): void {
         ({ service }) => isJob(service.spec.mode) && isSelected(service),
       );
       const listed = sortByName(jobs, ({ service }) => service.spec.annotations.name);
+      const services = listed.map(({ service }) => service);
+      const waiting = isPlainTable(flags) ? await findWaitingRuns(control, services) : undefined;
       printListing(terminal.out, flags, {
         header: JOB_HEADER,
-        rows: jobRows(listed, { wholeIds: !flags.trunc, nowMs: terminal.now() }),
+        rows: jobRows(listed, { wholeIds: !flags.trunc, nowMs: terminal.now(), waiting }),
         objects: listed.map(({ service, status }) => ({ ...service, status })),
         ids: listed.map(({ service }) => service.id),
       });

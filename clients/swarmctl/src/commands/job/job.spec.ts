@@ -1,5 +1,5 @@
 import type { JobRun, Service } from '@skep/contracts';
-import { anId, aService, aTask, type DeepPartial } from '@skep/objects/testing';
+import { aNode, anId, aService, aTask, type DeepPartial } from '@skep/objects/testing';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { type Outcome, runCommandLine } from '../../../testing/captured-terminal.ts';
 import { FakeManager } from '../../../testing/fake-manager.ts';
@@ -118,6 +118,40 @@ describe('job', () => {
     const { code, err } = await swarmctl('job', ...args);
     expect(code).toBe(1);
     expect(err).toContain(message);
+  });
+});
+
+describe('an active run', () => {
+  function start(state, nodeId, jobIteration = 3) {
+    const job = put({ jobStatus: { iteration: 3, runs: [{ ...run, state: 'running', endedAtMs: undefined }] } });
+    manager.nodes.push(aNode({ id: anId('lost'), status: { state: 'down' } }));
+    const parts = { serviceId: job.id, nodeId, jobIteration, desiredState: 'running', status: { state } };
+    if (state !== undefined) manager.tasks.push(aTask(parts));
+  }
+
+  it.each([
+    ['has no task yet', 'waiting', []],
+    ['has a pending task', 'waiting', ['pending', '']],
+    ['has its task on a lost node', 'waiting', ['running', anId('lost')]],
+    ['is behind a task of an earlier run', 'waiting', ['running', anId('worker1'), 2]],
+    ['has a task before its first health check', 'running', ['starting', anId('worker1')]],
+    ['has a running task', 'running', ['running', anId('worker1')]],
+  ])('that %s is shown as %s', async (_, shown, task) => {
+    start(...task);
+    expect((await swarmctl('job', 'ls')).out).toContain(` ${shown} `);
+    expect((await swarmctl('job', 'history', 'import')).out).toContain(` ${shown} `);
+    expect((await swarmctl('service', 'inspect', '--pretty', 'import')).out).toContain(`ago, ${shown}`);
+  });
+
+  it('is called waiting by "why"', async () => {
+    start();
+    expect((await swarmctl('why', 'import')).out).toContain('latest run waiting');
+  });
+
+  it.each([['ls'], ['history', 'import']])('keeps its stored state in JSON and templates: %s', async (...args) => {
+    start('pending', '');
+    expect((await swarmctl('job', ...args, '--format', 'json')).out).toMatch(/"state": ?"running"/);
+    expect((await swarmctl('job', ...args, '--format', '{{.State}}')).out).toBe('running\n');
   });
 });
 

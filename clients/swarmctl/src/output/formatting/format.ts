@@ -46,6 +46,11 @@ export function isForTemplate({ format }: ListFlags): boolean {
   return !isWord(format);
 }
 
+/** Whether a listing is printed as its own table. Programs read the other formats. */
+export function isPlainTable({ format, quiet }: ListFlags): boolean {
+  return format !== 'json' && quiet !== true && isWord(format);
+}
+
 export function printListing(out: TextSink, flags: ListFlags, listing: Listing): void {
   if (flags.format === 'json') printJson(out, listing.objects);
   else if (flags.quiet === true) out.write(listing.ids.map((id) => `${escapeLine(id)}\n`).join(''));

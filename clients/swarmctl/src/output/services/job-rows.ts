@@ -10,10 +10,15 @@ export const RUN_HEADER = ['RUN', 'CAUSE', 'SCHEDULED', 'STARTED', 'TOOK', 'STAT
 /** What stands in a cell for something that there is not. */
 const NONE = '-';
 
+/** A run's state for people. `waiting` comes from `findWaitingRuns`. */
+export function describeRunState(run: JobRun, waiting?: ReadonlySet<JobRun>): string {
+  return waiting?.has(run) === true ? 'waiting' : run.state;
+}
+
 /** Rows of `job ls`. */
 export function jobRows(
   listed: readonly ListedService[],
-  options: { readonly wholeIds: boolean; readonly nowMs: number },
+  options: { readonly wholeIds: boolean; readonly nowMs: number; readonly waiting?: ReadonlySet<JobRun> | undefined },
 ): readonly (readonly string[])[] {
   return listed.map(({ service, status }) => {
     const latest = service.jobStatus?.runs.at(-1);
@@ -24,7 +29,7 @@ export function jobRows(
       describeTimes(service) ?? NONE,
       latest === undefined ? NONE : describeAge(latest.startedAtMs, options.nowMs),
       describeNextRun(service, status, options.nowMs) ?? NONE,
-      latest?.state ?? NONE,
+      latest === undefined ? NONE : describeRunState(latest, options.waiting),
       `${status.completedTasks ?? 0}/${status.desiredTasks}`,
     ];
   });
@@ -33,7 +38,12 @@ export function jobRows(
 /**
  * Rows of `job history`, the latest run first. `status` is of the latest one, whose counts are not in the store yet.
  */
-export function runRows(runs: readonly JobRun[], status: ServiceStatus, nowMs: number): readonly (readonly string[])[] {
+export function runRows(
+  runs: readonly JobRun[],
+  status: ServiceStatus,
+  nowMs: number,
+  waiting?: ReadonlySet<JobRun>,
+): readonly (readonly string[])[] {
   return runs.toReversed().map((run, index) => [
     String(run.iteration),
     run.cause,
@@ -41,7 +51,7 @@ export function runRows(runs: readonly JobRun[], status: ServiceStatus, nowMs: n
     formatTime(run.startedAtMs),
     // Whole seconds: a run's times are the leader's, and its tasks' are their nodes'.
     formatDuration(Math.round(((run.endedAtMs ?? nowMs) - run.startedAtMs) / 1000) * 1000),
-    run.state,
+    describeRunState(run, waiting),
     completedCell(run, index === 0 ? status : undefined),
     run.message,
   ]);
@@ -74,6 +84,7 @@ export function describeJob(
   service: Service,
   status: ServiceStatus,
   nowMs: number,
+  waiting?: ReadonlySet<JobRun>,
 ): readonly (readonly [string, string | undefined])[] {
   const latest = service.jobStatus?.runs.at(-1);
   const schedule = service.spec.schedule === undefined ? undefined : resolveJobSchedule(service.spec.schedule);
@@ -87,7 +98,7 @@ export function describeJob(
     ],
     ['History', kept === undefined ? undefined : `${kept.succeeded} succeeded, ${kept.failed} failed`],
     ['Next run', describeNextRun(service, status, nowMs)],
-    ['Latest run', latest === undefined ? undefined : describeRun(latest, nowMs)],
+    ['Latest run', latest === undefined ? undefined : describeRun(latest, nowMs, waiting)],
     ['Last skipped', describeSkip(service.jobStatus?.schedule)],
   ];
 }
@@ -97,7 +108,8 @@ function describeSkip(schedule: JobScheduleStatus | undefined): string | undefin
   return `${formatTime(schedule.skippedAtMs)}: ${schedule.skipReason}`;
 }
 
-function describeRun(run: JobRun, nowMs: number): string {
+function describeRun(run: JobRun, nowMs: number, waiting?: ReadonlySet<JobRun>): string {
+  const state = describeRunState(run, waiting);
   const message = run.message === '' ? '' : `: ${run.message}`;
-  return `${run.iteration}, by ${run.cause}, started ${describeAge(run.startedAtMs, nowMs)}, ${run.state}${message}`;
+  return `${run.iteration}, by ${run.cause}, started ${describeAge(run.startedAtMs, nowMs)}, ${state}${message}`;
 }

@@ -11,6 +11,7 @@ import {
 import type {
   ContainerSpec,
   Mount,
+  JobRun,
   Node,
   PortConfig,
   PublishFinding,
@@ -46,6 +47,7 @@ export function describeService(
   status: ServiceStatus,
   nowMs: number,
   nodes: readonly Node[] = [],
+  waiting?: ReadonlySet<JobRun>,
 ): string {
   const { spec } = service;
   const { container } = spec.task;
@@ -58,7 +60,7 @@ export function describeService(
     ['Tasks', describeTasks(status)],
     ...describeAutoscaling(service, nowMs),
     ['Max concurrent', spec.mode.kind === 'replicated-job' ? describeAtATime(spec.mode.maxConcurrent) : undefined],
-    ...(isJob(spec.mode) ? describeJob(service, status, nowMs) : []),
+    ...(isJob(spec.mode) ? describeJob(service, status, nowMs, waiting) : []),
     [
       'Removed',
       spec.removeAfterMs === undefined ? undefined : `${formatDuration(spec.removeAfterMs)} after it finishes`,
