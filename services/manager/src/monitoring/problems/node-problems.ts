@@ -1,7 +1,8 @@
 import { isProxyNode, proxyProblemOf } from '@skep/assignments';
-import type { Node, Problem, Service } from '@skep/contracts';
+import type { Node, Problem, Service, VolumePin } from '@skep/contracts';
 import { hostnameIn, hostnameOf, isBeingRestoredElsewhere, routesOf } from '@skep/objects';
 import { quorumSize } from '@skep/raft';
+import { holdersOf } from '@skep/scheduling';
 import { isUnconfirmed, type StoreView } from '@skep/store';
 import type { ManagerMember } from '../../state/replicated-store.ts';
 import { isCancellable, mustFinish } from '../../volumes/local-volumes/operations/phases.ts';
@@ -155,7 +156,36 @@ function remedyForVolumes(view: StoreView, node: Node): string | undefined {
     return isCancellable(pin.operation) ? `volume cancel ${pin.id}` : [];
   });
   const first = blocker === undefined ? '' : `"swarmctl ${blocker}", and then `;
-  return `If the machine is lost for good, run ${first}"swarmctl volume restore --lost-node ${reference}".`;
+  const restore = `"swarmctl volume restore --lost-node ${reference}"`;
+  const rejoined = findRejoined(view, node, pins);
+  if (rejoined === undefined) return `If the machine is lost for good, run ${first}${restore}.`;
+  const [name, ...others] = rejoined.volumes;
+  const copies = others.length === 0 ? `a copy of ${name}` : `copies of ${name} and ${others.length} more`;
+  return (
+    `Another node of that name has ${copies}. ` +
+    `If it is the same machine, run ${first}"swarmctl volume adopt --all ${rejoined.nodeId}". ` +
+    `Only for data that is lost for good, run ${restore}.`
+  );
+}
+
+/** A machine that joins again is a new node with the same hostname, and still has its volumes. */
+function findRejoined(
+  view: StoreView,
+  lost: Node,
+  pins: readonly VolumePin[],
+): { readonly nodeId: string; readonly volumes: readonly string[] } | undefined {
+  // Such an operation may have replaced only part of the data.
+  if (pins.some((pin) => pin.operation && !isBeingRestoredElsewhere(pin) && mustFinish(pin.operation)))
+    return undefined;
+  const names = pins.filter((pin) => !isBeingRestoredElsewhere(pin)).map(({ id }) => id);
+  return view
+    .list('node')
+    .filter((node) => node.status.state === 'ready' && hostnameOf(node) === hostnameOf(lost))
+    .map(({ id }) => ({
+      nodeId: id,
+      volumes: names.filter((name) => holdersOf(view, name).some((holder) => holder.id === id)),
+    }))
+    .find(({ volumes }) => volumes.length > 0);
 }
 
 /** For a worker that cannot find any manager, even if it runs. */

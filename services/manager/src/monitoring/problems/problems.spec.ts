@@ -320,6 +320,40 @@ it('names a lost node by its ID once its replacement has the same name', () => {
   expect(linesOf([down(), replacement, ['pin', { id: 'rows', nodeId: 'n1' }]])[0]).toContain('--lost-node n1"');
 });
 
+describe('a down node whose machine has joined again', () => {
+  const again = (names, state = 'ready') => [
+    'node',
+    aNode({ id: 'n9', status: { state }, description: { hostname: 'alpha', volumes: { names } } }),
+  ];
+  const pin = (id, parts = {}) => ['pin', { id, nodeId: 'n1', ...parts }];
+  const during = (kind, phase) => ({
+    operation: { kind, phase, volumes: ['rows'], sourceNodeId: 'n1', targetNodeId: 'n1' },
+  });
+  const adviceOf = (...objects) => linesOf([down(), ...objects]).find((line) => line.includes('--lost-node'));
+
+  it('has its volumes adopted, and only the others restored', () => {
+    expect(adviceOf(again(['rows']), pin('rows'), pin('files'))).toBe(
+      'error: Node alpha is down: no heartbeat. Another node of that name has a copy of rows. ' +
+        'If it is the same machine, run "swarmctl volume adopt --all n9". ' +
+        'Only for data that is lost for good, run "swarmctl volume restore --lost-node n1".',
+    );
+  });
+
+  it('has an operation cancelled first', () => {
+    expect(adviceOf(again(['rows']), pin('rows', during('backup', 'saving')))).toContain(
+      'run "swarmctl volume cancel rows", and then "swarmctl volume adopt --all n9".',
+    );
+  });
+
+  it.each([
+    ['it has other volumes only', again(['cache']), pin('rows')],
+    ['it is down too', again(['rows'], 'down'), pin('rows')],
+    ['a restore was replacing its data', again(['rows']), pin('rows', during('restore', 'installing'))],
+  ])('is offered no adoption if %s', (_, ...objects) => {
+    expect(adviceOf(...objects)).not.toContain('adopt');
+  });
+});
+
 it('reports a backup that is overdue', () => {
   const backups = { items: [{ volume: 'rows', schedule: { cron: '@daily', timeZone: '' } }] };
   const mounts = [{ type: 'volume', source: 'rows', target: '/rows' }];
