@@ -20,7 +20,7 @@ function swarmctl(args: readonly string[], options: CommandOptions = {}): Promis
 }
 
 /** Ends the job's run as soon as it is there. */
-async function endRun(name: string, state: JobRun['state']): Promise<void> {
+async function endRun(name: string, state: JobRun['state'], message = 'task x: no such image'): Promise<void> {
   await expect.poll(() => manager.services.has(anId(name))).toBe(true);
   const service = manager.service(name);
   const run = {
@@ -28,7 +28,7 @@ async function endRun(name: string, state: JobRun['state']): Promise<void> {
     cause: 'spec',
     specVersion: 1,
     startedAtMs: 1_000,
-    message: 'task x: no such image',
+    message,
   } as const;
   const counts = { completedTasks: state === 'succeeded' ? 1 : 0, desiredTasks: 1 };
   manager.services.set(service.id, { ...service, jobStatus: { iteration: 1, runs: [{ ...run, ...counts, state }] } });
@@ -103,6 +103,21 @@ describe('run', () => {
     const { code, err } = await running;
     expect(code).toBe(1);
     expect(err).toContain('The container did not run to completion: task x: no such image.');
+  });
+
+  const RERUN = 'To repeat it, run "swarmctl job run once"';
+  const UNKNOWN = 'outcome unknown: node w1 was removed. Make sure that it has stopped, and check its work';
+  const INTERRUPTED = 'interrupted: its node was drained. Check its work';
+
+  it.each([
+    [[], UNKNOWN, `${UNKNOWN}. ${RERUN}`],
+    [[], INTERRUPTED, `${INTERRUPTED} before the next deploy, which may start it again. ${RERUN}`],
+    [['--keep'], `${UNKNOWN}. ${RERUN}`, `${UNKNOWN}. ${RERUN}`],
+  ])('offers "job run" only for a service that it keeps: %j, %s', async (flags, said, error) => {
+    manager.taskOf = () => ({ desiredState: 'shutdown', status: { state: 'failed', error } });
+    const running = swarmctl([...flags, '--name', 'once', 'tool:1']);
+    await endRun('once', 'failed', error);
+    expect(await running).toMatchObject({ code: 1, err: expect.stringContaining(`completion: ${said}.\n`) });
   });
 
   it('says what it waits for, and stops it all on Ctrl-C', async () => {

@@ -1,6 +1,7 @@
 import { present } from '@skep/compose/values';
 import { emptyServiceSpec } from '@skep/objects';
-import type { ServiceSpec } from '@skep/contracts';
+import { withoutRerunAdvice } from '@skep/orchestration';
+import type { Service, ServiceSpec } from '@skep/contracts';
 import type { Command } from 'commander';
 import { CliError, ContainerExited } from '../cli/cli-error.ts';
 import { type Connection, withConnection } from '../client/connection.ts';
@@ -82,7 +83,7 @@ export function addRun(program: Command, terminal: Terminal): void {
       const request = { spec: pinned, ...present('registryCredentials', registryCredentials) };
       const service = await createService(connection, request, flags.name === undefined, terminal);
       if (flags.detach === true) printLine(terminal.out, service.spec.annotations.name);
-      else await follow(connection, service.id, flags, terminal);
+      else await follow(connection, service, flags, terminal);
     });
   });
 }
@@ -120,12 +121,16 @@ function asInteractive(spec: ServiceSpec, flags: RunFlags, terminal: Terminal): 
   return { ...spec, task: { ...spec.task, container: { ...spec.task.container, openStdin: true, awaitAttach: true } } };
 }
 
-async function follow(connection: Connection, serviceId: string, flags: RunFlags, terminal: Terminal): Promise<void> {
+async function follow(connection: Connection, service: Service, flags: RunFlags, terminal: Terminal): Promise<void> {
+  const { id: serviceId, spec } = service;
   terminal.endOnBrokenPipe?.('fail');
   const exitCode = await terminal.interruptible(async (interrupted) => {
     try {
       if (flags.interactive === true) return await runAttached(connection, serviceId, { flags, terminal }, interrupted);
       return await new OneOffRun(connection, serviceId, terminal).follow(interrupted);
+    } catch (error) {
+      if (flags.keep === true || !(error instanceof CliError)) throw error;
+      throw new CliError(error.code, withoutRerunAdvice(error.message, spec), { cause: error.cause });
     } finally {
       if (flags.keep !== true) await connection.control.removeService({ reference: serviceId }, READ);
     }

@@ -1,6 +1,6 @@
 // Work that may not be retried fails if a drain, a reboot or a preemption cuts it off. So does a migration with retries
 // whose exit code does not rule out that it had finished. Other tasks just start again.
-import type { Task, TaskStatus } from '@skep/contracts';
+import type { ServiceSpec, Task, TaskStatus } from '@skep/contracts';
 import { FINISHED_AFTER_STOP, isKnownToEnd, isOneOff, isTerminal } from '@skep/objects';
 import { featureLevelOf, LEVEL_OF_SINGLE_RUNS, type StoreView } from '@skep/store';
 import { ChangeDraft, PlanBuilder, type ServicePlan } from '../plan.ts';
@@ -14,6 +14,7 @@ const STOPPED_OUTSIDE = 'it was stopped outside Skep, as by a reboot or a restar
 const PERHAPS_STOPPED =
   'it exited with 0, but a reboot, a restart of its engine or "docker stop" may have ended it before it had finished';
 const MAY_BE_DONE = 'it may have done its work';
+const BEFORE_DEPLOY = ' before the next deploy, which may start it again';
 
 /**
  * Stops evicted tasks with a reason, which tells them from those that an update stops, and fails them once they have
@@ -54,8 +55,14 @@ export function withoutDoubtfulCompletion(view: StoreView, task: Task, status: T
 }
 
 function describeInterruption(task: Task, cause: string, why: string): string {
-  const check = 'Check its work before the next deploy, which may start it again';
+  const check = `Check its work${BEFORE_DEPLOY}`;
   return `${INTERRUPTED}${cause}. It is not retried, because ${why}. ${check}. ${rerunRemedy(task)}`;
+}
+
+/** The error of an interrupted task, or of one with an unknown outcome, as it applies once its service is removed. */
+export function withoutRerunAdvice(error: string, { annotations, task }: ServiceSpec): string {
+  const remedy = rerunRemedy({ serviceName: annotations.name, spec: task });
+  return error.replace(BEFORE_DEPLOY, '').replace(`. ${remedy}`, '');
 }
 
 /** A worker that has lost its engine sees a process end, but not its exit code. */

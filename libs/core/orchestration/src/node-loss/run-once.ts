@@ -41,7 +41,7 @@ export function unrepeatableKindIn(view: StoreView, service: Service): ReturnTyp
 }
 
 /** The error stays with the task, and after a rollback "job run" would run the earlier version. */
-export function rerunRemedy({ serviceName, spec }: Task): string {
+export function rerunRemedy({ serviceName, spec }: Pick<Task, 'serviceName' | 'spec'>): string {
   const afterRollback = STACK_LABEL in spec.container.labels ? ', which after a rollback runs the earlier version' : '';
   return `To repeat it, run "swarmctl job run ${serviceName}"${afterRollback}`;
 }
