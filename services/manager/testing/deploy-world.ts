@@ -131,7 +131,9 @@ export class DeployWorld {
       if (state === 'shutdown') this.stopped.push(task);
       const error = state === 'failed' ? 'exit 1' : '';
       const times = { timestampMs: nowMs, appliedAtMs: nowMs, ...(state === 'running' && { runningSinceMs: nowMs }) };
-      const status = { ...task.status, state, error, ...times };
+      const wasStopped = state === 'shutdown' && task.status.state === 'running';
+      const exit = wasStopped && { container: { containerId: task.id, pid: 0, exitCode: 143 } };
+      const status = { ...task.status, state, error, ...times, ...exit };
       this.store.seed({ action: 'update', kind: 'task', object: { ...task, status } });
     }
     return isBusy;

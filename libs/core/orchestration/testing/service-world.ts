@@ -253,16 +253,16 @@ export class ServiceWorld {
   }
 
   private end(task: Task, state: TaskState): void {
-    this.containers.delete(task.id);
-    this.report(task, state);
+    const wasStopped = this.containers.delete(task.id) && state === 'shutdown';
+    this.report(task, state, wasStopped ? { container: { containerId: task.id, pid: 0, exitCode: 143 } } : {});
   }
 
-  private report(task: Task, state: TaskState): void {
+  private report(task: Task, state: TaskState, details: Partial<Task['status']> = {}): void {
     const now = this.store.get('task', task.id);
     if (now === undefined || !canAdvance(now.status.state, state)) return;
     const runningSinceMs = now.status.runningSinceMs ?? (state === 'running' ? this.now : undefined);
     const running = runningSinceMs === undefined ? {} : { runningSinceMs };
-    const status = { ...now.status, state, timestampMs: this.now, appliedAtMs: this.now, ...running };
+    const status = { ...now.status, ...details, state, timestampMs: this.now, appliedAtMs: this.now, ...running };
     this.apply([{ action: 'update', kind: 'task', object: { ...now, status } }]);
   }
 }

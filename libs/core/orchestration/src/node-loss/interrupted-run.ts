@@ -66,8 +66,8 @@ export function withoutRerunAdvice(error: string, { annotations, task }: Service
 }
 
 /** A worker that has lost its engine sees a process end, but not its exit code. */
-function mayHaveFinished({ status: { state, container } }: Task): boolean {
-  return container?.exitCode === 0 || (state === 'failed' && container?.exitCode === undefined);
+function mayHaveFinished({ status: { container } }: Task): boolean {
+  return container?.exitCode === undefined || container.exitCode === 0;
 }
 
 /** Why a task that may be running must stop. A node that is down is left to the service's policy. */

@@ -182,6 +182,7 @@ describe('an interruption', () => {
     it.each([
       ['drain', 0],
       ['drain', 143],
+      ['drain', undefined],
       ['reboot', 0],
       ['reboot', undefined],
       ['reboot', 137],
