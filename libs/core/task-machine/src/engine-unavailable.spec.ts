@@ -11,7 +11,7 @@ function judge(desired: TaskState, state: TaskState, facts: Partial<EngineUnavai
     unavailableMs: SOON,
     process: 'unknown',
     isSingle: false,
-    isJob: false,
+    mayComplete: false,
     ...facts,
   };
   return judgeWithoutEngine({ desired, status }, known, 5_000).state;
@@ -34,12 +34,12 @@ describe('a task whose engine does not answer', () => {
       { process: 'ended', isSingle: true },
       'failed',
     ],
-    ['waits for the exit code of a job', 'running', 'running', { process: 'ended', isJob: true }, 'running'],
+    ['waits for the exit code of a job', 'running', 'running', { process: 'ended', mayComplete: true }, 'running'],
     [
       'does not wait for ever for that',
       'running',
       'running',
-      { process: 'ended', isJob: true, unavailableMs: LATE },
+      { process: 'ended', mayComplete: true, unavailableMs: LATE },
       'failed',
     ],
     ['waits for an engine that answers otherwise', 'running', 'running', { process: 'ended', problem: 'x' }, 'running'],

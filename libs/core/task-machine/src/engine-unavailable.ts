@@ -16,8 +16,8 @@ export interface EngineUnavailableFacts {
   readonly process: 'runs' | 'ended' | 'unknown';
   /** The task may only run while managers know of its node, because there must never be two. */
   readonly isSingle: boolean;
-  /** The task runs to its end, and only the engine knows how that was. */
-  readonly isJob: boolean;
+  /** The task may have run to its end, and only the engine knows how that was. */
+  readonly mayComplete: boolean;
   /** The engine's words, where it answers but can't look at the container; undefined when it does not answer. */
   readonly problem?: string | undefined;
 }
@@ -27,8 +27,8 @@ export interface EngineUnavailableFacts {
  * `live-restore` not even when it is stopped, so what runs stays as it is, however long. The rest must not wait for the
  * engine, because it can run elsewhere:
  *
- * process ended over: failed, or shut down if that was the order. A job waits for its exit code until the grace ends,
- *                 and so does a container that the engine can't look at
+ * process ended over: failed, or shut down if that was the order. A task that may complete waits for its exit code
+ *                 until the grace ends, and so does a container that the engine can't look at
  *   being started    failed after the grace, unless there must never be two: it may run by now
  *   not yet started  rejected after the grace
  */
@@ -43,7 +43,7 @@ export function judgeWithoutEngine(task: TaskInProgress, facts: EngineUnavailabl
     return moveTo(status, { state: 'shutdown', message, error: '', nowMs });
   }
   const isGraceOver = facts.unavailableMs >= ENGINE_GRACE_MS;
-  const mayStillSay = facts.isJob || facts.problem !== undefined;
+  const mayStillSay = facts.mayComplete || facts.problem !== undefined;
   if (facts.process === 'ended' && (!mayStillSay || isGraceOver)) return endedWithoutEngine(status, nowMs);
   if (!isGraceOver || (hasBegun && facts.isSingle)) return status;
   const grace = `${ENGINE_GRACE_MS / 1000} s`;

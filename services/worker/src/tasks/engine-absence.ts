@@ -1,6 +1,6 @@
 import { messageOf } from '@skep/base';
 import type { ContainerStatus, Task, TaskStatus } from '@skep/contracts';
-import { resolveStopGracePeriodMs } from '@skep/objects';
+import { resolveRestartPolicy, resolveStopGracePeriodMs } from '@skep/objects';
 import { type Clock, EngineError, type Logger } from '@skep/ports';
 import { judgeWithoutEngine, type TaskInProgress } from '@skep/task-machine';
 
@@ -11,6 +11,8 @@ export interface EngineAbsenceDependencies {
   readonly hasProcess: (container: ContainerStatus) => Promise<boolean>;
   /** Sends a signal to that process, likewise. */
   readonly signalProcess: (container: ContainerStatus, signal: string) => Promise<void>;
+  /** Undefined unless the engine was away at that time. With `live-restore`, it has left its containers running. */
+  readonly outageAt: (atMs: number) => { readonly keepsContainers: boolean } | undefined;
 }
 
 /** Follows one task through its process, while the engine cannot report on its container. */
@@ -19,6 +21,8 @@ export class EngineAbsence {
   private sinceMs: number | undefined;
   /** The engine's error, if it is reachable but fails to inspect the container. */
   private problem: string | undefined;
+  /** The outage began with `live-restore`, so the engine has not stopped the container. */
+  private isKept = false;
   /** When the process was told to end. */
   private signalledAtMs: number | undefined;
   /** What became of the last signal. */
@@ -41,6 +45,7 @@ export class EngineAbsence {
 
   end(): void {
     this.sinceMs = undefined;
+    this.isKept = false;
   }
 
   /**
@@ -48,7 +53,8 @@ export class EngineAbsence {
    * whether or not this engine comes back.
    */
   async judge(task: Task, progress: TaskInProgress): Promise<TaskStatus> {
-    const { clock, hasProcess } = this.parts;
+    const { clock, hasProcess, outageAt } = this.parts;
+    this.isKept ||= outageAt(clock.wallTimeMs())?.keepsContainers === true;
     const { container } = progress.status;
     const isKnown = container !== undefined && container.pid > 0;
     const process = !isKnown ? 'unknown' : (await hasProcess(container)) ? 'runs' : 'ended';
@@ -57,7 +63,7 @@ export class EngineAbsence {
       unavailableMs: clock.monotonicMs() - (this.sinceMs ?? clock.monotonicMs()),
       process,
       isSingle: task.spec.fenceAfterMs !== undefined,
-      isJob: task.jobIteration !== undefined,
+      mayComplete: task.jobIteration !== undefined || (this.isKept && mayBeOneShot(task, progress.status)),
       problem: this.problem,
     } as const;
     return judgeWithoutEngine(progress, facts, clock.wallTimeMs());
@@ -78,4 +84,9 @@ export class EngineAbsence {
       this.delivery = 'failed';
     }
   }
+}
+
+/** Only managers know which services are migrations. A task that listens is taken for a server, which must not wait. */
+function mayBeOneShot({ spec }: Task, { observations }: TaskStatus): boolean {
+  return resolveRestartPolicy(spec).condition !== 'any' && observations?.listens !== true;
 }

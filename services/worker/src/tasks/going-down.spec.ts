@@ -99,6 +99,56 @@ describe('an engine that goes down with its containers', () => {
   });
 });
 
+describe('a migration that ends while its engine is away', () => {
+  const UNKNOWN = 'failed: task: its process exited while the container engine was unavailable';
+
+  async function endUnheard({ condition = 'none', keepsContainers = true, exitCode = 0, listens = false } = {}) {
+    const world = await World.create();
+    const migration = task('t1');
+    await world.assign({ ...migration, spec: { ...migration.spec, restart: { condition } } });
+    world.executor.noteObservations('t1', { dataPaths: [], listens });
+    world.engine.mayHaveStopped = async (_container, _signal, wasKept) => !wasKept;
+    world.engine.becomeUnavailable({ keepsContainers });
+    await world.clock.advance(100);
+    world.engine.exit('web.1.t1', exitCode, { isUnheard: true });
+    world.haveProcesses = false;
+    await world.clock.advance(60_000);
+    return world;
+  }
+
+  it.each([
+    [{ condition: 'none' }, 'complete'],
+    [{ condition: 'on-failure' }, 'complete'],
+    [{ exitCode: 1 }, 'failed: task: non-zero exit (1)'],
+    [{ exitCode: 255 }, UNKNOWN],
+  ])('waits for its exit code with live-restore: %j', async (parts, state) => {
+    const world = await endUnheard(parts);
+    expect(world.state('t1')).toBe('running');
+    world.engine.comeBack();
+    await world.clock.settle();
+    expect(world.state('t1')).toBe(state);
+  });
+
+  it('has not completed if the engine may have stopped it', async () => {
+    const world = await endUnheard();
+    world.engine.mayHaveStopped = async () => true;
+    world.engine.comeBack();
+    await world.clock.settle();
+    expect(world.state('t1')).toBe(STOPPED);
+  });
+
+  it('fails without an exit code if the engine stays away', async () => {
+    const world = await endUnheard();
+    await world.clock.advance(120_000);
+    expect(world.state('t1')).toBe(UNKNOWN);
+  });
+
+  it.each([{ keepsContainers: false }, { condition: 'any' }, { listens: true }])(
+    'does not delay the replacement of what may be a server: %j',
+    async (parts) => expect((await endUnheard(parts)).state('t1')).toBe(UNKNOWN),
+  );
+});
+
 describe('a container that somebody stops', () => {
   it('has not completed, if it is no job', async () => {
     const world = await World.create();

@@ -72,8 +72,6 @@ export interface TaskRunnerDependencies extends TaskStepDependencies, EngineAbse
   readonly partitionedMs: () => number;
   /** Whether the engine or the machine was going down at that time of the wall clock, and took containers with it. */
   readonly wentDownAt: (atMs: number) => boolean;
-  /** Undefined unless the engine was away at that time. With `live-restore`, it has left its containers running. */
-  readonly outageAt: (atMs: number) => { readonly keepsContainers: boolean } | undefined;
 }
 
 /**
