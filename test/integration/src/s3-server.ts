@@ -1,5 +1,5 @@
-import { mkdirSync } from 'node:fs';
-import { condaForgeProgram, eventually, type LabHost, type LabProcess } from '@skep/testing';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { condaForgeProgram, eventually, type LabCluster, type LabHost, type LabProcess } from '@skep/testing';
 
 const PORT = 9000;
 const BUCKET = 'backups';
@@ -33,4 +33,15 @@ export async function startS3Server(host: LabHost, directory = `${host.directory
   );
   const lines = Object.entries(KEYS).map(([name, value]) => `${name}=${value}\n`);
   return { repository: `s3:http://${address}/${BUCKET}`, credentials: lines.join(''), environment: KEYS, process };
+}
+
+/** Starts a server on the cluster's client, and makes it the backup repository. */
+export async function useS3Repository(cluster: LabCluster): Promise<void> {
+  const { repository, credentials } = await startS3Server(cluster.client);
+  for (const [name, content] of Object.entries({ password: 'a password', keys: credentials })) {
+    writeFileSync(`${cluster.client.directory}/${name}`, content);
+    await cluster.mustSwarmctl(['secret', 'create', name, `${cluster.client.directory}/${name}`]);
+  }
+  const secrets = ['--backup-password-secret', 'password', '--backup-credentials-secret', 'keys'];
+  await cluster.mustSwarmctl(['cluster', 'update', '--backup-repository', repository, ...secrets]);
 }

@@ -4,7 +4,7 @@ import { parseArgs } from 'node:util';
 import { buildTestImage, LabCluster, MemoryProbe, pause, probeMachine, SimRandom, TEST_PACKAGES } from '@skep/testing';
 import { ClusterFixture } from '../cluster-fixture.ts';
 import { POSTGRES } from '../postgres-service.ts';
-import { RCLONE, startS3Server } from '../s3-server.ts';
+import { RCLONE, useS3Repository } from '../s3-server.ts';
 import { injectFault } from './faults.ts';
 import { checkHistory } from './history.ts';
 import { checkLevelOff, SAMPLE_COUNT_MIN } from './level-off.ts';
@@ -40,16 +40,6 @@ function parseOptions(): { seed: number; minutes: number; keepsLogs: boolean } {
   }
 }
 
-async function setRepository(cluster: LabCluster): Promise<void> {
-  const { repository, credentials } = await startS3Server(cluster.client);
-  for (const [name, content] of Object.entries({ password: 'a password', keys: credentials })) {
-    writeFileSync(`${cluster.client.directory}/${name}`, content);
-    await cluster.mustSwarmctl(['secret', 'create', name, `${cluster.client.directory}/${name}`]);
-  }
-  const secrets = ['--backup-password-secret', 'password', '--backup-credentials-secret', 'keys'];
-  await cluster.mustSwarmctl(['cluster', 'update', '--backup-repository', repository, ...secrets]);
-}
-
 async function soak(
   run: Run,
   fixture: ClusterFixture,
@@ -65,7 +55,7 @@ async function soak(
   const volumes = new VolumeUser(run, randomOf(3), traffic);
   const quorum = new QuorumLoss(run, fixture, randomOf(4), traffic);
   const resources = new Resources(run, fixture, memory);
-  await setRepository(run.cluster);
+  await useS3Repository(run.cluster);
   await resources.warmUp();
   await releases.redeploy();
   await traffic.start();

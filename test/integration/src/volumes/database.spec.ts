@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ClusterFixture, containerOf, SETTLE_TIMEOUT_MS } from '../cluster-fixture.ts';
 import { expectNoneLost } from '../losses.ts';
 import { DB_SERVICE, POSTGRES, PREFIX } from '../postgres-service.ts';
-import { RCLONE, startS3Server } from '../s3-server.ts';
+import { RCLONE, useS3Repository } from '../s3-server.ts';
 
 const VOLUME = 'shop_pgdata';
 
@@ -142,13 +142,7 @@ describe('PostgreSQL in a stack', needsPrograms({ postgres: POSTGRES, rclone: RC
 
   it('is restored from S3 on another node after its own is destroyed', async () => {
     const { cluster } = fixture;
-    const { repository, credentials } = await startS3Server(cluster.client);
-    for (const [name, content] of Object.entries({ 'backup-password': 'a password', 'backup-keys': credentials })) {
-      writeFileSync(`${cluster.client.directory}/${name}`, content);
-      await swarmctl('secret', 'create', name, `${cluster.client.directory}/${name}`);
-    }
-    const secrets = ['--backup-password-secret', 'backup-password', '--backup-credentials-secret', 'backup-keys'];
-    await swarmctl('cluster', 'update', '--backup-repository', repository, ...secrets);
+    await useS3Repository(cluster);
     const saved = [...writer.acknowledged];
     await swarmctl('volume', 'backup', VOLUME);
     await writer.expectNoLoss();

@@ -4,7 +4,7 @@ import { eventually, needsPrograms } from '@skep/testing';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { clusterForFile, containerOf, SETTLE_TIMEOUT_MS } from '../cluster-fixture.ts';
 import { DB_SERVICE, POSTGRES, PREFIX } from '../postgres-service.ts';
-import { RCLONE, startS3Server } from '../s3-server.ts';
+import { RCLONE, useS3Repository } from '../s3-server.ts';
 
 const VOLUME = 'shop_pgdata';
 const PG_DUMP = `${PREFIX}/bin/pg_dump -U postgres`;
@@ -39,13 +39,7 @@ describe('a dump script beside PostgreSQL', needsPrograms({ postgres: POSTGRES, 
 
   beforeAll(async () => {
     const { client } = fixture.cluster;
-    const { repository, credentials } = await startS3Server(client);
-    for (const [name, content] of Object.entries({ password: 'a password', keys: credentials })) {
-      writeFileSync(`${client.directory}/${name}`, content);
-      await must('secret', 'create', name, `${client.directory}/${name}`);
-    }
-    const secrets = ['--backup-password-secret', 'password', '--backup-credentials-secret', 'keys'];
-    await must('cluster', 'update', '--backup-repository', repository, ...secrets);
+    await useS3Repository(fixture.cluster);
     writeFileSync(`${client.directory}/compose.yaml`, COMPOSE_FILE);
     await must('stack', 'deploy', '-c', `${client.directory}/compose.yaml`, 'shop');
     container = containerOf((await fixture.running('shop_db', 1))[0]);
