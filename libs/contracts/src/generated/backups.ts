@@ -334,6 +334,8 @@ export interface RestoreVolumeRequest {
   readonly node: string;
   /** The volume that the snapshot was taken of. Default: `name`. */
   readonly source: string;
+  /** Accepts that the restore command loses a part of a dump, if it exits with 0. The operation's notes name the loss. */
+  readonly allowIncomplete?: boolean;
 }
 
 export interface RestoreVolumeResponse {

@@ -6246,6 +6246,13 @@ export const descriptor = {
        }
       },
       "RestoreVolumeRequest": {
+       "oneofs": {
+        "_allowIncomplete": {
+         "oneof": [
+          "allowIncomplete"
+         ]
+        }
+       },
        "fields": {
         "name": {
          "type": "string",
@@ -6262,6 +6269,13 @@ export const descriptor = {
         "source": {
          "type": "string",
          "id": 4
+        },
+        "allowIncomplete": {
+         "type": "bool",
+         "id": 5,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },

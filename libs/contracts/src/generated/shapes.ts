@@ -333,7 +333,7 @@ export const messages: Readonly<Record<string, MessageShape>> = {
   BackUpVolumeResponse: {"fields":[{"field":"operation","holder":"one","message":"VolumeOperation","required":true}]},
   ListVolumeBackupsRequest: {"fields":[]},
   ListVolumeBackupsResponse: {"fields":[{"field":"snapshots","holder":"list","message":"VolumeSnapshot","required":false},{"field":"failures","holder":"list","message":"VolumeOperation","required":false}]},
-  RestoreVolumeRequest: {"fields":[]},
+  RestoreVolumeRequest: {"fields":[{"field":"allowIncomplete","holder":"one","optional":true}]},
   RestoreVolumeResponse: {"fields":[{"field":"operation","holder":"one","message":"VolumeOperation","required":true},{"field":"snapshot","holder":"one","message":"VolumeSnapshot","required":true}]},
   UndoVolumeRestoreRequest: {"fields":[{"field":"force","holder":"one","optional":true}]},
   UndoVolumeRestoreResponse: {"fields":[{"field":"operation","holder":"one","message":"VolumeOperation","required":true},{"field":"replacedAtMs","holder":"one","optional":true}]},

@@ -17,6 +17,7 @@ interface RestoreFlags {
   readonly from?: string;
   readonly undo?: boolean;
   readonly force?: boolean;
+  readonly allowIncomplete?: boolean;
   readonly lostNode?: string;
   readonly path?: string;
   readonly output?: string;
@@ -38,6 +39,7 @@ const FLAGS: readonly Flag[] = [
   'from',
   'undo',
   'force',
+  'allowIncomplete',
   'lostNode',
   'path',
   'output',
@@ -69,6 +71,7 @@ export function addVolumeRestore(parent: Command, terminal: Terminal): void {
     .option('--node <node>', "Node to restore on (default: the volume's node, or another if that is unavailable)")
     .option('--snapshot <id>', 'Backup to restore (default: the latest)')
     .option('--from <volume>', 'Restore a backup of another volume')
+    .option('--allow-incomplete', 'Restore a dump although its restore command loses a part of it')
     .option('--undo', 'Swap back the data that the latest restore replaced')
     .option('--force', 'With --undo: undo the last successful restore, although a later one has failed')
     .option('--lost-node <node>', 'Restore every volume that is pinned to this down or removed node')
@@ -95,7 +98,7 @@ export function addVolumeRestore(parent: Command, terminal: Terminal): void {
 }
 
 function checkFlags(name: string | undefined, flags: RestoreFlags): void {
-  const spell = (flag: Flag): string => (flag === 'lostNode' ? '--lost-node' : `--${flag}`);
+  const spell = (flag: Flag): string => `--${flag.replace(/[A-Z]/, (letter) => `-${letter.toLowerCase()}`)}`;
   const given = FLAGS.filter((flag) => flags[flag] !== undefined);
   // An unset shell variable must not restore something else.
   const empty = given.find((flag) => flags[flag] === '');
@@ -130,7 +133,8 @@ async function start(
     warn(terminal, ...warnings);
     return { operation, warnings };
   }
-  const request = { name, node: flags.node ?? '', snapshot: flags.snapshot ?? '', source: flags.from ?? '' };
+  const { node = '', snapshot: reference = '', from: source = '', allowIncomplete } = flags;
+  const request = { name, node, snapshot: reference, source, ...(allowIncomplete === true && { allowIncomplete }) };
   const { operation, snapshot, warnings } = await backups.restoreVolume(request, REPOSITORY_CALL);
   warn(terminal, ...warnings);
   printLine(terminal.err, `Restoring ${describeSnapshot(snapshot, terminal.now())}.`);

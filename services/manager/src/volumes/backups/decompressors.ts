@@ -1,11 +1,10 @@
-// Reads a compressed dump while it is being saved.
+// Reads a compressed dump while it is being saved or loaded.
 import { spawn } from 'node:child_process';
 import type { Writable } from 'node:stream';
 import { finished } from 'node:stream/promises';
-import { createGunzip, createZstdDecompress, type Gunzip, type ZstdDecompress } from 'node:zlib';
+import { createGunzip, createInflate, createZstdDecompress, type Gunzip, type ZstdDecompress } from 'node:zlib';
 
-export const MAGIC_BYTES = 4;
-export const XZ_MAGIC = 'fd377a58';
+const MAGIC_BYTES = 4;
 const ZLIB_OPTIONS = { chunkSize: 256 * 1_024 };
 const MESSAGE_BYTES_MAX = 256;
 const ERROR_LENGTH_MAX = 1_000;
@@ -26,15 +25,40 @@ export interface Decompressor {
   destroy(): void;
 }
 
-/** For a stream that begins with `head`. Undefined if its format is unknown. */
-export function decompressorFor(head: Buffer, onText: OnText): Decompressor | undefined {
+/** Chooses the format by the stream's first bytes, and passes an unknown one on as it is. */
+export function decompressing(onText: OnText): Decompressor {
+  let head: Buffer = Buffer.alloc(0);
+  let chosen: Decompressor | undefined;
+  let isDestroyed = false;
+  const begin = (): Promise<void> => (chosen = decompressorFor(head, onText)).write(head);
+  return {
+    async write(chunk: Buffer): Promise<void> {
+      if (chosen !== undefined) return chosen.write(chunk);
+      head = Buffer.concat([head, chunk]);
+      if (head.length >= MAGIC_BYTES && !isDestroyed) await begin();
+    },
+    async end(): Promise<Ending> {
+      if (chosen === undefined && !isDestroyed) await begin();
+      return chosen?.end() ?? 'unread';
+    },
+    destroy(): void {
+      isDestroyed = true;
+      chosen?.destroy();
+    },
+  };
+}
+
+function decompressorFor(head: Buffer, onText: OnText): Decompressor {
   const magic = head.toString('hex', 0, MAGIC_BYTES);
   if (magic.startsWith('1f8b')) return gzipMembers(onText);
   // pzstd begins with a skippable frame.
   if (magic === '28b52ffd' || magic === '502a4d18') return zstdFrames(onText);
-  if (magic === XZ_MAGIC) return running('xz', [XZ_MEMORY_LIMIT], onText);
+  // Inside an archive of pg_dump.
+  if (/^78(01|5e|9c|da)/.test(magic)) return inflating(createInflate(), onText);
+  if (magic === 'fd377a58') return running('xz', [XZ_MEMORY_LIMIT], onText);
   if (/^425a683[1-9]/.test(magic)) return running('bzip2', [], onText);
-  return magic === '04224d18' ? running('lz4', [], onText) : undefined;
+  if (magic === '04224d18') return running('lz4', [], onText);
+  return { write: async (chunk) => onText(chunk), end: async () => 'read', destroy: () => undefined };
 }
 
 function inflating(stream: Gunzip | ZstdDecompress, onText: OnText): Decompressor {

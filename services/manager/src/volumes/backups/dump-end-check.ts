@@ -1,5 +1,5 @@
 // Finds a dump that was cut off without any error, as when its tool is killed inside a script's pipe.
-import { type Decompressor, decompressorFor, MAGIC_BYTES } from './decompressors.ts';
+import { decompressing } from './decompressors.ts';
 
 /** What each dump prints first and last. MySQL's are statements, because scripts often drop its dated last comment. */
 const FRAMES = [
@@ -38,9 +38,7 @@ export type DumpEnd = 'whole' | 'cut' | 'unknown';
 /** Reads a dump command's output, which may be compressed. */
 export class DumpEndCheck {
   private readonly open = new Set<Frame>();
-  private decompressor: Decompressor | undefined;
-  /** The output's first bytes, until there are enough to show its format. */
-  private head: Buffer | undefined = Buffer.alloc(0);
+  private readonly decompressor = decompressing((text) => this.read(text));
   private tail = '';
   private preamble: string | undefined = '';
   private isOther = false;
@@ -49,21 +47,13 @@ export class DumpEndCheck {
   private mayBeRoutine = false;
   private isCut = false;
 
-  async write(data: Buffer): Promise<void> {
-    if (this.isOther) return;
-    const chunk = this.head === undefined ? data : Buffer.concat([this.head, data]);
-    if (this.head !== undefined) {
-      this.head = chunk.length < MAGIC_BYTES ? chunk : undefined;
-      if (this.head !== undefined) return;
-      this.decompressor = decompressorFor(chunk, (text) => this.read(text));
-    }
-    if (this.decompressor === undefined) this.read(chunk);
-    else await this.decompressor.write(chunk);
+  async write(chunk: Buffer): Promise<void> {
+    if (!this.isOther) await this.decompressor.write(chunk);
   }
 
   /** Ends the check. */
   async conclude(): Promise<DumpEnd> {
-    const ending = await this.decompressor?.end();
+    const ending = await this.decompressor.end();
     if (this.isOther || ending === 'unread') return 'unknown';
     const endsInBlock = !this.tail.replace(CLOSING_MESSAGE, '').endsWith(this.terminator ?? '');
     if (ending === 'cut' || this.isCut || this.open.size > 0 || endsInBlock) return 'cut';
@@ -71,7 +61,7 @@ export class DumpEndCheck {
   }
 
   destroy(): void {
-    this.decompressor?.destroy();
+    this.decompressor.destroy();
   }
 
   private read(chunk: Buffer): void {

@@ -3,10 +3,13 @@ import type { Task, VolumeSnapshot } from '@skep/contracts';
 import { timeoutSignal } from '@skep/ports';
 import { Interruption, OperationFailure } from '../local-volumes/operation-errors.ts';
 import type { OperationRun } from '../local-volumes/operations/operation-run.ts';
-import { DumpHead } from './dump-head.ts';
+import { STAGING_STATE } from '../local-volumes/operations/operation-state.ts';
 import { FailureReports } from './ignored-failures.ts';
+import type { Inventory } from './inventory/inventory.ts';
+import { InventoryReader } from './inventory/inventory-reader.ts';
 import { LostRows } from './lost-rows.ts';
 import { toDataCommand } from './policy-command.ts';
+import type { Loss } from './postgres-errors.ts';
 import { TrailedCommand, writeChunk } from './trailed-command.ts';
 import type { Restic } from './restic/restic.ts';
 import { DUMP_FILE } from './restic/snapshot-writer.ts';
@@ -14,18 +17,31 @@ import { execInContainer, type TaskExec } from './task-exec.ts';
 
 const LOAD_DEADLINE_MS = 48 * 3_600_000;
 const EXIT_WAIT_MS_MAX = 30_000;
-const OVERRIDE = ' "2>/dev/null" in it skips this check, and can put an empty database into service.';
+const OVERRIDE = ' To accept the loss instead, restore with "--allow-incomplete".';
+const UNCHANGED = 'The live data has not changed.';
 const NOT_THE_LOADER = ' Do not do that for the command that loads the dump.';
+
+/** A restore command that has exited with 0. */
+export interface Load {
+  /** Of the dump. */
+  readonly inventory: Inventory;
+  /** The text of the command, and of the scripts that it runs. */
+  readonly source: string;
+  readonly durationMs: number;
+  /** Why it may have lost data, although its output shows no loss. */
+  readonly doubt: Loss | undefined;
+}
 
 /** Feeds a dump to a restore command. Resolves if all of it was sent and the command succeeded. */
 export async function loadDump(
   run: OperationRun,
   restic: Restic,
   { dump, task, command }: { readonly dump: VolumeSnapshot; readonly task: Task; readonly command: readonly string[] },
-): Promise<void> {
+): Promise<Load> {
+  const startedAtMs = run.context.clock.monotonicMs();
   const over = new AbortController();
   const signal = AbortSignal.any([run.signal, over.signal, timeoutSignal(LOAD_DEADLINE_MS)]);
-  const head = new DumpHead();
+  const reader = new InventoryReader();
   try {
     const { words, environment, hint, source } = await toDataCommand(run, task, command, signal);
     const reports = new FailureReports();
@@ -38,7 +54,7 @@ export async function loadDump(
       },
     });
     exec.stdout.on('data', (chunk: Buffer) => lostRows.write(chunk));
-    const isComplete = await sendDump(run, restic, { dump, exec, head }, signal);
+    const isComplete = await sendDump(run, restic, { dump, exec, reader }, signal);
     exec.stdin.end();
     const loss = await exec.ended;
     await finished(exec.stdout);
@@ -47,37 +63,41 @@ export async function loadDump(
     const exitCode = await exec.exitCode();
     if (exitCode === undefined) throw loss ?? new Interruption('the restore command lost its input');
     if (exitCode === 0 && loss !== undefined) throw loss;
-    const failure = (problem: string, quoted: string, remedy: string): Error => {
-      const errors = run.quote(quoted.replace(/[.;]$/, ''));
-      return new OperationFailure(
-        `The restore command ${problem}${errors && `: ${errors}`}. The live data has not changed. ${remedy}`,
-      );
-    };
     if (exitCode === 0 && isComplete && reports.first === undefined) {
-      const lost = lostRows.conclude(dump.sizeBytes, await head.conclude());
-      if (lost === undefined) return lostRows.doubt ? await run.save({ notes: [lostRows.doubt] }) : undefined;
-      const override = lost.isCertain ? '' : OVERRIDE;
-      throw failure(lost.problem, lost.error ?? '', `${lost.remedy}, deploy, and try again.${override}`);
+      const lost = lostRows.conclude(dump.sizeBytes);
+      if (lost !== undefined) await refuseLoss(run, lost);
+      const durationMs = run.context.clock.monotonicMs() - startedAtMs;
+      return { inventory: await reader.conclude(), source, durationMs, doubt: lostRows.doubt };
     }
     const hidden = reports.first ? `ignored the ${run.quote(reports.first)}` : 'did not read the whole dump';
     const advice = reports.first ? ' If that failure is expected, end that command with "|| true".' : hint;
     const remedy = `Either the dump is damaged, or the command in x-backup is wrong. Check both.${advice}`;
-    throw failure(
-      exitCode === 0 ? hidden : `exited with code ${exitCode}`,
-      exec.errors(),
-      remedy + (advice && NOT_THE_LOADER),
-    );
+    const problem = describe(run, exitCode === 0 ? hidden : `exited with code ${exitCode}`, exec.errors());
+    throw new OperationFailure(`${problem} ${UNCHANGED} ${remedy}${advice && NOT_THE_LOADER}`);
   } finally {
     over.abort();
-    head.destroy();
+    reader.destroy();
   }
+}
+
+/** Fails the operation, or only notes the loss if the user has accepted one. */
+export async function refuseLoss(run: OperationRun, { problem, error = '', remedy }: Loss): Promise<void> {
+  const text = describe(run, problem, error);
+  if (STAGING_STATE.read(run.operation).allowsIncomplete) return run.save({ notes: [text] });
+  const override = run.operation.verifies === true ? '' : OVERRIDE;
+  throw new OperationFailure(`${text} ${UNCHANGED} ${remedy}, deploy, and try again.${override}`);
+}
+
+function describe(run: OperationRun, problem: string, output: string): string {
+  const errors = run.quote(output.replace(/[.;]$/, ''));
+  return `The restore command ${problem}${errors && `: ${errors}`}.`;
 }
 
 /** False if the command stopped reading. */
 async function sendDump(
   run: OperationRun,
   restic: Restic,
-  { dump, exec, head }: { readonly dump: VolumeSnapshot; readonly exec: TaskExec; readonly head: DumpHead },
+  { dump, exec, reader }: { readonly dump: VolumeSnapshot; readonly exec: TaskExec; readonly reader: InventoryReader },
   signal: AbortSignal,
 ): Promise<boolean> {
   const { id: snapshotId, sizeBytes } = dump;
@@ -90,7 +110,7 @@ async function sendDump(
   let sentBytes = 0;
   for await (const chunk of trailed.output(helper.stdout.iterator({ destroyOnReturn: false }))) {
     if (!(await writeChunk(exec.stdin, chunk, exited.signal))) return false;
-    await head.write(chunk);
+    await reader.write(chunk);
     sentBytes += chunk.length;
     run.report(sentBytes, sizeBytes);
   }

@@ -18,6 +18,16 @@ const TASK_POLL_MS = 250;
 /** The engine's exit codes for a program that it could not start. */
 const NOT_STARTED: readonly (number | undefined)[] = [126, 127];
 
+export class DumpFailure extends OperationFailure {
+  /** Continues "The dump command". */
+  readonly problem: string;
+
+  constructor(task: Task, problem: string, remedy: string) {
+    super(`The dump command in task ${fullTaskName(task)} ${problem}. ${remedy}`);
+    this.problem = problem;
+  }
+}
+
 /** A running task of the service that has the volume. */
 export async function findDumpTask(run: OperationRun, volume: string, { service }: ServicePolicy): Promise<Task> {
   const find = (): Task | undefined =>
@@ -52,7 +62,6 @@ export async function* dumpOutput(
       return reports.take(line);
     },
   });
-  const subject = `The dump command in task ${fullTaskName(task)}`;
   const check = run.keepsRestoreRecords ? new DumpEndCheck() : undefined;
   let head = Buffer.alloc(0);
   let end: DumpEnd | undefined;
@@ -70,23 +79,25 @@ export async function* dumpOutput(
     if (trailed.exitCode === undefined) {
       if (loss !== undefined || !NOT_STARTED.includes(await exec.exitCode()))
         throw loss ?? new Interruption('the dump was cut off');
-      throw new OperationFailure(`${subject} needs /bin/sh. Add a shell to the image, or choose another method.`);
+      throw new DumpFailure(task, 'needs /bin/sh', 'Add a shell to the image, or choose another method.');
     }
   } finally {
     check?.destroy();
     exec.stdin.destroy();
   }
   if (trailed.exitCode === OUT_OF_MEMORY_CODE) {
-    throw new OperationFailure(
-      `${subject} exited with code 0, but may be cut off: the container ran out of memory, and a process was killed. ` +
-        "Raise the service's memory limit, or free memory on its node.",
+    throw new DumpFailure(
+      task,
+      'exited with code 0, but may be cut off: the container ran out of memory, and a process was killed',
+      "Raise the service's memory limit, or free memory on its node.",
     );
   }
   failure ??= reports.first;
   if (trailed.exitCode === 0 && failure !== undefined) {
-    throw new OperationFailure(
-      `${subject} exited with code 0, but a part of it failed: ${run.quote(failure.replace(/\.$/, ''))}. ` +
-        'Try it with "swarmctl exec". If that failure is expected, end that command with "2>/dev/null || true".',
+    throw new DumpFailure(
+      task,
+      `exited with code 0, but a part of it failed: ${run.quote(failure.replace(/\.$/, ''))}`,
+      'Try it with "swarmctl exec". If that failure is expected, end that command with "2>/dev/null || true".',
     );
   }
   const isEmpty = run.keepsRestoreRecords ? isEmptyDump(head) : head.length === 0;
@@ -94,5 +105,5 @@ export async function* dumpOutput(
   const output = head.length === 0 ? 'nothing' : isEmpty ? 'an empty archive' : 'a dump that lacks its end';
   const problem = trailed.exitCode === 0 ? `printed ${output}` : `exited with code ${trailed.exitCode}`;
   const errors = run.quote(exec.errors().replace(/\.$/, ''));
-  throw new OperationFailure(`${subject} ${problem}${errors && `: ${errors}`}. Try it with "swarmctl exec".${hint}`);
+  throw new DumpFailure(task, `${problem}${errors && `: ${errors}`}`, `Try it with "swarmctl exec".${hint}`);
 }

@@ -34,7 +34,6 @@ it.each([
     undefined,
   ],
   [['ROLLBACK', 'ERROR:  publication "all" already exists'], 15_000, 'rolled back'],
-  [Array(3).fill('ERROR:  schema "auth" does not exist'), 15_000, 'left out'],
   [['pg_restore: error: COPY failed for table "t": ERROR:  invalid input syntax'], 15_000, 'left out'],
   [["ERROR 1062 (23000) at line 41: Duplicate entry '1' for key 'PRIMARY'"], 15_000, 'left out'],
   [['ERROR 1396 (HY000) at line 1: Operation CREATE USER failed'], 15_000, undefined],
@@ -43,7 +42,7 @@ it.each([
 ])('after %j for %i bytes, finds: %s', (lines, dumpBytes, problem) => {
   const lost = new LostRows('psql');
   for (const line of lines) lost.read(line);
-  expect(lost.conclude(dumpBytes, { dropCount: 2 })?.problem).toEqual(problem && expect.stringContaining(problem));
+  expect(lost.conclude(dumpBytes)?.problem).toEqual(problem && expect.stringContaining(problem));
 });
 
 it.each([
@@ -56,7 +55,7 @@ it.each([
 ])('after a harmless error of %j, finds a rollback: %s', (script, isLost) => {
   const lost = new LostRows(script);
   lost.read('ERROR:  publication "all" already exists');
-  expect(lost.conclude(15_000, { dropCount: 0 })?.problem).toBe(isLost ? 'rolled back its transaction' : undefined);
+  expect(lost.conclude(15_000)?.problem).toBe(isLost ? 'rolled back its transaction' : undefined);
 });
 
 it.each([
@@ -91,24 +90,14 @@ it.each([
 ])('if %j exits with 0 after the error %j, finds: %s', (script, error, problem) => {
   const lost = new LostRows(script);
   lost.read(`ERROR:  ${error}`);
-  expect(lost.conclude(15_000, { dropCount: 1 })?.problem).toEqual(problem && expect.stringContaining(problem));
+  expect(lost.conclude(15_000)?.problem).toEqual(problem && expect.stringContaining(problem));
 });
 
-it.each([1, undefined])('doubts a load that lacked an object, if %s statements drop one', (dropCount) => {
+it('doubts a load that lacked an object', () => {
   const lost = new LostRows('psql');
   lost.read('ERROR:  schema "auth" does not exist');
-  expect(lost.conclude(15_000, { dropCount })).toBeUndefined();
-  expect(lost.doubt).toContain('--if-exists');
-});
-
-it.each([
-  ['unxz | psql', true, true],
-  ['xzcat | mysql', true, true],
-  ['unxz | psql', false, false],
-  ['xz -dcf | psql', true, false],
-  ['cat >/d; { unxz </d; gunzip </d; } | psql', true, false],
-])('for %j and a dump that is SQL without xz (%s), finds a loss: %s', (script, isSqlWithoutXz, isLost) => {
-  expect(new LostRows(script).conclude(15_000, { isSqlWithoutXz }) !== undefined).toBe(isLost);
+  expect(lost.conclude(15_000)).toBeUndefined();
+  expect(lost.doubt.remedy).toContain('--if-exists');
 });
 
 it.each([
@@ -118,5 +107,5 @@ it.each([
 ])('finds an error inside a line of the output only if errors join it: %s', (script, chunks, isLost) => {
   const lost = new LostRows(script);
   for (const chunk of chunks) lost.write(Buffer.from(chunk));
-  expect(lost.conclude(15_000, {}) !== undefined).toBe(isLost);
+  expect(lost.conclude(15_000) !== undefined).toBe(isLost);
 });

@@ -2,7 +2,6 @@
 // a part of the dump.
 import { stripVTControlCharacters } from 'node:util';
 import { ErrorLines } from '@skep/helper-containers';
-import type { DumpFacts } from './dump-head.ts';
 import { mayHideErrors, mergesErrors } from './hidden-errors.ts';
 import { type Loss, PostgresErrors, PREVENT } from './postgres-errors.ts';
 import { withoutComments } from './shell-syntax.ts';
@@ -16,19 +15,15 @@ const MYSQL_ERROR = /^ERROR \d+ \(\w+\) at line (?!1:)\d+/;
 /** The start of an error, which the next chunk may continue. */
 const OPEN_ERROR = /E(R(RO?)?)?$/;
 
-/** BusyBox's xz turns any other input into nothing, and exits with 0. */
-const XZ = /\b(unxz|xzcat|xz -\w*d)/;
-const OTHER_FORMATS = /\b(g(un)?zip|pigz|(bz|z|zstd)cat|(un)?(zstd|lz4)|b(un)?zip2|if|case)\b|xz\w* -\w*f|--force/;
-
-const HIDDEN_ERRORS =
-  'Some or all of the data may be missing, because the restore command may hide its errors. Check the data, and ' +
-  'remove the redirection or "--quiet" from the command.';
+const HIDDEN_ERRORS: Loss = {
+  problem: 'may hide its errors',
+  remedy: 'Remove the redirection or "--quiet" from the restore command in x-backup',
+};
 
 /** Reads both outputs of a restore command. */
 export class LostRows {
   private readonly mayBeHidden: boolean;
   private readonly isMerged: boolean;
-  private readonly needsXz: boolean;
   private readonly postgres: PostgresErrors;
   private readonly outputLines = new ErrorLines((line) => {
     this.read(line);
@@ -44,12 +39,11 @@ export class LostRows {
     const script = withoutComments(source).replaceAll('\\\n', ' ');
     this.mayBeHidden = mayHideErrors(script);
     this.isMerged = mergesErrors(script);
-    this.needsXz = XZ.test(script) && !OTHER_FORMATS.test(script);
     this.postgres = new PostgresErrors(script);
   }
 
   /** For a load that shows no loss, why there may be one all the same. */
-  get doubt(): string | undefined {
+  get doubt(): Loss | undefined {
     return this.mayBeHidden ? HIDDEN_ERRORS : this.postgres.doubt;
   }
 
@@ -76,11 +70,7 @@ export class LostRows {
   }
 
   /** Undefined if the output shows no loss. */
-  conclude(dumpBytes: number, { dropCount, isSqlWithoutXz }: DumpFacts): Loss | undefined {
-    if (this.needsXz && isSqlWithoutXz === true) {
-      const remedy = "Make the restore command in x-backup fit this backup's compression";
-      return { problem: 'expects xz, which this dump is not compressed with', remedy, isCertain: true };
-    }
+  conclude(dumpBytes: number): Loss | undefined {
     if (this.failedCount > 0) {
       const remedy = 'Add "--drop --bypassDocumentValidation" to mongorestore in x-backup';
       return { problem: `left out ${this.failedCount} of the dump's documents`, remedy };
@@ -88,7 +78,7 @@ export class LostRows {
     if (this.hasSummary && !this.hasCollections && dumpBytes > EMPTY_DUMP_BYTES_MAX) {
       return { problem: 'restored no collection', remedy: 'Correct the namespaces of mongorestore in x-backup' };
     }
-    if (this.mysqlError === undefined) return this.postgres.conclude(dropCount);
+    if (this.mysqlError === undefined) return this.postgres.conclude();
     return { problem: 'left out a part of the dump that the server refused', error: this.mysqlError, remedy: PREVENT };
   }
 }

@@ -26,8 +26,6 @@ export interface Loss {
   /** The database's own words. */
   readonly error?: string;
   readonly remedy: string;
-  /** It does not rest on the command's output, so hiding that changes nothing. */
-  readonly isCertain?: true;
 }
 
 export const PREVENT = 'Make the restore command in x-backup prevent that error';
@@ -41,20 +39,17 @@ export class PostgresErrors {
   private last = '';
   private refusal: string | undefined;
   private missingRole: string | undefined;
-  private missingObject: string | undefined;
-  private missingCount = 0;
+  private hasMissingObject = false;
 
   constructor(script: string) {
     this.script = script;
   }
 
   /** For a load that shows no loss. Undefined unless its errors leave that in doubt. */
-  get doubt(): string | undefined {
-    if (this.missingObject === undefined) return undefined;
-    return (
-      'PostgreSQL did not find some objects. "--clean" causes such errors, but so does a policy, trigger or key that ' +
-      'could not be created. Check those, and add "--if-exists" to "--clean".'
-    );
+  get doubt(): Loss | undefined {
+    if (!this.hasMissingObject) return undefined;
+    const remedy = 'Create those that the dump needs first, and add "--if-exists" to any "--clean" in x-backup';
+    return { problem: 'did not find some objects', remedy };
   }
 
   read(line: string): void {
@@ -66,15 +61,12 @@ export class PostgresErrors {
     this.last = error;
     this.hasRoles ||= EXISTING_ROLE.test(error);
     if (MISSING_ROLE.test(error)) this.missingRole ??= error;
-    if (MISSING_OBJECT.test(error)) {
-      this.missingObject = error;
-      this.missingCount += 1;
-    } else if (!HARMLESS_ERRORS.some((pattern) => pattern.test(error))) this.refusal ??= error;
+    if (MISSING_OBJECT.test(error)) this.hasMissingObject = true;
+    else if (!HARMLESS_ERRORS.some((pattern) => pattern.test(error))) this.refusal ??= error;
   }
 
-  /** `dropCount` is the number of errors that "--clean" explains, if that is known. */
-  conclude(dropCount: number | undefined): Loss | undefined {
-    const { script, last: error } = this;
+  conclude(): Loss | undefined {
+    const { script, refusal, last: error } = this;
     if (this.count === 0) return undefined;
     const isPrerequisite = EXISTING_PREREQUISITE.test(error);
     if (STOP_ON_ERROR.test(script) && !(isPrerequisite && STATEMENT.test(script))) {
@@ -85,7 +77,6 @@ export class PostgresErrors {
       const remedy = 'Create the role, with its login and password, first in the restore command in x-backup';
       return { problem, error: this.missingRole, remedy };
     }
-    const refusal = this.refusal ?? (this.missingCount > (dropCount ?? Infinity) ? this.missingObject : undefined);
     if (refusal !== undefined) {
       return { problem: 'left out a part of the dump that PostgreSQL refused', error: refusal, remedy: PREVENT };
     }

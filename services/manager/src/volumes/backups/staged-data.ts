@@ -1,7 +1,7 @@
 // Fills an operation's staging volumes from a backup, for a restore and for a verification.
 
 import { mustExist } from '@skep/base';
-import type { Service, VolumeSnapshot } from '@skep/contracts';
+import type { Service, Task, VolumeSnapshot } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api';
 import { currentCopyOf, isSnapshot, latestSnapshot, setOf, shortSnapshotId, toVolumeSnapshots } from '@skep/objects';
 import { ALL_XATTRS, WRITE_CAPABILITIES } from '@skep/helper-containers';
@@ -12,6 +12,7 @@ import type { OperationRun } from '../local-volumes/operations/operation-run.ts'
 import { STAGING_STATE } from '../local-volumes/operations/operation-state.ts';
 import { createStaging, stagingNameOf } from '../local-volumes/operations/staging.ts';
 import { loadDump } from './dump-loading.ts';
+import { compareLoad, noteDefiners, noteUncompared } from './load-comparison.ts';
 import type { RepositoryTurns } from './repository-turns.ts';
 import { resticOf } from './restic/operation-restic.ts';
 import type { Restic } from './restic/restic.ts';
@@ -128,25 +129,28 @@ async function restoreFiles(run: OperationRun, restic: Restic, staged: StagedSna
 async function loadInto(run: OperationRun, restic: Restic, dump: VolumeSnapshot, loader: ServicePolicy): Promise<void> {
   const task = await startScratchService(run, loader.service, 'empty');
   await run.save({ phase: 'loading' });
-  await loadDump(run, restic, { dump, task, command: loader.policy.restoreCommand });
+  const load = await loadDump(run, restic, { dump, task, command: loader.policy.restoreCommand });
   await finishScratchTask(run, task);
   await stopScratchService(run);
-  if (run.operation.verifies !== true) await mustStartAgain(run, loader.service);
+  await noteDefiners(run, loader.service, load);
+  const restarted = await startAgain(run, loader.service);
+  if (restarted !== undefined) return compareLoad(run, restarted, loader, load);
+  await stopScratchService(run);
+  if (run.operation.verifies !== true) await noteUncompared(run, load, 'a copy of the service did not start with it');
 }
 
 /**
  * A dump can break a server at its next start, as by replacing the account of its health check. The copy finds that
- * without an outage. A service that does not serve has nothing to lose, and may need its network with this data.
+ * without an outage. A service that does not serve has nothing to lose, and may need its network with this data. For
+ * that one, and in a verification, which goes on to explain the failure, the result is then undefined.
  */
-async function mustStartAgain(run: OperationRun, service: Service): Promise<void> {
-  const members = membersOf(run.view, run.operation.volumes);
-  if (!members.some(({ serviceId, wasServing }) => serviceId === service.id && wasServing)) return;
-  const task = await startScratchService(run, service, 'restored').catch((error: unknown) => {
+async function startAgain(run: OperationRun, service: Service): Promise<Task | undefined> {
+  const members = run.operation.verifies === true ? [] : membersOf(run.view, run.operation.volumes);
+  return startScratchService(run, service, 'restored').catch((error: unknown) => {
     if (!(error instanceof UnhealthyCopy)) throw error;
+    if (!members.some(({ serviceId, wasServing }) => serviceId === service.id && wasServing)) return undefined;
     throw new OperationFailure(
       `${error.message} The live data has not changed. To restore anyway, scale the service to 0 first.`,
     );
   });
-  await finishScratchTask(run, task);
-  await stopScratchService(run);
 }

@@ -130,7 +130,8 @@ export function backupHandlers(
         const snapshot = resolveSnapshot(now, principal, request, snapshots);
         refuseDoubtfulDefault(now, request, snapshot, snapshots);
         context.review?.note(`from backup ${shortSnapshotId(snapshot.id)} of volume ${snapshot.volume}`);
-        const choice = { name, snapshot, snapshots, targetNodeId: engine.nodeId };
+        const allowsIncomplete = request.allowIncomplete === true;
+        const choice = { name, snapshot, snapshots, targetNodeId: engine.nodeId, allowsIncomplete };
         return planRestore(now, choice, { principal, id, nowMs: clock.wallTimeMs() });
       });
     }),

@@ -143,6 +143,7 @@ export interface RestoreChoice {
   /** All backups in the repository. */
   readonly snapshots: readonly VolumeSnapshot[];
   readonly targetNodeId: string;
+  readonly allowsIncomplete?: boolean;
 }
 
 /** The change that starts a restore. Throws RpcError if it cannot start. */
@@ -172,6 +173,7 @@ export function planRestore(
     labels: restoredLabels(pin, snapshot),
     isDump: snapshot.method === 'dump',
     serviceId: loader?.id ?? '',
+    allowsIncomplete: choice.allowsIncomplete === true,
   });
   const { operation, change } = startOperation([pin, ...others], {
     id,

@@ -74,6 +74,8 @@ export const STAGING_STATE = new StateCodec({
   viewed: json<readonly string[]>('viewed', []),
   /** The copy has an empty folder in place of a live one. */
   lacksFolder: latch('lacksFolder'),
+  /** The user accepts that the restore command loses a part of the dump. */
+  allowsIncomplete: latch('allowIncomplete'),
 });
 
 export const MOVE_STATE = new StateCodec({

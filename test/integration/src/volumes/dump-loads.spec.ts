@@ -1,0 +1,78 @@
+// Restore commands that exit with 0, whatever they have loaded.
+import { writeFileSync } from 'node:fs';
+import { needsPrograms } from '@skep/testing';
+import { beforeAll, describe, expect, it } from 'vitest';
+import { clusterForFile } from '../cluster-fixture.ts';
+import { DB_SERVICE, POSTGRES, PREFIX } from '../postgres-service.ts';
+import { RCLONE, useS3Repository } from '../s3-server.ts';
+
+const VOLUME = 'shop_pgdata';
+const PG_DUMP = `${PREFIX}/bin/pg_dump -U postgres`;
+const PSQL = `${PREFIX}/bin/psql -U postgres`;
+const PG_RESTORE = `${PREFIX}/bin/pg_restore -U postgres -d postgres`;
+/** The managers cannot tell what this runs. */
+const opaque = (script) => `eval "$$(echo ${Buffer.from(script).toString('base64')} | base64 -d)"`;
+
+describe('the load of a dump into PostgreSQL', needsPrograms({ postgres: POSTGRES, rclone: RCLONE }), () => {
+  const fixture = clusterForFile('it-dump-loads', { managers: 1, workers: 1 });
+  const swarmctl = (...args) => fixture.cluster.swarmctl(args);
+  const must = (...args) => fixture.cluster.mustSwarmctl(args);
+  const sql = async (statement) => (await must('exec', 'shop_db', ...PSQL.split(' '), '-XAtc', statement)).trim();
+  const restore = (...flags) => swarmctl('volume', 'restore', '--quiet', ...flags, VOLUME);
+
+  async function deploy(policy) {
+    const file = `${fixture.cluster.client.directory}/compose.yaml`;
+    writeFileSync(file, `services:${DB_SERVICE}\nvolumes: { pgdata: { x-backup: ${JSON.stringify(policy)} } }`);
+    await must('stack', 'deploy', '-c', file, 'shop');
+  }
+
+  /** The live data then has one row more than the backup. */
+  async function backUp(policy) {
+    await deploy(policy);
+    await sql(`drop table if exists notes, sessions; create table sessions as select 1 as id;
+      create table notes as select md5(id::text) from generate_series(1, 500) id; create policy own on notes`);
+    await must('volume', 'backup', VOLUME);
+    await sql("insert into notes values ('later')");
+  }
+
+  async function expectRefusal(problem) {
+    const { code, stderr } = await restore();
+    expect(stderr).toMatch(problem);
+    expect([code, await sql('select count(*) from notes')]).toEqual([1, '501']);
+  }
+
+  beforeAll(() => useS3Repository(fixture.cluster));
+
+  it('fails if hidden errors lose an object, unless the user accepts that', async () => {
+    await backUp({ dump: `${PG_DUMP} --clean`, restore: `sed 's/^CREATE POLICY/x&/' | ${PSQL} 2>/dev/null` });
+    await expectRefusal(/left out the policy public.notes own, and may hide its errors.*--allow-incomplete/);
+    const accepted = await restore('--allow-incomplete');
+    expect(accepted).toMatchObject({ code: 0, stderr: expect.stringContaining('left out the policy') });
+    expect(await sql('select count(*) from notes')).toBe('500');
+  });
+
+  it('warns of nothing if hidden errors lose nothing', async () => {
+    await deploy({ dump: `${PG_DUMP} --clean`, restore: `${PSQL} 2>/dev/null` });
+    expect(await restore()).toMatchObject({ code: 0, stderr: expect.not.stringMatching(/missing|lacks|compared/) });
+  });
+
+  it('fails if an unknown program loads nothing, whatever the format', async () => {
+    await backUp({ dump: `${PG_DUMP} | base64`, restore: opaque(`${PSQL} >/dev/null 2>&1; cat >/dev/null`) });
+    await expectRefusal(/loaded nothing, so the result lacks \d+ of \d+ bytes/);
+    await expect(must('volume', 'verify', VOLUME)).rejects.toThrow('loaded nothing');
+  });
+
+  it('names the rows that a command leaves out without an error', async () => {
+    await backUp({ dump: `${PG_DUMP} -Fc`, restore: `${PG_RESTORE} && ${PSQL} -c 'truncate sessions'` });
+    const { code, stderr } = await restore();
+    expect(stderr).toContain('lacks a part of the dump: 1 of 1 rows in public.sessions.');
+    expect([code, await sql('select count(*) from notes')]).toEqual([0, '500']);
+  });
+
+  it('says so if the dump command needs the network', async () => {
+    await deploy({ dump: `${PG_DUMP} -h db -Fc`, restore: PG_RESTORE });
+    const { code, stderr } = await restore();
+    expect(stderr).toMatch(/has not compared the restored data with the dump.*exited with code 1/);
+    expect(code).toBe(0);
+  });
+});
