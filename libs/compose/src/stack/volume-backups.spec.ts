@@ -80,6 +80,7 @@ describe('x-backup', () => {
     ['psql -v ON_ERROR_STOP=1', 0],
     ['psql -c "create database shop" && pg_restore -d shop', 0],
     ['mariadb --force', 1],
+    ['mariadb -vf', 1],
     ['mysql -uroot; rm -f /tmp/dump', 0],
     ['mongorestore --archive --quiet', 1],
     ['mongorestore --archive --quiet --stopOnError', 0],

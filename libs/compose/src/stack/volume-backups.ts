@@ -75,7 +75,7 @@ export function toPolicy(volume: string, document: BackupDocument, report: Repor
   if (/\bmongorestore\b.* --quiet\b/.test(loader) && !loader.includes('--stopOnError')) {
     report.warn([KEY, 'restore'], 'runs mongorestore with --quiet, which hides lost documents. Add "--stopOnError".');
   }
-  const [, forced] = /\b(mysql|mariadb)\b[^\n;|]*\s(--force|-f)\b/.exec(loader) ?? [];
+  const [, forced] = /\b(mysql|mariadb)\b[^\n;|]*\s(--force|-[vsBNt]*f[vsBNt]*)\b/.exec(loader) ?? [];
   if (forced !== undefined) {
     report.warn([KEY, 'restore'], `runs ${forced} with --force, which exits with 0 after errors in a dump. Remove it.`);
   }
