@@ -51,9 +51,14 @@ describe('the load of a dump into PostgreSQL', needsPrograms({ postgres: POSTGRE
     expect(await sql('select count(*) from notes')).toBe('500');
   });
 
-  it('warns of nothing if hidden errors lose nothing', async () => {
-    await deploy({ dump: `${PG_DUMP} --clean`, restore: `${PSQL} 2>/dev/null` });
-    expect(await restore()).toMatchObject({ code: 0, stderr: expect.not.stringMatching(/missing|lacks|compared/) });
+  it('only names a role if hidden errors lose nothing but its privileges', async () => {
+    await deploy({ dump: `${PG_DUMP} -Fc`, restore: `${PG_RESTORE} --clean 2>/dev/null || true` });
+    await sql('create role reader; grant select on notes to reader');
+    await must('volume', 'backup', VOLUME);
+    const { code, stderr } = await restore();
+    expect(stderr).toContain('these roles: reader.');
+    expect(stderr).not.toMatch(/missing|part of the dump|compared/);
+    expect(code).toBe(0);
   });
 
   it('fails if an unknown program loads nothing, whatever the format', async () => {

@@ -20,6 +20,7 @@ const READY_WAIT_MS_MAX = 10_000;
 const READY_POLL_MS = 2_000;
 const SHOWN_ITEMS_MAX = 3;
 const NO_DATABASE = /Unknown database '|database "[^"]*" does not exist/;
+const DROPS_ROLES = /--no-(owner|acl|privileges)|pg_restore[^\n;|]*\s-[a-zA-Z]{0,3}[Ox]/;
 const CORRECT = 'Correct the restore command in x-backup';
 
 /** What the dump command printed in a copy of the service. */
@@ -43,6 +44,7 @@ export async function compareLoad(run: OperationRun, task: Task, loader: Service
   }
   const { inventory, failure } = restored;
   const missing = load.inventory.missingFrom(inventory);
+  if (failure === undefined) await noteRoles(run, load, inventory);
   if (missing.length === 0) {
     if (load.inventory.isItemizedLike(inventory) || load.inventory.sizeBytes === inventory.sizeBytes) return;
     return noteUncompared(run, load, 'it cannot read this format. Their sizes agree');
@@ -75,6 +77,13 @@ export async function noteDefiners(run: OperationRun, { spec }: Service, { inven
   if (accounts.length === 0) return;
   const problem = 'Views, triggers or routines in the dump run as accounts that it does not contain';
   await run.save({ notes: [`${problem}: ${run.quote(summarize(accounts))}. Create those that the server lacks.`] });
+}
+
+async function noteRoles(run: OperationRun, { inventory, source }: Load, restored: Inventory): Promise<void> {
+  const roles = [...inventory.roles].filter((role) => !restored.roles.has(role));
+  if (roles.length === 0 || !inventory.isItemizedLike(restored) || DROPS_ROLES.test(source)) return;
+  const problem = 'The restored data lacks the ownership and privileges that the dump gives to these roles';
+  await run.save({ notes: [`${problem}: ${run.quote(summarize(roles))}. Grant those that you need.`] });
 }
 
 function summarize(items: readonly string[]): string {

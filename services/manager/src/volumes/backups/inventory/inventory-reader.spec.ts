@@ -17,7 +17,7 @@ const dataEntry = (name) => entry(name, 'TABLE DATA').replace('Name', 'Data for 
 const postgres = (data, rest = entry('notes own', 'POLICY')) =>
   `--\n-- PostgreSQL database dump\n--\n${entry('f()', 'FUNCTION')}INSERT INTO log VALUES (1); -- don't\n` +
   `${entry('notes', 'TABLE')}${entry('TABLE notes', 'ACL')}${dataEntry('notes')}${data}${rest}`;
-const copy = (...rows) => `COPY public.notes (text) FROM stdin;\n${rows.map((row) => `${row}\n`).join('')}\\.\n`;
+const copy = (...rows) => ['COPY public.notes (text) FROM stdin;', ...rows, '\\.\n'].join('\n');
 const ROWS = ['', '\\\\.', 'x'.repeat(2_000)];
 const INSERTS =
   `INSERT INTO public.notes (a, b) VALUES\n\t('\\', '''),(;\n${entry('quoted', 'TABLE')}'),\n\t(1, 2);\n` +
@@ -134,6 +134,12 @@ it('names the accounts that objects run as, unless the dump has the accounts', a
   const whole = await inventoryOf(`${MYSQL}USE \`mysql\`;\nINSERT INTO \`innodb_table_stats\` VALUES (1);\n`);
   expect(whole.definers.size).toBe(0);
   expect(await missing(MYSQL, MYSQL)).toEqual(whole.missingFrom(await inventoryOf(MYSQL)));
+});
+
+it('names the roles that own an object or have a privilege', async () => {
+  const grants = 'GRANT ALL ON TABLE public.notes TO "read-only";\nGRANT USAGE ON SCHEMA public TO PUBLIC;\n';
+  expect([...(await inventoryOf(postgres('', grants))).roles]).toEqual(['app', 'read-only']);
+  expect([...(await inventoryOf(archive(16, true))).roles]).toEqual(['app']);
 });
 
 it('keeps only the size of a dump with too many names', async () => {

@@ -6,7 +6,7 @@ export type DumpFormat = 'postgres' | 'mysql' | 'sqlite' | 'mongo';
 const NAMES_MAX = 100_000;
 /** A smaller difference can come from dates, padding or compression. */
 const SIZE_TOLERANCE = 0.05;
-/** Restore commands often leave out the other kinds, such as privileges and comments. */
+/** Restore commands often leave out the other kinds, such as comments. */
 const POSTGRES_KINDS: Readonly<Record<string, string>> = {
   TABLE: 'table',
   VIEW: 'view',
@@ -22,6 +22,10 @@ const POSTGRES_KINDS: Readonly<Record<string, string>> = {
   FUNCTION: 'function',
   PROCEDURE: 'procedure',
 };
+
+const GRANTEE = /^GRANT .* TO "?([^\s";]+)/gm;
+/** No role, or a built-in one. */
+const NO_ROLE = /^(-|PUBLIC|pg_.*|)$/;
 
 /** Reads one family of formats into an inventory. */
 export interface FormatReader {
@@ -39,6 +43,8 @@ export class Inventory {
   sizeBytes = 0;
   /** The MySQL accounts that its objects run as, unless it contains the accounts. */
   readonly definers = new Set<string>();
+  /** The PostgreSQL roles that own an object or have a privilege. */
+  readonly roles = new Set<string>();
   private readonly objects = new Map<string, number>();
   private readonly rows = new Map<string, number>();
 
@@ -47,8 +53,14 @@ export class Inventory {
   }
 
   /** `type` is that of an entry in pg_dump's table of contents. */
-  addPostgresObject(type: string, name: string): void {
-    if (Object.hasOwn(POSTGRES_KINDS, type)) this.addObject(POSTGRES_KINDS[type] ?? '', name);
+  addPostgresObject(type: string, name: string, owner: string): void {
+    if (!Object.hasOwn(POSTGRES_KINDS, type)) return;
+    this.addObject(POSTGRES_KINDS[type] ?? '', name);
+    this.addRole(owner);
+  }
+
+  addGrants(statements: string): void {
+    for (const [, role = ''] of statements.matchAll(GRANTEE)) this.addRole(role);
   }
 
   addRows(table: string, count: number): void {
@@ -78,6 +90,10 @@ export class Inventory {
       .map(({ table, count, lost }) => `${lost} of ${count} ${unit} in ${table}`);
     const objects = [...this.objects].filter(([name, count]) => count > (other.objects.get(name) ?? 0));
     return [...rows, ...objects.map(([name]) => `the ${name}`)];
+  }
+
+  private addRole(role: string): void {
+    if (this.roles.size < NAMES_MAX && !NO_ROLE.test(role)) this.roles.add(role);
   }
 
   private add(counts: Map<string, number>, name: string, count: number): void {

@@ -73,13 +73,14 @@ export class PostgresArchiveReader implements FormatReader {
     yield* readInteger();
     const [, , tag, type = ''] = yield* readStrings(4);
     yield* readInteger();
-    const [, , copy, schema] = yield* readStrings(minor >= VERSION.accessMethod ? 6 : 5);
+    const [definition = '', , copy, schema] = yield* readStrings(minor >= VERSION.accessMethod ? 6 : 5);
     if (minor >= VERSION.relationKind) yield* readInteger();
-    yield* readStrings(2);
+    const [owner = ''] = yield* readStrings(2);
     // Its dependencies end with a null string.
     for (let length = yield* readInteger(); length >= 0; length = yield* readInteger()) yield* readField(length);
     const name = `${schema}.${tag}`;
-    this.inventory.addPostgresObject(type, name);
+    this.inventory.addPostgresObject(type, name, owner);
+    if (type === 'ACL') this.inventory.addGrants(definition.slice(0, definition.lastIndexOf(';')));
     if (type !== 'TABLE DATA') return;
     // With --inserts, a line is not a row.
     if (copy === '') this.inventory.format = undefined;

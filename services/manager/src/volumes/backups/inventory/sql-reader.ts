@@ -13,7 +13,7 @@ const SIGNATURES: readonly (readonly [DumpFormat, RegExp])[] = [
 
 const NAME = '(?:`[^`]*`|"[^"]*"|\'[^\']*\'|[^\\s(]+)';
 const INSERT = new RegExp(`^(?:INSERT|REPLACE)[A-Z ]* INTO (${NAME})`);
-const POSTGRES_ENTRY = /^-- (?:Data for )?Name: (.*); Type: ([A-Z ]+); Schema: ([^;]*);/;
+const POSTGRES_ENTRY = /^-- (?:Data for )?Name: (.*); Type: ([A-Z ]+); Schema: ([^;]*);(?: Owner: ([^;]*))?/;
 const KIND = 'TABLE|VIEW|INDEX|TRIGGER|PROCEDURE|FUNCTION';
 /** MariaDB prints a trigger as it was typed. */
 const DEFINITION = new RegExp(`^(?:CREATE|/\\*!\\d+) (?:.*? )??(${KIND}) (?:IF NOT EXISTS )?(${NAME})`, 'i');
@@ -104,12 +104,13 @@ export class SqlReader implements FormatReader {
   }
 
   private readPostgres(line: string): void {
-    const [, name, type = '', schema] = POSTGRES_ENTRY.exec(line) ?? [];
+    const [, name, type = '', schema, owner = ''] = POSTGRES_ENTRY.exec(line) ?? [];
     if (name !== undefined) {
       this.table = type === 'TABLE DATA' ? `${schema}.${name}` : undefined;
-      this.inventory.addPostgresObject(type, `${schema}.${name}`);
+      this.inventory.addPostgresObject(type, `${schema}.${name}`, owner);
     } else if (this.table !== undefined && line.startsWith('COPY ')) this.copiedRows = 0;
     else if (this.table !== undefined && INSERT.test(line)) this.beginInsert(this.table);
+    else if (line.startsWith('GRANT ')) this.inventory.addGrants(line);
   }
 
   private readStatement(line: string): void {
