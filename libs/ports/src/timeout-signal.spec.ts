@@ -24,3 +24,9 @@ it("frees an operation's deadline that a step has combined with its own", async 
   };
   await expect.poll(isFreed, { timeout: 20_000 }).toBe(true);
 });
+
+it('takes a measured duration, which is not a whole number', async () => {
+  const signal = timeoutSignal(1.5);
+  await once(signal, 'abort');
+  expect(signal.aborted).toBe(true);
+});

@@ -4,7 +4,7 @@
  */
 export function timeoutSignal(durationMs: number): AbortSignal {
   const controller = new AbortController();
-  const timeout = AbortSignal.timeout(durationMs);
+  const timeout = AbortSignal.timeout(Math.ceil(durationMs));
   timeout.addEventListener('abort', () => controller.abort(timeout.reason));
   return controller.signal;
 }
