@@ -45,7 +45,8 @@ volumes:
         [ ! -e /data/broken ] || { echo no such table >&2; exit 7; } | cat'
       restore: 'test -s /run/secrets/key && cat > /data/rows && (! grep bad /data/rows) | cat >&2 &&
         { ! grep -q refused /data/rows || echo "ERROR:  duplicate key value" >&2; } &&
-        { ! grep -q merged /data/rows || echo "ERROR:  invalid input"; }'
+        { ! grep -q merged /data/rows || echo "ERROR:  invalid input"; } &&
+        { ! grep -q misplaced /data/rows || mv /data/rows /tmp; }'
       check: [sh, -c, '(! grep wrong /data/rows) | cat >&2']
 `;
 
@@ -225,6 +226,7 @@ describe('backups', needsPrograms({ rclone: RCLONE }), () => {
   it.each([
     ['refused', 'that PostgreSQL refused: ERROR:  duplicate key'],
     ['merged', 'that PostgreSQL refused: ERROR:  invalid input'],
+    ['misplaced', 'left the volume empty'],
     ['poison', 'To restore anyway, scale the service to 0 first'],
   ])('keep the service running instead of restoring a dump with the row "%s"', async (row, error) => {
     await inside('shop_db', `echo ${row} >> /data/rows`);

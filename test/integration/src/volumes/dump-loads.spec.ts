@@ -51,13 +51,14 @@ describe('the load of a dump into PostgreSQL', needsPrograms({ postgres: POSTGRE
     expect(await sql('select count(*) from notes')).toBe('500');
   });
 
-  it('only names a role if hidden errors lose nothing but its privileges', async () => {
+  it('only warns if hidden errors lose nothing but the privileges of a role', async () => {
     await deploy({ dump: `${PG_DUMP} -Fc`, restore: `${PG_RESTORE} --clean 2>/dev/null || true` });
     await sql('create role reader; grant select on notes to reader');
     await must('volume', 'backup', VOLUME);
     const { code, stderr } = await restore();
     expect(stderr).toContain('these roles: reader.');
-    expect(stderr).not.toMatch(/missing|part of the dump|compared/);
+    expect(stderr).not.toMatch(/part of the dump|compared/);
+    expect(stderr).toContain('values may be wrong');
     expect(code).toBe(0);
   });
 
@@ -68,16 +69,16 @@ describe('the load of a dump into PostgreSQL', needsPrograms({ postgres: POSTGRE
   });
 
   it('names the rows that a command leaves out without an error', async () => {
-    await backUp({ dump: `${PG_DUMP} -Fc`, restore: `${PG_RESTORE} && ${PSQL} -c 'truncate sessions'` });
+    await backUp({ dump: `${PG_DUMP} --clean`, restore: `${PSQL} && ${PSQL} -c 'truncate sessions'` });
     const { code, stderr } = await restore();
     expect(stderr).toContain('lacks a part of the dump: 1 of 1 rows in public.sessions.');
     expect([code, await sql('select count(*) from notes')]).toEqual([0, '500']);
   });
 
   it('says so if the dump command needs the network', async () => {
-    await deploy({ dump: `${PG_DUMP} -h db -Fc`, restore: PG_RESTORE });
+    await deploy({ dump: `${PG_DUMP} -h db`, restore: PSQL });
     const { code, stderr } = await restore();
-    expect(stderr).toMatch(/has not compared the restored data with the dump.*exited with code 1/);
+    expect(stderr).toMatch(/has not compared the restored content with the dump.*exited with code 1/);
     expect(code).toBe(0);
   });
 });

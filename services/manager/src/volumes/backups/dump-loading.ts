@@ -9,7 +9,7 @@ import type { Inventory } from './inventory/inventory.ts';
 import { InventoryReader } from './inventory/inventory-reader.ts';
 import { LostRows } from './lost-rows.ts';
 import { toDataCommand } from './policy-command.ts';
-import type { Loss } from './postgres-errors.ts';
+import type { Doubt, Loss } from './postgres-errors.ts';
 import { TrailedCommand, writeChunk } from './trailed-command.ts';
 import type { Restic } from './restic/restic.ts';
 import { DUMP_FILE } from './restic/snapshot-writer.ts';
@@ -28,8 +28,7 @@ export interface Load {
   /** The text of the command, and of the scripts that it runs. */
   readonly source: string;
   readonly durationMs: number;
-  /** Why it may have lost data, although its output shows no loss. */
-  readonly doubt: Loss | undefined;
+  readonly doubt: Doubt | undefined;
 }
 
 /** Feeds a dump to a restore command. Resolves if all of it was sent and the command succeeded. */

@@ -1,9 +1,11 @@
 // A restore command can exit with 0, and print nothing, after it has lost data. So the restored data is dumped again,
 // and compared with the dump that was loaded.
 import type { Service, Task } from '@skep/contracts';
+import { READ_CAPABILITIES } from '@skep/helper-containers';
 import { timeoutSignal } from '@skep/ports';
 import { OperationFailure } from '../local-volumes/operation-errors.ts';
 import type { OperationRun } from '../local-volumes/operations/operation-run.ts';
+import { stagingNameOf } from '../local-volumes/operations/staging.ts';
 import type { VolumeNode } from '../local-volumes/volume-node.ts';
 import { type Load, refuseLoss } from './dump-loading.ts';
 import { DumpFailure, dumpOutput } from './dump-output.ts';
@@ -30,44 +32,71 @@ interface Redump {
   readonly failure?: string;
 }
 
-/**
- * Stops `task`, a copy that has started on the loaded data. A command may leave data out on purpose, and rows may
- * expire. So a difference fails only if the load was in doubt, or added nothing. Otherwise the result names it.
- */
+/** Stops `task`, a copy that has started on the loaded data. */
 export async function compareLoad(run: OperationRun, task: Task, loader: ServicePolicy, load: Load): Promise<void> {
-  const hasCommand = loader.policy.dumpCommand.length > 0;
-  const restored = hasCommand && run.keepsRestoreRecords ? await dumpWhenReady(run, task, loader, load) : undefined;
+  const restored = run.keepsRestoreRecords ? await dumpWhenReady(run, task, loader, load) : undefined;
   await finishScratchTask(run, task);
   await stopScratchService(run);
-  if (restored === undefined) {
-    return noteUncompared(run, load, hasCommand ? 'the cluster is being upgraded' : 'x-backup has no dump command');
-  }
+  if (restored === undefined) return noteUncompared(run, load, 'the cluster is being upgraded');
   const { inventory, failure } = restored;
   const missing = load.inventory.missingFrom(inventory);
-  if (failure === undefined) await noteRoles(run, load, inventory);
-  if (missing.length === 0) {
-    if (load.inventory.isItemizedLike(inventory) || load.inventory.sizeBytes === inventory.sizeBytes) return;
-    return noteUncompared(run, load, 'it cannot read this format. Their sizes agree');
+  if (missing.length > 0 && failure !== undefined) return judgeFailedDump(run, load, failure);
+  if (missing.length > 0) await judgeDifference(run, loader, load, inventory);
+  await noteRoles(run, load, inventory);
+  if (!load.inventory.isItemizedLike(inventory)) {
+    const sizes = `The dump has ${load.inventory.sizeBytes} bytes, and one of the restored data ${inventory.sizeBytes}`;
+    return noteUncompared(run, load, `it cannot read this format. ${sizes}`);
   }
-  if (failure !== undefined) {
-    if (NO_DATABASE.test(failure)) return refuseLoss(run, { problem: 'did not create the database', remedy: CORRECT });
-    return noteUncompared(run, load, `the dump command, in a copy of the service without a network, ${failure}`);
+  if (load.doubt?.isHidden !== true) return;
+  const risk = `Skep has counted rows and objects, but values may be wrong: the restore command ${load.doubt.problem}`;
+  await run.save({ notes: [`${risk}. ${load.doubt.remedy}.`] });
+}
+
+/** `reason` continues "because". */
+export function noteUncompared(run: OperationRun, { doubt }: Load, reason: string): Promise<void> {
+  const risk = doubt ? ` Data may be missing: the restore command ${doubt.problem}. ${doubt.remedy}.` : '';
+  return run.save({ notes: [`Skep has not compared the restored content with the dump, because ${reason}.${risk}`] });
+}
+
+async function judgeFailedDump(run: OperationRun, load: Load, failure: string): Promise<void> {
+  if (NO_DATABASE.test(failure)) return refuseLoss(run, { problem: 'did not create the database', remedy: CORRECT });
+  if (!(await hasStagedData(run))) return refuseLoss(run, { problem: 'left the volume empty', remedy: CORRECT });
+  const causes = 'Either data is missing, or that command needs the network. Check the data';
+  await noteUncompared(run, load, `the dump command, in a copy of the service, ${failure}. ${causes}`);
+}
+
+/** A command may leave data out on purpose, and rows may expire. So a difference alone is only named. */
+async function judgeDifference(
+  run: OperationRun,
+  loader: ServicePolicy,
+  load: Load,
+  restored: Inventory,
+): Promise<void> {
+  const { inventory, doubt } = load;
+  const lack = run.quote(summarize(inventory.missingFrom(restored)));
+  if (doubt !== undefined && (doubt.isHidden || inventory.objectsMissingFrom(restored).length > 0)) {
+    return refuseLoss(run, { problem: `left out ${lack}, and ${doubt.problem}`, remedy: doubt.remedy });
   }
-  const lack = run.quote(summarize(missing));
-  if (load.doubt !== undefined) {
-    return refuseLoss(run, { problem: `left out ${lack}, and ${load.doubt.problem}`, remedy: load.doubt.remedy });
-  }
-  if (await isLikeNew(run, inventory, loader, load)) {
+  if (await isLikeNew(run, restored, loader, load)) {
     return refuseLoss(run, { problem: `loaded nothing, so the result lacks ${lack}`, remedy: CORRECT });
   }
   const causes = 'the restore command leaves that out on purpose, it has expired, or the dump command has changed';
   await run.save({ notes: [`The restored data lacks a part of the dump: ${lack}. It is lost, unless ${causes}.`] });
 }
 
-/** `reason` continues "because". */
-export function noteUncompared(run: OperationRun, { doubt }: Load, reason: string): Promise<void> {
-  const risk = doubt ? ` Some or all of it may be missing: the restore command ${doubt.problem}. ${doubt.remedy}.` : '';
-  return run.save({ notes: [`Skep has not compared the restored data with the dump, because ${reason}.${risk}`] });
+async function hasStagedData(run: OperationRun): Promise<boolean> {
+  const { operation } = run;
+  const { stdout } = await run.runHelper(operation.targetNodeId, {
+    role: 'measure',
+    command: ['find', '/volumes', '-type', 'f', '-size', '+0c', '-print', '-quit'],
+    volumes: operation.volumes.map((name, index) => ({
+      name: stagingNameOf(operation, name),
+      target: `/volumes/${index}`,
+      readOnly: true,
+    })),
+    capabilities: READ_CAPABILITIES,
+  });
+  return stdout !== '';
 }
 
 /** MySQL loads an object without the account that it runs as, and reports no error until the object is used. */

@@ -3,7 +3,7 @@
 import { stripVTControlCharacters } from 'node:util';
 import { ErrorLines } from '@skep/helper-containers';
 import { mayHideErrors, mergesErrors } from './hidden-errors.ts';
-import { type Loss, PostgresErrors, PREVENT } from './postgres-errors.ts';
+import { type Doubt, type Loss, PostgresErrors, PREVENT } from './postgres-errors.ts';
 import { withoutComments } from './shell-syntax.ts';
 
 const MONGO_SUMMARY = /\t(\d+) document\(s\) restored successfully\. (\d+) document\(s\) failed to restore/;
@@ -15,7 +15,8 @@ const MYSQL_ERROR = /^ERROR \d+ \(\w+\) at line (?!1:)\d+/;
 /** The start of an error, which the next chunk may continue. */
 const OPEN_ERROR = /E(R(RO?)?)?$/;
 
-const HIDDEN_ERRORS: Loss = {
+const HIDDEN_ERRORS: Doubt = {
+  isHidden: true,
   problem: 'may hide its errors',
   remedy: 'Remove the redirection or "--quiet" from the restore command in x-backup',
 };
@@ -42,8 +43,7 @@ export class LostRows {
     this.postgres = new PostgresErrors(script);
   }
 
-  /** For a load that shows no loss, why there may be one all the same. */
-  get doubt(): Loss | undefined {
+  get doubt(): Doubt | undefined {
     return this.mayBeHidden ? HIDDEN_ERRORS : this.postgres.doubt;
   }
 

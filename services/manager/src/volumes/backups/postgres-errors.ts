@@ -28,6 +28,12 @@ export interface Loss {
   readonly remedy: string;
 }
 
+/** Why a load may have lost data, although its output shows no loss. */
+export interface Doubt extends Loss {
+  /** It may have had errors of any kind. Otherwise, only objects are in doubt. */
+  readonly isHidden: boolean;
+}
+
 export const PREVENT = 'Make the restore command in x-backup prevent that error';
 
 /** Reads the output of a restore command that exits with 0. */
@@ -46,10 +52,10 @@ export class PostgresErrors {
   }
 
   /** For a load that shows no loss. Undefined unless its errors leave that in doubt. */
-  get doubt(): Loss | undefined {
+  get doubt(): Doubt | undefined {
     if (!this.hasMissingObject) return undefined;
     const remedy = 'Create those that the dump needs first, and add "--if-exists" to any "--clean" in x-backup';
-    return { problem: 'did not find some objects', remedy };
+    return { problem: 'did not find some objects', remedy, isHidden: false };
   }
 
   read(line: string): void {

@@ -14,7 +14,8 @@ const missing = async (dump, other) => (await inventoryOf(dump)).missingFrom(awa
 
 const entry = (name, type) => `--\n-- Name: ${name}; Type: ${type}; Schema: public; Owner: app\n--\n`;
 const dataEntry = (name) => entry(name, 'TABLE DATA').replace('Name', 'Data for Name');
-const postgres = (data, rest = entry('notes own', 'POLICY')) =>
+const LARGE_OBJECT = `${entry('BLOBS', 'BLOBS')}SELECT pg_catalog.lo_open('16400', 131072);\n`;
+const postgres = (data, rest = `${LARGE_OBJECT}${entry('notes own', 'POLICY')}`) =>
   `--\n-- PostgreSQL database dump\n--\n${entry('f()', 'FUNCTION')}INSERT INTO log VALUES (1); -- don't\n` +
   `${entry('notes', 'TABLE')}${entry('TABLE notes', 'ACL')}${dataEntry('notes')}${data}${rest}`;
 const copy = (...rows) => ['COPY public.notes (text) FROM stdin;', ...rows, '\\.\n'].join('\n');
@@ -24,6 +25,7 @@ const INSERTS =
   'INSERT INTO public.notes DEFAULT VALUES;\n';
 const POSTGRES_ITEMS = [
   '3 of 3 rows in public.notes',
+  '1 of 1 rows in pg_largeobject_metadata',
   'the function public.f()',
   'the table public.notes',
   'the policy public.notes own',
@@ -31,6 +33,7 @@ const POSTGRES_ITEMS = [
 
 const MYSQL = `/*M!999999\\- enable the sandbox mode */
 -- MariaDB dump 10.19
+CREATE DATABASE /*!32312 IF NOT EXISTS*/ \`notes\` /*!40100 DEFAULT CHARACTER SET latin1 */;
 USE \`notes\`;
 CREATE TABLE \`my notes\` (
 /*!40000 ALTER TABLE \`my notes\` DISABLE KEYS */;
@@ -60,9 +63,10 @@ const bson = (fields) => {
   return join(int32(join(body).length + 5), body, '\0');
 };
 const mongoBlock = (db, count) => [bson({ db, collection: 'notes' }), Array(count).fill(bson({ db: 'x' })), int32(-1)];
+const INDEXES = JSON.stringify({ indexes: ['_id_', 'by_name'].map((name) => ({ key: { name: 'text' }, name })) });
 const MONGO = join(
   Buffer.from('6de29981', 'hex'),
-  [bson({ version: '0.1' }), bson({ db: 'app', collection: 'notes' }), int32(-1)],
+  [bson({ version: '0.1' }), bson({ db: 'app', collection: 'notes', metadata: INDEXES }), int32(-1)],
   [mongoBlock('app', 2), mongoBlock('admin', 1), mongoBlock('app', 1)],
 );
 
@@ -99,10 +103,17 @@ describe.each([
     [
       'mariadb-dump',
       MYSQL,
-      ['3 of 3 rows in my notes', 'the table my notes', 'the trigger stamp', 'the procedure purge', 'the view recent'],
+      [
+        '3 of 3 rows in my notes',
+        'the database notes',
+        'the table my notes',
+        'the trigger stamp',
+        'the procedure purge',
+        'the view recent',
+      ],
     ],
     ['sqlite3', SQLITE, ['1 of 1 rows in notes', 'the table notes', 'the index once', 'the trigger echo']],
-    ['mongodump', MONGO, ['3 of 3 documents in app.notes', 'the collection app.notes']],
+    ['mongodump', MONGO, ['3 of 3 documents in app.notes', 'the collection app.notes', 'the index app.notes by_name']],
   ])('of %s lists its objects and counts its rows', async (_name, dump, items) => {
     for (const size of [1, 50, 65_536]) expect(itemsOf(await inventoryOf(pack(dump), size))).toEqual(items);
   });
@@ -119,6 +130,7 @@ describe.each([
 it('finds what another dump lacks, in either format, and ignores what it adds', async () => {
   expect(await missing(archive(16, true), postgres(copy('a'), ''))).toEqual([
     '2 of 3 rows in public.notes',
+    '1 of 1 rows in pg_largeobject_metadata',
     'the policy public.notes own',
   ]);
   expect(await missing(postgres(copy('a'), ''), archive(16, true))).toEqual([]);

@@ -59,6 +59,10 @@ export class Inventory {
     this.addRole(owner);
   }
 
+  addLargeObject(): void {
+    this.addRows('pg_largeobject_metadata', 1);
+  }
+
   addGrants(statements: string): void {
     for (const [, role = ''] of statements.matchAll(GRANTEE)) this.addRole(role);
   }
@@ -88,8 +92,12 @@ export class Inventory {
       .filter(({ lost }) => lost > 0)
       .sort((a, b) => b.lost - a.lost)
       .map(({ table, count, lost }) => `${lost} of ${count} ${unit} in ${table}`);
-    const objects = [...this.objects].filter(([name, count]) => count > (other.objects.get(name) ?? 0));
-    return [...rows, ...objects.map(([name]) => `the ${name}`)];
+    return [...rows, ...this.objectsMissingFrom(other)];
+  }
+
+  objectsMissingFrom(other: Inventory): readonly string[] {
+    const objects = this.isItemizedLike(other) ? [...this.objects] : [];
+    return objects.filter(([name, count]) => count > (other.objects.get(name) ?? 0)).map(([name]) => `the ${name}`);
   }
 
   private addRole(role: string): void {

@@ -61,7 +61,7 @@ export class PostgresArchiveReader implements FormatReader {
       const id = yield* readInteger();
       const table = this.tables.get(id);
       this.tables.delete(id);
-      if (type === BLOCK.largeObjects) while ((yield* readInteger()) !== 0) yield* readChunks();
+      if (type === BLOCK.largeObjects) yield* this.readLargeObjects();
       else if (table === undefined) yield* readChunks();
       else yield* this.readRows(table, compression !== 0);
     }
@@ -86,6 +86,13 @@ export class PostgresArchiveReader implements FormatReader {
     if (copy === '') this.inventory.format = undefined;
     this.tables.set(id, name);
     this.inventory.addRows(name, 0);
+  }
+
+  private *readLargeObjects(): Parsing {
+    while ((yield* readInteger()) !== 0) {
+      yield* readChunks();
+      this.inventory.addLargeObject();
+    }
   }
 
   private *readRows(table: string, isCompressed: boolean): Parsing {

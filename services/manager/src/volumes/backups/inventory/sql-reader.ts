@@ -14,9 +14,10 @@ const SIGNATURES: readonly (readonly [DumpFormat, RegExp])[] = [
 const NAME = '(?:`[^`]*`|"[^"]*"|\'[^\']*\'|[^\\s(]+)';
 const INSERT = new RegExp(`^(?:INSERT|REPLACE)[A-Z ]* INTO (${NAME})`);
 const POSTGRES_ENTRY = /^-- (?:Data for )?Name: (.*); Type: ([A-Z ]+); Schema: ([^;]*);(?: Owner: ([^;]*))?/;
-const KIND = 'TABLE|VIEW|INDEX|TRIGGER|PROCEDURE|FUNCTION';
+const KIND = 'DATABASE|TABLE|VIEW|INDEX|TRIGGER|PROCEDURE|FUNCTION';
+const IF_NEW = '(?:/\\*!\\d+ )?IF NOT EXISTS(?:\\*/)?';
 /** MariaDB prints a trigger as it was typed. */
-const DEFINITION = new RegExp(`^(?:CREATE|/\\*!\\d+) (?:.*? )??(${KIND}) (?:IF NOT EXISTS )?(${NAME})`, 'i');
+const DEFINITION = new RegExp(`^(?:CREATE|/\\*!\\d+) (?:.*? )??(${KIND}) (?:${IF_NEW} )?(${NAME})`, 'i');
 /** mysqldump declares each view twice, and puts other statements in the same kind of comment. */
 const NO_DEFINITION = /^\/\*!\d+ (ALTER|DROP|CREATE (TABLE|VIEW)) /;
 const DEFINER = /^(?:CREATE|\/\*!\d+) .*?DEFINER=`([^`]+)`/;
@@ -110,6 +111,7 @@ export class SqlReader implements FormatReader {
       this.inventory.addPostgresObject(type, `${schema}.${name}`, owner);
     } else if (this.table !== undefined && line.startsWith('COPY ')) this.copiedRows = 0;
     else if (this.table !== undefined && INSERT.test(line)) this.beginInsert(this.table);
+    else if (line.startsWith('SELECT pg_catalog.lo_open(')) this.inventory.addLargeObject();
     else if (line.startsWith('GRANT ')) this.inventory.addGrants(line);
   }
 
