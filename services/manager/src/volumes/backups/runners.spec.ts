@@ -797,6 +797,25 @@ describe('an undo', () => {
     expectServing(world, 3);
   });
 
+  it.each([
+    ['the same machine', true],
+    ['another machine with volumes of those names', false],
+  ])('after a restore onto %s, which has joined in place of a lost node, works: %s', async (_, isSame) => {
+    const world = await aBackedUpWorld();
+    const node = world.store.view.get('node', world.source.nodeId);
+    for (const name of VOLUMES) {
+      world.target.volumes.set(name, world.source.volumes.get(name));
+      if (isSame) world.target.stamps.set(name, world.source.stamps.get(name));
+    }
+    world.source.isUp = false;
+    world.put('node', { ...node, status: { ...node.status, state: 'down' } });
+    await world.restore(world.target).settle();
+    if (isSame) await world.undo().settle();
+    else expect(world.undo).toThrow('which has the replaced data, is down');
+    expect(dataOf(world.target)).toEqual(version(isSame ? 2 : 1));
+    await world.stop();
+  });
+
   it('dates the data of a lost node by its loss', async () => {
     const world = await aBackedUpWorld();
     const node = world.store.view.get('node', world.source.nodeId);

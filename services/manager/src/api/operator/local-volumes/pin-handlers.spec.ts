@@ -184,6 +184,14 @@ describe('releasing and adopting', () => {
     expect(deleted).toEqual([]);
   });
 
+  it('find the data that a restore replaced on a machine that has joined again', async () => {
+    const replaced = { nodeId: anId('w1'), name: 'db.before-1', identity: '', generation: 1, retiredAtMs: 2 };
+    const w2 = [volume('db'), volume(replaced.name)];
+    const { adopt, pin } = cluster({ level: 11, down: ['w1'], w2, pin: { copies: { items: [replaced] } } });
+    expect(await adopt('w2')).toEqual(OK);
+    expect(pin().copies.items).toContainEqual({ ...replaced, nodeId: anId('w2') });
+  });
+
   it('release a volume that has copies but no pin, unless one is in use', async () => {
     expect(await cluster({ pin: null, objects: running }).release()).toEqual(refused('in use by task'));
     expect((await cluster({ pin: null, w1: [], w2: [] }).release()).code).toBe('not-found');

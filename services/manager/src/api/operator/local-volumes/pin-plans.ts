@@ -78,7 +78,12 @@ export function planAdoption(
 function passedOver(view: StoreView, adopted: VolumePin, nowMs: number): readonly VolumeCopyRecord[] {
   const { id: name } = adopted;
   const before = view.get('pin', name);
-  const known = before === undefined ? [] : retiredRecords(before, nowMs, ADOPTION);
+  // A copy that was set aside has a unique name, so it shows a machine that has joined again as a new node.
+  const isOnAdopter = (one: VolumeCopyRecord): boolean =>
+    one.name !== name && holdersOf(view, one.name).some(({ id }) => id === adopted.nodeId);
+  const known = (before === undefined ? [] : retiredRecords(before, nowMs, ADOPTION)).map((one) =>
+    isOnAdopter(one) ? { ...one, nodeId: adopted.nodeId } : one,
+  );
   const unknown = holdersOf(view, name)
     .filter(({ id }) => !known.some((one) => one.nodeId === id && one.name === name))
     .map(({ id }) => ({

@@ -11,6 +11,7 @@ import {
 } from '@skep/objects';
 import { lastRunsOf, runsInVolume } from '@skep/orchestration';
 import { pinAt } from '@skep/scheduling';
+import { findRejoinedCopies, withRejoinedNode } from '../copies/rejoined.ts';
 import { OperationFailure } from '../operation-errors.ts';
 import type { OperationRun } from './operation-run.ts';
 import { INSTALLATION_STATE, type Placement, type StagedVolume } from './operation-state.ts';
@@ -42,7 +43,8 @@ export async function completeInstallation(run: OperationRun, staged: (volume: s
 
 async function install(run: OperationRun, staged: (volume: string) => StagedVolume): Promise<void> {
   try {
-    await switchPins(run, await installStaging(run, (volume) => staged(volume).labels), staged);
+    const rejoined = await findRejoinedCopies(run);
+    await switchPins(run, await installStaging(run, (volume) => staged(volume).labels, rejoined), staged, rejoined);
   } catch (error) {
     if (!(error instanceof OperationFailure && mustFinish(run.operation) && run.keepsCopyRecords)) throw error;
     await run.save({ phase: 'reverting', parameters: INSTALLATION_STATE.write({ failure: error.message }) });
@@ -54,6 +56,7 @@ async function switchPins(
   run: OperationRun,
   { setAside, empty }: Awaited<ReturnType<typeof installStaging>>,
   staged: (volume: string) => StagedVolume,
+  rejoined: readonly string[],
 ): Promise<void> {
   const { view, operation, context } = run;
   const { id, kind, volumes, targetNodeId: nodeId } = operation;
@@ -72,8 +75,9 @@ async function switchPins(
     const switched = pinAt(view, pin.id, nodeId, { created: true });
     if (!run.keepsCopyRecords) return switched;
     // The engine knows better than the pin whether there was a copy.
-    const wasFound = pin.nodeId === nodeId && setAside.includes(pin.id);
-    const records = succeededRecords(wasFound ? { ...pin, unused: false, missing: false } : pin, {
+    const located = rejoined.includes(pin.id) ? withRejoinedNode(pin, nodeId) : pin;
+    const wasFound = located.nodeId === nodeId && setAside.includes(pin.id);
+    const records = succeededRecords(wasFound ? { ...located, unused: false, missing: false } : located, {
       nodeId,
       nowMs,
       identity: staged(pin.id).identity ?? currentCopyOf(pin)?.identity ?? id,

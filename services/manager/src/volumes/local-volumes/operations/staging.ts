@@ -43,11 +43,12 @@ export async function createStaging(run: OperationRun): Promise<void> {
 /**
  * Flushes the staged data to disk, and puts it under the volumes' names. Data that the target node had under those
  * names is kept in new volumes. Returns the volumes that had any, or whose empty copy an undo needs. The users must be
- * stopped. It can be repeated.
+ * stopped. It can be repeated. `rejoined` are the volumes whose pinned copy the node has under a former node ID.
  */
 export async function installStaging(
   run: OperationRun,
   labelsOf: (volume: string) => Labels,
+  rejoined: readonly string[],
 ): Promise<{ readonly setAside: readonly string[]; readonly empty: readonly string[] }> {
   const { operation } = run;
   const { targetNodeId, volumes } = operation;
@@ -70,7 +71,7 @@ export async function installStaging(
   }
   const kept = (await runSwap(run, 'install', SWAP_SCRIPT)).split('\n');
   const hadData = (name: string): boolean => kept.includes(asideNameOf(operation, name));
-  const setAside = swapped.filter((name) => hadData(name) || isNeededForUndo(run, name));
+  const setAside = swapped.filter((name) => hadData(name) || rejoined.includes(name) || isNeededForUndo(run, name));
   for (const name of swapped) if (!setAside.includes(name)) await node.remove(asideNameOf(operation, name));
   return { setAside, empty: setAside.filter((name) => !hadData(name)) };
 }
