@@ -19,7 +19,13 @@ export { hasCopyOnEachNode, holdersOf, lastUserOf, siteOf } from './local-volume
 export { firstPinAt, pinAt, placeOfPin } from './local-volumes/pin-changes.ts';
 export { servicesMounting, tasksMounting, volumesBoundTogether } from './local-volumes/volume-users.ts';
 export { type FoundCopy, resolveDoubt, withDoubt } from './local-volumes/pin-doubts.ts';
-export { divergedNodesOf, findNewerCopy, newerCopyOffer } from './local-volumes/newer-copy.ts';
+export {
+  divergedNodesOf,
+  findNewerCopy,
+  findRejoinedNode,
+  lostCopyOffer,
+  newerCopyOffer,
+} from './local-volumes/newer-copy.ts';
 export { hasReturned } from './returned-task.ts';
 export { describeSecondServer } from './local-volumes/first-server.ts';
 export { bindingHostDataOf, hostDataFor } from './local-volumes/host-data.ts';

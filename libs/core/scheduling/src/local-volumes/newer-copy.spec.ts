@@ -1,12 +1,12 @@
 import { aCluster, anId, aNode } from '@skep/objects/testing';
 import { Store } from '@skep/store';
 import { expect, it } from 'vitest';
-import { newerCopyOffer } from './newer-copy.ts';
+import { lostCopyOffer } from './newer-copy.ts';
 
 const [FORMER, LOST] = [anId('former'), anId('lost')];
 
 /** For a volume whose move has left a copy of generation 2, which is dated 5000. */
-function offerAfter(backup, { emptyAtMs = 0, currentGeneration = 3 } = {}) {
+function offerAfter(backup, { emptyAtMs = 0, currentGeneration = 3, hostname = 'lost' } = {}) {
   const store = new Store();
   const objects = {
     cluster: aCluster({ backups: { repository: '/backups', emptyAtMs } }),
@@ -23,7 +23,7 @@ function offerAfter(backup, { emptyAtMs = 0, currentGeneration = 3 } = {}) {
     { ...copy, nodeId: LOST, generation: currentGeneration },
     { ...copy, nodeId: FORMER, generation: 2, retiredAtMs: 5_000 },
   ];
-  return newerCopyOffer(store, { id: 'data', nodeId: LOST, backup, copies: { items } });
+  return lostCopyOffer(store, { id: 'data', nodeId: LOST, hostname, backup, copies: { items } });
 }
 
 it.each([
@@ -48,4 +48,8 @@ it.each([
   ['it is of an adopted copy', { succeededAtMs: 6_000, generation: 1 }, { currentGeneration: 1 }],
 ])('offers no copy from before the backup, although %s', (_, backup, facts = {}) => {
   expect(offerAfter(backup, facts)).toBe('');
+});
+
+it('offers the copy of a machine that has joined again, by the ID of its new node', () => {
+  expect(offerAfter({ succeededAtMs: 6_000 }, { hostname: 'former' })).toContain(`volume adopt data ${FORMER}"`);
 });

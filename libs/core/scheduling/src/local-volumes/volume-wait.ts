@@ -8,7 +8,7 @@ import {
   volumeRemedyWhenVanished,
 } from '@skep/objects';
 import type { StoreView } from '@skep/store';
-import { newerCopyOffer } from './newer-copy.ts';
+import { lostCopyOffer, newerCopyOffer } from './newer-copy.ts';
 import { placeOfPin } from './pin-changes.ts';
 import type { VolumeNeed, VolumeNeeds } from './volume-needs.ts';
 
@@ -75,7 +75,7 @@ export function describeVolumeWait(
   const place = `volume "${first.name}" is on ${nodeNames(view, first.name, [nodeId])}`;
   if (awaitsRestore(view, first)) return `${place}, and is being restored on another node`;
   const pin = view.get('pin', first.name);
-  const offer = newerCopyOffer(view, pin);
+  const offer = lostCopyOffer(view, pin);
   const { project } = first.mount;
   // A host path has no volume until a task has run with its pin.
   const definition =

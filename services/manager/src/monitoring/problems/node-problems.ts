@@ -2,7 +2,7 @@ import { isProxyNode, proxyProblemOf } from '@skep/assignments';
 import type { Node, Problem, Service, VolumePin } from '@skep/contracts';
 import { hostnameIn, hostnameOf, isBeingRestoredElsewhere, routesOf } from '@skep/objects';
 import { quorumSize } from '@skep/raft';
-import { holdersOf } from '@skep/scheduling';
+import { findRejoinedNode } from '@skep/scheduling';
 import { isUnconfirmed, type StoreView } from '@skep/store';
 import type { ManagerMember } from '../../state/replicated-store.ts';
 import { isCancellable, mustFinish } from '../../volumes/local-volumes/operations/phases.ts';
@@ -157,7 +157,7 @@ function remedyForVolumes(view: StoreView, node: Node): string | undefined {
   });
   const first = blocker === undefined ? '' : `"swarmctl ${blocker}", and then `;
   const restore = `"swarmctl volume restore --lost-node ${reference}"`;
-  const rejoined = findRejoined(view, node, pins);
+  const rejoined = findRejoined(view, pins);
   if (rejoined === undefined) return `If the machine is lost for good, run ${first}${restore}.`;
   const [name, ...others] = rejoined.volumes;
   const copies = others.length === 0 ? `a copy of ${name}` : `copies of ${name} and ${others.length} more`;
@@ -168,24 +168,19 @@ function remedyForVolumes(view: StoreView, node: Node): string | undefined {
   );
 }
 
-/** A machine that joins again is a new node with the same hostname, and still has its volumes. */
 function findRejoined(
   view: StoreView,
-  lost: Node,
   pins: readonly VolumePin[],
 ): { readonly nodeId: string; readonly volumes: readonly string[] } | undefined {
   // Such an operation may have replaced only part of the data.
   if (pins.some((pin) => pin.operation && !isBeingRestoredElsewhere(pin) && mustFinish(pin.operation)))
     return undefined;
-  const names = pins.filter((pin) => !isBeingRestoredElsewhere(pin)).map(({ id }) => id);
-  return view
-    .list('node')
-    .filter((node) => node.status.state === 'ready' && hostnameOf(node) === hostnameOf(lost))
-    .map(({ id }) => ({
-      nodeId: id,
-      volumes: names.filter((name) => holdersOf(view, name).some((holder) => holder.id === id)),
-    }))
-    .find(({ volumes }) => volumes.length > 0);
+  const found = Map.groupBy(
+    pins.filter((pin) => !isBeingRestoredElsewhere(pin)),
+    (pin) => findRejoinedNode(view, pin)?.id,
+  );
+  const nodeId = [...found.keys()].find((id) => id !== undefined);
+  return nodeId === undefined ? undefined : { nodeId, volumes: found.get(nodeId)?.map(({ id }) => id) ?? [] };
 }
 
 /** For a worker that cannot find any manager, even if it runs. */

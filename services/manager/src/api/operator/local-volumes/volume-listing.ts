@@ -23,7 +23,7 @@ import {
   volumeRemedy,
   volumeRemedyWhenVanished,
 } from '@skep/objects';
-import { divergedNodesOf, findNewerCopy, newerCopyOffer, placeOfPin, servicesMounting, siteOf } from '@skep/scheduling';
+import { divergedNodesOf, findNewerCopy, lostCopyOffer, placeOfPin, servicesMounting, siteOf } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 import { policyOf } from '../../../volumes/backups/volume-policies.ts';
 
@@ -143,7 +143,7 @@ function toLocalVolume(view: StoreView, engines: EngineVolumes, caller: Principa
       .map((container) => container.name || container.id),
     ...(backedUpAtMs === undefined ? {} : { backedUpAtMs }),
     ...(nodeAtMs === undefined ? {} : { backedUpAtNodeMs: nodeAtMs }),
-    remedy: isLost(state) ? `${newerCopyOffer(view, stored)}${remedyFor(name, state, stored)}` : '',
+    remedy: isLost(state) ? `${lostCopyOffer(view, stored)}${remedyFor(name, state, stored)}` : '',
     ...(policy?.schedule && { backupSchedule: policy.schedule }),
     ...(policy?.verification?.schedule && { verifySchedule: policy.verification.schedule }),
     ...(verified && { verified }),
