@@ -18,6 +18,8 @@ export interface EngineUnavailableFacts {
   readonly isSingle: boolean;
   /** The task may have run to its end, and only the engine knows how that was. */
   readonly mayComplete: boolean;
+  /** It may complete although it is to be shut down, because no stop can have reached it. */
+  readonly outlastsOrder?: boolean;
   /** The engine's words, where it answers but can't look at the container; undefined when it does not answer. */
   readonly problem?: string | undefined;
 }
@@ -37,12 +39,12 @@ export function judgeWithoutEngine(task: TaskInProgress, facts: EngineUnavailabl
   if (isTerminal(status.state) || facts.process === 'runs') return status;
   const hasBegun = hasBegunToStart({ desired, observed: status.state });
   const isOver = facts.process === 'ended' || !hasBegun;
+  const isGraceOver = facts.unavailableMs >= ENGINE_GRACE_MS;
   if (mustStop(desired)) {
-    if (!isOver) return status;
+    if (!isOver || (hasBegun && facts.outlastsOrder === true && !isGraceOver)) return status;
     const message = task.stopReason ?? 'exited while the container engine was unavailable';
     return moveTo(status, { state: 'shutdown', message, error: '', nowMs });
   }
-  const isGraceOver = facts.unavailableMs >= ENGINE_GRACE_MS;
   const mayStillSay = facts.mayComplete || facts.problem !== undefined;
   if (facts.process === 'ended' && (!mayStillSay || isGraceOver)) return endedWithoutEngine(status, nowMs);
   if (!isGraceOver || (hasBegun && facts.isSingle)) return status;

@@ -50,23 +50,30 @@ export class EngineAbsence {
 
   /**
    * Derives the task's status from its process. A fenced task is also stopped here, because its replacement starts
-   * whether or not this engine comes back.
+   * whether or not this engine comes back. `isStopUnsent`: it is to be shut down, but has not been told yet.
    */
-  async judge(task: Task, progress: TaskInProgress): Promise<TaskStatus> {
+  async judge(task: Task, progress: TaskInProgress, isStopUnsent: boolean): Promise<TaskStatus> {
     const { clock, hasProcess, outageAt } = this.parts;
     this.isKept ||= outageAt(clock.wallTimeMs())?.keepsContainers === true;
     const { container } = progress.status;
     const isKnown = container !== undefined && container.pid > 0;
     const process = !isKnown ? 'unknown' : (await hasProcess(container)) ? 'runs' : 'ended';
     if (isKnown && process === 'runs' && progress.stopReason !== undefined) await this.endProcess(task, container);
+    const isKeptWork = this.isKept && this.mayComplete(task, progress.status);
     const facts = {
       unavailableMs: clock.monotonicMs() - (this.sinceMs ?? clock.monotonicMs()),
       process,
       isSingle: task.spec.fenceAfterMs !== undefined,
-      mayComplete: task.jobIteration !== undefined || (this.isKept && mayBeOneShot(task, progress.status)),
+      mayComplete: task.jobIteration !== undefined || isKeptWork,
+      outlastsOrder: isKeptWork && isStopUnsent,
       problem: this.problem,
     } as const;
     return judgeWithoutEngine(progress, facts, clock.wallTimeMs());
+  }
+
+  /** Whether the task is work that ends, so that its exit code is worth a wait. */
+  mayComplete(task: Task, status: TaskStatus): boolean {
+    return task.jobIteration !== undefined || mayBeOneShot(task, status);
   }
 
   /** Stops the process as the engine would: with its stop signal, and with SIGKILL after its grace period. */

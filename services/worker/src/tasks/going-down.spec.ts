@@ -143,6 +143,51 @@ describe('a migration that ends while its engine is away', () => {
     expect(world.state('t1')).toBe(UNKNOWN);
   });
 
+  async function order(world, desiredState = 'shutdown') {
+    await world.assign({ ...world.executor.allTasks()[0], desiredState });
+    await world.clock.advance(2_000);
+  }
+
+  it.each([
+    [0, 'complete'],
+    [1, 'failed: task: non-zero exit (1)'],
+    [255, UNKNOWN],
+  ])('goes on waiting after a drain, which has stopped nothing: exit code %i', async (exitCode, state) => {
+    const world = await endUnheard({ exitCode });
+    await order(world);
+    expect(world.state('t1')).toBe('running');
+    world.engine.comeBack();
+    await world.clock.settle();
+    expect(world.state('t1')).toBe(state);
+  });
+
+  it('is shut down after a drain if the engine stays away', async () => {
+    const world = await endUnheard();
+    await order(world);
+    await world.clock.advance(120_000);
+    expect(world.state('t1')).toBe('shutdown');
+  });
+
+  it('does not delay its removal', async () => {
+    const world = await endUnheard();
+    await order(world, 'remove');
+    expect(world.state('t1')).toBe('shutdown');
+  });
+
+  it('does not wait if a stop may have reached it before the outage', async () => {
+    const world = await World.create();
+    await world.assign(task('t1', { jobIteration: 1 }));
+    world.engine.stopContainer = async () => {
+      world.engine.becomeUnavailable({ keepsContainers: true });
+      throw new EngineError('unavailable', 'it is gone', 'temporary');
+    };
+    await order(world);
+    world.engine.exit('web.1.t1', 0, { isUnheard: true });
+    world.haveProcesses = false;
+    await world.clock.advance(10_000);
+    expect(world.state('t1')).toBe('shutdown');
+  });
+
   it.each([{ keepsContainers: false }, { condition: 'any' }, { listens: true }])(
     'does not delay the replacement of what may be a server: %j',
     async (parts) => expect((await endUnheard(parts)).state('t1')).toBe(UNKNOWN),

@@ -112,6 +112,8 @@ export class TaskRunner {
   private signalledAtMs = Number.NEGATIVE_INFINITY;
   /** Likewise, any signal but SIGKILL: that is how an engine begins to stop its containers. */
   private askedToStopAtMs = Number.NEGATIVE_INFINITY;
+  /** This process or an earlier one may have asked the engine to stop the container. */
+  private mayHaveSentStop: boolean;
   /** The task was running before this process took it on. */
   private readonly isAdopted: boolean;
   /** Set if its container exited with 0 while no worker was watching: whether it may have been told to stop. */
@@ -124,6 +126,7 @@ export class TaskRunner {
     this.assigned = task;
     this.current = task.status;
     this.isAdopted = task.status.state === 'running';
+    this.mayHaveSentStop = mustStop(task.desiredState);
     this.wakeSignal = new WakeSignal(parts.clock);
     this.absence = new EngineAbsence(parts);
   }
@@ -150,6 +153,11 @@ export class TaskRunner {
   /** The managers have failed the task without knowing its outcome, which its container can still tell. */
   private get isGivenUp(): boolean {
     return this.assigned.holdReason?.startsWith('outcome-unknown:') === true;
+  }
+
+  /** The managers want the task shut down, and nothing has told its process yet. */
+  private get isStopUnsent(): boolean {
+    return this.desired === 'shutdown' && this.fenced === undefined && !this.mayHaveSentStop && this.signalledAtMs < 0;
   }
 
   private get isOver(): boolean {
@@ -286,8 +294,7 @@ export class TaskRunner {
     }
     const facts = this.toFacts(container);
     this.isAtRest = this.isOver && phaseOf(facts) !== 'live';
-    const hasOutcome =
-      this.isGivenUp && !isTerminal(this.current.state) && phaseOf(facts) === 'ended' && this.signalledAtMs < 0;
+    const hasOutcome = container !== undefined && phaseOf(facts) === 'ended' && this.hasOwnOutcome(container);
     const step = hasOutcome ? 'wait' : nextStep({ desired: this.desired, observed: this.current.state }, facts);
     if (phaseOf(facts) !== 'live') this.detach(facts);
     if (step === 'none') {
@@ -295,6 +302,14 @@ export class TaskRunner {
       return IDLE_MS;
     }
     return await this.take(step, container, signal);
+  }
+
+  /** Whether the end of the container is to be reported as it was, in spite of an order to stop. */
+  private hasOwnOutcome({ finishedAtMs }: ContainerInspection): boolean {
+    if (isTerminal(this.current.state)) return false;
+    if (this.isGivenUp) return this.signalledAtMs < 0;
+    const wasKept = this.parts.outageAt(finishedAtMs)?.keepsContainers === true;
+    return wasKept && this.isStopUnsent && this.absence.mayComplete(this.assigned, this.current);
   }
 
   /**
@@ -312,7 +327,7 @@ export class TaskRunner {
   /** Judges the task by its process while the engine does not answer. Returns how long to wait before the next look. */
   private async lookWithoutEngine(): Promise<number> {
     if (!this.absence.isOn || isTerminal(this.current.state)) return IDLE_MS;
-    this.setStatus(await this.absence.judge(this.assigned, this.progress));
+    this.setStatus(await this.absence.judge(this.assigned, this.progress, this.isStopUnsent));
     return PROCESS_LOOK_MS;
   }
 
@@ -374,6 +389,7 @@ export class TaskRunner {
         if (container === undefined) return { kind: 'stopped', container: undefined };
         // Read the health check's output first, because a check that runs during the stop fails and would replace it.
         const probeOutput = await findProbeOutput(parts, container, signals.process);
+        this.mayHaveSentStop = true;
         await stopContainer(parts, assigned, container, signals);
         const stopped = await findContainer(parts, assigned, container.id, signals.process);
         parts.outputs?.note(this.taskId, stopped);
