@@ -3,6 +3,7 @@ import type { Logger } from '@skep/ports';
 import { aTask, FakeEngine, VirtualClock } from '@skep/testing';
 import type { ImageFetcher } from '../src/images/image-fetcher.ts';
 import type { NetworkAgent } from '../src/network/model/network-agent.ts';
+import type { KeptOutage } from '../src/tasks/assignment-file.ts';
 import { Reporter } from '../src/tasks/reporter.ts';
 import type { VolumeLocation } from '../src/volumes/cluster-volumes/volume-mounts.ts';
 import { TaskExecutor } from '../src/tasks/task-executor.ts';
@@ -99,6 +100,7 @@ export class World {
   bootedAtMs = 0;
   /** What is on disk. */
   saved: readonly Task[] = [];
+  savedOutage: KeptOutage | undefined;
   /** How often the managers were to hear of the engine at once. */
   engineReaches = 0;
   probeOutput = '';
@@ -123,8 +125,10 @@ export class World {
     this.reporter.onReport(() => void this.collect());
     const file = {
       load: async () => this.saved,
-      save: async (tasks: readonly Task[]) => {
+      loadOutage: async () => this.savedOutage,
+      save: async (tasks: readonly Task[], outage?: KeptOutage) => {
         this.saved = tasks;
+        this.savedOutage = outage;
       },
     };
     const describeNode = async () => ({

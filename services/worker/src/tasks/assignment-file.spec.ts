@@ -21,6 +21,14 @@ describe('the assignments on disk', () => {
     expect(await readdir(join(folder, 'worker'))).toEqual(['assignments.json']);
   });
 
+  it('keep an outage of the engine only until they are saved without one', async () => {
+    const file = new AssignmentFile(join(folder, 'assignments.json'));
+    await file.save(tasks, { fromMs: 1, seenAtMs: 2 });
+    expect([await file.load(), await file.loadOutage()]).toEqual([tasks, { fromMs: 1, seenAtMs: 2 }]);
+    await file.save(tasks);
+    expect(await file.loadOutage()).toBeUndefined();
+  });
+
   it('are none where there is no file, or one that cannot be read', async () => {
     const path = join(folder, 'assignments.json');
     expect(await new AssignmentFile(path).load()).toEqual([]);

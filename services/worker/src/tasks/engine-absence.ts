@@ -3,6 +3,7 @@ import type { ContainerStatus, Task, TaskStatus } from '@skep/contracts';
 import { resolveRestartPolicy, resolveStopGracePeriodMs } from '@skep/objects';
 import { type Clock, EngineError, type Logger } from '@skep/ports';
 import { judgeWithoutEngine, type TaskInProgress } from '@skep/task-machine';
+import type { Outage } from './engine-outage.ts';
 
 export interface EngineAbsenceDependencies {
   readonly clock: Clock;
@@ -11,8 +12,8 @@ export interface EngineAbsenceDependencies {
   readonly hasProcess: (container: ContainerStatus) => Promise<boolean>;
   /** Sends a signal to that process, likewise. */
   readonly signalProcess: (container: ContainerStatus, signal: string) => Promise<void>;
-  /** Undefined unless the engine was away at that time. With `live-restore`, it has left its containers running. */
-  readonly outageAt: (atMs: number) => { readonly keepsContainers: boolean } | undefined;
+  /** Undefined unless the engine was away at that time. */
+  readonly outageAt: (atMs: number) => Outage | undefined;
 }
 
 /** Follows one task through its process, while the engine cannot report on its container. */
@@ -53,8 +54,8 @@ export class EngineAbsence {
    * whether or not this engine comes back. `isStopUnsent`: it is to be shut down, but has not been told yet.
    */
   async judge(task: Task, progress: TaskInProgress, isStopUnsent: boolean): Promise<TaskStatus> {
-    const { clock, hasProcess, outageAt } = this.parts;
-    this.isKept ||= outageAt(clock.wallTimeMs())?.keepsContainers === true;
+    const { clock, hasProcess } = this.parts;
+    this.isKept ||= this.wasKeptAt(task, clock.wallTimeMs());
     const { container } = progress.status;
     const isKnown = container !== undefined && container.pid > 0;
     const process = !isKnown ? 'unknown' : (await hasProcess(container)) ? 'runs' : 'ended';
@@ -69,6 +70,13 @@ export class EngineAbsence {
       problem: this.problem,
     } as const;
     return judgeWithoutEngine(progress, facts, clock.wallTimeMs());
+  }
+
+  /** Whether the engine was away at that time, and had left the task's container running. */
+  wasKeptAt({ spec }: Task, atMs: number): boolean {
+    const outage = this.parts.outageAt(atMs);
+    // An earlier process may have fenced the task, which leaves no trace in the engine.
+    return outage?.keepsContainers === true && !(outage.isInherited && spec.fenceAfterMs !== undefined);
   }
 
   /** Whether the task is work that ends, so that its exit code is worth a wait. */

@@ -194,6 +194,61 @@ describe('a migration that ends while its engine is away', () => {
   );
 });
 
+describe('a worker that restarts while its engine is away', () => {
+  async function leave({ keepsContainers = true, spec = {} } = {}) {
+    const world = await World.create();
+    const migration = task('t1');
+    await world.assign({ ...migration, spec: { ...migration.spec, restart: { condition: 'none' }, ...spec } });
+    world.engine.mayHaveStopped = async (_container, _signal, wasKept) => !wasKept;
+    await world.clock.advance(1_000);
+    world.engine.becomeUnavailable({ keepsContainers });
+    await world.clock.advance(1_000);
+    await world.end();
+    world.engine.exit('web.1.t1', 0, { isUnheard: true });
+    world.haveProcesses = false;
+    await world.clock.advance(1_000);
+    return world;
+  }
+
+  async function finish(world) {
+    await world.begin();
+    await world.clock.advance(20_000);
+    world.engine.comeBack();
+    await world.clock.advance(1_000);
+    return world.state('t1');
+  }
+
+  it('remembers that the engine has live-restore', async () => {
+    const world = await leave();
+    expect([await finish(world), world.savedOutage]).toEqual(['complete', undefined]);
+  });
+
+  it('ends that outage if the engine is back already', async () => {
+    const world = await leave();
+    world.engine.comeBack();
+    await world.begin();
+    await world.clock.advance(1_000);
+    expect([world.state('t1'), world.savedOutage]).toEqual(['complete', undefined]);
+  });
+
+  it.each([{ keepsContainers: false }, { spec: { fenceAfterMs: 60_000 } }])(
+    'does not complete what the engine or fencing may have stopped: %j',
+    async (parts) => expect(await finish(await leave(parts))).toMatch(/^failed/),
+  );
+
+  it('forgets it after a reboot', async () => {
+    const world = await leave();
+    world.bootedAtMs = world.clock.wallTimeMs();
+    expect(await finish(world)).toMatch(/^failed/);
+  });
+
+  it('forgets it after an absence in which the engine may have run with other settings', async () => {
+    const world = await leave();
+    await world.clock.advance(60_000);
+    expect(await finish(world)).toMatch(/^failed/);
+  });
+});
+
 describe('a container that somebody stops', () => {
   it('has not completed, if it is no job', async () => {
     const world = await World.create();

@@ -22,6 +22,7 @@ import type { VolumeMounts } from '../volumes/cluster-volumes/volume-mounts.ts';
 import { WakeSignal } from '../base/wake-signal.ts';
 import type { AssignmentFile } from './assignment-file.ts';
 import { type WorkerIdentity } from './container-creation.ts';
+import { EngineOutage } from './engine-outage.ts';
 import { HelperSweep } from '../volumes/local-volumes/helper-sweep.ts';
 import type { StoppingTask } from '../volumes/local-volumes/local-volumes.ts';
 import { sweepOrphans } from './orphan-sweep.ts';
@@ -51,7 +52,7 @@ export interface TaskExecutorDependencies {
   readonly hooks?: TaskRunnerDependencies['hooks'];
   readonly outputs?: TaskRunnerDependencies['outputs'];
   readonly reporter: Reporter;
-  readonly file: Pick<AssignmentFile, 'load' | 'save'>;
+  readonly file: Pick<AssignmentFile, 'load' | 'save'> & Partial<Pick<AssignmentFile, 'loadOutage'>>;
   readonly identity: WorkerIdentity;
   readonly images: Pick<ImageRecord, 'notePulled' | 'noteUsed'>;
   readonly fetcher?: TaskRunnerDependencies['fetcher'];
@@ -93,8 +94,7 @@ export class TaskExecutor implements Runnable {
   /** Containers that no task claims have been stopped since the first full set. */
   private hasSwept = false;
   private directives: NodeDirectives | undefined;
-  /** The last time that the engine's events broke off, and that they came again; by the wall clock. */
-  private engineAway = { fromMs: Number.POSITIVE_INFINITY, toMs: Number.POSITIVE_INFINITY, keepsContainers: false };
+  private readonly outage = new EngineOutage();
   private signal: AbortSignal | undefined;
 
   constructor(parts: TaskExecutorDependencies) {
@@ -118,7 +118,8 @@ export class TaskExecutor implements Runnable {
       hasProcess: parts.hasProcess,
       signalProcess: parts.signalProcess,
       wentDownAt: (atMs) => this.wentDownAt(atMs),
-      outageAt: (atMs) => (this.wasEngineAwayAt(atMs) ? this.engineAway : undefined),
+      outageAt: (atMs) => this.outage.at(atMs),
+      onEngineAnswer: () => this.noteEngineAnswer(),
       nowMs: () => clock.wallTimeMs(),
       defaultLogDriver: () => this.directives?.defaultLogDriver,
       knownVolumes: () => this.directives && (this.directives.knownVolumes?.items ?? []),
@@ -150,7 +151,10 @@ export class TaskExecutor implements Runnable {
 
   /** Loads the assignments that the previous process saved. Called once, before `run`. */
   async load(): Promise<void> {
-    for (const task of await this.parts.file.load()) this.wanted.set(task.id, task);
+    const { file, clock, bootedAtMs } = this.parts;
+    for (const task of await file.load()) this.wanted.set(task.id, task);
+    const outage = await file.loadOutage?.();
+    if (outage !== undefined) this.outage.resume(outage, clock.wallTimeMs(), bootedAtMs());
   }
 
   /** Replaces all assignments. Tasks that are not in the set are stopped and removed. */
@@ -353,15 +357,12 @@ export class TaskExecutor implements Runnable {
       }
       this.parts.onEngineReach();
       const nowMs = this.parts.clock.wallTimeMs();
+      this.saveWake.raise();
       if (event.action === 'interrupted') {
-        this.engineAway = {
-          fromMs: nowMs,
-          toMs: Number.POSITIVE_INFINITY,
-          keepsContainers: event.keepsContainers === true,
-        };
+        this.outage.begin(nowMs, event.keepsContainers === true);
         continue;
       }
-      this.engineAway = { ...this.engineAway, toMs: nowMs };
+      this.outage.end(nowMs);
       this.parts.logger.info('engine-resynchronise');
       this.parts.network.resynchronise();
       for (const runner of this.runners.values()) runner.retryNow();
@@ -371,11 +372,14 @@ export class TaskExecutor implements Runnable {
 
   private wentDownAt(atMs: number): boolean {
     // 0 for a container that has not ended.
-    return atMs > 0 && (atMs < this.parts.bootedAtMs() || this.wasEngineAwayAt(atMs));
+    return atMs > 0 && (atMs < this.parts.bootedAtMs() || this.outage.at(atMs) !== undefined);
   }
 
-  private wasEngineAwayAt(atMs: number): boolean {
-    return atMs >= this.engineAway.fromMs && atMs <= this.engineAway.toMs;
+  /** No event ends an outage if the engine came back before this process began. */
+  private noteEngineAnswer(): void {
+    if (!this.outage.isInherited) return;
+    this.outage.end(this.parts.clock.wallTimeMs());
+    this.saveWake.raise();
   }
 
   private async resynchronise(signal: AbortSignal): Promise<void> {
@@ -408,7 +412,7 @@ export class TaskExecutor implements Runnable {
       await this.saveWake.wait(RESYNC_PERIOD_MS, signal);
       if (signal.aborted) return;
       try {
-        await this.parts.file.save(this.tasksToSave());
+        await this.parts.file.save(this.tasksToSave(), this.outage.toSaved(this.parts.clock.wallTimeMs()));
         await this.parts.clock.sleep(SAVE_DELAY_MS, signal);
       } catch (error) {
         this.parts.logger.error('assignments-not-saved', { error: String(error) });

@@ -72,6 +72,8 @@ export interface TaskRunnerDependencies extends TaskStepDependencies, EngineAbse
   readonly partitionedMs: () => number;
   /** Whether the engine or the machine was going down at that time of the wall clock, and took containers with it. */
   readonly wentDownAt: (atMs: number) => boolean;
+  /** Told of every inspection that succeeds. */
+  readonly onEngineAnswer: () => void;
 }
 
 /**
@@ -286,6 +288,7 @@ export class TaskRunner {
       if (container?.status === 'running') this.seen = container;
       if (container?.status === 'exited') await this.checkUnwatchedEnd(container, signal);
       this.absence.end();
+      this.parts.onEngineAnswer();
       this.parts.outputs?.note(this.taskId, container);
     } catch (error) {
       if (signal.aborted) return 0;
@@ -308,7 +311,7 @@ export class TaskRunner {
   private hasOwnOutcome({ finishedAtMs }: ContainerInspection): boolean {
     if (isTerminal(this.current.state)) return false;
     if (this.isGivenUp) return this.signalledAtMs < 0;
-    const wasKept = this.parts.outageAt(finishedAtMs)?.keepsContainers === true;
+    const wasKept = this.absence.wasKeptAt(this.assigned, finishedAtMs);
     return wasKept && this.isStopUnsent && this.absence.mayComplete(this.assigned, this.current);
   }
 
@@ -498,8 +501,8 @@ export class TaskRunner {
   }
 
   private async checkUnwatchedEnd(container: ContainerInspection, signal: AbortSignal): Promise<void> {
-    const { engine, outageAt, wentDownAt } = this.parts;
-    const wasKept = outageAt(container.finishedAtMs)?.keepsContainers === true;
+    const { engine, wentDownAt } = this.parts;
+    const wasKept = this.absence.wasKeptAt(this.assigned, container.finishedAtMs);
     if (container.exitCode !== 0 || isTerminal(this.current.state)) return;
     if (!wasKept && (!this.isUnwatched || wentDownAt(container.finishedAtMs))) return;
     this.wasStoppedUnwatched = await engine.mayHaveStopped(container, signal, wasKept);

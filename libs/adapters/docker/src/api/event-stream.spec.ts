@@ -8,12 +8,13 @@ function line(action: string, id: string, timeNano: string): string {
 }
 
 /** Plays one list of chunks for each connection, then fails to connect until the test ends it. */
-function play(connections: readonly (readonly string[])[]) {
+function play(connections: readonly (readonly string[] | 'refused')[]) {
   const sinces: string[] = [];
   const stop = new AbortController();
   const open = async (since: string): Promise<AsyncIterable<Uint8Array>> => {
     const chunks = connections[sinces.length];
     sinces.push(since);
+    if (chunks === 'refused') throw new Error('the engine is away');
     if (chunks === undefined) {
       stop.abort();
       throw new Error('the engine is away');
@@ -50,6 +51,10 @@ describe('following events', () => {
       'interrupted',
     ]);
     expect(sinces).toEqual(['5.000000001', '7.000000000', '8.000000000']);
+  });
+
+  it('tells of an engine that was away at first', async () => {
+    expect(await actions(play(['refused', []]).events)).toEqual(['resynchronise', 'interrupted']);
   });
 
   it('puts events together that arrive in pieces, and skips what is not one', async () => {

@@ -37,24 +37,23 @@ export interface EventStreamOptions {
 
 /**
  * Events without a gap over reconnections: each new connection starts at the newest event seen, and those already seen
- * are dropped by time, action and container. An engine that restarted has forgotten its events, so every reconnection
- * also yields `resynchronise`: the reader must look at the containers themselves. The end of a connection is told as
- * `interrupted`.
+ * are dropped by time, action and container. An engine that restarted has forgotten its events, so every connection
+ * but one at the first attempt also yields `resynchronise`: the reader must look at the containers themselves. The end
+ * of a connection is told as `interrupted`.
  */
 export async function* followEvents(options: EventStreamOptions): AsyncGenerator<EngineEvent | EngineReach> {
   const { signal } = options;
   const seen = new SeenEvents();
   let sinceNano = options.sinceNano;
-  let connections = 0;
   let isHeard = false;
   let failureCount = 0;
   while (!signal.aborted) {
     try {
       const chunks = await options.open(toSeconds(sinceNano));
-      connections += 1;
+      const wasAway = failureCount > 0;
       isHeard = true;
       failureCount = 0;
-      if (connections > 1) yield { action: 'resynchronise' };
+      if (wasAway) yield { action: 'resynchronise' };
       for await (const line of readLines(chunks)) {
         const message = parseEvent(line);
         if (message === undefined || !seen.add(message.key)) continue;
