@@ -13854,6 +13854,19 @@ export const descriptor = {
         "formerImages": {
          "type": "FormerImages",
          "id": 1220
+        },
+        "endingServices": {
+         "type": "EndingServices",
+         "id": 1230
+        }
+       }
+      },
+      "EndingServices": {
+       "fields": {
+        "serviceIds": {
+         "rule": "repeated",
+         "type": "string",
+         "id": 1
         }
        }
       },

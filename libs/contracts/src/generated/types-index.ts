@@ -356,6 +356,7 @@ export type {
   DescriptionChanged,
   DisconnectContainer,
   DispatcherMethods,
+  EndingServices,
   EndpointNames,
   FileContent,
   FindImage,

@@ -133,3 +133,22 @@ it.each([
   const lists = [credentials, credentialsByRegistry?.items ?? []];
   expect(lists.map((list) => list.map((entry) => entry.credentials))).toEqual([single, mixed]);
 });
+
+it.each([
+  ['a migration that listens', { condition: 'none', isAwaited: true, listens: true }, ['s']],
+  ['a migration with retries', { condition: 'on-failure', isAwaited: true, listens: true }, ['s']],
+  ['work that may not be retried', { condition: 'none' }, ['s']],
+  ['a queue worker', { condition: 'on-failure' }, []],
+  ['a server without restarts', { condition: 'none', listens: true }, []],
+  ['a service that always restarts', { condition: 'any' }, undefined],
+])('says whether a service ends: %s', (_title, { condition, isAwaited = false, listens = false }, serviceIds) => {
+  const service = aService({ id: 's', spec: { annotations: { name: 'work' }, task: { restart: { condition } } } });
+  const dependsOn = { services: isAwaited ? [{ service: 'work', condition: 'completed' }] : [] };
+  const status = { state: 'running', observations: { listens } };
+  const view = Store.of(1, [
+    { kind: 'service', object: service },
+    { kind: 'service', object: aService({ spec: { dependsOn } }) },
+    { kind: 'task', object: aTask({ serviceId: 's', nodeId: 'n', spec: service.spec.task, status }) },
+  ]);
+  expect(computeDirectives(view, 'n').endingServices?.serviceIds).toEqual(serviceIds);
+});

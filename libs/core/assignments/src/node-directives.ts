@@ -14,10 +14,16 @@ import {
   deepEqual,
   dueRole,
   formerVersions,
+  isJob,
+  isKnownToEnd,
+  isServer,
+  isSingleRun,
   isTerminal,
   listedImageName,
   resolveAutoscale,
   resolveImageCollection,
+  resolveRestartPolicy,
+  unrepeatableKindOf,
 } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { computeAssignments, isToBePrepared } from './assignment-set.ts';
@@ -53,10 +59,8 @@ export function computeDirectives(view: StoreView, nodeId: string): NodeDirectiv
   }
   const prepulls = computePrepullOrders(view, nodeId, tasks);
   for (const image of prepulls.flatMap((order) => poolImageOf(view, order.image))) poolImages.set(image.name, image);
-  const formerImages = formerImagesOf(
-    [...serviceIds].flatMap((id) => view.get('service', id) ?? []),
-    node,
-  );
+  const services = [...serviceIds].flatMap((id) => view.get('service', id) ?? []);
+  const formerImages = formerImagesOf(services, node);
   return {
     ...computeCredentials(view, tasks, prepulls),
     keptImages: [...keptImages].sort(compareText),
@@ -71,7 +75,22 @@ export function computeDirectives(view: StoreView, nodeId: string): NodeDirectiv
     ...(prepulls.length === 0 ? {} : { prepulls: { items: prepulls } }),
     ...(knownVolumes.length === 0 ? {} : { knownVolumes: { items: knownVolumes } }),
     ...(plannedStop === undefined ? {} : { plannedStop }),
+    ...endingServicesOf(view, services),
   };
+}
+
+/** An empty list differs from none, which leaves the node to guess. */
+function endingServicesOf(view: StoreView, services: readonly Service[]): Pick<NodeDirectives, 'endingServices'> {
+  const open = services.filter(({ spec }) => !isJob(spec.mode) && resolveRestartPolicy(spec.task).condition !== 'any');
+  if (open.length === 0) return {};
+  const serviceIds = open.filter((service) => runsToEnd(view, service)).map(({ id }) => id);
+  return { endingServices: { serviceIds: serviceIds.sort(compareText) } };
+}
+
+/** A server may have completed before, but its replacement must not wait. */
+function runsToEnd(view: StoreView, service: Service): boolean {
+  if (unrepeatableKindOf(view, service) !== undefined) return true;
+  return (isSingleRun(view, service) || !isServer(view, service)) && isKnownToEnd(view, service);
 }
 
 /** A tag may have moved, so only an image with a digest can be pulled again. */

@@ -1,5 +1,5 @@
 import { messageOf } from '@skep/base';
-import type { ContainerStatus, Task, TaskStatus } from '@skep/contracts';
+import type { ContainerStatus, NodeDirectives, Task, TaskStatus } from '@skep/contracts';
 import { resolveRestartPolicy, resolveStopGracePeriodMs } from '@skep/objects';
 import { type Clock, EngineError, type Logger } from '@skep/ports';
 import { judgeWithoutEngine, type TaskInProgress } from '@skep/task-machine';
@@ -14,6 +14,8 @@ export interface EngineAbsenceDependencies {
   readonly signalProcess: (container: ContainerStatus, signal: string) => Promise<void>;
   /** Undefined unless the engine was away at that time. */
   readonly outageAt: (atMs: number) => Outage | undefined;
+  /** Undefined until this process has heard from the managers. */
+  readonly directives: () => Pick<NodeDirectives, 'endingServices'> | undefined;
 }
 
 /** Follows one task through its process, while the engine cannot report on its container. */
@@ -81,7 +83,13 @@ export class EngineAbsence {
 
   /** Whether the task is work that ends, so that its exit code is worth a wait. */
   mayComplete(task: Task, status: TaskStatus): boolean {
-    return task.jobIteration !== undefined || mayBeOneShot(task, status);
+    if (task.jobIteration !== undefined) return true;
+    if (resolveRestartPolicy(task.spec).condition === 'any') return false;
+    const directives = this.parts.directives();
+    // Without the managers, nothing would replace the task sooner.
+    if (directives === undefined) return true;
+    // An older leader does not say. A task that listens is then taken for a server, which must not wait.
+    return directives.endingServices?.serviceIds.includes(task.serviceId) ?? status.observations?.listens !== true;
   }
 
   /** Stops the process as the engine would: with its stop signal, and with SIGKILL after its grace period. */
@@ -99,9 +107,4 @@ export class EngineAbsence {
       this.delivery = 'failed';
     }
   }
-}
-
-/** Only managers know which services are migrations. A task that listens is taken for a server, which must not wait. */
-function mayBeOneShot({ spec }: Task, { observations }: TaskStatus): boolean {
-  return resolveRestartPolicy(spec).condition !== 'any' && observations?.listens !== true;
 }

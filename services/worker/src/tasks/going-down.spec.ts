@@ -102,8 +102,15 @@ describe('an engine that goes down with its containers', () => {
 describe('a migration that ends while its engine is away', () => {
   const UNKNOWN = 'failed: task: its process exited while the container engine was unavailable';
 
-  async function endUnheard({ condition = 'none', keepsContainers = true, exitCode = 0, listens = false } = {}) {
+  async function endUnheard({
+    condition = 'none',
+    keepsContainers = true,
+    exitCode = 0,
+    listens = false,
+    awaited,
+  } = {}) {
     const world = await World.create();
+    world.executor.takeDirectives({ credentials: [], ...(awaited && { endingServices: { serviceIds: awaited } }) });
     const migration = task('t1');
     await world.assign({ ...migration, spec: { ...migration.spec, restart: { condition } } });
     world.executor.noteObservations('t1', { dataPaths: [], listens });
@@ -188,9 +195,27 @@ describe('a migration that ends while its engine is away', () => {
     expect(world.state('t1')).toBe('shutdown');
   });
 
-  it.each([{ keepsContainers: false }, { condition: 'any' }, { listens: true }])(
-    'does not delay the replacement of what may be a server: %j',
-    async (parts) => expect((await endUnheard(parts)).state('t1')).toBe(UNKNOWN),
+  it('waits although it listens, if the managers know that it ends', async () => {
+    const world = await endUnheard({ listens: true, awaited: ['service1'] });
+    world.engine.comeBack();
+    await world.clock.settle();
+    expect(world.state('t1')).toBe('complete');
+  });
+
+  it('waits although it listens, until a restarted worker has heard from the managers', async () => {
+    const world = await endUnheard({ listens: true, awaited: ['service1'] });
+    await world.restart();
+    await world.clock.advance(2_000);
+    expect(world.state('t1')).toBe('running');
+  });
+
+  it.each([
+    { keepsContainers: false },
+    { condition: 'any' },
+    { listens: true },
+    { condition: 'on-failure', awaited: [] },
+  ])('does not delay the replacement of what may be a server: %j', async (parts) =>
+    expect((await endUnheard(parts)).state('t1')).toBe(UNKNOWN),
   );
 });
 

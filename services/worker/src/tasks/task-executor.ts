@@ -121,6 +121,7 @@ export class TaskExecutor implements Runnable {
       outageAt: (atMs) => this.outage.at(atMs),
       onEngineAnswer: () => this.noteEngineAnswer(),
       nowMs: () => clock.wallTimeMs(),
+      directives: () => this.directives,
       defaultLogDriver: () => this.directives?.defaultLogDriver,
       knownVolumes: () => this.directives && (this.directives.knownVolumes?.items ?? []),
       stoppingTasks: () => this.stoppingTasks(),

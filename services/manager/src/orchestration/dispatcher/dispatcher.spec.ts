@@ -284,6 +284,21 @@ describe('resource usage samples', () => {
 });
 
 describe('a worker', () => {
+  it('hears that its service is a migration when a dependent is created', async () => {
+    const world = await aWorld();
+    const ending = () => world.end(N1).received.findLast((one) => one.kind === 'node-directives')?.endingServices;
+    const service = world.store.view.get('service', WEB);
+    const task = { ...service.spec.task, restart: { condition: 'on-failure' } };
+    world.store.seed({ action: 'update', kind: 'service', object: { ...service, spec: { ...service.spec, task } } });
+    await world.clock.settle();
+    expect(ending()).toEqual({ serviceIds: [] });
+    const dependsOn = { services: [{ service: service.spec.annotations.name, condition: 'completed' }] };
+    const spec = { ...service.spec, annotations: { name: 'dependent', labels: {} }, dependsOn };
+    world.store.seed({ action: 'create', kind: 'service', object: { ...service, id: 'dependent', spec } });
+    await world.clock.settle();
+    expect(ending()).toEqual({ serviceIds: [WEB] });
+  });
+
   it('loses its session when it reports more statuses at once than the contract allows', async () => {
     const world = await aWorld();
     const status = { state: 'running', timestampMs: 1, message: '', error: '' } as const;

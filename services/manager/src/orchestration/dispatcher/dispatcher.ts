@@ -9,8 +9,9 @@ import type {
   VolumeAttachment,
   TrafficReport,
 } from '@skep/contracts';
+import { deepEqual, resolveDependencies } from '@skep/objects';
 import { type CallContext, type Clock, type Logger, type Random, RpcError, type Runnable } from '@skep/ports';
-import type { Change, ChangeEvent, CommitEvent, EventOf } from '@skep/store';
+import type { Change, ChangeEvent, CommitEvent, EventOf, StoreView } from '@skep/store';
 import { removalError } from '../../cluster/recovery/removed-nodes.ts';
 import type { UsageBoard } from '../autoscaling/usage-board.ts';
 import { timeSliced } from '../../state/reconcile/time-slice.ts';
@@ -417,7 +418,10 @@ export class Dispatcher implements Runnable {
     const nodes = new Set<string>();
     for (const event of events) {
       if (event.kind === 'node') nodes.add(event.object.id);
-      if (event.kind === 'service') for (const task of view.tasksOfService(event.object.id)) nodes.add(task.nodeId);
+      if (event.kind === 'service') {
+        const serviceIds = [event.object.id, ...changedDependencyIds(view, event)];
+        for (const task of serviceIds.flatMap((id) => view.tasksOfService(id))) nodes.add(task.nodeId);
+      }
       if (event.kind === 'cluster' || event.kind === 'image') for (const id of this.sessions.keys()) nodes.add(id);
       if (event.kind === 'volume') for (const { nodeId } of attachmentsIn(event)) nodes.add(nodeId);
     }
@@ -427,6 +431,15 @@ export class Dispatcher implements Runnable {
   private managerAddresses(): readonly string[] {
     return this.dependencies.store.members().map((member) => member.address);
   }
+}
+
+/** The services that the event may turn into migrations or servers, or back. */
+function changedDependencyIds(view: StoreView, event: EventOf<'service'>): readonly string[] {
+  const after = resolveDependencies(event.object.spec);
+  const before = event.action === 'updated' ? resolveDependencies(event.previous.spec) : [];
+  if (deepEqual(before, after)) return [];
+  const names = new Set([...before, ...after].map(({ service }) => service));
+  return view.list('service').flatMap(({ id, spec }) => (names.has(spec.annotations.name) ? id : []));
 }
 
 /** The volume's attachments both before and after the event. */
