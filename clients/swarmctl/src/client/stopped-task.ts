@@ -1,5 +1,6 @@
 import type { Task } from '@skep/contracts';
 import { compareTaskStates, isTerminal } from '@skep/objects';
+import { wasInterrupted, wasStoppedOutside } from '@skep/orchestration';
 import { failedWith } from '../cli/cli-error.ts';
 import { repeat } from '../cli/repeat.ts';
 import type { Connection } from './connection.ts';
@@ -27,8 +28,10 @@ export async function findTaskEnd(
   }
 }
 
-function endOf({ desiredState, status: { state, causedByNode, container } }: Task): 'stopped' | 'exited' | undefined {
-  if (causedByNode === true && container?.exitCode === 0) return 'stopped';
+function endOf(task: Task): 'stopped' | 'exited' | undefined {
+  const { desiredState } = task;
+  const { state, container } = task.status;
+  if (container?.exitCode !== undefined && (wasInterrupted(task) || wasStoppedOutside(task))) return 'stopped';
   if (state === 'complete' || state === 'failed') return 'exited';
   return isTerminal(state) || compareTaskStates(desiredState, 'shutdown') >= 0 ? 'stopped' : undefined;
 }

@@ -120,6 +120,32 @@ describe('run', () => {
     expect(await running).toMatchObject({ code: 1, err: expect.stringContaining(`completion: ${said}.\n`) });
   });
 
+  it.each([
+    [{ error: `${INTERRUPTED} before the next deploy, which may start it again. ${RERUN}` }, INTERRUPTED],
+    [{ error: 'task: non-zero exit (143)', causedByNode: true }, 'it was stopped outside Skep'],
+  ])('says why its container was stopped, and keeps the exit code: %j', async (status, said) => {
+    const container = { containerId: 'c', pid: 0, exitCode: 143 };
+    manager.taskOf = () => ({ desiredState: 'shutdown', status: { state: 'failed', container, ...status } });
+    const running = swarmctl(['--name', 'once', 'tool:1']);
+    await endRun('once', 'failed');
+    const { code, err } = await running;
+    expect([code, err]).toEqual([143, expect.stringContaining(`did not run to completion: ${said}`)]);
+    expect(err).not.toContain('job run');
+  });
+
+  it.each([
+    [[], { 'com.skep.attached-run': 'true' }],
+    [['--keep'], {}],
+    [['--detach'], {}],
+  ])('marks only a service that it removes itself: %j', async (flags, labels) => {
+    const running = swarmctl([...flags, '--name', 'once', 'tool:1']);
+    await expect.poll(() => manager.services.size).toBe(1);
+    const { spec } = manager.service('once');
+    await endRun('once', 'succeeded');
+    await running;
+    expect(spec.annotations.labels).toEqual(labels);
+  });
+
   it('says what it waits for, and stops it all on Ctrl-C', async () => {
     manager.taskOf = () => ({ status: { state: 'pending', error: 'no suitable node (1 node is drained)' } });
     const stop = new AbortController();

@@ -1,5 +1,5 @@
 import { present } from '@skep/compose/values';
-import { emptyServiceSpec } from '@skep/objects';
+import { ATTACHED_RUN_LABEL, emptyServiceSpec } from '@skep/objects';
 import { withoutRerunAdvice } from '@skep/orchestration';
 import type { Service, ServiceSpec } from '@skep/contracts';
 import type { Command } from 'commander';
@@ -74,7 +74,7 @@ export function addRun(program: Command, terminal: Terminal): void {
       envFileLines: await readEnvFiles(flags.envFile ?? []),
       networkIds: new Map<string, string>(),
     };
-    const changed = changeServiceSpec(oneOff, reader, outside);
+    const changed = withAttachedMark(changeServiceSpec(oneOff, reader, outside), flags);
     const spec = flags.interactive === true ? asInteractive(changed, flags, terminal) : changed;
     warn(terminal, ...givenLastingFlags(command), ...ineffectiveServiceFlags(base, reader, outside));
     const registryCredentials = await readImageCredentials(image, flags, terminal);
@@ -113,6 +113,12 @@ function asOneOff(spec: ServiceSpec, args: readonly string[]): ServiceSpec {
   };
 }
 
+function withAttachedMark(spec: ServiceSpec, { detach, keep }: RunFlags): ServiceSpec {
+  if (detach === true || keep === true) return spec;
+  const labels = { ...spec.annotations.labels, [ATTACHED_RUN_LABEL]: 'true' };
+  return { ...spec, annotations: { ...spec.annotations, labels } };
+}
+
 function asInteractive(spec: ServiceSpec, flags: RunFlags, terminal: Terminal): ServiceSpec {
   if (flags.detach === true || spec.task.restart?.condition !== 'none') {
     throw new CliError('usage', '--interactive conflicts with --detach and --restart-condition. Remove one of them.');
@@ -123,14 +129,17 @@ function asInteractive(spec: ServiceSpec, flags: RunFlags, terminal: Terminal): 
 
 async function follow(connection: Connection, service: Service, flags: RunFlags, terminal: Terminal): Promise<void> {
   const { id: serviceId, spec } = service;
+  const withValidAdvice = (text: string): string => (flags.keep === true ? text : withoutRerunAdvice(text, spec));
   terminal.endOnBrokenPipe?.('fail');
   const exitCode = await terminal.interruptible(async (interrupted) => {
     try {
       if (flags.interactive === true) return await runAttached(connection, serviceId, { flags, terminal }, interrupted);
-      return await new OneOffRun(connection, serviceId, terminal).follow(interrupted);
+      const end = await new OneOffRun(connection, serviceId, terminal).follow(interrupted);
+      if (end?.stopNotice !== undefined) warn(terminal, withValidAdvice(end.stopNotice));
+      return end?.exitCode;
     } catch (error) {
       if (flags.keep === true || !(error instanceof CliError)) throw error;
-      throw new CliError(error.code, withoutRerunAdvice(error.message, spec), { cause: error.cause });
+      throw new CliError(error.code, withValidAdvice(error.message), { cause: error.cause });
     } finally {
       if (flags.keep !== true) await connection.control.removeService({ reference: serviceId }, READ);
     }

@@ -16,7 +16,8 @@ import { warn } from '../cli/warning.ts';
 export const EXIT_INTERRUPTED = 130;
 const POLL_MS = 100;
 const EXIT_WAIT_MS = 30_000;
-/** Only the node knows whether a command that exited with 0 had been told to stop. */
+/** Only the node knows whether a command that exited with one of these had been told to stop. */
+const EXIT_CODES_OF_STOPS: readonly (number | undefined)[] = [0, 137, 143];
 const REPORT_WAIT_MS = 5_000;
 
 export interface Attachment {
@@ -70,7 +71,11 @@ export async function runAttached(
     stop();
     await relaying.catch(() => undefined);
   }
-  const end = await findTaskEnd(connection, container.taskId, exitCode === 0 ? REPORT_WAIT_MS : 0);
+  const end = await findTaskEnd(
+    connection,
+    container.taskId,
+    EXIT_CODES_OF_STOPS.includes(exitCode) ? REPORT_WAIT_MS : 0,
+  );
   if (exitCode !== undefined && end !== 'stopped') return exitCode;
   const causes = 'Ctrl-C, a closed output, a removal, a drain, a restore or a restart of the engine';
   warn(terminal, `The command was stopped, as by ${causes}. Check how far it got.`);

@@ -1,6 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { JobRun, SubscribeLogsRequest, Task } from '@skep/contracts';
 import { positionOfTask, watchOf } from '@skep/objects';
+import { STOPPED_OUTSIDE, wasInterrupted, wasStoppedOutside } from '@skep/orchestration';
 import { CliError, isFailedCall } from '../cli/cli-error.ts';
 import type { Connection } from '../client/connection.ts';
 import { listTasks, READ } from '../client/listing.ts';
@@ -12,6 +13,12 @@ import { printLine, type Terminal } from '../cli/terminal.ts';
 const READ_PERIOD_MS = 1_000;
 /** Before a stream that broke is opened again. */
 const REOPEN_MS = 500;
+
+interface RunEnd {
+  readonly exitCode: number;
+  /** Why the container was stopped, unless it ended by itself. */
+  readonly stopNotice?: string;
+}
 
 /** Follows a job of one task: prints what its container prints until it has ended. */
 export class OneOffRun {
@@ -32,8 +39,8 @@ export class OneOffRun {
     );
   }
 
-  /** Resolves with the container's exit code; undefined when it was interrupted. */
-  async follow(interrupted: AbortSignal): Promise<number | undefined> {
+  /** Resolves with how the container ended; undefined when the user interrupted. */
+  async follow(interrupted: AbortSignal): Promise<RunEnd | undefined> {
     const ended = new AbortController();
     const stop = AbortSignal.any([interrupted, ended.signal]);
     const printing = this.printWhileRunning(stop);
@@ -44,7 +51,7 @@ export class OneOffRun {
       if (run === undefined) return undefined;
       // What came in the moment of the end may not have been sent: the whole is read again, for what is new in it.
       await this.printOnce({ services: [this.serviceId], tasks: [], follow: false }, interrupted);
-      return exitCodeOf(run, await this.tasks());
+      return endOf(run, await this.tasks());
     } finally {
       ended.abort();
       await printing;
@@ -118,10 +125,12 @@ export class OneOffRun {
 }
 
 /** Of the last task that ended by itself. Throws CliError when no container ever ran. */
-function exitCodeOf(run: JobRun, tasks: readonly Task[]): number {
-  if (run.state === 'succeeded') return 0;
+function endOf(run: JobRun, tasks: readonly Task[]): RunEnd {
+  if (run.state === 'succeeded') return { exitCode: 0 };
   const last = tasks.find(({ status }) => status.state === 'failed' || status.state === 'rejected');
-  const exitCode = last?.status.container?.exitCode;
-  if (exitCode !== undefined && exitCode !== 0) return exitCode;
-  throw new CliError('failed', `The container did not run to completion: ${run.message}.`);
+  const exitCode = last?.status.container?.exitCode ?? 0;
+  const notice = (why: string): string => `The container did not run to completion: ${why}.`;
+  if (last === undefined || exitCode === 0) throw new CliError('failed', notice(run.message));
+  if (wasInterrupted(last)) return { exitCode, stopNotice: notice(last.status.error) };
+  return wasStoppedOutside(last) ? { exitCode, stopNotice: notice(STOPPED_OUTSIDE) } : { exitCode };
 }

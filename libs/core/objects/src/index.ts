@@ -499,6 +499,8 @@ export {
 export { DEFAULT_ISOLATION, supportsIsolation, withIsolation, withRequestedIsolation } from './services/isolation.ts';
 export { CONTAINER_NAME_LABEL, containerNameOf } from './networks/container-name.ts';
 export {
+  ATTACHED_RUN_LABEL,
+  isAttachedRun,
   isEndedRun,
   isExclusiveRun,
   isOneOff,

@@ -80,7 +80,8 @@ export {
 export { withSkippedRun } from './dependencies/skip-run.ts';
 export { updateFailureOf, updateHoldOf } from './updates/update-reasons.ts';
 export { runningMigrationOf, stoppedMigrationWarning } from './dependencies/migrations.ts';
-export { withoutDoubtfulCompletion, withoutRerunAdvice } from './node-loss/interrupted-run.ts';
+export { wasStoppedOutside } from './slots/restart.ts';
+export { STOPPED_OUTSIDE, withoutDoubtfulCompletion, withoutRerunAdvice } from './node-loss/interrupted-run.ts';
 export { findAbsentPeer, judgeMember, type Member, type MemberVerdict, membersOf } from './volumes/volume-members.ts';
 export { isOnDownNode, isSkipped, isUp, ServiceContext, wasInterrupted } from './task-condition.ts';
 export { servedUntilOf } from './serving.ts';

@@ -1,6 +1,6 @@
 import { parsePair, present } from '@skep/compose/values';
 import type { Node, NodeAvailability } from '@skep/contracts';
-import { hostnameOf } from '@skep/objects';
+import { hostnameOf, isAttachedRun } from '@skep/objects';
 import type { Command } from 'commander';
 import { CliError } from '../../cli/cli-error.ts';
 import { withFreshRead } from '@skep/deploy/control';
@@ -185,7 +185,8 @@ interface NodeChange {
   readonly flags: FlagReader;
 }
 
-async function describeInterruptions(
+/** A warning for each service that a drain of the node would cut off for good. */
+export async function describeInterruptions(
   connection: Connection,
   reference: string,
   deadlineMs: number | undefined,
@@ -198,10 +199,8 @@ async function describeInterruptions(
       const { name } = spec.annotations;
       const when =
         deadlineMs === undefined || spec.mode.kind.startsWith('global') ? '' : ' if it still runs at the deadline';
-      return (
-        `${name}: The drain stops it${when}, and its restart policy forbids starting it again. ` +
-        `To do that, run "swarmctl job run ${name}".`
-      );
+      const remedy = isAttachedRun({ spec }) ? '' : ` To do that, run "swarmctl job run ${name}".`;
+      return `${name}: The drain stops it${when}, and its restart policy forbids starting it again.${remedy}`;
     });
 }
 

@@ -8,6 +8,9 @@ import { STACK_LABEL } from './stack.ts';
 /** Compose's label for the container of a one-off run, whose value is then "True". */
 export const ONE_OFF_LABEL = 'com.docker.compose.oneoff';
 
+/** On the service of a `swarmctl run` that removes it as soon as its container has ended. */
+export const ATTACHED_RUN_LABEL = 'com.skep.attached-run';
+
 /** On the service of a pre_start step: the name of the service that waits for it. */
 export const STEP_OF_LABEL = 'com.skep.step-of';
 
@@ -72,6 +75,10 @@ export function isExclusiveRun(service: { readonly spec: ServiceSpec }): boolean
 /** Steps are counted from 1. */
 export function stepNameOf({ annotations }: ServiceSpec, position: number): string {
   return `${annotations.name}-pre-start-${position}`;
+}
+
+export function isAttachedRun({ spec }: { readonly spec: ServiceSpec }): boolean {
+  return ATTACHED_RUN_LABEL in spec.annotations.labels;
 }
 
 export function isPreStartStep({ spec }: { readonly spec: ServiceSpec }): boolean {

@@ -7,9 +7,9 @@ import { ChangeDraft, PlanBuilder, type ServicePlan } from '../plan.ts';
 import { wasStoppedOutside } from '../slots/restart.ts';
 import { DRAINED, hasBegunWork, INTERRUPTED, isUnassigned, type ServiceContext } from '../task-condition.ts';
 import { NODE_DOWN } from './lost-node.ts';
-import { rerunRemedy, unrepeatableKindIn } from './run-once.ts';
+import { canRerun, rerunRemedy, unrepeatableKindIn } from './run-once.ts';
 
-const STOPPED_OUTSIDE = 'it was stopped outside Skep, as by a reboot or a restart of its engine';
+export const STOPPED_OUTSIDE = 'it was stopped outside Skep, as by a reboot or a restart of its engine';
 /** Nothing tells a program that has finished from one that exits with 0 when it is told to stop. */
 const PERHAPS_STOPPED =
   'it exited with 0, but a reboot, a restart of its engine or "docker stop" may have ended it before it had finished';
@@ -34,7 +34,7 @@ export function computeInterruptions(context: ServiceContext): ServicePlan | und
       const draft = new ChangeDraft().requireService(service).requireNode(task.nodeId, context.nodeOf(task));
       plan.add(draft.stop({ ...task, stopReason }, stopReason));
     } else if (cause !== undefined && (!mayRetry || mayHaveFinished(task))) {
-      const error = describeInterruption(task, cause, why);
+      const error = describeInterruption(view, task, cause, why);
       const { causedByNode: _, ...status } = task.status;
       plan.add(new ChangeDraft().requireService(service).fail({ ...task, status }, { error }, now));
     }
@@ -50,13 +50,13 @@ export function computeInterruptions(context: ServiceContext): ServicePlan | und
 export function withoutDoubtfulCompletion(view: StoreView, task: Task, status: TaskStatus): TaskStatus {
   if (status.message !== FINISHED_AFTER_STOP || featureLevelOf(view.cluster()) < LEVEL_OF_SINGLE_RUNS) return status;
   const { warning: _, ...rest } = status;
-  const error = describeInterruption(task, PERHAPS_STOPPED, MAY_BE_DONE);
+  const error = describeInterruption(view, task, PERHAPS_STOPPED, MAY_BE_DONE);
   return { ...rest, state: 'failed', message: 'ended', error };
 }
 
-function describeInterruption(task: Task, cause: string, why: string): string {
-  const check = `Check its work${BEFORE_DEPLOY}`;
-  return `${INTERRUPTED}${cause}. It is not retried, because ${why}. ${check}. ${rerunRemedy(task)}`;
+function describeInterruption(view: StoreView, task: Task, cause: string, why: string): string {
+  const advice = canRerun(view, task) ? `${BEFORE_DEPLOY}. ${rerunRemedy(task)}` : '';
+  return `${INTERRUPTED}${cause}. It is not retried, because ${why}. Check its work${advice}`;
 }
 
 /** The error of an interrupted task, or of one with an unknown outcome, as it applies once its service is removed. */

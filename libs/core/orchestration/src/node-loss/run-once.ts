@@ -2,6 +2,8 @@
 // service's tasks decides.
 import type { Service, Task } from '@skep/contracts';
 import {
+  isAttachedRun,
+  isOneOffContainer,
   isServer,
   isSingleRun,
   isTerminal,
@@ -38,6 +40,12 @@ export function mustRunOnce(view: StoreView, service: Service, now: number): boo
 export function unrepeatableKindIn(view: StoreView, service: Service): ReturnType<typeof unrepeatableKindOf> {
   if (featureLevelOf(view.cluster()) < LEVEL_OF_SINGLE_RUNS) return undefined;
   return unrepeatableKindOf(view, service);
+}
+
+/** False for a one-off command, whose service is gone by the time that anybody could use "job run". */
+export function canRerun(view: StoreView, { serviceId, spec }: Task): boolean {
+  const service = view.get('service', serviceId);
+  return !isOneOffContainer(spec.container) && !(service !== undefined && isAttachedRun(service));
 }
 
 /** The error stays with the task, and after a rollback "job run" would run the earlier version. */

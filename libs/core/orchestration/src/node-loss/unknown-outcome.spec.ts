@@ -27,7 +27,7 @@ const runAgain = (world, id) =>
 function begin(spec, { condition = '', featureLevel = LEVEL_OF_SINGLE_RUNS } = {}) {
   const world = new ServiceWorld(1, 2);
   world.apply([{ action: 'update', kind: 'cluster', object: { ...world.store.cluster(), featureLevel } }]);
-  const id = world.addService({ spec: { ...spec, annotations: { name: 'work' } } });
+  const id = world.addService({ spec: { ...spec, annotations: { name: 'work', ...spec.annotations } } });
   const dependsOn = { services: [{ service: 'work', condition }] };
   if (condition) world.addService({ id: anId('other'), spec: { mode: { ...ONE, replicas: 0 }, dependsOn } });
   const started = new Set();
@@ -446,4 +446,12 @@ it('does not retry a migration whose start a failed engine never confirmed', () 
   run.pass();
   expect(run.started.size).toBe(1);
   expect(run.state().message).toContain('lost its engine');
+});
+
+it.each(['drain', 'remove'])('does not offer "job run" for a run that its client removes: %s', (event) => {
+  const run = begin({ mode: JOB, task: NO_RETRY, annotations: { labels: { 'com.skep.attached-run': 'true' } } });
+  if (event === 'remove') run.stall();
+  run[event]();
+  run.pass();
+  expect(run.world.tasks(run.id)[0].status.error).toMatch(/^(interrupted|outcome unknown): .*heck its work$/);
 });

@@ -12,7 +12,6 @@ import {
   durationText,
   hostnameIn,
   isJob,
-  isOneOffContainer,
   isSingleRun,
   isTerminal,
   mayContinue,
@@ -31,7 +30,7 @@ import { isOnDownNode, isOrderedToStop, isUnassigned, ServiceContext, wasReplace
 import { makeTask } from '../slots/new-task.ts';
 import type { Moment } from '../time-repair/timeline.ts';
 import { isSameVersion } from '../updates/service-versions.ts';
-import { OUTCOME_WAIT_MS, rerunRemedy } from './run-once.ts';
+import { canRerun, OUTCOME_WAIT_MS, rerunRemedy } from './run-once.ts';
 
 /** Time beyond the grace period for a returned node to get its assignments, and for its engine to kill a container. */
 const STOP_MARGIN_MS = 5_000;
@@ -271,7 +270,7 @@ function awaitsUpdate(context: ServiceContext, lost: Task): boolean {
 }
 
 function failureOf(view: StoreView, lost: Task, fate: string): Failure {
-  const repeat = isOneOffContainer(lost.spec.container) ? '' : `. ${rerunRemedy(lost)}`;
+  const repeat = canRerun(view, lost) ? `. ${rerunRemedy(lost)}` : '';
   const error =
     `outcome unknown: node ${hostnameIn(view, lost.nodeId)} ${fate}, and task ${lost.id} may have gone on. ` +
     `Make sure that it has stopped, and check its work${repeat}`;
