@@ -1,3 +1,4 @@
+import { OPERATION_LABEL } from '@skep/objects';
 import { describe, expect, it } from 'vitest';
 import { type Given, type GivenTask, NOW, planFor, summarise } from '../../testing/plan-summary.ts';
 
@@ -38,6 +39,16 @@ describe('a service that is never restarted', () => {
 
   it('is not started a second time after an engine restart', () => {
     expect(summarise(actionsFor(once, { status: { state: 'failed', causedByNode: true } }))).toEqual(['a: shutdown']);
+  });
+
+  it.each([
+    ['a server', { onNodeDown: { action: 'replace' } }, ['a: shutdown', 'slot 1: create running']],
+    ["a restore's copy", { annotations: { labels: { [OPERATION_LABEL]: 'op' } } }, ['a: shutdown']],
+  ])('comes back from a stop through its engine only as a server: %s', (_, spec, want) => {
+    const status = { state: 'failed', causedByNode: true, container: { exitCode: 0 } };
+    const service = { spec: { mode: ONE, ...once, ...spec } };
+    const tasks = { a: { on: 'n1', spec: once.task, status } };
+    expect(summarise(planFor({ cluster: { featureLevel: 11 }, service, nodes: { n1: {} }, tasks }))).toEqual(want);
   });
 
   it('gets a new task when its node gave up the last one before it ran', () => {

@@ -1,5 +1,11 @@
 import type { RestartRecord, Task } from '@skep/contracts';
-import { durationText, isKnownToEnd, type ResolvedRestartPolicy, resolveRestartPolicy } from '@skep/objects';
+import {
+  durationText,
+  isKnownToEnd,
+  OPERATION_LABEL,
+  type ResolvedRestartPolicy,
+  resolveRestartPolicy,
+} from '@skep/objects';
 import { featureLevelOf, LEVEL_OF_SINGLE_RUNS } from '@skep/store';
 import { unrepeatableKindIn } from '../node-loss/run-once.ts';
 import { computeBackOff, inheritedRecord, RESTART_HISTORY_MAX } from './back-off.ts';
@@ -41,6 +47,8 @@ export function computeRestart(context: ServiceContext, history: readonly Task[]
   if (newest === undefined) return { kind: 'start', notBeforeMs: context.now, reason: 'the slot is empty' };
   if (hasUnknownOutcome(newest)) return { kind: 'rest', reason: 'the previous task may still be running' };
   if (wasInterrupted(newest)) return { kind: 'rest', reason: 'the previous task was interrupted' };
+  // The operation stops its copy of a service through the engine. Another start could damage the restored data.
+  if (OPERATION_LABEL in context.service.spec.annotations.labels) return { kind: 'rest', reason: 'a copy starts once' };
   if (!endedByItself(newest) || endedWhileNodeWasDown(context, newest) || isStoppedServer(context, newest)) {
     // The task was told to stop or was lost with its node. That is not a failure, so it is not delayed or counted.
     const reason = context.evictionReason(newest) ?? 'the previous task was stopped';
