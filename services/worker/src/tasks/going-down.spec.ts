@@ -73,6 +73,23 @@ describe('an engine that goes down with its containers', () => {
     expect(world.state('t1')).toBe(state);
   });
 
+  it.each([
+    [true, 8_000, STOPPED],
+    [false, 8_000, 'complete'],
+    [true, 60_000, 'complete'],
+  ])('may have begun a stop before a worker started: %s, with the exit %i ms later', async (isMarked, ms, state) => {
+    const world = await World.create();
+    await world.assign(task('t1'));
+    await world.clock.advance(1_000);
+    await world.end();
+    world.engine.mayHaveStopped = async () => isMarked;
+    await world.begin();
+    await world.clock.advance(ms);
+    world.engine.exit('web.1.t1', 0);
+    await world.clock.settle();
+    expect(world.state('t1')).toBe(state);
+  });
+
   it('has nothing to do with what ends by itself afterwards', async () => {
     const world = await World.create();
     await world.assign(task('t1'));

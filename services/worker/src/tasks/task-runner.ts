@@ -118,6 +118,7 @@ export class TaskRunner {
   private mayHaveSentStop: boolean;
   /** The task was running before this process took it on. */
   private readonly isAdopted: boolean;
+  private readonly createdAtMs: number;
   /** Set if its container exited with 0 while no worker was watching: whether it may have been told to stop. */
   private wasStoppedUnwatched: boolean | undefined;
   private step: { readonly kind: TaskStep; readonly stop: AbortController } | undefined;
@@ -128,6 +129,7 @@ export class TaskRunner {
     this.assigned = task;
     this.current = task.status;
     this.isAdopted = task.status.state === 'running';
+    this.createdAtMs = parts.clock.wallTimeMs();
     this.mayHaveSentStop = mustStop(task.desiredState);
     this.wakeSignal = new WakeSignal(parts.clock);
     this.absence = new EngineAbsence(parts);
@@ -504,8 +506,15 @@ export class TaskRunner {
     const { engine, wentDownAt } = this.parts;
     const wasKept = this.absence.wasKeptAt(this.assigned, container.finishedAtMs);
     if (container.exitCode !== 0 || isTerminal(this.current.state)) return;
-    if (!wasKept && (!this.isUnwatched || wentDownAt(container.finishedAtMs))) return;
+    // A stop that began before this process did may end after it has seen the container run.
+    const mayHaveMissedStop = this.isUnwatched || (this.isAdopted && this.endedAfter(container, this.createdAtMs));
+    if (!wasKept && (!mayHaveMissedStop || wentDownAt(container.finishedAtMs))) return;
     this.wasStoppedUnwatched = await engine.mayHaveStopped(container, signal, wasKept);
+  }
+
+  /** Whether a stop at that time can have ended the container. */
+  private endedAfter({ finishedAtMs }: ContainerInspection, atMs: number): boolean {
+    return finishedAtMs <= atMs + resolveStopGracePeriodMs(this.assigned.spec) + STOP_MARGIN_MS;
   }
 
   private get isUnwatched(): boolean {
@@ -516,16 +525,14 @@ export class TaskRunner {
     if (container === undefined) return undefined;
     const { jobIteration, spec } = this.assigned;
     const wentDown = this.wasStoppedUnwatched ?? this.parts.wentDownAt(container.finishedAtMs);
-    const endedAfter = (atMs: number): boolean =>
-      container.finishedAtMs <= atMs + resolveStopGracePeriodMs(spec) + STOP_MARGIN_MS;
     // After a power cut the engine dates the end to its own start, so the time alone does not tell.
     const endedUnwatched = this.isUnwatched && !container.oomKilled;
     return {
       ...container,
       attached: this.attachedRun === runOf(container),
-      wasStopped: wentDown || endedAfter(this.signalledAtMs),
+      wasStopped: wentDown || this.endedAfter(container, this.signalledAtMs),
       trustsExitCode: jobIteration !== undefined && resolveRestartPolicy(spec).condition !== 'none',
-      wasInterrupted: wentDown || endedUnwatched || endedAfter(this.askedToStopAtMs),
+      wasInterrupted: wentDown || endedUnwatched || this.endedAfter(container, this.askedToStopAtMs),
       isExitCodeLost:
         container.exitCode === EXIT_CODE_LOST && this.parts.outageAt(container.finishedAtMs) !== undefined,
     };
