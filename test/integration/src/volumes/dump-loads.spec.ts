@@ -68,6 +68,11 @@ describe('the load of a dump into PostgreSQL', needsPrograms({ postgres: POSTGRE
     await expect(must('volume', 'verify', VOLUME)).rejects.toThrow('loaded nothing');
   });
 
+  it('fails if an unknown program stops before the first row', async () => {
+    await backUp({ dump: PG_DUMP, restore: opaque(`sed '/^COPY/,$d' | ${PSQL}`) });
+    await expectRefusal('loaded no row, and left out 500 of 500 rows in public.notes');
+  });
+
   it('names the rows that a command leaves out without an error', async () => {
     await backUp({ dump: `${PG_DUMP} --clean`, restore: `${PSQL} && ${PSQL} -c 'truncate sessions'` });
     const { code, stderr } = await restore();

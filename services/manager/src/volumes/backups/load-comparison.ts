@@ -74,8 +74,12 @@ async function judgeDifference(
 ): Promise<void> {
   const { inventory, doubt } = load;
   const lack = run.quote(summarize(inventory.missingFrom(restored)));
-  if (doubt !== undefined && (doubt.isHidden || inventory.objectsMissingFrom(restored).length > 0)) {
+  const lacksObjects = inventory.objectsMissingFrom(restored).length > 0;
+  if (doubt !== undefined && (doubt.isHidden || lacksObjects)) {
     return refuseLoss(run, { problem: `left out ${lack}, and ${doubt.problem}`, remedy: doubt.remedy });
+  }
+  if (lacksObjects && inventory.hasRows && !restored.hasRows) {
+    return refuseLoss(run, { problem: `loaded no row, and left out ${lack}`, remedy: CORRECT });
   }
   if (await isLikeNew(run, restored, loader, load)) {
     return refuseLoss(run, { problem: `loaded nothing, so the result lacks ${lack}`, remedy: CORRECT });

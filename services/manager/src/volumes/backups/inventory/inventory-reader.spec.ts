@@ -15,7 +15,7 @@ const missing = async (dump, other) => (await inventoryOf(dump)).missingFrom(awa
 const entry = (name, type) => `--\n-- Name: ${name}; Type: ${type}; Schema: public; Owner: app\n--\n`;
 const dataEntry = (name) => entry(name, 'TABLE DATA').replace('Name', 'Data for Name');
 const LARGE_OBJECT = `${entry('BLOBS', 'BLOBS')}SELECT pg_catalog.lo_open('16400', 131072);\n`;
-const postgres = (data, rest = `${LARGE_OBJECT}${entry('notes own', 'POLICY')}`) =>
+const postgres = (data, rest = LARGE_OBJECT + entry('notes own', 'POLICY')) =>
   `--\n-- PostgreSQL database dump\n--\n${entry('f()', 'FUNCTION')}INSERT INTO log VALUES (1); -- don't\n` +
   `${entry('notes', 'TABLE')}${entry('TABLE notes', 'ACL')}${dataEntry('notes')}${data}${rest}`;
 const copy = (...rows) => ['COPY public.notes (text) FROM stdin;', ...rows, '\\.\n'].join('\n');
@@ -59,7 +59,7 @@ INSERT INTO notes VALUES(1); end;
 const int32 = (value) => Buffer.from(new Int32Array([value]).buffer);
 const join = (...parts) => Buffer.concat(parts.flat(Infinity).map((part) => Buffer.from(part)));
 const bson = (fields) => {
-  const body = Object.entries(fields).map(([key, text]) => [`\x02${key}\0`, int32(text.length + 1), `${text}\0`]);
+  const body = Object.entries(fields).map(([key, text]) => [`\x02${key}\0`, int32(text.length + 1), text, '\0']);
   return join(int32(join(body).length + 5), body, '\0');
 };
 const mongoBlock = (db, count) => [bson({ db, collection: 'notes' }), Array(count).fill(bson({ db: 'x' })), int32(-1)];

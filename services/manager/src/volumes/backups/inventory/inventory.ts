@@ -75,6 +75,10 @@ export class Inventory {
     if (this.definers.size < NAMES_MAX) this.definers.add(account);
   }
 
+  get hasRows(): boolean {
+    return [...this.rows.values()].some((count) => count > 0);
+  }
+
   /** Whether `missingFrom` compares more than sizes. */
   isItemizedLike(other: Inventory): boolean {
     return this.format !== undefined && this.format === other.format;
