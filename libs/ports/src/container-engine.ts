@@ -95,6 +95,8 @@ export interface ContainerInspection {
   readonly health: 'none' | 'starting' | 'healthy' | 'unhealthy';
   readonly startedAtMs: number;
   readonly finishedAtMs: number;
+  /** A name or a number, from its spec or its image. Absent: SIGTERM. */
+  readonly stopSignal?: string;
   /** Engine network name -> the IPv4 address there. */
   readonly addresses: Readonly<Record<string, string>>;
   /** Engine network name -> further names of the container there: its aliases and its host name. */
@@ -237,6 +239,8 @@ export interface ContainerEngine {
    * a shutdown. Also true if that cannot be told. `wasKept`: it ended during an outage that began with `live-restore`.
    */
   mayHaveStopped(container: ContainerInspection, signal: AbortSignal, wasKept?: boolean): Promise<boolean>;
+  /** Whether the engine has recorded that somebody sent the container a signal. Undefined if that cannot be read. */
+  wasSignalled(containerId: string, signal: AbortSignal): Promise<boolean | undefined>;
   listNetworks(
     label: string,
     signal: AbortSignal,

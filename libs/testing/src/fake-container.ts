@@ -39,6 +39,7 @@ export function toCreated(id: string, creation: ContainerCreation): ContainerIns
     health: 'none',
     startedAtMs: 0,
     finishedAtMs: 0,
+    ...(creation.spec.stopSignal === '' ? {} : { stopSignal: creation.spec.stopSignal }),
     addresses: Object.fromEntries(creation.networks.map((network) => [network.name, network.address])),
     ...ipv6Of(creation),
   };

@@ -104,6 +104,11 @@ export class FakeEngine implements ContainerEngine {
     this.end(container, exitCode, more);
   }
 
+  /** Somebody sends the container's process a signal, which it survives. */
+  signal(name: string, signal: string): void {
+    this.tell('kill', this.mustFind(name), { signal });
+  }
+
   setHealth(name: string, health: ContainerInspection['health']): void {
     const container = this.mustFind(name);
     container.inspection = { ...container.inspection, health };
@@ -369,6 +374,10 @@ export class FakeEngine implements ContainerEngine {
 
   async removeNetwork(name: string): Promise<void> {
     this.networks.delete(name);
+  }
+
+  wasSignalled(): Promise<boolean | undefined> {
+    return Promise.resolve(false);
   }
 
   mayHaveStopped({ finishedAtMs }: ContainerInspection): Promise<boolean> {

@@ -345,7 +345,11 @@ export class DockerEngine implements ContainerEngine {
     const mayHaveGoneDown = wasKept
       ? !restoresExitCodes(await this.api.info(signal))
       : await this.mayHaveShutDownAt(container.finishedAtMs, signal);
-    return mayHaveGoneDown || ((await readStopMark(await this.api.recentInfo(signal), container.id)) ?? true);
+    return mayHaveGoneDown || ((await this.wasSignalled(container.id, signal)) ?? true);
+  }
+
+  async wasSignalled(containerId: string, signal: AbortSignal): Promise<boolean | undefined> {
+    return await readStopMark(await this.api.recentInfo(signal), containerId);
   }
 
   async listNetworks(

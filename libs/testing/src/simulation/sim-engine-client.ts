@@ -159,6 +159,10 @@ export class SimEngineClient implements ContainerEngine {
     return this.engine.truth.networkChanges(signal);
   }
 
+  wasSignalled(): Promise<boolean | undefined> {
+    return Promise.resolve(false);
+  }
+
   /** As for an engine that has no record of it. */
   mayHaveStopped(): Promise<boolean> {
     return Promise.resolve(false);

@@ -18,17 +18,18 @@ export async function hasContainerProcess({ containerId, pid }: ContainerStatus)
   }
 }
 
-/**
- * Signals a container's main process, if it still runs. `signal` is a name or a number, as in a container's spec. An
- * empty or unknown name means SIGTERM.
- */
-export async function signalContainerProcess(container: ContainerStatus, signal: string): Promise<void> {
-  if (!(await hasContainerProcess(container))) return;
+/** `signal` is a name or a number, as in a container's spec. An empty or unknown name means SIGTERM. */
+export function signalNumberOf(signal: string): number {
   const name = `SIG${signal.toUpperCase().replace(/^SIG/, '')}`;
   const known = Object.entries(constants.signals).find(([candidate]) => candidate === name);
-  const number = /^\d+$/.test(signal) ? Number(signal) : (known?.[1] ?? constants.signals.SIGTERM);
+  return /^\d+$/.test(signal) ? Number(signal) : (known?.[1] ?? constants.signals.SIGTERM);
+}
+
+/** Signals a container's main process, if it still runs. */
+export async function signalContainerProcess(container: ContainerStatus, signal: string): Promise<void> {
+  if (!(await hasContainerProcess(container))) return;
   try {
-    process.kill(container.pid, number);
+    process.kill(container.pid, signalNumberOf(signal));
   } catch (error) {
     // It has just ended.
     if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error;

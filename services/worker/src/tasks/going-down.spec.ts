@@ -76,13 +76,15 @@ describe('an engine that goes down with its containers', () => {
   it.each([
     [true, 8_000, STOPPED],
     [false, 8_000, 'complete'],
-    [true, 60_000, 'complete'],
+    [true, 60_000, STOPPED],
+    [undefined, 60_000, 'complete'],
   ])('may have begun a stop before a worker started: %s, with the exit %i ms later', async (isMarked, ms, state) => {
     const world = await World.create();
     await world.assign(task('t1'));
     await world.clock.advance(1_000);
     await world.end();
     world.engine.mayHaveStopped = async () => isMarked;
+    world.engine.wasSignalled = async () => isMarked;
     await world.begin();
     await world.clock.advance(ms);
     world.engine.exit('web.1.t1', 0);
@@ -298,6 +300,21 @@ describe('a container that somebody stops', () => {
     for (const name of ['web.1.t1', 'web.2.t2']) world.engine.exit(name, 0, { isTold: true });
     await world.clock.settle();
     expect([world.state('t1'), world.state('t2')]).toEqual([STOPPED, 'complete']);
+  });
+
+  it.each([
+    ['', '15', STOPPED],
+    ['SIGQUIT', '3', STOPPED],
+    ['', '3', 'complete'],
+  ])('with the stop signal %j, ends long after signal %s', async (stopSignal, signal, state) => {
+    const world = await World.create();
+    const { spec } = task('t1');
+    await world.assign(task('t1', { spec: { ...spec, container: { ...spec.container, stopSignal } } }));
+    world.engine.signal('web.1.t1', signal);
+    await world.clock.advance(60_000);
+    world.engine.exit('web.1.t1', 0);
+    await world.clock.settle();
+    expect(world.state('t1')).toBe(state);
   });
 });
 

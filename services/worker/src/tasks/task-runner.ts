@@ -37,6 +37,7 @@ import {
 } from '@skep/task-machine';
 import { noteQueuedPull } from '../images/pull-traffic.ts';
 import { WakeSignal } from '../base/wake-signal.ts';
+import { signalNumberOf } from './container-process.ts';
 import { EngineAbsence, type EngineAbsenceDependencies } from './engine-absence.ts';
 import { PULL_ATTEMPTS_MAX, PULL_NEWS_PERIOD_MS, prepareImage, withImage } from '../images/prepare-image.ts';
 import {
@@ -114,6 +115,8 @@ export class TaskRunner {
   private signalledAtMs = Number.NEGATIVE_INFINITY;
   /** Likewise, any signal but SIGKILL: that is how an engine begins to stop its containers. */
   private askedToStopAtMs = Number.NEGATIVE_INFINITY;
+  /** It got its own stop signal. `docker stop -t` may allow it any time after that. */
+  private gotStopSignal = false;
   /** This process or an earlier one may have asked the engine to stop the container. */
   private mayHaveSentStop: boolean;
   /** The task was running before this process took it on. */
@@ -231,6 +234,7 @@ export class TaskRunner {
   noteSignal(signal = SIGKILL): void {
     this.signalledAtMs = this.nowMs();
     if (signal !== SIGKILL) this.askedToStopAtMs = this.signalledAtMs;
+    this.gotStopSignal ||= signal !== SIGKILL && Number(signal) === signalNumberOf(this.seen?.stopSignal ?? '');
   }
 
   /** The engine has come back: a step that failed need not wait any longer. */
@@ -508,8 +512,13 @@ export class TaskRunner {
     if (container.exitCode !== 0 || isTerminal(this.current.state)) return;
     // A stop that began before this process did may end after it has seen the container run.
     const mayHaveMissedStop = this.isUnwatched || (this.isAdopted && this.endedAfter(container, this.createdAtMs));
-    if (!wasKept && (!mayHaveMissedStop || wentDownAt(container.finishedAtMs))) return;
-    this.wasStoppedUnwatched = await engine.mayHaveStopped(container, signal, wasKept);
+    if (!wasKept && wentDownAt(container.finishedAtMs)) return;
+    if (wasKept || mayHaveMissedStop) {
+      this.wasStoppedUnwatched = await engine.mayHaveStopped(container, signal, wasKept);
+    } else if (this.isAdopted && this.signalledAtMs < 0) {
+      // "docker stop -t" allows it any time. A signal that this process had seen would explain the engine's record.
+      this.wasStoppedUnwatched = await engine.wasSignalled(container.id, signal);
+    }
   }
 
   /** Whether a stop at that time can have ended the container. */
@@ -530,9 +539,10 @@ export class TaskRunner {
     return {
       ...container,
       attached: this.attachedRun === runOf(container),
-      wasStopped: wentDown || this.endedAfter(container, this.signalledAtMs),
+      wasStopped: wentDown || this.gotStopSignal || this.endedAfter(container, this.signalledAtMs),
       trustsExitCode: jobIteration !== undefined && resolveRestartPolicy(spec).condition !== 'none',
-      wasInterrupted: wentDown || endedUnwatched || this.endedAfter(container, this.askedToStopAtMs),
+      wasInterrupted:
+        wentDown || this.gotStopSignal || endedUnwatched || this.endedAfter(container, this.askedToStopAtMs),
       isExitCodeLost:
         container.exitCode === EXIT_CODE_LOST && this.parts.outageAt(container.finishedAtMs) !== undefined,
     };

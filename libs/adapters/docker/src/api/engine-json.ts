@@ -97,6 +97,7 @@ export interface ContainerJson {
   readonly Config?: {
     readonly Image?: string;
     readonly Tty?: boolean;
+    readonly StopSignal?: string;
     readonly StopTimeout?: number | null;
     readonly Healthcheck?: { readonly Retries?: number } | null;
     readonly Labels?: Readonly<Record<string, string>> | null;

@@ -79,6 +79,7 @@ export function toInspection(json: ContainerJson): ContainerInspection {
     health: healthOf(json),
     startedAtMs: parseEngineTime(state.StartedAt),
     finishedAtMs: parseEngineTime(state.FinishedAt),
+    ...(json.Config?.StopSignal ? { stopSignal: json.Config.StopSignal } : {}),
     addresses,
     ...(Object.keys(aliases).length === 0 ? {} : { aliases }),
     ...(links.length === 0 ? {} : { links: Object.fromEntries(links) }),

@@ -132,6 +132,10 @@ export class MeteredEngine implements ContainerEngine {
     return this.engine.removeNetwork(name, signal);
   }
 
+  wasSignalled(containerId: string, signal: AbortSignal): Promise<boolean | undefined> {
+    return this.engine.wasSignalled(containerId, signal);
+  }
+
   mayHaveStopped(...args: Parameters<ContainerEngine['mayHaveStopped']>): Promise<boolean> {
     return this.engine.mayHaveStopped(...args);
   }
