@@ -145,6 +145,7 @@ volumes: { data: {}, cache: {} }
       expect(await must('volume', 'adopt', '--all', home.name)).toContain('shop_data'),
     );
     expectIntact('the volume', await inDatabase(home, 'ls /data'), 'rows\n');
+    expect((await inspect()).copies).toMatchObject([{ hostname: home.name, stale: false }]);
   });
 
   it('start empty after a release, and leave a stale copy until it is removed', async () => {

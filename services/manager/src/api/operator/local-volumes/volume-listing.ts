@@ -105,13 +105,18 @@ function toLocalVolume(view: StoreView, engines: EngineVolumes, caller: Principa
   const { name, pin: stored } = found;
   const { pin, hasOneCopy } = bindingOf(view, found);
   const isStale = (copy: Copy): boolean => copy.name !== name || (hasOneCopy && copy.nodeId !== pin?.nodeId);
-  const copies = found.copies.toSorted(
-    (a, b) =>
-      Number(isStale(a)) - Number(isStale(b)) ||
-      Number(b.nodeId === pin?.nodeId) - Number(a.nodeId === pin?.nodeId) ||
-      compareText(a.hostname, b.hostname) ||
-      compareText(a.name, b.name),
-  );
+  // A machine that has joined again answers as a new node, and its former node's last report names the same copies.
+  const isEcho = ({ listed, hostname, name }: Copy): boolean =>
+    listed === undefined && found.copies.some((one) => one.listed && one.hostname === hostname && one.name === name);
+  const copies = found.copies
+    .filter((copy) => !(isStale(copy) && isEcho(copy)))
+    .toSorted(
+      (a, b) =>
+        Number(isStale(a)) - Number(isStale(b)) ||
+        Number(b.nodeId === pin?.nodeId) - Number(a.nodeId === pin?.nodeId) ||
+        compareText(a.hostname, b.hostname) ||
+        compareText(a.name, b.name),
+    );
   const listed = copies.find(
     (copy) => copy.name === name && copy.listed && (!pin || copy.nodeId === pin.nodeId),
   )?.listed;
