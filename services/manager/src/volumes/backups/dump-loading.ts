@@ -66,7 +66,8 @@ export async function loadDump(
       const lost = lostRows.conclude(dump.sizeBytes);
       if (lost !== undefined) await refuseLoss(run, lost);
       const durationMs = run.context.clock.monotonicMs() - startedAtMs;
-      return { inventory: await reader.conclude(), source, durationMs, doubt: lostRows.doubt };
+      const inventory = await reader.conclude();
+      return { inventory, source, durationMs, doubt: lostRows.doubtOf(inventory.format) };
     }
     const hidden = reports.first ? `ignored the ${run.quote(reports.first)}` : 'did not read the whole dump';
     const advice = reports.first ? ' If that failure is expected, end that command with "|| true".' : hint;

@@ -1,17 +1,17 @@
 // A restore command can exit with 0, and print nothing, after it has lost data. So the restored data is dumped again,
 // and compared with the dump that was loaded.
 import type { Service, Task } from '@skep/contracts';
-import { READ_CAPABILITIES } from '@skep/helper-containers';
 import { timeoutSignal } from '@skep/ports';
 import { OperationFailure } from '../local-volumes/operation-errors.ts';
 import type { OperationRun } from '../local-volumes/operations/operation-run.ts';
-import { stagingNameOf } from '../local-volumes/operations/staging.ts';
 import type { VolumeNode } from '../local-volumes/volume-node.ts';
 import { type Load, refuseLoss } from './dump-loading.ts';
 import { DumpFailure, dumpOutput } from './dump-output.ts';
 import type { Inventory } from './inventory/inventory.ts';
 import { InventoryReader } from './inventory/inventory-reader.ts';
+import type { Loss } from './postgres-errors.ts';
 import { finishScratchTask, startScratchService, stopScratchService } from './scratch-service.ts';
+import { hasStagedData, isIgnoredByRedis } from './staged-files.ts';
 import type { ServicePolicy } from './volume-policies.ts';
 
 /** A dump is faster than its load. One that takes much longer waits for something that the copy lacks. */
@@ -24,6 +24,10 @@ const SHOWN_ITEMS_MAX = 3;
 const NO_DATABASE = /Unknown database '|database "[^"]*" does not exist/;
 const DROPS_ROLES = /--no-(owner|acl|privileges)|pg_restore[^\n;|]*\s-[a-zA-Z]{0,3}[Ox]/;
 const CORRECT = 'Correct the restore command in x-backup';
+const IGNORED_BY_REDIS: Loss = {
+  problem: 'loaded nothing, because Redis reads its append-only file and ignores the restored snapshot',
+  remedy: 'Make the restore command overwrite "appendonlydir/*.base.rdb", or "appendonly.aof" before Redis 7',
+};
 
 /** What the dump command printed in a copy of the service. */
 interface Redump {
@@ -38,6 +42,7 @@ export async function compareLoad(run: OperationRun, task: Task, loader: Service
   await finishScratchTask(run, task);
   await stopScratchService(run);
   if (restored === undefined) return noteUncompared(run, load, 'the cluster is being upgraded');
+  if (await isIgnoredByRedis(run, load.inventory)) return refuseLoss(run, IGNORED_BY_REDIS);
   const { inventory, failure } = restored;
   const missing = load.inventory.missingFrom(inventory);
   if (missing.length > 0 && failure !== undefined) return judgeFailedDump(run, load, failure);
@@ -65,7 +70,7 @@ async function judgeFailedDump(run: OperationRun, load: Load, failure: string): 
   await noteUncompared(run, load, `the dump command, in a copy of the service, ${failure}. ${causes}`);
 }
 
-/** A command may leave data out on purpose, and rows may expire. So a difference alone is only named. */
+/** If the loader has reported no error, the command or the server has removed the data on purpose. That is only named. */
 async function judgeDifference(
   run: OperationRun,
   loader: ServicePolicy,
@@ -86,21 +91,6 @@ async function judgeDifference(
   }
   const causes = 'the restore command leaves that out on purpose, it has expired, or the dump command has changed';
   await run.save({ notes: [`The restored data lacks a part of the dump: ${lack}. It is lost, unless ${causes}.`] });
-}
-
-async function hasStagedData(run: OperationRun): Promise<boolean> {
-  const { operation } = run;
-  const { stdout } = await run.runHelper(operation.targetNodeId, {
-    role: 'measure',
-    command: ['find', '/volumes', '-type', 'f', '-size', '+0c', '-print', '-quit'],
-    volumes: operation.volumes.map((name, index) => ({
-      name: stagingNameOf(operation, name),
-      target: `/volumes/${index}`,
-      readOnly: true,
-    })),
-    capabilities: READ_CAPABILITIES,
-  });
-  return stdout !== '';
 }
 
 /** MySQL loads an object without the account that it runs as, and reports no error until the object is used. */

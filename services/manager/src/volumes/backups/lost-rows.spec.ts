@@ -72,12 +72,14 @@ it.each([
   ['mysql -pfoo 2>/dev/null', false],
   ['mongorestore --archive --quiet', true],
   ['mysql 2>/dev/null || true', true],
+  ['sqlite3 app.db 2>/dev/null || true', true],
+  ['sqlite3 app.db 2>/dev/null', false],
   ['mysql 2>/dev/null', false],
   ['psql --quiet >/dev/null', false],
   ['psql -v ON_ERROR_STOP=1 2>/dev/null', false],
   ['cat >/data/rows 2>/dev/null', false],
 ])('knows whether %j may hide a loss: %s', (script, mayBeHidden) => {
-  expect(new LostRows(script).doubt !== undefined).toBe(mayBeHidden);
+  expect(new LostRows(script).doubtOf(undefined) !== undefined).toBe(mayBeHidden);
 });
 
 it.each([
@@ -93,11 +95,40 @@ it.each([
   expect(lost.conclude(15_000)?.problem).toEqual(problem && expect.stringContaining(problem));
 });
 
+it.each([
+  ['python3 /load.py', true],
+  ['/outer.sh\n# Runs psql.\n/inner.sh', true],
+  ['psql -Xc "create database app" && python3 /load.py', true],
+  ['mysqladmin create app; /load.py /var/lib/mysql', true],
+  ['psql -U app && psql -U app -c "truncate sessions"', false],
+  ['gunzip | "$MYSQL" -uroot', false],
+  ['sqlite3 /data/app.db', false],
+])('knows whether %j loads through an unknown program: %s', (script, isUnknown) => {
+  expect(new LostRows(script).doubtOf('postgres') !== undefined).toBe(isUnknown);
+});
+
+it("trusts an unknown program that passes on mongorestore's summary", () => {
+  const lost = new LostRows('python3 /load.py');
+  lost.read('2026-01-01T00:00:00.000+0000\t5 document(s) restored successfully. 0 document(s) failed to restore.');
+  expect(lost.doubtOf('mongo')).toBeUndefined();
+});
+
+it.each([
+  ['psql', 'psql:<stdin>:40: FEHLER:  ungültige Eingabesyntax', 'printed errors'],
+  ['psql', 'HINWEIS:  Tabelle existiert nicht', undefined],
+  ['sqlite3 app.db; echo done', 'Runtime error near line 9: UNIQUE constraint failed: t.id (19)', 'printed errors'],
+  ['sqlite3 app.db; echo done', 'Error: near line 9: UNIQUE constraint failed: t.id', 'printed errors'],
+])('after %j has printed %j, doubts the load: %s', (script, line, problem) => {
+  const lost = new LostRows(script);
+  lost.read(line);
+  expect([lost.conclude(15_000), lost.doubtOf('sqlite')?.problem]).toEqual([undefined, problem]);
+});
+
 it('doubts a load that lacked an object', () => {
   const lost = new LostRows('psql');
   lost.read('ERROR:  schema "auth" does not exist');
   expect(lost.conclude(15_000)).toBeUndefined();
-  expect(lost.doubt.remedy).toContain('--if-exists');
+  expect(lost.doubtOf('postgres').remedy).toContain('--if-exists');
 });
 
 it.each([
