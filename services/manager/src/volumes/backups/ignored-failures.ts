@@ -129,7 +129,7 @@ function hasOption({ command }: Invocation, option: RegExp): boolean {
   return command.args.some(({ text }) => option.test(text));
 }
 
-function runs(call: Invocation, program: RegExp): boolean {
+export function runs(call: Invocation, program: RegExp): boolean {
   const { name, args } = call.command;
   if (name === undefined || hasOption(call, OTHER_TASK)) return false;
   if (call.isWrapper !== true && !WRAPPER.test(name.value)) return program.test(name.value);

@@ -21,12 +21,13 @@ const DUMP_MS_MIN = 60_000;
 const READY_WAIT_MS_MAX = 10_000;
 const READY_POLL_MS = 2_000;
 const SHOWN_ITEMS_MAX = 3;
-const NO_DATABASE = /Unknown database '|database "[^"]*" does not exist/;
+const NO_DATABASE = /Unknown database '|database "[^"]*" does not exist|unable to open database "/;
 const DROPS_ROLES = /--no-(owner|acl|privileges)|pg_restore[^\n;|]*\s-[a-zA-Z]{0,3}[Ox]/;
 const CORRECT = 'Correct the restore command in x-backup';
 const IGNORED_BY_REDIS: Loss = {
   problem: 'loaded nothing, because Redis reads its append-only file and ignores the restored snapshot',
-  remedy: 'Make the restore command overwrite "appendonlydir/*.base.rdb", or "appendonly.aof" before Redis 7',
+  remedy:
+    'End the restore command in x-backup with "&& cp dump.rdb appendonlydir/*.base.rdb" in the data directory (before Redis 7, to "appendonly.aof")',
 };
 
 /** What the dump command printed in a copy of the service. */
@@ -42,7 +43,7 @@ export async function compareLoad(run: OperationRun, task: Task, loader: Service
   await finishScratchTask(run, task);
   await stopScratchService(run);
   if (restored === undefined) return noteUncompared(run, load, 'the cluster is being upgraded');
-  if (await isIgnoredByRedis(run, load.inventory)) return refuseLoss(run, IGNORED_BY_REDIS);
+  if (load.inventory.format === undefined && (await isIgnoredByRedis(run))) return refuseLoss(run, IGNORED_BY_REDIS);
   const { inventory, failure } = restored;
   const missing = load.inventory.missingFrom(inventory);
   if (missing.length > 0 && failure !== undefined) return judgeFailedDump(run, load, failure);
@@ -50,7 +51,8 @@ export async function compareLoad(run: OperationRun, task: Task, loader: Service
   await noteRoles(run, load, inventory);
   if (!load.inventory.isItemizedLike(inventory)) {
     const sizes = `The dump has ${load.inventory.sizeBytes} bytes, and one of the restored data ${inventory.sizeBytes}`;
-    return noteUncompared(run, load, `it cannot read this format. ${sizes}`);
+    const advice = missing.length > 0 ? '. That is less, so check the data' : '';
+    return noteUncompared(run, load, `it cannot read this format. ${sizes}${advice}`);
   }
   if (load.doubt?.isHidden !== true) return;
   const risk = `Skep has counted rows and objects, but values may be wrong: the restore command ${load.doubt.problem}`;
@@ -89,6 +91,8 @@ async function judgeDifference(
   if (await isLikeNew(run, restored, loader, load)) {
     return refuseLoss(run, { problem: `loaded nothing, so the result lacks ${lack}`, remedy: CORRECT });
   }
+  // Sizes also differ after a good load, so the result only gives both.
+  if (!inventory.isItemizedLike(restored)) return;
   const causes = 'the restore command leaves that out on purpose, it has expired, or the dump command has changed';
   await run.save({ notes: [`The restored data lacks a part of the dump: ${lack}. It is lost, unless ${causes}.`] });
 }

@@ -15,7 +15,7 @@ const EMPTY_DUMP_BYTES_MAX = 4_096;
 const MYSQL_ERROR = /^ERROR \d+ \(\w+\) at line (?!1:)\d+/;
 /** Those of sqlite3, and of PostgreSQL in other languages. Skep cannot tell which of them are harmless. */
 const UNJUDGED_ERROR =
-  /^(Parse error|Runtime error|Error:) near line \d|(^|\s)(FEHLER|ERREUR|ERRORE|ERRO|FEL|BŁĄD|CHYBA|HATA|ОШИБКА|ПОМИЛКА|错误|錯誤|エラー|오류): {2}/;
+  /^[\w ]*[Ee]rror:? near line \d|(^|\s)(FEHLER|ERREUR|ERRORE|ERRO|FEL|BŁĄD|CHYBA|HATA|ОШИБКА|ПОМИЛКА|错误|錯誤|エラー|오류): {2}/;
 /** The start of an error, which the next chunk may continue. */
 const OPEN_ERROR = /E(R(RO?)?)?$/;
 

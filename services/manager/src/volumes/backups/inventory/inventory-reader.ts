@@ -5,9 +5,6 @@ import { MONGO_MAGIC, readMongoArchive } from './mongo-archive.ts';
 import { POSTGRES_MAGIC, PostgresArchiveReader } from './postgres-archive.ts';
 import { SqlReader } from './sql-reader.ts';
 
-/** The first five bytes that Redis and Valkey write. */
-const REDIS_MAGICS = ['REDIS', 'VALKE'];
-
 /** Takes the inventory of a dump in any format, which may be compressed. */
 export class InventoryReader {
   private readonly inventory = new Inventory();
@@ -44,7 +41,6 @@ export class InventoryReader {
   }
 
   private readerFor(magic: string): FormatReader {
-    this.inventory.isRedisSnapshot = REDIS_MAGICS.includes(magic);
     if (magic === POSTGRES_MAGIC) return new PostgresArchiveReader(this.inventory);
     if (magic.startsWith(MONGO_MAGIC)) return new BinaryReader(readMongoArchive(this.inventory));
     return new SqlReader(this.inventory);

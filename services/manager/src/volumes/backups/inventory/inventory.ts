@@ -41,7 +41,6 @@ export class Inventory {
   format: DumpFormat | undefined;
   /** After decompression. */
   sizeBytes = 0;
-  isRedisSnapshot = false;
   /** The MySQL accounts that its objects run as, unless it contains the accounts. */
   readonly definers = new Set<string>();
   /** The PostgreSQL roles that own an object or have a privilege. */
