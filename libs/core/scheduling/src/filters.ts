@@ -357,6 +357,18 @@ const hasOwnDatabaseCopy: FilterMaker = ({ serviceName }, { copiesOn, localVolum
   };
 };
 
+const hasNoRivalDatabase: FilterMaker = (_task, { localVolumes }) => {
+  if (localVolumes?.needs.databaseData === undefined) return undefined;
+  const rivalOn = ({ node }: Candidate): string | undefined => localVolumes.needs.describeRivalOn(node.id);
+  const detail = (refused: readonly Candidate[]): string => refused.map(rivalOn).find(Boolean) ?? '';
+  return {
+    code: 'local-volume',
+    accepts: (candidate) => rivalOn(candidate) === undefined,
+    explain: (count, refused) => `on ${nodes(count)}, ${detail(refused)}`,
+    detail,
+  };
+};
+
 /**
  * Excludes nodes whose own address lies in the subnet of one of the task's networks. The overlay's route would cut such
  * a node off from its neighbours, including the managers. Other overlapping routes are only reported, because a node
@@ -449,6 +461,7 @@ const OF_NODE: readonly NodeFilterMaker[] = [
 ];
 const OF_ROOM: readonly FilterMaker[] = [
   hasLocalData,
+  hasNoRivalDatabase,
   hasHostData,
   followsFormerRun,
   avoidsEvacuation,

@@ -1,17 +1,21 @@
-// Enforces the sharing decisions that the API has stored with the services.
+// Enforces the sharing decisions that the API has stored with the services, and one database for each copy of a volume.
 import type { Service, Task } from '@skep/contracts';
 import {
   compareTaskStates,
+  exclusiveServerOf,
   isTerminal,
   type LocalVolumeUse,
   localVolumesOf,
+  meetsConstraintsOf,
+  pinningOf,
   SHARE_VOLUMES_LABEL,
+  sharesVolumes,
   sharingBetween,
   writesOverlap,
 } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import type { VolumeSite } from './volume-site.ts';
-import { servicesMounting } from './volume-users.ts';
+import { servicesMounting, tasksMounting } from './volume-users.ts';
 
 /**
  * A task beside which `task` must not write to the volume. The service that goes first keeps its place between two of
@@ -38,6 +42,42 @@ export function findFirstServer(
     if (found !== undefined) return found;
   }
   return undefined;
+}
+
+/**
+ * A task of another service that runs the same database on the node's copy of the volume. This covers the services that
+ * ignore pins, such as global ones, for which the API decides nothing. The older service keeps its place.
+ */
+export function findRivalDatabase(
+  view: StoreView,
+  { service, task }: { readonly service: Service; readonly task: Task },
+  { name, mount }: LocalVolumeUse,
+  nodeId: string,
+): Task | undefined {
+  const server = exclusiveServerOf(task.spec.container);
+  const isRival = (other: Task): boolean => {
+    const { spec } = view.get('service', other.serviceId) ?? {};
+    if (other.serviceId === service.id || isTerminal(other.status.state) || (spec && sharesVolumes(spec))) return false;
+    const use = localVolumesOf(other).find((one) => one.name === name && one.mount.target === mount.target);
+    if (use === undefined || !writesOverlap(use.mount, mount)) return false;
+    const isDecided = spec && pinningOf(spec, use.mount) !== 'ignores' && pinningOf(service.spec, mount) !== 'ignores';
+    return !isDecided && exclusiveServerOf(other.spec.container) === server;
+  };
+  const hasNode = ({ status }: Task): boolean => compareTaskStates(status.state, 'assigned') >= 0;
+  const node = view.get('node', nodeId);
+  const isComing = (other: Task): boolean =>
+    compareTaskStates(other.desiredState, 'running') <= 0 &&
+    (other.nodeId || view.get('pin', name)?.nodeId || nodeId) === nodeId &&
+    node !== undefined &&
+    meetsConstraintsOf(other.spec, node);
+  const waiting = servicesMounting(view, name)
+    .filter((use) => isOlder(use.service, service))
+    .flatMap((use) => view.tasksOfService(use.service.id).filter(isComing));
+  return [...tasksMounting(view, name, nodeId).filter(hasNode), ...waiting].find(isRival);
+}
+
+function isOlder(a: Service, b: Service): boolean {
+  return a.meta.createdAtMs === b.meta.createdAtMs ? a.id < b.id : a.meta.createdAtMs < b.meta.createdAtMs;
 }
 
 /** By ID, whether each goes first. A service that is removed, or has dropped the mount, may still have tasks. */

@@ -1,4 +1,4 @@
-import type { Node, Service, Task } from '@skep/contracts';
+import type { Node, Service, ServiceSpec, Task } from '@skep/contracts';
 import {
   compareTaskStates,
   isLocalVolume,
@@ -30,7 +30,7 @@ import {
   tasksWithVolume,
   volumesBoundTogether,
 } from './volume-users.ts';
-import { describeSecondServer, findFirstServer } from './first-server.ts';
+import { describeSecondServer, findFirstServer, findRivalDatabase } from './first-server.ts';
 
 export interface VolumeNeed extends LocalVolumeUse {
   readonly site: VolumeSite;
@@ -39,6 +39,8 @@ export interface VolumeNeed extends LocalVolumeUse {
 /** The nodes to which a task's local volumes restrict it, and the pins to write when it is placed. */
 export class VolumeNeeds {
   readonly needs: readonly VolumeNeed[];
+  /** The volume with the data of a database that needs it for itself. */
+  readonly databaseData: VolumeNeed | undefined;
   private readonly view: StoreView;
   private readonly task: Task;
   private readonly service: Service;
@@ -49,6 +51,7 @@ export class VolumeNeeds {
     this.task = task;
     this.service = service;
     this.needs = localVolumesOf(task).map((use) => ({ ...use, site: siteOf(view, spec, use) }));
+    this.databaseData = this.findDatabaseData(spec);
   }
 
   /** Undefined for a task without named volumes, and in a cluster that does not pin tasks yet. */
@@ -116,22 +119,35 @@ export class VolumeNeeds {
     const { view, service, task } = this;
     for (const need of this.needs) {
       const first = findFirstServer(view, { service, task }, need);
-      if (first === undefined) continue;
-      return view.get('service', first.serviceId) === undefined
-        ? `volume "${need.name}" is in use by the removed service "${first.serviceName}", which has yet to stop`
-        : describeSecondServer(need.name, first.serviceName, task.serviceName);
+      if (first !== undefined) return this.describeWait(need, first);
     }
     return undefined;
   }
 
+  /** Likewise for a database, and one node's copy of its data. */
+  describeRivalOn(nodeId: string): string | undefined {
+    const { view, service, task, databaseData } = this;
+    const rival = databaseData && findRivalDatabase(view, { service, task }, databaseData, nodeId);
+    return rival && this.describeWait(databaseData, rival);
+  }
+
+  private describeWait({ name }: VolumeNeed, first: Task): string {
+    return this.view.get('service', first.serviceId) === undefined
+      ? `volume "${name}" is in use by the removed service "${first.serviceName}", which has yet to stop`
+      : describeSecondServer(name, first.serviceName, this.task.serviceName);
+  }
+
   /** For a database with several replicas, the volume with its data. A node's copy of it can serve only one. */
   get databaseVolume(): string | undefined {
-    const spec = { ...this.service.spec, task: this.task.spec };
-    if (spec.mode.kind !== 'replicated' || runsOneTask(spec) || !needsDataForItself(spec)) return undefined;
-    if (featureLevelOf(this.view.cluster()) < LEVEL_OF_SHARING_DECISIONS) return undefined;
+    const { spec } = this.service;
+    return spec.mode.kind === 'replicated' && !runsOneTask(spec) ? this.databaseData?.name : undefined;
+  }
+
+  private findDatabaseData(spec: ServiceSpec): VolumeNeed | undefined {
+    if (!needsDataForItself(spec) || featureLevelOf(this.view.cluster()) < LEVEL_OF_SHARING_DECISIONS) return undefined;
     const holdsData = ({ mount }: VolumeNeed): boolean => keepsDataUnder(spec.task.container, mount.target);
     const [innermost] = this.needs.filter(holdsData).sort((a, b) => b.mount.target.length - a.mount.target.length);
-    return innermost && volumeScopeOf(innermost.mount) === 'service' ? innermost.name : undefined;
+    return innermost && volumeScopeOf(innermost.mount) === 'service' ? innermost : undefined;
   }
 
   /** Whether another slot's task is still stopping on the node. */

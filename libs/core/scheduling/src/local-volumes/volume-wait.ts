@@ -89,6 +89,8 @@ export function describeVolumeWait(
     const state = spec.availability === 'drain' ? 'drained' : 'paused';
     return `${place}, which is ${state}. ${remedy('reachable')}`;
   }
+  const rival = needs.describeRivalOn(nodeId);
+  if (rival !== undefined) return rival;
   const refusal = refusalOn(node);
   // Separate copies would split a database.
   if (refusal !== undefined && needs.databaseVolume !== undefined) return `${place}. On that node, ${refusal}`;

@@ -122,6 +122,47 @@ describe('a second server of a data directory', () => {
   });
 });
 
+describe('a second database on a copy that has no pin', () => {
+  const database = (mode, node = 'wa') =>
+    server('postgres:16', 'data:/var/lib/postgresql/data', {
+      deploy: { mode, placement: { constraints: [`node.hostname==${node}`] } },
+    });
+
+  it.each([
+    ['global', 'global'],
+    ['replicated', 'global'],
+    ['global', 'replicated'],
+  ])('waits after a rename from %s to %s, also while the first restarts', async (from, to) => {
+    const world = await worldAfter([{ db: database(from) }, { postgres: database(to) }]);
+    await world.restart('db');
+    expect(world.running).toBe('db');
+    expect(JSON.stringify(world.problems('postgres'))).toContain('swarmctl service rm shop_db');
+    await world.remove('shop_db');
+    expect([world.running, world.peak]).toEqual(['postgres', 1]);
+  });
+
+  it.each([
+    ['wb', 'db postgres'],
+    ['absent', 'postgres'],
+  ])('runs if the first belongs on the node %s', async (node, running) => {
+    const world = await worldAfter([{ db: database('replicated', node) }, { postgres: database('global') }]);
+    expect(world.running).toBe(running);
+  });
+
+  it('takes over in a release that prunes the first', async () => {
+    const world = await worldAfter([{ db: database('global') }]);
+    await world.release({ postgres: database('global') }, { prune: true });
+    expect([world.running, world.peak]).toEqual(['postgres', 1]);
+  });
+
+  it('waits if both are created together, until a label allows it', async () => {
+    const world = await worldAfter([{ db: database('global'), postgres: database('global') }]);
+    expect(world.peak).toBe(1);
+    await world.allow('postgres');
+    expect(world.running).toBe('db postgres');
+  });
+});
+
 describe('a wait', () => {
   it('outlasts a rename and its rollback', async () => {
     const world = new World();
