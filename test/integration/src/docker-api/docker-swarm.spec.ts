@@ -345,6 +345,24 @@ describe("the docker CLI's swarm commands", needsPrograms({ docker: DOCKER }), (
     await docker('stack rm data');
   });
 
+  it("never starts a task's container a second time", async () => {
+    await docker(
+      'service create --quiet --name again --network host --restart-delay 0s --stop-grace-period 0s skep/web:1 sleep 1000',
+    );
+    const running = () => docker('ps --quiet --filter name=again.1');
+    const first = await running();
+    const { StartedAt } = (await inspect(`inspect ${first}`)).State;
+    await docker(`start ${first}`);
+    await docker(`restart ${first}`);
+    expect(await failure(`start ${first}`)).toContain('"docker service update --force again"');
+    expect((await inspect(`inspect ${first}`)).State).toMatchObject({ Running: false, StartedAt });
+    await eventually(async () => expect(await running()).not.toBe(''), {
+      timeoutMs: SETTLE_TIMEOUT_MS,
+      what: 'a new task',
+    });
+    await docker('service rm again');
+  });
+
   it("prunes a renamed service only once its successor's image is there", async () => {
     const file = `${pool.configDirectory}/site.yml`;
     const service = (image, ports = []) => ({ image, ports, stop_grace_period: '0s' });

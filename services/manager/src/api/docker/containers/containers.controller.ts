@@ -11,6 +11,7 @@ import {
   startContainer,
 } from '../../engine-operations/containers/lifecycle.ts';
 import { inspectContainer, listContainers } from '../../engine-operations/containers/listing.ts';
+import { isRunningTask } from '../../engine-operations/containers/task-containers.ts';
 import { Call, DockerCall } from '../docker-call.ts';
 import { forward, proxy, relay } from '../proxy.ts';
 
@@ -54,9 +55,21 @@ export class ContainersController {
     call.reply(201, created);
   }
 
-  @Post(ofContainer('start', 'restart'))
+  @Post(':reference/start')
   async start(@Call() call: DockerCall): Promise<void> {
-    await relay(call, await startContainer(call, call.target('container'), () => send(call)));
+    const located = call.target('container');
+    if (await isRunningTask(call, located)) return call.reply(304);
+    await relay(call, await startContainer(call, located, () => send(call)));
+  }
+
+  /** A task is only stopped. Its restart policy then starts a new one. */
+  @Post(':reference/restart')
+  async restart(@Call() call: DockerCall): Promise<void> {
+    const located = call.target('container');
+    const answer = (await isRunningTask(call, located))
+      ? forward(call, located.engine, { path: `/containers/${located.id}/stop` })
+      : startContainer(call, located, () => send(call));
+    await relay(call, await answer);
   }
 
   @Post(ofContainer('stop', 'kill'))
