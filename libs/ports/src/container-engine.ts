@@ -119,6 +119,14 @@ export interface ContainerInspection {
   readonly ipv6Addresses?: Readonly<Record<string, string>>;
 }
 
+/** From the engine's last 256 events. */
+export interface SignalHistory {
+  /** By number. */
+  readonly signals: readonly string[];
+  /** A `docker stop` or `docker restart` has ended it. */
+  readonly wasStopped: boolean;
+}
+
 export interface EngineReach {
   /** `interrupted`: the engine is not heard any more. `resynchronise`: it is again, and may have forgotten events. */
   readonly action: 'interrupted' | 'resynchronise';
@@ -241,6 +249,8 @@ export interface ContainerEngine {
   mayHaveStopped(container: ContainerInspection, signal: AbortSignal, wasKept?: boolean): Promise<boolean>;
   /** Whether the engine has recorded that somebody sent the container a signal. Undefined if that cannot be read. */
   wasSignalled(containerId: string, signal: AbortSignal): Promise<boolean | undefined>;
+  /** For a container that has just ended. It takes a second, because the engine reports a stop after the exit. */
+  signalHistory(containerId: string, signal: AbortSignal): Promise<SignalHistory>;
   listNetworks(
     label: string,
     signal: AbortSignal,

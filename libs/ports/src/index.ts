@@ -38,6 +38,7 @@ export type {
   DiskUsage,
   EngineEvent,
   EngineReach,
+  SignalHistory,
   EngineImage,
   EngineNetwork,
   NetworkChange,

@@ -376,6 +376,10 @@ export class FakeEngine implements ContainerEngine {
     this.networks.delete(name);
   }
 
+  signalHistory(): ReturnType<ContainerEngine['signalHistory']> {
+    return Promise.resolve({ signals: [], wasStopped: false });
+  }
+
   wasSignalled(): Promise<boolean | undefined> {
     return Promise.resolve(false);
   }

@@ -16,6 +16,8 @@ import {
   type FileOwner,
   type Logger,
   type PullProgress,
+  type SignalHistory,
+  timeoutSignal,
 } from '@skep/ports';
 import { API_SINCE } from './api/api-versions.ts';
 import { wholeSeconds } from './containers/container-body.ts';
@@ -32,7 +34,7 @@ import { type EngineReply, type PooledRequest, pathSegment } from './api/engine-
 import type { ContainerJson, StatsJson, VolumeListJson } from './api/engine-json.ts';
 import { EngineNetworks } from './networks/engine-networks.ts';
 import { toContainerRoot } from './api/engine-traits.ts';
-import { followEvents, readNetworkChanges, readVolumeChanges } from './api/event-stream.ts';
+import { followEvents, readNetworkChanges, readSignalHistory, readVolumeChanges } from './api/event-stream.ts';
 import { pullImage } from './images/image-pull.ts';
 import { EngineImages } from './images/image-store.ts';
 import { demultiplexLog, type LogPiece, splitTerminalLog } from './logs/log-frames.ts';
@@ -46,6 +48,7 @@ const CALL_DEADLINE_MS = 30_000;
 const CHANGE_DEADLINE_MS = 120_000;
 /** Between two attempts to hear of networks' changes. */
 const CHANGES_RECONNECT_MS = 1_000;
+const STOP_EVENT_WAIT_MS = 1_000;
 /** What a stop may take beyond its grace period: the kill and the clean-up. */
 const STOP_MARGIN_MS = 60_000;
 /** Containers inspected at a time when a list is asked for. */
@@ -350,6 +353,15 @@ export class DockerEngine implements ContainerEngine {
 
   async wasSignalled(containerId: string, signal: AbortSignal): Promise<boolean | undefined> {
     return await readStopMark(await this.api.recentInfo(signal), containerId);
+  }
+
+  async signalHistory(id: string, signal: AbortSignal): Promise<SignalHistory> {
+    const filters = JSON.stringify({ container: [id], event: ['kill', 'stop'] });
+    const until = ((this.clock.wallTimeMs() + STOP_EVENT_WAIT_MS) / 1_000).toFixed(3);
+    const limited = AbortSignal.any([signal, timeoutSignal(CALL_DEADLINE_MS)]);
+    return await readSignalHistory(
+      await this.follow('/events', { since: '1', until, filters }, 'read events', limited),
+    );
   }
 
   async listNetworks(

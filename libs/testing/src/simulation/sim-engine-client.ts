@@ -159,6 +159,10 @@ export class SimEngineClient implements ContainerEngine {
     return this.engine.truth.networkChanges(signal);
   }
 
+  signalHistory(): ReturnType<ContainerEngine['signalHistory']> {
+    return Promise.resolve({ signals: [], wasStopped: false });
+  }
+
   wasSignalled(): Promise<boolean | undefined> {
     return Promise.resolve(false);
   }

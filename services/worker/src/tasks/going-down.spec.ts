@@ -92,6 +92,22 @@ describe('an engine that goes down with its containers', () => {
     expect(world.state('t1')).toBe(state);
   });
 
+  it.each([
+    [{ signals: ['10'], wasStopped: false }, 'complete'],
+    [{ signals: ['10'], wasStopped: true }, STOPPED],
+    [{ signals: ['10', '15'], wasStopped: false }, STOPPED],
+  ])('tells a restarted worker which signals a container has had: %j', async (history, state) => {
+    const world = await World.create();
+    await world.assign(task('t1'));
+    world.engine.wasSignalled = async () => true;
+    world.engine.signalHistory = async () => history;
+    await world.restart();
+    await world.clock.advance(60_000);
+    world.engine.exit('web.1.t1', 0);
+    await world.clock.settle();
+    expect(world.state('t1')).toBe(state);
+  });
+
   it('has nothing to do with what ends by itself afterwards', async () => {
     const world = await World.create();
     await world.assign(task('t1'));
@@ -305,6 +321,8 @@ describe('a container that somebody stops', () => {
   it.each([
     ['', '15', STOPPED],
     ['SIGQUIT', '3', STOPPED],
+    ['SIGRTMIN+3', '37', STOPPED],
+    ['', '2', STOPPED],
     ['', '3', 'complete'],
   ])('with the stop signal %j, ends long after signal %s', async (stopSignal, signal, state) => {
     const world = await World.create();

@@ -37,9 +37,9 @@ import {
 } from '@skep/task-machine';
 import { noteQueuedPull } from '../images/pull-traffic.ts';
 import { WakeSignal } from '../base/wake-signal.ts';
-import { signalNumberOf } from './container-process.ts';
 import { EngineAbsence, type EngineAbsenceDependencies } from './engine-absence.ts';
 import { PULL_ATTEMPTS_MAX, PULL_NEWS_PERIOD_MS, prepareImage, withImage } from '../images/prepare-image.ts';
+import { isStopSignal, wasStoppedSlowly } from './stop-signals.ts';
 import {
   createContainer,
   findContainer,
@@ -115,7 +115,7 @@ export class TaskRunner {
   private signalledAtMs = Number.NEGATIVE_INFINITY;
   /** Likewise, any signal but SIGKILL: that is how an engine begins to stop its containers. */
   private askedToStopAtMs = Number.NEGATIVE_INFINITY;
-  /** It got its own stop signal. `docker stop -t` may allow it any time after that. */
+  /** It got a stop signal. `docker stop -t` may allow it any time after that. */
   private gotStopSignal = false;
   /** This process or an earlier one may have asked the engine to stop the container. */
   private mayHaveSentStop: boolean;
@@ -234,7 +234,7 @@ export class TaskRunner {
   noteSignal(signal = SIGKILL): void {
     this.signalledAtMs = this.nowMs();
     if (signal !== SIGKILL) this.askedToStopAtMs = this.signalledAtMs;
-    this.gotStopSignal ||= signal !== SIGKILL && Number(signal) === signalNumberOf(this.seen?.stopSignal ?? '');
+    this.gotStopSignal ||= isStopSignal(signal, this.seen);
   }
 
   /** The engine has come back: a step that failed need not wait any longer. */
@@ -513,11 +513,11 @@ export class TaskRunner {
     // A stop that began before this process did may end after it has seen the container run.
     const mayHaveMissedStop = this.isUnwatched || (this.isAdopted && this.endedAfter(container, this.createdAtMs));
     if (!wasKept && wentDownAt(container.finishedAtMs)) return;
+    const sawSignal = this.signalledAtMs >= 0;
     if (wasKept || mayHaveMissedStop) {
       this.wasStoppedUnwatched = await engine.mayHaveStopped(container, signal, wasKept);
-    } else if (this.isAdopted && this.signalledAtMs < 0) {
-      // "docker stop -t" allows it any time. A signal that this process had seen would explain the engine's record.
-      this.wasStoppedUnwatched = await engine.wasSignalled(container.id, signal);
+    } else if ((this.isAdopted || sawSignal) && !this.gotStopSignal) {
+      this.wasStoppedUnwatched = await wasStoppedSlowly(engine, container, sawSignal, signal);
     }
   }
 

@@ -52,6 +52,19 @@ describe('a real Docker Engine', () => {
     }, 60_000);
   }
 
+  it('tells a stop from another signal', async () => {
+    const signal = new AbortController().signal;
+    const command = ['sh', '-c', 'trap "" USR1; trap "exit 0" TERM; echo ready; sleep 100 & wait'];
+    const creation = { name: 'signalled', spec: { ...emptyContainerSpec(image), command } };
+    const id = await engine.createContainer({ ...creation, labels: {}, env: [], networks: [], hostPorts: [] }, signal);
+    await engine.startContainer(id, signal);
+    await engine.logs(id, { follow: true }, signal).next();
+    await lab.host('e1').engine.json('POST', `/containers/${id}/kill?signal=USR1`);
+    expect(await engine.signalHistory(id, signal)).toEqual({ signals: ['10'], wasStopped: false });
+    await engine.stopContainer(id, 10_000, signal);
+    expect(await engine.signalHistory(id, signal)).toEqual({ signals: ['10', '15'], wasStopped: true });
+  });
+
   it('tells a stop from an end, also after it has dropped their events', async () => {
     const signal = new AbortController().signal;
     const run = async (name, script) => {

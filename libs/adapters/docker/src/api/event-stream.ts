@@ -1,5 +1,5 @@
 import { backOffMs, LineSplitter } from '@skep/base';
-import type { EngineEvent, EngineReach, NetworkChange } from '@skep/ports';
+import type { EngineEvent, EngineReach, NetworkChange, SignalHistory } from '@skep/ports';
 import { isVolumeName } from './engine-description.ts';
 import type { EventJson } from './engine-json.ts';
 
@@ -85,6 +85,16 @@ export async function* readNetworkChanges(chunks: AsyncIterable<Uint8Array>): As
 /** One item for each event of a stream of volume events that is about a named volume. */
 export async function* readVolumeChanges(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<void> {
   for await (const line of readLines(chunks)) if (isVolumeName(parseLine(line).Actor?.ID)) yield;
+}
+
+/** Reads a stream of one container's events to its end. */
+export async function readSignalHistory(chunks: AsyncIterable<Uint8Array>): Promise<SignalHistory> {
+  const events: EventJson[] = [];
+  for await (const line of readLines(chunks)) events.push(parseLine(line));
+  return {
+    signals: events.flatMap(({ Action, Actor }) => (Action === 'kill' ? (Actor?.Attributes?.['signal'] ?? []) : [])),
+    wasStopped: events.some(({ Action }) => Action === 'stop'),
+  };
 }
 
 /** The keys of the newest events, bounded. */

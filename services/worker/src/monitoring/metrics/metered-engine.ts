@@ -136,6 +136,10 @@ export class MeteredEngine implements ContainerEngine {
     return this.engine.wasSignalled(containerId, signal);
   }
 
+  signalHistory(...args: Parameters<ContainerEngine['signalHistory']>): ReturnType<ContainerEngine['signalHistory']> {
+    return this.engine.signalHistory(...args);
+  }
+
   mayHaveStopped(...args: Parameters<ContainerEngine['mayHaveStopped']>): Promise<boolean> {
     return this.engine.mayHaveStopped(...args);
   }
