@@ -429,6 +429,7 @@ export {
   needsDataForItself,
   sharesVolumes,
   sharingBetween,
+  targetOf,
   writesOverlap,
 } from './volumes/volume-sharing.ts';
 export {

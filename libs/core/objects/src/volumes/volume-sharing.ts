@@ -30,6 +30,11 @@ export function directoryOf({ volume }: Mount): string {
   return `/${volume?.subpath ?? ''}/`.replace(/\/(\.?\/)+/g, '/');
 }
 
+/** Without a trailing slash. */
+export function targetOf({ target }: Mount): string {
+  return target.replace(/(.)\/+$/, '$1');
+}
+
 /** Whether two mounts of one volume can write to the same files. */
 export function writesOverlap(a: Mount, b: Mount): boolean {
   const [first, second] = [directoryOf(a), directoryOf(b)];

@@ -11,6 +11,7 @@ import {
   SHARE_VOLUMES_LABEL,
   sharesVolumes,
   sharingBetween,
+  targetOf,
   writesOverlap,
 } from '@skep/objects';
 import type { StoreView } from '@skep/store';
@@ -58,7 +59,7 @@ export function findRivalDatabase(
   const isRival = (other: Task): boolean => {
     const { spec } = view.get('service', other.serviceId) ?? {};
     if (other.serviceId === service.id || isTerminal(other.status.state) || (spec && sharesVolumes(spec))) return false;
-    const use = localVolumesOf(other).find((one) => one.name === name && one.mount.target === mount.target);
+    const use = localVolumesOf(other).find((one) => one.name === name && targetOf(one.mount) === targetOf(mount));
     if (use === undefined || !writesOverlap(use.mount, mount)) return false;
     const isDecided = spec && pinningOf(spec, use.mount) !== 'ignores' && pinningOf(service.spec, mount) !== 'ignores';
     return !isDecided && exclusiveServerOf(other.spec.container) === server;

@@ -7,6 +7,7 @@ import {
   isOnNodeDisk,
   listedImageName,
   pinningOf,
+  targetOf,
   volumeNameOf,
   writesOverlap,
 } from '@skep/objects';
@@ -66,10 +67,6 @@ export function writesOf(service: Service): Writes {
   });
   WRITES.set(service, writes);
   return writes;
-}
-
-export function targetOf({ target }: Mount): string {
-  return target.replace(/(.)\/+$/, '$1');
 }
 
 type TagRule = 'same-tag' | 'any-tag';

@@ -11,6 +11,7 @@ import {
   STEP_OF_LABEL,
   volumeNameOf,
   volumeScopeOf,
+  targetOf,
 } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import { hasCopyOnEachNode, siteOf } from '@skep/scheduling';
@@ -18,7 +19,6 @@ import type { StoreView } from '@skep/store';
 import { whyForeignPolicy } from '../../../volumes/backups/volume-policies.ts';
 import { policyWarnings } from './policy-warnings.ts';
 import { refuseSecondServer, type StackFile, writerWarnings } from './volume-writers.ts';
-import { targetOf } from './fellow-writers.ts';
 import { sharingWarnings } from './sharing-decisions.ts';
 
 /** A service that is created, updated or removed. */
