@@ -266,6 +266,19 @@ describe('backups', needsPrograms({ rclone: RCLONE }), () => {
     await until('the removal', () => must('volume', 'rm', '--yes', name));
   });
 
+  it('stop and start a global service too', async () => {
+    const flags = ['--mode', 'global', '--mount', 'src=spool,dst=/data,volume-pin=true', '--stop-grace-period', '0s'];
+    const place = ['--constraint', 'node.hostname==w1', '--update-monitor', '1s'];
+    await must('service', 'create', '--name', 'agent', ...flags, ...place, 'skep/web:1', 'sleep', '999');
+    await inside('agent', 'echo one > /data/a');
+    await must('volume', 'backup', 'spool');
+    await inside('agent', 'echo two > /data/a');
+    await must('volume', 'restore', 'spool');
+    expect(await inside('agent', 'cat /data/a')).toBe('one\n');
+    await must('service', 'rm', 'agent');
+    await until('the removal', () => must('volume', 'rm', '--yes', 'spool'));
+  });
+
   it('are verified in a copy that uses a mounted folder, but cannot change it or reach its FIFO', async () => {
     const folder = `${directory}/run`;
     mkdirSync(folder);

@@ -1,5 +1,5 @@
 import type { Task } from '@skep/contracts';
-import { hostnameIn, isTerminal } from '@skep/objects';
+import { compareTaskStates, hostnameIn, isTerminal } from '@skep/objects';
 import { tasksMounting } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 import { OperationFailure } from '../operation-errors.ts';
@@ -11,9 +11,11 @@ import { nodesNeededBy } from './phases.ts';
 const STOP_WAIT_MS_MAX = 600_000;
 const ENGINE_POLL_MS = 200;
 
-/** The tasks on a node that mount any of the volumes, and have not ended. */
+/** The tasks on a node that mount any of the volumes, and have not ended. A pending global task only names its node. */
 export function liveTasks(view: StoreView, volumes: readonly string[], nodeId: string): readonly Task[] {
-  return volumes.flatMap((name) => tasksMounting(view, name, nodeId)).filter(({ status }) => !isTerminal(status.state));
+  return volumes
+    .flatMap((name) => tasksMounting(view, name, nodeId))
+    .filter(({ status }) => compareTaskStates(status.state, 'assigned') >= 0 && !isTerminal(status.state));
 }
 
 /** What becomes of standalone containers on the source node. On any other node they always make the operation fail. */
