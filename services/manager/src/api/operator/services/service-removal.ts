@@ -1,5 +1,5 @@
 import type { RemoveServiceRequest, RemoveServiceResponse, Service, Task } from '@skep/contracts';
-import { endsByItself, isSingleRun, STACK_LABEL } from '@skep/objects';
+import { endsByItself, isSingleRun, resolveReplicas, sharingBetween, STACK_LABEL, stackOfSpec } from '@skep/objects';
 import { isAtWork, isOnDownNode, isUnresolved } from '@skep/orchestration';
 import { featureLevelOf, LEVEL_OF_SINGLE_RUNS, LEVEL_OF_VERDICTS, type StoreView, updateOf } from '@skep/store';
 import { revisionsOf } from '../../../state/stack-revisions.ts';
@@ -13,7 +13,7 @@ export function planRemoval(
 ): WritePlan<RemoveServiceResponse> {
   const service = resolveService(view, reference);
   const { id } = service;
-  if (retire !== true || !mayRetire(view, service) || mustStopFirst(view, service)) {
+  if (retire !== true || !mayRetire(view, service) || mustStopFirst(view, service) || isAwaited(view, service)) {
     const change = { preconditions: [], actions: [{ action: 'remove', kind: 'service', id }] } as const;
     return { kind: 'change', change, result: () => ({ serviceId: id }) };
   }
@@ -34,6 +34,15 @@ function mayRetire(view: StoreView, { id, spec }: Service): boolean {
         status.runningSinceMs !== undefined || ['starting', 'running', 'failed', 'complete'].includes(status.state),
     );
   return featureLevelOf(view.cluster()) >= LEVEL_OF_VERDICTS && newest?.state === 'applying' && hasStarted;
+}
+
+/** Whether a service of its stack waits for its volume, so that the release cannot succeed while it runs. */
+function isAwaited(view: StoreView, service: Service): boolean {
+  return view.list('service').some((other) => {
+    const decision = other.id === service.id ? undefined : sharingBetween(service, other);
+    const isWanted = stackOfSpec(other.spec) === stackOfSpec(service.spec) && resolveReplicas(other.spec.mode) !== 0;
+    return isWanted && decision?.allowed === false && decision.serviceId === service.id;
+  });
 }
 
 export function withoutRetirement({ retiring: _, ...service }: Service): Service {
