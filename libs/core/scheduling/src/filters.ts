@@ -357,9 +357,9 @@ const hasOwnDatabaseCopy: FilterMaker = ({ serviceName }, { copiesOn, localVolum
   };
 };
 
-const hasNoRivalDatabase: FilterMaker = (_task, { localVolumes }) => {
-  if (localVolumes?.needs.databaseData === undefined) return undefined;
-  const rivalOn = ({ node }: Candidate): string | undefined => localVolumes.needs.describeRivalOn(node.id);
+const hasNoRivalServer: FilterMaker = (_task, { localVolumes }) => {
+  if (localVolumes === undefined) return undefined;
+  const rivalOn = ({ node }: Candidate): string | undefined => localVolumes.needs.describeRivalOn(node);
   const detail = (refused: readonly Candidate[]): string => refused.map(rivalOn).find(Boolean) ?? '';
   return {
     code: 'local-volume',
@@ -461,7 +461,7 @@ const OF_NODE: readonly NodeFilterMaker[] = [
 ];
 const OF_ROOM: readonly FilterMaker[] = [
   hasLocalData,
-  hasNoRivalDatabase,
+  hasNoRivalServer,
   hasHostData,
   followsFormerRun,
   avoidsEvacuation,

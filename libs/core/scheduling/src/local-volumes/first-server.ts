@@ -1,5 +1,5 @@
 // Enforces the sharing decisions that the API has stored with the services, and one database for each copy of a volume.
-import type { Service, Task } from '@skep/contracts';
+import type { Node, Service, Task } from '@skep/contracts';
 import {
   compareTaskStates,
   exclusiveServerOf,
@@ -33,7 +33,7 @@ export function findFirstServer(
   for (const [serviceId, goesFirst] of excludedServices(view, service, name)) {
     const isReplica = serviceId === service.id;
     const found = view.tasksOfService(serviceId).find((other) => {
-      if (isReplica && other.slot === task.slot) return false;
+      if (isReplica ? other.slot === task.slot : ignoresPin(view, other, name)) return false;
       const hasNode = compareTaskStates(other.status.state, 'assigned') >= 0;
       if (hasNode && !(site.kind === 'only' && site.nodeIds.includes(other.nodeId))) return false;
       const isWanted = compareTaskStates(other.desiredState, 'running') <= 0;
@@ -46,35 +46,44 @@ export function findFirstServer(
 }
 
 /**
- * A task of another service that runs the same database on the node's copy of the volume. This covers the services that
- * ignore pins, such as global ones, for which the API decides nothing. The older service keeps its place.
+ * Likewise for one node's copy, if either service ignores the pin, as a global one does. Without a decision, only the
+ * same database is a rival, and the older service goes first. `isDatabase`: the mount has the data of one.
  */
-export function findRivalDatabase(
+export function findRivalOn(
   view: StoreView,
   { service, task }: { readonly service: Service; readonly task: Task },
-  { name, mount }: LocalVolumeUse,
-  nodeId: string,
+  { name, mount, isDatabase }: LocalVolumeUse & { readonly isDatabase: boolean },
+  node: Node,
 ): Task | undefined {
-  const server = exclusiveServerOf(task.spec.container);
+  const excluded = excludedServices(view, service, name);
+  if (excluded.size === 0 && !isDatabase) return undefined;
   const isRival = (other: Task): boolean => {
-    const { spec } = view.get('service', other.serviceId) ?? {};
-    if (other.serviceId === service.id || isTerminal(other.status.state) || (spec && sharesVolumes(spec))) return false;
-    const use = localVolumesOf(other).find((one) => one.name === name && targetOf(one.mount) === targetOf(mount));
-    if (use === undefined || !writesOverlap(use.mount, mount)) return false;
-    const isDecided = spec && pinningOf(spec, use.mount) !== 'ignores' && pinningOf(service.spec, mount) !== 'ignores';
-    return !isDecided && exclusiveServerOf(other.spec.container) === server;
+    const spec = view.get('service', other.serviceId)?.spec;
+    const use = localVolumesOf(other).find((one) => one.name === name && writesOverlap(one.mount, mount));
+    if (other.serviceId === service.id || use === undefined) return false;
+    if (spec && !ignoresPin(view, other, name) && !ignoresPin(view, task, name)) return false;
+    if (excluded.has(other.serviceId)) return true;
+    if (!isDatabase || (spec && sharesVolumes(spec)) || targetOf(use.mount) !== targetOf(mount)) return false;
+    return exclusiveServerOf(other.spec.container) === exclusiveServerOf(task.spec.container);
   };
-  const hasNode = ({ status }: Task): boolean => compareTaskStates(status.state, 'assigned') >= 0;
-  const node = view.get('node', nodeId);
-  const isComing = (other: Task): boolean =>
+  const isThere = ({ status }: Task): boolean =>
+    compareTaskStates(status.state, 'assigned') >= 0 && !isTerminal(status.state);
+  // A task that has just crashed is still wanted, until its replacement exists.
+  const isWanted = (other: Task): boolean =>
     compareTaskStates(other.desiredState, 'running') <= 0 &&
-    (other.nodeId || view.get('pin', name)?.nodeId || nodeId) === nodeId &&
-    node !== undefined &&
+    (other.nodeId || view.get('pin', name)?.nodeId || node.id) === node.id &&
     meetsConstraintsOf(other.spec, node);
-  const waiting = servicesMounting(view, name)
-    .filter((use) => isOlder(use.service, service))
-    .flatMap((use) => view.tasksOfService(use.service.id).filter(isComing));
-  return [...tasksMounting(view, name, nodeId).filter(hasNode), ...waiting].find(isRival);
+  const ahead = servicesMounting(view, name)
+    .filter((use) => excluded.get(use.service.id) ?? isOlder(use.service, service))
+    .flatMap((use) => view.tasksOfService(use.service.id).filter(isWanted));
+  return [...tasksMounting(view, name, node.id).filter(isThere), ...ahead].find(isRival);
+}
+
+function ignoresPin(view: StoreView, task: Task, volume: string): boolean {
+  const spec = view.get('service', task.serviceId)?.spec;
+  const ignores = ({ name, mount }: LocalVolumeUse): boolean =>
+    name === volume && spec !== undefined && pinningOf(spec, mount) === 'ignores';
+  return localVolumesOf(task).some(ignores);
 }
 
 function isOlder(a: Service, b: Service): boolean {

@@ -30,7 +30,7 @@ import {
   tasksWithVolume,
   volumesBoundTogether,
 } from './volume-users.ts';
-import { describeSecondServer, findFirstServer, findRivalDatabase } from './first-server.ts';
+import { describeSecondServer, findFirstServer, findRivalOn } from './first-server.ts';
 
 export interface VolumeNeed extends LocalVolumeUse {
   readonly site: VolumeSite;
@@ -39,11 +39,11 @@ export interface VolumeNeed extends LocalVolumeUse {
 /** The nodes to which a task's local volumes restrict it, and the pins to write when it is placed. */
 export class VolumeNeeds {
   readonly needs: readonly VolumeNeed[];
-  /** The volume with the data of a database that needs it for itself. */
-  readonly databaseData: VolumeNeed | undefined;
   private readonly view: StoreView;
   private readonly task: Task;
   private readonly service: Service;
+  /** The volume with the data of a database that needs it for itself. */
+  private readonly databaseData: VolumeNeed | undefined;
 
   private constructor(view: StoreView, task: Task, service: Service) {
     const spec = { ...service.spec, task: task.spec };
@@ -109,7 +109,7 @@ export class VolumeNeeds {
       (task.desiredState !== 'ready' && serviceName === task.serviceName && slot === task.slot) ||
       view.get('service', serviceId) === undefined;
     return this.needs.find(({ name, mount, site }) => {
-      if (site.kind !== 'only' || mount.readOnly) return false;
+      if (mount.readOnly || (site.kind !== 'only' && this.service.spec.mode.kind !== 'global')) return false;
       return tasksMounting(view, name, nodeId).some((other) => isPredecessor(other) && isWindingDown(other));
     });
   }
@@ -124,11 +124,14 @@ export class VolumeNeeds {
     return undefined;
   }
 
-  /** Likewise for a database, and one node's copy of its data. */
-  describeRivalOn(nodeId: string): string | undefined {
-    const { view, service, task, databaseData } = this;
-    const rival = databaseData && findRivalDatabase(view, { service, task }, databaseData, nodeId);
-    return rival && this.describeWait(databaseData, rival);
+  /** Likewise for one node's copies. */
+  describeRivalOn(node: Node): string | undefined {
+    const { view, service, task } = this;
+    for (const need of this.needs) {
+      const rival = findRivalOn(view, { service, task }, { ...need, isDatabase: need === this.databaseData }, node);
+      if (rival !== undefined) return this.describeWait(need, rival);
+    }
+    return undefined;
   }
 
   private describeWait({ name }: VolumeNeed, first: Task): string {

@@ -89,7 +89,7 @@ export function describeVolumeWait(
     const state = spec.availability === 'drain' ? 'drained' : 'paused';
     return `${place}, which is ${state}. ${remedy('reachable')}`;
   }
-  const rival = needs.describeRivalOn(nodeId);
+  const rival = needs.describeRivalOn(node);
   if (rival !== undefined) return rival;
   const refusal = refusalOn(node);
   // Separate copies would split a database.

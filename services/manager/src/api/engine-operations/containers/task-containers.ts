@@ -25,6 +25,6 @@ export async function isRunningTask(call: OperationCall, { engine, id }: Located
   throw new DockerError(
     409,
     `Container ${Name.slice(1)} is a task, which only its node may start. ` +
-      `To start a new one, run "docker service update --force ${service}".`,
+      `To run its program again, use "docker service update --force ${service}".`,
   );
 }

@@ -1,4 +1,4 @@
-// Which services write to the same directory of a pinned volume.
+// Which services write to the same directory of a pinned volume, or of a global service's copy of a volume.
 import type { Mount, Service, ServiceSpec } from '@skep/contracts';
 import {
   deepEqual,
@@ -25,6 +25,8 @@ export interface FellowWriter {
   readonly isNew: boolean;
   /** One of the two declares the volume as external. */
   readonly isExternal: boolean;
+  /** Otherwise one of the two is global, and they meet only on the nodes that have both. */
+  readonly isPinned: boolean;
   /** Both have the volume at the same path. */
   readonly hasSameTarget: boolean;
 }
@@ -44,9 +46,10 @@ export function findFellowWriters(
         if (name !== volume || !writesOverlap(own, mount)) return [];
         const pinnings = [pinningOf(after.spec, own), pinningOf(other.spec, mount)];
         const isPinned = pinnings.includes('claims') || (pin !== undefined && pinnings.includes('follows'));
-        if (!isPinned || ![pin?.definition, mount.volume].every(isOnNodeDisk)) return [];
+        const isGlobal = [after, other].some(({ spec }) => spec.mode.kind === 'global');
+        if (!(isPinned || isGlobal) || ![pin?.definition, mount.volume].every(isOnNodeDisk)) return [];
         const isExternal = isExternalVolume(after.spec.task, own) || isExternalVolume(other.spec.task, mount);
-        return [{ volume, other, isNew, isExternal, hasSameTarget: targetOf(own) === targetOf(mount) }];
+        return [{ volume, other, isNew, isExternal, isPinned, hasSameTarget: targetOf(own) === targetOf(mount) }];
       }),
     );
   });

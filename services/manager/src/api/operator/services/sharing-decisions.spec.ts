@@ -133,7 +133,8 @@ describe('a second database on a copy that has no pin', () => {
     ['replicated', 'global'],
     ['global', 'replicated'],
   ])('waits after a rename from %s to %s, also while the first restarts', async (from, to) => {
-    const world = await worldAfter([{ db: database(from) }, { postgres: database(to) }]);
+    const [db, postgres] = [from, to].map((mode) => ({ ...database(mode), image: 'private-database' }));
+    const world = await worldAfter([{ db }, { postgres }]);
     await world.restart('db');
     expect(world.running).toBe('db');
     expect(JSON.stringify(world.problems('postgres'))).toContain('swarmctl service rm shop_db');
@@ -148,6 +149,48 @@ describe('a second database on a copy that has no pin', () => {
     const world = await worldAfter([{ db: database('replicated', node) }, { postgres: database('global') }]);
     expect(world.running).toBe(running);
   });
+
+  it.each(['postgres:16', 'private-database'])(
+    'leaves the volume to the first, %s, when that crashes',
+    async (image) => {
+      const service = { ...database('global'), image };
+      const world = await worldAfter([{ db: service }, { postgres: service }]);
+      const nextState = world.nextState.bind(world);
+      const [first] = world.store.view.tasksOfService(world.service('shop_db').id);
+      world.nextState = (task) =>
+        task.id === first.id && task.status.state === 'running' ? 'failed' : nextState(task);
+      await world.pass(30);
+      expect([world.store.view.get('task', first.id).status.state, world.running, world.peak]).toEqual([
+        'failed',
+        'db',
+        1,
+      ]);
+    },
+  );
+
+  it('waits for a removed one to stop', async () => {
+    const service = { ...database('global'), image: 'private-database' };
+    const world = await worldAfter([{ db: service }]);
+    const nextState = world.nextState.bind(world);
+    world.nextState = (task) => (task.serviceName === 'shop_db' ? undefined : nextState(task));
+    await world.remove('shop_db');
+    await world.docker({ postgres: service });
+    expect(world.running).toBe('db');
+  });
+
+  it('shares with a program of the same file', async () => {
+    const agent = { ...database('global'), image: 'agent' };
+    expect((await worldAfter([{ a: agent, b: agent }])).running).toBe('a b');
+  });
+
+  it.each(['global', 'replicated'])(
+    'takes over in a release that prunes the %s one that it waits for',
+    async (mode) => {
+      const world = await worldAfter([{ db: database(mode) }, { postgres: database(mode) }]);
+      await world.release({ postgres: database(mode) }, { prune: true });
+      expect([world.running, world.peak]).toEqual(['postgres', 1]);
+    },
+  );
 
   it('takes over in a release that prunes the first', async () => {
     const world = await worldAfter([{ db: database('global') }]);

@@ -4,6 +4,7 @@ import {
   deepEqual,
   exclusiveServerOf,
   isExclusiveRun,
+  isJob,
   isOnNodeDisk,
   isPreStartStep,
   looksLikeWebOrWorker,
@@ -44,7 +45,7 @@ interface Circumstances extends ServiceWrite {
 
 /** The service with the decisions that this write calls for. No other service has to change. */
 export function withSharingDecisions(view: StoreView, after: Service, deployedWith?: ServiceNames): Service {
-  if (after.spec.mode.kind !== 'replicated' || writesOf(after).length === 0) return after;
+  if (isJob(after.spec.mode) || writesOf(after).length === 0) return after;
   if (featureLevelOf(view.cluster()) < LEVEL_OF_SHARING_DECISIONS) return after;
   const isRelease = isBeingReleased(view, after);
   const before = view.get('service', after.id);
@@ -63,11 +64,11 @@ export function withSharingDecisions(view: StoreView, after: Service, deployedWi
     if (allowed === undefined || known?.allowed === true) return;
     decisions.set(other.id, { serviceId: other.id, allowed, sequence: (known?.sequence ?? 0) + 1 });
   };
-  const servers = view.list('service').filter((one) => one.spec.mode.kind === 'replicated' || isExclusiveRun(one));
+  const servers = view.list('service').filter((one) => !isJob(one.spec.mode) || isExclusiveRun(one));
   const fellows = findFellowWriters(view, write, servers);
   const ofReplicas = mayReplicasShare(view, { before: before ?? former?.service, after }, fellows);
   const inherited = former && sharingBetween(former.service, former.service)?.allowed;
-  decide(after, inherited === true || (ofReplicas ?? inherited));
+  if (after.spec.mode.kind === 'replicated') decide(after, inherited === true || (ofReplicas ?? inherited));
   for (const fellow of fellows) decide(fellow.other, mayShare(write, fellow));
   if (deepEqual([...decisions.values()], after.sharing?.items ?? [])) return after;
   const exists = (id: string): boolean =>
@@ -162,8 +163,9 @@ export function holdsReplicas(service: Service): boolean {
   return sharingBetween(service, service)?.allowed === false;
 }
 
+/** Whether a copy of its volume has only one of its tasks. */
 function isSole(service: Service): boolean {
-  return runsOneTask(service.spec) || holdsReplicas(service);
+  return service.spec.mode.kind === 'global' || runsOneTask(service.spec) || holdsReplicas(service);
 }
 
 function hasReplicas({ spec }: Service): boolean {

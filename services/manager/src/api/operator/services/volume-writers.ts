@@ -24,7 +24,7 @@ export function refuseSecondServer(view: StoreView, service: Service, file?: Sta
   const stack = stackOfSpec(service.spec);
   if (stack === undefined) return;
   const before = view.get('service', service.id);
-  for (const { volume, other } of findNewFellows(view, { before, after: service }, view.list('service'))) {
+  for (const { volume, other, isPinned } of findNewFellows(view, { before, after: service }, view.list('service'))) {
     if (isIdle(view, other)) continue;
     const { name } = other.spec.annotations;
     const otherStack = stackOfSpec(other.spec);
@@ -37,7 +37,12 @@ export function refuseSecondServer(view: StoreView, service: Service, file?: Sta
           `"swarmctl service rm ${name}" first. If both are meant to write, keep both in the file.`,
       );
     }
-    if (otherStack !== undefined && otherStack !== stack && runsSameProgram(service.spec, other.spec, 'same-tag')) {
+    if (
+      isPinned &&
+      otherStack !== undefined &&
+      otherStack !== stack &&
+      runsSameProgram(service.spec, other.spec, 'same-tag')
+    ) {
       throw new RpcError(
         'failed-precondition',
         `${problem} of stack "${otherStack}", which has the same image and command. ${risk}. Give the volume ` +
