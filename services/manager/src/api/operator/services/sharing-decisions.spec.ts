@@ -147,7 +147,7 @@ describe('a second database on a copy that has no pin', () => {
     ['absent', 'postgres'],
   ])('runs if the first belongs on the node %s', async (node, running) => {
     const world = await worldAfter([{ db: database('replicated', node) }, { postgres: database('global') }]);
-    expect(world.running).toBe(running);
+    expect([await world.restart('postgres'), world.running]).toEqual([[], running]);
   });
 
   it.each(['postgres:16', 'private-database'])(

@@ -9,6 +9,7 @@ import {
   isPreStartStep,
   looksLikeWebOrWorker,
   needsDataForItself,
+  meetsConstraintsOf,
   pinSettingOf,
   resolveReplicas,
   routesOf,
@@ -172,13 +173,24 @@ function hasReplicas({ spec }: Service): boolean {
   return resolveReplicas(spec.mode) !== 0;
 }
 
+/** A global service waits only on the nodes that have the other too. */
+function mayMeet(view: StoreView, ...services: readonly Service[]): boolean {
+  if (services.every(({ spec }) => spec.mode.kind !== 'global')) return true;
+  return view.list('node').some((node) => services.every(({ spec }) => meetsConstraintsOf(spec.task, node)));
+}
+
 /** Says what the service's tasks will wait for. `services` are all those after the change. */
 export function sharingWarnings(view: StoreView, write: ServiceWrite, services: readonly Service[]): readonly string[] {
   const { after } = write;
   if (after.sharing === undefined || !hasReplicas(after)) return [];
   const ahead = findFellowWriters(view, write, services).find(({ other }) => {
     const decision = sharingBetween(after, other);
-    return decision?.allowed === false && decision.serviceId === other.id && hasReplicas(other);
+    return (
+      decision?.allowed === false &&
+      decision.serviceId === other.id &&
+      hasReplicas(other) &&
+      mayMeet(view, after, other)
+    );
   });
   const { name } = after.spec.annotations;
   if (ahead)
