@@ -346,9 +346,8 @@ describe("the docker CLI's swarm commands", needsPrograms({ docker: DOCKER }), (
   });
 
   it("never starts a task's container a second time", async () => {
-    await docker(
-      'service create --quiet --name again --network host --restart-delay 0s --stop-grace-period 0s skep/web:1 sleep 1000',
-    );
+    const flags = '--network host --restart-delay 0s --stop-grace-period 0s';
+    await docker(`service create --quiet --name again ${flags} skep/web:1 sleep 1000`);
     const running = () => docker('ps --quiet --filter name=again.1');
     const first = await running();
     const { StartedAt } = (await inspect(`inspect ${first}`)).State;

@@ -5,8 +5,8 @@ import { SHELL } from './shell-syntax.ts';
 
 const LOADER = /\b(psql|pg_restore|mysql|mariadb|mongorestore|sqlite3)\b/i;
 /** A client that only runs a statement loads nothing. */
-const LOADING =
-  /\b(pg_restore|mongorestore|sqlite3)\b|\b(psql|mysql|mariadb)(?![\w/.-])(?!.*\s(-[a-z]{0,4}[ce]|--command|--execute)\b)/i;
+const LOADING_CLIENT = /\b(psql|mysql|mariadb)(?![\w/.-])(?!.*\s(-[a-z]{0,4}[ce]|--command|--execute)\b)/;
+const LOADING = new RegExp(`\\b(pg_restore|mongorestore|sqlite3)\\b|${LOADING_CLIENT.source}`, 'i');
 const REDIRECTED_LOADER = new RegExp(`${LOADER.source}[^\\n;]*(2>|&>|\\|&)`, 'i');
 /** Of a group of commands, or of the whole script. */
 const REDIRECTED_SCOPE = /([;\n]\s*\}|\)|\bexec|\bdone|\bfi) *(>+ *\S+ *)?(2>|&>)/;

@@ -27,7 +27,8 @@ const CORRECT = 'Correct the restore command in x-backup';
 const IGNORED_BY_REDIS: Loss = {
   problem: 'loaded nothing, because Redis reads its append-only file and ignores the restored snapshot',
   remedy:
-    'End the restore command in x-backup with "&& cp dump.rdb appendonlydir/*.base.rdb" in the data directory (before Redis 7, to "appendonly.aof")',
+    'End the restore command in x-backup with "&& cp dump.rdb appendonlydir/*.base.rdb" in the data directory ' +
+    '(before Redis 7, to "appendonly.aof")',
 };
 
 /** What the dump command printed in a copy of the service. */
@@ -72,7 +73,7 @@ async function judgeFailedDump(run: OperationRun, load: Load, failure: string): 
   await noteUncompared(run, load, `the dump command, in a copy of the service, ${failure}. ${causes}`);
 }
 
-/** If the loader has reported no error, the command or the server has removed the data on purpose. That is only named. */
+/** If the loader has reported no error, the command or the server has removed the data. That is only named. */
 async function judgeDifference(
   run: OperationRun,
   loader: ServicePolicy,

@@ -14,8 +14,10 @@ const EMPTY_DUMP_BYTES_MAX = 4_096;
 /** Line 1 is that of "mysql -e". A dump begins with comments. */
 const MYSQL_ERROR = /^ERROR \d+ \(\w+\) at line (?!1:)\d+/;
 /** Those of sqlite3, and of PostgreSQL in other languages. Skep cannot tell which of them are harmless. */
-const UNJUDGED_ERROR =
-  /^[\w ]*[Ee]rror:? near line \d|(^|\s)(FEHLER|ERREUR|ERRORE|ERRO|FEL|BŁĄD|CHYBA|HATA|ОШИБКА|ПОМИЛКА|错误|錯誤|エラー|오류): {2}/;
+const UNJUDGED_ERROR_LINES = [
+  /^[\w ]*[Ee]rror:? near line \d/,
+  /(^|\s)(FEHLER|ERREUR|ERRORE|ERRO|FEL|BŁĄD|CHYBA|HATA|ОШИБКА|ПОМИЛКА|错误|錯誤|エラー|오류): {2}/,
+];
 /** The start of an error, which the next chunk may continue. */
 const OPEN_ERROR = /E(R(RO?)?)?$/;
 
@@ -81,7 +83,7 @@ export class LostRows {
     this.hasSummary ||= restored !== '';
     this.hasCollections ||= Number(restored) > 0 || MONGO_COLLECTION.test(line);
     this.failedCount += Number(failed);
-    this.hasUnjudgedError ||= UNJUDGED_ERROR.test(line);
+    this.hasUnjudgedError ||= UNJUDGED_ERROR_LINES.some((pattern) => pattern.test(line));
     if (MYSQL_ERROR.test(line)) this.mysqlError ??= line;
     this.postgres.read(line);
   }

@@ -30,7 +30,8 @@ export function backupStopWarnings(view: StoreView, service: Service): readonly 
     return (
       `Each scheduled backup of volume "${policy.volume}" ("${policy.schedule.cron}") ` +
       `${stops ? `stops ${names}, and requests fail` : `pauses ${names}, and requests wait`} meanwhile. ` +
-      'To keep serving, give x-backup "method: live" for plain files, or a "dump" command for a database other than Redis.'
+      'To keep serving, give x-backup "method: live" for plain files, ' +
+      'or a "dump" command for a database other than Redis.'
     );
   });
   return [...new Set(warnings)];
