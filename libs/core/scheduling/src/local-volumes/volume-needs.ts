@@ -42,8 +42,8 @@ export class VolumeNeeds {
   private readonly view: StoreView;
   private readonly task: Task;
   private readonly service: Service;
-  /** The volume with the data of a database that needs it for itself. */
-  private readonly databaseData: VolumeNeed | undefined;
+  /** Caches `databaseData`, which the scheduler asks for on each node, and the orchestrator never. */
+  private database: { readonly data: VolumeNeed | undefined } | undefined;
 
   private constructor(view: StoreView, task: Task, service: Service) {
     const spec = { ...service.spec, task: task.spec };
@@ -51,7 +51,6 @@ export class VolumeNeeds {
     this.task = task;
     this.service = service;
     this.needs = localVolumesOf(task).map((use) => ({ ...use, site: siteOf(view, spec, use) }));
-    this.databaseData = this.findDatabaseData(spec);
   }
 
   /** Undefined for a task without named volumes, and in a cluster that does not pin tasks yet. */
@@ -144,6 +143,12 @@ export class VolumeNeeds {
   get databaseVolume(): string | undefined {
     const { spec } = this.service;
     return spec.mode.kind === 'replicated' && !runsOneTask(spec) ? this.databaseData?.name : undefined;
+  }
+
+  /** The volume with the data of a database that needs it for itself. */
+  private get databaseData(): VolumeNeed | undefined {
+    this.database ??= { data: this.findDatabaseData({ ...this.service.spec, task: this.task.spec }) };
+    return this.database.data;
   }
 
   private findDatabaseData(spec: ServiceSpec): VolumeNeed | undefined {
