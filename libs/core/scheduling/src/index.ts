@@ -17,7 +17,12 @@ export { VolumeNeeds } from './local-volumes/volume-needs.ts';
 export { nodeRefusalOf, volumeObstacleOf } from './local-volumes/volume-obstacle.ts';
 export { hasCopyOnEachNode, holdersOf, lastUserOf, siteOf } from './local-volumes/volume-site.ts';
 export { firstPinAt, pinAt, placeOfPin } from './local-volumes/pin-changes.ts';
-export { servicesMounting, tasksMounting, volumesBoundTogether } from './local-volumes/volume-users.ts';
+export {
+  servicesMounting,
+  liveTasksMounting,
+  tasksMounting,
+  volumesBoundTogether,
+} from './local-volumes/volume-users.ts';
 export { type FoundCopy, resolveDoubt, withDoubt } from './local-volumes/pin-doubts.ts';
 export {
   divergedNodesOf,

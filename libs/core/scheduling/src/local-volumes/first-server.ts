@@ -16,7 +16,7 @@ import {
 } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import type { VolumeSite } from './volume-site.ts';
-import { servicesMounting, tasksMounting } from './volume-users.ts';
+import { liveTasksMounting, servicesMounting } from './volume-users.ts';
 
 /**
  * A task beside which `task` must not write to the volume. The service that goes first keeps its place between two of
@@ -66,8 +66,6 @@ export function findRivalOn(
     if (!isDatabase || (spec && sharesVolumes(spec)) || targetOf(use.mount) !== targetOf(mount)) return false;
     return exclusiveServerOf(other.spec.container) === exclusiveServerOf(task.spec.container);
   };
-  const isThere = ({ status }: Task): boolean =>
-    compareTaskStates(status.state, 'assigned') >= 0 && !isTerminal(status.state);
   // A task that has just crashed is still wanted, until its replacement exists.
   const isWanted = (other: Task): boolean =>
     compareTaskStates(other.desiredState, 'running') <= 0 &&
@@ -76,7 +74,7 @@ export function findRivalOn(
   const ahead = servicesMounting(view, name)
     .filter((use) => excluded.get(use.service.id) ?? isOlder(use.service, service))
     .flatMap((use) => view.tasksOfService(use.service.id).filter(isWanted));
-  return [...tasksMounting(view, name, node.id).filter(isThere), ...ahead].find(isRival);
+  return [...liveTasksMounting(view, name, node.id), ...ahead].find(isRival);
 }
 
 function ignoresPin(view: StoreView, task: Task, volume: string): boolean {

@@ -48,6 +48,13 @@ export function tasksMounting(view: StoreView, name: string, nodeId: string): re
   return view.tasksOnNode(nodeId).filter((task) => localVolumesOf(task, node).some((use) => use.name === name));
 }
 
+/** Those that may have a container there. A pending global task only names its node. */
+export function liveTasksMounting(view: StoreView, name: string, nodeId: string): readonly Task[] {
+  return tasksMounting(view, name, nodeId).filter(
+    ({ status }) => compareTaskStates(status.state, 'assigned') >= 0 && !isTerminal(status.state),
+  );
+}
+
 /**
  * The sorted names of the volumes and of all others that must share their node, because services mount them together,
  * directly or transitively. Some of them may have no pin, or need none.

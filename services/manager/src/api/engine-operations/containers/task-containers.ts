@@ -1,19 +1,13 @@
 // A task's container runs once. Started again, it would run beside the task that has replaced it, or repeat its work.
-import { DockerError } from '@skep/docker-api';
+import { type ContainerInspection, DockerError } from '@skep/docker-api';
 import { NODE_ID_LABEL } from '@skep/objects';
 import type { Located } from '../../../engines/pool/engine-pool.ts';
 import type { OperationCall } from '../operation-call.ts';
 import { recordOf } from './standalone-records.ts';
 
-interface Inspection {
-  readonly Name: string;
-  readonly State: { readonly Running: boolean };
-  readonly Config: { readonly Labels?: Readonly<Record<string, string>> | null };
-}
-
 /** For a start or restart. False for any other container. Throws DockerError for a task's that does not run. */
 export async function isRunningTask(call: OperationCall, { engine, id }: Located): Promise<boolean> {
-  const { Name, State, Config } = await engine.json<Inspection>({
+  const { Name, State, Config } = await engine.json<ContainerInspection>({
     path: `/containers/${id}/json`,
     signal: call.signal,
   });

@@ -1,10 +1,11 @@
 import type { RemoveServiceRequest, RemoveServiceResponse, Service, Task } from '@skep/contracts';
-import { endsByItself, isSingleRun, resolveReplicas, sharingBetween, STACK_LABEL, stackOfSpec } from '@skep/objects';
+import { endsByItself, isSingleRun, STACK_LABEL, stackOfSpec } from '@skep/objects';
 import { isAtWork, isOnDownNode, isUnresolved } from '@skep/orchestration';
 import { featureLevelOf, LEVEL_OF_SINGLE_RUNS, LEVEL_OF_VERDICTS, type StoreView, updateOf } from '@skep/store';
 import { revisionsOf } from '../../../state/stack-revisions.ts';
 import { resolveService } from '../../../state/references.ts';
 import type { WritePlan } from '../base/store-access.ts';
+import { waitsFor } from './sharing-decisions.ts';
 
 /** Removes the service alone. Its tasks are then without one, and the orchestrator stops and removes them. */
 export function planRemoval(
@@ -38,11 +39,10 @@ function mayRetire(view: StoreView, { id, spec }: Service): boolean {
 
 /** Whether a service of its stack waits for its volume, so that the release cannot succeed while it runs. */
 function isAwaited(view: StoreView, service: Service): boolean {
-  return view.list('service').some((other) => {
-    const decision = other.id === service.id ? undefined : sharingBetween(service, other);
-    const isWanted = stackOfSpec(other.spec) === stackOfSpec(service.spec) && resolveReplicas(other.spec.mode) !== 0;
-    return isWanted && decision?.allowed === false && decision.serviceId === service.id;
-  });
+  const stack = stackOfSpec(service.spec);
+  return view
+    .list('service')
+    .some((other) => other.id !== service.id && stackOfSpec(other.spec) === stack && waitsFor(other, service));
 }
 
 export function withoutRetirement({ retiring: _, ...service }: Service): Service {

@@ -173,6 +173,12 @@ function hasReplicas({ spec }: Service): boolean {
   return resolveReplicas(spec.mode) !== 0;
 }
 
+/** Whether `service` has replicas that must not run beside `first`, which goes first. */
+export function waitsFor(service: Service, first: Service): boolean {
+  const decision = sharingBetween(service, first);
+  return hasReplicas(service) && decision?.allowed === false && decision.serviceId === first.id;
+}
+
 /** A global service waits only on the nodes that have the other too. */
 function mayMeet(view: StoreView, ...services: readonly Service[]): boolean {
   if (services.every(({ spec }) => spec.mode.kind !== 'global')) return true;
@@ -183,15 +189,9 @@ function mayMeet(view: StoreView, ...services: readonly Service[]): boolean {
 export function sharingWarnings(view: StoreView, write: ServiceWrite, services: readonly Service[]): readonly string[] {
   const { after } = write;
   if (after.sharing === undefined || !hasReplicas(after)) return [];
-  const ahead = findFellowWriters(view, write, services).find(({ other }) => {
-    const decision = sharingBetween(after, other);
-    return (
-      decision?.allowed === false &&
-      decision.serviceId === other.id &&
-      hasReplicas(other) &&
-      mayMeet(view, after, other)
-    );
-  });
+  const ahead = findFellowWriters(view, write, services).find(
+    ({ other }) => waitsFor(after, other) && hasReplicas(other) && mayMeet(view, after, other),
+  );
   const { name } = after.spec.annotations;
   if (ahead)
     return [`It waits, because ${describeSecondServer(ahead.volume, ahead.other.spec.annotations.name, name)}`];

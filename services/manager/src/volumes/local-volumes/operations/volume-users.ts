@@ -1,6 +1,6 @@
 import type { Task } from '@skep/contracts';
-import { compareTaskStates, hostnameIn, isTerminal } from '@skep/objects';
-import { tasksMounting } from '@skep/scheduling';
+import { hostnameIn } from '@skep/objects';
+import { liveTasksMounting } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 import { OperationFailure } from '../operation-errors.ts';
 import type { VolumeNode, VolumeUser } from '../volume-node.ts';
@@ -11,11 +11,9 @@ import { nodesNeededBy } from './phases.ts';
 const STOP_WAIT_MS_MAX = 600_000;
 const ENGINE_POLL_MS = 200;
 
-/** The tasks on a node that mount any of the volumes, and have not ended. A pending global task only names its node. */
+/** The tasks on a node that mount any of the volumes, and have not ended. */
 export function liveTasks(view: StoreView, volumes: readonly string[], nodeId: string): readonly Task[] {
-  return volumes
-    .flatMap((name) => tasksMounting(view, name, nodeId))
-    .filter(({ status }) => compareTaskStates(status.state, 'assigned') >= 0 && !isTerminal(status.state));
+  return volumes.flatMap((name) => liveTasksMounting(view, name, nodeId));
 }
 
 /** What becomes of standalone containers on the source node. On any other node they always make the operation fail. */
