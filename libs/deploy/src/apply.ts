@@ -111,7 +111,7 @@ async function applyService(
   const extras = { ...fields, ...(registryCredentials === undefined ? {} : { registryCredentials }) };
   if (listed === undefined) {
     const created = await control.createService({ spec, ...extras }, READ);
-    return { service: created.service, action: 'created', warnings: serviceWarningsOf(created, spec) };
+    return { service: created.service, action: 'created', warnings: serviceWarningsOf(created) };
   }
   let read: Service | undefined = listed;
   const update = async (): Promise<WarnedService> => {
@@ -131,7 +131,7 @@ async function applyService(
     );
     const { service } = updated;
     const action = service.meta.versionIndex === versionIndex ? 'unchanged' : 'updated';
-    return { service, action, warnings: serviceWarningsOf(updated, spec) };
+    return { service, action, warnings: serviceWarningsOf(updated) };
   };
   return retries ? withFreshRead(update) : update();
 }

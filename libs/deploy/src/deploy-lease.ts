@@ -9,7 +9,6 @@ import type {
 import type { RpcClient } from '@skep/ports';
 import { READ } from './control/control.ts';
 import { failedWith } from './control/failed-call.ts';
-import { DeployError, refused } from './problems.ts';
 
 /** A lease lasts 30 s. */
 const RENEWAL_PERIOD_MS = 5_000;
@@ -49,8 +48,6 @@ export interface LeaseOptions {
 /** Keeps other deploys of a stack waiting, and reports this one's steps to the leader. */
 export class DeployLease {
   readonly fallbackNumber: number | undefined;
-  /** Whether the leader has recorded the origin. */
-  readonly hasOrigin: boolean;
   private readonly stack: string;
   private readonly options: LeaseOptions;
   private readonly ended = new AbortController();
@@ -60,25 +57,18 @@ export class DeployLease {
     this.stack = stack;
     this.options = options;
     this.fallbackNumber = begun.fallbackNumber;
-    this.hasOrigin = begun.hasOrigin === true;
     void this.keepRenewed();
   }
 
-  /** Waits for the stack's turn. Undefined while a manager is too old to keep a history. */
-  static async take(stack: string, options: LeaseOptions): Promise<DeployLease | undefined> {
+  /** Waits for the stack's turn.  */
+  static async take(stack: string, options: LeaseOptions): Promise<DeployLease> {
     const { stacks, token, rollbackOnFailure, timeoutMs, origin } = options;
-    try {
-      for (;;) {
-        const request = { stack, token, rollbackOnFailure, timeoutMs, ...(origin && { origin }) };
-        const begun = await repeating(['unknown'], () => stacks.beginDeploy(request, READ));
-        if (begun.busyWith === undefined) return new DeployLease(stack, options, begun);
-        options.onBusy(begun.busyWith, begun.migration);
-        await options.sleep(BUSY_PAUSE_MS, new AbortController().signal);
-      }
-    } catch (error) {
-      if (!isUnsupported(error)) throw error;
-      if (!rollbackOnFailure) return undefined;
-      throw new DeployError([refused('A rollback on failure needs a newer cluster. Upgrade every manager first.')]);
+    for (;;) {
+      const request = { stack, token, rollbackOnFailure, timeoutMs, ...(origin && { origin }) };
+      const begun = await repeating(['unknown'], () => stacks.beginDeploy(request, READ));
+      if (begun.busyWith === undefined) return new DeployLease(stack, options, begun);
+      options.onBusy(begun.busyWith, begun.migration);
+      await options.sleep(BUSY_PAUSE_MS, new AbortController().signal);
     }
   }
 
@@ -87,19 +77,16 @@ export class DeployLease {
     if (this.loss !== undefined) throw this.loss;
   }
 
-  /** Returns the revision if the leader judges it from here on. An older leader expects the client's verdict. */
-  async markApplied(written: WrittenServices): Promise<StackRevision | undefined> {
-    const newest = await repeating(['unknown', 'unavailable'], () => this.advance('applied', '', written));
-    return newest?.watch?.release?.awaitsClient === false ? newest : undefined;
+  /** Returns the revision, which the leader judges from here on. */
+  markApplied(written: WrittenServices): Promise<StackRevision | undefined> {
+    return repeating(['unknown', 'unavailable'], () => this.advance('applied', '', written));
   }
 
   /** If the leader cannot be told, it judges the deploy itself when the lease has run out. */
-  async end(step: Exclude<DeployStep, 'renew' | 'applied'>, error = ''): Promise<void> {
+  async end(step: Exclude<DeployStep, 'renew' | 'applied' | 'succeeded'>, error = ''): Promise<void> {
     if (this.ended.signal.aborted) return;
     this.ended.abort();
-    await this.advance(step, error).catch((failure: unknown) => {
-      if (step === 'succeeded' && failedWith(failure, 'aborted')) throw failure;
-    });
+    await this.advance(step, error).catch(() => undefined);
   }
 
   private async advance(step: DeployStep, error = '', written?: WrittenServices): Promise<StackRevision | undefined> {
@@ -131,12 +118,9 @@ export async function listRetainedFiles(stacks: Stacks | undefined, stack: strin
   return new Set((await listRevisions(stacks, stack)).flatMap(({ fileIds }) => fileIds));
 }
 
-/** Newest first. Empty while a manager is too old to keep a history. */
+/** Newest first. */
 export async function listRevisions(stacks: Stacks | undefined, stack: string): Promise<readonly StackRevision[]> {
-  const listed = await stacks?.listRevisions({ stack }, READ).catch((error: unknown) => {
-    if (!isUnsupported(error)) throw error;
-  });
-  return listed?.revisions ?? [];
+  return (await stacks?.listRevisions({ stack }, READ))?.revisions ?? [];
 }
 
 /** The file must fit in one request. */
@@ -151,10 +135,6 @@ function recordedFile(file: object | undefined): string {
   });
   const json = JSON.stringify({ ...file, ...(secrets && { secrets: Object.fromEntries(withoutContent) }) });
   return json.length <= FILE_LENGTH_MAX ? json : '';
-}
-
-function isUnsupported(error: unknown): boolean {
-  return failedWith(error, 'unimplemented') || failedWith(error, 'failed-precondition');
 }
 
 async function repeating<T>(codes: readonly string[], call: () => Promise<T>): Promise<T> {

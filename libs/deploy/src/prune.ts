@@ -28,7 +28,6 @@ export async function prepareSuccessors(stacks: Stacks, stack: string, checked: 
     try {
       await stacks.prepareImage(request, { deadlineMs: PREPARE_DEADLINE_MS });
     } catch (error) {
-      if (failedWith(error, 'unimplemented')) return;
       if (!failedWith(error, 'failed-precondition')) throw error;
       throw new DeployError([refused(`service ${spec.annotations.name}: ${(error as Error).message}`)]);
     }

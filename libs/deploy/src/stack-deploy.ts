@@ -19,15 +19,9 @@ export interface DeployOptions {
   readonly onStep: OnStep;
   /** Gets, in place of `onStep`, the warnings that describe the stack and not what this deploy does. */
   readonly onStandingWarning?: (message: string) => void;
-  /**
-   * Waits for the verdict on `release`, and throws unless it has succeeded. There is none if nothing was changed or a
-   * manager is too old: it then waits for each service.
-   */
+  /** Waits for the verdict on `release`, or for each service if nothing was changed. Throws unless it has succeeded. */
   readonly wait?: (applied: readonly AppliedService[], release: StackRevision | undefined) => Promise<void>;
-  /** Whether an error of `wait` is no failure of the services, as when the user stops waiting. */
-  readonly isInterruption?: (error: unknown) => boolean;
-  /** Without it, the deploy is no revision and does not wait for others. */
-  readonly revision?: RevisionOptions;
+  readonly revision: RevisionOptions;
 }
 
 /**
@@ -68,83 +62,66 @@ export async function planStack(
 /** Checks everything, then applies it. Throws DeployError with all problems before its first write. */
 export async function deployStack(control: Control, request: StackRequest, options: DeployOptions): Promise<void> {
   const { revision, onStandingWarning } = options;
-  const lease = revision && (await DeployLease.take(request.stack, revision));
+  const lease = await DeployLease.take(request.stack, revision);
+  // What the leader is told if the deploy ends now.
+  let ending = 'unchanged' as 'unchanged' | 'failed' | 'detached';
   let hasChanged = false;
   let standing: readonly string[] = [];
-  let endOf = (error: unknown): 'failed' | 'superseded' | 'detached' =>
-    failedWith(error, 'not-found') ? 'superseded' : 'failed';
   const onStep: OnStep = (step) => {
     hasChanged ||= 'action' in step && step.action !== 'unchanged';
     if (onStandingWarning && step.kind === 'warning' && standing.includes(step.message))
       onStandingWarning(step.message);
     else options.onStep(step);
-    lease?.mustHold();
+    lease.mustHold();
   };
   try {
-    const giveUp = async (error: unknown): Promise<never> => {
-      await lease?.end('unchanged');
-      throw error;
-    };
-    const checked = await checkStack(control, request, true).catch(giveUp);
+    const checked = await checkStack(control, request, true);
     standing = [...checked.warnings, ...(checked.dryRun.standingWarnings?.items ?? [])];
     for (const message of checked.warnings) onStep({ kind: 'warning', message });
-    if (revision !== undefined) await prepareSuccessors(revision.stacks, request.stack, checked).catch(giveUp);
-    await request.prepare?.().catch(giveUp);
-    lease?.mustHold();
-    if (revision?.rollbackOnFailure === true && lease?.fallbackNumber === undefined) {
+    await prepareSuccessors(revision.stacks, request.stack, checked);
+    await request.prepare?.();
+    lease.mustHold();
+    if (revision.rollbackOnFailure && lease.fallbackNumber === undefined) {
       onStep({ kind: 'warning', message: 'No revision of this stack has succeeded, so a failure is not rolled back.' });
     }
     for (const message of checked.dryRun.volumeWarnings?.items ?? []) onStep({ kind: 'warning', message });
+    ending = 'failed';
     const retiring = await prune(control, checked, onStep);
     // Sending files, or pulling images before a removal, can take minutes.
     const isFresh = request.prepare === undefined && checked.pruned.length === 0;
     const inventory = isFresh ? checked.inventory : await readInventory(control);
     const applied = await applyDesiredState(control, checked.desired, { onStep, inventory, dryRun: checked.dryRun });
-    const cleanUp = (): Promise<void> =>
-      withoutRetained(checked.superseded, revision?.stacks, request.stack)
-        .then((versions) => removeUnused(control, versions, options.onStep))
-        .catch((error: unknown) => {
-          options.onStep({
-            kind: 'warning',
-            message: `Unused secrets and configs were not removed: ${firstLineOf(error)}`,
-          });
-        });
     // Under the lease, which the verdict ends, because the next deploy may choose one of these versions again.
-    if (lease !== undefined) await cleanUp();
-    endOf = () => 'detached';
-    if (!hasChanged) await lease?.end('unchanged');
-    for (const message of describeUnusedOptions(revision, lease, hasChanged))
-      options.onStep({ kind: 'warning', message });
-    const release = hasChanged
-      ? await lease?.markApplied({
-          items: applied.map(({ service }) => toReleasedService(service)),
-          prunes: request.prune === true,
-        })
-      : undefined;
+    await withoutRetained(checked.superseded, revision.stacks, request.stack)
+      .then((versions) => removeUnused(control, versions, options.onStep))
+      .catch((error: unknown) => {
+        const message = `Unused secrets and configs were not removed: ${firstLineOf(error)}`;
+        options.onStep({ kind: 'warning', message });
+      });
+    ending = 'detached';
+    const written = { items: applied.map(({ service }) => toReleasedService(service)), prunes: request.prune === true };
+    const release = hasChanged ? await lease.markApplied(written) : await endUnchanged(lease, options);
     if (options.wait !== undefined) {
-      if (release === undefined) endOf = (error) => (options.isInterruption?.(error) === true ? 'detached' : 'failed');
       await options.wait(applied, release);
-      if (release === undefined) await lease?.end('succeeded');
       await reportRetired(control, retiring, options.onStep);
     }
-    await (lease === undefined ? cleanUp() : lease.end('detached'));
+    await lease.end(ending);
   } catch (error) {
-    await lease?.end(endOf(error), firstLineOf(error));
+    await lease.end(ending === 'failed' && failedWith(error, 'not-found') ? 'superseded' : ending, firstLineOf(error));
     throw error;
   }
 }
 
-function* describeUnusedOptions(
-  revision: RevisionOptions | undefined,
-  lease: DeployLease | undefined,
-  hasChanged: boolean,
-): Iterable<string> {
-  if (!hasChanged && revision?.rollbackOnFailure === true && lease?.fallbackNumber !== undefined) {
-    yield 'This deploy changes nothing, so it will not start a rollback.';
+/** A deploy that changes nothing leaves no revision, so the options for one have no effect. */
+async function endUnchanged(lease: DeployLease, { revision, onStep }: DeployOptions): Promise<undefined> {
+  await lease.end('unchanged');
+  const warn = (message: string): void => onStep({ kind: 'warning', message });
+  if (revision.rollbackOnFailure && lease.fallbackNumber !== undefined) {
+    warn('This deploy changes nothing, so it will not start a rollback.');
   }
-  if (revision?.origin?.message === undefined) return;
-  if (!hasChanged) yield 'The message is not recorded, because a deploy that changes nothing is no revision.';
-  else if (!lease?.hasOrigin) yield 'The message is not recorded, because a manager is too old. Upgrade every manager.';
+  if (revision.origin?.message !== undefined) {
+    warn('The message is not recorded, because a deploy that changes nothing is no revision.');
+  }
 }
 
 /** What follows the first line can be the output of a task. */

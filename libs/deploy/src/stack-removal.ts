@@ -98,10 +98,7 @@ export async function removeStack(control: Control, stack: string, options: Remo
 }
 
 async function isInMaintenance(stack: string, { stacks }: RemovalOptions): Promise<boolean> {
-  const answer = await stacks?.getMaintenance({ stack, versionIndex: 0 }, READ).catch((error: unknown) => {
-    if (!failedWith(error, 'unimplemented')) throw error;
-  });
-  return answer?.enabled === true;
+  return (await stacks?.getMaintenance({ stack, versionIndex: 0 }, READ))?.enabled === true;
 }
 
 /** Includes the tasks of services that were removed earlier. */

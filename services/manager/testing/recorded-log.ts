@@ -6,11 +6,7 @@ import { aCluster, aConfig, aNetwork, anId, aNode, aSecret, aService, aTask, aVo
 import { encodeConfChange, type Entry, nextConfState } from '@skep/raft';
 import {
   type Change,
-  LEVEL_OF_FILES,
-  LEVEL_OF_COPIES,
-  LEVEL_OF_PATCHES,
-  LEVEL_OF_SPEC_REFERENCES,
-  LEVEL_OF_VOLUMES,
+  FEATURE_LEVEL_SUPPORTED,
   type Precondition,
   Store,
   type StoreAction,
@@ -41,14 +37,13 @@ const NAMES = [
 ];
 
 /**
- * A log made from a seed, of the formats of a feature level: objects of all kinds come, change and go, names collide,
- * preconditions fail. The first entries add the member and make the cluster.
+ * A log made from a seed: objects of all kinds come, change and go, names collide, and preconditions fail.
+ * The first entries add the member and make the cluster.
  */
-export function makeLog(seed: number, options: { readonly entries: number; readonly featureLevel: number }): Entry[] {
+export function makeLog(seed: number, count: number): Entry[] {
   const random = new SeededRandom(seed);
-  const { entries: count, featureLevel } = options;
-  // As it was written before members said what they support.
-  const context = Buffer.from(JSON.stringify({ ...MEMBER, ...(featureLevel > 1 && { featureLevel }) }));
+  const featureLevel = FEATURE_LEVEL_SUPPORTED;
+  const context = Buffer.from(JSON.stringify({ ...MEMBER, featureLevel }));
   const data = encodeConfChange({ kind: 'add-voter', member: MEMBER.raftId, context });
   const log: Entry[] = [
     { term: 1, index: 1, kind: 'conf-change', data },
@@ -67,8 +62,8 @@ export function makeLog(seed: number, options: { readonly entries: number; reado
   });
   while (log.length < count) {
     const index = log.length + 1;
-    if (featureLevel >= LEVEL_OF_COPIES && random.chance(0.2)) {
-      const canRefer = featureLevel >= LEVEL_OF_SPEC_REFERENCES && leader.count('service') > 0;
+    if (random.chance(0.2)) {
+      const canRefer = leader.count('service') > 0;
       write(2, canRefer ? replicasOf(random.pick(leader.list('service')), index) : drawReplicas(index, random));
       continue;
     }
@@ -76,9 +71,9 @@ export function makeLog(seed: number, options: { readonly entries: number; reado
     const expected = { kind: 'service', id: anId(`s${random.nextInt(0, 8)}`), versionIndex: random.nextInt(0, index) };
     const preconditions = random.chance(0.1) ? [expected as Precondition] : [];
     write(random.nextFloat() * 1e6, { preconditions, actions });
-    if (featureLevel >= LEVEL_OF_FILES && log.length < count) write(2, drawFileChange(random));
-    if (featureLevel >= LEVEL_OF_VOLUMES && log.length < count) write(3, drawVolumeChange(random));
-    if (featureLevel < LEVEL_OF_PATCHES || leader.count('service') === 0 || log.length === count) continue;
+    if (log.length < count) write(2, drawFileChange(random));
+    if (log.length < count) write(3, drawVolumeChange(random));
+    if (leader.count('service') === 0 || log.length === count) continue;
     write(1, drawRelabelling(random.pick(leader.list('service')), random));
   }
   return log;

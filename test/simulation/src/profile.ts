@@ -1,5 +1,5 @@
 import type { SeededRandom } from '@skep/base';
-import { FEATURE_LEVEL_SUPPORTED } from '@skep/store';
+import { FEATURE_LEVEL_SUPPORTED, PREVIOUS_RELEASE } from '@skep/store';
 import { CALM_NETWORK, type NetworkConditions } from '@skep/testing/simulation';
 import type { ManagerSizes } from './sim-manager.ts';
 
@@ -91,7 +91,7 @@ export function drawProfile(random: SeededRandom): Profile {
   const fragileCount = changesMembers || random.chance(0.5) ? 0 : Math.floor((managerCount - 1) / 2);
   if (fragileCount > 0 && random.chance(0.7)) faults.push('wipe');
   if (changesMembers) faults.push('add', 'remove');
-  const firstFeatureLevel = random.nextInt(1, FEATURE_LEVEL_SUPPORTED + 1);
+  const firstFeatureLevel = random.nextInt(PREVIOUS_RELEASE.featureLevel, FEATURE_LEVEL_SUPPORTED + 1);
   if (firstFeatureLevel < FEATURE_LEVEL_SUPPORTED) faults.push('upgrade', 'upgrade');
   return {
     managerCount,

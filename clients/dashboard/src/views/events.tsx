@@ -76,10 +76,8 @@ export function Events(): VNode {
 }
 
 function useEvents(sinceAtMs: number, kinds: readonly ObjectKind[]): Loading<readonly ListedEvent[]> {
-  // An older manager sends every kind.
-  const isWanted = ({ kind }: EventSummary): boolean => kinds.includes(kind);
   return useStream('events', { sinceAtMs, kinds }, [], (before: readonly ListedEvent[], added) =>
-    withEvents(before, added.flat().filter(isWanted)),
+    withEvents(before, added.flat()),
   );
 }
 

@@ -26,7 +26,6 @@ export async function backUpArtifacts({ backups }: Connection, { err }: Terminal
     }
   } catch (error) {
     if (!(error instanceof RpcError)) throw error;
-    const reason = error.code === 'unimplemented' ? 'Upgrade the managers to back them up.' : error.message;
-    printLine(err, `warning: ${FILE_LACKS_ARTIFACTS}, and they could not be backed up. ${reason}`);
+    printLine(err, `warning: ${FILE_LACKS_ARTIFACTS}, and they could not be backed up. ${error.message}`);
   }
 }

@@ -161,7 +161,7 @@ async function withChannel<T>(
   use: (connection: Connection) => Promise<T>,
   failover?: Failover,
 ): Promise<T> {
-  const cluster = failover ?? channel;
+  const cluster = (await import('./version-check.ts')).withVersionCheck(failover ?? channel);
   const localNode = channel.client<LocalNodeMethods>('LocalNode');
   const usage = { needsManager: false };
   try {

@@ -23,7 +23,7 @@ export async function createService(
   for (let attempt = 1; ; attempt += 1) {
     try {
       const created = await connection.control.createService({ ...request, spec: wanted }, READ);
-      warn(terminal, ...serviceWarningsOf(created, wanted));
+      warn(terminal, ...serviceWarningsOf(created));
       return created.service;
     } catch (error) {
       if (!nameIsGenerated || !failedWith(error, 'already-exists') || attempt === NAMES_TRIED_MAX) throw error;

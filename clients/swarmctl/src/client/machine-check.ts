@@ -8,7 +8,7 @@ const CHECK_DEADLINE_MS = 45_000;
 
 /**
  * Has this machine's worker try its programs and kernel. Throws CliError `failed` when it could not run tasks. Passes
- * without a worker, and with one that is too old for the check. `address` is that of either local process.
+ * without a worker. `address` is that of either local process.
  * With `encrypts` it must also have WireGuard.
  */
 export async function mustBeAbleToRunTasks(address: string, { encrypts = false } = {}): Promise<void> {

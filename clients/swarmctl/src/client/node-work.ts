@@ -1,8 +1,7 @@
 import type { Service, Task } from '@skep/contracts';
 import { isOneOff, unrepeatableKindOf } from '@skep/objects';
-import { featureLevelOf, LEVEL_OF_SINGLE_RUNS } from '@skep/store';
 import type { Connection } from './connection.ts';
-import { listServices, listTasks, READ } from './listing.ts';
+import { listServices, listTasks } from './listing.ts';
 
 interface NodeWork {
   readonly service: Service;
@@ -14,12 +13,7 @@ interface NodeWork {
 
 /** The services that have tasks on the node. */
 export async function listNodeWork({ control }: Connection, nodeId: string): Promise<readonly NodeWork[]> {
-  const [{ cluster }, listed, onNode] = await Promise.all([
-    control.getCluster({}, READ),
-    listServices(control),
-    listTasks(control, { nodes: [nodeId] }),
-  ]);
-  const hasSingleRuns = featureLevelOf(cluster) >= LEVEL_OF_SINGLE_RUNS;
+  const [listed, onNode] = await Promise.all([listServices(control), listTasks(control, { nodes: [nodeId] })]);
   const services = listed.map(({ service }) => service);
   const byService = Map.groupBy(onNode, ({ serviceId }) => serviceId);
   return services.flatMap((service) => {
@@ -27,8 +21,7 @@ export async function listNodeWork({ control }: Connection, nodeId: string): Pro
     if (tasks === undefined) return [];
     const isRunning = tasks.some(({ status }) => status.state === 'running' || status.state === 'starting');
     const view = { list: () => services, tasksOfService: () => tasks };
-    const isUnrepeatable =
-      hasSingleRuns && isRunning && !isOneOff(service) && unrepeatableKindOf(view, service) !== undefined;
+    const isUnrepeatable = isRunning && !isOneOff(service) && unrepeatableKindOf(view, service) !== undefined;
     return { service, tasks, isUnrepeatable };
   });
 }

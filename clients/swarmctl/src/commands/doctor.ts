@@ -4,7 +4,7 @@ import type { Command } from 'commander';
 import { CliError } from '../cli/cli-error.ts';
 import { type Connection, withConnection } from '../client/connection.ts';
 import { addHostFlag, addressFor } from '../client/host-flag.ts';
-import { listLocalVolumes } from '../client/local-volumes.ts';
+import { READ } from '../client/listing.ts';
 import { volumeFindings } from '../output/volumes/volume-findings.ts';
 import { checkFormat, printJson } from '../output/formatting/format.ts';
 import { describeDiagnosis } from '../output/cluster/diagnosis-description.ts';
@@ -86,10 +86,11 @@ async function withVolumeFindings(
   connection: Connection,
   { flags, nowMs }: { readonly flags: DoctorFlags; readonly nowMs: number },
 ): Promise<DiagnoseNetworkResponse> {
-  const { volumes } = await listLocalVolumes(connection, { names: [], withSizes: false });
+  const { volumes } = await connection.volumePins.listLocalVolumes({ names: [], withSizes: false }, READ);
   // Measuring is slow, and only stale copies are reported with their size.
   const names = volumes.filter(({ copies }) => copies.some(({ stale }) => stale)).map(({ name }) => name);
-  const measured = names.length === 0 ? [] : (await listLocalVolumes(connection, { names, withSizes: true })).volumes;
+  const measured =
+    names.length === 0 ? [] : (await connection.volumePins.listLocalVolumes({ names, withSizes: true }, READ)).volumes;
   const latest = new Map([...volumes, ...measured].map((volume) => [volume.name, volume]));
   const asked = new Set(answer.nodes.map(({ nodeId }) => nodeId));
   const added = volumeFindings([...latest.values()], nowMs).filter(({ nodeId }) => !flags.node || asked.has(nodeId));
@@ -99,22 +100,15 @@ async function withVolumeFindings(
   return { ...answer, findings };
 }
 
-/** Adds a warning for what was not checked: an older worker or manager ignores the request for system checks. */
+/** Adds a warning if nothing was checked. */
 function withSkippedChecks(answer: DiagnoseNetworkResponse): DiagnoseNetworkResponse {
-  const warning = { code: 'checks-skipped', severity: 'warning', peerNodeId: '' } as const;
-  const skipped: NetworkFinding[] = answer.nodes
-    .filter(({ answered, system }) => answered && system === undefined)
-    .map(({ nodeId, hostname }) => ({
-      ...warning,
-      nodeId,
-      message: `Node ${hostname || nodeId}: only its network was checked, because it or a manager runs an older Skep.`,
-      remedy: 'Upgrade Skep on the managers and on this node.',
-    }));
-  if (answer.nodes.length === 0) {
-    const remedy = 'Start skep-worker on a node, or join one.';
-    skipped.push({ ...warning, nodeId: '', message: 'Nothing was checked: no node runs a worker.', remedy });
-  }
-  return { ...answer, findings: [...answer.findings, ...skipped] };
+  if (answer.nodes.length > 0) return answer;
+  const skipped: NetworkFinding = {
+    ...{ code: 'checks-skipped', severity: 'warning', nodeId: '', peerNodeId: '' },
+    message: 'Nothing was checked: no node runs a worker.',
+    remedy: 'Start skep-worker on a node, or join one.',
+  };
+  return { ...answer, findings: [...answer.findings, skipped] };
 }
 
 function errorCount({ findings }: DiagnoseNetworkResponse): number {

@@ -88,16 +88,9 @@ function parseStart(text: string, nowMs: number): Parsed<Start> {
 
 /** Warns when the stream does not reach back to the time that --since names. */
 function warnOfGap({ sinceAtMs }: Start, { completeSinceAtMs }: WatchResponse, terminal: Terminal): void {
-  if (sinceAtMs === undefined) return;
-  if (completeSinceAtMs === undefined) {
-    warn(
-      terminal,
-      'this manager is too old for --since with a time, so only new events are shown. Specify a version instead.',
-    );
-  } else if (completeSinceAtMs > sinceAtMs) {
-    const oldest = new Date(completeSinceAtMs).toISOString();
-    warn(terminal, `--since reaches back further than the retained events, which start at ${oldest}.`);
-  }
+  if (sinceAtMs === undefined || completeSinceAtMs === undefined || completeSinceAtMs <= sinceAtMs) return;
+  const oldest = new Date(completeSinceAtMs).toISOString();
+  warn(terminal, `--since reaches back further than the retained events, which start at ${oldest}.`);
 }
 
 async function toRequest(

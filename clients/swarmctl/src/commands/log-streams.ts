@@ -75,16 +75,11 @@ export async function showLogs(
     printer.endLine(terminal.err);
     printLine(terminal.err, `warning: ${text}`);
   };
-  let expectsDetails = flags.details === true;
   const print = async (request: SubscribeLogsRequest, signal: AbortSignal): Promise<void> => {
     try {
       for await (const { lines, warning } of logs.subscribeLogs(request, { signal })) {
         for (const line of lines) await printer.print(line);
         if (warning !== '') warn(warning);
-        if (expectsDetails && lines.some(({ details }) => details === undefined)) {
-          expectsDetails = false;
-          warn('--details has no effect on some lines: their node or the leader runs an older version. Upgrade it.');
-        }
       }
     } catch (error) {
       // Whoever has seen enough presses Ctrl-C.

@@ -1,6 +1,7 @@
 import { mustExist } from '@skep/base';
 import type { Node } from '@skep/contracts';
 import { hostnameOf } from '@skep/objects';
+import { PREVIOUS_RELEASE } from '@skep/store';
 import { CliError } from '../cli/cli-error.ts';
 import { type ManagerEndpoint, withConnection } from '../client/connection.ts';
 import { listNodes, READ } from '../client/listing.ts';
@@ -14,7 +15,6 @@ import { installPackage, installWireguard, packageFor, runsPackage, stagePackage
 import { type Machine, SWARMCTL } from './machine.ts';
 import { CACHE, JOINING_NOTE, type MachineFacts } from './machine-facts.ts';
 import { findWrongMachine } from './node-address.ts';
-import { LEVEL_UNSTATED_MAX } from './packages.ts';
 
 /** Longer than `init` and `join` take to check the machine and to give up. */
 const ENROL = { timeoutMs: 5 * 60_000 };
@@ -136,7 +136,7 @@ async function install(
   if (build === undefined) {
     throw new CliError('usage', `Skep is not installed on ${machine.name}. Name its package with --package.`);
   }
-  if (build.featureLevel <= LEVEL_UNSTATED_MAX) {
+  if (build.featureLevel < PREVIOUS_RELEASE.featureLevel) {
     const what = chosen?.file ?? `The Skep on ${machine.name}`;
     throw new CliError('usage', `${what} is too old for "node add". Name a current package with --package.`);
   }

@@ -10,7 +10,6 @@ import { runsPackage } from './install.ts';
 import type { Machine } from './machine.ts';
 import { JOINING_NOTE, type MachineFacts } from './machine-facts.ts';
 import { SSH_LABEL } from './node-address.ts';
-import { olderManagerAddressOf } from './older-wording.ts';
 import type { Packages } from './packages.ts';
 import { type Steps, waitUntil } from './steps.ts';
 
@@ -39,8 +38,6 @@ export async function admit(
   await changeSpec(connection, nodeId, ({ labels, ...spec }) => ({
     ...spec,
     labels: { ...labels, [SSH_LABEL]: machine.name },
-    // An older manager does not know that a node can join paused.
-    ...(isJoining && isWorker && { availability: 'pause' }),
   }));
   const outlook = isJoining && isWorker ? 'It has joined, but is paused and gets no tasks. ' : '';
   const failure = (missing: string): CliError =>
@@ -99,8 +96,7 @@ async function findClosedPaths(connection: Connection, nodeId: string): Promise<
     .filter((error) => {
       const isOwn = error.nodeId === nodeId || error.peerNodeId === nodeId;
       if (error.code !== 'manager-unreachable') return isOwn;
-      const tried = error.managerAddress ?? olderManagerAddressOf(error);
-      const manager = managers.find(({ address }) => address === tried);
+      const manager = managers.find(({ address }) => address === error.managerAddress);
       return manager?.id === nodeId || (isOwn && manager?.reachability === 'reachable');
     })
     .map(describeFinding);

@@ -1,8 +1,7 @@
 import { isProxyNode } from '@skep/assignments';
-import type { Activity, Cluster, GetManagerStatusResponse, Node, Problem, ServiceStatus } from '@skep/contracts';
+import type { Activity, Cluster, GetManagerStatusResponse, Node, Problem } from '@skep/contracts';
 import { hostnameOf } from '@skep/objects';
-import { findWeakness, type ServiceStrength } from '@skep/orchestration';
-import { failedWith } from '../cli/cli-error.ts';
+import { findWeakness } from '@skep/orchestration';
 import type { Connection } from '../client/connection.ts';
 import { type ListedService, listNodes, listServices, READ } from '../client/listing.ts';
 
@@ -22,13 +21,10 @@ export async function readHealth({ control, problems }: Connection): Promise<Clu
     control.getManagerStatus({}, READ),
     listNodes(control),
     listServices(control, { withStates: true }),
-    problems.listProblems({ newerKinds: true }, READ).catch((error: unknown) => {
-      if (failedWith(error, 'unimplemented')) return undefined;
-      throw error;
-    }),
+    problems.listProblems({ newerKinds: true }, READ),
   ]);
-  const activities = listed?.activities?.items ?? [];
-  return { cluster, managers, nodes, services, problems: listed?.problems ?? [], activities };
+  const activities = listed.activities?.items ?? [];
+  return { cluster, managers, nodes, services, problems: listed.problems, activities };
 }
 
 /** A drained worker that is down was switched off on purpose. */
@@ -71,11 +67,6 @@ function nodeObstacle(node: Node, { cluster, managers }: ClusterHealth): string 
 
 function serviceObstacle({ service, status }: ListedService): string | undefined {
   if (status.completed === true) return undefined;
-  const weakness = findWeakness(service, status.state ?? olderStrengthOf(status));
+  const weakness = status.state && findWeakness(service, status.state);
   return weakness && `Service ${service.spec.annotations.name} ${weakness}.`;
-}
-
-/** An upgrade can start with a manager that does not judge services, and only counts their tasks. */
-function olderStrengthOf({ runningTasks, desiredTasks }: ServiceStatus): ServiceStrength {
-  return { desiredCount: desiredTasks, servingCount: runningTasks, completedCount: 0, unstable: false };
 }

@@ -3,7 +3,6 @@ import type { Node, PlanChangesResponse, Task } from '@skep/contracts';
 import { PLAN_DEADLINE_MS } from '@skep/deploy/control';
 import { compareTaskStates, formatDuration, hostnameOf, isTerminal } from '@skep/objects';
 import { isTransient } from '@skep/ports';
-import { featureLevelOf, LEVEL_OF_EVACUATIONS } from '@skep/store';
 import { CliError, failedWith } from '../cli/cli-error.ts';
 import { repeat } from '../cli/repeat.ts';
 import type { Connection } from '../client/connection.ts';
@@ -55,7 +54,6 @@ export async function outagesOf(connection: Connection, nodeId: string): Promise
  */
 export async function evacuate(connection: Connection, nodeId: string, options: EvacuationOptions): Promise<void> {
   const { control } = connection;
-  await acrossElections(() => mustSupportEvacuation(connection, nodeId));
   const durationMs = Math.min(options.timeoutMs + MARK_MARGIN_MS, MARK_MS_MAX);
   try {
     const { node } = await acrossElections(() => control.evacuateNode({ reference: nodeId, durationMs }, READ));
@@ -70,23 +68,7 @@ export async function evacuate(connection: Connection, nodeId: string, options: 
 
 /** Clears the node's mark, if it has one. Tasks that have moved do not return. */
 export async function endEvacuation({ control }: Connection, nodeId: string): Promise<void> {
-  try {
-    await acrossElections(() => control.evacuateNode({ reference: nodeId, durationMs: 0 }, READ));
-  } catch (error) {
-    // A cluster with an older manager has no marks.
-    if (!failedWith(error, 'unimplemented')) throw error;
-  }
-}
-
-async function mustSupportEvacuation({ control }: Connection, nodeId: string): Promise<void> {
-  const [{ cluster }, { node }] = await Promise.all([
-    control.getCluster({}, READ),
-    control.getNode({ reference: nodeId }, READ),
-  ]);
-  const isOldCluster = featureLevelOf(cluster) < LEVEL_OF_EVACUATIONS;
-  if (!isOldCluster && node.description?.bootId !== undefined) return;
-  const cause = isOldCluster ? 'a manager runs an older version of Skep' : 'its worker reports no boot ID';
-  throw new CliError('failed', `${cannotPrepare(node)}: ${cause}. Run "swarmctl cluster upgrade" first.`);
+  await acrossElections(() => control.evacuateNode({ reference: nodeId, durationMs: 0 }, READ));
 }
 
 async function awaitDepartures(connection: Connection, node: Node, options: EvacuationOptions): Promise<void> {

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { mustExist } from '@skep/base';
-import { CliError, failedWith } from '../cli/cli-error.ts';
+import { CliError } from '../cli/cli-error.ts';
 import { type Connection, type ManagerEndpoint, withConnection } from '../client/connection.ts';
 import { READ } from '../client/listing.ts';
 import { type ClusterHealth, findObstacles, readHealth } from './cluster-health.ts';
@@ -109,10 +109,5 @@ export class HealthGate {
 }
 
 async function unlockKeyOf({ control }: Connection): Promise<string> {
-  try {
-    return (await control.getUnlockKey({}, READ)).unlockKey;
-  } catch (error) {
-    if (failedWith(error, 'unimplemented')) return '';
-    throw error;
-  }
+  return (await control.getUnlockKey({}, READ)).unlockKey;
 }

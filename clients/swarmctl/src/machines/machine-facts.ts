@@ -1,4 +1,4 @@
-import { type Build, LEVEL_UNSTATED_MAX } from './packages.ts';
+import type { Build } from './packages.ts';
 
 /** On each machine: the package that is about to be installed, and notes of commands that have not finished. */
 export const CACHE = '/var/cache/skep';
@@ -73,7 +73,7 @@ export function parseFacts(output: string): MachineFacts {
   // A removed package keeps its version in dpkg's database, and install.sh leaves none there.
   const isPackaged = packaged !== undefined && state !== 'config-files' && state !== 'not-installed';
   const version = isPackaged ? packaged : inJson('manifest', 'version').replaceAll('-', '~');
-  const featureLevel = (isPackaged && Number(level)) || LEVEL_UNSTATED_MAX;
+  const featureLevel = (isPackaged && Number(level)) || 0;
   const nodeId = inJson('identity', 'nodeId');
   return {
     hostname: fact('hostname'),

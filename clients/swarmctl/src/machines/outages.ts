@@ -3,7 +3,6 @@ import { compareText } from '@skep/base';
 import type { PlanChangesResponse, PlannedTask, Service, Task } from '@skep/contracts';
 import { compareTaskStates, isJob, isTerminal, positionOfTask } from '@skep/objects';
 import { whyNotEvacuated } from '@skep/orchestration';
-import { olderObstacleOf } from './older-wording.ts';
 
 /** A service that has no serving task while the node is away. */
 export interface Outage {
@@ -37,7 +36,7 @@ export function computeOutages({ nodeId, services, tasks }: Survey, plan: LossPl
     const reasons = (running.get(service.id) ?? []).map((task) => {
       const planned = unreplaced.get(task.id);
       if (task.nodeId !== nodeId) return planned && 'a task of higher priority takes its place';
-      const obstacle = planned?.deed === 'wait' ? (planned.obstacle ?? olderObstacleOf(planned)) : undefined;
+      const obstacle = planned?.deed === 'wait' ? planned.obstacle : undefined;
       if (obstacle?.volume !== undefined) return `its volume "${obstacle.volume}" is on this node`;
       if (obstacle && task.slot !== 0) return `no other node can run it (${obstacle.text})`;
       return whyNotEvacuated(service, task, services);

@@ -9,8 +9,6 @@ import { CliError } from '../cli/cli-error.ts';
 const AR_MAGIC = '!<arch>\n';
 const AR_HEADER_BYTES = 60;
 const CONTROL_BYTES_MAX = 16 << 20;
-/** Packages state their feature level from level 10 on. */
-export const LEVEL_UNSTATED_MAX = 9;
 const BUILD_HINT = 'Build the packages with "npm run package".';
 
 /** What tells builds of Skep apart, and orders them. */
@@ -87,7 +85,7 @@ export function parsePackage(file: string, bytes: Buffer): DebianPackage {
   return {
     file,
     version: field('Version'),
-    featureLevel: Number(field('Skep-Feature-Level')) || LEVEL_UNSTATED_MAX,
+    featureLevel: Number(field('Skep-Feature-Level')) || 0,
     digest: sha256(files.get('./md5sums') ?? ''),
     architecture: field('Architecture'),
     sizeBytes: bytes.length,

@@ -101,13 +101,9 @@ async function findRunningJobs(connection: Connection, nodeId: string): Promise<
     .map(({ service }) => service.spec.annotations.name);
 }
 
-function mustBeRebootable({ node, name, facts }: Target): void {
+function mustBeRebootable({ name, facts }: Target): void {
   if (!facts.hasSystemd)
     throw new CliError('failed', `Node ${name} does not run systemd. Drain and reboot it by hand.`);
-  if (node.status.address !== '' && node.description?.bootId === undefined) {
-    const remedy = 'Run "swarmctl cluster upgrade" first.';
-    throw new CliError('failed', `Node ${name} or a manager runs a Skep that cannot prepare a reboot. ${remedy}`);
-  }
   if (facts.bootId === ownBootId()) {
     const remedy = 'Run it on a machine outside the cluster.';
     throw new CliError('usage', `This command runs on node ${name}, and would not survive its reboot. ${remedy}`);

@@ -1,6 +1,5 @@
 import { mustExist } from '@skep/base';
-import { featureLevelOf, LEVEL_OF_PROJECT_MOUNTS } from '@skep/store';
-import { guardedPathsOf, HOST_DATA_REMEDY } from '@skep/objects';
+import { featureLevelOf } from '@skep/store';
 import { saveBackup } from '../backup/backup-file.ts';
 import { summariseBackup } from '../backup/backup-summary.ts';
 import { CliError } from '../cli/cli-error.ts';
@@ -9,7 +8,6 @@ import { installPackage, packageFor, runsPackage, type StagedPackage, stagePacka
 import type { Target } from './machine.ts';
 import type { DebianPackage, Packages } from './packages.ts';
 import type { Operation, RollingOptions, Survey } from './rolling.ts';
-import type { ListedService } from '../client/listing.ts';
 
 export interface UpgradeOptions extends RollingOptions {
   readonly packages: Packages;
@@ -52,24 +50,9 @@ export function planUpgrade({ health, targets }: Survey, options: UpgradeOptions
     },
     finish: () => {
       const done = `Upgraded ${pending.length} of ${targets.length} machines to Skep ${version}.`;
-      const startsGuarding = inUse < LEVEL_OF_PROJECT_MOUNTS && featureLevel >= LEVEL_OF_PROJECT_MOUNTS;
-      return Promise.resolve([
-        pending.length > 0 ? done : `No machine needed the upgrade to Skep ${version}.`,
-        ...(startsGuarding ? hostDataAdvice(health.services) : []),
-      ]);
+      return Promise.resolve([pending.length > 0 ? done : `No machine needed the upgrade to Skep ${version}.`]);
     },
   };
-}
-
-function hostDataAdvice(services: readonly ListedService[]): readonly string[] {
-  const names = services.flatMap(({ service: { spec } }) =>
-    guardedPathsOf(spec).length > 0 ? spec.annotations.name : [],
-  );
-  if (names.length === 0) return [];
-  return [
-    `These services no longer fail over while they have a writable path on their node's disk: ${names.join(', ')}.`,
-    `${HOST_DATA_REMEDY}.`,
-  ];
 }
 
 /** Feature levels only rise, so this backup is the only way back. */

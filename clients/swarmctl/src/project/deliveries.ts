@@ -2,7 +2,7 @@
 import { FileChannel, idOfSet, type Message, sendFiles } from '@skep/adapter-docker/transfer';
 import { messageOf } from '@skep/base';
 import type { LocalVolumeCopy, Mount, Node, SpreadFilesResponse } from '@skep/contracts';
-import { describeUnapplied, folderOfVolume, hostnameOf, isDigest, type SentFile } from '@skep/objects';
+import { describeUnapplied, folderOfVolume, hasWorker, hostnameOf, isDigest, type SentFile } from '@skep/objects';
 import { CliError } from '../cli/cli-error.ts';
 import type { Connection } from '../client/connection.ts';
 import { dialNode } from '../client/node-engine.ts';
@@ -123,9 +123,7 @@ export async function deliver(
   warn: (text: string) => void,
 ): Promise<readonly SentFile[]> {
   const { stack, tasks } = plan.facts;
-  const nodes = plan.facts.nodes.filter(
-    ({ status, description }) => status.state !== 'down' && description?.mountsProjects,
-  );
+  const nodes = plan.facts.nodes.filter((node) => node.status.state !== 'down' && hasWorker(node));
   const sent: SentFile[] = [];
   for (const delivery of plan.deliveries) {
     const { project } = delivery.mount;

@@ -3,7 +3,6 @@ import type { RegistryCredentials, ResolveImageResponse, Service, ServiceSpec } 
 import { pinImage, RegistryLookups } from '@skep/deploy/control';
 import { registryOf, stackOfSpec } from '@skep/objects';
 import type { Command } from 'commander';
-import { failedWith } from '../cli/cli-error.ts';
 import type { Connection } from '../client/connection.ts';
 import { READ } from '../client/listing.ts';
 import { printLine, type Terminal } from '../cli/terminal.ts';
@@ -100,7 +99,6 @@ export function resolveSpecImage(
 }
 
 function reasonOf(error: unknown): string {
-  if (failedWith(error, 'unimplemented')) return 'the managers are too old to query a registry, so upgrade them';
   return (error as Error).message.replace(/\.$/, '');
 }
 

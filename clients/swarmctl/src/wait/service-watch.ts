@@ -1,12 +1,5 @@
-import type {
-  JudgeServicesRequest,
-  JudgeServicesResponse,
-  Service,
-  ServiceState,
-  WatchedChange,
-} from '@skep/contracts';
+import type { Service, ServiceState, WatchedChange } from '@skep/contracts';
 import { isJob } from '@skep/objects';
-import { failedWith } from '../cli/cli-error.ts';
 import { printLine, type Terminal } from '../cli/terminal.ts';
 import { printedWarnings } from '../cli/warning.ts';
 import type { Connection } from '../client/connection.ts';
@@ -33,9 +26,7 @@ export interface DisplayOptions {
 /** Asks the leader how some services stand, and shows the answers on stderr. */
 export class ServiceWatch {
   private readonly connection: Connection;
-  private readonly terminal: Terminal;
   private readonly printers: ReadonlyMap<string, (state: ServiceState) => void>;
-  private fallback: ((request: JudgeServicesRequest) => Promise<JudgeServicesResponse>) | undefined;
   private sinceAtMs: number | undefined;
 
   constructor(connection: Connection, awaited: readonly Awaited[], options: DisplayOptions, terminal: Terminal) {
@@ -43,32 +34,17 @@ export class ServiceWatch {
     const displayOf = displaysOf(services, options, terminal);
     const transfers = new TransferLines(terminal.err.isTty);
     this.connection = connection;
-    this.terminal = terminal;
     this.printers = new Map(
       services.map((one) => [one.id, printerOf(one, displayOf(one.spec.annotations.name), transfers, terminal)]),
     );
   }
 
   async look(awaited: readonly Awaited[], timeoutMs: number, sinceAtMs = this.sinceAtMs): Promise<readonly Judged[]> {
-    const response = await this.ask({
-      changes: awaited.map(toChange),
-      timeoutMs,
-      ...(sinceAtMs !== undefined && { sinceAtMs }),
-    });
+    const request = { changes: awaited.map(toChange), timeoutMs, ...(sinceAtMs !== undefined && { sinceAtMs }) };
+    const response = await this.connection.control.judgeServices(request, READ);
     this.sinceAtMs = response.sinceAtMs;
     for (const state of response.states) this.printers.get(state.serviceId)?.(state);
     return awaited.flatMap(({ service }, at) => response.states.slice(at, at + 1).map((state) => ({ service, state })));
-  }
-
-  private async ask(request: JudgeServicesRequest): Promise<JudgeServicesResponse> {
-    if (this.fallback !== undefined) return this.fallback(request);
-    try {
-      return await this.connection.control.judgeServices(request, READ);
-    } catch (error) {
-      if (!failedWith(error, 'unimplemented')) throw error;
-      this.fallback = (await import('./local-judge.ts')).localJudge(this.connection, this.terminal.now());
-      return this.fallback(request);
-    }
   }
 }
 

@@ -1,10 +1,9 @@
 import { parseDuration } from '@skep/compose/values';
 import type { Service } from '@skep/contracts';
-import { isFailedCall } from '../cli/cli-error.ts';
 import type { Terminal } from '../cli/terminal.ts';
 import type { Connection } from '../client/connection.ts';
 import { accept } from '../spec/flag-reader.ts';
-import { explainAll, type Judged, NotConverged } from './not-converged.ts';
+import { explainAll, type Judged } from './not-converged.ts';
 import { poll } from './poll.ts';
 import { type Awaited, type DisplayOptions, ServiceWatch } from './service-watch.ts';
 
@@ -63,9 +62,4 @@ export async function waitForAll(
     return open.size === 0 || undefined;
   });
   if (unsuccessful.length > 0) throw await explainAll(connection, unsuccessful);
-}
-
-/** Whether a wait ended although no service had failed. */
-export function isInterruption(error: unknown): boolean {
-  return error instanceof NotConverged ? error.verdict !== 'failed' : isFailedCall(error);
 }

@@ -23,23 +23,14 @@ export const PIPED_REQUEST_BYTES_MAX = EXCHANGE_BYTES_MAX;
 export class CallPipe {
   private readonly target: CallTarget;
   private exchange: Exchange | undefined;
-  private unsupported = false;
 
   constructor(target: CallTarget) {
     this.target = target;
   }
 
-  /** False once the other end is known to have no such service: it is of an earlier version. */
-  get supported(): boolean {
-    return !this.unsupported;
-  }
-
-  /**
-   * Resolves with the encoded answer. Rejects with RpcError; nothing was called while `supported` is false after it.
-   */
+  /** Resolves with the encoded answer. Rejects with RpcError. */
   call(method: Method, request: Uint8Array, options: UnaryCallOptions): Promise<Buffer> {
-    this.exchange ??= new Exchange(this.target, (exchange, failure) => {
-      if (failure?.code === 'unimplemented') this.unsupported = true;
+    this.exchange ??= new Exchange(this.target, (exchange) => {
       if (this.exchange === exchange) this.exchange = undefined;
     });
     return this.exchange.call(method, request, options);
@@ -61,7 +52,7 @@ class Exchange {
   private readonly target: CallTarget;
   private readonly stream: ClientDuplexStream<Buffer, Buffer>;
   private readonly output: MessageWriter<ExchangeRequest>;
-  private readonly onEnd: (exchange: Exchange, failure: RpcError | undefined) => void;
+  private readonly onEnd: (exchange: Exchange) => void;
   private readonly waiting = new Map<number, Waiting>();
   private calls: Call[] = [];
   private cancelled: number[] = [];
@@ -69,7 +60,7 @@ class Exchange {
   private flushing = false;
   private ending = false;
 
-  constructor(target: CallTarget, onEnd: (exchange: Exchange, failure: RpcError | undefined) => void) {
+  constructor(target: CallTarget, onEnd: (exchange: Exchange) => void) {
     const { path, requestSerialize, responseDeserialize } = EXCHANGE.definition;
     this.target = target;
     this.onEnd = onEnd;
@@ -177,7 +168,7 @@ class Exchange {
   }
 
   private finish(failure: RpcError | undefined): void {
-    this.onEnd(this, failure);
+    this.onEnd(this);
     const reason = failure ?? new RpcError('unavailable', `${this.target.address} has ended the stream of calls.`);
     this.output.fail(reason);
     for (const id of [...this.waiting.keys()]) this.settle(id)?.reject(reason);

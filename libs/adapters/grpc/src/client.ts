@@ -40,15 +40,11 @@ async function callOne(
 ): Promise<unknown> {
   refuseAborted(options.signal);
   const bytes = encode(method.shape.request, request);
-  if (pipe?.supported && bytes.length <= PIPED_REQUEST_BYTES_MAX) {
-    try {
-      return decodeResponse(method, await pipe.call(method, bytes, options));
-    } catch (error) {
-      // An other end of an earlier version has called nothing: it is asked in the way it knows.
-      if (pipe.supported) throw error;
-    }
-  }
-  return decodeResponse(method, await callAlone(method, target, bytes, options));
+  const isPiped = pipe !== undefined && bytes.length <= PIPED_REQUEST_BYTES_MAX;
+  return decodeResponse(
+    method,
+    await (isPiped ? pipe.call(method, bytes, options) : callAlone(method, target, bytes, options)),
+  );
 }
 
 /** A call of its own: a stream of HTTP/2. */

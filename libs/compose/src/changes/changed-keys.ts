@@ -1,7 +1,7 @@
 // What differs between two specs of a service, in the keys of its file.
 import type { PlannedField, PlannedFields, ServiceSpec } from '@skep/contracts';
 import { changedFields } from '@skep/objects';
-import { type Entry, entriesOf, environmentEntries, keyOf, writeScalar } from './spec-keys.ts';
+import { type Entry, entriesOf, keyOf } from './spec-keys.ts';
 
 const KEYS_MAX = 100;
 const VALUE_LENGTH_MAX = 1_000;
@@ -23,29 +23,9 @@ export function changedKeys(before: ServiceSpec, after: ServiceSpec): readonly P
   return keys.length > 0 ? keys.slice(0, KEYS_MAX) : withoutValues(changedFields(before, after));
 }
 
-/** An older manager sends only the fields. Their lists and objects are JSON that may be cut, and are left out. */
+/** The changed keys of a Compose file. */
 export function keysOf({ fields, fileKeys }: Changed): readonly PlannedField[] {
-  if (fileKeys !== undefined) return fileKeys.items;
-  const variables = fields.filter(({ path }) => path.startsWith('task.container.env['));
-  const images = fields.filter(({ path }) => keyOf(path) === 'image');
-  const rest = fields.filter((field) => !variables.includes(field) && !images.includes(field));
-  const plain = rest.filter(({ path, before, after }) => !path.includes('[') && !isJson(before) && !isJson(after));
-  const [before = [], after = []] = (['before', 'after'] as const).map((side) => [
-    ...environmentEntries(variables.map((field) => field[side]).filter((text) => text !== '')),
-    ...plain.flatMap(({ path, [side]: text }) =>
-      text === '' || path === 'task.forceUpdate' ? [] : [{ key: keyOf(path), text: writeScalar(path, toScalar(text)) }],
-    ),
-  ]);
-  const imageOn = (side: 'before' | 'after'): Image => {
-    const textOf = (field: string): string => images.find(({ path }) => path.endsWith(field))?.[side] ?? '';
-    return toImage(textOf('.image'), textOf('.imageId'));
-  };
-  const keys = [
-    ...changedImage(imageOn('before'), imageOn('after')),
-    ...compare(before, after),
-    ...withoutValues(rest.filter((field) => !plain.includes(field))),
-  ];
-  return keys.length > 0 ? keys : withoutValues(fields);
+  return fileKeys?.items ?? fields;
 }
 
 function compare(before: readonly Entry[], after: readonly Entry[]): readonly PlannedField[] {
@@ -91,12 +71,4 @@ function changedImage(before: Image, after: Image): readonly PlannedField[] {
 
 function withoutValues(fields: readonly PlannedField[]): readonly PlannedField[] {
   return [...new Set(fields.map(({ path }) => keyOf(path)))].map((path) => ({ path, before: '', after: '' }));
-}
-
-function isJson(text: string): boolean {
-  return /^[[{]/.test(text);
-}
-
-function toScalar(text: string): string | number {
-  return String(Number(text)) === text ? Number(text) : text;
 }

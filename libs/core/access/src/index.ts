@@ -14,7 +14,7 @@ export { imageNameDenial, protectedImageNames, stackBuildDenial } from './docker
 export { FAILURE_BURST_MAX, FAILURE_PERIOD_MS, FailureLimiter } from './failure-limiter.ts';
 export { volumeOptionsReachNode } from './fields/setting-checks.ts';
 export { hasRole, isInScope, type Principal, roleDenial, scopeDenial, stackDenial, stackOf } from './principal.ts';
-export { withoutUnrecognisedOutput, withQuotedOutput } from './quoted-output.ts';
+export { type Quoting, textsOf, withQuotedOutput } from './quoted-output.ts';
 export { REDACTED, redactOptions } from './redacted-values.ts';
 export { redactServiceSpec } from './redaction.ts';
 export { reservedPortDenial } from './reserved-ports.ts';

@@ -1,7 +1,7 @@
 // Hides from viewers what messages quote from commands and tasks. Removing a spec's hidden values is not enough: the
 // message outlives the spec, and a database's errors also quote rows and the content of secrets.
 import type { QuotedOutput } from '@skep/contracts';
-import { splitOlderMessage } from './older-wording.ts';
+import { LEVEL_OF_RECORDED_QUOTES, type StoreView } from '@skep/store';
 import { REDACTED, redactTexts } from './redacted-values.ts';
 
 /** No length limit of a message is lower, so only a text of this length can end in the middle of a quote. */
@@ -12,10 +12,12 @@ export interface Quoting {
   readonly quoted?: QuotedOutput | undefined;
 }
 
-/** The record as a viewer sees it. One without `quoted` may be from an older release. */
-export function withoutOutput<T extends Quoting>(record: T): T {
+/** The record as a viewer sees it. Until an upgrade has ended, any message of one without `quoted` may quote output. */
+export function withoutOutput<T extends Quoting>(view: StoreView, record: T): T {
   const { quoted } = record;
-  return redactTexts(record, quoted ? (text) => withoutQuotes(text, quoted.outputs) : withoutOlderOutput);
+  if (quoted) return redactTexts(record, (text) => withoutQuotes(text, quoted.outputs));
+  const isRecorded = (view.cluster()?.featureLevel ?? Infinity) >= LEVEL_OF_RECORDED_QUOTES;
+  return isRecorded ? record : redactTexts(record, () => REDACTED);
 }
 
 /** Adds to `quoted` those of the outputs that the record's messages have. `stored` is its previous version. */
@@ -23,18 +25,8 @@ export function withQuotedOutput<T extends Quoting>(record: T, stored: T, output
   const texts = textsOf(record);
   const used = outputs.filter((output) => texts.some((text) => rangesOf(text, output).length > 0));
   if (used.length === 0) return record;
-  // An older leader may have begun the operation.
-  const earlier = stored.quoted?.outputs ?? textsOf(stored).flatMap((text) => splitOlderMessage(text)[1] || []);
+  const earlier = stored.quoted?.outputs ?? [];
   return { ...record, quoted: { outputs: [...new Set([...earlier, ...used])] } };
-}
-
-/** For a cluster that cannot store `quoted` yet: drops the output that an older manager would show to viewers. */
-export function withoutUnrecognisedOutput<T>(record: T, outputs: readonly string[]): T {
-  return redactTexts(record, (text) => {
-    const [before] = splitOlderMessage(text);
-    const isShown = outputs.some((output) => rangesOf(text, output).some(([from]) => from < before.length));
-    return isShown ? withoutQuotes(text, outputs) : text;
-  });
 }
 
 /** Quotes may overlap, so all are located before any is replaced. */
@@ -61,12 +53,8 @@ function rangesOf(text: string, quote: string): readonly (readonly [from: number
   return ranges;
 }
 
-function withoutOlderOutput(text: string): string {
-  const [before, output, after] = splitOlderMessage(text);
-  return output === '' ? text : `${before}${REDACTED}${after}`;
-}
-
-function textsOf(record: unknown): readonly string[] {
+/** The sentences in a record. */
+export function textsOf(record: unknown): readonly string[] {
   const texts: string[] = [];
   redactTexts(record, (text) => {
     texts.push(text);

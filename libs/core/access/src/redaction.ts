@@ -5,7 +5,6 @@ import type { StoreView } from '@skep/store';
 import { cached } from './cached.ts';
 import { type AnyRow, redactIn } from './fields/field-rules.ts';
 import { SERVICE_FIELDS, TASK_FIELDS } from './fields/spec-fields.ts';
-import { olderTaskQuoteOf } from './older-wording.ts';
 import { withoutOutput, withoutQuotes } from './quoted-output.ts';
 import { REDACTED, redactOptions, redactorOf, redactTexts } from './redacted-values.ts';
 
@@ -83,7 +82,7 @@ function messageRedactor({ spec, history, updateStatus, jobStatus }: Service, hi
   const failures = [
     ...updates
       .filter(isOlder)
-      .flatMap(({ failureReason, message }) => failureReason ?? olderTaskQuoteOf(message) ?? []),
+      .flatMap(({ state, failureReason, message }) => failureReason ?? (state === 'completed' ? [] : message)),
     ...(jobStatus?.runs ?? []).filter(isOlder).flatMap(({ state, message }) => (state === 'failed' ? message : [])),
   ];
   // A message that repeats a failure may leave out its full stop.
@@ -109,19 +108,19 @@ export function redactVolume(original: Volume): Volume {
 }
 
 export function redactPin(view: StoreView, original: VolumePin): VolumePin {
-  const { definition, ...pin } = redactTexts(pinWithoutOutput(original), volumeRedactor(view, original.id));
+  const { definition, ...pin } = redactTexts(pinWithoutOutput(view, original), volumeRedactor(view, original.id));
   if (definition === undefined) return pin;
   return { ...pin, definition: { ...definition, driverOptions: redactOptions(definition.driverOptions) } };
 }
 
-function pinWithoutOutput(pin: VolumePin): VolumePin {
+function pinWithoutOutput(view: StoreView, pin: VolumePin): VolumePin {
   const { operation, history, backup } = pin;
-  const verification = backup?.verification && { verification: withoutOutput(backup.verification) };
+  const verification = backup?.verification && { verification: withoutOutput(view, backup.verification) };
   return {
     ...pin,
-    ...(operation && { operation: withoutOutput(operation) }),
-    ...(history && { history: { items: history.items.map(withoutOutput) } }),
-    ...(backup && { backup: { ...withoutOutput(backup), ...verification } }),
+    ...(operation && { operation: withoutOutput(view, operation) }),
+    ...(history && { history: { items: history.items.map((one) => withoutOutput(view, one)) } }),
+    ...(backup && { backup: { ...withoutOutput(view, backup), ...verification } }),
   };
 }
 

@@ -34,8 +34,8 @@ export {
 export { affectedByStandby, standbyNetworkOf } from './standby-network.ts';
 export { omitKnownSpecs, restoreSpecs, type SentTasks } from './spec-sources.ts';
 export { volumeSecrets } from './volume-secrets.ts';
-export { lacksMaintenancePages, maintenanceStackOf } from './maintenance.ts';
-export { isProxyNode, lacksExtendedOptions, proxyProblemOf } from './proxy-nodes.ts';
+export { maintenanceStackOf } from './maintenance.ts';
+export { isProxyNode, proxyProblemOf } from './proxy-nodes.ts';
 export {
   applyCredentialsChange,
   credentialsMessages,

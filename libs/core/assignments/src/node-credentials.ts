@@ -6,8 +6,7 @@ import { isToBePrepared } from './assignment-set.ts';
 
 /**
  * The registry credentials for a node's tasks. They go only where a task is still to be prepared or an image is to be
- * pulled in advance. An older worker sends a service's entry in `credentials` to the registry of any of the service's
- * images, so there is an entry only if the node can pull from no other registry for that service.
+ * pulled in advance. A service has an entry in `credentials` only if the node can pull from no other registry for it.
  */
 export function computeCredentials(
   view: StoreView,

@@ -1,10 +1,10 @@
 import type { PrepullOrder, Task } from '@skep/contracts';
 import { prepullOrderOf } from '@skep/objects';
-import { featureLevelOf, LEVEL_OF_PREFETCHES, type StoreView } from '@skep/store';
+import type { StoreView } from '@skep/store';
 
 /** What a node with these tasks is to pull in advance: at most one image for each service. */
 export function computePrepullOrders(view: StoreView, nodeId: string, tasks: readonly Task[]): readonly PrepullOrder[] {
-  const prefetcher = featureLevelOf(view.cluster()) < LEVEL_OF_PREFETCHES ? undefined : view.get('node', nodeId);
+  const prefetcher = view.get('node', nodeId);
   return [...Map.groupBy(tasks, ({ serviceId }) => serviceId)].flatMap(([serviceId, own]) => {
     const service = view.get('service', serviceId);
     return (service && prepullOrderOf(service, own, prefetcher)) ?? [];

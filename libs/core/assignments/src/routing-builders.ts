@@ -30,7 +30,7 @@ export function placedPortsOf(view: StoreView, serviceId: string): PlacedPort[] 
   });
 }
 
-/** Each group of routes is sent as a service of its own, which workers of every release understand. */
+/** Each group of routes is sent as a service of its own. */
 export function groupIdOf({ service, index }: ServedRoutes): string {
   return index === 0 ? service.id : `${service.id}/${index}`;
 }

@@ -12,12 +12,11 @@ import type {
 import { deepEqual, routesOf, stackOfSpec } from '@skep/objects';
 import { type EventOf, followKinds, type StoreView, waitsForPorts } from '@skep/store';
 import type { Exposures, ExposureStep } from './exposure.ts';
-import { lacksMaintenancePages, withoutTasksInMaintenance } from './maintenance.ts';
 import { reachAt } from './network-builders.ts';
 import { kept } from './network-model.ts';
 import type { NetworkSelection } from './network-state.ts';
 import { replaced } from './ordered-lists.ts';
-import { findExtendedOption, isProxyNode, lacksExtendedOptions } from './proxy-nodes.ts';
+import { isProxyNode } from './proxy-nodes.ts';
 import { findRivals } from './route-claims.ts';
 import { RoutedPorts } from './routed-ports.ts';
 import {
@@ -52,16 +51,11 @@ export class RoutingModel {
   /** Services that share a route. A change of one can move a route to another. */
   private rivalIds: readonly string[] = [];
   private areRivalsDirty = true;
-  private usesExtendedOptions = false;
-  private isUseDirty = true;
   private readonly dirtyServices = new Set<string>();
   private readonly dirtyNodes = new Set<string>();
   private readonly dirtyHosts = new Set<string>();
-  /** Every node that supports routes. */
+  /** Every node that has a worker. */
   private readonly nodes = new Map<string, ProxyRole>();
-  /** The nodes that cannot serve a maintenance page, and the backends that they are sent. */
-  private readonly pagelessIds = new Set<string>();
-  private pagelessBackends: readonly ServiceBackends[] = [];
   private readonly ports = new RoutedPorts();
   private options: ProxyOptions | undefined;
   private leavingOptions: ProxyOptions | undefined;
@@ -113,12 +107,8 @@ export class RoutingModel {
   /** Brings the model up to the view. Returns the nodes whose part may have changed. */
   update(view: StoreView, exposures: Exposures): ReadonlySet<string> {
     const { options, routes, backends, credentials } = this;
-    if (this.areOptionsDirty || this.isUseDirty) this.updateUse(view);
     if (this.areOptionsDirty) this.updateOptions(view);
     const affected = new Set([...this.updateNodes(view), ...this.updateServices(view, exposures)]);
-    if (routes !== this.routes || backends !== this.backends) {
-      this.pagelessBackends = withoutTasksInMaintenance(this.backends, this.routes);
-    }
     const mayNameOtherSecrets = options !== this.options || routes !== this.routes;
     this.updateCredentials(view, mayNameOtherSecrets);
     const isChanged = mayNameOtherSecrets || backends !== this.backends || credentials !== this.credentials;
@@ -132,8 +122,7 @@ export class RoutingModel {
     if (role === undefined || proxy === undefined) return {};
     const ports = this.ports.ofNode(nodeId);
     if (role === 'none') return { routing: { ports, ...NOTHING_TO_SERVE } };
-    const { routes, credentials } = this;
-    const backends = this.pagelessIds.has(nodeId) ? this.pagelessBackends : this.backends;
+    const { routes, backends, credentials } = this;
     return { routing: { ports, proxy, routes, backends }, credentials };
   }
 
@@ -149,7 +138,6 @@ export class RoutingModel {
   private followService(event: EventOf<'service'>): void {
     const isRouted = hasRoutes(event.object) || (event.action === 'updated' && hasRoutes(event.previous));
     this.areRivalsDirty ||= isRouted;
-    this.isUseDirty ||= isRouted;
     if (this.isEnabled && isRouted) this.dirtyServices.add(event.object.id);
   }
 
@@ -163,17 +151,9 @@ export class RoutingModel {
     for (const { serviceId } of view.tasksOnNode(after.id)) this.touch(serviceId, view);
   }
 
-  private updateUse(view: StoreView): void {
-    const before = this.usesExtendedOptions;
-    this.usesExtendedOptions = findExtendedOption(view) !== undefined;
-    this.isUseDirty = false;
-    if (before !== this.usesExtendedOptions) for (const id of this.nodes.keys()) this.dirtyNodes.add(id);
-  }
-
   /** A shutdown is left to the worker. It saves what it is sent, and would still be leaving after the reboot. */
   private roleOf(node: Node): ProxyRole {
     if (!isProxyNode(this.settings, node)) return 'none';
-    if (lacksExtendedOptions(node)) return this.usesExtendedOptions ? 'none' : 'serving';
     return node.spec.availability === 'drain' ? 'leaving' : 'serving';
   }
 
@@ -199,9 +179,7 @@ export class RoutingModel {
       const node = this.isEnabled ? view.get('node', nodeId) : undefined;
       if (node === undefined || !supportsRoutes(node)) this.nodes.delete(nodeId);
       else this.nodes.set(nodeId, this.roleOf(node));
-      const wasPageless = this.pagelessIds.delete(nodeId);
-      if (node !== undefined && lacksMaintenancePages(node)) this.pagelessIds.add(nodeId);
-      return this.nodes.get(nodeId) !== before || this.pagelessIds.has(nodeId) !== wasPageless;
+      return this.nodes.get(nodeId) !== before;
     });
   }
 

@@ -1,6 +1,6 @@
 import type { Network, Node, NodeNetwork } from '@skep/contracts';
 import { deepEqual, mustParseSubnet, parseSubnet, subnetsOverlap } from '@skep/objects';
-import { type ChangeEvent, featureLevelOf, LEVEL_OF_STANDBY_NETWORK, type StoreView } from '@skep/store';
+import type { ChangeEvent, StoreView } from '@skep/store';
 import { NO_EXPOSURES } from './exposure.ts';
 import { buildNetwork } from './network-builders.ts';
 import { isAllocated } from './network-model.ts';
@@ -14,9 +14,7 @@ const built = new WeakMap<Network, NodeNetwork>();
  * one of the node's own routes.
  */
 export function standbyNetworkOf(view: StoreView, nodeId: string): NodeNetwork | undefined {
-  const cluster = view.cluster();
-  if (featureLevelOf(cluster) < LEVEL_OF_STANDBY_NETWORK) return undefined;
-  const network = view.get('network', cluster?.defaultNetworkId ?? '');
+  const network = view.get('network', view.cluster()?.defaultNetworkId ?? '');
   if (network === undefined || !isAllocated(network) || !hasRoomFor(network, view.get('node', nodeId)))
     return undefined;
   const standby =

@@ -175,7 +175,6 @@ export {
 export {
   computeRotationStep,
   finishRotation,
-  hasOutdatedWorker,
   type RotationWait,
   rotationWaitOf,
 } from './cluster/root-rotation.ts';
@@ -354,6 +353,7 @@ export {
   findAwayNodes,
   findNodesBehind,
   findUnfitNodes,
+  hasWorker,
   isBrokenPath,
   keepsTunnels,
 } from './cluster/cluster-encryption.ts';
@@ -390,8 +390,6 @@ export {
   asRoutesUpdate,
   BACKEND_PROTOCOLS,
   type BackendProtocol,
-  extendedOptionsOf,
-  extendedSettingsOf,
   mentionsSwitches,
   protocolOf,
   routeNameOf,
@@ -497,7 +495,7 @@ export {
   remoteHostDataOf,
   unpinnedBindsOf,
 } from './projects/host-data.ts';
-export { DEFAULT_ISOLATION, supportsIsolation, withIsolation, withRequestedIsolation } from './services/isolation.ts';
+export { DEFAULT_ISOLATION, offersRuntime, withIsolation, withRequestedIsolation } from './services/isolation.ts';
 export { CONTAINER_NAME_LABEL, containerNameOf } from './networks/container-name.ts';
 export {
   ATTACHED_RUN_LABEL,

@@ -67,13 +67,13 @@ function maybeOrphan(context: ServiceContext, task: Task, plan: PlanBuilder): vo
   if (task.nodeId === '' || isTerminal(task.status.state)) return;
   // A task that was never assigned cannot be running on the node. The scheduler or the orchestrator handles it.
   if (compareTaskStates(task.status.state, 'assigned') < 0) return;
-  const { view, now } = context;
+  const { now } = context;
   const node = context.nodeOf(task);
   const reason = orphanReason(context, task, node);
   if (context.wakeAtMs !== undefined) plan.requeueAt(context.wakeAtMs);
   // An orphan is replaced, so work that runs once is left for the orchestrator to fail.
   if (reason === undefined || context.awaitsOutcome(task)) return;
-  plan.add(new ChangeDraft().requireNode(task.nodeId, node).orphan(task, reason, now, servedUntilOf(view, task)));
+  plan.add(new ChangeDraft().requireNode(task.nodeId, node).orphan(task, reason, now, servedUntilOf(task)));
 }
 
 function orphanReason(context: ServiceContext, task: Task, node: Node | undefined): string | undefined {

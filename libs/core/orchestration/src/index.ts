@@ -78,7 +78,6 @@ export {
   runsInVolume,
 } from './dependencies/included-runs.ts';
 export { withSkippedRun } from './dependencies/skip-run.ts';
-export { updateFailureOf, updateHoldOf } from './updates/update-reasons.ts';
 export { runningMigrationOf, stoppedMigrationWarning } from './dependencies/migrations.ts';
 export { wasStoppedOutside } from './slots/restart.ts';
 export { STOPPED_OUTSIDE, withoutDoubtfulCompletion, withoutRerunAdvice } from './node-loss/interrupted-run.ts';
@@ -107,4 +106,3 @@ export { type Timeline, wallTimeline } from './time-repair/timeline.ts';
 export type { AnswerSource } from './verdicts/observed-answers.ts';
 export { type AnswerCounts, sumOf } from './verdicts/compare-answers.ts';
 export type { FailedPath } from './verdicts/failure-shares.ts';
-export { unrepeatableKindIn } from './node-loss/run-once.ts';

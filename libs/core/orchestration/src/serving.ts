@@ -1,6 +1,6 @@
 import type { Service, Task, TaskStatus } from '@skep/contracts';
 import { hostnameOf, predefinedNetworkOf, routesOf, targetPortOf } from '@skep/objects';
-import { featureLevelOf, isProbed, isUnconfirmed, LEVEL_OF_STALLS, type StoreView, waitsForPorts } from '@skep/store';
+import { isUnconfirmed, type StoreView, waitsForPorts } from '@skep/store';
 
 type ClusterView = Pick<StoreView, 'cluster' | 'get'>;
 
@@ -8,7 +8,7 @@ type ClusterView = Pick<StoreView, 'cluster' | 'get'>;
 export function closedPortsOf(view: ClusterView, service: Service, task: Task): readonly number[] {
   const routes = routesOf(service.spec);
   const { routePorts } = task.status;
-  if (routes.length === 0 || !waitsForPorts(view) || (routePorts === undefined && !isProbed(view, task))) return [];
+  if (routes.length === 0 || !waitsForPorts(view)) return [];
   const ports = new Set(routes.flatMap((route) => targetPortOf(route) ?? []));
   return [...ports].filter((port) => routePorts?.open.includes(port) !== true);
 }
@@ -59,7 +59,7 @@ function remedyFor(port: number, listeners: readonly string[]): string {
 }
 
 /** For the status that ends a task: when it ceased to count as serving, if that was before its end is known. */
-export function servedUntilOf(view: StoreView, task: Task): Pick<TaskStatus, 'servedUntilMs'> {
+export function servedUntilOf(task: Task): Pick<TaskStatus, 'servedUntilMs'> {
   const hasCeased = task.status.state === 'running' && (task.desiredState !== 'running' || task.stranded === true);
-  return hasCeased && featureLevelOf(view.cluster()) >= LEVEL_OF_STALLS ? { servedUntilMs: task.meta.updatedAtMs } : {};
+  return hasCeased ? { servedUntilMs: task.meta.updatedAtMs } : {};
 }

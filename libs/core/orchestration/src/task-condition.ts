@@ -18,14 +18,7 @@ import {
   sameApartFromPlacement,
 } from '@skep/objects';
 import { bindingHostDataOf, VolumeNeeds } from '@skep/scheduling';
-import {
-  featureLevelOf,
-  LEVEL_OF_SINGLE_RUNS,
-  LEVEL_OF_STALLS,
-  LEVEL_OF_VERDICTS,
-  RouteReadiness,
-  type StoreView,
-} from '@skep/store';
+import { RouteReadiness, type StoreView } from '@skep/store';
 import { EVACUATED, whyNotEvacuated } from './node-loss/evacuation.ts';
 import { hasHoldCode } from './hold.ts';
 import {
@@ -201,7 +194,6 @@ export class ServiceContext extends Moment {
   get runsOnce(): boolean {
     this.once ??=
       resolveRestartPolicy(this.service.spec.task).condition !== 'any' &&
-      featureLevelOf(this.view.cluster()) >= LEVEL_OF_SINGLE_RUNS &&
       mustRunOnce(this.timeline.convertView(this.view), this.service, this.timelineNowMs);
     return this.once;
   }
@@ -281,9 +273,7 @@ export class ServiceContext extends Moment {
     if (status?.state !== 'updating') return false;
     const works = (task: Task): boolean =>
       !this.isOutdated(task) && (this.isServing(task) || task.status.state === 'complete');
-    this.inDoubt ??=
-      status.prepulling === true ||
-      (featureLevelOf(this.view.cluster()) >= LEVEL_OF_VERDICTS && !this.view.tasksOfService(id).some(works));
+    this.inDoubt ??= status.prepulling === true || !this.view.tasksOfService(id).some(works);
     return this.inDoubt;
   }
 
@@ -384,12 +374,7 @@ export class ServiceContext extends Moment {
     if (isUnassigned(task) || isTerminal(task.status.state)) return false;
     if (isShuttingDown(node) || node.spec.availability === 'drain') return false;
     const isFenced = task.spec.fenceAfterMs !== undefined && task.slot !== 0;
-    return (
-      !isFenced &&
-      featureLevelOf(this.view.cluster()) >= LEVEL_OF_STALLS &&
-      !hasExclusiveVolume(this.view, task) &&
-      this.otherEvictionReason(task) === undefined
-    );
+    return !isFenced && !hasExclusiveVolume(this.view, task) && this.otherEvictionReason(task) === undefined;
   }
 
   /** Why the task must be evicted even if its node is up. */

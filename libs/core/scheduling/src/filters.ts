@@ -8,8 +8,8 @@ import {
   formatBytes,
   hostnameIn,
   meetsConstraint,
+  offersRuntime,
   parseConstraint,
-  supportsIsolation,
 } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { describeSecondServer } from './local-volumes/first-server.ts';
@@ -209,12 +209,12 @@ function has(names: readonly string[], wanted: string): boolean {
 }
 
 const hasRuntime: NodeFilterMaker = ({ spec }) => {
-  const { isolation } = spec.container;
-  if (isolation === undefined) return undefined;
-  const problem = isolation.runtime === '' ? 'worker too old for pid and ipc' : `missing runtime ${isolation.runtime}`;
+  const runtime = spec.container.isolation?.runtime;
+  if (!runtime) return undefined;
+  const problem = `missing runtime ${runtime}`;
   return {
     code: 'runtime',
-    accepts: ({ node }) => supportsIsolation(node, isolation),
+    accepts: ({ node }) => offersRuntime(node, runtime),
     explain: (count) => `${problem} on ${nodes(count)}`,
     detail: () => problem,
   };
@@ -230,36 +230,6 @@ const hasVolumes: NodeFilterMaker = (task) => {
     accepts: ({ node }) => wanted.every((name) => node.description?.volumes?.names.includes(name) === true),
     explain: (count) => `volume not present on ${nodes(count)}`,
     detail: () => `volume not present: ${wanted.join(', ')} required`,
-  };
-};
-
-const takesFiles: NodeFilterMaker = ({ spec }) => {
-  if (spec.container.files === undefined) return undefined;
-  return {
-    code: 'files',
-    accepts: ({ node }) => node.description?.takesFiles === true,
-    explain: (count) => `worker too old for secrets and configs on ${nodes(count)}`,
-    detail: () => 'worker too old for secrets and configs: upgrade it',
-  };
-};
-
-const servesApiSocket: NodeFilterMaker = ({ spec }) => {
-  if (!asksForApiSocket(spec.container)) return undefined;
-  return {
-    code: 'api-socket',
-    accepts: ({ node }) => node.description?.servesApiSockets === true,
-    explain: (count) => `worker too old for an API socket on ${nodes(count)}`,
-    detail: () => 'worker too old for an API socket: upgrade it',
-  };
-};
-
-const mountsProjects: NodeFilterMaker = ({ spec }) => {
-  if (!spec.container.mounts.some(({ project }) => project)) return undefined;
-  return {
-    code: 'project',
-    accepts: ({ node }) => node.description?.mountsProjects === true,
-    explain: (count) => `worker too old for a project's mounts on ${nodes(count)}`,
-    detail: () => "worker too old for a project's mounts: upgrade it",
   };
 };
 
@@ -455,9 +425,6 @@ const OF_NODE: readonly NodeFilterMaker[] = [
   hasPlugins,
   hasRuntime,
   hasVolumes,
-  takesFiles,
-  servesApiSocket,
-  mountsProjects,
 ];
 const OF_ROOM: readonly FilterMaker[] = [
   hasLocalData,

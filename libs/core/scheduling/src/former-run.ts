@@ -11,7 +11,7 @@ import {
   resolveRestartPolicy,
   stackOfSpec,
 } from '@skep/objects';
-import { featureLevelOf, LEVEL_OF_SINGLE_RUNS, type StoreView } from '@skep/store';
+import type { StoreView } from '@skep/store';
 
 /**
  * For work that runs once, a task of a removed service that may still be doing it, under the same name or a former one.
@@ -20,7 +20,7 @@ import { featureLevelOf, LEVEL_OF_SINGLE_RUNS, type StoreView } from '@skep/stor
 export function findFormerRun(view: StoreView, task: Task, serviceIds: Iterable<string>): Task | undefined {
   if (resolveRestartPolicy(task.spec).condition === 'any') return undefined;
   const service = view.get('service', task.serviceId);
-  if (service === undefined || featureLevelOf(view.cluster()) < LEVEL_OF_SINGLE_RUNS) return undefined;
+  if (service === undefined) return undefined;
   // A deploy creates a migration before the service whose dependency makes it one.
   const isDeploying = (): boolean =>
     view.list('revision').some(({ stack, state }) => state === 'applying' && stack === stackOfSpec(service.spec));

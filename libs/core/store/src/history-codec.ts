@@ -39,15 +39,15 @@ const innerLines = new WeakMap<RetainedCommit, string>();
 /** The lines that tell a history, oldest commit first. */
 export function* historyLines(
   commits: readonly RetainedCommit[],
-  { inPatches, specs }: { readonly inPatches: boolean; readonly specs: SpecReferences | undefined },
+  specs: SpecReferences,
 ): Generator<string, void, undefined> {
   const spanOf = spansOf(commits);
   for (const held of commits) {
     const { commit, sizeBytes } = held;
-    const isLasting = inPatches && commit.events.every((event) => isInner(event, spanOf(event)));
+    const isLasting = commit.events.every((event) => isInner(event, spanOf(event)));
     let line = isLasting ? innerLines.get(held) : undefined;
     if (line === undefined) {
-      const events = commit.events.map((event) => toWritten(event, spanOf(event), inPatches, specs));
+      const events = commit.events.map((event) => toWritten(event, spanOf(event), specs));
       line = JSON.stringify({ versionIndex: commit.versionIndex, sizeBytes, events });
       if (isLasting) innerLines.set(held, line);
     }
@@ -71,16 +71,11 @@ function isInner(event: ChangeEvent, { first, last }: Span): boolean {
   return event !== first && event !== last;
 }
 
-function toWritten(
-  event: ChangeEvent,
-  { first, last }: Span,
-  inPatches: boolean,
-  specs: SpecReferences | undefined,
-): WrittenEvent {
+function toWritten(event: ChangeEvent, { first, last }: Span, specs: SpecReferences): WrittenEvent {
   const { action, kind, object } = event;
   const before = event === first ? beforeOf(event) : undefined;
   const isAfterKnown = action === 'removed' || event === last;
-  const isPatch = !isAfterKnown && action === 'updated' && inPatches;
+  const isPatch = !isAfterKnown && action === 'updated';
   const changes = isPatch ? exactChanges(event.previous, object) : undefined;
   const after = isAfterKnown || changes !== undefined ? undefined : object;
   const write = (whole: AnyObject | undefined): WrittenObject | undefined =>

@@ -1,5 +1,4 @@
 import { applyChanges, roughChangesOf } from '@skep/objects';
-import { featureLevelOf, LEVEL_OF_COPIES, LEVEL_OF_PATCHES, LEVEL_OF_SPEC_REFERENCES } from './feature-level.ts';
 import type {
   Change,
   CopyAction,
@@ -18,22 +17,17 @@ import { isWrittenAlike } from './written-alike.ts';
 const PARTS_CHANGED_MAX = 64;
 
 /**
- * A change as it goes into the log. Once all managers can read that, an object that is updated is written as what
- * differs from the version that the change was based on: what a write costs does not depend on what the object holds
- * besides. `view` is the leader's; what it holds meanwhile does not matter to whoever applies the transaction.
+ * A change as it goes into the log. An object that is updated is written as what differs from the version that the
+ * change was based on: what a write costs does not depend on what the object holds besides. `view` is the leader's;
+ * what it holds meanwhile does not matter to whoever applies the transaction.
  */
 export function toTransaction(view: StoreView, change: Change, atMs: number): Transaction {
   const { preconditions } = change;
-  const featureLevel = featureLevelOf(view.cluster());
-  if (featureLevel < LEVEL_OF_PATCHES) return { atMs, preconditions, actions: change.actions };
   const basedOn = Map.groupBy(preconditions, ({ id }) => id);
   const left = new Set(preconditions);
   const actions = change.actions.map((action, at) => {
     if (action.action === 'create') {
-      const copy = featureLevel < LEVEL_OF_COPIES ? undefined : copyOf(change.actions[at - 1], action);
-      return (
-        copy ?? (featureLevel < LEVEL_OF_SPEC_REFERENCES ? undefined : instanceOf(view, action, basedOn)) ?? action
-      );
+      return copyOf(change.actions[at - 1], action) ?? instanceOf(view, action, basedOn) ?? action;
     }
     const id = action.action === 'remove' ? action.id : action.object.id;
     const precondition = basedOn.get(id)?.findLast(({ kind }) => kind === action.kind);

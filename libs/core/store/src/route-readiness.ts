@@ -1,6 +1,5 @@
 import type { Route, Service, Task } from '@skep/contracts';
 import { formerVersions, routeNameOf, routesOf, targetPortOf } from '@skep/objects';
-import { featureLevelOf, LEVEL_OF_PORT_PROBES } from './feature-level.ts';
 import type { StoreView } from './types.ts';
 
 /** Routes of a service that lead to the same port, and did so in its former versions. */
@@ -22,18 +21,12 @@ interface FormerPort {
 
 /** Whether routes and updates wait for ports. Nothing is probed while the proxy is disabled. */
 export function waitsForPorts(view: Pick<StoreView, 'cluster'>): boolean {
-  const cluster = view.cluster();
-  return cluster?.proxy?.enabled === true && featureLevelOf(cluster) >= LEVEL_OF_PORT_PROBES;
+  return view.cluster()?.proxy?.enabled === true;
 }
 
 /** Whether the task serves, but some proxy has not confirmed that it knows the task. */
 export function isUnconfirmed({ status }: Task): boolean {
   return status.state === 'running' && status.routePorts?.awaitsProxies === true;
-}
-
-/** Whether the task's node reports on routed ports. */
-export function isProbed(view: Pick<StoreView, 'get'>, { nodeId }: Task): boolean {
-  return view.get('node', nodeId)?.description?.proxy?.probesPorts === true;
 }
 
 /**

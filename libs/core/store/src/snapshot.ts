@@ -1,26 +1,14 @@
 import { parseJsonObject, StoreFormatError } from './format-error.ts';
 import { HistoryReader, historyLines } from './history-codec.ts';
 import type { RetainedCommit } from './change-history.ts';
-import { LEVEL_OF_HISTORY_IN_SNAPSHOTS, LEVEL_OF_PATCHES, LEVEL_OF_SPEC_REFERENCES } from './feature-level.ts';
 import { isObjectKind } from './kinds.ts';
 import { SpecReferences } from './spec-references.ts';
 import type { ObjectKind, StoredObject, StoredObjects } from './types.ts';
 
-/**
- * Raised when lines are written in a way that an older program would misread; all are read. Format 2, from feature
- * level 2 on, carries the newest changes as well; format 3, from level 3 on, has them in patches; format 4, from level
- * 8 on, has each task spec once.
- */
-const FORMAT_OF_OBJECTS = 1;
-const FORMAT_WITH_HISTORY = 2;
-const FORMAT_WITH_PATCHES = 3;
-const FORMAT_WITH_SPEC_REFERENCES = 4;
-const FORMATS: readonly unknown[] = [
-  FORMAT_OF_OBJECTS,
-  FORMAT_WITH_HISTORY,
-  FORMAT_WITH_PATCHES,
-  FORMAT_WITH_SPEC_REFERENCES,
-];
+/** Raised when lines are written in a way that the previous release would misread. */
+const FORMAT = 4;
+/** Format 1 has only the objects, 2 adds the newest changes, 3 has those as patches, and 4 has each task spec once. */
+const FORMATS: readonly unknown[] = [1, 2, 3, FORMAT];
 
 /** The objects of one kind, as they were when the snapshot was taken. */
 interface KindCapture {
@@ -38,39 +26,26 @@ export class Snapshot {
   readonly versionIndex: number;
   readonly objectCount: number;
   private readonly captures: readonly KindCapture[];
-  private readonly format: number;
-  private readonly history: History | undefined;
+  private readonly history: History;
 
-  constructor(versionIndex: number, captures: readonly KindCapture[], history: History, featureLevel: number) {
+  constructor(versionIndex: number, captures: readonly KindCapture[], history: History) {
     this.versionIndex = versionIndex;
     this.captures = captures;
-    this.format = formatOf(featureLevel);
-    this.history = this.format >= FORMAT_WITH_HISTORY ? history : undefined;
+    this.history = history;
     this.objectCount = captures.reduce((sum, capture) => sum + capture.count, 0);
   }
 
   /** The lines, without line ends, made one by one as they are asked for. To be gone through once. */
   *lines(): Generator<string, void, undefined> {
-    const { format, versionIndex, objectCount, history } = this;
-    yield JSON.stringify({
-      format,
-      versionIndex,
-      objectCount,
-      ...(history && { changesAfter: history.floor, changeCount: history.commits.length }),
-    });
-    const specs = format >= FORMAT_WITH_SPEC_REFERENCES ? new SpecReferences() : undefined;
+    const { versionIndex, objectCount, history } = this;
+    const changes = { changesAfter: history.floor, changeCount: history.commits.length };
+    yield JSON.stringify({ format: FORMAT, versionIndex, objectCount, ...changes });
+    const specs = new SpecReferences();
     for (const { kind, objects } of this.captures) {
-      for (const object of objects) yield JSON.stringify({ kind, object: specs?.toWritten(kind, object) ?? object });
+      for (const object of objects) yield JSON.stringify({ kind, object: specs.toWritten(kind, object) });
     }
-    if (history !== undefined)
-      yield* historyLines(history.commits, { inPatches: format >= FORMAT_WITH_PATCHES, specs });
+    yield* historyLines(history.commits, specs);
   }
-}
-
-function formatOf(featureLevel: number): number {
-  if (featureLevel >= LEVEL_OF_SPEC_REFERENCES) return FORMAT_WITH_SPEC_REFERENCES;
-  if (featureLevel >= LEVEL_OF_PATCHES) return FORMAT_WITH_PATCHES;
-  return featureLevel >= LEVEL_OF_HISTORY_IN_SNAPSHOTS ? FORMAT_WITH_HISTORY : FORMAT_OF_OBJECTS;
 }
 
 /** The newest changes, and the version after which they are all there. */
@@ -156,15 +131,15 @@ function parseHeader(line: string): Header {
   if (!FORMATS.includes(format)) {
     throw new StoreFormatError(
       'unknown-format',
-      `The snapshot has format ${String(format)}, but this version reads formats ${FORMAT_OF_OBJECTS} to ` +
-        `${FORMAT_WITH_SPEC_REFERENCES}. Upgrade Skep to the version that wrote it.`,
+      `The snapshot has format ${String(format)}, but this version reads formats 1 to ${FORMAT}. ` +
+        'Upgrade Skep to the version that wrote it.',
     );
   }
   if (!Number.isSafeInteger(versionIndex) || !Number.isSafeInteger(objectCount)) {
     throw new StoreFormatError('malformed', "The snapshot's header lacks a version or a count.");
   }
   const header = { versionIndex: versionIndex as number, objectCount: objectCount as number };
-  if (format === FORMAT_OF_OBJECTS) return header;
+  if (format === 1) return header;
   const { changesAfter: floor, changeCount: count } = rest;
   if (!Number.isSafeInteger(floor) || !Number.isSafeInteger(count)) {
     throw new StoreFormatError('malformed', "The snapshot's header lacks the start or count of its changes.");

@@ -3,7 +3,6 @@ import type { Cluster, Meta, Node, Task } from '@skep/contracts';
 import { ChangeHistory } from './change-history.ts';
 import { noteCommitTime } from './commit-time.ts';
 import { emptyContents, replaceNode, replaceTask, type Tables } from './contents.ts';
-import { featureLevelOf, LEVEL_OF_HISTORY_IN_SNAPSHOTS } from './feature-level.ts';
 import { StoreFormatError } from './format-error.ts';
 import { userOfFile } from './file-users.ts';
 import { nameOf, OBJECT_KINDS } from './kinds.ts';
@@ -136,7 +135,7 @@ export class Store implements StoreView {
     }
     const commit: CommitEvent = { versionIndex, events };
     noteCommitTime(commit, transaction.atMs);
-    this.remember(commit, sizeBytes);
+    this.history.note(commit, sizeBytes + removedBytes(commit));
     this.index = versionIndex;
     return { kind: 'applied', commit };
   }
@@ -157,7 +156,7 @@ export class Store implements StoreView {
       return { kind, count: this.count(kind), objects: this.tables[kind].capture() };
     });
     const history = { floor: this.history.floor, commits: this.history.capture() };
-    return new Snapshot(this.index, captures, history, featureLevelOf(this.cluster()));
+    return new Snapshot(this.index, captures, history);
   }
 
   /** Makes a store from the lines of a snapshot. Throws StoreFormatError when they are not a whole one. */
@@ -224,25 +223,6 @@ export class Store implements StoreView {
     const task = { ...object };
     this.shareParts(task, { before: undefined, isWritten: true });
     this.replace(kind, undefined, task);
-  }
-
-  /** Whether snapshots carry the history: all members can read it. */
-  private get keepsHistory(): boolean {
-    return featureLevelOf(this.cluster()) >= LEVEL_OF_HISTORY_IN_SNAPSHOTS;
-  }
-
-  /**
-   * From the level on which snapshots carry it, all managers hold the same history. Before they do not (a snapshot of
-   * format 1 came without), so with that level all of them begin anew.
-   */
-  private remember(commit: CommitEvent, sizeBytes: number): void {
-    const before = commit.events.find((event) => event.kind === 'cluster');
-    const isNowKept =
-      before?.kind === 'cluster' &&
-      this.keepsHistory &&
-      featureLevelOf(before.action === 'updated' ? before.previous : undefined) < LEVEL_OF_HISTORY_IN_SNAPSHOTS;
-    if (isNowKept) this.history = new ChangeHistory(this.index);
-    this.history.note(commit, sizeBytes + removedBytes(commit));
   }
 
   private checkPreconditions(preconditions: readonly Precondition[]): Refusal | undefined {

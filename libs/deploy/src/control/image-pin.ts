@@ -20,7 +20,7 @@ import {
 } from '@skep/objects';
 import type { RpcClient } from '@skep/ports';
 import { READ } from './control.ts';
-import { failedWith, isFailedCall } from './failed-call.ts';
+import { isFailedCall } from './failed-call.ts';
 
 export interface PinOptions {
   readonly images: Pick<RpcClient<ImagesMethods>, 'listImageNames' | 'resolveImage'>;
@@ -93,14 +93,13 @@ async function compare(
   request: { readonly image: string; readonly serviceName: string; readonly comparedDigest: string },
   { images, readCredentials }: PinOptions,
 ): Promise<{ readonly isSame: boolean; readonly problem?: string }> {
-  const tooOld = { isSame: false, problem: 'the cluster needs an upgrade for that' };
   const credentials = await readCredentials?.();
   try {
     const { isSame } = await images.resolveImage({ ...request, ...(credentials && { credentials }) }, READ);
-    return isSame === undefined ? tooOld : { isSame };
+    return { isSame: isSame === true };
   } catch (error) {
     if (!isFailedCall(error)) throw error;
-    return error.code === 'unimplemented' ? tooOld : { isSame: false, problem: error.message.replace(/\.$/, '') };
+    return { isSame: false, problem: error.message.replace(/\.$/, '') };
   }
 }
 
@@ -110,13 +109,8 @@ async function findPoolImage(
   stack: string | undefined,
   { images }: PinOptions,
 ): Promise<ImageName | undefined> {
-  try {
-    const { names } = await images.listImageNames({ names: [name] }, READ);
-    return names.find((one) => one.imageId !== '' && !imageNameFor(one, stack)?.inRegistry);
-  } catch (error) {
-    if (failedWith(error, 'unimplemented')) return undefined;
-    throw error;
-  }
+  const { names } = await images.listImageNames({ names: [name] }, READ);
+  return names.find((one) => one.imageId !== '' && !imageNameFor(one, stack)?.inRegistry);
 }
 
 /** The twelve digits that Docker shows of a digest. */

@@ -2,7 +2,7 @@ import type { ImagesMethods, Service, ServiceSpec } from '@skep/contracts';
 import { stackOfSpec } from '@skep/objects';
 import type { RpcClient } from '@skep/ports';
 
-/** A node takes 16 requests of the leader at a time, and an older leader refuses any more. */
+/** A node takes 16 requests of the leader at a time. */
 const LOOKUPS_RUNNING_MAX = 8;
 
 type Images = Pick<RpcClient<ImagesMethods>, 'listImageNames' | 'resolveImage'>;

@@ -105,11 +105,8 @@ export class CreateRequest {
     };
   }
 
-  /**
-   * For an engine that serves API 1.`apiMinor`. It has the first endpoint only; the caller connects the others.
-   * `allowsDnsFallback` says whether all nodes can tell the fallback of `withStartupDns` from the user's servers.
-   */
-  engineBody(ports: readonly StandalonePort[], apiMinor: number, allowsDnsFallback: boolean): JsonObject {
+  /** For an engine that serves API 1.`apiMinor`. It has the first endpoint only; the caller connects the others. */
+  engineBody(ports: readonly StandalonePort[], apiMinor: number): JsonObject {
     const { body, hostConfig } = this;
     const [first] = this.endpoints;
     const env = body.texts('Env');
@@ -123,7 +120,7 @@ export class CreateRequest {
         ...hostConfig.json,
         ...(this.mode.name !== '' && { NetworkMode: this.mode.name }),
         ...(ports.length > 0 && { PortBindings: engineBindings(hostConfig, ports) }),
-        ...this.startupDns(allowsDnsFallback && apiMinor < INTERNAL_DNS_API),
+        ...this.startupDns(apiMinor < INTERNAL_DNS_API),
       },
       NetworkingConfig: { EndpointsConfig: first === undefined ? {} : { [first.name]: first.settings } },
     };

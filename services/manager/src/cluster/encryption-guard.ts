@@ -5,6 +5,7 @@ import {
   ENCRYPTION_STAGE,
   findAwayNodes,
   findNodesBehind,
+  hasWorker,
   isBrokenPath,
 } from '@skep/objects';
 import { ownCall, RpcError, type RpcHandlers } from '@skep/ports';
@@ -13,7 +14,7 @@ import { CLUSTER_KEY, KeyedJobs, type LoopDependencies } from '../state/reconcil
 import { proposeUntilApplied } from '../state/reconcile/propose-changes.ts';
 import { awaitsProbe } from './encryption-stage.ts';
 
-/** Traffic may be lost all this time. It ends before an older swarmctl says, after 30 s, that the switch goes on. */
+/** Traffic may be lost all this time.  */
 const PROOF_DEADLINE_MS = 25_000;
 const PROBE_MS = 3_000;
 const RETRY_MS = 250;
@@ -109,7 +110,7 @@ export class EncryptionGuard extends KeyedJobs<GuardDependencies> {
     const behind = findNodesBehind(store.view.cluster()?.encryption, all);
     if (behind.length > 0) return { kind: 'unknown', why: describeObstacles(behind) };
     // A manager without a worker has no tunnels, and would not answer.
-    const workers = all.filter(({ description }) => description?.encryptionProgress !== undefined);
+    const workers = all.filter(hasWorker);
     const away = new Set(findAwayNodes(workers));
     const nodes = workers.filter((node) => !away.has(node)).map(({ id }) => id);
     if (nodes.length < 2) return { kind: 'passed' };

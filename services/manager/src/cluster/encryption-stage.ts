@@ -1,5 +1,5 @@
 import { computeEncryptionStep, ENCRYPTION_STAGE, findNodesBehind, keepsTunnels } from '@skep/objects';
-import { type Change, featureLevelOf, LEVEL_OF_ENCRYPTION_PROBES, type StoreView, updateOf } from '@skep/store';
+import { type Change, type StoreView, updateOf } from '@skep/store';
 
 /** Moves the cluster's encryption one stage towards what was asked for, once all nodes have confirmed theirs. */
 export function computeStageChange(view: StoreView): readonly Change[] {
@@ -17,7 +17,7 @@ export function computeStageChange(view: StoreView): readonly Change[] {
  */
 export function awaitsProbe(view: StoreView): boolean {
   const { encryption, encryptionFailure } = view.cluster() ?? {};
-  if (encryption === undefined || featureLevelOf(view.cluster()) < LEVEL_OF_ENCRYPTION_PROBES) return false;
+  if (encryption === undefined) return false;
   const { enabled, stage } = encryption;
   if (enabled && stage === ENCRYPTION_STAGE.sending) return true;
   if (stage !== (enabled ? ENCRYPTION_STAGE.tunnels : ENCRYPTION_STAGE.sending)) return false;

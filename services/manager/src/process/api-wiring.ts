@@ -48,7 +48,7 @@ import type { GrpcRaftTransport } from '../cluster/raft/grpc-transport.ts';
 import { membershipHandlers, removeMember } from '../cluster/raft/membership.ts';
 import type { RaftNode } from '../cluster/raft/raft-node.ts';
 import { dockerApiDialer, taskApiHandlers } from '../api/tunnels/api-connections.ts';
-import { dialAsCaller, transfersLayers } from '../api/tunnels/tunnel-access.ts';
+import { dialAsCaller } from '../api/tunnels/tunnel-access.ts';
 import { TunnelBroker } from '../engines/pool/tunnel-broker.ts';
 import type { TrafficMonitor } from '../monitoring/traffic/traffic-monitor.ts';
 import type { UsageMonitor } from '../monitoring/usage/usage-monitor.ts';
@@ -237,7 +237,6 @@ export class ApiWiring {
       clock,
       logger,
       dial,
-      transfersLayers: (nodeId) => transfersLayers(this.store.view, nodeId),
       neededIds: () => neededImageIds(this.store.view),
       listNames: async (names, signal) => (await this.api.Images.listImageNames({ names }, ownCall(signal))).names,
     });

@@ -1,5 +1,6 @@
 import { RunnableGroup, until } from '@skep/adapter-system';
 import type { Clock, Logger, Runnable } from '@skep/ports';
+import { migrate } from '../state/migrations/migrate.ts';
 import type { ReplicatedStore } from '../state/replicated-store.ts';
 
 /** After a part failed: time for another manager to take over before this one would try again. */
@@ -17,8 +18,8 @@ export interface LeaderDutiesOptions {
 
 /**
  * Runs what only the leader does, for as long as this manager leads. The parts start once everything committed before
- * is applied, are stopped the moment leadership is lost, and when one of them fails leadership is given up: a leader
- * that does half its work is worse than an election.
+ * is applied and migrated, are stopped the moment leadership is lost, and when one of them fails leadership is given
+ * up: a leader that does half its work is worse than an election.
  */
 export class LeaderDuties implements Runnable {
   readonly name = 'leader-duties';
@@ -37,9 +38,9 @@ export class LeaderDuties implements Runnable {
       const lost = untilLeading(store, false, AbortSignal.any([signal, spell.signal])).then(() => spell.abort());
       try {
         logger.info('leader-duties-started');
-        await new RunnableGroup('leader', this.options.createComponents(), logger).run(
-          AbortSignal.any([signal, spell.signal]),
-        );
+        const leading = AbortSignal.any([signal, spell.signal]);
+        await migrate(this.options, leading);
+        if (!leading.aborted) await new RunnableGroup('leader', this.options.createComponents(), logger).run(leading);
       } catch (error) {
         // Losing leadership in the middle of a proposal looks like a failure of the part that made it; it is none.
         if (!spell.signal.aborted && store.leadership().isReadyLeader) {

@@ -1,7 +1,7 @@
 import type { NodeRefusal } from '@skep/contracts';
 import { deepEqual } from '@skep/objects';
 import { type Clock, RpcError } from '@skep/ports';
-import { featureLevelOf, LEVEL_OF_NODE_REFUSALS, updateOf } from '@skep/store';
+import { updateOf } from '@skep/store';
 import { PROPOSAL_DEADLINE_MS } from './reconcile/propose-changes.ts';
 import type { ReplicatedStore } from './replicated-store.ts';
 
@@ -49,7 +49,6 @@ export class NodeRefusals {
     const { store, clock, writing } = this;
     const node = store.view.get('node', nodeId);
     if (node === undefined || writing.has(nodeId)) return;
-    if (featureLevelOf(store.view.cluster()) < LEVEL_OF_NODE_REFUSALS) return;
     const { status, description, meta } = node;
     // The caller is a copy of the machine, such as an old disk image.
     if (status.state === 'ready' || certificateUntilMs < (description?.certificateExpiresAtMs ?? 0)) return;

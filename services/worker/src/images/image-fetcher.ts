@@ -23,7 +23,7 @@ export class ImageFetcher {
   private readonly dependencies: ImageFetcherDependencies;
   /** By name: an image that stands for the cluster's here, because this engine has another platform or image store. */
   private readonly substitutes = new Map<string, { readonly imageId: string; readonly localId: string }>();
-  /** By pinned ID: its copy's ID, if this image store computes another. An older leader gives it no keep name. */
+  /** By pinned ID: its copy's ID, if this image store computes another.  */
   private readonly localIds = new Map<string, string>();
   private managerAddress: string | undefined;
 
@@ -90,7 +90,7 @@ export class ImageFetcher {
       return { unnamedId };
     } catch (cause) {
       if (!(cause instanceof RpcError) || signal.aborted) throw cause;
-      if (cause.code === 'not-found' || cause.code === 'unimplemented') return undefined;
+      if (cause.code === 'not-found') return undefined;
       if (cause.code === 'failed-precondition') throw new EngineError('invalid', cause.message, 'terminal', { cause });
       throw new EngineError('pull-failed', failure(cause.message), 'temporary', { cause });
     } finally {

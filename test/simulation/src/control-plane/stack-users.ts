@@ -132,7 +132,6 @@ export class StackUsers {
     await deployStack(api.Control, request, {
       onStep: () => undefined,
       ...(!isDetached && { wait: (_applied, release) => this.awaitVerdict(release) }),
-      isInterruption: (error) => error instanceof GivenUp,
       revision: {
         ...{ stacks: api.Stacks, token, file: {}, rollbackOnFailure, timeoutMs: TIMEOUT_MS },
         sleep: (durationMs, signal) => clock.sleep(durationMs, signal),

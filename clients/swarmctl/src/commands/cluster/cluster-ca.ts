@@ -27,7 +27,6 @@ const REMOVE = 'remove it with "swarmctl node rm --force"';
 const WAITS: readonly (readonly [RotationWait, string])[] = [
   ['manager', `the manager has not switched yet. If it is down, start it, or demote it and ${REMOVE}`],
   ['offline', `the worker is not connected. If this lasts, start it, or ${REMOVE}`],
-  ['outdated', 'the worker is too old to change its root. Upgrade Skep there'],
   ['renewal', "the worker has not renewed its certificate yet. If this lasts, see the worker's log"],
 ];
 

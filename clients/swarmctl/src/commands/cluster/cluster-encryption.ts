@@ -29,21 +29,13 @@ const POLL_PERIOD_MS = 250;
  */
 export async function setEncryption(connection: Connection, terminal: Terminal, enabled: boolean): Promise<void> {
   const wasOff = (await connection.control.getCluster({}, READ)).cluster.encryption?.enabled !== true;
-  const asked = await request(connection, enabled);
-  if (enabled && asked.encryption?.enabled !== true) {
-    throw new CliError('failed', 'Encryption cannot be turned on yet. Upgrade all managers first.');
-  }
-  const { cluster, nodes } = await awaitSwitch(connection, terminal, enabled);
-  const isJustProbed = wasOff && cluster.encryption?.probed === true;
-  if (enabled && nodes.length > 1 && !isJustProbed) await mustCarryTraffic(connection, terminal, wasOff);
+  await request(connection, enabled);
+  const nodes = await awaitSwitch(connection, terminal, enabled);
+  if (enabled && nodes.length > 1 && !wasOff) await mustCarryTraffic(connection);
   report(terminal, enabled, nodes);
 }
 
-function awaitSwitch(
-  connection: Connection,
-  terminal: Terminal,
-  enabled: boolean,
-): Promise<{ readonly cluster: Cluster; readonly nodes: readonly Node[] }> {
+function awaitSwitch(connection: Connection, terminal: Terminal, enabled: boolean): Promise<readonly Node[]> {
   const goal = enabled ? ENCRYPTION_STAGE.enforced : ENCRYPTION_STAGE.off;
   const word = enabled ? 'on' : 'off';
   let seen = { stage: -1, atMs: 0 };
@@ -61,7 +53,7 @@ function awaitSwitch(
     }
     const stage = encryption?.stage ?? ENCRYPTION_STAGE.off;
     const behind = findNodesBehind(encryption, nodes);
-    if ((stage === goal || keepsTunnels(cluster, nodes)) && behind.length === 0) return { cluster, nodes };
+    if ((stage === goal || keepsTunnels(cluster, nodes)) && behind.length === 0) return nodes;
     if (stage !== seen.stage) seen = { stage, atMs: terminal.now() };
     const isProbing = (enabled && stage === ENCRYPTION_STAGE.sending) || behind.length === 0;
     if (terminal.now() - seen.atMs < (isProbing ? PROBING_DEADLINE_MS : STAGE_DEADLINE_MS)) return undefined;
@@ -75,16 +67,14 @@ function awaitSwitch(
   });
 }
 
-/** For encryption that was on already, and for clusters below feature level 11, whose leader does not probe. */
-async function mustCarryTraffic(connection: Connection, terminal: Terminal, wasOff: boolean): Promise<void> {
+/** For encryption that was on already. The leader probes the tunnels only while it turns encryption on. */
+async function mustCarryTraffic(connection: Connection): Promise<void> {
   const findBroken = async (): Promise<readonly NetworkFinding[]> =>
     (await findNetworkErrors(connection)).filter(isBrokenPath);
   // Twice, because a busy node can miss the probes of one round.
   const broken = (await findBroken()).length === 0 ? [] : await findBroken();
   if (broken.length === 0) return;
-  if (wasOff) await setEncryption(connection, terminal, false);
-  const outcome = wasOff ? 'Encryption was turned off again, because' : 'Encryption is on, but';
-  const lines = [`${outcome} the tunnels do not carry all traffic:`, ...broken.map(describeFinding)];
+  const lines = ['Encryption is on, but the tunnels do not carry all traffic:', ...broken.map(describeFinding)];
   throw new CliError('failed', lines.join('\n  '));
 }
 

@@ -5,7 +5,7 @@ import { readLoadOutput, sendImage, TransferError } from '@skep/adapter-docker/t
 import { noteMoved } from '@skep/adapter-grpc';
 import type { ImageTransfer, Node } from '@skep/contracts';
 import { describeTransfer, hostnameOf, isTransferred } from '@skep/objects';
-import { CliError, failedWith } from '../../cli/cli-error.ts';
+import { CliError } from '../../cli/cli-error.ts';
 import { repeat } from '../../cli/repeat.ts';
 import type { Terminal } from '../../cli/terminal.ts';
 import type { Connection } from '../../client/connection.ts';
@@ -61,12 +61,7 @@ async function pushLayers(push: ImagePush, name: string, interrupted: AbortSigna
   const { connection, node, socketPath, terminal } = push;
   const line = new ProgressLine(terminal.err);
   const sendWhole = (reason: string): undefined => void line.note(`Sending all of ${name}: ${reason}.`);
-  const tooOld = `node ${hostnameOf(node)} or a manager needs an upgrade to take single layers`;
-  if (node.description?.transfersLayers !== true) return sendWhole(tooOld);
-  const stream = await dialNode(connection, { nodeId: node.id, transfer: {} }).catch((error: unknown) => {
-    if (!failedWith(error, 'failed-precondition')) throw error;
-  });
-  if (stream === undefined) return sendWhole(tooOld);
+  const stream = await dialNode(connection, { nodeId: node.id, transfer: {} });
   let remedy = '';
   let unpacking: NodeJS.Timeout | undefined;
   const onProgress = (transfer: ImageTransfer): void => {

@@ -72,16 +72,13 @@ function localEngine(socketPath: string): RemoteEngine {
   });
 }
 
-/** The manager's own node if it can take single layers, which saves one transfer. */
+/** The manager's own node if it is usable, which saves one transfer. */
 async function chooseNode({ control }: Connection): Promise<Node> {
   const { nodes, selfNodeId } = await listNodes(control);
   const usable = nodes.filter(
-    ({ status, description }) =>
-      status.state === 'ready' && description?.opensTunnels === true && description.engine.problem === undefined,
+    ({ status, description }) => status.state === 'ready' && description?.engine.problem === undefined,
   );
-  const current = usable.filter(({ description }) => description?.transfersLayers === true);
-  const candidates = current.length > 0 ? current : usable;
-  const node = candidates.find(({ id }) => id === selfNodeId) ?? candidates[0];
+  const node = usable.find(({ id }) => id === selfNodeId) ?? usable[0];
   if (node !== undefined) return node;
   throw new CliError('failed', 'No node is ready to take an image. Run "swarmctl node ls" to see their state.');
 }

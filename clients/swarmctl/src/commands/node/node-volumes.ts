@@ -26,7 +26,7 @@ export function listPinnedVolumes(connection: Connection): Promise<readonly Loca
   return forWarning(mustListPinnedVolumes(connection));
 }
 
-/** For warnings only, so a manager that is too old or does not answer counts as having none. */
+/** For warnings only, so a manager that does not answer counts as having none. */
 export async function forWarning<T>(listing: Promise<readonly T[]>): Promise<readonly T[]> {
   try {
     return await listing;

@@ -73,8 +73,7 @@ function addEnable(parent: Command, terminal: Terminal): Command {
         enabled: true,
       });
       await update(connection, changesOf, terminal);
-      const { nodes, settings = NEVER_ENABLED } = await waitForNodes(connection);
-      refuseDropped(changes, flags.list('dns-zone').some(Boolean), settings);
+      const { nodes } = await waitForNodes(connection);
       const failing = nodes.filter(({ problem }) => problem !== '');
       warn(terminal, ...failing.map(({ hostname, problem }) => `node ${hostname}: ${problem}`));
       printLine(terminal.out, `The proxy runs on ${nodes.length - failing.length} of ${nodes.length} nodes.`);
@@ -109,20 +108,6 @@ async function readChanges(flags: FlagReader): Promise<Changes> {
     ...optional('drainTimeoutMs', 'drain-timeout', () => flags.durationMs('drain-timeout')),
     ...optional('dashboard', 'dashboard', readDashboard),
   };
-}
-
-/** A manager of an earlier release drops what it does not know, without an error. */
-function refuseDropped({ proxyProtocolFrom, dashboard }: Changes, wantsDns: boolean, stored: ProxySettings): void {
-  const dropped = [
-    (proxyProtocolFrom?.items.length ?? 0) > 0 && stored.proxyProtocolFrom === undefined && '--proxy-protocol-from',
-    dashboard?.hsts === true && stored.dashboard?.hsts !== true && "the dashboard's hsts",
-    wantsDns && stored.dns === undefined && 'DNS-01',
-  ].filter((setting) => setting !== false);
-  if (dropped.length === 0) return;
-  throw new CliError(
-    'failed',
-    `The proxy is enabled without ${dropped.join(' and ')}, because a manager is too old. Upgrade every manager.`,
-  );
 }
 
 function readCa(file: string): Promise<string> {

@@ -86,7 +86,7 @@ async function update(
     const credentials = present('registryCredentials', registryCredentials);
     const response = await control.updateService({ ...request, ...credentials }, READ);
     const updated = response.service;
-    warn(terminal, ...ineffectiveServiceFlags(service.spec, flags, known), ...serviceWarningsOf(response, spec));
+    warn(terminal, ...ineffectiveServiceFlags(service.spec, flags, known), ...serviceWarningsOf(response));
     // Repeating the command whose update was paused must not turn its failure into a success.
     const isRepeated = updated.meta.versionIndex === service.meta.versionIndex && !flags.hasAny(['replicas']);
     return { service: updated, needsRollout: isRepeated || flags.hasAny(['image']) };

@@ -14,7 +14,7 @@ export async function recordOf({ images }: Connection, name: string): Promise<Im
   try {
     return (await images.listImageNames({ names: [name] }, READ)).names[0];
   } catch (error) {
-    if (failedWith(error, 'unimplemented') || failedWith(error, 'invalid-argument')) return undefined;
+    if (failedWith(error, 'invalid-argument')) return undefined;
     throw error;
   }
 }

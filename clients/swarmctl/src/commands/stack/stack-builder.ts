@@ -76,7 +76,7 @@ export class StackBuilder {
     return this.findId(`/images/${encodeURI(reference)}/json`);
   }
 
-  /** Undefined after any refusal, such as that of an older manager. */
+  /** Undefined after any refusal. */
   private async findId(path: string): Promise<string | undefined> {
     const { message } = await this.api.send({ method: 'GET', path });
     return message.statusCode === 200 ? ((await json(message)) as { readonly Id: string }).Id : void message.resume();

@@ -13,7 +13,7 @@ import { addImageFlags } from '../../registry/image-flags.ts';
 import { addProgressFlags } from '../../spec/service-flags.ts';
 import { NotConverged } from '../../wait/not-converged.ts';
 import { lastingFailure, waitForRelease } from '../../wait/release.ts';
-import { isInterruption, type ProgressFlags, readProgressFlags, type WaitOptions } from '../../wait/wait.ts';
+import { type ProgressFlags, readProgressFlags, type WaitOptions } from '../../wait/wait.ts';
 import { printStep, rethrowProblems, waitForApplied } from '../apply/deploy-shell.ts';
 import { RepeatedWarnings } from './repeated-warnings.ts';
 import {
@@ -117,7 +117,7 @@ async function deploy(
       if (step.kind === 'summary') warnings.printCount();
     },
     onStandingWarning: (message) => warnings.warn(message, message),
-    ...(waiting.detach ? {} : { wait, isInterruption }),
+    ...(waiting.detach ? {} : { wait }),
     revision: {
       stacks: connection.stacks,
       token: randomUUID(),

@@ -103,7 +103,7 @@ async function readChanges(stacks: Connection['stacks'], revision: StackRevision
     .getRevisionChanges({ stack, number, asRollback: false }, READ)
     .catch((error: unknown) => {
       // A deploy has just pushed it out of the history.
-      if (!failedWith(error, 'not-found') && !failedWith(error, 'unimplemented')) throw error;
+      if (!failedWith(error, 'not-found')) throw error;
     });
   return changes?.known === true ? summariseChanges(stack, changes.services) : undefined;
 }

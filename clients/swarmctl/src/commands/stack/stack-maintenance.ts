@@ -6,7 +6,7 @@ import { parseDuration } from '@skep/compose/values';
 import type { GetMaintenanceRequest, GetMaintenanceResponse, Maintenance } from '@skep/contracts';
 import { MAINTENANCE_PAGE_BYTES_MAX, parseIpRange } from '@skep/objects';
 import { Argument, type Command } from 'commander';
-import { CliError, failedWith } from '../../cli/cli-error.ts';
+import { CliError } from '../../cli/cli-error.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { warn } from '../../cli/warning.ts';
 import { type Connection, withConnection } from '../../client/connection.ts';
@@ -52,9 +52,10 @@ export function addStackMaintenance(parent: Command, terminal: Terminal): void {
     const maintenance = await readMaintenance(state, flags);
     const stack = await resolveStackName(given, terminal);
     await withConnection(addressFor(command, terminal), async (connection) => {
-      const { versionIndex, warnings } = await connection.stacks
-        .setMaintenance({ stack, ...(maintenance && { maintenance }) }, READ)
-        .catch(rethrowTooOld);
+      const { versionIndex, warnings } = await connection.stacks.setMaintenance(
+        { stack, ...(maintenance && { maintenance }) },
+        READ,
+      );
       warn(terminal, ...warnings);
       refuseUnconfirmed(stack, state, await waitForProxies(connection, { stack, versionIndex }, timeoutMs, terminal));
       printLine(terminal.out, `Maintenance of ${stack} is ${state}.`);
@@ -86,11 +87,6 @@ async function readPage(file: string): Promise<string> {
   // ASCII that was saved as UTF-16 is valid UTF-8, with NUL bytes.
   if (!isUtf8(bytes) || bytes.includes(0)) refuse('it is not UTF-8. Convert it');
   return bytes.toString();
-}
-
-function rethrowTooOld(error: unknown): never {
-  if (!failedWith(error, 'unimplemented')) throw error;
-  throw new CliError('failed', 'A manager is too old for maintenance pages. Upgrade every manager.');
 }
 
 /** Returns the leader's answer once no further proxy is expected to confirm, or the time is up. */

@@ -5,7 +5,6 @@ import type { HostPathFinding } from '@skep/contracts';
 import type { Problem } from '@skep/deploy';
 import { listNodes, listServices, listTasks, READ } from '@skep/deploy/control';
 import { isCheckablePath, isSystemPath, pathWithin, stackOfSpec } from '@skep/objects';
-import { featureLevelOf, LEVEL_OF_PROJECT_MOUNTS } from '@skep/store';
 import { failedWith } from '../../cli/cli-error.ts';
 import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { warn } from '../../cli/warning.ts';
@@ -43,23 +42,18 @@ export async function planMounts(
   flags: MountFlags,
   terminal: Terminal,
 ): Promise<MountedStack> {
-  const { isSupported, ...cluster } = await readCluster(connection, given.stack);
+  const cluster = await readCluster(connection, given.stack);
   const isOnNode = !isRemote(connection.address);
   const asConfigs = given.hostMounts.filter((use) =>
     flags.sendFiles === undefined
       ? runsAsConfigs(given, cluster.running, use)
-      : flags.sendFiles && (use.readOnly || isOnNode || !isSupported),
+      : flags.sendFiles && (use.readOnly || isOnNode),
   );
   const input = asConfigs.length === 0 ? given : await given.withConfigs(asConfigs);
   const { stack, folders, hostMounts, defined } = input;
   const specs = new Map(defined.services.map(({ spec }) => [spec.annotations.name, spec]));
   const withSteps = defined.services.flatMap(({ spec, preStart }) => (preStart ? spec.annotations.name : []));
   const plan = new MountPlan({ ...cluster, stack, folders, specs, withSteps });
-  if (!isSupported) {
-    for (const use of hostMounts) explainOldCluster(plan, use);
-    warn(terminal, ...plan.warnings);
-    return { input, problems: plan.problems };
-  }
   const onNodes = hostMounts.filter((use) => isOnNode || use.path === use.source).map(({ source }) => source);
   const findings = await inspect(connection, [...onNodes, ...formerHostPaths(plan, hostMounts).values()]);
   const { hostPaths, projectFiles } = chooseModes(plan, hostMounts, { isOnNode, findings });
@@ -93,25 +87,15 @@ export async function planMounts(
 async function readCluster(
   { control, volumePins }: Connection,
   stack: string,
-): Promise<Pick<MountFacts, 'running' | 'tasks' | 'nodes' | 'volumes'> & { readonly isSupported: boolean }> {
-  const [{ cluster }, { nodes }, listed] = await Promise.all([
-    control.getCluster({}, READ),
-    listNodes(control),
-    listServices(control),
-  ]);
+): Promise<Pick<MountFacts, 'running' | 'tasks' | 'nodes' | 'volumes'>> {
+  const [{ nodes }, listed] = await Promise.all([listNodes(control), listServices(control)]);
   const services = listed.map(({ service }) => service).filter(({ spec }) => stackOfSpec(spec) === stack);
   const running = new Map(services.map(({ spec }) => [spec.annotations.name, spec]));
-  const workers = nodes.filter(({ status, description }) => status.state !== 'down' && description?.engine.version);
-  const isSupported =
-    services.some(({ spec }) => spec.task.container.mounts.some(({ project }) => project)) ||
-    (featureLevelOf(cluster) >= LEVEL_OF_PROJECT_MOUNTS &&
-      workers.every(({ description }) => description?.mountsProjects));
-  if (!isSupported) return { isSupported, running, nodes, tasks: [], volumes: [] };
   const [tasks, { volumes }] = await Promise.all([
     services.length === 0 ? [] : listTasks(control, { services: services.map(({ id }) => id) }),
     volumePins.listLocalVolumes({ names: [], withSizes: false }, READ),
   ]);
-  return { isSupported, running, nodes, tasks, volumes };
+  return { running, nodes, tasks, volumes };
 }
 
 /** Whether the stack has the mount from a deploy with --send-files. */
@@ -128,18 +112,6 @@ function runsAsConfigs({ stack, folders }: StackInput, running: MountFacts['runn
       )
     );
   });
-}
-
-function explainOldCluster(plan: MountPlan, use: HostMount): void {
-  const remedy = 'Upgrade all nodes with "swarmctl cluster upgrade"';
-  if (use.pin === true || use.policy)
-    plan.refuse(use, `this cluster cannot pin or back up a bind mount. ${remedy}`, 'refused');
-  else if (use.path !== use.source) {
-    plan.warn(
-      use,
-      `mounts ${use.source}, which other nodes may not have. ${remedy}${use.readOnly ? ', or use --send-files' : ''}`,
-    );
-  }
 }
 
 /** Only admins may ask, and only they may add a bind mount. */

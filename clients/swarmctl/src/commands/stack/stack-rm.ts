@@ -33,7 +33,7 @@ export function addStackRm(parent: Command, terminal: Terminal): void {
   });
 }
 
-/** False if the node cannot be asked, as with an older worker. */
+/** False if the node cannot be asked. */
 async function hasContainer(connection: Connection, nodeId: string, containerId: string): Promise<boolean> {
   try {
     const request = { method: 'GET', path: `/containers/${containerId}/json` };

@@ -63,9 +63,7 @@ export function addStackRun(parent: Command, terminal: Terminal): void {
     await withConnection(addressFor(command, terminal), async (connection) => {
       const reference = await findService(connection, given, terminal);
       const exitCode = await terminal.interruptible(async (interrupted) => {
-        const { service } = await connection.control
-          .runOneOff({ reference, ...settings }, READ)
-          .catch(explainOldManager);
+        const { service } = await connection.control.runOneOff({ reference, ...settings }, READ);
         return follow(connection, service, { flags: attachment, terminal }, interrupted);
       });
       if (exitCode !== 0) throw new ContainerExited(exitCode ?? EXIT_INTERRUPTED);
@@ -92,11 +90,6 @@ async function findService({ control }: Connection, given: string, terminal: Ter
  */
 function stopSignalOfCommand(): string {
   return fstatSync(0).isCharacterDevice() ? 'SIGINT' : 'SIGTERM';
-}
-
-function explainOldManager(error: unknown): never {
-  if (!failedWith(error, 'unimplemented')) throw error;
-  throw new CliError('failed', 'The managers are too old for "stack run". Run "swarmctl cluster upgrade".');
 }
 
 /** Removes the job afterwards, unless only the connection has ended. The leader removes one that stays. */

@@ -1,5 +1,5 @@
 import { stackOf } from '@skep/deploy';
-import { failedWith, isFailedCall } from '../../cli/cli-error.ts';
+import { isFailedCall } from '../../cli/cli-error.ts';
 import type { Terminal } from '../../cli/terminal.ts';
 import { warn } from '../../cli/warning.ts';
 import type { Connection } from '../../client/connection.ts';
@@ -21,7 +21,7 @@ export async function printUrls(
     terminal.err.write(renderColumns(rows.map(([address, ...rest]) => [`  ${address}`, ...rest])));
   } catch (error) {
     if (!isFailedCall(error)) throw error;
-    if (!failedWith(error, 'unimplemented')) warn(terminal, `Cannot list the URLs of ${stack}: ${error.message}`);
+    warn(terminal, `Cannot list the URLs of ${stack}: ${error.message}`);
   }
 }
 

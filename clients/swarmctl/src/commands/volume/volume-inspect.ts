@@ -6,7 +6,6 @@ import { warn } from '../../cli/warning.ts';
 import { type Connection, withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor, wantsStale } from '../../client/host-flag.ts';
 import { listNodes, nodeNamer, READ } from '../../client/listing.ts';
-import { listLocalVolumes } from '../../client/local-volumes.ts';
 import { addInspectFlags, type InspectFlags, printInspection } from '../../output/formatting/inspection.ts';
 import { describeLocalVolume } from '../../output/volumes/local-volume-description.ts';
 import { describeVolume } from '../../output/volumes/volume-description.ts';
@@ -36,7 +35,7 @@ export function addVolumeInspect(parent: Command, terminal: Terminal): void {
       );
       const names = references.filter((_, at) => clustered[at] === undefined);
       const request = { names, withSizes: true, ...(wantsStale(command) && { stale: true }) };
-      const listed = names.length === 0 ? undefined : await listLocalVolumes(connection, request);
+      const listed = names.length === 0 ? undefined : await connection.volumePins.listLocalVolumes(request, READ);
       const found = references.map((name, at) => clustered[at] ?? mustFind(listed?.volumes ?? [], name));
       const pretty = (): readonly string[] =>
         found.map((one) =>

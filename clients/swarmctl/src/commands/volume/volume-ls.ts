@@ -5,7 +5,6 @@ import { warn } from '../../cli/warning.ts';
 import { withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor, wantsStale } from '../../client/host-flag.ts';
 import { listNodes, listVolumes, nodeNamer, READ } from '../../client/listing.ts';
-import { listLocalVolumes } from '../../client/local-volumes.ts';
 import { checkListFormat, type ListFlags, type Listing, printListing } from '../../output/formatting/format.ts';
 import { LOCAL_VOLUME_HEADER, localVolumeRow } from '../../output/volumes/local-volume-description.ts';
 import {
@@ -70,7 +69,7 @@ export function addVolumeLs(parent: Command, terminal: Terminal): void {
       const rows = volumes.map((volume) => volumeRow(volume, nameOf));
       const cluster = { header: VOLUME_HEADER, rows, objects: volumes, ids: volumes.map(({ id }) => id) };
       if (flags.quiet === true || flags.format !== undefined) return printListing(terminal.out, flags, cluster);
-      const found = await listLocalVolumes(connection, request);
+      const found = await connection.volumePins.listLocalVolumes(request, READ);
       const local = localListing(found.volumes);
       const [first = local, second] = [cluster, local].filter(({ ids }) => ids.length > 0);
       printListing(terminal.out, flags, first);

@@ -8,7 +8,6 @@ import { printLine, type Terminal } from '../../cli/terminal.ts';
 import { type Connection, withConnection } from '../../client/connection.ts';
 import { addHostFlag, addressFor } from '../../client/host-flag.ts';
 import { READ } from '../../client/listing.ts';
-import { listLocalVolumes } from '../../client/local-volumes.ts';
 import { describeLastBackup, placeOfCopy } from '../../output/volumes/local-volume-description.ts';
 
 /** An engine deletes a volume's files before it answers. */
@@ -64,17 +63,12 @@ async function removeVolume(
     await connection.control.removeVolume({ reference, force: flags.force === true }, READ);
   } catch (error) {
     if (!failedWith(error, 'not-found')) throw error;
-    const [volume] = (await listLocalVolumes(connection, { names: [reference], withSizes: flags.yes !== true }))
-      .volumes;
+    const [volume] = (
+      await connection.volumePins.listLocalVolumes({ names: [reference], withSizes: flags.yes !== true }, READ)
+    ).volumes;
     if (volume === undefined) throw error;
     await confirmRemoval(volume, flags, terminal);
-    await connection.volumePins.removeLocalVolume({ name: reference }, COPY_REMOVAL).catch((cause: unknown) => {
-      if (!failedWith(cause, 'unimplemented')) throw cause;
-      throw kept(
-        volume,
-        `Upgrade the managers, or run "docker volume rm ${reference}" through the cluster's Docker API.`,
-      );
-    });
+    await connection.volumePins.removeLocalVolume({ name: reference }, COPY_REMOVAL);
   }
 }
 

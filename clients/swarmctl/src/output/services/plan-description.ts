@@ -82,10 +82,8 @@ function isVariable({ path }: PlannedField): boolean {
   return path.startsWith('environment.');
 }
 
-function describeRestarts({ deed, restartCount, tasks, fields }: PlannedService): string {
+function describeRestarts({ deed, restartCount: count = 0, tasks, fields }: PlannedService): string {
   if (deed !== 'update') return '';
-  // Older managers send no count.
-  const count = restartCount ?? tasks.filter((task) => task.deed === 'update' || task.deed === 'move').length;
   if (count > 0) return `, restarts ${count} ${count === 1 ? 'task' : 'tasks'}`;
   // A one-shot service or a job has no task to restart, but its new spec runs.
   const runs = tasks.some((task) => task.deed === 'create') && fields.some(({ path }) => path.startsWith('task.'));

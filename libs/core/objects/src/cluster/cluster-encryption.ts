@@ -99,7 +99,8 @@ function obstaclesOf(nodes: readonly Node[], why: (node: Node) => string | undef
   });
 }
 
-function hasWorker({ usableSinceAtMs, status }: Node): boolean {
+/** False for a manager on which no worker has ever run. */
+export function hasWorker({ usableSinceAtMs, status }: Node): boolean {
   return usableSinceAtMs !== undefined || status.address !== '';
 }
 
@@ -110,9 +111,8 @@ function isAway({ status }: Node): boolean {
 function whyUnfit(node: Node): string | undefined {
   const { encryption, encryptionProgress: progress } = node.description ?? {};
   if (isAway(node)) return `is ${node.status.state}. Bring it back, or remove it with "swarmctl node rm".`;
-  if (progress === undefined) return 'runs a worker that is too old for this. Upgrade Skep on it.';
-  const problem = encryption?.problem || progress.problem;
-  return problem === '' ? undefined : `cannot use WireGuard. ${problem} The worker checks again within 30 seconds.`;
+  const problem = encryption?.problem || progress?.problem;
+  return problem ? `cannot use WireGuard. ${problem} The worker checks again within 30 seconds.` : undefined;
 }
 
 function whyUnreached({ description }: Node, nodes: readonly Node[]): string | undefined {

@@ -9,21 +9,15 @@ const RETIRED_ROOTS_MAX = 10;
  * Why a rotation waits for a node.
  * - manager: its manager has not switched to the new root.
  * - offline: its worker has no session.
- * - outdated: its worker is too old to change its root.
  * - renewal: its worker is renewing, or waits for its turn.
  */
-export type RotationWait = 'manager' | 'offline' | 'outdated' | 'renewal';
+export type RotationWait = 'manager' | 'offline' | 'renewal';
 
 /** The leader's next step. */
 export type RotationStep =
   | { readonly kind: 'wait' }
   | { readonly kind: 'advance'; readonly rotation: RootRotation }
   | { readonly kind: 'finish' };
-
-/** Whether the node has a connected worker that cannot take part in a rotation. */
-export function hasOutdatedWorker({ status, description }: Node): boolean {
-  return status.state === 'ready' && description?.rootDigest === undefined;
-}
 
 /** Undefined when the node no longer depends on the old root. */
 export function rotationWaitOf(node: Node, rotation: RootRotation): RotationWait | undefined {
@@ -34,8 +28,7 @@ export function rotationWaitOf(node: Node, rotation: RootRotation): RotationWait
     if (status.address === '' || status.state === 'down') return undefined;
   }
   if (description?.rootDigest === rotation.digest) return undefined;
-  if (status.state !== 'ready') return 'offline';
-  return hasOutdatedWorker(node) ? 'outdated' : 'renewal';
+  return status.state === 'ready' ? 'renewal' : 'offline';
 }
 
 /** Workers renew only after all managers have switched, because a worker that has renewed trusts only the new root. */

@@ -56,19 +56,7 @@ export function routeUrl(route: Route): string {
   return `${tlsOf(route) === 'off' ? 'http' : 'https'}://${route.host}${route.path}`;
 }
 
-/** The route's options that managers and workers below feature level 10 do not know, as users write them. */
-export function extendedOptionsOf({ backendTls, exact, hsts }: Route): readonly string[] {
-  return [backendTls === true && 'protocol=https', exact === true && 'exact', hsts === true && 'hsts'].filter(
-    (option) => option !== false,
-  );
-}
-
-/** The same for the proxy's settings. */
-export function extendedSettingsOf({ proxyProtocolFrom, dashboard }: ProxySettings): readonly string[] {
-  return [...(proxyProtocolFrom ? ['--proxy-protocol-from'] : []), ...(dashboard ? extendedOptionsOf(dashboard) : [])];
-}
-
-/** Whether one of the routes says anything about one of those options, which an older client cannot do. */
+/** Whether one of the routes says anything about `exact`, `hsts` or `backendTls`. */
 export function mentionsSwitches(routes: readonly Route[]): boolean {
   return routes.some(({ exact, hsts, backendTls }) => (exact ?? hsts ?? backendTls) !== undefined);
 }

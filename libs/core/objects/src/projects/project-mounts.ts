@@ -87,7 +87,7 @@ export function hostVolumeOf({ stack, path, pin }: ProjectMount): object {
   return { Name: pin?.volume, Driver: 'local', DriverOpts: { type: 'none', o: 'rbind', device: pin?.path }, Labels };
 }
 
-/** Docker's clients and older ones drop the field, and the service would then start without its files or its pin. */
+/** Docker's clients drop the field, and the service would then start without its files or its pin. */
 export function withKeptProjectMounts(spec: ServiceSpec, stored: ServiceSpec): ServiceSpec {
   if (!stored.task.container.mounts.some(({ project }) => project)) return spec;
   return mapMounts(spec, (mount) => {

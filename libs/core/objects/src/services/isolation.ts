@@ -8,7 +8,7 @@ export function withIsolation(spec: ServiceSpec, isolation: Isolation | undefine
   return { ...spec, task: { ...spec.task, container: { ...container, ...(isolation && { isolation }) } } };
 }
 
-/** An older client drops the field from a spec that it has read, so only an explicit default removes it. */
+/** An update without the field keeps it, so only an explicit default removes it. */
 export function withRequestedIsolation(spec: ServiceSpec, stored: ServiceSpec | undefined): ServiceSpec {
   const isolation = spec.task.container.isolation ?? stored?.task.container.isolation;
   if (isolation === undefined) return spec;
@@ -16,7 +16,6 @@ export function withRequestedIsolation(spec: ServiceSpec, stored: ServiceSpec | 
 }
 
 /** An engine also takes the name of any containerd shim on its PATH, such as io.containerd.kata.v2, and lists none. */
-export function supportsIsolation({ description }: Node, { runtime }: Isolation): boolean {
-  const names = description?.engine.runtimes?.names;
-  return names !== undefined && (runtime === '' || runtime.includes('.') || names.includes(runtime));
+export function offersRuntime({ description }: Node, runtime: string): boolean {
+  return runtime.includes('.') || description?.engine.runtimes?.names.includes(runtime) === true;
 }

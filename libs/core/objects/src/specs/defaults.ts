@@ -114,7 +114,7 @@ export interface ResolvedUpdateConfig {
   readonly progressDeadlineMs: number;
   /** 0: none. */
   readonly canary: number;
-  /** Its default is not written out, because an older manager would drop it. */
+  /** Its default is not written out. */
   readonly maxErrorRatio?: number;
 }
 

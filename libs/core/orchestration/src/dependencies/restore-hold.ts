@@ -2,7 +2,7 @@
 import type { Service, VolumePin } from '@skep/contracts';
 import { endsByItself, isOneOff, OPERATION_LABEL, stackOfSpec } from '@skep/objects';
 import { servicesMounting } from '@skep/scheduling';
-import { type EventOf, featureLevelOf, LEVEL_OF_SINGLE_RUNS, type StoreView } from '@skep/store';
+import type { EventOf, StoreView } from '@skep/store';
 import { isOneShot } from './completion.ts';
 import { holdReason } from '../hold.ts';
 import { dependenciesOf } from './dependency.ts';
@@ -25,7 +25,6 @@ export function findAwaitedRestore(view: StoreView, service: Service): VolumePin
   const stack = stackOfSpec(service.spec);
   if (stack === undefined || !isOneShot(service) || isOneOff(service)) return undefined;
   if (OPERATION_LABEL in service.spec.annotations.labels) return undefined;
-  if (featureLevelOf(view.cluster()) < LEVEL_OF_SINGLE_RUNS) return undefined;
   const pin = view
     .list('pin')
     .find((one) => one.stack === stack && one.operation?.kind === 'restore' && mayReach(view, service, [one]));

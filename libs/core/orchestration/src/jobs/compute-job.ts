@@ -1,7 +1,6 @@
 import { inSteps, type Steps } from '@skep/base';
 import type { JobRun, JobStatus, Task } from '@skep/contracts';
 import { deepEqual, FINISHED_AFTER_STOP, hostnameIn, isOneOff, isTerminal } from '@skep/objects';
-import { featureLevelOf, LEVEL_OF_SINGLE_RUNS } from '@skep/store';
 import { ChangeDraft, PlanBuilder, type ServicePlan } from '../plan.ts';
 import { isOrderedToStop, isUnassigned, type ServiceContext } from '../task-condition.ts';
 import { stepSchedule } from './due-run.ts';
@@ -110,7 +109,7 @@ function stepStatus(context: ServiceContext, summaries: readonly RunSummary[], p
     if (!schedule.suspend) plan.requeueAt(Math.min(step.nextAtMs ?? Number.POSITIVE_INFINITY, now + REQUEUE_MS_MAX));
   }
   const pruned = pruneRuns(status, service);
-  if (schedule !== undefined || featureLevelOf(context.view.cluster()) < LEVEL_OF_SINGLE_RUNS) return pruned;
+  if (schedule !== undefined) return pruned;
   // A restore must know of a migration's last success, also after a failed run or a rollback.
   const success = status.runs.findLast(isSuccess);
   return success === undefined || pruned.runs.includes(success) ? pruned : { ...pruned, formerSuccess: success };

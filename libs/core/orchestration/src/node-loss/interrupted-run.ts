@@ -1,13 +1,13 @@
 // Work that may not be retried fails if a drain, a reboot or a preemption cuts it off. So does a migration with retries
 // whose exit code does not rule out that it had finished. Other tasks just start again.
 import type { ServiceSpec, Task, TaskStatus } from '@skep/contracts';
-import { FINISHED_AFTER_STOP, isKnownToEnd, isOneOff, isTerminal } from '@skep/objects';
-import { featureLevelOf, LEVEL_OF_SINGLE_RUNS, type StoreView } from '@skep/store';
+import { FINISHED_AFTER_STOP, isKnownToEnd, isOneOff, isTerminal, unrepeatableKindOf } from '@skep/objects';
+import type { StoreView } from '@skep/store';
 import { ChangeDraft, PlanBuilder, type ServicePlan } from '../plan.ts';
 import { wasStoppedOutside } from '../slots/restart.ts';
 import { DRAINED, hasBegunWork, INTERRUPTED, isUnassigned, type ServiceContext } from '../task-condition.ts';
 import { NODE_DOWN } from './lost-node.ts';
-import { canRerun, rerunRemedy, unrepeatableKindIn } from './run-once.ts';
+import { canRerun, rerunRemedy } from './run-once.ts';
 
 export const STOPPED_OUTSIDE = 'it was stopped outside Skep, as by a reboot or a restart of its engine';
 /** Nothing tells a program that has finished from one that exits with 0 when it is told to stop. */
@@ -23,7 +23,7 @@ const BEFORE_DEPLOY = ' before the next deploy, which may start it again';
 export function computeInterruptions(context: ServiceContext): ServicePlan | undefined {
   const { view, service, now } = context;
   if (!context.runsOnce || isOneOff(service)) return undefined;
-  const mayRetry = unrepeatableKindIn(view, service) === undefined;
+  const mayRetry = unrepeatableKindOf(view, service) === undefined;
   if (mayRetry && (service.spec.onNodeDown?.action === 'replace' || !isKnownToEnd(view, service))) return undefined;
   const why = mayRetry ? MAY_BE_DONE : 'its restart condition is none';
   const plan = new PlanBuilder();
@@ -44,11 +44,10 @@ export function computeInterruptions(context: ServiceContext): ServicePlan | und
 }
 
 /**
- * Fails a job's task that exited with 0 after a stop, because it may be half done. A worker reports it as complete,
- * since managers below the feature level would repeat it.
+ * Fails a job's task that exited with 0 after a stop, because it may be half done. A worker reports it as complete.
  */
 export function withoutDoubtfulCompletion(view: StoreView, task: Task, status: TaskStatus): TaskStatus {
-  if (status.message !== FINISHED_AFTER_STOP || featureLevelOf(view.cluster()) < LEVEL_OF_SINGLE_RUNS) return status;
+  if (status.message !== FINISHED_AFTER_STOP) return status;
   const { warning: _, ...rest } = status;
   const error = describeInterruption(view, task, PERHAPS_STOPPED, MAY_BE_DONE);
   return { ...rest, state: 'failed', message: 'ended', error };

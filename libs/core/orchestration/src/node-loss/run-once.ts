@@ -10,9 +10,8 @@ import {
   mayBeServer,
   resolveReplicas,
   STACK_LABEL,
-  unrepeatableKindOf,
 } from '@skep/objects';
-import { featureLevelOf, LEVEL_OF_SINGLE_RUNS, type StoreView } from '@skep/store';
+import type { StoreView } from '@skep/store';
 import { hasUnknownOutcome } from '../hold.ts';
 
 /** How long work that runs once waits for its node. Long enough for a reboot. */
@@ -34,12 +33,6 @@ export function mustRunOnce(view: StoreView, service: Service, now: number): boo
   if (!isCandidate || hasLasted()) return false;
   // It may also be a queue worker or a slow server, and it allows retries. So it is replaced when the wait is over.
   return hasCompleted() || (isDependency && servesNobody && !tasks.some((task) => isOverdue(view, task, now)));
-}
-
-/** `unrepeatableKindOf` for a stored service. Below the feature level, any work starts again. */
-export function unrepeatableKindIn(view: StoreView, service: Service): ReturnType<typeof unrepeatableKindOf> {
-  if (featureLevelOf(view.cluster()) < LEVEL_OF_SINGLE_RUNS) return undefined;
-  return unrepeatableKindOf(view, service);
 }
 
 /** False for a one-off command, whose service is gone by the time that anybody could use "job run". */

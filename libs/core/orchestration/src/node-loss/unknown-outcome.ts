@@ -21,7 +21,7 @@ import {
   resolveStopGracePeriodMs,
   runsOneTask,
 } from '@skep/objects';
-import { featureLevelOf, LEVEL_OF_SINGLE_RUNS, type StoreView } from '@skep/store';
+import type { StoreView } from '@skep/store';
 import { hasUnknownOutcome, holdReason } from '../hold.ts';
 import { activeRuns, endRun, NO_RUNS } from '../jobs/job-status.ts';
 import { NODE_DOWN } from './lost-node.ts';
@@ -129,7 +129,7 @@ export function isAbandoned(view: StoreView, task: Task): boolean {
 /** Whether the task is on a down node, where it may be doing work that ends, and has no replacement. */
 function isSilentRun(view: StoreView, task: Task): boolean {
   const { condition } = resolveRestartPolicy(task.spec);
-  if (condition === 'any' || task.slot === 0 || featureLevelOf(view.cluster()) < LEVEL_OF_SINGLE_RUNS) return false;
+  if (condition === 'any' || task.slot === 0) return false;
   if (!isOnDownNode(view, task) || isTerminal(task.status.state)) return false;
   return !isUnassigned(task) && !wasNeverReleased(task) && task.stranded !== true && !wasReplaced(view, task);
 }

@@ -1,6 +1,5 @@
 import type { RestartRecord, Task } from '@skep/contracts';
 import { isJob, mayAskForLabels, positionOfTask, stackOfSpec } from '@skep/objects';
-import { featureLevelOf, LEVEL_OF_PROJECT_MOUNTS, LEVEL_OF_SINGLE_RUNS } from '@skep/store';
 import type { Slot } from './slot.ts';
 import type { ServiceContext, TaskVersion } from '../task-condition.ts';
 import { hostDataOf } from '../volumes/host-data.ts';
@@ -46,7 +45,7 @@ export function makeTask(context: ServiceContext, options: NewTaskOptions): Task
     ...(keepsAnonymousVolumes(context, options) && { keepsAnonymousVolumes: true }),
     ...hostDataOf(context.view, { ...service.spec, task: spec }, options.slot.tasks),
     ...standInOf(context, options.slot),
-    ...orderOf(context, options.slot),
+    ...orderOf(options.slot),
     ...(options.startNotBeforeMs === undefined ? {} : { startNotBeforeMs: options.startNotBeforeMs }),
     ...(options.restarts === undefined ? {} : { restarts: options.restarts }),
     ...(options.holdReason === undefined ? {} : { holdReason: options.holdReason }),
@@ -54,8 +53,8 @@ export function makeTask(context: ServiceContext, options: NewTaskOptions): Task
 }
 
 /** The slot's newest task decides whether another one starts, so a new task must never look older than the others. */
-function orderOf({ view }: ServiceContext, { tasks }: Pick<Slot, 'tasks'>): Pick<Task, 'createdAfterMs'> {
-  if (tasks.length === 0 || featureLevelOf(view.cluster()) < LEVEL_OF_SINGLE_RUNS) return {};
+function orderOf({ tasks }: Pick<Slot, 'tasks'>): Pick<Task, 'createdAfterMs'> {
+  if (tasks.length === 0) return {};
   return { createdAfterMs: tasks.reduce((last, task) => Math.max(last, positionOfTask(task)), 0) };
 }
 
@@ -69,13 +68,8 @@ export function standInOf(context: ServiceContext, slot: Pick<Slot, 'tasks'>): P
  * Whether a stack's new task takes over its predecessor's anonymous volumes. Never with `start-first`, where both
  * containers would use them at once.
  */
-function keepsAnonymousVolumes(
-  { view, service: { spec, updateStatus } }: ServiceContext,
-  { slot }: NewTaskOptions,
-): boolean {
+function keepsAnonymousVolumes({ service: { spec, updateStatus } }: ServiceContext, { slot }: NewTaskOptions): boolean {
   if (slot.tasks.length === 0 || stackOfSpec(spec) === undefined || isJob(spec.mode)) return false;
   const configs = updateStatus?.state === 'rollback-started' ? [spec.update, spec.rollback] : [spec.update];
-  return (
-    configs.every((one) => one?.order !== 'start-first') && featureLevelOf(view.cluster()) >= LEVEL_OF_PROJECT_MOUNTS
-  );
+  return configs.every((one) => one?.order !== 'start-first');
 }

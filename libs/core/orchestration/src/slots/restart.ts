@@ -5,9 +5,8 @@ import {
   OPERATION_LABEL,
   type ResolvedRestartPolicy,
   resolveRestartPolicy,
+  unrepeatableKindOf,
 } from '@skep/objects';
-import { featureLevelOf, LEVEL_OF_SINGLE_RUNS } from '@skep/store';
-import { unrepeatableKindIn } from '../node-loss/run-once.ts';
 import { computeBackOff, inheritedRecord, RESTART_HISTORY_MAX } from './back-off.ts';
 import { hasHoldCode, hasUnknownOutcome, holdReason } from '../hold.ts';
 import { endedByItself, hasBegunWork, type ServiceContext, stateSinceMs, wasInterrupted } from '../task-condition.ts';
@@ -124,8 +123,7 @@ export function wasStoppedOutside(task: Task): boolean {
 /** A server that is not restarted after an exit of its own still comes back after a restart of its engine. */
 function isStoppedServer({ view, service }: ServiceContext, task: Task): boolean {
   if (resolveRestartPolicy(service.spec.task).condition !== 'none' || !wasStoppedOutside(task)) return false;
-  if (featureLevelOf(view.cluster()) < LEVEL_OF_SINGLE_RUNS) return false;
-  return !isKnownToEnd(view, service) && unrepeatableKindIn(view, service) === undefined;
+  return !isKnownToEnd(view, service) && unrepeatableKindOf(view, service) === undefined;
 }
 
 function isLimitReached(context: ServiceContext, history: readonly Task[], policy: ResolvedRestartPolicy): boolean {

@@ -3,8 +3,6 @@ import type { Task } from '@skep/contracts';
 import { isTerminal } from '@skep/objects';
 import {
   type Change,
-  featureLevelOf,
-  LEVEL_OF_TIME_REPAIR,
   type ObjectKind,
   type StoreAction,
   type StoredObjects,
@@ -31,7 +29,6 @@ import {
  * from `now`. Add any new timestamp of this kind to object-times.ts.
  */
 export function* computeTimeRepairs(view: StoreView, now: number): Steps<readonly Change[]> {
-  if (featureLevelOf(view.cluster()) < LEVEL_OF_TIME_REPAIR) return [];
   const changes: Change[] = [];
   const update = <K extends ObjectKind>(kind: K, before: StoredObjects[K], object: StoredObjects[K]): void => {
     if (object === before) return;

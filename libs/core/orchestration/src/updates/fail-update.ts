@@ -9,7 +9,7 @@ import type { FailedAnswers } from '../verdicts/judge-answers.ts';
 import { computePolicyHandover } from './policy-handover.ts';
 import { rollbackTarget, withRollback } from './service-versions.ts';
 import type { UpdateReasons } from './update-reasons.ts';
-import { explained } from './update-status.ts';
+import { withReasons } from './update-reasons.ts';
 
 const NO_ROLLBACK = 'there is no automatic rollback, because the new version may have upgraded its data';
 
@@ -55,7 +55,7 @@ function failAll(context: ServiceContext, failures: readonly UpdateFailure[]): C
   const written = new Map<string, { readonly after: Service; readonly reason: string }>();
   const latestOf = (service: Service): Service => written.get(service.id)?.after ?? service;
   const write = (service: Service, status: UpdateStatus, reasons: UpdateReasons): void => {
-    const updateStatus = explained(context, status, reasons);
+    const updateStatus = withReasons(status, reasons);
     written.set(service.id, { after: { ...service, updateStatus }, reason: status.message });
   };
   for (const failure of failures) {

@@ -1,7 +1,6 @@
 // With start-first, a slot keeps its old version until a new task serves, even if the old task itself ends.
 import type { Service, Task } from '@skep/contracts';
 import { resolveUpdateConfig } from '@skep/objects';
-import { featureLevelOf, LEVEL_OF_VERDICTS } from '@skep/store';
 import { hasHoldCode } from '../hold.ts';
 import { isOrderedToStop, type ServiceContext } from '../task-condition.ts';
 
@@ -33,11 +32,11 @@ export function isReturning(context: ServiceContext, task: Task, slotTasks: read
   );
 }
 
-function keepsOldVersion({ view, service, runsOnce }: ServiceContext): boolean {
+function keepsOldVersion({ service, runsOnce }: ServiceContext): boolean {
   const state = service.updateStatus?.state;
   const isRollback = state === 'rollback-started' || state === 'rollback-paused';
   if (!isRollback && state !== 'updating' && state !== 'paused') return false;
-  return !runsOnce && startsFirst(service) && featureLevelOf(view.cluster()) >= LEVEL_OF_VERDICTS;
+  return !runsOnce && startsFirst(service);
 }
 
 /** Whether the service's latest update or rollback starts a new task before it stops the old one. */

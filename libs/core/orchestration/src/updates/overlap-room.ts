@@ -1,7 +1,6 @@
 import type { Node, Task } from '@skep/contracts';
 import { hasHostPorts, isTerminal, needsDataForItself, resolvePort } from '@skep/objects';
 import { bindingHostDataOf, VolumeChooser, VolumeNeeds, VolumeUses } from '@skep/scheduling';
-import { featureLevelOf, LEVEL_OF_SHARING_DECISIONS } from '@skep/store';
 import { hasRoomFor } from '../node-room.ts';
 import type { Slot } from '../slots/slot.ts';
 import { isOrderedToStop, isRunning, type ServiceContext } from '../task-condition.ts';
@@ -37,8 +36,8 @@ export class OverlapRoom {
   }
 
   canOverlap({ slot, outdated }: { readonly slot: Pick<Slot, 'nodeId'>; readonly outdated: readonly Task[] }): boolean {
-    const { service, view } = this.context;
-    if (featureLevelOf(view.cluster()) >= LEVEL_OF_SHARING_DECISIONS && needsDataForItself(service.spec)) return false;
+    const { service } = this.context;
+    if (needsDataForItself(service.spec)) return false;
     // If the old or the new task binds host ports, the old one might block the new one.
     if (hasHostPorts(service.spec) || outdated.some(bindsPorts)) return false;
     if (outdated.some((task) => this.lacksRoomAtVolumes(task))) return false;

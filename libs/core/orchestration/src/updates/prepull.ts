@@ -1,7 +1,6 @@
 import type { Task } from '@skep/contracts';
 import { attemptStartedAtMs, durationText, hasFormerImage, hostnameIn } from '@skep/objects';
 import { hasAnyPlatform } from '@skep/scheduling';
-import { featureLevelOf, LEVEL_OF_KEPT_IMAGES, LEVEL_OF_PREPULLS } from '@skep/store';
 import { OverlapRoom } from './overlap-room.ts';
 import type { ChangeDraft, PlanBuilder } from '../plan.ts';
 import type { Rollout } from './rollout.ts';
@@ -11,8 +10,6 @@ import { endPrepull } from './update-status.ts';
 
 /** Whether an update or rollback would stop a running task whose node could pull the new image first. */
 export function needsPrepull(context: ServiceContext, rollout: Rollout): boolean {
-  if (featureLevelOf(context.view.cluster()) < LEVEL_OF_PREPULLS) return false;
-  if (rollout.isRollback && !alwaysChecksImage(context)) return false;
   const pulling = pullingTasks(context, rollout);
   const overlapRoom = rollout.config.order === 'start-first' ? new OverlapRoom(context) : undefined;
   return rollout.due.some(
@@ -35,7 +32,7 @@ export function stepPrepull(context: ServiceContext, rollout: Rollout, plan: Pla
   const tasks = [...reporters.values()].filter((task) => task !== undefined);
   const isPulled = tasks.some(({ status }) => status.prepull?.done === true && status.prepull.error === '');
   // Even an update that tolerates failures stops here if no node could pull the image, or it would stop every task.
-  const goesOn = (failureAction === 'continue' || maxFailureRatio >= 1) && (isPulled || !alwaysChecksImage(context));
+  const goesOn = (failureAction === 'continue' || maxFailureRatio >= 1) && isPulled;
   const fail = (cause: string): ChangeDraft =>
     goesOn ? endPrepull(service, now) : failUpdate(context, failureAction === 'rollback', cause);
   if (waiting === undefined) {
@@ -77,7 +74,7 @@ function reportersByNode(context: ServiceContext, rollout: Rollout): Map<string,
 function pullingTasks(context: ServiceContext, rollout: Rollout): ReadonlySet<Task> {
   const able = rollout.due.flatMap(({ outdated }) => outdated).filter((task) => canPrepull(context, task));
   const staying = able.filter((task) => mayGetReplacement(context, task));
-  return new Set(staying.length === 0 && alwaysChecksImage(context) ? able : staying);
+  return new Set(staying.length === 0 ? able : staying);
 }
 
 function canPrepull(context: ServiceContext, task: Task): boolean {
@@ -86,7 +83,7 @@ function canPrepull(context: ServiceContext, task: Task): boolean {
   return (
     isRunning(task) &&
     hasFormerImage(service, task) &&
-    node?.description?.prepullsImages === true &&
+    node !== undefined &&
     node.status.state !== 'down' &&
     hasAnyPlatform(node, service.spec.task.placement?.platforms ?? [])
   );
@@ -96,9 +93,4 @@ function mayGetReplacement(context: ServiceContext, task: Task): boolean {
   const node = context.nodeOf(task);
   const constraints = context.service.spec.task.placement?.constraints ?? [];
   return node?.spec.availability === 'active' && context.meetsConstraints(constraints, node);
-}
-
-/** Below this level, rollbacks and updates that move all tasks or tolerate all failures go on without their image. */
-function alwaysChecksImage({ view }: ServiceContext): boolean {
-  return featureLevelOf(view.cluster()) >= LEVEL_OF_KEPT_IMAGES;
 }

@@ -1,13 +1,12 @@
 import type { Service, ServiceSpec } from '@skep/contracts';
 import { sameApartFromPlacement } from '@skep/objects';
-import { featureLevelOf, LEVEL_OF_SINGLE_RUNS, type StoreView } from '@skep/store';
+import type { StoreView } from '@skep/store';
 import { hasFailed } from '../dependencies/completion.ts';
 import { hasHoldCode } from '../hold.ts';
 import { isUp } from '../task-condition.ts';
 import { isFront } from '../verdicts/backends.ts';
 import { withSpec } from './service-versions.ts';
 import { steerUpdate } from './steering.ts';
-import { updateHoldOf } from './update-reasons.ts';
 
 /** The spec with a forced update, if the service has failed and the spec would not run it again by itself. */
 export function withRetry(view: StoreView, service: Service, spec: ServiceSpec): ServiceSpec {
@@ -16,10 +15,9 @@ export function withRetry(view: StoreView, service: Service, spec: ServiceSpec):
 }
 
 /** The one-shot service with a forced update. It keeps its image, and a deploy keeps the count of forced updates. */
-export function withRerun(view: StoreView, service: Service, now: number): Service {
+export function withRerun(service: Service, now: number): Service {
   const rerun = withSpec(service, forced(service.spec), { now });
-  const isMarked = featureLevelOf(view.cluster()) >= LEVEL_OF_SINGLE_RUNS;
-  return isMarked ? { ...rerun, requestedSpecVersion: rerun.specVersion } : rerun;
+  return { ...rerun, requestedSpecVersion: rerun.specVersion };
 }
 
 export function forced(spec: ServiceSpec): ServiceSpec {
@@ -32,7 +30,7 @@ export function withResumedWait(service: Service, now: number): Service {
 }
 
 export function isPausedByWait({ updateStatus: status }: Service): boolean {
-  return status?.state === 'paused' && hasHoldCode('dependency', updateHoldOf(status));
+  return status?.state === 'paused' && hasHoldCode('dependency', status.holdReason);
 }
 
 /**

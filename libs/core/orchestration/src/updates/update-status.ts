@@ -1,7 +1,6 @@
 import { mustExist } from '@skep/base';
 import type { Service, UpdateState, UpdateStatus } from '@skep/contracts';
 import { hasHostPorts, resolveUpdateConfig } from '@skep/objects';
-import { featureLevelOf, LEVEL_OF_VERDICTS } from '@skep/store';
 import { ChangeDraft } from '../plan.ts';
 import type { ServiceContext } from '../task-condition.ts';
 import { type UpdateReasons, withReasons } from './update-reasons.ts';
@@ -23,7 +22,7 @@ export function startUpdate(context: ServiceContext, isPrepulling: boolean): Cha
     return withStatus(service, { ...status, prepulling: true, message: 'update in progress, pulling the new image' });
   }
   const message = holdReason ?? inProgressMessage(service);
-  return withStatus(service, explained(context, { ...status, message }, { holdReason }));
+  return withStatus(service, withReasons({ ...status, message }, { holdReason }));
 }
 
 /** The draft that makes a rollback wait for nodes to pull its image. Its message still says what started it. */
@@ -49,7 +48,7 @@ export function moveUpdate(
   const ended = state === 'completed' || state === 'rollback-completed';
   const before = service.updateStatus ?? { state, startedAtMs: now, message };
   const status = { ...before, state, message, ...(ended ? { completedAtMs: now } : {}) };
-  return withStatus(service, explained(context, status, reasons));
+  return withStatus(service, withReasons(status, reasons));
 }
 
 /** A rollback's last status keeps the failure that started it. */
@@ -59,11 +58,6 @@ export function completeRollback(context: ServiceContext, failureReason: string 
     failureReason,
     failedPaths: context.service.updateStatus?.failedPaths,
   });
-}
-
-/** Adds the reasons to a status, but only from the feature level at which every manager stores them. */
-export function explained({ view }: ServiceContext, status: UpdateStatus, reasons: UpdateReasons): UpdateStatus {
-  return withReasons(status, featureLevelOf(view.cluster()) < LEVEL_OF_VERDICTS ? {} : reasons);
 }
 
 function withStatus(service: Service, updateStatus: UpdateStatus): ChangeDraft {

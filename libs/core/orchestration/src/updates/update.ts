@@ -12,7 +12,6 @@ import { Rollout } from './rollout.ts';
 import { rollbackTarget } from './service-versions.ts';
 import { hasHoldCode, hasUnknownOutcome, holdReason } from '../hold.ts';
 import { isRunning, isUnassigned, type ServiceContext } from '../task-condition.ts';
-import { updateFailureOf, updateHoldOf } from './update-reasons.ts';
 import { completeRollback, inProgressMessage, moveUpdate, startPrepull, startUpdate } from './update-status.ts';
 import { judgeAnswers } from '../verdicts/judge-answers.ts';
 import type { AnswerSource } from '../verdicts/observed-answers.ts';
@@ -73,8 +72,8 @@ export function* stepUpdate(
   if (rollout.room > 0) {
     // A rollback does not wait for dependencies, because it returns to a spec that has run before.
     const hold = (isRollback ? undefined : context.dependencyHold) ?? rollout.volumeHold;
-    if (hold !== updateHoldOf(status)) {
-      const reasons = { failureReason: updateFailureOf(status), failedPaths: status.failedPaths, holdReason: hold };
+    if (hold !== status.holdReason) {
+      const reasons = { failureReason: status.failureReason, failedPaths: status.failedPaths, holdReason: hold };
       return moveUpdate(context, state, hold ?? inProgressMessage(service), reasons);
     }
     if (hold !== undefined) return undefined;
@@ -91,7 +90,7 @@ export function* stepUpdate(
     return moveUpdate(context, 'canary', 'canary tasks are running; the update is waiting for promotion');
   }
   return isRollback
-    ? completeRollback(context, updateFailureOf(status))
+    ? completeRollback(context, status.failureReason)
     : moveUpdate(context, 'completed', 'update completed');
 }
 

@@ -4,7 +4,6 @@ import { STABLE_RUN_MS } from '../slots/back-off.ts';
 import { hasHoldCode, hasUnknownOutcome } from '../hold.ts';
 import { servingSinceMs } from '../serving.ts';
 import { compareNewestFirst, isRunning, wasInterrupted } from '../task-condition.ts';
-import { updateFailureOf } from '../updates/update-reasons.ts';
 import { type Census, changedAtMs, lastOf } from './census.ts';
 import { describeExit, isUpdating } from './find-wait.ts';
 import { isExit, type SlotStanding } from './slot-standing.ts';
@@ -33,7 +32,7 @@ export function findFailure(
   if (isPaused && change.toleratesPause !== true) {
     // A release keeps this text after it has been rolled back, so it is in the past tense.
     const what = update?.state === 'paused' ? 'update' : 'rollback';
-    const reason = update && updateFailureOf(update);
+    const reason = update?.failureReason;
     return { failure: 'paused', message: `its ${what} ${reason === undefined ? 'was paused' : `failed ${reason}`}` };
   }
   if (update?.state === 'rollback-completed' && service.specVersion > change.specVersion) {

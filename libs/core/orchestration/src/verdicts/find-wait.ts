@@ -7,7 +7,6 @@ import { hasHoldCode } from '../hold.ts';
 import { awaitsProxies, describeAwaitedProxies, servingSinceMs } from '../serving.ts';
 import { isOnDownNode, isRunning } from '../task-condition.ts';
 import { describeSilence, silentTasks } from '../node-loss/unknown-outcome.ts';
-import { updateHoldOf } from '../updates/update-reasons.ts';
 import { pinsOf } from '../volumes/pinned-volumes.ts';
 import { type Census, createdAtMs, lastOf, latest } from './census.ts';
 import { errorOf, isWanted, type SlotStanding } from './slot-standing.ts';
@@ -61,7 +60,7 @@ function findVolumeWait(census: Census): ServiceWait | undefined {
   const { view, service } = census.rules.context;
   const update = service.updateStatus;
   const stuck = stuckTasks(census).find(({ status }) => status.explanation?.reasons[0]?.code === 'local-volume');
-  const hold = update && isUpdating(update) ? updateHoldOf(update) : undefined;
+  const hold = update && isUpdating(update) ? update.holdReason : undefined;
   const isHeld = hasHoldCode('volume', hold);
   const pins = neededPins(census);
   for (const { id, nodeId, operation } of pins) {

@@ -8,7 +8,7 @@ import {
   sameApartFromPlacement,
   stackOfSpec,
 } from '@skep/objects';
-import { featureLevelOf, LEVEL_OF_TRAFFIC, type StoreView } from '@skep/store';
+import type { StoreView } from '@skep/store';
 import { rollbackTarget } from '../updates/service-versions.ts';
 import { servingSinceMs } from '../serving.ts';
 import { chainsOf } from './backends.ts';
@@ -64,7 +64,7 @@ function judgeConverted(
   source: AnswerSource,
   nowMs: number,
 ): AnswerVerdict | undefined {
-  const chains = isJudged(view, service) ? chainsOf(view, service, nowMs) : [];
+  const chains = isJudged(service) ? chainsOf(view, service, nowMs) : [];
   const oldVersions = chains.length > 0 ? oldVersionsOf(service) : [];
   if (oldVersions.length === 0) return undefined;
   const judge = (observation: Observation | undefined): AnswerVerdict =>
@@ -85,7 +85,7 @@ function judgeObservation(view: StoreView, service: Service, observation: Observ
   if (lastOldMs < startedAtMs - BASELINE_MS || isInMaintenance) return PASSING;
   if (haveVisitorsLeft(old, observation.replacedAtMs)) return PASSING;
   // Errors that began with an exempt update, such as a forced restart, are no fault of this one.
-  if (observation.culprits.some((one) => !isJudged(view, one) || oldVersionsOf(one).length === 0)) return PASSING;
+  if (observation.culprits.some((one) => !isJudged(one) || oldVersionsOf(one).length === 0)) return PASSING;
 
   const rates = answersPerMs(samples, lastOldMs);
   const failureShares = computeFailureShares(newFailures, {
@@ -127,8 +127,7 @@ function judgeObservation(view: StoreView, service: Service, observation: Observ
   return mayWait && compareAnswers(whole) !== 'no-worse' ? { kind: 'suspect' } : PASSING;
 }
 
-export function isJudged(view: StoreView, { spec, history, updateStatus }: Service): boolean {
-  if (featureLevelOf(view.cluster()) < LEVEL_OF_TRAFFIC) return false;
+export function isJudged({ spec, history, updateStatus }: Service): boolean {
   if (updateStatus?.state === 'rollback-started' || history?.rolledBackTo !== undefined) return false;
   return spec.update?.failureAction !== 'continue' && spec.update?.maxErrorRatio !== 1;
 }

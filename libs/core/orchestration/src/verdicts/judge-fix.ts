@@ -2,7 +2,7 @@
 // so they go through. The release must still not pass for a good one while the same errors go on.
 import type { Service, StackRevision } from '@skep/contracts';
 import { stackOfSpec } from '@skep/objects';
-import { featureLevelOf, LEVEL_OF_TRAFFIC, type StoreView } from '@skep/store';
+import type { StoreView } from '@skep/store';
 import { historyOf } from '../updates/service-versions.ts';
 import { isFront } from './backends.ts';
 import { BASELINE_MS } from './baselines.ts';
@@ -28,7 +28,6 @@ export function judgeFix(
   source: AnswerSource,
   breakingRelease: StackRevision,
 ): ReleaseVerdict | undefined {
-  if (featureLevelOf(view.cluster()) < LEVEL_OF_TRAFFIC) return undefined;
   const { timeline } = source;
   const [nowMs, brokenAtMs] = [timeline.nowMs(), timeline.convert(breakingRelease).meta.createdAtMs];
   const converted = services.map((one) => timeline.convert(one));

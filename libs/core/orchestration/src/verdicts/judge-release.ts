@@ -3,7 +3,6 @@ import { isJob, resolveReplicas } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import type { Timeline } from '../time-repair/timeline.ts';
 import { historyOf } from '../updates/service-versions.ts';
-import { updateFailureOf } from '../updates/update-reasons.ts';
 import { mayBeDatabase } from './backends.ts';
 import { judgeChanges } from './judge-service.ts';
 
@@ -33,7 +32,7 @@ export function isChangedByOthers(view: StoreView, released: ReleasedService): b
   const { updateStatus, history } = service;
   const isRollback =
     version === released.version + 1 && specVersion > released.specVersion && history?.rolledBackTo !== undefined;
-  return !isRollback || updateStatus === undefined || updateFailureOf(updateStatus) === undefined;
+  return !isRollback || updateStatus?.failureReason === undefined;
 }
 
 /** A release fails with its first service, and succeeds when all have at the same time. `present` is its stack now. */
@@ -58,7 +57,7 @@ export function judgeRelease(
   const isOverruled = ended.some(
     ({ state, service: { updateStatus } }) =>
       state.verdict === 'superseded' ||
-      (state.failure === 'paused' && updateStatus && updateFailureOf(updateStatus) === undefined),
+      (state.failure === 'paused' && updateStatus && updateStatus.failureReason === undefined),
   );
   return {
     verdict: isOverruled ? 'superseded' : 'failed',

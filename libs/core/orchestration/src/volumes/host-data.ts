@@ -19,7 +19,7 @@ const RUN_STATES: readonly TaskState[] = ['starting', 'running', 'complete', 'fa
 /** What a new task must know. `history` has its slot's tasks, newest first. */
 export function hostDataOf(view: StoreView, spec: ServiceSpec, history: readonly Task[]): Pick<Task, 'hostData'> {
   const last = guardedPathsOf(spec).length === 0 ? undefined : (fromHistory(view, history) ?? fromRecords(view, spec));
-  const hostData = last && hostDataFor(view, spec, last);
+  const hostData = last && hostDataFor(spec, last);
   return hostData ? { hostData } : {};
 }
 
@@ -33,7 +33,7 @@ export function computeHostDataRecords(view: StoreView, serviceId: string): read
   const task = tasks.find((one) => isUp(view, one)) ?? tasks[0];
   if (spec === undefined || task === undefined) return [];
   const { serviceName, nodeId } = task;
-  const use = hostDataFor(view, { ...spec, task: task.spec }, useOf(view, task));
+  const use = hostDataFor({ ...spec, task: task.spec }, useOf(view, task));
   const record = use && { stack: stackOfSpec(spec) ?? '', serviceName, paths: use.paths, isLocal: use.isLocal };
   return view.list('node').flatMap((node) => {
     const own = node.id === nodeId ? record : undefined;

@@ -1,7 +1,7 @@
 import type { VolumeOptions, VolumePin } from '@skep/contracts';
 import { deepEqual, hasDriverSettings, isTerminal, localVolumesOf, STACK_LABEL } from '@skep/objects';
 import { holdersOf, pinAt, servicesMounting, tasksMounting } from '@skep/scheduling';
-import { type Change, featureLevelOf, LEVEL_OF_TASK_PINS, removalOf, type StoreView, writeOf } from '@skep/store';
+import { type Change, removalOf, type StoreView, writeOf } from '@skep/store';
 
 /** Time for a "volume create" to reach the engine. The pin of a container's volume is held by its record instead. */
 const PIN_GRACE_MS = 30_000;
@@ -20,7 +20,6 @@ export function reconcilePins(
   const gone = idle.filter(
     ({ id, unused, meta }) => !present.has(id) && !(unused && nowMs < meta.updatedAtMs + PIN_GRACE_MS),
   );
-  if (!pinsTasks(view)) return unpin(view, gone);
   return [
     ...idle.flatMap((pin) => noteFound(pin, present.get(pin.id))),
     ...gone.flatMap((pin) => noteAbsent(view, pin)),
@@ -70,7 +69,7 @@ export function forgetPins(view: StoreView, nodeId: string): Change[] {
     !unused || operation !== undefined || hasDriverSettings(definition) || servicesMounting(view, id).length > 0;
   return view
     .list('pin')
-    .filter((pin) => pin.nodeId === nodeId && !(pinsTasks(view) && isKept(pin)))
+    .filter((pin) => pin.nodeId === nodeId && !isKept(pin))
     .map((pin) => removalOf('pin', pin));
 }
 
@@ -84,8 +83,4 @@ export function pinsInTheWay(view: StoreView, pins: readonly VolumePin[]): reado
   const waiting = view.waitingTasks().filter(({ status }) => status.explanation?.reasons[0]?.code === 'local-volume');
   const names = new Set(waiting.flatMap((task) => localVolumesOf(task).map(({ name }) => name)));
   return unused.filter(({ id }) => names.has(id));
-}
-
-function pinsTasks(view: StoreView): boolean {
-  return featureLevelOf(view.cluster()) >= LEVEL_OF_TASK_PINS;
 }

@@ -11,7 +11,7 @@ import {
   STACK_LABEL,
   volumeNameOf,
 } from '@skep/objects';
-import { type Change, featureLevelOf, LEVEL_OF_TASK_PINS, removalOf, type StoreView, writeOf } from '@skep/store';
+import { type Change, removalOf, type StoreView, writeOf } from '@skep/store';
 import { firstPinAt, pinAt } from './pin-changes.ts';
 import { lastUserOf } from './volume-site.ts';
 import { servicesMounting, tasksMounting, tasksWithVolume } from './volume-users.ts';
@@ -24,7 +24,6 @@ import { servicesMounting, tasksMounting, tasksWithVolume } from './volume-users
 export function computePins(view: StoreView, serviceId: string): readonly Change[] {
   const service = view.get('service', serviceId);
   if (service?.spec.task.container.mounts.some(isLocalVolume) !== true) return [];
-  if (featureLevelOf(view.cluster()) < LEVEL_OF_TASK_PINS) return [];
   const nodesByVolume = new Map<string, Set<string>>();
   const tasks = view.tasksOfService(serviceId).filter(({ status }) => status.state === 'running');
   for (const task of tasks.filter(({ desiredState }) => desiredState === 'running')) {

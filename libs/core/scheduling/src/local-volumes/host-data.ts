@@ -1,11 +1,11 @@
 // Which node a task is bound to by its bind mounts without a pin.
 import type { HostData, Node, ServiceSpec, Task } from '@skep/contracts';
 import { describeHostPaths, guardedPathsOf, HOST_DATA_REMEDY, hostnameIn } from '@skep/objects';
-import { featureLevelOf, LEVEL_OF_PROJECT_MOUNTS, type StoreView } from '@skep/store';
+import type { StoreView } from '@skep/store';
 
 /** What an earlier use means for a task of `spec`. Undefined if the spec guards none of its paths. */
-export function hostDataFor(view: StoreView, spec: ServiceSpec, use: HostData): HostData | undefined {
-  const guarded = featureLevelOf(view.cluster()) >= LEVEL_OF_PROJECT_MOUNTS ? guardedPathsOf(spec) : [];
+export function hostDataFor(spec: ServiceSpec, use: HostData): HostData | undefined {
+  const guarded = guardedPathsOf(spec);
   const paths = use.paths.filter((path) => guarded.includes(path));
   return paths.length === 0 ? undefined : { ...use, paths };
 }
@@ -16,7 +16,7 @@ export function currentHostDataOf(view: StoreView, task: Task): HostData | undef
   const paths = task.status.observations?.dataPaths;
   const use = paths ? { nodeId, hostname: hostnameIn(view, nodeId), paths, isLocal: true } : task.hostData;
   const service = use && view.get('service', task.serviceId);
-  return service && hostDataFor(view, { ...service.spec, task: task.spec }, use);
+  return service && hostDataFor({ ...service.spec, task: task.spec }, use);
 }
 
 /** The task's host data, if it can run on no other node than the one that has it. */

@@ -13,14 +13,7 @@ import {
   STACK_LABEL,
   volumeScopeOf,
 } from '@skep/objects';
-import {
-  type Change,
-  featureLevelOf,
-  LEVEL_OF_SHARING_DECISIONS,
-  LEVEL_OF_TASK_PINS,
-  type StoreView,
-  writeOf,
-} from '@skep/store';
+import { type Change, type StoreView, writeOf } from '@skep/store';
 import { firstPinAt, pinAt } from './pin-changes.ts';
 import { siteOf, type VolumeSite } from './volume-site.ts';
 import {
@@ -53,11 +46,11 @@ export class VolumeNeeds {
     this.needs = localVolumesOf(task).map((use) => ({ ...use, site: siteOf(view, spec, use) }));
   }
 
-  /** Undefined for a task without named volumes, and in a cluster that does not pin tasks yet. */
+  /** Undefined for a task without named volumes. */
   static for(task: Task, view: StoreView): VolumeNeeds | undefined {
     if (!task.spec.container.mounts.some(isLocalVolume)) return undefined;
     const service = view.get('service', task.serviceId);
-    if (service === undefined || featureLevelOf(view.cluster()) < LEVEL_OF_TASK_PINS) return undefined;
+    if (service === undefined) return undefined;
     return new VolumeNeeds(view, task, service);
   }
 
@@ -152,7 +145,7 @@ export class VolumeNeeds {
   }
 
   private findDatabaseData(spec: ServiceSpec): VolumeNeed | undefined {
-    if (!needsDataForItself(spec) || featureLevelOf(this.view.cluster()) < LEVEL_OF_SHARING_DECISIONS) return undefined;
+    if (!needsDataForItself(spec)) return undefined;
     const holdsData = ({ mount }: VolumeNeed): boolean => keepsDataUnder(spec.task.container, mount.target);
     const [innermost] = this.needs.filter(holdsData).sort((a, b) => b.mount.target.length - a.mount.target.length);
     return innermost && volumeScopeOf(innermost.mount) === 'service' ? innermost : undefined;

@@ -3,7 +3,6 @@ import { evictOldest } from '@skep/base';
 import type { AuditRecord } from '@skep/contracts';
 import { EMPTY_META } from '@skep/objects';
 import { type CallContext, type Clock, type Logger, type Random, RpcError } from '@skep/ports';
-import { featureLevelOf, LEVEL_OF_USERS } from '@skep/store';
 import type { ReplicatedStore } from '../../state/replicated-store.ts';
 import type { PendingRecord } from '../operator/base/store-access.ts';
 import { callerNameOf, sourceOf } from '../operator/identity.ts';
@@ -52,7 +51,7 @@ export class AuditLog {
     if (context.caller.kind === 'internal') return;
     const record = this.recordOf(context, entry);
     this.log(record);
-    if (!this.isStored || this.queue.length >= QUEUED_RECORDS_MAX) return;
+    if (this.queue.length >= QUEUED_RECORDS_MAX) return;
     this.queue.push(record);
     this.sending ??= this.send();
   }
@@ -60,7 +59,7 @@ export class AuditLog {
   prepare(context: CallContext, entry: AuditEntry): PendingRecord {
     const object = this.recordOf(context, entry);
     return {
-      actions: this.isStored ? [{ action: 'create', kind: 'audit', object }] : [],
+      actions: [{ action: 'create', kind: 'audit', object }],
       confirm: () => this.log(object),
     };
   }
@@ -107,10 +106,6 @@ export class AuditLog {
 
   stop(): void {
     this.stopped.abort();
-  }
-
-  private get isStored(): boolean {
-    return featureLevelOf(this.options.store.view.cluster()) >= LEVEL_OF_USERS;
   }
 
   private recordOf(context: CallContext, entry: AuditEntry): AuditRecord {

@@ -22,7 +22,7 @@ async function sendHeartbeats(call: LiveCall): Promise<void> {
   let sent: readonly Problem[] | undefined;
   while (!context.signal.aborted) {
     const status = await api.Control.getManagerStatus({}, context);
-    const { problems } = await api.Problems.listProblems({ newerKinds: true }, context);
+    const { problems } = await api.Problems.listProblems({}, context);
     const all = await listStates(call);
     const states = all.filter((state) => !deepEqual(state, sentStates.get(state.serviceId)));
     await send({ status, ...(!deepEqual(problems, sent) && { problems }), ...(states.length > 0 && { states }) });

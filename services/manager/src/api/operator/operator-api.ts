@@ -4,7 +4,6 @@ import type { RpcHandlers } from '@skep/ports';
 import { auditHandlers } from './audit/audit-handlers.ts';
 import type { AuditLog } from '../audit/audit-log.ts';
 import { computeActivities } from '../../monitoring/problems/activities.ts';
-import { withEarlierKind } from '../../monitoring/problems/problem.ts';
 import { problemsOf } from '../../monitoring/problems/problems.ts';
 import { readSeries } from '../../monitoring/series/read-series.ts';
 import { countUnscheduledVolumes } from '../../monitoring/problems/unscheduled-volumes.ts';
@@ -85,7 +84,7 @@ export function createOperatorApi(dependencies: OperatorApiDependencies): Operat
     Proxy: proxyHandlers(access, dependencies),
     Notifications: notificationHandlers(access, dependencies),
     Problems: {
-      listProblems: async ({ newerKinds }, context) => {
+      listProblems: async (_request, context) => {
         const { store, clock, guard } = dependencies;
         const principal = guard.principalOf(context);
         const unscheduledVolumeCount = countUnscheduledVolumes(store.view, principal);
@@ -93,7 +92,7 @@ export function createOperatorApi(dependencies: OperatorApiDependencies): Operat
         const items = computeActivities(store.view, problems, clock.wallTimeMs());
         const maintenances = listMaintenances(store.view).filter(({ stack }) => isInScope(principal, stack));
         return {
-          problems: newerKinds === true ? problems : problems.map(withEarlierKind),
+          problems,
           ...(items.length > 0 && { activities: { items } }),
           ...(unscheduledVolumeCount > 0 && { unscheduledVolumeCount }),
           ...(maintenances.length > 0 && { maintenances: { items: maintenances } }),

@@ -1,9 +1,7 @@
 import { hasRole, roleDenial, stackDenial } from '@skep/access';
 import type { TunnelTarget } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api';
-import { hostnameIn } from '@skep/objects';
 import { type CallContext, RpcError } from '@skep/ports';
-import { featureLevelOf, LEVEL_OF_LAYER_TRANSFERS, type StoreView } from '@skep/store';
 import { outcomeOf } from '../audit/audit-log.ts';
 import type { ActiveCluster } from '../docker/backend.ts';
 import { findContainerDenial } from '../../engines/pool/engine-access.ts';
@@ -17,7 +15,7 @@ export async function dialAsCaller<T>(
   context: CallContext,
   dial: () => Promise<T>,
 ): Promise<T> {
-  if (target.transfer !== undefined) requireTransfer(cluster.store.view, target);
+  if (target.transfer !== undefined) requireTransfer(target);
   const denial = await findDenial(cluster, target, context).catch((error: unknown) => {
     if (!(error instanceof DockerError)) throw error;
     throw new RpcError(error.status === 404 ? 'not-found' : 'unavailable', error.message);
@@ -45,25 +43,10 @@ export async function dialAsCaller<T>(
   return tunnel;
 }
 
-/** Whether images can be sent to and from the node layer by layer. */
-export function transfersLayers(view: StoreView, nodeId: string): boolean {
-  const isOn = featureLevelOf(view.cluster()) >= LEVEL_OF_LAYER_TRANSFERS;
-  return isOn && view.get('node', nodeId)?.description?.transfersLayers === true;
-}
-
-function requireTransfer(view: StoreView, { nodeId, containerId, port, transfer }: TunnelTarget): void {
+function requireTransfer({ containerId, port }: TunnelTarget): void {
   if (containerId !== undefined || port !== undefined) {
     throw new RpcError('invalid-argument', 'A tunnel leads to a transfer or to a container. Name only one.');
   }
-  if (transfer?.files && view.get('node', nodeId)?.description?.mountsProjects !== true) {
-    throw new RpcError(
-      'failed-precondition',
-      `Node ${hostnameIn(view, nodeId)} cannot take files. Upgrade its worker.`,
-    );
-  }
-  if (transfersLayers(view, nodeId)) return;
-  const problem = `Node ${hostnameIn(view, nodeId)} cannot transfer single layers`;
-  throw new RpcError('failed-precondition', `${problem}. Upgrade its worker and all managers.`);
 }
 
 async function findDenial(

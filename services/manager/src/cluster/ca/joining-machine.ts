@@ -2,19 +2,9 @@ import { createHash } from 'node:crypto';
 import type { Cluster, IssueNodeCertificateRequest, Node, NodeRole } from '@skep/contracts';
 import { findReservedOverlap, OBJECT_ID_LENGTH, RESERVED_OVERLAP_REMEDY, toReservedRanges } from '@skep/objects';
 
-/** Why a machine cannot work with the cluster's reserved range or encryption, with the remedy; undefined if it can. */
-export function findJoinRefusal(
-  { machine, hostname }: IssueNodeCertificateRequest,
-  cluster: Cluster,
-): string | undefined {
-  if (cluster.encryption?.enabled === true && machine?.followsEncryption !== true) {
-    return `The cluster encrypts all traffic, and Skep on ${hostname} is too old for that. Upgrade it first.`;
-  }
-  if (machine === undefined) {
-    if (cluster.reservedRange === undefined) return undefined;
-    return `This machine's version of Skep cannot use the reserved range ${cluster.reservedRange}. Upgrade it first.`;
-  }
-  const overlap = findReservedOverlap(toReservedRanges(cluster.reservedRange), machine.networks);
+/** Why a machine cannot work with the cluster's reserved range, with the remedy; undefined if it can. */
+export function findJoinRefusal({ machine }: IssueNodeCertificateRequest, cluster: Cluster): string | undefined {
+  const overlap = findReservedOverlap(toReservedRanges(cluster.reservedRange), machine?.networks ?? []);
   return overlap === undefined ? undefined : `On this machine, ${overlap}. ${RESERVED_OVERLAP_REMEDY}`;
 }
 

@@ -2,7 +2,7 @@ import { createJoinToken, limitsPathLength, rootDigest, SECRET_BYTES } from '@sk
 import type { Cluster, RootCa, RootRotation } from '@skep/contracts';
 import { computeRotationStep, finishRotation } from '@skep/objects';
 import type { Random, Signer } from '@skep/ports';
-import { type ChangeEvent, featureLevelOf, LEVEL_OF_ROOT_ROTATION, updateOf } from '@skep/store';
+import { type ChangeEvent, updateOf } from '@skep/store';
 import { CLUSTER_KEY, KeyedJobs, type LoopDependencies } from '../../state/reconcile/keyed-jobs.ts';
 import { proposeChanges } from '../../state/reconcile/propose-changes.ts';
 import { signingRootOf } from './trust.ts';
@@ -49,7 +49,7 @@ export class RootRotator extends KeyedJobs<RootRotatorDependencies> {
   protected async runJob(): Promise<number | undefined> {
     const { store, logger } = this.dependencies;
     const cluster = store.view.cluster();
-    if (cluster === undefined || featureLevelOf(cluster) < LEVEL_OF_ROOT_ROTATION) return undefined;
+    if (cluster === undefined) return undefined;
     const { rotation } = cluster.rootCa;
     const rootCa = rotation === undefined ? await this.withBundleCertificate(cluster) : this.step(cluster, rotation);
     if (rootCa === undefined) return undefined;

@@ -1,14 +1,6 @@
 import type { Node, NodeRole } from '@skep/contracts';
 import { RpcError } from '@skep/ports';
-import {
-  type Change,
-  FeatureLevelError,
-  featureLevelOf,
-  LEVEL_OF_SINGLE_RUNS,
-  removalOf,
-  type StoreView,
-  updateOf,
-} from '@skep/store';
+import { type Change, FeatureLevelError, featureLevelOf, removalOf, type StoreView, updateOf } from '@skep/store';
 import { joinChanges } from '../../state/reconcile/propose-changes.ts';
 import type { ManagerMember } from '../../state/replicated-store.ts';
 
@@ -44,7 +36,7 @@ export function refusalOf(view: StoreView, members: () => readonly ManagerMember
 export function nodeRemovalOf(view: StoreView, node: Node): Change {
   const removal = removalOf('node', node);
   const cluster = view.cluster();
-  if (cluster === undefined || featureLevelOf(cluster) < LEVEL_OF_SINGLE_RUNS) return removal;
+  if (cluster === undefined) return removal;
   const nodeIds = [...(cluster.removedNodes?.nodeIds ?? []), node.id].slice(-RECORDED_REMOVALS_MAX);
   return joinChanges([removal, updateOf('cluster', { ...cluster, removedNodes: { nodeIds } })]);
 }

@@ -1,7 +1,7 @@
 import type { ImageName } from '@skep/contracts';
 import { repositoryOf } from '@skep/docker-api';
-import { isBuildName, isTerminal, listedImageName, meaningsOf } from '@skep/objects';
-import { type ChangeEvent, featureLevelOf, LEVEL_OF_IMAGE_PINS, type StoreView, updateOf } from '@skep/store';
+import { hasWorker, isBuildName, isTerminal, listedImageName, meaningsOf } from '@skep/objects';
+import { type ChangeEvent, type StoreView, updateOf } from '@skep/store';
 import { CLUSTER_KEY, KeyedJobs, type LoopDependencies } from '../../state/reconcile/keyed-jobs.ts';
 import { proposeChanges } from '../../state/reconcile/propose-changes.ts';
 import { imageReferencesOf } from './image-retention.ts';
@@ -37,7 +37,10 @@ export class BuildTagCollector extends KeyedJobs {
     if (!(await proposeChanges(store, marks, logger))) return DELAY_MS;
     const { view } = store;
     const unused = computeUnusedBuildTags(view, clock.wallTimeMs()).slice(0, TAGS_PER_ROUND_MAX);
-    const staleNodeIds = view.list('node').flatMap(({ id, description }) => (description?.opensTunnels ? [id] : []));
+    const staleNodeIds = view
+      .list('node')
+      .filter(hasWorker)
+      .map(({ id }) => id);
     const changes = unused.map(({ owners: _, ...record }) =>
       updateOf('image', { ...record, imageId: '', staleNodeIds }),
     );
@@ -50,7 +53,6 @@ export class BuildTagCollector extends KeyedJobs {
 
 /** The latest build under each name stays too, because a deploy without --build uses it. */
 export function computeUnusedBuildTags(view: StoreView, nowMs: number): readonly ImageName[] {
-  if (featureLevelOf(view.cluster()) < LEVEL_OF_IMAGE_PINS) return [];
   const records = view.list('image');
   const keysOf = (record: ImageName): readonly string[] =>
     meaningsOf(record).map(({ imageId }) => `${repositoryOf(record.id)} ${imageId}`);

@@ -94,7 +94,7 @@ export class ImageCopier {
   }
 
   private async copyFromAny(imageId: string, target: NodeEngine, options: CopyOptions): Promise<string> {
-    const { pool, neededIds, transfersLayers, logger } = this.dependencies;
+    const { pool, neededIds, logger } = this.dependencies;
     // Asked only now: nodes that received the image while this copy waited are sources too.
     const { answers } = await pool.askAll((engine, within) => inspectCopy(engine, imageId, within), options.signal);
     const holders = answers.filter(({ value }) => value !== undefined).map(({ engine }) => engine);
@@ -106,9 +106,8 @@ export class ImageCopier {
     // In the containerd store an image has one ID on all architectures, but a node has only the layers of its own.
     const peers = withArchitectureOf(target, holders);
     const sources = peers.length > 0 ? peers : holders;
-    // An older worker sends all layers. A copy with another ID has the layers in another form than the original.
-    const rankOf = ({ nodeId }: NodeEngine): number =>
-      (transfersLayers(nodeId) ? 0 : 2) + (localIds.get(nodeId) === imageId ? 0 : 1);
+    //  A copy with another ID has the layers in another form than the original.
+    const rankOf = ({ nodeId }: NodeEngine): number => (localIds.get(nodeId) === imageId ? 0 : 1);
     const ranked = sources.toSorted((a, b) => rankOf(a) - rankOf(b) || loadOf(a) - loadOf(b));
     for (const source of ranked.slice(0, SOURCES_TRIED_MAX)) {
       const fields = { imageId, source: source.name, target: target.name };

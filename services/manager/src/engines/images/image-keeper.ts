@@ -1,6 +1,5 @@
 import { type ImageSummary, keptIdsOf } from '@skep/docker-api';
 import { keepNameOf } from '@skep/objects';
-import { featureLevelOf, LEVEL_OF_KEPT_IMAGES } from '@skep/store';
 import { KeyedJobs, type LoopDependencies } from '../../state/reconcile/keyed-jobs.ts';
 import { deleteImage, keepImages, unlessInUse } from '../pool/engine-images.ts';
 import type { EnginePool } from '../pool/engine-pool.ts';
@@ -42,7 +41,6 @@ export class ImageKeeper extends KeyedJobs<ImageKeeperDependencies> {
 
   async reconcile(signal: AbortSignal): Promise<void> {
     const { store, pool, clock } = this.dependencies;
-    if (featureLevelOf(store.view.cluster()) < LEVEL_OF_KEPT_IMAGES) return;
     const nowMs = clock.monotonicMs();
     const needed = neededImageIds(store.view);
     const isDue = nowMs - this.visitedAtMs >= VISIT_PERIOD_MS || [...needed].some((id) => !this.needed.has(id));

@@ -15,7 +15,6 @@ const PING_DEADLINE_MS = 5_000;
 const FAILED_PINGS_MAX = 2;
 
 export interface RelayDependencies {
-  readonly transfersLayers: (nodeId: string) => boolean;
   readonly dial: (target: TunnelTarget, signal: AbortSignal) => Promise<Duplex>;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -44,7 +43,7 @@ export async function relayImage(
   dependencies: RelayDependencies,
   request: RelayRequest,
 ): Promise<{ readonly loadedId: string; readonly sizeBytes: number }> {
-  const { transfersLayers, clock, logger } = dependencies;
+  const { clock, logger } = dependencies;
   const { source, target } = request;
   const flow: Flow = { sizeBytes: 0, isSent: false };
   const watched = async (send: (attempt: RelayRequest) => Promise<string>): ReturnType<typeof relayImage> => {
@@ -59,15 +58,13 @@ export async function relayImage(
       ended.abort();
     }
   };
-  if (transfersLayers(source.nodeId) && transfersLayers(target.nodeId)) {
-    try {
-      return await watched((attempt) => sendLayers(dependencies, attempt, flow));
-    } catch (cause) {
-      if (!(cause instanceof TransferError || cause instanceof RpcError)) throw cause;
-      const problem = `from node ${source.name}: ${cause.message}`;
-      if (!(cause instanceof TransferError && cause.lacksRoom)) throw new DockerError(503, problem, { cause });
-      logger.warn('image-copied-whole', { source: source.name, target: target.name, problem: cause.message });
-    }
+  try {
+    return await watched((attempt) => sendLayers(dependencies, attempt, flow));
+  } catch (cause) {
+    if (!(cause instanceof TransferError || cause instanceof RpcError)) throw cause;
+    const problem = `from node ${source.name}: ${cause.message}`;
+    if (!(cause instanceof TransferError && cause.lacksRoom)) throw new DockerError(503, problem, { cause });
+    logger.warn('image-copied-whole', { source: source.name, target: target.name, problem: cause.message });
   }
   return watched((attempt) => sendWhole(attempt, flow));
 }
@@ -88,7 +85,7 @@ async function sendLayers({ dial }: RelayDependencies, request: RelayRequest, fl
   return relayed;
 }
 
-/** For older workers, and for a disk without room for the layers. */
+/** For a disk without room for the layers. */
 async function sendWhole({ sourceId, source, target, signal, onProgress }: RelayRequest, flow: Flow): Promise<string> {
   flow.isSent = false;
   const body = new Transform({

@@ -3,7 +3,7 @@ import type { LoneImage, MachineUsage, Node } from '@skep/contracts';
 import { DockerError, type ImageSummary, keptIdsOf } from '@skep/docker-api';
 import { deepEqual, formerVersions, hostnameOf } from '@skep/objects';
 import { timeoutSignal } from '@skep/ports';
-import { featureLevelOf, LEVEL_OF_SAFE_IMAGES, updateOf } from '@skep/store';
+import { updateOf } from '@skep/store';
 import { KeyedJobs, type LoopDependencies } from '../../state/reconcile/keyed-jobs.ts';
 import { proposeUntilApplied } from '../../state/reconcile/propose-changes.ts';
 import { inspectCopy } from '../pool/engine-images.ts';
@@ -68,7 +68,6 @@ export class ImageReplicator extends KeyedJobs<ImageReplicatorDependencies> {
 
   async reconcile(signal: AbortSignal): Promise<void> {
     const { store, pool, clock } = this.dependencies;
-    if (featureLevelOf(store.view.cluster()) < LEVEL_OF_SAFE_IMAGES) return;
     const usesById = Map.groupBy(computeImageUses(store.view), ({ imageId }) => imageId);
     for (const imageId of this.watches.keys()) if (!usesById.has(imageId)) this.watches.delete(imageId);
     await this.record((items) => items.filter(({ imageId }) => usesById.has(imageId)), signal);

@@ -1,7 +1,7 @@
 import type { Service, StackRevision } from '@skep/contracts';
 import { DockerError, type InventoryImage } from '@skep/docker-api';
 import { formerVersions, listedImageName } from '@skep/objects';
-import { featureLevelOf, LEVEL_OF_KEPT_IMAGES, type StoreView } from '@skep/store';
+import type { StoreView } from '@skep/store';
 import { isImageId } from '../pool/engine-images.ts';
 import type { ImageScan } from './image-catalog.ts';
 import { isOwnName, wasPulled } from './image-supply.ts';
@@ -26,9 +26,8 @@ function referencesOf(service: Service): readonly string[] {
   return references;
 }
 
-/** The IDs of the built and loaded images among those. Empty while an older manager would list their keep names. */
+/** The IDs of the built and loaded images among those.  */
 export function neededImageIds(view: StoreView): ReadonlySet<string> {
-  if (featureLevelOf(view.cluster()) < LEVEL_OF_KEPT_IMAGES) return new Set();
   const ids = [...imageReferencesOf(view.list('service'), view.list('revision'))].flatMap((reference) => {
     if (isImageId(reference)) return [reference];
     const record = view.get('image', listedImageName(reference) ?? '');

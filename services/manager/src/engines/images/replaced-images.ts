@@ -8,7 +8,7 @@ import {
   meaningsOf,
   rolledBackImagesOf,
 } from '@skep/objects';
-import { featureLevelOf, LEVEL_OF_SAFE_IMAGES, type StoreView } from '@skep/store';
+import type { StoreView } from '@skep/store';
 import { isOwnName } from './image-supply.ts';
 import { ownImageIdOf } from './running-images.ts';
 
@@ -17,7 +17,6 @@ import { ownImageIdOf } from './running-images.ts';
  * which it ran, because CI often pushes one for the commit and deploys another.
  */
 export function computeReplacedNames(view: StoreView): readonly ImageName[] {
-  if (featureLevelOf(view.cluster()) < LEVEL_OF_SAFE_IMAGES) return [];
   const records = view.list('image').filter((one) => isOwnName(one) && !isBuildName(one.id, one.imageId));
   if (records.length === 0) return [];
   const keyOf = (container: ContainerSpec): string =>

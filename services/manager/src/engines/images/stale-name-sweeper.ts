@@ -1,6 +1,6 @@
 import type { ImageName } from '@skep/contracts';
 import { keptIdsOf } from '@skep/docker-api';
-import { claimantsOf, keepNameOf } from '@skep/objects';
+import { claimantsOf, hasWorker, keepNameOf } from '@skep/objects';
 import { timeoutSignal } from '@skep/ports';
 import { type ChangeEvent, removalOf, updateOf } from '@skep/store';
 import { KeyedJobs, type LoopDependencies } from '../../state/reconcile/keyed-jobs.ts';
@@ -61,7 +61,7 @@ export class StaleNameSweeper extends KeyedJobs<StaleNameSweeperDependencies> {
     const signal = AbortSignal.any([within, timeoutSignal(REMOVAL_DEADLINE_MS)]);
     const answers = await Promise.allSettled(pool.engines().map((engine) => inspectImage(engine, record.id, signal)));
     const lackingCount = answers.filter((one) => one.status === 'fulfilled' && one.value === undefined).length;
-    const engineCount = store.view.list('node').filter(({ description }) => description?.opensTunnels).length;
+    const engineCount = store.view.list('node').filter(hasWorker).length;
     if (lackingCount < engineCount) return CLAIM_MS;
     await proposeChanges(store, [removalOf('image', record)], logger);
     return PERIOD_MS;

@@ -2,7 +2,7 @@ import type { Duplex } from 'node:stream';
 import { evictOldest } from '@skep/base';
 import type { Node, TunnelTarget } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api';
-import { hostnameOf } from '@skep/objects';
+import { hasWorker, hostnameOf } from '@skep/objects';
 import { timeoutSignal } from '@skep/ports';
 import type { NodeArrivals } from './node-arrivals.ts';
 import { NodeEngine } from './node-engine.ts';
@@ -181,7 +181,7 @@ function whyUnreachable(node: Node): string | undefined {
   const { status, description } = node;
   const name = hostnameOf(node);
   if (status.state === 'down' || status.state === 'disconnected') return `node ${name} is ${status.state}`;
-  if (description?.opensTunnels !== true) return `node ${name} runs no worker, or one that needs an upgrade`;
-  const { problem } = description.engine;
+  if (!hasWorker(node)) return `node ${name} runs no worker`;
+  const problem = description?.engine.problem;
   return problem === undefined ? undefined : `the engine of node ${name} is unusable: ${problem}`;
 }

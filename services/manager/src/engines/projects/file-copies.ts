@@ -22,7 +22,6 @@ export async function takeInventory(
   keep?: readonly string[],
 ): Promise<FileInventory> {
   const { answers } = await pool.askAll(async ({ node }, within) => {
-    if (node.description?.mountsProjects !== true) return undefined;
     return withEnd(pool, { nodeId: node.id, stack: '' }, within, (stream) =>
       new FileChannel(stream).ask({ inventory: keep ? { keep } : {} }),
     ).catch(() => undefined);

@@ -33,7 +33,7 @@ export class FileKeeper extends KeyedJobs<FileKeeperDependencies> {
     if (nodes === this.visit.nodes && clock.monotonicMs() < this.visit.dueAtMs) return PERIOD_MS;
     const needed = this.neededFiles(store.view);
     const inventory = await takeInventory(pool, signal, [...needed.keys()]);
-    let isComplete = ready.every(({ id, description }) => !description?.mountsProjects || inventory.has(id));
+    let isComplete = ready.every(({ id }) => inventory.has(id));
     for (const files of needed.values()) {
       const { failures } = await spreadFiles(pool, inventory, { ...files, nodeIds: [] }, signal);
       for (const [nodeId, error] of Object.entries(failures)) {

@@ -10,15 +10,7 @@ import {
   type Logger,
   timeoutSignal,
 } from '@skep/ports';
-import {
-  type ChangeEvent,
-  type CommitEvent,
-  featureLevelOf,
-  labelsOf,
-  LEVEL_OF_EVENT_BLOCKS,
-  nameOf,
-  type StoredObject,
-} from '@skep/store';
+import { type ChangeEvent, type CommitEvent, labelsOf, nameOf, type StoredObject } from '@skep/store';
 import { presentObject } from '../../state/presentation.ts';
 import { DirtyKeys } from '../../state/reconcile/dirty-keys.ts';
 import { inPieces } from '../../state/reconcile/time-slice.ts';
@@ -34,13 +26,7 @@ import {
   PAGE_LIMITS,
   PIECE_BYTES,
 } from './entry-codecs.ts';
-import {
-  type ArchivedChange,
-  type ArchivedEvent,
-  encodeEventBlocks,
-  encodeWholeEvents,
-  parseEvents,
-} from './event-entries.ts';
+import { type ArchivedChange, type ArchivedEvent, encodeEventBlocks, parseEvents } from './event-entries.ts';
 
 /** Commits are collected for this long, so that they share a write. Until then, readers get them from the store. */
 const COLLECT_MS = 1_000;
@@ -150,12 +136,10 @@ export class ArchiveFeeds {
     const { store, embedded } = this.parts;
     let atMs = this.lastAtMs;
     const timed = commits.map((commit) => ({ ...commit, atMs: (atMs = estimateTime(commit, atMs)) }));
-    const encodeEvents =
-      featureLevelOf(store.view.cluster()) < LEVEL_OF_EVENT_BLOCKS ? encodeWholeEvents : encodeEventBlocks;
     // Events come last, because the newest one says where to resume.
     for (const [stream, all] of [
       [AUDIT, encodeAuditRecords(timed)],
-      [EVENTS, encodeEvents(toArchivedEvents(timed, store))],
+      [EVENTS, encodeEventBlocks(toArchivedEvents(timed, store))],
     ] as const) {
       for await (const entries of inPieces(all, PIECE_BYTES, ({ data }) => data.length)) {
         await embedded.append([{ stream, entries }], signal);

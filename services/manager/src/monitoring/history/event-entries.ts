@@ -3,7 +3,7 @@ import type { AnyObject } from '@skep/contracts';
 import { applyChanges, type PartChange, roughChangesOf } from '@skep/objects';
 import type { ArchiveEntry, ArchivePosition } from '@skep/ports';
 import type { ChangeEvent } from '@skep/store';
-import { BLOCK_FORMAT, encodeJson, isGapMarker, parseJson, parseJsonIn, PIECE_BYTES } from './entry-codecs.ts';
+import { BLOCK_FORMAT, isGapMarker, parseJson, parseJsonIn, PIECE_BYTES } from './entry-codecs.ts';
 
 /** Bounds the time that one block takes to encode or parse, however small its differences are. */
 const BLOCK_EVENTS_MAX = 4_096;
@@ -48,11 +48,6 @@ export function isArchivedKind(kind: unknown): boolean {
   return KINDS.includes(kind);
 }
 
-/** Format 1: an entry for each event, with whole objects. */
-export function* encodeWholeEvents(events: Iterable<ArchivedEvent>): Generator<ArchiveEntry> {
-  for (const { position, atMs, change } of events) yield { position, atMs, data: encodeJson(change) };
-}
-
 /** Format 2: an entry for each block of events, at the position of its last event. */
 export function* encodeEventBlocks(events: Iterable<ArchivedEvent>): Generator<ArchiveEntry> {
   let block: Block | undefined;
@@ -67,7 +62,7 @@ export function* encodeEventBlocks(events: Iterable<ArchivedEvent>): Generator<A
   if (block !== undefined) yield block.toEntry();
 }
 
-/** The events of an entry in either format, oldest first. Never empty. */
+/** The events of an entry, oldest first. Never empty. An entry of format 1 is one event, with whole objects. */
 export function parseEvents(entry: ArchiveEntry): readonly PastEvent[] {
   const { position, atMs } = entry;
   const change = parseJson(entry) as ArchivedChange | undefined;

@@ -68,11 +68,8 @@ export function withOutcome(receiver: Receiver, id: string, { error, isFinal }: 
 }
 
 /** Whether several attempts in a row have failed, or the last one lost a message. */
-export function keepsFailing({ lastAttempt, outbox, droppedCount }: Receiver): boolean {
-  if (lastAttempt === undefined || lastAttempt.error === '') return false;
-  // A leader of an earlier release does not count them.
-  const estimate = outbox[0]?.failureCount ?? (droppedCount > 0 ? FAILURES_COUNTED_MAX : 0);
-  return (lastAttempt.failureCount ?? estimate) >= FAILURES_COUNTED_MAX;
+export function keepsFailing({ lastAttempt }: Receiver): boolean {
+  return (lastAttempt?.failureCount ?? 0) >= FAILURES_COUNTED_MAX;
 }
 
 /** The pause before the next attempt to deliver a message. */

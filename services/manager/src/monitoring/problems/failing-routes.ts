@@ -3,7 +3,7 @@
 import type { FailingRoutes, Service } from '@skep/contracts';
 import { deepEqual, routeNameOf, routesOf, stackOfSpec } from '@skep/objects';
 import { type AnswerCounts, historyOf, isUp, pinsOf, sumOf } from '@skep/orchestration';
-import { featureLevelOf, LEVEL_OF_TRAFFIC, type StoreView, updateOf } from '@skep/store';
+import { type StoreView, updateOf } from '@skep/store';
 import { revisionsOf } from '../../state/stack-revisions.ts';
 import type { KeyedDecision } from '../../state/reconcile/keyed-controller.ts';
 import type { TrafficBoard } from '../traffic/traffic-board.ts';
@@ -53,7 +53,6 @@ function computeFailingRoutes(
   { nowMs, watchedMs }: { readonly nowMs: number; readonly watchedMs: number },
 ): FailingRoutes | undefined {
   const { id: serviceId, spec, failingRoutes: stored } = service;
-  if (featureLevelOf(view.cluster()) < LEVEL_OF_TRAFFIC) return undefined;
   if (view.get('maintenance', stackOfSpec(spec) ?? '') !== undefined) return undefined;
   const countOf = (route: string, windowMs: number): AnswerCounts => {
     const counts = traffic.routeCounts({ route, serviceId }, windowMs);

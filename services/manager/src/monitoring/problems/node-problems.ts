@@ -209,7 +209,7 @@ function haveRoutesChanged(view: StoreView, sinceAtMs: number): boolean {
 }
 
 function proxyProblems(view: StoreView, node: Node): readonly Problem[] {
-  const reason = isProxyNode(view.cluster()?.proxy, node) ? proxyProblemOf(view, node) : '';
+  const reason = isProxyNode(view.cluster()?.proxy, node) ? proxyProblemOf(node) : '';
   if (reason === '') return [];
   const title = `The proxy on ${hostnameOf(node)} does not serve every route`;
   const command = 'swarmctl proxy status';

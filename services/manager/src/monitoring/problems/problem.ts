@@ -1,4 +1,4 @@
-import type { Problem, ProblemKind } from '@skep/contracts';
+import type { Problem } from '@skep/contracts';
 
 const REASON_LENGTH_MAX = 1_500;
 
@@ -17,11 +17,4 @@ export function toProblem({
 /** The ID that the node's problem has while it is down. */
 export function nodeDownId(nodeId: string): string {
   return `node/${nodeId}/node-down`;
-}
-
-const EARLIER_KINDS: Partial<Record<ProblemKind, ProblemKind>> = { receiver: 'node-fault', route: 'replicas' };
-
-/** For a client of an earlier release, which rejects the whole answer if it does not know one kind. */
-export function withEarlierKind(problem: Problem): Problem {
-  return { ...problem, kind: EARLIER_KINDS[problem.kind] ?? problem.kind };
 }

@@ -1,7 +1,7 @@
 // Which states of a service are problems, and after how long.
 import type { Problem, Service, ServiceState, ServiceWait, WaitCause } from '@skep/contracts';
 import { endsByItself, isJob, isOneOff, isTerminal, STACK_LABEL } from '@skep/objects';
-import { hasCompletedLate, isOneShot, lacksReplicas, updateFailureOf } from '@skep/orchestration';
+import { hasCompletedLate, isOneShot, lacksReplicas } from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
 import { nodeDownId, toProblem } from './problem.ts';
 
@@ -64,7 +64,7 @@ function findUpdateProblem(
   if (wait?.cause === 'volume' && servingCount >= desiredCount) {
     return { ...finding, kind: 'volume-wait', title: `The update of ${name} waits for a volume`, reason: wait.text };
   }
-  if (updateFailureOf(status) === undefined || nowMs - completedAtMs > ROLLBACK_SHOWN_MS) return undefined;
+  if (status.failureReason === undefined || nowMs - completedAtMs > ROLLBACK_SHOWN_MS) return undefined;
   const title = {
     paused: `The update of ${name} failed, and is paused`,
     'rollback-paused': `The rollback of ${name} failed, and is paused`,

@@ -1,12 +1,5 @@
 import type { OutputCopiesMethods, SeriesSpan } from '@skep/contracts';
-import {
-  type ArchiveBatch,
-  type ArchiveEntry,
-  type RpcClient,
-  RpcError,
-  type RpcHandlers,
-  timeoutSignal,
-} from '@skep/ports';
+import { type ArchiveBatch, type ArchiveEntry, type RpcClient, type RpcHandlers, timeoutSignal } from '@skep/ports';
 import { DirtyKeys } from '../../state/reconcile/dirty-keys.ts';
 import { APPEND_DEADLINE_MS, type ArchiveFeedsDependencies } from '../history/archive-feeds.ts';
 import { encodeJson, PAGE_LIMITS } from '../history/entry-codecs.ts';
@@ -75,13 +68,9 @@ export class SeriesArchive {
     }
   };
 
-  /** Copies another manager's newer entries until a call fails. Returns at once if that manager is too old for it. */
+  /** Copies another manager's newer entries until a call fails.  */
   async copyFrom(peer: Peer, signal: AbortSignal): Promise<void> {
-    try {
-      await Promise.all((Object.keys(SPANS) as SeriesSpan[]).map((span) => this.copySpan(peer, span, signal)));
-    } catch (error) {
-      if (!(error instanceof RpcError && error.code === 'unimplemented')) throw error;
-    }
+    await Promise.all((Object.keys(SPANS) as SeriesSpan[]).map((span) => this.copySpan(peer, span, signal)));
   }
 
   private async copySpan(peer: Peer, span: SeriesSpan, signal: AbortSignal): Promise<void> {

@@ -245,7 +245,7 @@ export class Dispatcher implements Runnable {
   }
 
   private open(nodeId: string, register: Register): NodeSession {
-    const { description, takesNetworkChanges, heldAssignments, heldNetworkState: held, heldFiles } = register;
+    const { heldAssignments, heldNetworkState: held, heldFiles } = register;
     const { store, clock, random } = this.dependencies;
     this.sessions.get(nodeId)?.session.end();
     const session = new NodeSession({
@@ -255,11 +255,9 @@ export class Dispatcher implements Runnable {
       networkSelection: (id, isFirst) => this.network.selectionOf(id, isFirst),
       sendAssignmentsSoon: () => this.network.notifySoon(nodeId, 'assignments'),
       networkGeneration: () => this.network.modelGeneration,
-      networkDifferences: takesNetworkChanges === true ? this.network.differences : undefined,
+      networkDifferences: this.network.differences,
       retainedAssignments: heldAssignments,
-      takesAssignmentParts: register.takesAssignmentParts === true,
-      takesSpecSources: register.takesSpecSources === true,
-      retainedFileIds: description.takesFiles === true ? (heldFiles?.fileIds ?? []) : undefined,
+      retainedFileIds: heldFiles?.fileIds ?? [],
       networkChangeFromCache: (selection) =>
         held === undefined ? undefined : this.network.digests.changeFrom(held, selection),
       usagePeriodMs: () => this.dependencies.usages.periodMs,

@@ -1,7 +1,7 @@
 // What the leader records about a node that is down: whether it may only be stalled, and when its tasks may move.
 import { compareText } from '@skep/base';
 import type { Node, NodeStatus } from '@skep/contracts';
-import { featureLevelOf, LEVEL_OF_STALLS, type StoreView } from '@skep/store';
+import type { StoreView } from '@skep/store';
 
 /** For this long, a silent node's tasks stay in load balancing if their service has no others. */
 export const STALL_BENEFIT_MS = 60_000;
@@ -51,7 +51,6 @@ export function computeDownStatuses(view: StoreView, { lost, fadingCount, wallTi
   const downAt = ({ node, message }: LostNode): NodeStatus => {
     return { ...node.status, state: 'down', message, sinceAtMs: wallTimeMs };
   };
-  if (featureLevelOf(view.cluster()) < LEVEL_OF_STALLS) return lost.map((one) => ({ ...one, status: downAt(one) }));
   const nodes = view.list('node');
   const down = nodes.filter(({ status }) => status.state === 'down');
   if (lost.length === 0 && down.length === 0) return [];
@@ -90,9 +89,8 @@ export function computeDownStatuses(view: StoreView, { lost, fadingCount, wallTi
 }
 
 /** The node's stalls, including the one from which it returns now. Empty if it does not return from one. */
-export function recordStall(view: StoreView, node: Node, nowMs: number): Pick<Node, 'stalls'> {
+export function recordStall(node: Node, nowMs: number): Pick<Node, 'stalls'> {
   const downMs = Math.max(0, nowMs - node.status.sinceAtMs);
   if (node.status.state !== 'down' || !isSilent(node) || downMs > STALL_MS_MAX) return {};
-  if (featureLevelOf(view.cluster()) < LEVEL_OF_STALLS) return {};
   return { stalls: { items: [...(node.stalls?.items ?? []), { endedAtMs: nowMs, downMs }].slice(-STALLS_KEPT) } };
 }

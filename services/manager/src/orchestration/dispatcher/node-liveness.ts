@@ -1,5 +1,5 @@
 import type { Node, NodeState, NodeStatus } from '@skep/contracts';
-import { type Change, featureLevelOf, LEVEL_OF_STOPPED_WORKERS, type StoreView, updateOf } from '@skep/store';
+import { type Change, type StoreView, updateOf } from '@skep/store';
 import { computeDownStatuses, isSilent, type LostNode } from './down-nodes.ts';
 import { computeEvacuationExpiry } from './evacuation-end.ts';
 import { heartbeatPeriodMs, heartbeatStretchMs } from './heartbeat-period.ts';
@@ -71,7 +71,7 @@ export function computeLiveness(view: StoreView, observations: LivenessObservati
     const next = stateWithoutSession(node, graceMs, nowMs - sinceMs);
     if (next?.state === 'down') lost.push({ node, message: next.message });
     else if (next !== undefined) changes.push(changeState(node, next.state, next.message, wallTimeMs));
-    else if (staysStopped(view, node, nowMs - sinceMs)) {
+    else if (staysStopped(node, nowMs - sinceMs)) {
       if (node.status.mayBeStalled !== true) changes.push(withStatus(node, { ...node.status, mayBeStalled: true }));
     } else if (isSilent(node) && node.status.state !== 'down' && nowMs - sinceMs >= graceMs / 2) fadingCount += 1;
   }
@@ -88,9 +88,9 @@ export function computeLiveness(view: StoreView, observations: LivenessObservati
 }
 
 /** Without their worker, containers resolve no names and nothing acts on their health, so others should serve. */
-function staysStopped(view: StoreView, { status, description }: Node, missedMs: number): boolean {
+function staysStopped({ status, description }: Node, missedMs: number): boolean {
   if (description?.plannedStop !== 'worker' || status.state === 'down') return false;
-  return missedMs >= RESTART_MS_MAX && featureLevelOf(view.cluster()) >= LEVEL_OF_STOPPED_WORKERS;
+  return missedMs >= RESTART_MS_MAX;
 }
 
 const STOP_MESSAGES = { worker: 'the worker was stopped', machine: 'the machine was shut down' } as const;

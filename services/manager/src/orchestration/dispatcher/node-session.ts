@@ -51,12 +51,8 @@ export interface NodeSessionOptions {
   readonly networkGeneration: () => number;
   /** The assignments that the node reports from an earlier session. */
   readonly retainedAssignments: HeldAssignments | undefined;
-  /** The worker understands a set of assignments that comes in several messages. */
-  readonly takesAssignmentParts: boolean;
-  /** The worker understands tasks that refer to another task's spec. */
-  readonly takesSpecSources: boolean;
-  /** Secrets and configs whose contents the node has; undefined for a worker that does not support them. */
-  readonly retainedFileIds: readonly string[] | undefined;
+  /** Secrets and configs whose contents the node has. */
+  readonly retainedFileIds: readonly string[];
   /** The change from the node's cached network state to `selection`. Undefined if it needs the full state. */
   readonly networkChangeFromCache: (selection: NetworkSelection) => UnversionedNetworkChange | undefined;
   /** The IDs of the tasks whose stop order must not be sent to the node yet. */
@@ -65,8 +61,7 @@ export interface NodeSessionOptions {
   readonly usagePeriodMs: () => number;
   /** Called when the node has applied a newer generation of the network model. */
   readonly onApplied: () => void;
-  /** Differences between states; undefined for a worker that does not understand them. */
-  readonly networkDifferences: NetworkDifferences | undefined;
+  readonly networkDifferences: NetworkDifferences;
   readonly random: Random;
   readonly managerAddresses: () => readonly string[];
 }
@@ -266,7 +261,7 @@ export class NodeSession {
     const change =
       previous === undefined
         ? this.options.networkChangeFromCache(selection)
-        : this.options.networkDifferences?.between(previous.selection, selection);
+        : this.options.networkDifferences.between(previous.selection, selection);
     if (change === undefined) await write({ kind: 'network-state', ...toNetworkState(selection), version });
     else await write({ kind: 'network-change', ...change, appliesTo: previous?.version ?? INITIAL_VERSION, version });
   }
@@ -282,7 +277,6 @@ export class NodeSession {
   }
 
   private async writeFiles(write: (response: SessionResponse) => Promise<void>): Promise<void> {
-    if (this.options.retainedFileIds === undefined) return;
     const wanted = computeNodeFiles(this.options.view, this.nodeId);
     const messages = nodeFilesMessages(this.heldFileIds, wanted);
     this.heldFileIds = new Set(wanted.map(({ id }) => id));
@@ -309,13 +303,10 @@ export class NodeSession {
     } else if (held !== undefined) {
       messages = changeMessages(diffRetainedAssignments(held, all), INITIAL_VERSION, view.versionIndex);
     } else {
-      const set = { tasks: all, resultsIn: INITIAL_VERSION + 1, asOfIndex: view.versionIndex };
-      messages = this.options.takesAssignmentParts ? setMessages(set) : [{ kind: 'assignment-set', ...set }];
+      messages = setMessages({ tasks: all, resultsIn: INITIAL_VERSION + 1, asOfIndex: view.versionIndex });
     }
     this.sent = { tasks, results: mustExist(messages.at(-1), 'the last message').resultsIn };
-    for (const message of messages) {
-      await write(this.options.takesSpecSources ? withoutKnownSpecs(message, kept) : message);
-    }
+    for (const message of messages) await write(withoutKnownSpecs(message, kept));
   }
 
   /** Defers new tasks that are newer than the node's network state, because it may not know their networks yet. */

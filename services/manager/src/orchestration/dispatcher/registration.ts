@@ -1,35 +1,24 @@
 import type { ContainerAttachmentReport, DescriptionChanged, Node, NodeDescription, Register } from '@skep/contracts';
 import { deepEqual, toReservedRanges } from '@skep/objects';
 import { RpcError } from '@skep/ports';
-import { type Change, type StoreView, updateOf } from '@skep/store';
+import { type Change, PREVIOUS_RELEASE, type StoreView, updateOf } from '@skep/store';
 import { NodeRefusedError } from '../../state/node-refusals.ts';
 import { recordStall } from './down-nodes.ts';
 import { endEvacuationAfterReboot } from './evacuation-end.ts';
 import type { NodeReport } from './node-reports.ts';
 
-/** The change that marks a node ready. Throws if it was removed, or lacks the reserved range or encryption. */
+/** The change that marks a node ready. Throws if it was removed, or its worker does not fit the cluster. */
 export function registrationOf(view: StoreView, nodeId: string, register: Register, nowMs: number): Change {
   const node = view.get('node', nodeId);
   if (node === undefined) {
     throw new RpcError('permission-denied', `Cannot register node ${nodeId}: it was removed from the cluster.`);
   }
-  const reservedRange = view.cluster()?.reservedRange;
-  if (register.description.reservedRange !== reservedRange) {
-    throw tooOld(
-      nodeId,
-      `Cannot register node ${nodeId}: its worker does not use the cluster's reserved range, ` +
-        `${toReservedRanges(reservedRange).whole}. Upgrade Skep on that node.`,
-    );
-  }
-  if (view.cluster()?.encryption?.enabled === true && register.description.encryptionProgress === undefined) {
-    throw tooOld(
-      nodeId,
-      `Cannot register node ${register.description.hostname} (${nodeId}): the cluster encrypts all traffic between ` +
-        'nodes, and its worker is too old for that. Upgrade Skep on that node.',
-    );
+  const reason = whyUnfit(view, register.description);
+  if (reason !== undefined) {
+    throw new NodeRefusedError(reason, { nodeId, reason, command: `swarmctl node inspect --pretty ${nodeId}` });
   }
   const isBack = node.status.state === 'down' || node.usableSinceAtMs === undefined;
-  const comeback = isBack ? { usableSinceAtMs: nowMs, ...recordStall(view, node, nowMs) } : {};
+  const comeback = isBack ? { usableSinceAtMs: nowMs, ...recordStall(node, nowMs) } : {};
   const status = {
     state: 'ready',
     message: register.description.engine.problem ?? '',
@@ -42,8 +31,15 @@ export function registrationOf(view: StoreView, nodeId: string, register: Regist
   return updateOf('node', object);
 }
 
-function tooOld(nodeId: string, reason: string): NodeRefusedError {
-  return new NodeRefusedError(reason, { nodeId, reason, command: `swarmctl node inspect --pretty ${nodeId}` });
+function whyUnfit(view: StoreView, { hostname, skepVersion = '', reservedRange }: NodeDescription): string | undefined {
+  const { version } = PREVIOUS_RELEASE;
+  if (skepVersion.localeCompare(version, 'en', { numeric: true }) < 0) {
+    const remedy = "Install the managers' version on that machine. Its containers keep running.";
+    return `The worker on ${hostname} is older than Skep ${version}, the oldest that the managers accept. ${remedy}`;
+  }
+  const wanted = view.cluster()?.reservedRange;
+  if (reservedRange === wanted) return undefined;
+  return `The worker on ${hostname} does not use the cluster's reserved range, ${toReservedRanges(wanted).whole}. Join it again.`;
 }
 
 /** The change that stores a node's report, keeping its state and addresses. Undefined if nothing is new. */

@@ -1,6 +1,6 @@
 import type { RoutePorts, Task, TaskStatus } from '@skep/contracts';
 import { deepEqual, routesOf } from '@skep/objects';
-import { isProbed, type StoreView, waitsForPorts } from '@skep/store';
+import { type StoreView, waitsForPorts } from '@skep/store';
 
 const NOT_PROBED: RoutePorts = { open: [], closed: [], listeners: [], lost: [] };
 /** Limits on what a node can make the managers store. */
@@ -8,10 +8,7 @@ const PORTS_MAX = 2_000;
 const LISTENERS_MAX = 16;
 const LISTENER_LENGTH_MAX = 64;
 
-/**
- * The ports to store with a reported status. Reports are stored at any feature level, so that they are there when it
- * rises. An older manager may drop them, since nodes repeat them to every new leader.
- */
+/** The ports to store with a reported status. */
 export function computeRoutePorts(
   view: StoreView,
   task: Task,
@@ -20,7 +17,6 @@ export function computeRoutePorts(
 ): RoutePorts | undefined {
   const { routePorts: stored } = task.status;
   const { routePorts: reported } = status;
-  if (reported === undefined && !isProbed(view, task)) return undefined;
   if (reported === undefined) return stored ?? (awaitsProbe(view, task, status) ? NOT_PROBED : undefined);
   const before = stored ?? NOT_PROBED;
   const open = reported.open.slice(0, PORTS_MAX);

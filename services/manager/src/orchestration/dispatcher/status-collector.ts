@@ -108,13 +108,13 @@ export function computeStatusChanges(
     const routePorts = computeRoutePorts(view, task, reported, nowMs);
     const status = routePorts === undefined ? rest : { ...rest, routePorts };
     if (!changesStatus(task, status)) continue;
-    changes.push(updateOf('task', { ...task, status: withLeaderTimes(view, task, status, nowMs) }));
+    changes.push(updateOf('task', { ...task, status: withLeaderTimes(task, status, nowMs) }));
   }
   return changes;
 }
 
 /** Sets the times that go by the leader's clock, because a worker's clock may be wrong. */
-function withLeaderTimes(view: StoreView, task: Task, status: TaskStatus, nowMs: number): TaskStatus {
+function withLeaderTimes(task: Task, status: TaskStatus, nowMs: number): TaskStatus {
   const { runningSinceMs: _, servedUntilMs: __, ...reported } = status;
   const runningSinceMs = task.status.runningSinceMs ?? (status.state === 'running' ? nowMs : undefined);
   const appliedAtMs = changesOwnStatus(task.status, status) ? nowMs : (task.status.appliedAtMs ?? nowMs);
@@ -124,7 +124,7 @@ function withLeaderTimes(view: StoreView, task: Task, status: TaskStatus, nowMs:
     appliedAtMs,
     ...(runningSinceMs !== undefined && { runningSinceMs }),
     ...(servedUntilMs !== undefined && { servedUntilMs }),
-    ...(isTerminal(status.state) && servedUntilOf(view, task)),
+    ...(isTerminal(status.state) && servedUntilOf(task)),
   };
 }
 

@@ -1,4 +1,5 @@
 import type { Clock } from '@skep/ports';
+import { NodeRefusedError } from '../../state/node-refusals.ts';
 
 /** Twice the time after which a worker gives up and reconnects. An older attempt does not show that it is alive. */
 const WAIT_MS_MAX = 10_000;
@@ -19,14 +20,18 @@ export class WaitingNodes {
     return new Set([...this.attempts].filter(([, { sinceMs }]) => sinceMs > oldestMs).map(([nodeId]) => nodeId));
   }
 
-  /** Counts the node as waiting while `act` runs. */
+  /** Counts the node as waiting while `act` runs. After a refusal it still counts, because its containers still serve. */
   async during<T>(nodeId: string, act: () => Promise<T>): Promise<T> {
     const attempt = { sinceMs: this.clock.monotonicMs() };
     this.attempts.set(nodeId, attempt);
+    let isRefused = false;
     try {
       return await act();
+    } catch (error) {
+      isRefused = error instanceof NodeRefusedError;
+      throw error;
     } finally {
-      if (this.attempts.get(nodeId) === attempt) this.attempts.delete(nodeId);
+      if (!isRefused && this.attempts.get(nodeId) === attempt) this.attempts.delete(nodeId);
     }
   }
 }

@@ -20,7 +20,7 @@ import {
   tasksOnDownNodes,
   withRestoredSpec,
 } from '@skep/orchestration';
-import { featureLevelOf, LEVEL_OF_SINGLE_RUNS, type StoreView } from '@skep/store';
+import type { StoreView } from '@skep/store';
 import {
   areSameServices,
   contentOf,
@@ -72,7 +72,6 @@ export function computeRestoreSteps(
   const isAutomatic = later[0]?.state === 'applying' && later[0].user === '';
   const wasPruned = ({ spec }: Service): boolean => replacedSpecs.size > 0 && !replacedSpecs.has(spec.annotations.name);
   const hotfixed = unrecordedAmong(isAutomatic ? present.filter(wasPruned) : [], revisions);
-  const keepsRuns = featureLevelOf(view.cluster()) >= LEVEL_OF_SINGLE_RUNS;
   const restored = recorded.flatMap((one) => {
     const { name } = one.spec.annotations;
     const current = kept.get(name);
@@ -81,7 +80,7 @@ export function computeRestoreSteps(
     const skipRun = spec.schedule === undefined && (isJob(spec.mode) || oneShots.has(name));
     const isPaused = current && (current.updateStatus?.state === 'rollback-paused' || isPausedByWait(current));
     // Marking it as completed would stop its run or hide its failure, and would release nobody.
-    const staysAsItIs = keepsRuns && awaited.every(({ service }) => service !== name);
+    const staysAsItIs = awaited.every(({ service }) => service !== name);
     const isDone =
       current &&
       !current.retiring &&

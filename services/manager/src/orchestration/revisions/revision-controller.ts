@@ -96,7 +96,7 @@ export class RevisionController extends KeyedJobs<RevisionControllerDependencies
     const { newest } = history;
     if (newest === undefined) return;
     const { watch } = newest;
-    if (this.hasClient(newest) && watch?.release?.awaitsClient !== false) return;
+    if (newest.state === 'applying' && this.hasClient(newest)) return;
     if (newest.state === 'applying' && newest.cause === 'rollback') {
       const target = history.revisions.find(({ number }) => number === newest.restoredNumber);
       if (target !== undefined && history.noteUnfinishedRuns(target)) return this.commit(history);

@@ -22,20 +22,10 @@ import {
   runningMigrationOf,
   type Timeline,
   toReleasedService,
-  updateFailureOf,
   wallTimeline,
   withResumedBackend,
 } from '@skep/orchestration';
-import {
-  type Change,
-  featureLevelOf,
-  LEVEL_OF_REVISION_ORIGINS,
-  LEVEL_OF_SINGLE_RUNS,
-  LEVEL_OF_VERDICTS,
-  type StoreAction,
-  type StoreView,
-  versionOf,
-} from '@skep/store';
+import { type Change, type StoreAction, type StoreView, versionOf } from '@skep/store';
 import { revisionsOf } from '../../state/stack-revisions.ts';
 import {
   areSameServices,
@@ -123,7 +113,6 @@ export class RevisionHistory {
   /** The running migrations, which a deploy and an automatic rollback wait for. */
   get protectedMigrations(): readonly Service[] {
     const { view, timeline } = this;
-    if (featureLevelOf(view.cluster()) < LEVEL_OF_VERDICTS) return [];
     const nowMs = timeline.nowMs();
     return servicesOfStack(view, this.stack).filter((service) => {
       const task = runningMigrationOf(view, service);
@@ -147,7 +136,7 @@ export class RevisionHistory {
       revision.number > target.number ? { ...withoutWatch(revision), rolledBack: true } : revision,
     );
     const left = servicesOfStack(this.view, this.stack).filter((service) => !this.retired.includes(service));
-    const found = this.releaseOf(left.map(toReleasedService), false);
+    const found = this.releaseOf(left.map(toReleasedService));
     const watch = { token: '', leasedUntilMs: 0, rollbackOnFailure: false, timeoutMs, ...found };
     const origin = normaliseOrigin({ ...given, commit: target.origin?.commit });
     this.add({ cause: 'rollback', user, restoredNumber: target.number, watch }, origin);
@@ -208,7 +197,7 @@ export class RevisionHistory {
       ...recordStack(this.view, this.stack, file),
       ...(scalings && { scalings: { items: scalings.items.filter((one) => isInForce(this.view, one)) } }),
       state: 'converging',
-      ...(watch && { watch: { ...watch, ...this.releaseOf(services, written === undefined, prunes) } }),
+      ...(watch && { watch: { ...watch, ...this.releaseOf(services, prunes) } }),
     }));
     this.closeOlder();
   }
@@ -230,14 +219,14 @@ export class RevisionHistory {
 
   recordWarnings(digests: readonly string[]): void {
     const items = digests.filter((digest) => WARNING_DIGEST.test(digest)).slice(0, WARNINGS_MAX);
-    if (items.length > 0 && this.recordsOrigins) this.change(() => ({ warnings: { items } }));
+    if (items.length > 0) this.change(() => ({ warnings: { items } }));
   }
 
   /** The verdict on the newest revision, which has been applied. */
   judge(timeoutMs: number): ReleaseVerdict {
     const { view, newest, services, nowMs, timeline } = this;
     const appliedAtMs = newest?.meta.createdAtMs ?? nowMs;
-    // Below feature level 10, what the revision wrote is not stored, except that a rollback has since replaced it.
+    // A revision with too many services does not store what it wrote, except that a rollback has since replaced it.
     const asWritten = (service: Service): ReleasedService => {
       const { rolledBackTo, sinceAtMs } = historyOf(service);
       const isUndone = newest?.cause === 'deploy' && rolledBackTo !== undefined && sinceAtMs > appliedAtMs;
@@ -246,14 +235,14 @@ export class RevisionHistory {
     const release = newest?.watch?.release ?? {
       services: services.map(asWritten),
       appliedAtMs,
-      awaitsClient: true,
+      awaitsClient: false,
       prunes: false,
     };
     const fixed = this.retiring.find((one) => historyOf(one).sinceAtMs > release.appliedAtMs && !hasUndoneUpdate(one));
     if (fixed !== undefined) return { verdict: 'superseded', error: `Service ${nameOf(fixed)} was changed meanwhile.` };
     const verdict = judgeRelease(view, release, services, { nowMs, timeoutMs, timeline });
     if (verdict.verdict !== 'succeeded' || newest?.cause !== 'deploy') return verdict;
-    const optsOut = services.some((one) => historyOf(one).sinceAtMs >= appliedAtMs && !isJudged(view, one));
+    const optsOut = services.some((one) => historyOf(one).sinceAtMs >= appliedAtMs && !isJudged(one));
     // The errors may come from old replicas or pruned services, which go only after a success.
     const isPartial = services.some(isCanary) || (release.prunes && this.retiring.length > 0);
     return optsOut || isPartial ? verdict : (this.findLastingErrors(this.revisions.slice(1)) ?? verdict);
@@ -320,13 +309,12 @@ export class RevisionHistory {
       const before = this.revisions[1] && contentOf(this.revisions[1]);
       if (newest.cause === 'deploy' && areSameServices(before?.services ?? [], this.services)) return this.dropNewest();
       this.markApplied(file);
-      if (newest.cause === 'deploy' && this.recordsOrigins) this.change(() => ({ incomplete: true }));
+      if (newest.cause === 'deploy') this.change(() => ({ incomplete: true }));
     }
     const target = newest?.watch?.rollbackOnFailure === true ? this.lastGood() : undefined;
     this.end({ state: 'failed', error: shortened(error) });
     if (target === undefined) return;
     this.beginRollback('', target, Math.max(ROLLBACK_TIMEOUT_MS, newest?.watch?.timeoutMs ?? 0));
-    if (featureLevelOf(this.view.cluster()) < LEVEL_OF_SINGLE_RUNS) return;
     // It restores their dependents first, and that must not end what protects a migration.
     const migrations = this.services.filter(
       (one) => isMigration(one, this.view.list('service')) && !hasCompleted(this.view, one),
@@ -396,10 +384,6 @@ export class RevisionHistory {
     return actions.length === 0 ? undefined : { preconditions, actions };
   }
 
-  private get recordsOrigins(): boolean {
-    return featureLevelOf(this.view.cluster()) >= LEVEL_OF_REVISION_ORIGINS;
-  }
-
   /** Undefined unless a site has been failing since one of these deploys, and nothing has succeeded since that. */
   private findLastingErrors(revisions: readonly StackRevision[]): ReleaseVerdict | undefined {
     const { view, answers } = this;
@@ -408,30 +392,23 @@ export class RevisionHistory {
     return first && answers && judgeFix(view, this.services, answers, first);
   }
 
-  private releaseOf(
-    services: readonly ReleasedService[],
-    awaitsClient: boolean,
-    prunes = false,
-  ): { readonly release?: Release } {
-    if (featureLevelOf(this.view.cluster()) < LEVEL_OF_VERDICTS || services.length > RELEASED_SERVICES_MAX) return {};
-    return { release: { services, appliedAtMs: this.nowMs, awaitsClient, prunes } };
+  private releaseOf(services: readonly ReleasedService[], prunes = false): { readonly release?: Release } {
+    if (services.length > RELEASED_SERVICES_MAX) return {};
+    return { release: { services, appliedAtMs: this.nowMs, awaitsClient: false, prunes } };
   }
 
   private add(
     fields: Pick<StackRevision, 'cause' | 'user'> & Partial<StackRevision>,
     origin: RevisionOrigin | undefined,
   ): void {
-    const { stack, newest, view } = this;
+    const { stack, newest } = this;
     const number = (newest?.number ?? 0) + 1;
-    const items =
-      newest && featureLevelOf(view.cluster()) >= LEVEL_OF_VERDICTS
-        ? scalingsSince(newest, this.services).slice(0, RELEASED_SERVICES_MAX)
-        : [];
+    const items = newest ? scalingsSince(newest, this.services).slice(0, RELEASED_SERVICES_MAX) : [];
     const revision: StackRevision = {
       ...{ id: `${stack}/${number}`, meta: EMPTY_META, stack, number, state: 'applying', error: '' },
       ...{ rolledBack: false, completedServices: [], ...NOTHING_RECORDED },
       ...(items.length > 0 && { scalings: { items } }),
-      ...(origin && this.recordsOrigins && { origin }),
+      ...(origin && { origin }),
       ...fields,
     };
     this.revisions = [revision, ...this.revisions];
@@ -456,9 +433,7 @@ export class RevisionHistory {
 
 /** The rollback of a failed update is nobody's change. */
 function hasUndoneUpdate({ history, updateStatus }: Service): boolean {
-  return (
-    history?.rolledBackTo !== undefined && updateStatus !== undefined && updateFailureOf(updateStatus) !== undefined
-  );
+  return history?.rolledBackTo !== undefined && updateStatus?.failureReason !== undefined;
 }
 
 function isCanary({ updateStatus }: Service): boolean {

@@ -5,6 +5,7 @@ import { DockerError } from '@skep/docker-api';
 import {
   credentialsFor,
   describeMisfit,
+  hasWorker,
   hostnameOf,
   imageIdentityOf,
   registryOf,
@@ -118,7 +119,7 @@ export async function findImageProblem(
   if (candidates.length === 0 && displacesRunning(view, spec))
     return 'No node meets its constraints and has its volumes.';
   const nodes = candidates.filter(
-    (node) => node.description?.opensTunnels && hasAnyPlatform(node, spec.task.placement?.platforms ?? []),
+    (node) => hasWorker(node) && hasAnyPlatform(node, spec.task.placement?.platforms ?? []),
   );
   const identity = imageIdentityOf(spec.task.container);
   const runsImage = (nodeId: string): boolean =>

@@ -1,7 +1,7 @@
 import { backOffMs } from '@skep/base';
 import type { FailingController } from '@skep/contracts';
 import { deepEqual } from '@skep/objects';
-import { featureLevelOf, LEVEL_OF_CONTROLLER_FAILURES, updateOf } from '@skep/store';
+import { updateOf } from '@skep/store';
 import { ReplicationError } from '../replicated-store.ts';
 import { CLUSTER_KEY, type FailureReports, KeyedJobs, type LoopDependencies } from './keyed-jobs.ts';
 import { proposeUntilApplied } from './propose-changes.ts';
@@ -69,7 +69,7 @@ export class ControllerFailures extends KeyedJobs implements FailureReports {
     const handoverMs = this.startedAtMs + HANDOVER_MS - clock.monotonicMs();
     await proposeUntilApplied(this.dependencies, signal, () => {
       const stored = store.view.cluster();
-      if (stored === undefined || featureLevelOf(stored) < LEVEL_OF_CONTROLLER_FAILURES) return undefined;
+      if (stored === undefined) return undefined;
       const { failingControllers: { items: before = [] } = {}, ...cluster } = stored;
       const inherited = before.filter(({ name }) => handoverMs > 0 && !this.hasVerdictOn(name));
       const items = [...inherited, ...this.listLasting()];

@@ -34,9 +34,6 @@ import { type Draft, DUMP_FILE, type SaveOptions, SnapshotWriter } from './resti
 import { tidyRepository } from './restic/tidying.ts';
 import { policyOf } from './volume-policies.ts';
 
-/** While an older manager could take an untagged snapshot for an unfinished one, a backup must tag its own. */
-const TAG_WAIT_MS_MAX = 10 * 60_000;
-const TAG_RETRY_MS = 5_000;
 /** A smaller difference does not matter for the age of a backup. */
 const CLOCK_SKEW_MS_MIN = 5 * 60_000;
 const UNTAGGED = 'The backup is complete. It may be listed under a new ID later. Both IDs work.';
@@ -64,7 +61,7 @@ export function backupRunner(turns: RepositoryTurns): OperationRunner {
       }
       if (!isInPhase(run.operation, 'starting')) await tidy(run, turns);
       if (run.operation.stoppedAtMs !== undefined) await judgeServices(run);
-      if (run.keepsRestoreRecords) await compareClocks(run);
+      await compareClocks(run);
     },
     cleanUp: unpauseUsers,
     conclude: (pin, operation) => withBackupResult(withIdNote(pin, operation), operation),
@@ -144,11 +141,11 @@ async function backUp(run: OperationRun, turns: RepositoryTurns): Promise<void> 
   const others = operation.volumes.filter((volume) => volume !== request.volume);
   await run.save(
     {
-      ...(run.keepsCopyRecords && { phase: 'tidying' }),
+      phase: 'tidying',
       parameters: BACKUP_STATE.write({ snapshotId, sizeBytes, isUntagged: true, isUntidy: true, appliesRetention }),
       notes: [...notes, ...others.map((volume) => `The volume "${volume}" was saved in the same stop.`)],
     },
-    (pin) => (run.keepsRestoreRecords ? withOrigin(pin, sinceMs) : pin),
+    (pin) => withOrigin(pin, sinceMs),
   );
 }
 
@@ -247,8 +244,7 @@ async function saveDump(
     isFormatKnown = (yield* dumpOutput(run, task, dumpCommand, signal)) !== 'unknown';
   }
   const draft = await writer.saveStream(DUMP_FILE, produce, optionsFor('dump'));
-  const isChecked =
-    run.keepsRestoreRecords && latest?.method === 'dump' && !BACKUP_STATE.read(run.operation).allowsEmpty;
+  const isChecked = latest?.method === 'dump' && !BACKUP_STATE.read(run.operation).allowsEmpty;
   if (!isChecked || !hasShrunkToStub(draft.sizeBytes, latest.sizeBytes)) return { draft, isFormatKnown };
   throw new OperationFailure(
     `The dump of volume "${volume}" has only ${draft.sizeBytes} bytes, and the previous one had ${latest.sizeBytes}. ` +
@@ -307,7 +303,7 @@ async function tidy(run: OperationRun, turns: RepositoryTurns): Promise<void> {
   const { view, operation, context } = run;
   const { snapshotId: snapshot, appliesRetention } = BACKUP_STATE.read(operation);
   const restic = resticOf(run, operation.sourceNodeId);
-  const attempt = async (): Promise<boolean> => {
+  try {
     const due = appliesRetention ? operation.volumes : [];
     const { isComplete, snapshots } = await tidyRepository({ ...context, turns }, restic, due);
     const own = snapshots.find(({ id, formerId = id }) => id.startsWith(snapshot) || formerId.startsWith(snapshot));
@@ -315,14 +311,8 @@ async function tidy(run: OperationRun, turns: RepositoryTurns): Promise<void> {
     await run.save({
       parameters: BACKUP_STATE.write({ snapshotId: own?.id ?? snapshot, isUntagged: !isTagged, isUntidy: !isComplete }),
     });
-    return isTagged === true;
-  };
-  if (!run.keepsCopyRecords) {
-    if (await run.waitUntil(attempt, TAG_WAIT_MS_MAX, TAG_RETRY_MS)) return run.save({ phase: 'tidying' });
-    throw new OperationFailure('The repository stayed locked. Try again when no other program uses it.');
-  }
-  await attempt().catch(async (error: unknown) => {
+  } catch (error) {
     if (!(error instanceof ResticFailure)) throw error;
     await run.save({ notes: [error.message] });
-  });
+  }
 }

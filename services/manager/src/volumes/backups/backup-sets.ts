@@ -12,7 +12,7 @@ import {
   volumeScopeOf,
 } from '@skep/objects';
 import { servicesMounting } from '@skep/scheduling';
-import { featureLevelOf, LEVEL_OF_VOLUME_COPIES, type StoreView } from '@skep/store';
+import type { StoreView } from '@skep/store';
 import { policyOf } from './volume-policies.ts';
 
 /** The other volumes that the volume's writers write to, in the same slot. Sorted. */
@@ -40,7 +40,7 @@ export function companionsOf(view: StoreView, name: string): readonly string[] {
  * copy has opted out of the stop.
  */
 export function backupSetOf(view: StoreView, pin: VolumePin, method: BackupMethod): readonly VolumePin[] {
-  if (!isStopping(method) || !hasSets(view) || !isPlain(view, pin)) return [pin];
+  if (!isStopping(method) || !isPlain(view, pin)) return [pin];
   const others = companionsOf(view, pin.id)
     .flatMap((name) => view.get('pin', name) ?? [])
     .filter((other) => other.nodeId === pin.nodeId && other.stack === pin.stack && other.created === true)
@@ -56,7 +56,7 @@ export function methodOfSet(view: StoreView, set: readonly VolumePin[], method: 
 /** The other volumes that a dump fills: those with the same restore command in the same service. */
 export function dumpCompanionsOf(view: StoreView, name: string): readonly string[] {
   const own = policyOf(view, name);
-  if (own === undefined || !hasSets(view)) return [];
+  if (own === undefined) return [];
   return companionsOf(view, name).filter((other) => {
     const found = policyOf(view, other);
     return found?.service.id === own.service.id && deepEqual(found.policy.restoreCommand, own.policy.restoreCommand);
@@ -67,10 +67,6 @@ export function dumpCompanionsOf(view: StoreView, name: string): readonly string
 export function verifiedSetOf(view: StoreView, pin: VolumePin, method: BackupMethod): readonly VolumePin[] {
   if (method !== 'dump') return backupSetOf(view, pin, method);
   return [pin, ...dumpCompanionsOf(view, pin.id).flatMap((name) => view.get('pin', name) ?? [])];
-}
-
-export function hasSets(view: StoreView): boolean {
-  return featureLevelOf(view.cluster()) >= LEVEL_OF_VOLUME_COPIES;
 }
 
 /** Its data is a directory of the engine, which a restore can replace. */

@@ -37,7 +37,7 @@ export async function recordProof(
     const id = run.view.get('pin', own.volume)?.backup?.verification?.verified?.snapshotId;
     return newerThan(own).some((one) => isSnapshot(one, id)) ? [own.volume] : [];
   });
-  const origin = run.keepsRestoreRecords && { repositorySinceMs: repositorySinceMs(run.view.cluster()) };
+  const origin = { repositorySinceMs: repositorySinceMs(run.view.cluster()) };
   const result = { ...proof, ...origin, verifiedAtMs: run.context.clock.wallTimeMs() };
   const verified = passed.map(
     ({ id, volume, takenAtMs }) => [volume, { snapshotId: id, takenAtMs, ...result }] as const,
@@ -62,8 +62,8 @@ export async function recordRejection(run: OperationRun, turns: RepositoryTurns,
   await run.save({ parameters: VERIFICATION_STATE.write({ isRejected: true }) }, (pin) => {
     const id = snapshotIds[operation.volumes.indexOf(pin.id)];
     if (!id) return pin;
-    const signed = run.keepsRestoreRecords ? withVerification(pin, { ...pin.backup?.verification, rejectedBy }) : pin;
-    return withRejection(signed, failed.find((one) => isSnapshot(one, id)) ?? { id }, run.keepsRestoreRecords);
+    const signed = withVerification(pin, { ...pin.backup?.verification, rejectedBy });
+    return withRejection(signed, failed.find((one) => isSnapshot(one, id)) ?? { id });
   });
   const unrejected = failed.filter(({ verified }) => verified !== false);
   await write(run, turns, 'rejection', unrejected, listed).catch(noteFailure);

@@ -3,7 +3,6 @@ import { sealBackup } from '@skep/adapter-manager-state/backup';
 import { mustExist, nameSome } from '@skep/base';
 import type { BackUpArtifactsResponse } from '@skep/contracts';
 import { FILE_BACKUP_TAG, needTag, snapshotTag } from '@skep/objects';
-import { featureLevelOf, LEVEL_OF_SAFE_IMAGES } from '@skep/store';
 import { PRODUCT_VERSION } from '../../version.ts';
 import type { VolumeDataContext } from '../local-volumes/volume-data-context.ts';
 import type { ArtifactSaver } from './artifacts/artifact-saver.ts';
@@ -33,11 +32,9 @@ export async function saveState(
 ): Promise<{ readonly snapshotId: string; readonly unsaved: string }> {
   const cluster = mustExist(store.view.cluster(), 'the cluster');
   const nodeId = store.members().find(({ raftId }) => raftId === store.leadership().leaderRaftId)?.nodeId ?? '';
-  const inUse = (): readonly UsedArtifact[] =>
-    featureLevelOf(cluster) < LEVEL_OF_SAFE_IMAGES ? [] : usedArtifacts(store.view);
-  let needed = inUse();
+  let needed = usedArtifacts(store.view);
   const produce = (): AsyncIterable<Uint8Array> => {
-    needed = inUse();
+    needed = usedArtifacts(store.view);
     const origin = { takenAtMs: clock.wallTimeMs(), nodeId, version: PRODUCT_VERSION, stale: false };
     return sealBackup(stateMessages(cluster, captureState(), origin), passphrase);
   };

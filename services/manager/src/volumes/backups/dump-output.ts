@@ -58,21 +58,21 @@ export async function* dumpOutput(
   const exec = await execInContainer(engine, task.status.container?.containerId ?? '', trailed.command, signal, {
     environment,
     onErrorLine: (line) => {
-      if (run.keepsRestoreRecords && reportsFailedDump(line)) failure ??= line;
+      if (reportsFailedDump(line)) failure ??= line;
       return reports.take(line);
     },
   });
-  const check = run.keepsRestoreRecords ? new DumpEndCheck() : undefined;
+  const check = new DumpEndCheck();
   let head = Buffer.alloc(0);
   let end: DumpEnd | undefined;
   try {
     for await (const chunk of trailed.output(exec.stdout.iterator({ destroyOnReturn: false }))) {
       if (head.length < HEAD_BYTES) head = Buffer.concat([head, chunk.subarray(0, HEAD_BYTES)]);
       run.reportActivity();
-      await check?.write(chunk);
+      await check.write(chunk);
       yield chunk;
     }
-    end = await check?.conclude();
+    end = await check.conclude();
     // The shell now exits, after the last of the error output.
     exec.stdin.end();
     const loss = await exec.ended;
@@ -82,7 +82,7 @@ export async function* dumpOutput(
       throw new DumpFailure(task, 'needs /bin/sh', 'Add a shell to the image, or choose another method.');
     }
   } finally {
-    check?.destroy();
+    check.destroy();
     exec.stdin.destroy();
   }
   if (trailed.exitCode === OUT_OF_MEMORY_CODE) {
@@ -100,7 +100,7 @@ export async function* dumpOutput(
       'Try it with "swarmctl exec". If that failure is expected, end that command with "2>/dev/null || true".',
     );
   }
-  const isEmpty = run.keepsRestoreRecords ? isEmptyDump(head) : head.length === 0;
+  const isEmpty = isEmptyDump(head);
   if (trailed.exitCode === 0 && !isEmpty && end !== 'cut') return end;
   const output = head.length === 0 ? 'nothing' : isEmpty ? 'an empty archive' : 'a dump that lacks its end';
   const problem = trailed.exitCode === 0 ? `printed ${output}` : `exited with code ${trailed.exitCode}`;

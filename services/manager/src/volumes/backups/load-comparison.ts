@@ -40,10 +40,9 @@ interface Redump {
 
 /** Stops `task`, a copy that has started on the loaded data. */
 export async function compareLoad(run: OperationRun, task: Task, loader: ServicePolicy, load: Load): Promise<void> {
-  const restored = run.keepsRestoreRecords ? await dumpWhenReady(run, task, loader, load) : undefined;
+  const restored = await dumpWhenReady(run, task, loader, load);
   await finishScratchTask(run, task);
   await stopScratchService(run);
-  if (restored === undefined) return noteUncompared(run, load, 'the cluster is being upgraded');
   if (load.inventory.format === undefined && (await isIgnoredByRedis(run))) return refuseLoss(run, IGNORED_BY_REDIS);
   const { inventory, failure } = restored;
   const missing = load.inventory.missingFrom(inventory);

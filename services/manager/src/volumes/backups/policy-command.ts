@@ -15,9 +15,9 @@ interface PolicyCommand {
   readonly hint: string;
 }
 
-/** How to run a dump, restore or check command. During an upgrade, its result must not depend on who leads. */
-export function toPolicyCommand(run: OperationRun, command: readonly string[]): PolicyCommand {
-  const words = run.keepsRestoreRecords ? withPipefail(command) : command;
+/** How to run a dump, restore or check command.  */
+export function toPolicyCommand(command: readonly string[]): PolicyCommand {
+  const words = withPipefail(command);
   return { words, hint: words === command ? '' : PIPE_HINT };
 }
 
@@ -28,10 +28,8 @@ export async function toDataCommand(
   command: readonly string[],
   signal: AbortSignal,
 ): Promise<PolicyCommand & WatchedCommand> {
-  const { words, ...rest } = run.keepsRestoreRecords
-    ? await toWatchedCommand(command, (reader) => outputOf(run, task, reader, signal))
-    : { words: command, environment: [], source: command.join(' ') };
-  return { ...toPolicyCommand(run, words), ...rest };
+  const { words, ...rest } = await toWatchedCommand(command, (reader) => outputOf(run, task, reader, signal));
+  return { ...toPolicyCommand(words), ...rest };
 }
 
 async function outputOf(

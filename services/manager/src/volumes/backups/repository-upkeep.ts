@@ -10,7 +10,7 @@ import type {
 } from '@skep/contracts';
 import { computeScheduleStep, repositoryDirectoryOf, repositorySinceMs } from '@skep/objects';
 import { timeoutSignal } from '@skep/ports';
-import { type ChangeEvent, featureLevelOf, LEVEL_OF_STORED_POLICIES, updateOf, writeOf } from '@skep/store';
+import { type ChangeEvent, updateOf, writeOf } from '@skep/store';
 import type { NodeEngine } from '../../engines/pool/node-engine.ts';
 import { CLUSTER_KEY, KeyedJobs } from '../../state/reconcile/keyed-jobs.ts';
 import { proposeChanges, proposeUntilApplied } from '../../state/reconcile/propose-changes.ts';
@@ -112,7 +112,7 @@ export class RepositoryUpkeep extends KeyedJobs<ClusterBackupContext & LockConte
     if (result !== undefined) logger[result.error || result.unsaved ? 'warn' : 'info']('state-backup-ended', result);
     const endedAtMs = clock.wallTimeMs();
     const [status, run] = [{ ...step.status, handledUntilMs: endedAtMs }, result && { ...result, endedAtMs }];
-    const isRecorded = run?.error === '' && featureLevelOf(cluster) >= LEVEL_OF_STORED_POLICIES;
+    const isRecorded = run?.error === '';
     const origin = isRecorded && { repositorySinceMs: repositorySinceMs(cluster) };
     await this.update(signal, (now) => ({
       ...now,

@@ -1,12 +1,11 @@
 // When a volume's pin gets its backup policy, and when it loses it. Removing a service does neither.
 import type { Service, StoredBackupPolicy, VolumePin } from '@skep/contracts';
 import { deepEqual, mountsVolume, policyAmong, stackOfSpec, withCommandsOf } from '@skep/objects';
-import { type Change, featureLevelOf, LEVEL_OF_STORED_POLICIES, type StoreView, updateOf } from '@skep/store';
+import { type Change, type StoreView, updateOf } from '@skep/store';
 import { declaredPoliciesOf, orphanedPolicyOf, type ServicePolicy } from './volume-policies.ts';
 
 /** The pin with the policy that is declared for its volume now. The same object if nothing changes. */
 export function withStoredPolicy(view: StoreView, pin: VolumePin): VolumePin {
-  if (featureLevelOf(view.cluster()) < LEVEL_OF_STORED_POLICIES) return pin;
   const declared = declaredPoliciesOf(view, pin.id);
   // A retiring service has left the file, and must not bring back a policy that the file has ended.
   const staying = declared.find(({ service }) => service.retiring !== true);

@@ -174,7 +174,7 @@ async function tryEmptyVolumes(run: OperationRun, service: Service): Promise<str
 
 async function check(run: OperationRun, task: Task, command: readonly string[]): Promise<void> {
   const engine = run.context.pool.engine(task.nodeId);
-  const { words, hint } = toPolicyCommand(run, command);
+  const { words, hint } = toPolicyCommand(command);
   const exec = await execInContainer(engine, task.status.container?.containerId ?? '', words, run.signal);
   let loss: Interruption | undefined;
   let hasEnded = false;

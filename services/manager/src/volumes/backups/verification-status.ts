@@ -14,13 +14,10 @@ export function withVerdict(view: StoreView, snapshot: VolumeSnapshot): VolumeSn
   return isRejected ? { ...snapshot, verified: false } : snapshot;
 }
 
-export function withRejection(pin: VolumePin, snapshot: Identified, keepsEarlier: boolean): VolumePin {
+export function withRejection(pin: VolumePin, snapshot: Identified): VolumePin {
   const { verified, ...status } = pin.backup?.verification ?? {};
   const unproven = isSnapshot(snapshot, verified?.snapshotId) ? withVerification(pin, status) : pin;
-  return withRejectedIds(unproven, [
-    snapshot.id,
-    ...(keepsEarlier ? rejectedIdsOf(withoutRejection(pin, snapshot)) : []),
-  ]);
+  return withRejectedIds(unproven, [snapshot.id, ...rejectedIdsOf(withoutRejection(pin, snapshot))]);
 }
 
 export function withoutRejection(pin: VolumePin, snapshot: Identified): VolumePin {

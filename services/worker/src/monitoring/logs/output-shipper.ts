@@ -103,8 +103,6 @@ export class OutputShipper implements OutputCapture {
       try {
         await attempt();
       } catch (error) {
-        // An older leader lacks this RPC. Stop retrying, since a new leader gets a new connection.
-        if (error instanceof RpcError && error.code === 'unimplemented') return;
         if (!signal.aborted) this.dependencies.logger.debug('output-not-sent', { error: String(error) });
       }
       await this.dependencies.clock.sleep(RETRY_MS, signal);

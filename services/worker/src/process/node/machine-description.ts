@@ -28,6 +28,7 @@ export function machineDescriber(parts: {
     const { description: encryption } = network.encryption;
     return {
       routes,
+      // Managers of 0.4.0 give a node no work that needs one of these abilities unless it reports it.
       resolvesImages: true,
       opensTunnels: true,
       servesApiSockets: true,

@@ -20,7 +20,7 @@ interface Prune {
   /** The stack's services that the command has neither removed nor sent. One that ends with some was interrupted. */
   untouched?: readonly Service[];
   /** Unset if the command prunes no service. The CLI ignores a failed removal, so a rejection also fails the writes. */
-  release?: Promise<StagedRelease | undefined>;
+  release?: Promise<StagedRelease>;
 }
 
 /** By connection. Undefined for one that has had requests, but is no part of such a command. */
@@ -73,7 +73,7 @@ export async function removeOrRetire(call: DockerCall, reference: string): Promi
     call.signal.throwIfAborted();
     void endWhenIdle(prune, call);
     const release = await (prune.release ??= StagedRelease.begin(call, stack));
-    if (release !== undefined) return release.retire(service, call.context);
+    return release.retire(service, call.context);
   }
   await Control.removeService({ reference }, call.context);
 }

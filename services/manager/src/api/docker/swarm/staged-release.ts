@@ -44,8 +44,8 @@ export class StagedRelease {
     this.lease = lease;
   }
 
-  /** Waits for the stack's turn. Undefined while a manager is too old for releases. Throws DockerError or RpcError. */
-  static async begin({ api, context, process }: Caller, stack: string): Promise<StagedRelease | undefined> {
+  /** Waits for the stack's turn.  Throws DockerError or RpcError. */
+  static async begin({ api, context, process }: Caller, stack: string): Promise<StagedRelease> {
     const caller = { api, context, process };
     const { clock } = process;
     const endMs = clock.monotonicMs() + TIMEOUT_MS;
@@ -64,7 +64,7 @@ export class StagedRelease {
         );
       },
     });
-    return lease && new StagedRelease(caller, stack, lease);
+    return new StagedRelease(caller, stack, lease);
   }
 
   /** Marks a pruned service, which keeps running. One that has never started is removed. */

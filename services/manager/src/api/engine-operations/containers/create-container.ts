@@ -7,7 +7,6 @@ import {
   withDockerSocket,
 } from '@skep/docker-api';
 import { RpcError } from '@skep/ports';
-import { allowsDnsFallback } from '../../../engines/containers/dns-fallback.ts';
 import type { Located } from '../../../engines/pool/engine-pool.ts';
 import { volumePath } from '../../../engines/pool/engine-volumes.ts';
 import { refuseLost } from '../../../engines/images/image-supply.ts';
@@ -172,9 +171,8 @@ async function createOn(
   signal: AbortSignal,
 ): Promise<Created> {
   const { apiMinor } = call;
-  const { cluster } = await call.cluster.api.Control.getCluster({ stale: true }, asManager(call));
   const engineApi = await engine.apiRange(call.signal);
-  const json = request.engineBody(record.spec.ports, engineApi.max, allowsDnsFallback(cluster));
+  const json = request.engineBody(record.spec.ports, engineApi.max);
   const query = { name: record.name, platform };
   const create = (body: object): Promise<Created> =>
     engine.json<Created>({ method: 'POST', path: '/containers/create', query, json: body, apiMinor, signal });

@@ -2,7 +2,7 @@
 // gone, because the engine's part cannot be undone.
 import type { BuildOrigin, ImageNameScope } from '@skep/contracts';
 import { DockerError } from '@skep/docker-api';
-import { claimantsOf, describeClaim, isUntrustedName, listedImageName } from '@skep/objects';
+import { claimantsOf, describeClaim, hasWorker, isUntrustedName, listedImageName } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import { shortId } from '../../../engines/images/image-copier.ts';
 import { CLAIM_MS } from '../../../engines/images/stale-name-sweeper.ts';
@@ -52,7 +52,7 @@ export async function claimNames(call: OperationCall, references: readonly strin
       const request = { name, imageId: '', inRegistry: false, scope };
       await write(call, name, (signal) => call.cluster.api.Images.setImageName(request, asManager(call, signal))).catch(
         (error: unknown) => {
-          // An older leader knows no claims, and an engine refuses an invalid name itself.
+          // An engine refuses an invalid name itself.
           if (!(error instanceof RpcError) || error.code !== 'invalid-argument') throw error;
         },
       );
@@ -100,7 +100,7 @@ function stacksOf({ stack, principal }: OperationCall): readonly string[] {
 /** After the name was removed from every node that answered in the scan. */
 export function forgetName(call: OperationCall, name: string, { silent }: ImageScan): Promise<void> {
   const { Images } = call.cluster.api;
-  const staleNodeIds = silent.filter(({ node }) => node.description?.opensTunnels).map(({ node }) => node.id);
+  const staleNodeIds = silent.filter(({ node }) => hasWorker(node)).map(({ node }) => node.id);
   return write(call, name, (signal) =>
     Images.removeImageName({ name, staleNodeIds, scope: scopeOf(call) }, asManager(call, signal)),
   );

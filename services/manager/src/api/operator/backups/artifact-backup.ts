@@ -1,11 +1,9 @@
 import type { BackupsMethods } from '@skep/contracts';
 import { NO_BACKUP_REPOSITORY } from '@skep/objects';
 import { RpcError, type RpcHandlers } from '@skep/ports';
-import { LEVEL_OF_SAFE_IMAGES } from '@skep/store';
 import { usedArtifacts } from '../../../volumes/backups/artifacts/used-artifacts.ts';
 import type { RepositoryUpkeep } from '../../../volumes/backups/repository-upkeep.ts';
 import { OperationFailure } from '../../../volumes/local-volumes/operation-errors.ts';
-import { refuseBelowLevel } from '../base/errors.ts';
 import type { StoreAccess } from '../base/store-access.ts';
 
 export interface ArtifactBackupDependencies {
@@ -23,7 +21,6 @@ export function artifactBackup(
     const artifacts = usedArtifacts(view);
     if (artifacts.length === 0) return;
     if (view.cluster()?.backups === undefined) throw new RpcError('failed-precondition', NO_BACKUP_REPOSITORY);
-    refuseBelowLevel(view, LEVEL_OF_SAFE_IMAGES, 'back up images');
     const upkeep = repositoryUpkeep();
     if (upkeep === undefined) throw new RpcError('unavailable', 'The leader is not ready yet. Try again.');
     const results = await upkeep.backUpArtifacts(artifacts, context.signal).catch((error: unknown) => {

@@ -3,7 +3,7 @@ import { nameSome } from '@skep/base';
 import type { BackupSettings, BackupsMethods, Node, VolumeOperation, VolumePin } from '@skep/contracts';
 import { lastBackupOf, repositoryDirectoryOf, shortSnapshotId } from '@skep/objects';
 import { type CallContext, RpcError, type RpcHandlers } from '@skep/ports';
-import { LEVEL_OF_TASK_PINS, LEVEL_OF_VOLUME_COPIES, type StoreView } from '@skep/store';
+import type { StoreView } from '@skep/store';
 import { resolveNode } from '../../../state/references.ts';
 import { withVerdict } from '../../../volumes/backups/verification-status.ts';
 import { volumesWithPolicies } from '../../../volumes/backups/volume-policies.ts';
@@ -11,7 +11,7 @@ import { OperationFailure } from '../../../volumes/local-volumes/operation-error
 import { kindOf } from '../../../volumes/local-volumes/operations/phases.ts';
 import { VolumeNode } from '../../../volumes/local-volumes/volume-node.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
-import { deny, refuseBelowLevel } from '../base/errors.ts';
+import { deny } from '../base/errors.ts';
 import type { ReviewedContext, StoreAccess } from '../base/store-access.ts';
 import type { VolumeDataDependencies } from '../base/volume-data-dependencies.ts';
 import { resolvePin } from '../local-volumes/resolve-pin.ts';
@@ -36,7 +36,6 @@ export function backupHandlers(
     <Request, Response>(run: (request: Request, context: CallContext, view: StoreView) => Promise<Response>) =>
     async (request: Request, context: CallContext): Promise<Response> => {
       const view = await access.read(context);
-      refuseBelowLevel(view, LEVEL_OF_TASK_PINS, 'use backups');
       try {
         return await run(request, context, view);
       } catch (error) {
@@ -85,7 +84,6 @@ export function backupHandlers(
     }),
 
     verifyVolume: handle(async ({ name, snapshot: reference }, context, view) => {
-      refuseBelowLevel(view, LEVEL_OF_VOLUME_COPIES, 'verify a backup');
       const principal = guard.principalOf(context);
       const engines = enginesFor(pool, resolvePin(view, principal, name)).filter(
         ({ node }) => node.spec.availability === 'active',

@@ -4,7 +4,6 @@ import type { BackupsMethods, FetchBackupFilesResponse, FetchedPath, VolumeSnaps
 import { DockerError } from '@skep/docker-api';
 import { shortSnapshotId } from '@skep/objects';
 import { RpcError, type RpcHandlers, type StreamOutput } from '@skep/ports';
-import { LEVEL_OF_TASK_PINS } from '@skep/store';
 import { outputOf, type Reader } from '../../../volumes/backups/restic/streamed-output.ts';
 import { repositoryOf } from '../../../volumes/backups/restic/repository.ts';
 import { Restic } from '../../../volumes/backups/restic/restic.ts';
@@ -12,7 +11,7 @@ import { DATA_PATH, DUMP_FILE } from '../../../volumes/backups/restic/snapshot-w
 import { withVerdict } from '../../../volumes/backups/verification-status.ts';
 import { Interruption, OperationFailure } from '../../../volumes/local-volumes/operation-errors.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
-import { deny, refuseBelowLevel } from '../base/errors.ts';
+import { deny } from '../base/errors.ts';
 import type { StoreAccess } from '../base/store-access.ts';
 import type { VolumeDataDependencies } from '../base/volume-data-dependencies.ts';
 import { resolvePin } from '../local-volumes/resolve-pin.ts';
@@ -38,7 +37,6 @@ export function fileFetcher(
     const { signal } = context;
     const view = await access.read(context);
     const principal = guard.principalOf(context);
-    refuseBelowLevel(view, LEVEL_OF_TASK_PINS, 'use backups');
     if (name === '') throw new RpcError('invalid-argument', 'No volume was specified. Give its name.');
     const relative = parseVolumePath(path);
     const pin = view.get('pin', name) && resolvePin(view, principal, name);

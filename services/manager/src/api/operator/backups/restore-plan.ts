@@ -21,7 +21,7 @@ import { runsInBackup } from '@skep/orchestration';
 import { RpcError } from '@skep/ports';
 import { newerCopyOffer, servicesMounting } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
-import { backupSetOf, companionsOf, dumpCompanionsOf, hasSets, isPlain } from '../../../volumes/backups/backup-sets.ts';
+import { backupSetOf, companionsOf, dumpCompanionsOf, isPlain } from '../../../volumes/backups/backup-sets.ts';
 import { restoredLabels } from '../../../volumes/backups/restored-labels.ts';
 import { withVerdict } from '../../../volumes/backups/verification-status.ts';
 import { policyOf } from '../../../volumes/backups/volume-policies.ts';
@@ -169,9 +169,7 @@ export function planRestore(
   const parameters = RESTORE_STATE.write({
     volume: name,
     snapshotId: snapshot.id,
-    sizeBytes: snapshot.sizeBytes,
     labels: restoredLabels(pin, snapshot),
-    isDump: snapshot.method === 'dump',
     serviceId: loader?.id ?? '',
     allowsIncomplete: choice.allowsIncomplete === true,
   });
@@ -206,7 +204,7 @@ function restoredWith(
   isLoaded: boolean,
 ): readonly string[] {
   if (isLoaded) return dumpCompanionsOf(view, name);
-  if (name !== snapshot.volume || !hasSets(view)) return [];
+  if (name !== snapshot.volume) return [];
   const companions = companionsOf(view, name);
   const isUnused = (volume: string): boolean => servicesMounting(view, volume).length === 0;
   return setOf(snapshots, snapshot)

@@ -12,15 +12,7 @@ import {
   withFoundBackups,
 } from '@skep/objects';
 import { RpcError } from '@skep/ports';
-import {
-  type Change,
-  featureLevelOf,
-  LEVEL_OF_STORED_POLICIES,
-  LEVEL_OF_VOLUME_COPIES,
-  type StoreView,
-  updateOf,
-  versionOf,
-} from '@skep/store';
+import { type Change, type StoreView, updateOf, versionOf } from '@skep/store';
 import { readPassword, repositoryOf } from '../../../volumes/backups/restic/repository.ts';
 import { refuseProblems } from '../base/errors.ts';
 import { joinChanges } from '../../../state/reconcile/propose-changes.ts';
@@ -51,12 +43,12 @@ export function computeSettings(
   const kept = repository === before?.repository ? before : undefined;
   const passwordSecretId = secretIdOf(view, request.passwordSecret ?? kept?.passwordSecretId);
   if (passwordSecretId === '') throw invalid('A repository needs a password. Add --backup-password-secret NAME.');
-  const state = computeState(view, request, kept ? kept.state : stateOnLeaving(view, before));
+  const state = computeState(view, request, kept ? kept.state : stateOnLeaving(before));
   const atMs = changeTimeMs(view, nowMs);
   const setAtMs = request.repository === undefined ? kept?.setAtMs : atMs;
   // Another node may have backups in the same directory.
   const isFreshStart = isEmpty && (kept === undefined || repositoryDirectoryOf(repository) === undefined);
-  const emptyAtMs = isFreshStart && featureLevelOf(view.cluster()) >= LEVEL_OF_VOLUME_COPIES ? atMs : kept?.emptyAtMs;
+  const emptyAtMs = isFreshStart ? atMs : kept?.emptyAtMs;
   const settings = {
     repository,
     passwordSecretId,
@@ -83,9 +75,8 @@ function changeTimeMs(view: StoreView, nowMs: number): number {
   return view.list('pin').reduce((latest, { backup }) => Math.max(latest, positionOfSuccess(backup, 0)), atMs);
 }
 
-function stateOnLeaving(view: StoreView, before: BackupSettings | undefined): StateBackups | undefined {
-  if (before?.state === undefined || featureLevelOf(view.cluster()) < LEVEL_OF_STORED_POLICIES) return before?.state;
-  return { succeededIn: before.repository, ...before.state };
+function stateOnLeaving(before: BackupSettings | undefined): StateBackups | undefined {
+  return before?.state && { succeededIn: before.repository, ...before.state };
 }
 
 function computeState(
@@ -159,7 +150,7 @@ function noteFound(
   after: BackupSettings | undefined,
   found?: readonly VolumeSnapshot[],
 ): readonly Change[] {
-  if (after?.setAtMs === undefined || featureLevelOf(view.cluster()) < LEVEL_OF_STORED_POLICIES) return [];
+  if (after?.setAtMs === undefined) return [];
   const { repository, setAtMs } = after;
   const isNew = repository !== view.cluster()?.backups?.repository;
   // One node does not see what the others have in a directory.

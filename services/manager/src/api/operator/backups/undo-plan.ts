@@ -10,13 +10,12 @@ import type {
 import { hostnameIn, minuteOf, replacedCopyOf, restoredTogether, shortSnapshotId } from '@skep/objects';
 import { lastRunsOf } from '@skep/orchestration';
 import { RpcError } from '@skep/ports';
-import { LEVEL_OF_VOLUME_COPIES, type StoreView } from '@skep/store';
+import type { StoreView } from '@skep/store';
 import { restoredLabels } from '../../../volumes/backups/restored-labels.ts';
 import { isAway, standaloneRefusal, targetRefusal } from '../../../volumes/local-volumes/moves/move-refusals.ts';
 import { firstBusyRefusal, startOperation } from '../../../volumes/local-volumes/operations/operation-records.ts';
 import { RESTORE_STATE } from '../../../volumes/local-volumes/operations/operation-state.ts';
 import { temporaryNameOf } from '../../../volumes/local-volumes/operations/staging.ts';
-import { refuseBelowLevel } from '../base/errors.ts';
 import type { WritePlan } from '../base/store-access.ts';
 import { resolvePin } from '../local-volumes/resolve-pin.ts';
 import type { OperationFacts } from './backup-plan.ts';
@@ -29,7 +28,6 @@ export function planUndo(
   { name, force }: UndoVolumeRestoreRequest,
   { principal, id, nowMs }: OperationFacts,
 ): WritePlan<UndoVolumeRestoreResponse> {
-  refuseBelowLevel(view, LEVEL_OF_VOLUME_COPIES, 'undo a restore');
   const pin = resolvePin(view, principal, name);
   const pins = restoredTogether(pin, view.list('pin'))
     .map((one) => resolvePin(view, principal, one.id))

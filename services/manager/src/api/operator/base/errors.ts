@@ -1,7 +1,7 @@
 import { assertNever } from '@skep/base';
 import { LogStoreError, RpcError } from '@skep/ports';
 import { describeProblems, type SpecProblem } from '@skep/objects';
-import { type ApplyOutcome, featureLevelOf, type StoreView } from '@skep/store';
+import type { ApplyOutcome } from '@skep/store';
 import { type ManagerMember, ReplicationError } from '../../../state/replicated-store.ts';
 
 /** The status a caller gets for a proposal or a read that came to no outcome. The cause stays with it. */
@@ -89,15 +89,4 @@ export function refuseProblems(problems: readonly SpecProblem[]): void {
 /** Throws RpcError `permission-denied` if there is a denial. */
 export function deny(denial: string | undefined): void {
   if (denial !== undefined) throw new RpcError('permission-denied', denial);
-}
-
-/** Throws RpcError unless every manager supports a feature level. `action` completes "Cannot". */
-export function refuseBelowLevel(view: Pick<StoreView, 'cluster'>, level: number, action: string): void {
-  const found = featureLevelOf(view.cluster());
-  if (found >= level) return;
-  throw new RpcError(
-    'failed-precondition',
-    `Cannot ${action}: the cluster is at feature level ${found}, and level ${level} is required. ` +
-      'Upgrade every manager; the level then rises automatically.',
-  );
 }

@@ -55,7 +55,6 @@ export interface WriteReview {
 
 /** A record that is stored in the same transaction as the write that it describes. */
 export interface PendingRecord {
-  /** Empty while an older manager could not read the record. */
   readonly actions: readonly StoreAction[];
   /** To be called when the transaction was applied. */
   readonly confirm: () => void;

@@ -3,9 +3,9 @@ import { nameSome } from '@skep/base';
 import type { ControlMethods, UpdateVolumeRequest, Volume, VolumeSpec } from '@skep/contracts';
 import { deepEqual, EMPTY_META, isTerminal, validateVolumeSpec } from '@skep/objects';
 import { RpcError, type RpcHandlers } from '@skep/ports';
-import { LEVEL_OF_VOLUMES, type Precondition, removalOf, type StoreView, updateOf } from '@skep/store';
+import { type Precondition, removalOf, type StoreView, updateOf } from '@skep/store';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
-import { refuseBelowLevel, refuseProblems, versionMismatch } from '../base/errors.ts';
+import { refuseProblems, versionMismatch } from '../base/errors.ts';
 import { resolveSecret, resolveVolume } from '../../../state/references.ts';
 import { objectIn, type StoreAccess, type WritePlan } from '../base/store-access.ts';
 
@@ -63,7 +63,6 @@ function planCreate(view: StoreView, spec: VolumeSpec, id: string): WritePlan<{ 
 /** A volume that no plugin knows of yet. Throws what creating it is refused with. */
 export function newVolume(view: StoreView, spec: VolumeSpec, id: string): Volume {
   refuseProblems(validateVolumeSpec(spec));
-  refuseBelowLevel(view, LEVEL_OF_VOLUMES, 'create a volume');
   const { name } = spec.annotations;
   const holder = view.byName('volume', name);
   if (holder !== undefined) {

@@ -8,8 +8,8 @@ import {
   validateRedisArchive,
 } from '@skep/objects';
 import { RpcError, type RpcHandlers } from '@skep/ports';
-import { LEVEL_OF_REDIS_ARCHIVE, type Precondition, type StoreView, versionOf } from '@skep/store';
-import { refuseBelowLevel, refuseProblems } from '../base/errors.ts';
+import { type Precondition, type StoreView, versionOf } from '@skep/store';
+import { refuseProblems } from '../base/errors.ts';
 import { resolveConfig, resolveSecret } from '../../../state/references.ts';
 import type { StoreAccess, WritePlan } from '../base/store-access.ts';
 import { mustHaveCluster } from './cluster.ts';
@@ -61,7 +61,6 @@ function computeSettings(view: StoreView, request: UpdateArchiveRequest): RedisA
   }
   const address = parseRedisUrl(url);
   if ('problem' in address) throw new RpcError('invalid-argument', `url: ${address.problem}`);
-  refuseBelowLevel(view, LEVEL_OF_REDIS_ARCHIVE, 'archive to Redis');
   // One server's password is never sent to another unasked.
   const kept = request.url === undefined ? before : undefined;
   const settings = {

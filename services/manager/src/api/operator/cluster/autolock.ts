@@ -1,9 +1,8 @@
 import { formatUnlockKey, UNLOCK_KEY_BYTES } from '@skep/adapter-state-dir';
 import type { Autolock, AutolockAction, ControlMethods, GetUnlockKeyResponse } from '@skep/contracts';
 import { RpcError, type RpcHandlers } from '@skep/ports';
-import { LEVEL_OF_AUTOLOCK, type StoreView, updateOf } from '@skep/store';
+import { type StoreView, updateOf } from '@skep/store';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
-import { refuseBelowLevel } from '../base/errors.ts';
 import type { StoreAccess, WritePlan } from '../base/store-access.ts';
 import { mustHaveCluster } from './cluster.ts';
 
@@ -69,7 +68,6 @@ function plan(
   const { autolock: before, ...cluster } = mustHaveCluster(view);
   const autolock = compute(before);
   if (autolock === before) return { kind: 'unchanged', result: newestKey(before) };
-  refuseBelowLevel(view, LEVEL_OF_AUTOLOCK, 'turn autolock on');
   return {
     kind: 'change',
     change: updateOf('cluster', { ...cluster, ...(autolock && { autolock }) }),

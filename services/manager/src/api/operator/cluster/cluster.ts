@@ -10,14 +10,7 @@ import type {
 } from '@skep/contracts';
 import { deepEqual, describeObstacles, ENCRYPTION_STAGE, findUnfitNodes, validateClusterSpec } from '@skep/objects';
 import { RpcError, type RpcHandlers } from '@skep/ports';
-import {
-  FEATURE_LEVEL_SUPPORTED,
-  featureLevelOf,
-  LEVEL_OF_CLUSTER_ENCRYPTION,
-  LEVEL_OF_ROOT_ROTATION,
-  type StoreView,
-  updateOf,
-} from '@skep/store';
+import { FEATURE_LEVEL_SUPPORTED, type StoreView, updateOf } from '@skep/store';
 import { redactCluster } from '../../../state/presentation.ts';
 import { memberOfNode } from '../../../state/members.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
@@ -120,9 +113,6 @@ function planUpdate(view: StoreView, { versionIndex, spec, encrypt }: UpdateClus
   if (fixed !== undefined) {
     throw new RpcError('invalid-argument', `${fixed}: cannot be changed after the cluster is created. Keep its value.`);
   }
-  if (spec.nodeCertificateGraceMs !== undefined && featureLevelOf(before) < LEVEL_OF_ROOT_ROTATION) {
-    throw new RpcError('failed-precondition', 'nodeCertificateGraceMs: cannot be set yet. Upgrade all managers first.');
-  }
   const encryption = encrypt === undefined ? undefined : planEncryption(view, before, encrypt);
   const { encryptionFailure: _, ...withoutFailure } = before;
   const after = { ...(encrypt === undefined ? before : withoutFailure), spec, ...(encryption && { encryption }) };
@@ -161,9 +151,6 @@ export function mustHaveCluster(view: StoreView): Cluster {
 /** The setting that starts the switch. Undefined if that was already asked for. */
 function planEncryption(view: StoreView, cluster: Cluster, enabled: boolean): ClusterEncryption | undefined {
   if (enabled === (cluster.encryption?.enabled ?? false)) return undefined;
-  if (enabled && featureLevelOf(cluster) < LEVEL_OF_CLUSTER_ENCRYPTION) {
-    throw new RpcError('failed-precondition', 'Encryption cannot be turned on yet. Upgrade all managers first.');
-  }
   const unfit = enabled ? findUnfitNodes(view.list('node')) : [];
   if (unfit.length > 0) {
     throw new RpcError('failed-precondition', `Encryption cannot be turned on. ${describeObstacles(unfit)}`);

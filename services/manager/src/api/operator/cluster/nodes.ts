@@ -2,10 +2,10 @@ import { computeRouteConflicts, describeConflict } from '@skep/allocation';
 import type { ControlMethods, Node, NodeEvacuation, NodeSpec, UpdateNodeRequest } from '@skep/contracts';
 import { deepEqual, hostnameOf, validateNodeSpec } from '@skep/objects';
 import { RpcError, type RpcHandlers } from '@skep/ports';
-import { LEVEL_OF_EVACUATIONS, type StoreView, updateOf } from '@skep/store';
+import { type StoreView, updateOf } from '@skep/store';
 import { presentNode } from '../../../state/presentation.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
-import { refuseBelowLevel, refuseProblems, versionMismatch } from '../base/errors.ts';
+import { refuseProblems, versionMismatch } from '../base/errors.ts';
 import { resolveNode } from '../../../state/references.ts';
 import { objectIn, type StoreAccess, type WritePlan } from '../base/store-access.ts';
 
@@ -40,17 +40,17 @@ export function nodeHandlers(
 
     evacuateNode: async ({ reference, durationMs }, context) => {
       const node = await access.write(context, (view) =>
-        planEvacuation(view, resolveNode(view, reference, selfNodeId), durationMs, clock.wallTimeMs()),
+        planEvacuation(resolveNode(view, reference, selfNodeId), durationMs, clock.wallTimeMs()),
       );
       return { node: presentNode(node, store) };
     },
   };
 }
 
-function planEvacuation(view: StoreView, before: Node, durationMs: number, nowMs: number): WritePlan<Node> {
+function planEvacuation(before: Node, durationMs: number, nowMs: number): WritePlan<Node> {
   const { evacuation, ...rest } = before;
   if (durationMs === 0 && evacuation === undefined) return { kind: 'unchanged', result: before };
-  const object = durationMs === 0 ? rest : { ...rest, evacuation: newEvacuation(view, before, durationMs, nowMs) };
+  const object = durationMs === 0 ? rest : { ...rest, evacuation: newEvacuation(before, durationMs, nowMs) };
   return {
     kind: 'change',
     change: updateOf('node', object),
@@ -58,16 +58,14 @@ function planEvacuation(view: StoreView, before: Node, durationMs: number, nowMs
   };
 }
 
-function newEvacuation(view: StoreView, node: Node, durationMs: number, nowMs: number): NodeEvacuation {
+function newEvacuation(node: Node, durationMs: number, nowMs: number): NodeEvacuation {
   if (durationMs < 0 || durationMs > EVACUATION_MS_MAX) {
     const remedy = `Give at most ${EVACUATION_MS_MAX} (24 hours), or 0 to end the evacuation.`;
     throw new RpcError('invalid-argument', `durationMs: ${durationMs} is out of range. ${remedy}`);
   }
-  const action = `evacuate node ${hostnameOf(node)}`;
-  refuseBelowLevel(view, LEVEL_OF_EVACUATIONS, action);
   const bootId = node.description?.bootId;
   if (bootId === undefined) {
-    throw new RpcError('failed-precondition', `Cannot ${action}: it reports no boot ID. Upgrade Skep on that node.`);
+    throw new RpcError('failed-precondition', `Cannot evacuate node ${hostnameOf(node)}: it runs no worker.`);
   }
   return { bootId, startedAtMs: nowMs, durationMs };
 }

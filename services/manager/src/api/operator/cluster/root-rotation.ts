@@ -1,14 +1,10 @@
-import { nameSome } from '@skep/base';
 import type { Cluster, ControlMethods, RootRotation } from '@skep/contracts';
-import { hasOutdatedWorker, hostnameOf } from '@skep/objects';
 import { RpcError, type RpcHandlers } from '@skep/ports';
-import { featureLevelOf, LEVEL_OF_ROOT_ROTATION, type StoreView, updateOf } from '@skep/store';
+import { type StoreView, updateOf } from '@skep/store';
 import { redactCluster } from '../../../state/presentation.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { objectIn, type StoreAccess, type WritePlan } from '../base/store-access.ts';
 import { mustHaveCluster } from './cluster.ts';
-
-const NAMES_SHOWN_MAX = 10;
 
 /** Starts a rotation of the root. The leader's RootRotator does the rest. */
 export function rootRotationHandlers(
@@ -40,16 +36,10 @@ function plan(view: StoreView, signer: Cluster, rotation: RootRotation): WritePl
 
 function mustBeRotatable(view: StoreView): Cluster {
   const cluster = mustHaveCluster(view);
-  if (featureLevelOf(cluster) < LEVEL_OF_ROOT_ROTATION) {
-    throw refusal(`it needs feature level ${LEVEL_OF_ROOT_ROTATION}. Upgrade all managers first`);
-  }
   if (cluster.rootCa.rotation !== undefined) {
     throw refusal('a rotation is already in progress. Run "swarmctl cluster ca" to see which nodes it waits for');
   }
-  const outdated = view.list('node').filter(hasOutdatedWorker);
-  if (outdated.length === 0) return cluster;
-  const names = nameSome(outdated.map(hostnameOf), NAMES_SHOWN_MAX);
-  throw refusal(`the worker is too old on ${names}. Upgrade Skep there first`);
+  return cluster;
 }
 
 function refusal(reason: string): RpcError {

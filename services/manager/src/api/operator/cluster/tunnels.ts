@@ -1,5 +1,5 @@
 import type { EnginesMethods } from '@skep/contracts';
-import { hostnameOf } from '@skep/objects';
+import { hasWorker, hostnameOf } from '@skep/objects';
 import { RpcError, type RpcHandlers } from '@skep/ports';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
 
@@ -16,10 +16,8 @@ export function tunnelRequester({
     const node = store.view.get('node', target.nodeId);
     if (node === undefined) throw new RpcError('not-found', `There is no node with the ID "${target.nodeId}".`);
     const name = hostnameOf(node);
-    if (node.description?.opensTunnels !== true) {
-      const problem = `Node ${name} runs no worker, or one that is too old to give access to its engine.`;
-      throw new RpcError('failed-precondition', `${problem} Start or upgrade skep-worker there.`);
-    }
+    if (!hasWorker(node))
+      throw new RpcError('failed-precondition', `Node ${name} runs no worker. Start skep-worker there.`);
     const managerAddress = store.members().find(({ nodeId }) => nodeId === forwardedBy)?.address ?? '';
     if (managerAddress === '') throw new RpcError('unavailable', 'The manager is not a Raft member yet. Try again.');
     const inquiry = { kind: 'open-tunnel', tunnelId, target, managerAddress } as const;

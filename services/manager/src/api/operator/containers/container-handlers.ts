@@ -10,7 +10,7 @@ import type { ControlDependencies } from '../base/control-dependencies.ts';
 import { CurrentIndex } from '../base/current-index.ts';
 import { objectIn, StoreAccess, type WritePlan } from '../base/store-access.ts';
 import { nodesOfVolumes } from './compose-projects.ts';
-import { HeldByContainer, planLease, planPlacement, recordOf, refuseOldCluster } from './container-plans.ts';
+import { HeldByContainer, planLease, planPlacement, recordOf } from './container-plans.ts';
 import { unusedPin } from './container-volumes.ts';
 
 /** A node that does not acknowledge its network state delays an operation by at most this long. */
@@ -71,7 +71,6 @@ export function createContainerHandlers(dependencies: Dependencies): RpcHandlers
 
     pinVolume: ({ name, nodeIds, ...given }, context) =>
       records.write(context, (view) => {
-        refuseOldCluster(view);
         const volume = view.get('pin', name);
         if (volume !== undefined && volume.nodeId !== '') return { kind: 'unchanged', result: { volume } };
         const beside = nodesOfVolumes(view, given.definition?.labels ?? {}).filter((id) => nodeIds.includes(id));

@@ -6,22 +6,13 @@ import type {
   PlaceContainerRequest,
   PlaceContainerResponse,
   StandaloneContainer,
-  StandaloneSpec,
 } from '@skep/contracts';
 import { EMPTY_META, hostnameIn } from '@skep/objects';
 import { holderOfName } from '@skep/orchestration';
 import { RpcError } from '@skep/ports';
 import { placeContainer, type PlacementIndex } from '@skep/scheduling';
-import {
-  type Change,
-  featureLevelOf,
-  LEVEL_OF_CONTAINER_PLACEMENT,
-  LEVEL_OF_CONTAINERS,
-  type StoreView,
-  updateOf,
-} from '@skep/store';
+import { type Change, type StoreView, updateOf } from '@skep/store';
 import { joinChanges } from '../../../state/reconcile/propose-changes.ts';
-import { refuseBelowLevel } from '../base/errors.ts';
 import { resolveNetwork } from '../../../state/references.ts';
 import { objectIn, type WritePlan } from '../base/store-access.ts';
 import { preferredNodes, replacedBy } from './compose-projects.ts';
@@ -47,7 +38,6 @@ export function planPlacement(
   request: PlaceContainerRequest,
   { id, nowMs, offset, index }: Readonly<{ id: string; nowMs: number; offset: number; index: PlacementIndex }>,
 ): WritePlan<PlaceContainerResponse> {
-  refuseOldCluster(view);
   const { name, spec, networkIds, addresses } = request;
   refuseTakenName(view, name, id);
   const ports = resolveContainerPorts(view, spec.ports, offset);
@@ -77,7 +67,7 @@ export function planPlacement(
     containerId: '',
     name,
     state: 'created',
-    spec: { ...storable(view, spec), ports: ports.ports },
+    spec: { ...spec, ports: ports.ports },
     createdAtMs: 0,
     leasedUntilMs: nowMs + LEASE_MS,
     formerName: '',
@@ -124,10 +114,6 @@ export function recordOf(view: StoreView, id: string): StandaloneContainer {
   return record;
 }
 
-export function refuseOldCluster(view: StoreView): void {
-  refuseBelowLevel(view, LEVEL_OF_CONTAINERS, 'create containers or volumes');
-}
-
 /** Clients match the engine's wording of this error. */
 function refuseTakenName(view: StoreView, name: string, id: string): void {
   const holder = holderOfName(view, name);
@@ -171,12 +157,6 @@ function addressChange(view: StoreView, { networkId, address }: FixedAddress, no
   if (route.kind === 'problem') throw new RpcError('failed-precondition', route.problem);
   if (route.network === network) return undefined;
   return updateOf('network', route.network);
-}
-
-/** Without what an older manager would drop. */
-function storable(view: StoreView, spec: StandaloneSpec): StandaloneSpec {
-  const { placement, ...older } = spec;
-  return placement === undefined || featureLevelOf(view.cluster()) < LEVEL_OF_CONTAINER_PLACEMENT ? older : spec;
 }
 
 function refusal(isInvalid: boolean, problem: string): RpcError {

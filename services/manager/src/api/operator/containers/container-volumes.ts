@@ -9,7 +9,7 @@ import {
 } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import { firstPinAt, lastUserOf, pinAt, placeOfPin, servicesMounting } from '@skep/scheduling';
-import { type Change, featureLevelOf, LEVEL_OF_TASK_PINS, type StoreView, versionOf, writeOf } from '@skep/store';
+import { type Change, type StoreView, versionOf, writeOf } from '@skep/store';
 
 const NODES_NAMED_MAX = 3;
 
@@ -75,9 +75,6 @@ export function planVolumeUse(view: StoreView, { nodeId, spec }: StandaloneConta
 /** Pins a volume to the node of a new container. */
 export function pinForContainer(view: StoreView, name: string, { nodeId, spec }: StandaloneContainer): Change {
   const pin = view.get('pin', name);
-  if (featureLevelOf(view.cluster()) < LEVEL_OF_TASK_PINS) {
-    return writeOf('pin', { id: name, meta: pin?.meta ?? EMPTY_META, nodeId, unused: false });
-  }
   const facts = { created: pin?.created === true && pin.nodeId === nodeId, stack: spec.labels[STACK_LABEL] };
   return writeOf('pin', (pin?.hostname === undefined ? firstPinAt : pinAt)(view, name, nodeId, facts));
 }
@@ -89,7 +86,7 @@ export function unusedPin(view: StoreView, pin: Pick<VolumePin, 'id' | 'nodeId' 
     view.get('pin', id) === undefined
       ? { id, meta: EMPTY_META, nodeId, unused: true }
       : { ...pinAt(view, id, nodeId, { created: false }), unused: true };
-  if (definition === undefined || featureLevelOf(view.cluster()) < LEVEL_OF_TASK_PINS) return plain;
+  if (definition === undefined) return plain;
   const stack = definition.labels[STACK_LABEL];
   return { ...plain, definition, ...(stack === undefined ? {} : { stack }) };
 }

@@ -13,9 +13,9 @@ import {
   validateFileAnnotations,
 } from '@skep/objects';
 import { RpcError } from '@skep/ports';
-import { LEVEL_OF_FILES, removalOf, type StoredObjects, type StoreView, updateOf } from '@skep/store';
+import { removalOf, type StoredObjects, type StoreView, updateOf } from '@skep/store';
 import { servicesReturningToFile, servicesWithFile } from './container-files.ts';
-import { refuseBelowLevel, refuseProblems, versionMismatch } from '../base/errors.ts';
+import { refuseProblems, versionMismatch } from '../base/errors.ts';
 import { objectIn, type WritePlan } from '../base/store-access.ts';
 
 /** In an error, more names would help nobody. */
@@ -39,7 +39,6 @@ export function planFileCreate<K extends FileKind>(
   file: { readonly kind: K; readonly id: string; readonly spec: File<K>['spec'] },
 ): WritePlan<File<K>> {
   const { kind, id, spec } = file;
-  refuseBelowLevel(view, LEVEL_OF_FILES, `create a ${kind}`);
   const { name } = spec.annotations;
   const holder = view.byName(kind, name);
   if (holder !== undefined) {

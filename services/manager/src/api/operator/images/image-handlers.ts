@@ -93,11 +93,11 @@ function comparisonFor(
   return { digest, platforms: [...new Map(platforms.map((one) => [`${one.os}/${one.architecture}`, one])).values()] };
 }
 
-/** Managers first. An older worker would not understand the question. */
+/** Managers first.  */
 function nodesToAsk(view: StoreView): readonly Node[] {
   return view
     .list('node')
-    .filter(({ status, description }) => status.state === 'ready' && description?.resolvesImages === true)
+    .filter(({ status }) => status.state === 'ready')
     .sort((a, b) => Number(b.role === 'manager') - Number(a.role === 'manager'))
     .slice(0, NODES_ASKED_MAX);
 }

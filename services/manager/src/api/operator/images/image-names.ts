@@ -1,14 +1,7 @@
 import type { ImageName, ImageNameScope, ImagesMethods } from '@skep/contracts';
 import { claimantsOf, deepEqual, EMPTY_META, listedImageName } from '@skep/objects';
 import { type Clock, RpcError, type RpcHandlers } from '@skep/ports';
-import {
-  featureLevelOf,
-  LEVEL_OF_IMAGE_NAMES,
-  LEVEL_OF_SAFE_IMAGES,
-  type StoreAction,
-  type StoreView,
-} from '@skep/store';
-import { refuseBelowLevel } from '../base/errors.ts';
+import type { StoreAction, StoreView } from '@skep/store';
 import type { StoreAccess, WritePlan } from '../base/store-access.ts';
 import { computeOwners } from './image-owners.ts';
 
@@ -36,7 +29,6 @@ export function imageNameHandlers(access: StoreAccess, clock: Clock): RpcHandler
       }
       return access.write(context, (view) => {
         const meaning = { imageId, inRegistry, staleNodeIds: [] };
-        if (featureLevelOf(view.cluster()) < LEVEL_OF_SAFE_IMAGES) return planName(view, id, meaning);
         const { platforms = { items: [] }, buildOrigin } = request;
         const owners = computeOwners(view, { ...request, name: id }, clock.wallTimeMs());
         return planName(view, id, {
@@ -73,7 +65,7 @@ function claimOf(
   scope: ImageNameScope,
   staleNodeIds: readonly string[],
 ): Meaning | undefined {
-  if (!scope.byLimitedUser || featureLevelOf(view.cluster()) < LEVEL_OF_SAFE_IMAGES) return undefined;
+  if (!scope.byLimitedUser) return undefined;
   const former = claimantsOf(view.get('image', id)) ?? scope.stacks;
   const stacks = scope.stacks.filter((stack) => former.includes(stack));
   return { imageId: '', inRegistry: false, staleNodeIds, owners: { stacks, byLimitedUser: true, images: [] } };
@@ -101,7 +93,6 @@ function planName(view: StoreView, id: string, meaning: Meaning | undefined): Wr
     if (deepEqual(object, known) && claimantsOf(known) === undefined) return { kind: 'unchanged', result: {} };
     return change({ action: 'update', kind: 'image', object });
   }
-  refuseBelowLevel(view, LEVEL_OF_IMAGE_NAMES, `record the image name ${id}`);
   if (view.count('image') >= IMAGE_NAMES_MAX) {
     const problem = `Cannot record the image name ${id}: the cluster has ${IMAGE_NAMES_MAX} names, which is the limit.`;
     throw new RpcError('resource-exhausted', `${problem} Run "docker image prune --all".`);

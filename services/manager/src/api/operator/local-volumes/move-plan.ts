@@ -2,11 +2,10 @@ import type { Principal } from '@skep/access';
 import type { MoveVolumeRequest, MoveVolumeResponse } from '@skep/contracts';
 import { RpcError } from '@skep/ports';
 import type { PlacementIndex } from '@skep/scheduling';
-import { LEVEL_OF_TASK_PINS, type StoreView } from '@skep/store';
+import type { StoreView } from '@skep/store';
 import { computeMove } from '../../../volumes/local-volumes/moves/compute-move.ts';
 import { memberWarnings } from '../../../volumes/local-volumes/moves/members.ts';
 import { startOperation } from '../../../volumes/local-volumes/operations/operation-records.ts';
-import { refuseBelowLevel } from '../base/errors.ts';
 import { resolveNode } from '../../../state/references.ts';
 import type { WritePlan } from '../base/store-access.ts';
 import { resolvePin } from './resolve-pin.ts';
@@ -25,7 +24,6 @@ export function planMove(
   { name, node }: MoveVolumeRequest,
   { principal, id, nowMs, selfNodeId, index }: MoveFacts,
 ): WritePlan<MoveVolumeResponse> {
-  refuseBelowLevel(view, LEVEL_OF_TASK_PINS, 'move a volume');
   const pin = resolvePin(view, principal, name);
   const decision = computeMove(view, pin, node === '' ? undefined : resolveNode(view, node, selfNodeId), index);
   if (decision.kind === 'refused') throw new RpcError('failed-precondition', decision.problem);

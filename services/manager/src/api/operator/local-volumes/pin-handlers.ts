@@ -1,10 +1,9 @@
 import { roleDenial, volumeMountDenial } from '@skep/access';
 import type { VolumePinsMethods } from '@skep/contracts';
 import { RpcError, type RpcHandlers } from '@skep/ports';
-import { LEVEL_OF_TASK_PINS } from '@skep/store';
 import { servicesMounting } from '@skep/scheduling';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
-import { deny, refuseBelowLevel } from '../base/errors.ts';
+import { deny } from '../base/errors.ts';
 import { resolveNode } from '../../../state/references.ts';
 import type { StoreAccess } from '../base/store-access.ts';
 import type { VolumeDataDependencies } from '../base/volume-data-dependencies.ts';
@@ -40,7 +39,6 @@ export function volumePinHandlers(
         const action = `adopt volume "${name}"`;
         const caller = guard.principalOf(context);
         const before = await access.read(context);
-        refuseBelowLevel(before, LEVEL_OF_TASK_PINS, action);
         changeablePin(before, caller, name);
         const node = resolveNode(before, reference, selfNodeId);
         const project = hostPath ?? servicesMounting(before, name)[0]?.mount.project;

@@ -23,9 +23,9 @@ import {
 } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import { holdersOf, pinAt, placeOfPin, servicesMounting, tasksMounting } from '@skep/scheduling';
-import { featureLevelOf, LEVEL_OF_TASK_PINS, LEVEL_OF_VOLUME_COPIES, type StoreView, writeOf } from '@skep/store';
+import { type StoreView, writeOf } from '@skep/store';
 import { kindOf } from '../../../volumes/local-volumes/operations/phases.ts';
-import { deny, refuseBelowLevel } from '../base/errors.ts';
+import { deny } from '../base/errors.ts';
 import type { WritePlan } from '../base/store-access.ts';
 
 const USERS_NAMED_MAX = 3;
@@ -36,7 +36,6 @@ export function planRelease(
   name: string,
   nowMs: number,
 ): WritePlan<ReleaseVolumeResponse> {
-  refuseBelowLevel(view, LEVEL_OF_TASK_PINS, `release volume "${name}"`);
   const pin = changeablePin(view, caller, name);
   const holders = holdersOf(view, name).map(hostnameOf);
   if (pin === undefined && holders.length === 0) {
@@ -47,10 +46,7 @@ export function planRelease(
   refuseUsers(view, name, 'release', (nodeId) => pin?.hostname === undefined || nodeId === pin.nodeId);
   const formerHostname = pin === undefined ? holders.sort().join(', ') : placeOfPin(view, pin);
   const released = pinAt(view, name, '', { created: false, stack: stackOfUsers(view, name) });
-  const change = writeOf(
-    'pin',
-    pin && keepsRecords(view) ? withCopyRecords(released, retiredRecords(pin, nowMs)) : released,
-  );
+  const change = writeOf('pin', pin ? withCopyRecords(released, retiredRecords(pin, nowMs)) : released);
   return { kind: 'change', change, result: () => ({ formerHostname }) };
 }
 
@@ -70,7 +66,7 @@ export function planAdoption(
   const stack = copy.Labels?.[STACK_LABEL] ?? stackOfUsers(view, name);
   // No other copy is in use, so the pin binds every user from now on.
   const { perNode: _, ...adopted } = pinAt(view, name, node.id, { created: true, stack });
-  const recorded = keepsRecords(view) ? withCopyRecords(adopted, passedOver(view, adopted, nowMs)) : adopted;
+  const recorded = withCopyRecords(adopted, passedOver(view, adopted, nowMs));
   return { kind: 'change', change: writeOf('pin', recorded), result: () => result };
 }
 
@@ -96,10 +92,6 @@ function passedOver(view: StoreView, adopted: VolumePin, nowMs: number): readonl
       stamped: false,
     }));
   return [...known, ...unknown].filter((one) => one.nodeId !== adopted.nodeId || one.name !== name);
-}
-
-function keepsRecords(view: StoreView): boolean {
-  return featureLevelOf(view.cluster()) >= LEVEL_OF_VOLUME_COPIES;
 }
 
 /** A volume's pin, if it has one. Throws RpcError if it is out of the caller's reach, or an operation holds it. */

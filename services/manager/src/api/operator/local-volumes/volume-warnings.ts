@@ -12,7 +12,7 @@ import {
   volumeScopeOf,
 } from '@skep/objects';
 import { placeOfPin, servicesMounting, siteOf } from '@skep/scheduling';
-import { featureLevelOf, LEVEL_OF_SHARING_DECISIONS, LEVEL_OF_TASK_PINS, type StoreView } from '@skep/store';
+import type { StoreView } from '@skep/store';
 import { holdsReplicas } from '../services/sharing-decisions.ts';
 
 /** What may surprise a user about a service's local volumes. The sentences do not name the service. */
@@ -31,7 +31,6 @@ export function replicaWarnings(view: StoreView, service: Service): readonly str
 }
 
 function warningsOf(view: StoreView, service: Service, mounts: readonly Mount[]): readonly string[] {
-  if (featureLevelOf(view.cluster()) < LEVEL_OF_TASK_PINS) return [];
   return [...new Set(mounts.flatMap((mount) => warningOf(view, service, mount) ?? []))];
 }
 
@@ -70,7 +69,7 @@ function warningOf(view: StoreView, service: Service, mount: Mount): string | un
   }
   const startsFirst = [spec.update, spec.rollback].some((config) => config?.order === 'start-first');
   if (!startsFirst || mount.readOnly || isJob(spec.mode) || (mount.project?.pinsOnWrite && !pin)) return undefined;
-  if (featureLevelOf(view.cluster()) >= LEVEL_OF_SHARING_DECISIONS && needsDataForItself(spec)) {
+  if (needsDataForItself(spec)) {
     return `its updates stop the old task first despite start-first, because two servers can corrupt ${subject}.`;
   }
   return (

@@ -16,9 +16,9 @@ import type {
 } from '@skep/contracts';
 import { deepEqual, EMPTY_META, hostnameIn, isTerminal, validateNetworkSpec } from '@skep/objects';
 import { RpcError, type RpcHandlers } from '@skep/ports';
-import { LEVEL_OF_DOTTED_NETWORKS, LEVEL_OF_SHARED_ENGINES, removalOf, type StoreView, updateOf } from '@skep/store';
+import { removalOf, type StoreView, updateOf } from '@skep/store';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
-import { refuseBelowLevel, refuseProblems, versionMismatch } from '../base/errors.ts';
+import { refuseProblems, versionMismatch } from '../base/errors.ts';
 import { heldSpecsOf } from '../base/held-specs.ts';
 import { resolveNetwork } from '../../../state/references.ts';
 import { objectIn, type StoreAccess, type WritePlan } from '../base/store-access.ts';
@@ -65,10 +65,8 @@ export function planCreate(
   id: string,
   privateEngineName = false,
 ): WritePlan<{ network: Network }> {
-  if (privateEngineName) refuseBelowLevel(view, LEVEL_OF_SHARED_ENGINES, 'give a network a private engine name');
   refuseProblems(validateNetworkSpec(spec));
   const { name } = spec.annotations;
-  if (name.includes('.')) refuseBelowLevel(view, LEVEL_OF_DOTTED_NETWORKS, "use a dot in a network's name");
   const holder = view.byName('network', name);
   if (holder !== undefined) {
     throw new RpcError(

@@ -1,12 +1,11 @@
 import type { AddReceiverRequest, NotificationsMethods, Receiver, ReceiverStatus } from '@skep/contracts';
 import { EMPTY_META } from '@skep/objects';
 import { RpcError, type RpcHandlers } from '@skep/ports';
-import { LEVEL_OF_RECEIVERS, type StoreView, updateOf, writeOf } from '@skep/store';
+import { type StoreView, updateOf, writeOf } from '@skep/store';
 import { toWebRequest } from '../../../monitoring/notifications/formats.ts';
 import { toNotification, withOutcome } from '../../../monitoring/notifications/outbox.ts';
 import { sendRequest } from '../../../monitoring/notifications/send-request.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
-import { refuseBelowLevel } from '../base/errors.ts';
 import type { StoreAccess } from '../base/store-access.ts';
 import { mustHaveCluster } from '../cluster/cluster.ts';
 
@@ -26,7 +25,6 @@ export function notificationHandlers(
     addReceiver: async (request, context) => {
       const receiver = parseReceiver(request);
       return access.write(context, (view) => {
-        refuseBelowLevel(view, LEVEL_OF_RECEIVERS, 'add a receiver');
         if (view.get('receiver', receiver.id) !== undefined) {
           const remedy = `To replace it, first run "swarmctl notify rm ${receiver.id}".`;
           throw new RpcError('already-exists', `The receiver "${receiver.id}" already exists. ${remedy}`);

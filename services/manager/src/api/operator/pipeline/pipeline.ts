@@ -2,6 +2,7 @@ import { computeChangeDenial, type EngineVolume, hasRole, hideOtherNames, roleDe
 import { services } from '@skep/contracts';
 import { deepEqual, isLocalVolume } from '@skep/objects';
 import { type CallContext, RpcError, type StreamOutput } from '@skep/ports';
+import { awaitsMigration, untilMigrated } from '../../../state/migrations/migrate.ts';
 import type { AuditLog } from '../../audit/audit-log.ts';
 import type { AccessGuard } from '../access.ts';
 import { deny, toRpcError } from '../base/errors.ts';
@@ -59,7 +60,8 @@ export class Pipeline {
   }
 
   private authenticated({ service, name }: NamedMethod, run: AnyHandler): AnyHandler {
-    const authorise = this.dependencies.guard.authorise(service);
+    const { store, guard } = this.dependencies;
+    const authorise = guard.authorise(service);
     return async (request, context, out) => {
       try {
         const decision = authorise(context.caller, name, context);
@@ -68,6 +70,7 @@ export class Pipeline {
           // Handlers listen for the abort event, and would miss one that came during the wait.
           context.signal.throwIfAborted();
         }
+        if (awaitsMigration(store.view)) await untilMigrated(store, context.signal);
         return await run(request, context, out);
       } catch (error) {
         throw toRpcError(error) ?? error;

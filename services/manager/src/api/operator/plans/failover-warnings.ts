@@ -1,5 +1,5 @@
 import { isMigration, isServer, isSingleRun, resolveReplicas, resolveRestartPolicy } from '@skep/objects';
-import { featureLevelOf, LEVEL_OF_SINGLE_RUNS, type StoreView } from '@skep/store';
+import type { StoreView } from '@skep/store';
 import type { ServiceWarning } from '../services/volume-changes.ts';
 
 const AS_STEP =
@@ -11,7 +11,6 @@ const AS_SERVER =
 
 /** Where a service's spec fits a migration and a server alike, the first deploy says what it takes the service for. */
 export function failoverWarnings(before: StoreView, after: StoreView): readonly ServiceWarning[] {
-  if (featureLevelOf(after.cluster()) < LEVEL_OF_SINGLE_RUNS) return [];
   const services = after.list('service');
   return services.flatMap((service) => {
     const { annotations, mode, task, onNodeDown } = service.spec;

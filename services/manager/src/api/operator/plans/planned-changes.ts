@@ -28,14 +28,7 @@ import {
   TASK_STATE_RANK,
   withoutPolicies,
 } from '@skep/objects';
-import {
-  downtimeWarning,
-  hasFailed,
-  hasHoldCode,
-  isOnDownNode,
-  updateHoldOf,
-  wasInterrupted,
-} from '@skep/orchestration';
+import { downtimeWarning, hasFailed, hasHoldCode, isOnDownNode, wasInterrupted } from '@skep/orchestration';
 import { bindingHostDataOf, causesOf, VolumeNeeds } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 import { withNames } from '../../../state/named-spec.ts';
@@ -144,7 +137,7 @@ function interruptionWarning(after: StoreView, { id }: Service, slots: readonly 
 
 /** Such an update replaces no task, so the plan would look harmless. */
 function holdWarning({ updateStatus }: Service): string | undefined {
-  const hold = updateStatus && updateHoldOf(updateStatus);
+  const hold = updateStatus?.holdReason;
   return hasHoldCode('volume', hold) ? `The update cannot start (${hold}).` : undefined;
 }
 

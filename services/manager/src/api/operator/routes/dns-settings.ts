@@ -2,10 +2,9 @@
 import type { DnsSettings, ProxySettings, Secret } from '@skep/contracts';
 import { isDnsSecret, lacksDnsZone, secretsOfRoute, STACK_LABEL } from '@skep/objects';
 import { RpcError } from '@skep/ports';
-import { LEVEL_OF_DNS_CHALLENGES, type StoreView, userOfFile } from '@skep/store';
+import { type StoreView, userOfFile } from '@skep/store';
 import { readCredentials } from '../../../routes/dns/dns-provider.ts';
 import { routesByHost } from '../../../routes/wanted-certificates.ts';
-import { refuseBelowLevel } from '../base/errors.ts';
 import { userOfSecret } from '../files/secret-users.ts';
 import { findObject } from '../pipeline/request-target.ts';
 
@@ -13,7 +12,6 @@ import { findObject } from '../pipeline/request-target.ts';
 export function withKnownDnsSecret(view: StoreView, settings: ProxySettings): ProxySettings {
   const { dns } = settings;
   if (dns === undefined) return settings;
-  refuseBelowLevel(view, LEVEL_OF_DNS_CHALLENGES, 'use DNS-01');
   const secret = view.get('secret', findObject(view, 'secret', dns.secret?.source ?? '')?.object.id ?? '');
   if (secret === undefined) {
     // The name is not quoted, because it may be the token itself.

@@ -1,4 +1,3 @@
-import { lacksMaintenancePages } from '@skep/assignments';
 import { mustExist } from '@skep/base';
 import type {
   Maintenance,
@@ -10,12 +9,11 @@ import type {
 } from '@skep/contracts';
 import { deepEqual, EMPTY_META, routesOf, validateMaintenance } from '@skep/objects';
 import { RpcError, type RpcHandlers } from '@skep/ports';
-import { LEVEL_OF_MAINTENANCE, removalOf, type StoreView, writeOf } from '@skep/store';
+import { removalOf, type StoreView, writeOf } from '@skep/store';
 import type { ProxyIndexes } from '../../../orchestration/dispatcher/proxy-tracker.ts';
 import { servicesOfStack } from '../../../orchestration/revisions/revision-content.ts';
-import { refuseBelowLevel, refuseProblems } from '../base/errors.ts';
+import { refuseProblems } from '../base/errors.ts';
 import type { ReviewedContext, StoreAccess, WritePlan } from '../base/store-access.ts';
-import { refuseOldProxies } from './extended-options.ts';
 import { listProxyNodes } from './route-status.ts';
 
 /** A quarter of gRPC's limit for the one message that takes all pages to a proxy node. */
@@ -40,7 +38,7 @@ export function maintenanceHandlers(
     getMaintenance: async ({ stack, versionIndex }, context) => {
       const view = await access.read(context);
       const enabled = view.get('maintenance', stack) !== undefined;
-      return { enabled, unconfirmed: listUnconfirmed(view, proxyIndexes(), { versionIndex, enabled }) };
+      return { enabled, unconfirmed: listUnconfirmed(view, proxyIndexes(), versionIndex) };
     },
   };
 }
@@ -70,11 +68,8 @@ function planMaintenance(
 }
 
 function refuseUnservable(view: StoreView, stack: string, maintenance: Maintenance): void {
-  const action = `put stack "${stack}" into maintenance`;
   const pageBytes = Buffer.byteLength(maintenance.page);
   refuseProblems(validateMaintenance(maintenance, pageBytes));
-  refuseBelowLevel(view, LEVEL_OF_MAINTENANCE, action);
-  refuseOldProxies(view, view.cluster()?.proxy, lacksMaintenancePages, action);
   const totalBytes = view
     .list('maintenance')
     .filter(({ id }) => id !== stack)
@@ -82,7 +77,7 @@ function refuseUnservable(view: StoreView, stack: string, maintenance: Maintenan
   if (totalBytes <= ALL_PAGES_BYTES_MAX) return;
   throw new RpcError(
     'resource-exhausted',
-    `Cannot ${action}: the pages of all stacks would exceed 1 MiB. Use a smaller page, or the default one.`,
+    `Cannot put stack "${stack}" into maintenance: the pages of all stacks would exceed 1 MiB. Use a smaller page, or the default one.`,
   );
 }
 
@@ -101,7 +96,7 @@ function warningsOf(view: StoreView, stack: string): readonly string[] {
 function listUnconfirmed(
   view: StoreView,
   indexes: ProxyIndexes | undefined,
-  { versionIndex, enabled }: { readonly versionIndex: number; readonly enabled: boolean },
+  versionIndex: number,
 ): readonly UnconfirmedProxy[] {
   return listProxyNodes(view, view.cluster()?.proxy).flatMap(({ nodeId, hostname, problem }): UnconfirmedProxy[] => {
     const node = mustExist(view.get('node', nodeId), 'a proxy node');
@@ -110,7 +105,6 @@ function listUnconfirmed(
     // A node that a current model leaves out runs no proxy.
     const index = indexes?.byNode.get(nodeId) ?? indexes?.model ?? -1;
     if (index < versionIndex) return [{ ...unconfirmed, expected: true }];
-    if (indexes?.unsavedNodeIds.includes(nodeId)) return [{ hostname, reason: UNSAVED, expected: true }];
-    return enabled && lacksMaintenancePages(node) ? [unconfirmed] : [];
+    return indexes?.unsavedNodeIds.includes(nodeId) ? [{ hostname, reason: UNSAVED, expected: true }] : [];
   });
 }

@@ -1,7 +1,6 @@
 import type { ProxySettings, UpdateProxyRequest, UpdateProxyResponse } from '@skep/contracts';
 import {
   deepEqual,
-  extendedSettingsOf,
   isProxyPort,
   type ResolvedPort,
   resolvePort,
@@ -11,12 +10,12 @@ import {
   validateProxySettings,
 } from '@skep/objects';
 import { RpcError } from '@skep/ports';
-import { LEVEL_OF_ROUTES, type StoreView, updateOf, versionOf } from '@skep/store';
-import { refuseBelowLevel, refuseProblems, versionMismatch } from '../base/errors.ts';
+import { type StoreView, updateOf, versionOf } from '@skep/store';
+import { refuseProblems, versionMismatch } from '../base/errors.ts';
 import type { WritePlan } from '../base/store-access.ts';
 import { mustHaveCluster } from '../cluster/cluster.ts';
 import { dnsWarningsOf, withKnownDnsSecret } from './dns-settings.ts';
-import { hasIdleHsts, refuseUnsupported, withKeptSettings } from './extended-options.ts';
+import { hasIdleHsts, withKeptSettings } from './extended-options.ts';
 import { refuseBadSecrets, withKnownSecrets } from './route-draft.ts';
 import { listProxyNodes } from './route-status.ts';
 
@@ -38,7 +37,6 @@ export function clashesWithProxy(
 
 /** The settings after the request. Throws RpcError if it is refused. */
 export function computeProxySettings(view: StoreView, request: UpdateProxyRequest, facts: Facts): ProxySettings {
-  refuseBelowLevel(view, LEVEL_OF_ROUTES, 'use the proxy');
   const cluster = mustHaveCluster(view);
   const { id, meta } = cluster;
   if (meta.versionIndex !== request.versionIndex) {
@@ -47,9 +45,6 @@ export function computeProxySettings(view: StoreView, request: UpdateProxyReques
   refuseProblems(validateProxySettings(request.settings));
   const given = withKeptSettings(request.settings, cluster.proxy);
   const proxy = withKnownDnsSecret(view, withDashboardRoute(view, given, facts));
-  const had = cluster.proxy === undefined ? [] : extendedSettingsOf(cluster.proxy);
-  const added = extendedSettingsOf(proxy).filter((option) => !had.includes(option));
-  if (added.length > 0) refuseUnsupported(view, proxy, `use ${added.join(' and ')}`);
   refusePublishedPorts(view, proxy);
   return proxy;
 }

@@ -1,7 +1,7 @@
 import type { AcmeProgress, ProxySettings, RetryCertificateResponse } from '@skep/contracts';
 import { lacksDnsZone, tlsOf } from '@skep/objects';
 import { RpcError } from '@skep/ports';
-import { LEVEL_OF_ORDER_RETRIES, type StoreView } from '@skep/store';
+import type { StoreView } from '@skep/store';
 import { digestOf, progressOf } from '../../../routes/acme-progress.ts';
 import { imposedWaitEndOf, isBackingOff } from '../../../routes/backoff.ts';
 import { emptyCertificate, toCertificateChange } from '../../../routes/certificate-context.ts';
@@ -9,12 +9,10 @@ import { findCoveringWildcard, NO_ZONE_ERROR } from '../../../routes/dns/wildcar
 import { orderTimeOf } from '../../../routes/next-step.ts';
 import { findBudgetFailure, findRetryLimit } from '../../../routes/order-budget.ts';
 import { directoryOf, routesByHost } from '../../../routes/wanted-certificates.ts';
-import { refuseBelowLevel } from '../base/errors.ts';
 import type { WritePlan } from '../base/store-access.ts';
 
 /** Succeeds only if the leader is ordering the host's certificate, or will do so at once. */
 export function planRetry(view: StoreView, name: string, nowMs: number): WritePlan<RetryCertificateResponse> {
-  refuseBelowLevel(view, LEVEL_OF_ORDER_RETRIES, 'retry an order');
   const host = name.toLowerCase();
   const settings = mustUseAcme(view, host);
   const wildcard = findCoveringWildcard(view, host, { routes: routesByHost(view), settings, nowMs });

@@ -18,9 +18,9 @@ import {
   VERSION_OF_LABEL,
 } from '@skep/objects';
 import { RpcError } from '@skep/ports';
-import { LEVEL_OF_ROUTES, type StoreView } from '@skep/store';
+import type { StoreView } from '@skep/store';
 import { findCertificateProblem } from '../../../routes/user-certificate.ts';
-import { deny, refuseBelowLevel, refuseProblems } from '../base/errors.ts';
+import { deny, refuseProblems } from '../base/errors.ts';
 import { resolveSecret } from '../../../state/references.ts';
 import { protectedBy } from '../files/secret-users.ts';
 import { findObject } from '../pipeline/request-target.ts';
@@ -131,7 +131,6 @@ export function refuseBadSecrets(view: StoreView, route: Route, former: readonly
 export function refuseTakenRoutes(view: StoreView, spec: ServiceSpec, serviceId: string): void {
   const routes = routesOf(spec);
   if (routes.length === 0) return;
-  refuseBelowLevel(view, LEVEL_OF_ROUTES, 'give a service a route');
   const refusal = (text: string): RpcError => new RpcError('failed-precondition', text);
   const hosts = new Set(routes.map(({ host }) => host));
   const names = new Set(routes.map(routeNameOf));

@@ -50,15 +50,14 @@ export function listProxyNodes(view: StoreView, settings: ProxySettings | undefi
       nodeId: node.id,
       hostname: hostnameOf(node),
       address: node.status.address,
-      problem: problemOf(view, node),
-      starting: problemOf(view, node) === STARTING,
+      problem: problemOf(node),
+      starting: problemOf(node) === STARTING,
     }))
     .sort((a, b) => compareText(a.hostname, b.hostname));
 }
 
-function problemOf(view: StoreView, node: Node): string {
+function problemOf(node: Node): string {
   const { status, description } = node;
   if (status.state === 'down') return 'The node is down.';
-  if (description?.proxy === undefined) return "The node's worker is too old to run a proxy. Upgrade it.";
-  return proxyProblemOf(view, node) || (description.proxy.serving === true ? '' : STARTING);
+  return proxyProblemOf(node) || (description?.proxy?.serving === true ? '' : STARTING);
 }

@@ -2,13 +2,11 @@
 // container names the first one stays.
 import type { Service, ServiceSpec } from '@skep/contracts';
 import { containerNameOf, isPredefinedNetwork, stackOfSpec } from '@skep/objects';
-import { featureLevelOf, LEVEL_OF_COMPOSE_KEYS, type StoreView } from '@skep/store';
+import type { StoreView } from '@skep/store';
 
 /** Marks the service while its container name is another service's, or has the prefix of another stack. */
 export function withContainerNameClaim(view: StoreView, { privateContainerName: _, ...service }: Service): Service {
-  const isSecond =
-    featureLevelOf(view.cluster()) >= LEVEL_OF_COMPOSE_KEYS &&
-    (findHolder(view, service.spec) || hasForeignPrefix(view, service.spec));
+  const isSecond = findHolder(view, service.spec) || hasForeignPrefix(view, service.spec);
   return isSecond ? { ...service, privateContainerName: true } : service;
 }
 

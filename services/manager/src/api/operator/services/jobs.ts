@@ -54,5 +54,5 @@ function withOneShotRun(view: StoreView, service: Service, nowMs: number): Servi
   if (!hasCompleted(view, service) && !hasFailed(view, service)) {
     throw refusal(`it has not finished. Wait for it, or interrupt and restart it with ${force}`);
   }
-  return withRerun(view, service, nowMs);
+  return withRerun(service, nowMs);
 }

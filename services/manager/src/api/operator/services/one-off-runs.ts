@@ -17,11 +17,11 @@ import {
 } from '@skep/objects';
 import { hasCompleted, hasFailed } from '@skep/orchestration';
 import { RpcError, type RpcHandlers, timeoutSignal } from '@skep/ports';
-import { LEVEL_OF_ONE_OFFS, type StoreView } from '@skep/store';
+import type { StoreView } from '@skep/store';
 import { redactService } from '../../../state/presentation.ts';
 import { resolveService } from '../../../state/references.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
-import { refuseBelowLevel, refuseProblems } from '../base/errors.ts';
+import { refuseProblems } from '../base/errors.ts';
 import { objectIn, type StoreAccess, type WritePlan } from '../base/store-access.ts';
 import type { VolumeDataDependencies } from '../base/volume-data-dependencies.ts';
 import { filesPresent } from '../files/container-files.ts';
@@ -75,7 +75,6 @@ function planOneOff(
   id: string,
   imageArgs: readonly string[],
 ): WritePlan<RunOneOffResponse> {
-  refuseBelowLevel(view, LEVEL_OF_ONE_OFFS, 'run a one-off command of a service');
   const service = resolveService(view, request.reference);
   refuseOneOff(service.spec);
   const draft = toOneOffSpec(view, service, request);

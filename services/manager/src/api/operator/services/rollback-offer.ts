@@ -1,12 +1,12 @@
 import type { GetServiceResponse, Service } from '@skep/contracts';
-import { rollbackTarget, updateFailureOf } from '@skep/orchestration';
+import { rollbackTarget } from '@skep/orchestration';
 
 /** A client cannot work this out itself, because versions may differ only in values that are hidden from it. */
 export function rollbackOffer(
   service: Service,
 ): Pick<GetServiceResponse, 'rollbackVersion' | 'abortVersion' | 'updateFailure'> {
   const { updateStatus } = service;
-  const updateFailure = updateStatus && updateFailureOf(updateStatus);
+  const updateFailure = updateStatus?.failureReason;
   const replacesTasks = updateFailure !== undefined && updateStatus?.state === 'paused';
   const target = rollbackTarget(service, { replacesTasks });
   const isUnfinished = ['updating', 'canary', 'paused'].includes(updateStatus?.state ?? '');

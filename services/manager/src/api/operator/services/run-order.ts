@@ -12,7 +12,7 @@ import {
   stackOfSpec,
 } from '@skep/objects';
 import { findOtherName, isAtWork } from '@skep/orchestration';
-import { featureLevelOf, LEVEL_OF_SINGLE_RUNS, type StoreView } from '@skep/store';
+import type { StoreView } from '@skep/store';
 import { isBeingReleased } from '../../../orchestration/revisions/revision-history.ts';
 import { hasSameImage, runsSameProgram } from './fellow-writers.ts';
 import type { ServiceWarning } from './volume-changes.ts';
@@ -24,7 +24,6 @@ const IDLE_NAMES_MAX = 10;
 export function withFormerNames(view: StoreView, created: Service, deployedWith: ServiceNames | undefined): Service {
   const stack = stackOfSpec(created.spec);
   if (deployedWith === undefined || stack === undefined) return created;
-  if (featureLevelOf(view.cluster()) < LEVEL_OF_SINGLE_RUNS) return created;
   const services = view.list('service');
   const isRestarted = resolveRestartPolicy(created.spec.task).condition === 'any';
   if (!isJob(created.spec.mode) && isRestarted) return created;

@@ -1,16 +1,13 @@
 import type { Principal } from '@skep/access';
 import type { NetworkAttachmentConfig, PortConfig, Service, ServiceSpec } from '@skep/contracts';
 import {
-  asksForApiSocket,
   deepEqual,
   normaliseServiceSpec,
   predefinedNetworkOf,
-  reachesStarting,
   resolveAutoscale,
   type ResolvedPort,
   resolvePort,
   routesOf,
-  takesPorts,
   validateServiceSpec,
   withDeferredPins,
   withKeptProjectMounts,
@@ -20,21 +17,9 @@ import {
   withStoredSpelling,
 } from '@skep/objects';
 import { RpcError } from '@skep/ports';
-import {
-  featureLevelOf,
-  LEVEL_OF_API_SOCKETS,
-  LEVEL_OF_COMPOSE_KEYS,
-  LEVEL_OF_PROJECT_MOUNTS,
-  LEVEL_OF_SHARED_ENGINES,
-  LEVEL_OF_STARTING_PEERS,
-  LEVEL_OF_TASK_PINS,
-  LEVEL_OF_TRAFFIC,
-  LEVEL_OF_VERDICTS,
-  LEVEL_OF_VOLUME_COPIES,
-  type StoreView,
-} from '@skep/store';
+import type { StoreView } from '@skep/store';
 import { refuseGoneFiles, withKnownFiles } from '../files/container-files.ts';
-import { refuseBelowLevel, refuseProblems } from '../base/errors.ts';
+import { refuseProblems } from '../base/errors.ts';
 import { resolveNetwork } from '../../../state/references.ts';
 import { protectedBy } from '../files/secret-users.ts';
 import { refuseIneffectiveOptions, withKeptSwitches } from '../routes/extended-options.ts';
@@ -93,20 +78,6 @@ export function prepareSpec(
   refuseWildcardsWithoutZone(view, spec, serviceId);
   refuseIneffectiveOptions(view, spec, serviceId);
   refusePrivileged(view, spec);
-  if (asksForApiSocket(spec.task.container)) refuseBelowLevel(view, LEVEL_OF_API_SOCKETS, 'give tasks an API socket');
-  if (spec.task.container.mounts.some(({ project }) => project)) {
-    refuseBelowLevel(view, LEVEL_OF_PROJECT_MOUNTS, "mount a project's files");
-  }
-  if (spec.task.container.isolation !== undefined || spec.dependsOn?.services.some(({ restart }) => restart)) {
-    refuseBelowLevel(view, LEVEL_OF_COMPOSE_KEYS, 'use pid, ipc, runtime or depends_on.restart');
-  }
-  if (spec.update?.maxErrorRatio !== undefined) refuseBelowLevel(view, LEVEL_OF_TRAFFIC, 'set max_error_ratio');
-  if (takesPorts(spec)) refuseBelowLevel(view, LEVEL_OF_SHARED_ENGINES, 'take ports from other programs');
-  if (reachesStarting(spec)) refuseBelowLevel(view, LEVEL_OF_STARTING_PEERS, 'let a name reach starting tasks');
-  if (spec.backups !== undefined) refuseBelowLevel(view, LEVEL_OF_TASK_PINS, 'use a backup policy');
-  if (spec.backups?.items.some(({ verification }) => verification !== undefined) === true) {
-    refuseBelowLevel(view, LEVEL_OF_VOLUME_COPIES, 'verify backups');
-  }
   refuseProtectedSecrets(view, spec);
   if (!isRestored)
     for (const route of routesOf(spec)) refuseBadSecrets(view, route, stored?.routes?.items ?? [], nowMs);
@@ -120,11 +91,11 @@ export function prepareSpec(
   };
   const prepared = isRestored || stored === undefined ? resolved : withStoredSpelling(resolved, stored);
   const pinned = isRestored
-    ? withRestoredImage(view, prepared)
+    ? withRestoredImage(prepared)
     : withDeferredPins(withCheckedImage(view, prepared, before, principal), stored);
   refuseOversizedService(view, pinned, serviceId);
   // This default alone is no reason to update a service that an earlier release has stored.
-  return given.rollback?.order !== undefined || deepEqual(pinned, stored) ? pinned : withUpdateOrder(view, pinned);
+  return given.rollback?.order !== undefined || deepEqual(pinned, stored) ? pinned : withUpdateOrder(pinned);
 }
 
 /** Throws RpcError if the service may not, or cannot, run the image that its spec names. */
@@ -141,7 +112,7 @@ export function withCheckedImage(
   return pinned;
 }
 
-/** Adds what the service has, and an older client cannot send. */
+/** Adds what the service has, and the update leaves out. */
 function withKeptFields(view: StoreView, given: ServiceSpec, stored: ServiceSpec | undefined): ServiceSpec {
   const kept = withKeptSwitches(withRequestedIsolation(withRequestedErrorRatio(given, stored), stored), stored);
   return withRequestedRoutes(view, withRequestedPolicies(kept, stored), stored);
@@ -157,12 +128,10 @@ export function refuseOneOff(...specs: readonly (ServiceSpec | undefined)[]): vo
 }
 
 /** A site that stays up during its updates is to stay up during their rollbacks. */
-function withUpdateOrder(view: StoreView, spec: ServiceSpec): ServiceSpec {
+function withUpdateOrder(spec: ServiceSpec): ServiceSpec {
   const { update, rollback } = spec;
   if (update?.order !== 'start-first' || rollback === undefined || routesOf(spec).length === 0) return spec;
-  return featureLevelOf(view.cluster()) < LEVEL_OF_VERDICTS
-    ? spec
-    : { ...spec, rollback: { ...rollback, order: update.order } };
+  return { ...spec, rollback: { ...rollback, order: update.order } };
 }
 
 /** A stored DNS setting that is invalid today does not block other changes: workers cut it at its line break. */

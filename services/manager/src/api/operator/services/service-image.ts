@@ -19,13 +19,12 @@ import {
   withImageId,
 } from '@skep/objects';
 import { RpcError } from '@skep/ports';
-import { featureLevelOf, LEVEL_OF_IMAGE_PINS, type StoreView } from '@skep/store';
+import type { StoreView } from '@skep/store';
 import { contentOf } from '../../../orchestration/revisions/revision-content.ts';
 import { revisionsOf } from '../../../state/stack-revisions.ts';
 
 /** Decides which image a prepared spec runs. See ContainerSpec.image_id for what a request can ask for. */
 export function withPinnedImage(view: StoreView, spec: ServiceSpec, before: Service | undefined): ServiceSpec {
-  if (featureLevelOf(view.cluster()) < LEVEL_OF_IMAGE_PINS) return withImageId(spec, undefined);
   const { image, imageId } = spec.task.container;
   const record = ownRecordOf(view, spec, before);
   const latest = withImageId(spec, record?.imageId);
@@ -42,16 +41,15 @@ export function withPinnedImage(view: StoreView, spec: ServiceSpec, before: Serv
 }
 
 /** A spec that was stored earlier keeps its pin. */
-export function withRestoredImage(view: StoreView, spec: ServiceSpec): ServiceSpec {
+export function withRestoredImage(spec: ServiceSpec): ServiceSpec {
   const { imageId } = spec.task.container;
-  if (!imageId || featureLevelOf(view.cluster()) < LEVEL_OF_IMAGE_PINS) return withImageId(spec, undefined);
+  if (!imageId) return withImageId(spec, undefined);
   if (/^sha256:[0-9a-f]{64}$/.test(imageId)) return spec;
   throw new RpcError('invalid-argument', 'task.container.imageId: this is not an image ID. Use sha256:<64 digits>.');
 }
 
 /** Stores what the history says about rolled-back images, because later updates push those versions out of it. */
-export function withRolledBackImages(view: StoreView, service: Service): Service {
-  if (featureLevelOf(view.cluster()) < LEVEL_OF_IMAGE_PINS) return service;
+export function withRolledBackImages(service: Service): Service {
   const { rolledBackImages: _, ...rest } = service;
   const items = rolledBackImagesOf(service);
   return items.length === 0 ? rest : { ...rest, rolledBackImages: { items } };
@@ -65,12 +63,12 @@ export function withImagesRolledBackInStack(view: StoreView, service: Service): 
     .reverse()
     .flatMap((revision) => contentOf(revision)?.services ?? [])
     .flatMap(({ spec }) => (spec.annotations.name === name ? imageIdentityOf(spec.task.container) : []));
-  return withRolledBackImages(view, { ...service, rolledBackImages: { items } });
+  return withRolledBackImages({ ...service, rolledBackImages: { items } });
 }
 
 /** Says that an update with this spec keeps the service's image, and how to insist. */
 export function heldImageWarnings(view: StoreView, given: ServiceSpec, before: Service): readonly string[] {
-  if (featureLevelOf(view.cluster()) < LEVEL_OF_IMAGE_PINS || !isHeldBack(view, given, before)) return [];
+  if (!isHeldBack(view, given, before)) return [];
   const name = withoutDigest(given.task.container.image);
   const command = `run "swarmctl service update --image ${name} ${before.spec.annotations.name}"`;
   const remedy = isBuildName(name) ? `deploy with --build, or ${command}` : command;

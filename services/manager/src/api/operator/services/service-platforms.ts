@@ -10,13 +10,12 @@ import {
 } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import { hasAnyPlatform } from '@skep/scheduling';
-import { featureLevelOf, LEVEL_OF_SAFE_IMAGES, type StoreView } from '@skep/store';
+import type { StoreView } from '@skep/store';
 import { candidatesFor, findMisfit, platformsOf } from '../../../engines/images/image-fit.ts';
 import { hasOwnImage, recordOf } from './service-image.ts';
 
 /** Gives a pinned spec the platforms of its built or loaded image. Clients send those of a registry's image. */
 export function withImagePlatforms(view: StoreView, spec: ServiceSpec, stored: ServiceSpec | undefined): ServiceSpec {
-  if (featureLevelOf(view.cluster()) < LEVEL_OF_SAFE_IMAGES) return spec;
   const platforms = runsOnAnyPlatform(spec) ? [] : computePlatforms(view, spec, stored);
   if (deepEqual(platforms, platformsOf(spec))) return spec;
   return { ...spec, task: { ...spec.task, placement: { ...(spec.task.placement ?? emptyPlacement()), platforms } } };
@@ -38,7 +37,6 @@ function computePlatforms(view: StoreView, spec: ServiceSpec, stored: ServiceSpe
 
 /** Throws RpcError for a new image that does not fit. A new service from a registry may wait for a node to join. */
 export function refuseMisfit(view: StoreView, spec: ServiceSpec, stored: ServiceSpec | undefined): void {
-  if (featureLevelOf(view.cluster()) < LEVEL_OF_SAFE_IMAGES) return;
   if (stored === undefined ? !hasOwnImage(spec) : hasSameImage(spec, stored)) return;
   const misfit = findMisfit(view, spec) ?? (stored && findAbandonedNode(view, spec, stored));
   if (misfit !== undefined) throw new RpcError('failed-precondition', misfit);

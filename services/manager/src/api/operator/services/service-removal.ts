@@ -1,7 +1,7 @@
 import type { RemoveServiceRequest, RemoveServiceResponse, Service, Task } from '@skep/contracts';
 import { endsByItself, isSingleRun, STACK_LABEL, stackOfSpec } from '@skep/objects';
 import { isAtWork, isOnDownNode, isUnresolved } from '@skep/orchestration';
-import { featureLevelOf, LEVEL_OF_SINGLE_RUNS, LEVEL_OF_VERDICTS, type StoreView, updateOf } from '@skep/store';
+import { type StoreView, updateOf } from '@skep/store';
 import { revisionsOf } from '../../../state/stack-revisions.ts';
 import { resolveService } from '../../../state/references.ts';
 import type { WritePlan } from '../base/store-access.ts';
@@ -34,7 +34,7 @@ function mayRetire(view: StoreView, { id, spec }: Service): boolean {
       ({ status }) =>
         status.runningSinceMs !== undefined || ['starting', 'running', 'failed', 'complete'].includes(status.state),
     );
-  return featureLevelOf(view.cluster()) >= LEVEL_OF_VERDICTS && newest?.state === 'applying' && hasStarted;
+  return newest?.state === 'applying' && hasStarted;
 }
 
 /** Whether a service of its stack waits for its volume, so that the release cannot succeed while it runs. */
@@ -52,7 +52,7 @@ export function withoutRetirement({ retiring: _, ...service }: Service): Service
 /** Work that runs once serves nobody. It must stop before it starts again under another name. */
 function mustStopFirst(view: StoreView, service: Service): boolean {
   const services = view.list('service');
-  if (featureLevelOf(view.cluster()) < LEVEL_OF_SINGLE_RUNS || !isSingleRun(view, service)) return false;
+  if (!isSingleRun(view, service)) return false;
   if (endsByItself(service, services)) return isAtWork(view, service);
   const running = view
     .tasksOfService(service.id)

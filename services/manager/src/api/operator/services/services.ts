@@ -36,20 +36,12 @@ import {
   withSpec,
 } from '@skep/orchestration';
 import { RpcError, type RpcHandlers } from '@skep/ports';
-import {
-  type Change,
-  featureLevelOf,
-  labelFilterOf,
-  LEVEL_OF_FORMER_CREDENTIALS,
-  LEVEL_OF_REVISIONS,
-  type StoreView,
-  updateOf,
-} from '@skep/store';
+import { type Change, labelFilterOf, type StoreView, updateOf } from '@skep/store';
 import { redactService } from '../../../state/presentation.ts';
 import { filesPresent } from '../files/container-files.ts';
 import { steadyTimeMs, timeoutSinceStepMs } from '../../../state/reconcile/timestamp-clock.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
-import { refuseBelowLevel, versionMismatch } from '../base/errors.ts';
+import { versionMismatch } from '../base/errors.ts';
 import { mergeById } from '../base/paging.ts';
 import { resolveService } from '../../../state/references.ts';
 import { findSuccessor, routeWarnings } from '../routes/route-draft.ts';
@@ -164,7 +156,6 @@ export function planCreate(
   file?: StackFile,
 ): WritePlan<{ service: Service }> {
   const { spec: given, id, registryCredentials, restore, principal } = request;
-  refuseEarlyRestore(view, restore);
   // Before the ports: who creates a service twice should hear of its name, not of the ports it publishes.
   const holder = view.byName('service', given.annotations.name);
   if (holder !== undefined) {
@@ -221,7 +212,6 @@ export function planUpdate(
   file?: StackFile,
 ): WritePlan<{ service: Service }> {
   const { serviceId, versionIndex, restore, retry, principal } = request;
-  refuseEarlyRestore(view, restore);
   const before = view.get('service', serviceId);
   if (before === undefined) throw new RpcError('not-found', `There is no service with the ID "${serviceId}".`);
   const found = before.meta.versionIndex;
@@ -267,7 +257,7 @@ export function planUpdate(
     restore === undefined
       ? withSpec(before, spec, { now, isRolledOut: isRolledOut(view, before) })
       : withRestoredSpec(before, spec, now);
-  const after = finished(withCredentials(view, withRolledBackImages(view, changed), given));
+  const after = finished(withCredentials(withRolledBackImages(changed), given));
   refuseVolumeHazards(view, after, file);
   if (restore === undefined) refuseRerun(view, before, after, now);
   const cautions = [
@@ -282,10 +272,6 @@ export function planUpdate(
       ...warningsOf(view, spec, cautions),
     }),
   };
-}
-
-function refuseEarlyRestore(view: StoreView, restore: ServiceRestore | undefined): void {
-  if (restore !== undefined) refuseBelowLevel(view, LEVEL_OF_REVISIONS, 'restore a service');
 }
 
 export function warningsOf(
@@ -330,11 +316,10 @@ function planRenewal(before: Service, renewed: Service, others: readonly Change[
   };
 }
 
-/** New credentials replace those for their registry. Former versions keep theirs, once all managers redact them. */
-function withCredentials(view: StoreView, service: Service, given: RegistryCredentials | undefined): Service {
+/** New credentials replace those for their registry. Former versions keep theirs. */
+function withCredentials(service: Service, given: RegistryCredentials | undefined): Service {
   const hasCredentials = (given ?? service.registryCredentials) !== undefined;
-  const keepsFormer = hasCredentials && featureLevelOf(view.cluster()) >= LEVEL_OF_FORMER_CREDENTIALS;
-  return withSortedCredentials(keepsFormer ? { formerCredentials: { items: [] }, ...service } : service, given);
+  return withSortedCredentials(hasCredentials ? { formerCredentials: { items: [] }, ...service } : service, given);
 }
 
 function refuseIdentityChange(before: ServiceSpec, after: ServiceSpec): void {

@@ -21,7 +21,7 @@ import {
   volumeScopeOf,
 } from '@skep/objects';
 import { describeSecondServer } from '@skep/scheduling';
-import { featureLevelOf, LEVEL_OF_SHARING_DECISIONS, type StoreView } from '@skep/store';
+import type { StoreView } from '@skep/store';
 import { isBeingReleased } from '../../../orchestration/revisions/revision-history.ts';
 import {
   type FellowWriter,
@@ -38,7 +38,7 @@ interface Circumstances extends ServiceWrite {
   readonly fileNames: ReadonlySet<string> | undefined;
   /** The write is part of a release, which would never succeed if it waited for a service that it retires. */
   readonly isRelease: boolean;
-  /** A stack's rollback, or a deploy by an older client, which has dealt with the running services that left. */
+  /** A stack's rollback, which has dealt with the running services that left. */
   readonly isCheckedRelease: boolean;
   /** The services that it did not run beside before it was removed. */
   readonly apartFrom: ReadonlySet<string> | undefined;
@@ -47,7 +47,6 @@ interface Circumstances extends ServiceWrite {
 /** The service with the decisions that this write calls for. No other service has to change. */
 export function withSharingDecisions(view: StoreView, after: Service, deployedWith?: ServiceNames): Service {
   if (isJob(after.spec.mode) || writesOf(after).length === 0) return after;
-  if (featureLevelOf(view.cluster()) < LEVEL_OF_SHARING_DECISIONS) return after;
   const isRelease = isBeingReleased(view, after);
   const before = view.get('service', after.id);
   const former = before === undefined ? findFormerSharing(view, after) : undefined;

@@ -2,10 +2,9 @@ import type { DashboardMethods, DashboardSession, ReplaceSessionRequest } from '
 import { BASE_PATH } from '@skep/dashboard-model';
 import { EMPTY_META } from '@skep/objects';
 import { type Clock, RpcError, type RpcHandlers } from '@skep/ports';
-import { LEVEL_OF_USERS, type StoreAction, type StoreView } from '@skep/store';
+import type { StoreAction, StoreView } from '@skep/store';
 import { machineTimeMs } from '../../../state/reconcile/timestamp-clock.ts';
 import { certificateStatusOf } from '../../../routes/certificate-status.ts';
-import { refuseBelowLevel } from '../base/errors.ts';
 import { createSessionToken } from '../base/session-tokens.ts';
 import type { StoreAccess, WritePlan } from '../base/store-access.ts';
 
@@ -30,7 +29,6 @@ export function sessionHandlers(access: StoreAccess, dependencies: SessionDepend
         throw new RpcError('permission-denied', "A login link needs a user's bundle or a manager's local socket.");
       }
       const view = await access.read(context);
-      refuseBelowLevel(view, LEVEL_OF_USERS, 'open the dashboard');
       const address = routedHostOf(view, machineTimeMs(clock)) ?? (await dependencies.openDashboardPort());
       const { token, id } = createSessionToken();
       const added: DashboardSession = {

@@ -10,7 +10,7 @@ import type {
 } from '@skep/contracts';
 import { isStackName, STACK_LABEL } from '@skep/objects';
 import { type CallContext, type Clock, RpcError, type RpcHandlers } from '@skep/ports';
-import { LEVEL_OF_REVISIONS, type StoreView } from '@skep/store';
+import type { StoreView } from '@skep/store';
 import {
   computeRestoreSteps,
   type RestoreSteps,
@@ -24,7 +24,6 @@ import { revisionsOf } from '../../../state/stack-revisions.ts';
 import { checkRestoredImages, type SuccessorDependencies } from '../../../orchestration/revisions/successor-images.ts';
 import { steadyTimeMs } from '../../../state/reconcile/timestamp-clock.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
-import { refuseBelowLevel } from '../base/errors.ts';
 import type { StoreAccess, WritePlan } from '../base/store-access.ts';
 import { callerNameOf } from '../identity.ts';
 import { computeVolumeChangeWarnings, keptPolicyWarnings, toSentences } from '../services/volume-changes.ts';
@@ -45,7 +44,6 @@ export function stackHandlers(
 ): RpcHandlers<Omit<StacksMethods, 'spreadFiles' | 'setMaintenance' | 'getMaintenance'>> {
   const { clock } = dependencies;
   const historyIn = (view: StoreView, stack: string): RevisionHistory => {
-    refuseBelowLevel(view, LEVEL_OF_REVISIONS, 'keep the history of a stack');
     if (isStackName(stack)) return new RevisionHistory(view, stack, clock.wallTimeMs(), dependencies.answers?.());
     throw new RpcError('invalid-argument', 'stack: use at most 63 letters, digits, "-" and "_".');
   };
@@ -239,13 +237,10 @@ function advance(
     history.resumeBackends();
     history.recordWarnings(warnings?.items ?? []);
   }
-  const isReport = step === 'failed' || (step === 'succeeded' && !isApplying);
-  history.renew(step === 'detached' || isReport ? 0 : nowMs + LEASE_MS);
-  if (!isReport) return;
-  if (newest.watch.release === undefined) return step === 'failed' ? history.fail(error, file) : history.succeed();
-  // An older client has judged by its own rules. Its timeout counts only where the leader has no verdict yet.
-  const verdict = history.judge(0);
-  history.conclude(step === 'failed' && verdict.verdict === 'progressing' ? { verdict: 'failed', error } : verdict);
+  const hasEnded = step === 'detached' || step === 'failed' || (step === 'succeeded' && !isApplying);
+  history.renew(hasEnded ? 0 : nowMs + LEASE_MS);
+  // Once everything is written, the leader alone decides the outcome.
+  if (step === 'failed' && isApplying) history.fail(error, file);
 }
 
 function chooseTarget(history: RevisionHistory, stack: string, number: number | undefined): StackRevision {

@@ -4,11 +4,11 @@ import { compareText, mustExist } from '@skep/base';
 import type { User, UserCredentials, UserSpec, UsersMethods } from '@skep/contracts';
 import { EMPTY_META } from '@skep/objects';
 import { type CallContext, RpcError, type RpcHandlers, type Signer } from '@skep/ports';
-import { LEVEL_OF_USERS, type StoreView, writeOf } from '@skep/store';
+import { type StoreView, writeOf } from '@skep/store';
 import { machineTimeMs } from '../../../state/reconcile/timestamp-clock.ts';
 import { bundleRootsOf, signingRootOf } from '../../../cluster/ca/trust.ts';
 import type { ControlDependencies } from '../base/control-dependencies.ts';
-import { refuseBelowLevel, versionMismatch } from '../base/errors.ts';
+import { versionMismatch } from '../base/errors.ts';
 import { resolveUser } from '../../../state/references.ts';
 import { objectIn, type StoreAccess, type WritePlan } from '../base/store-access.ts';
 import { principalOf } from '../identity.ts';
@@ -114,7 +114,6 @@ function refuseInvalid(spec: UserSpec): void {
 }
 
 function refuseNewUser(view: StoreView): void {
-  refuseBelowLevel(view, LEVEL_OF_USERS, 'create a user');
   if (view.count('user') >= USERS_MAX) {
     throw new RpcError('resource-exhausted', `The cluster has ${USERS_MAX} users, which is the limit. Remove some.`);
   }

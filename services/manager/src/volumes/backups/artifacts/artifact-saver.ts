@@ -56,10 +56,6 @@ export class ArtifactSaver {
     let problem = 'No node that answers has a copy. Bring the missing nodes back, or build, push or deploy again.';
     for (const source of (await this.sourcesOf(artifact)).slice(0, SOURCES_TRIED_MAX)) {
       const name = hostnameIn(store.view, source.nodeId);
-      if (store.view.get('node', source.nodeId)?.description?.transfersLayers !== true) {
-        problem = `The worker of node ${name} is too old to send it. Upgrade that node.`;
-        continue;
-      }
       const record = async function* (signal: AbortSignal): AsyncGenerator<Buffer> {
         const stream = addAbortSignal(signal, await pool.dial(source, signal));
         yield* 'imageId' in artifact ? recordImage(stream) : recordFiles(stream, artifact.filesId);

@@ -11,7 +11,7 @@ import {
 } from '@skep/objects';
 import { timeoutSignal } from '@skep/ports';
 import { type FoundCopy, resolveDoubt } from '@skep/scheduling';
-import { type ChangeEvent, featureLevelOf, LEVEL_OF_VOLUME_COPIES, writeOf } from '@skep/store';
+import { type ChangeEvent, writeOf } from '@skep/store';
 import { runHelper } from '@skep/helper-containers';
 import type { NodeEngine } from '../../../engines/pool/node-engine.ts';
 import { CLUSTER_KEY, KeyedJobs } from '../../../state/reconcile/keyed-jobs.ts';
@@ -158,7 +158,6 @@ export class CopyController extends KeyedJobs<VolumeDataContext> {
 
   private async stampCopies(signal: AbortSignal): Promise<void> {
     const { store, pool } = this.dependencies;
-    if (featureLevelOf(store.view.cluster()) < LEVEL_OF_VOLUME_COPIES) return;
     const pins = store.view.list('pin').filter((pin) => pin.doubt === undefined && hasWork(pin));
     const nodeIds = new Set(pins.flatMap((pin) => [pin.nodeId, ...unstampedOf(pin).map(({ nodeId }) => nodeId)]));
     const engines = pool.engines().filter(({ nodeId }) => nodeIds.has(nodeId));

@@ -6,7 +6,7 @@ import { directoryOfVolumes, readStamps } from './stamps.ts';
 /** Makes the records of the operation's pinned copies agree with their stamps on the source node. */
 export async function identifyCopies(run: OperationRun): Promise<void> {
   const { volumes, sourceNodeId } = run.operation;
-  if (!run.keepsCopyRecords || !run.isReachable(sourceNodeId)) return;
+  if (!run.isReachable(sourceNodeId)) return;
   const { random, clock } = run.context;
   const node = run.node(sourceNodeId);
   const found = (await Promise.all(volumes.map((name) => node.inspect(name)))).filter((one) => one !== undefined);

@@ -83,7 +83,7 @@ export function hostDataRefusal(view: StoreView, volumes: readonly string[], tar
     const { name } = spec.annotations;
     for (const node of holders) {
       const record = hostDataOn(node, name);
-      const data = record && hostDataFor(view, spec, { ...record, nodeId: node.id, hostname: hostnameOf(node) });
+      const data = record && hostDataFor(spec, { ...record, nodeId: node.id, hostname: hostnameOf(node) });
       if (data?.isLocal !== true) continue;
       return `The service ${name} cannot follow its volume: ${describeHostPaths(data)}. ${HOST_DATA_REMEDY}.`;
     }

@@ -46,7 +46,7 @@ async function install(run: OperationRun, staged: (volume: string) => StagedVolu
     const rejoined = await findRejoinedCopies(run);
     await switchPins(run, await installStaging(run, (volume) => staged(volume).labels, rejoined), staged, rejoined);
   } catch (error) {
-    if (!(error instanceof OperationFailure && mustFinish(run.operation) && run.keepsCopyRecords)) throw error;
+    if (!(error instanceof OperationFailure && mustFinish(run.operation))) throw error;
     await run.save({ phase: 'reverting', parameters: INSTALLATION_STATE.write({ failure: error.message }) });
   }
 }
@@ -73,7 +73,6 @@ async function switchPins(
   const parameters = INSTALLATION_STATE.write({ before: placements, setAside, empty });
   await run.save({ phase: 'starting', stopsUsers: false, parameters }, (pin) => {
     const switched = pinAt(view, pin.id, nodeId, { created: true });
-    if (!run.keepsCopyRecords) return switched;
     // The engine knows better than the pin whether there was a copy.
     const located = rejoined.includes(pin.id) ? withRejoinedNode(pin, nodeId) : pin;
     const wasFound = located.nodeId === nodeId && setAside.includes(pin.id);
@@ -85,9 +84,9 @@ async function switchPins(
       asideReplacedBy: isReturnMove(operation) ? id : undefined,
       asideName: setAside.includes(pin.id) ? asideNameOf(operation, pin.id) : undefined,
       formerName: stagedNameOf(operation, pin.id),
-      gaps: run.keepsRestoreRecords ? gapsOf(pin, staged(pin.id), nowMs) : undefined,
+      gaps: gapsOf(pin, staged(pin.id), nowMs),
     });
-    const isUndoable = run.keepsRestoreRecords && (kind === 'restore' || isReturnMove(operation));
+    const isUndoable = kind === 'restore' || isReturnMove(operation);
     if (!isUndoable) return withCopyRecords(switched, records);
     const replaced = records.find(({ replacedBy }) => replacedBy === id);
     const present = runsInVolume(view, pin);
@@ -119,7 +118,7 @@ async function judge(run: OperationRun): Promise<void> {
   const { unhealthy, isRegression, notes } = await awaitServices(run, true);
   const host = hostnameIn(run.view, run.operation.targetNodeId);
   const hasFormerNode = run.view.get('node', run.operation.sourceNodeId) !== undefined;
-  if (isRegression && hasFormerNode && run.keepsCopyRecords) {
+  if (isRegression && hasFormerNode) {
     const place = run.operation.kind === 'move' ? `on node ${host}` : 'with the restored data';
     const failure = `A service that was healthy did not work ${place}. ${unhealthy}`;
     return run.save({ phase: 'reverting', stopsUsers: true, parameters: INSTALLATION_STATE.write({ failure }) });

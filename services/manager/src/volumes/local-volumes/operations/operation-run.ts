@@ -1,12 +1,6 @@
-import { withoutUnrecognisedOutput, withQuotedOutput } from '@skep/access';
+import { withQuotedOutput } from '@skep/access';
 import type { VolumeOperation, VolumePin } from '@skep/contracts';
-import {
-  featureLevelOf,
-  LEVEL_OF_QUOTED_OUTPUT,
-  LEVEL_OF_RESTORE_RECORDS,
-  LEVEL_OF_VOLUME_COPIES,
-  type StoreView,
-} from '@skep/store';
+import type { StoreView } from '@skep/store';
 import { type Helper, type HelperOptions, type HelperSpec, runHelper, startHelper } from '@skep/helper-containers';
 import { servicesMounting } from '@skep/scheduling';
 import { proposeUntilApplied } from '../../../state/reconcile/propose-changes.ts';
@@ -87,16 +81,6 @@ export class OperationRun {
   get heldMs(): number | undefined {
     const sinceMs = holdsUsersSinceMs(this.timed.operation);
     return sinceMs === undefined ? undefined : this.context.timeline.nowMs() - sinceMs;
-  }
-
-  /** False while an older manager may have to continue the operation. */
-  get keepsCopyRecords(): boolean {
-    return featureLevelOf(this.view.cluster()) >= LEVEL_OF_VOLUME_COPIES;
-  }
-
-  /** False while an older manager would drop a pin's last restore and its rejected backups. */
-  get keepsRestoreRecords(): boolean {
-    return featureLevelOf(this.view.cluster()) >= LEVEL_OF_RESTORE_RECORDS;
   }
 
   /** How long ago it last changed its phase or moved any data. */
@@ -191,9 +175,7 @@ export class OperationRun {
 
   /** The next version of the operation, made safe to store: it records what its messages quote. */
   withQuotes(next: VolumeOperation): VolumeOperation {
-    return featureLevelOf(this.view.cluster()) >= LEVEL_OF_QUOTED_OUTPUT
-      ? withQuotedOutput(next, this.operation, [...this.outputs])
-      : withoutUnrecognisedOutput(next, [...this.outputs]);
+    return withQuotedOutput(next, this.operation, [...this.outputs]);
   }
 
   /** Stores the update in all of the operation's pins, in one transaction with `change`. */

@@ -122,9 +122,6 @@ export const RESTORE_STATE = new StateCodec({
   staged: json<readonly StagedVolume[]>('staged', []),
   /** Only in an undo: the copy that each volume returns to. */
   copies: words('copies'),
-  /** An older manager continues a restore from these two. */
-  sizeBytes: integer('size'),
-  isDump: latch('dump'),
 });
 
 export const VERIFICATION_STATE = new StateCodec({

@@ -82,8 +82,8 @@ export function isReturnMove(operation: VolumeOperation): boolean {
 }
 
 /** Whether an undo would return to what the target node had under the volume's name. */
-function isNeededForUndo({ view, operation, keepsCopyRecords }: OperationRun, name: string): boolean {
-  if (!keepsCopyRecords || INSTALLATION_STATE.read(operation).created.includes(name)) return false;
+function isNeededForUndo({ view, operation }: OperationRun, name: string): boolean {
+  if (INSTALLATION_STATE.read(operation).created.includes(name)) return false;
   const pin = view.get('pin', name);
   if (operation.kind === 'restore') return pin?.nodeId === operation.targetNodeId;
   const replaced = replacedCopyOf(pin);

@@ -2,15 +2,8 @@
 
 import { Permits } from '@skep/adapter-system';
 import type { Service, Task, VolumeOperation } from '@skep/contracts';
-import { isJob, isOneOff, STACK_LABEL } from '@skep/objects';
-import {
-  findAbsentPeer,
-  isOnDownNode,
-  type Member,
-  membersOf,
-  runningMigrationOf,
-  unrepeatableKindIn,
-} from '@skep/orchestration';
+import { isJob, isOneOff, STACK_LABEL, unrepeatableKindOf } from '@skep/objects';
+import { findAbsentPeer, isOnDownNode, type Member, membersOf, runningMigrationOf } from '@skep/orchestration';
 import { nodeRefusalOf, servicesMounting } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 import { OperationFailure } from '../operation-errors.ts';
@@ -152,7 +145,7 @@ function workObstacle(
   how: 'stop' | 'pause',
 ): Obstacle | undefined {
   const { name } = service.spec.annotations;
-  const kind = unrepeatableKindIn(view, service);
+  const kind = unrepeatableKindOf(view, service);
   if (kind === undefined && !isJob(service.spec.mode)) return undefined;
   // A backup that falls back to a pause has had its wait.
   if (how === 'pause' && kind !== undefined && BACKUP_STATE.read(operation).method === 'stop') return undefined;
@@ -179,7 +172,7 @@ function runningUsersOf({ view, operation }: OperationRun): readonly Service[] {
 
 function interruptionNotes(run: OperationRun): readonly string[] {
   return runningUsersOf(run)
-    .filter((service) => !isOneOff(service) && unrepeatableKindIn(run.view, service) !== undefined)
+    .filter((service) => !isOneOff(service) && unrepeatableKindOf(run.view, service) !== undefined)
     .map(
       ({ spec: { annotations } }) =>
         `${annotations.name} was stopped, and its restart policy forbids starting it again. ` +

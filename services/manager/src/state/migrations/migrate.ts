@@ -1,0 +1,78 @@
+// Brings what earlier releases have stored to today's form, before the leader acts on it.
+import { until } from '@skep/adapter-system';
+import { deepEqual } from '@skep/objects';
+import { type Clock, type Logger, RpcError, timeoutSignal } from '@skep/ports';
+import {
+  type Change,
+  FEATURE_LEVEL_SUPPORTED,
+  type ObjectKind,
+  PREVIOUS_RELEASE,
+  type StoredObjects,
+  type StoreView,
+  updateOf,
+} from '@skep/store';
+import { proposeChanges } from '../reconcile/propose-changes.ts';
+import type { ManagerMember, ReplicatedStore } from '../replicated-store.ts';
+import { withRecordedQuotes } from './quoted-output.ts';
+import { withUpdateReasons } from './update-reasons.ts';
+
+/** Members announce their level in the Raft configuration, which changes without an event of the store. */
+const POLL_MS = 50;
+/** An election and the migration take less. */
+const WAIT_MS = 4_000;
+
+/** Whether the state is older than the previous release's, so that nothing but a migration may use it. */
+export function awaitsMigration(view: StoreView): boolean {
+  return (view.cluster()?.featureLevel ?? Infinity) < PREVIOUS_RELEASE.featureLevel;
+}
+
+/** Waits for the leader's migration. Throws RpcError if that does not come. */
+export async function untilMigrated(store: ReplicatedStore, signal: AbortSignal): Promise<void> {
+  const within = AbortSignal.any([signal, timeoutSignal(WAIT_MS)]);
+  await until(
+    () => !awaitsMigration(store.view),
+    (listener) => store.subscribe(listener),
+    within,
+  );
+  signal.throwIfAborted();
+  if (!awaitsMigration(store.view)) return;
+  throw new RpcError(
+    'failed-precondition',
+    `The cluster's state is older than Skep ${PREVIOUS_RELEASE.version}, and is migrated once most managers run this version. ` +
+      'Stop the other managers, install it on every machine, and start them again. Containers keep running.',
+  );
+}
+
+/** Each migration can be repeated, and writes only fields that the previous release knows. */
+export function computeMigrations(view: StoreView): readonly Change[] {
+  const apply = <K extends ObjectKind>(kind: K, migration: (object: StoredObjects[K]) => StoredObjects[K]): Change[] =>
+    view.list(kind).flatMap((before) => {
+      const after = migration(before);
+      return deepEqual(after, before) ? [] : updateOf(kind, after);
+    });
+  return [...apply('service', withUpdateReasons), ...apply('pin', withRecordedQuotes)];
+}
+
+/**
+ * A new leader's first work. A cluster that is older than the previous release ends at that release's level, at which
+ * its old managers stop. That cannot be undone, so it waits until the others have a quorum without them.
+ */
+export async function migrate(
+  { store, clock, logger }: { readonly store: ReplicatedStore; readonly clock: Clock; readonly logger: Logger },
+  signal: AbortSignal,
+): Promise<void> {
+  const { featureLevel } = PREVIOUS_RELEASE;
+  for (; !signal.aborted; await clock.sleep(POLL_MS, signal)) {
+    const cluster = store.view.cluster();
+    if (cluster === undefined || cluster.featureLevel >= FEATURE_LEVEL_SUPPORTED) return;
+    const isOld = awaitsMigration(store.view);
+    if (isOld && !haveQuorumAt(store.members(), featureLevel)) continue;
+    if (!(await proposeChanges(store, computeMigrations(store.view), logger))) continue;
+    if (!isOld || (await proposeChanges(store, [updateOf('cluster', { ...cluster, featureLevel })], logger))) return;
+  }
+}
+
+function haveQuorumAt(members: readonly ManagerMember[], level: number): boolean {
+  const voters = members.filter(({ voter }) => voter);
+  return voters.filter(({ featureLevel }) => featureLevel >= level).length > voters.length / 2;
+}
