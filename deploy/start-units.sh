@@ -42,17 +42,6 @@ enable_units() {
   done
 }
 
-# A worker keeps its socket while it announces its stop. Older ones announce nothing, so their tasks are rescheduled
-# after 4 s of downtime, and some take 10 s to stop. Killing a worker is safe.
-kill_if_slow_to_stop() { # UNIT
-  socket=$(setting worker SKEP_WORKER_SOCKET /run/skep/worker.sock)
-  for _ in $(seq 15); do
-    sleep 1
-    if [ ! -S "$socket" ] || [ "$(systemctl is-active "$1")" != deactivating ]; then break; fi
-  done
-  if [ "$(systemctl is-active "$1")" = deactivating ]; then systemctl kill --kill-who=main --signal=KILL "$1"; fi
-}
-
 answers() { /usr/lib/skep/bin/swarmctl --host "unix://$1" version --format json | grep -q '"manager":'; }
 
 wait_until_answering() { # PROCESS SOCKET-VARIABLE
@@ -75,10 +64,8 @@ is_booted || exit 0
 
 for unit in $units; do
   if is_running "$unit" || { [ "$mode" = install ] && is_enabled "$unit"; }; then
-    if [ "$unit" = skep-worker.service ]; then kill_if_slow_to_stop "$unit" & fi
     "$invoke" restart "$unit" || echo "Could not start $unit. See \"journalctl -u $unit\"." >&2
   fi
 done
-wait
 wait_until_answering manager SKEP_MANAGER_SOCKET
 wait_until_answering worker SKEP_WORKER_SOCKET

@@ -60,7 +60,7 @@ export class DeployLease {
     void this.keepRenewed();
   }
 
-  /** Waits for the stack's turn.  */
+  /** Waits for the stack's turn. */
   static async take(stack: string, options: LeaseOptions): Promise<DeployLease> {
     const { stacks, token, rollbackOnFailure, timeoutMs, origin } = options;
     for (;;) {

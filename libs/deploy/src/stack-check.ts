@@ -81,7 +81,7 @@ export async function checkStack(
   const dryRun = await control
     .planChanges({ changes, listRefusals: true, validateOnly, deployedStack: stack }, { deadlineMs: PLAN_DEADLINE_MS })
     .catch((error: unknown) => {
-      // An older manager stops at the first refusal.
+      // The plan as a whole can be refused too, as for its size.
       if (!['invalid-argument', 'failed-precondition', 'not-found'].some((code) => failedWith(error, code)))
         throw error;
       throw new DeployError([...problems, refused((error as Error).message)]);

@@ -19,7 +19,7 @@ export interface DeployOptions {
   readonly onStep: OnStep;
   /** Gets, in place of `onStep`, the warnings that describe the stack and not what this deploy does. */
   readonly onStandingWarning?: (message: string) => void;
-  /** Waits for the verdict on `release`, or for each service if nothing was changed. Throws unless it has succeeded. */
+  /** Waits for the verdict on `release`, or for each service if nothing was changed. Throws unless it succeeds. */
   readonly wait?: (applied: readonly AppliedService[], release: StackRevision | undefined) => Promise<void>;
   readonly revision: RevisionOptions;
 }

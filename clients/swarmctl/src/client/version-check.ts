@@ -24,7 +24,8 @@ export function withVersionCheck(clients: Clients): Clients {
       .then(mustFit, () => undefined));
   const guard = (service: string, name: string, call: Call): Call => {
     const { requestStream, responseStream } = services[service]?.[name] ?? {};
-    if (requestStream === true || responseStream === true) return call;
+    // "swarmctl version" asks for the manager's status, and must work with any.
+    if (requestStream === true || responseStream === true || name === 'getManagerStatus') return call;
     if (!/^(get|list)/.test(name)) return (...args) => check().then(() => call(...args));
     return (...args) => {
       const result = Promise.resolve(call(...args));

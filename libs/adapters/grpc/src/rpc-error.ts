@@ -80,10 +80,7 @@ export function fromReportedFailure(failure: unknown, where: string): RpcError {
 /** How grpc-js says that a connection was lost which a call had been sent on. */
 const INTERRUPTION = /^(Connection dropped|read (ECONNRESET|ETIMEDOUT))/;
 
-/**
- * Rewords grpc-js' connection errors to name the peer; grpc-js reports them only as text. Released clients match on
- * "Cannot reach", "The connection to … was lost" and "did not answer before the deadline", so keep those phrases.
- */
+/** Rewords grpc-js' connection errors to name the peer; grpc-js reports them only as text. */
 function connectionMessage(code: RpcErrorCode, details: string, where: string): string | undefined {
   if (code === 'deadline-exceeded' && details.startsWith('Deadline exceeded')) {
     return `${where} did not answer before the deadline.`;

@@ -187,14 +187,14 @@ export function keyOf(path: string): string {
 }
 
 /** A number has the unit that ends its field's name. */
-export function writeScalar(path: string, value: string | number | boolean): string {
+function writeScalar(path: string, value: string | number | boolean): string {
   if (typeof value !== 'number' || value < 0) return String(value);
   if (path.endsWith('Ms')) return formatDuration(value);
   if (path.endsWith('Bytes')) return formatCompactBytes(value);
   return path.endsWith('nanoCpus') ? formatCpus(value) : String(value);
 }
 
-export function environmentEntries(variables: readonly string[]): readonly Entry[] {
+function environmentEntries(variables: readonly string[]): readonly Entry[] {
   return variables.map((variable) => {
     const [name, ...value] = variable.split('=');
     return { key: `environment.${name}`, text: writeText(value.join('=')) };

@@ -62,7 +62,7 @@ export function computeDirectives(view: StoreView, nodeId: string): NodeDirectiv
   const services = [...serviceIds].flatMap((id) => view.get('service', id) ?? []);
   const formerImages = formerImagesOf(services, node);
   return {
-    ...computeCredentials(view, tasks, prepulls),
+    credentials: computeCredentials(view, tasks, prepulls),
     keptImages: [...keptImages].sort(compareText),
     ...(formerImages.length === 0 ? {} : { formerImages: { items: formerImages } }),
     imageCollection: resolveImageCollection(cluster?.imageCollection, node?.spec.imageCollection),

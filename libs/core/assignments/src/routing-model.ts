@@ -9,7 +9,7 @@ import type {
   ServiceBackends,
   ServiceRoutes,
 } from '@skep/contracts';
-import { deepEqual, routesOf, stackOfSpec } from '@skep/objects';
+import { deepEqual, hasWorker, routesOf, stackOfSpec } from '@skep/objects';
 import { type EventOf, followKinds, type StoreView, waitsForPorts } from '@skep/store';
 import type { Exposures, ExposureStep } from './exposure.ts';
 import { reachAt } from './network-builders.ts';
@@ -30,7 +30,7 @@ import {
   serviceOfGroup,
 } from './routing-builders.ts';
 import { hostOf, NO_CREDENTIALS, type RoutingCredentials, serviceIdOf } from './routing-change.ts';
-import { computeServedRoutes, supportsRoutes } from './served-routes.ts';
+import { computeServedRoutes } from './served-routes.ts';
 import { isEquivalentInModel, isSameHost } from './task-relevance.ts';
 
 const NOTHING_TO_SERVE: Omit<Routing, 'ports'> = { routes: [], backends: [] };
@@ -147,7 +147,7 @@ export class RoutingModel {
     const before = event.action === 'updated' ? event.previous : undefined;
     this.dirtyNodes.add(after.id);
     if (dashboardAddressOf(after) !== (before && dashboardAddressOf(before))) this.areOptionsDirty = true;
-    if (before !== undefined && isSameHost(before, after) && supportsRoutes(before) === supportsRoutes(after)) return;
+    if (before !== undefined && isSameHost(before, after)) return;
     for (const { serviceId } of view.tasksOnNode(after.id)) this.touch(serviceId, view);
   }
 
@@ -177,7 +177,7 @@ export class RoutingModel {
     return takeAll(this.dirtyNodes).filter((nodeId) => {
       const before = this.nodes.get(nodeId);
       const node = this.isEnabled ? view.get('node', nodeId) : undefined;
-      if (node === undefined || !supportsRoutes(node)) this.nodes.delete(nodeId);
+      if (node === undefined || !hasWorker(node)) this.nodes.delete(nodeId);
       else this.nodes.set(nodeId, this.roleOf(node));
       return this.nodes.get(nodeId) !== before;
     });

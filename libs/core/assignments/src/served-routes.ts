@@ -1,5 +1,5 @@
 import { compareText } from '@skep/base';
-import type { Node, Route, Service, Task } from '@skep/contracts';
+import type { Route, Service, Task } from '@skep/contracts';
 import { predefinedNetworkOf, routeNameOf } from '@skep/objects';
 import { RouteReadiness, type StoreView } from '@skep/store';
 import type { Exposures } from './exposure.ts';
@@ -16,16 +16,11 @@ export interface ServedRoutes {
   readonly backends: readonly { readonly task: Task; readonly port: number | undefined }[];
 }
 
-/** Whether the node's worker is new enough to run a proxy, and to let proxies reach its tasks. */
-export function supportsRoutes(node: Node | undefined): boolean {
-  return node?.description?.proxy !== undefined;
-}
-
 /** The service's tasks to which proxies need a path, whether or not they receive requests now. */
 export function routableTasks(view: StoreView, serviceId: string): Task[] {
   return view.tasksOfService(serviceId).filter((task) => {
     const isReachable = (predefinedNetworkOf(task.spec) ?? 'host') === 'host';
-    return isReachable && isPlaced(view, task) && supportsRoutes(view.get('node', task.nodeId));
+    return isReachable && isPlaced(view, task);
   });
 }
 

@@ -11,7 +11,7 @@ export { hasHoldCode, hasUnknownOutcome } from './hold.ts';
 export { nextRunAtMs } from './jobs/due-run.ts';
 export { jobProgress } from './jobs/job-progress.ts';
 export { startRun } from './jobs/job-status.ts';
-export { findWeakness, lacksReplicas, type ServiceStrength } from './verdicts/find-weakness.ts';
+export { findWeakness, lacksReplicas } from './verdicts/find-weakness.ts';
 export { isUpdating } from './verdicts/find-wait.ts';
 export { isRolledOut, updatedTasks } from './updates/rolled-out.ts';
 export {

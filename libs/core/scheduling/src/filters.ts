@@ -29,8 +29,6 @@ export type RefusalCode =
   | 'plugin'
   | 'runtime'
   | 'volume'
-  | 'files'
-  | 'api-socket'
   | 'cpu'
   | 'memory'
   | 'pids'
@@ -41,8 +39,7 @@ export type RefusalCode =
   | 'cluster-volume'
   | 'local-volume'
   | 'evacuation'
-  | 'former-run'
-  | 'project';
+  | 'former-run';
 
 /** A check that can exclude a node for a task. It is stateless, and is created once for a group of identical tasks. */
 export interface Filter {

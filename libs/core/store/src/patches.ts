@@ -26,9 +26,8 @@ export function toTransaction(view: StoreView, change: Change, atMs: number): Tr
   const basedOn = Map.groupBy(preconditions, ({ id }) => id);
   const left = new Set(preconditions);
   const actions = change.actions.map((action, at) => {
-    if (action.action === 'create') {
+    if (action.action === 'create')
       return copyOf(change.actions[at - 1], action) ?? instanceOf(view, action, basedOn) ?? action;
-    }
     const id = action.action === 'remove' ? action.id : action.object.id;
     const precondition = basedOn.get(id)?.findLast(({ kind }) => kind === action.kind);
     if (precondition === undefined) return action;

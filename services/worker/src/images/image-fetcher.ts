@@ -1,11 +1,9 @@
-import { evictOldest } from '@skep/base';
 import type { FetchFilesRequest, FetchImageRequest, ImageCopiesMethods, PoolImage } from '@skep/contracts';
 import { listedImageName } from '@skep/objects';
 import { EngineError, type RpcClient, RpcError } from '@skep/ports';
 import type { ImageRecord } from './image-record.ts';
 import type { OnReceived } from './pull-traffic.ts';
 
-const LOCAL_IDS_MAX = 1_000;
 const FILES_DEADLINE_MS = 30 * 60_000;
 
 export interface ImageFetcherDependencies {
@@ -23,8 +21,6 @@ export class ImageFetcher {
   private readonly dependencies: ImageFetcherDependencies;
   /** By name: an image that stands for the cluster's here, because this engine has another platform or image store. */
   private readonly substitutes = new Map<string, { readonly imageId: string; readonly localId: string }>();
-  /** By pinned ID: its copy's ID, if this image store computes another.  */
-  private readonly localIds = new Map<string, string>();
   private managerAddress: string | undefined;
 
   constructor(dependencies: ImageFetcherDependencies) {
@@ -58,10 +54,6 @@ export class ImageFetcher {
     if (localId !== imageId) this.substitutes.set(name, { imageId, localId });
   }
 
-  localIdOf(pinnedId: string): string {
-    return this.localIds.get(pinnedId) ?? pinnedId;
-  }
-
   async fetchFiles(request: FetchFilesRequest, signal: AbortSignal): Promise<void> {
     if (this.managerAddress === undefined) throw new Error('no manager answers');
     const connection = this.dependencies.connect(this.managerAddress);
@@ -85,8 +77,6 @@ export class ImageFetcher {
         if (imageId === undefined) onProgress(transfer?.doneBytes ?? copiedBytes, transfer);
         else unnamedId = imageId;
       }
-      if (request.pinnedId !== undefined && unnamedId !== undefined) this.localIds.set(request.pinnedId, unnamedId);
-      evictOldest(this.localIds, LOCAL_IDS_MAX);
       return { unnamedId };
     } catch (cause) {
       if (!(cause instanceof RpcError) || signal.aborted) throw cause;

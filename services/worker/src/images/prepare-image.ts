@@ -21,7 +21,7 @@ export interface ImageDependencies {
   /** Told of every image that is used or was pulled. */
   readonly images: Pick<ImageRecord, 'notePulled' | 'noteUsed'>;
   /** Without it, images come from registries only. */
-  readonly fetcher?: Pick<ImageFetcher, 'meaningOf' | 'isCurrent' | 'noteObtained' | 'localIdOf' | 'fetch'> | undefined;
+  readonly fetcher?: Pick<ImageFetcher, 'meaningOf' | 'isCurrent' | 'noteObtained' | 'fetch'> | undefined;
   /** By the wall clock. */
   readonly nowMs: () => number;
   /** Bounds the pulls that run at a time. */
@@ -96,8 +96,7 @@ async function preparePinned(
 ): Promise<string | undefined> {
   const { engine, fetcher } = parts;
   const find = async (): Promise<string | undefined> =>
-    (await engine.findImage(fetcher?.localIdOf(imageId) ?? imageId, signal)) ??
-    engine.findImage(keepNameOf(imageId), signal);
+    (await engine.findImage(imageId, signal)) ?? engine.findImage(keepNameOf(imageId), signal);
   const fetch = async (onProgress: OnReceived): Promise<string | undefined> =>
     (await fetcher?.fetch({ taskId, image, pinnedId: imageId }, signal, onProgress))?.unnamedId;
   const obtain = async (onProgress: OnReceived): Promise<string | undefined> => (await find()) ?? fetch(onProgress);

@@ -62,7 +62,7 @@ export class EngineAbsence {
     const isKnown = container !== undefined && container.pid > 0;
     const process = !isKnown ? 'unknown' : (await hasProcess(container)) ? 'runs' : 'ended';
     if (isKnown && process === 'runs' && progress.stopReason !== undefined) await this.endProcess(task, container);
-    const isKeptWork = this.isKept && this.mayComplete(task, progress.status);
+    const isKeptWork = this.isKept && this.mayComplete(task);
     const facts = {
       unavailableMs: clock.monotonicMs() - (this.sinceMs ?? clock.monotonicMs()),
       process,
@@ -82,14 +82,13 @@ export class EngineAbsence {
   }
 
   /** Whether the task is work that ends, so that its exit code is worth a wait. */
-  mayComplete(task: Task, status: TaskStatus): boolean {
+  mayComplete(task: Task): boolean {
     if (task.jobIteration !== undefined) return true;
     if (resolveRestartPolicy(task.spec).condition === 'any') return false;
     const directives = this.parts.directives();
     // Without the managers, nothing would replace the task sooner.
     if (directives === undefined) return true;
-    // An older leader does not say. A task that listens is then taken for a server, which must not wait.
-    return directives.endingServices?.serviceIds.includes(task.serviceId) ?? status.observations?.listens !== true;
+    return directives.endingServices?.serviceIds.includes(task.serviceId) === true;
   }
 
   /** Stops the process as the engine would: with its stop signal, and with SIGKILL after its grace period. */

@@ -318,7 +318,7 @@ export class TaskRunner {
     if (isTerminal(this.current.state)) return false;
     if (this.isGivenUp) return this.signalledAtMs < 0;
     const wasKept = this.absence.wasKeptAt(this.assigned, finishedAtMs);
-    return wasKept && this.isStopUnsent && this.absence.mayComplete(this.assigned, this.current);
+    return wasKept && this.isStopUnsent && this.absence.mayComplete(this.assigned);
   }
 
   /**

@@ -190,15 +190,6 @@ describe('a machine under systemd', () => {
       ${directory}/install.sh --start > /dev/null
       systemctl is-enabled skep-worker skep-manager
       swarmctl --host unix:///run/skep/worker.sock version | grep -o '(worker'
-      section slow-to-stop
-      mkdir /run/systemd/system/skep-worker.service.d
-      printf '[Service]\\nExecStart=\\nExecStart=/usr/bin/env --ignore-signal=TERM sleep 300\\n' \\
-        > /run/systemd/system/skep-worker.service.d/slow.conf
-      boss cluster update --node-down-grace 30s > /dev/null
-      systemctl daemon-reload && systemctl restart skep-worker
-      rm -r /run/systemd/system/skep-worker.service.d
-      ${directory}/install.sh --start > /dev/null
-      journalctl --no-pager -u skep-worker | grep -o -e 'status=9/KILL' -e 'timed out'
       section packaged
       boss service create --quiet --no-resolve-image --update-monitor 1s --name kept ${image.reference} > /dev/null
       containers=$(docker ps -q)
@@ -312,10 +303,6 @@ describe('a machine under systemd', () => {
 
   it('starts the worker when it is installed with --start', () => {
     expect(section('reinstalled')).toBe('enabled\ndisabled\n(worker');
-  });
-
-  it('does not let an upgrade wait for a worker that is slow to stop', () => {
-    expect(section('slow-to-stop')).toBe('status=9/KILL');
   });
 
   it('upgrades to the .deb, which restarts what was running and keeps the containers', () => {

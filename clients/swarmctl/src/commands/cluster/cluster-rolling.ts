@@ -36,7 +36,7 @@ export function addClusterUpgrade(parent: Command, terminal: Terminal): void {
   command.addHelpText(
     'after',
     `
-Containers keep running. A downgrade is refused.${LOOP_HELP}
+Containers keep running. It refuses a downgrade, and a cluster that is older than the previous release.${LOOP_HELP}
 
 Examples:
   swarmctl cluster upgrade --package deploy/dist --plan

@@ -2,11 +2,8 @@ import type { Service, ServiceState } from '@skep/contracts';
 import { isJob } from '@skep/objects';
 import { isUpdating } from './find-wait.ts';
 
-/** The part of the judge's answer that says how much of a service works. */
-export type ServiceStrength = Pick<ServiceState, 'desiredCount' | 'servingCount' | 'completedCount' | 'unstable'>;
-
 /** Whether a replica neither serves, with any version, nor has completed. */
-export function lacksReplicas({ desiredCount, servingCount, completedCount }: ServiceStrength): boolean {
+export function lacksReplicas({ desiredCount, servingCount, completedCount }: ServiceState): boolean {
   return servingCount + completedCount < desiredCount;
 }
 
@@ -14,7 +11,7 @@ export function lacksReplicas({ desiredCount, servingCount, completedCount }: Se
  * Why the service should not lose a node now, as words that follow its name. This differs from its verdict, which is
  * about its latest change: after a failed update, the previous version may well serve in full.
  */
-export function findWeakness({ spec, updateStatus }: Service, state: ServiceStrength): string | undefined {
+export function findWeakness({ spec, updateStatus }: Service, state: ServiceState): string | undefined {
   if (isJob(spec.mode)) return undefined;
   if (isUpdating(updateStatus)) return 'is being updated';
   const { desiredCount, servingCount, completedCount, unstable } = state;

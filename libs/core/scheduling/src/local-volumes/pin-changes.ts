@@ -13,7 +13,7 @@ export interface PinFacts {
   readonly stack?: string | undefined;
 }
 
-/** A volume's pin, new or changed, on a node. An empty `nodeId` releases it.  */
+/** A volume's pin, new or changed, on a node. An empty `nodeId` releases it. */
 export function pinAt(view: StoreView, name: string, nodeId: string, facts: PinFacts): VolumePin {
   const before = view.get('pin', name) ?? { id: name, meta: NO_META, nodeId: '', unused: false };
   const { created: _, missing: __, doubt: ___, formerNodeId: earlier, ...kept } = before;

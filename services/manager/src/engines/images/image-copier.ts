@@ -106,7 +106,7 @@ export class ImageCopier {
     // In the containerd store an image has one ID on all architectures, but a node has only the layers of its own.
     const peers = withArchitectureOf(target, holders);
     const sources = peers.length > 0 ? peers : holders;
-    //  A copy with another ID has the layers in another form than the original.
+    // A copy with another ID has the layers in another form than the original.
     const rankOf = ({ nodeId }: NodeEngine): number => (localIds.get(nodeId) === imageId ? 0 : 1);
     const ranked = sources.toSorted((a, b) => rankOf(a) - rankOf(b) || loadOf(a) - loadOf(b));
     for (const source of ranked.slice(0, SOURCES_TRIED_MAX)) {

@@ -26,7 +26,7 @@ function referencesOf(service: Service): readonly string[] {
   return references;
 }
 
-/** The IDs of the built and loaded images among those.  */
+/** The IDs of the built and loaded images among those. */
 export function neededImageIds(view: StoreView): ReadonlySet<string> {
   const ids = [...imageReferencesOf(view.list('service'), view.list('revision'))].flatMap((reference) => {
     if (isImageId(reference)) return [reference];

@@ -10,11 +10,6 @@ const DIALS_PER_NODE_MAX = 4;
 /** Longer than an election, and than the nodes take to find its winner. */
 const REDIAL_WINDOW_MS = 4_000;
 const REDIAL_PERIOD_MS = 200;
-/**
- * A program that knows no transfers would take their target for the engine's socket, which the caller may have no right
- * to. It fails on this container instead, since none can have the name.
- */
-const NO_CONTAINER = '-transfer';
 
 export interface TunnelBrokerDependencies {
   readonly random: Random;
@@ -68,11 +63,7 @@ export class TunnelBroker {
     this.pending.set(tunnelId, tunnel);
     dials.count += 1;
     try {
-      const request = {
-        tunnelId,
-        target: target.transfer === undefined ? target : { ...target, containerId: NO_CONTAINER },
-      };
-      await dials.permits.hold(signal, () => this.dependencies.requestTunnel(request, signal));
+      await dials.permits.hold(signal, () => this.dependencies.requestTunnel({ tunnelId, target }, signal));
       if (tunnel.socket?.destroyed === false) return tunnel.socket;
       throw new RpcError('unavailable', `Node ${nodeId} closed the tunnel at once. Try again.`);
     } catch (error) {

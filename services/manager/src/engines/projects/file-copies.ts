@@ -21,11 +21,13 @@ export async function takeInventory(
   signal: AbortSignal,
   keep?: readonly string[],
 ): Promise<FileInventory> {
-  const { answers } = await pool.askAll(async ({ node }, within) => {
-    return withEnd(pool, { nodeId: node.id, stack: '' }, within, (stream) =>
-      new FileChannel(stream).ask({ inventory: keep ? { keep } : {} }),
-    ).catch(() => undefined);
-  }, signal);
+  const { answers } = await pool.askAll(
+    ({ node }, within) =>
+      withEnd(pool, { nodeId: node.id, stack: '' }, within, (stream) =>
+        new FileChannel(stream).ask({ inventory: keep ? { keep } : {} }),
+      ).catch(() => undefined),
+    signal,
+  );
   return new Map(answers.flatMap(({ engine, value }) => (value?.held ? [[engine.nodeId, value.held] as const] : [])));
 }
 

@@ -39,7 +39,7 @@ export function pathProblems(view: StoreView): readonly Problem[] {
 
 /**
  * The broken pairs that `node` begins. A probe needs both directions, so both ends of a broken path report it. A report
- * from one end alone means that the other is down, stalled, starting or of an older release.
+ * from one end alone means that the other is down, stalled or starting.
  */
 function pairsFrom(view: StoreView, node: Node): readonly BrokenPair[] {
   return [...Map.groupBy(silentPathsOf(node), ({ nodeId }) => nodeId)].flatMap(([peerId, paths]): BrokenPair[] => {

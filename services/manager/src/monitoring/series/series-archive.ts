@@ -68,7 +68,7 @@ export class SeriesArchive {
     }
   };
 
-  /** Copies another manager's newer entries until a call fails.  */
+  /** Copies another manager's newer entries until a call fails. */
   async copyFrom(peer: Peer, signal: AbortSignal): Promise<void> {
     await Promise.all((Object.keys(SPANS) as SeriesSpan[]).map((span) => this.copySpan(peer, span, signal)));
   }

@@ -39,7 +39,8 @@ function whyUnfit(view: StoreView, { hostname, skepVersion = '', reservedRange }
   }
   const wanted = view.cluster()?.reservedRange;
   if (reservedRange === wanted) return undefined;
-  return `The worker on ${hostname} does not use the cluster's reserved range, ${toReservedRanges(wanted).whole}. Join it again.`;
+  const range = toReservedRanges(wanted).whole;
+  return `The worker on ${hostname} does not use the cluster's reserved range, ${range}. Join that machine again.`;
 }
 
 /** The change that stores a node's report, keeping its state and addresses. Undefined if nothing is new. */

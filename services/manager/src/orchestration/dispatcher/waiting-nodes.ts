@@ -20,7 +20,7 @@ export class WaitingNodes {
     return new Set([...this.attempts].filter(([, { sinceMs }]) => sinceMs > oldestMs).map(([nodeId]) => nodeId));
   }
 
-  /** Counts the node as waiting while `act` runs. After a refusal it still counts, because its containers still serve. */
+  /** Counts the node as waiting while `act` runs. It goes on counting after a refusal: its containers serve. */
   async during<T>(nodeId: string, act: () => Promise<T>): Promise<T> {
     const attempt = { sinceMs: this.clock.monotonicMs() };
     this.attempts.set(nodeId, attempt);

@@ -27,8 +27,8 @@ export function awaitsMigration(view: StoreView): boolean {
 }
 
 /** Waits for the leader's migration. Throws RpcError if that does not come. */
-export async function untilMigrated(store: ReplicatedStore, signal: AbortSignal): Promise<void> {
-  const within = AbortSignal.any([signal, timeoutSignal(WAIT_MS)]);
+export async function untilMigrated(store: ReplicatedStore, signal: AbortSignal, waitMs = WAIT_MS): Promise<void> {
+  const within = AbortSignal.any([signal, timeoutSignal(waitMs)]);
   await until(
     () => !awaitsMigration(store.view),
     (listener) => store.subscribe(listener),
@@ -38,7 +38,7 @@ export async function untilMigrated(store: ReplicatedStore, signal: AbortSignal)
   if (!awaitsMigration(store.view)) return;
   throw new RpcError(
     'failed-precondition',
-    `The cluster's state is older than Skep ${PREVIOUS_RELEASE.version}, and is migrated once most managers run this version. ` +
+    `The cluster is older than Skep ${PREVIOUS_RELEASE.version}, and opens once most managers run this version. ` +
       'Stop the other managers, install it on every machine, and start them again. Containers keep running.',
   );
 }

@@ -15,7 +15,7 @@ interface PolicyCommand {
   readonly hint: string;
 }
 
-/** How to run a dump, restore or check command.  */
+/** How to run a dump, restore or check command. */
 export function toPolicyCommand(command: readonly string[]): PolicyCommand {
   const words = withPipefail(command);
   return { words, hint: words === command ? '' : PIPE_HINT };

@@ -112,8 +112,7 @@ export class RepositoryUpkeep extends KeyedJobs<ClusterBackupContext & LockConte
     if (result !== undefined) logger[result.error || result.unsaved ? 'warn' : 'info']('state-backup-ended', result);
     const endedAtMs = clock.wallTimeMs();
     const [status, run] = [{ ...step.status, handledUntilMs: endedAtMs }, result && { ...result, endedAtMs }];
-    const isRecorded = run?.error === '';
-    const origin = isRecorded && { repositorySinceMs: repositorySinceMs(cluster) };
+    const origin = run?.error === '' && { repositorySinceMs: repositorySinceMs(cluster) };
     await this.update(signal, (now) => ({
       ...now,
       ...(now.state && { state: { ...withRun(now.state, status, run), ...origin } }),

@@ -124,7 +124,7 @@ export class RoleController implements Runnable {
 
 interface SavedRole {
   readonly role: NodeRole;
-  /** Set once the machine has begun to leave that role. Earlier releases ignore it. */
+  /** Set once the machine has begun to leave that role. */
   readonly isChanging?: true;
 }
 

@@ -85,7 +85,7 @@ export class UsageMeter implements Runnable {
     this.listener = listener;
   }
 
-  /** Sets the autoscaled services, and the period for all tasks, which a leader of the first release does not send. */
+  /** Sets the autoscaled services, and the period for all tasks. */
   follow(measured: readonly MeasuredService[], periodMs?: number): void {
     const nowMs = this.parts.clock.monotonicMs();
     this.services = new Map(

@@ -101,8 +101,7 @@ export function probeFindings(probe: ContainerProbe, outcome: ProbeOutcome, stat
       const message =
         `${source} cannot reach the ${kind} on node ${node} in network ` + `"${network}" (${addresses.join(', ')}).`;
       const remedy =
-        'Upgrade Skep on both nodes. ' +
-        'Then look for a firewall that drops forwarded or bridged traffic there, or inside the containers.';
+        'Look for a firewall that drops forwarded or bridged traffic on the two nodes, or inside the containers.';
       return { ...finding('container-path-broken', 'error', message, remedy), peerNodeId: nodeId };
     });
   const reached = probe.forbidden.filter(answered);

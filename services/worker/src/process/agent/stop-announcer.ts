@@ -3,7 +3,7 @@ import type { Clock, Logger } from '@skep/ports';
 import type { ProxyDriver } from '../../network/routing/proxy-driver.ts';
 import type { SessionLoop } from '../../cluster/session/session-loop.ts';
 
-/** How long the leader may take to confirm.  */
+/** How long the leader may take to confirm. */
 export const CONFIRMATION_WAIT_MS = 3_000;
 /** How long a machine's shutdown is delayed for its tasks to leave load balancing and stop. */
 export const SHUTDOWN_WAIT_MS = 8_000;

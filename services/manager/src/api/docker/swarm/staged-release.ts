@@ -44,7 +44,7 @@ export class StagedRelease {
     this.lease = lease;
   }
 
-  /** Waits for the stack's turn.  Throws DockerError or RpcError. */
+  /** Waits for the stack's turn. Throws DockerError or RpcError. */
   static async begin({ api, context, process }: Caller, stack: string): Promise<StagedRelease> {
     const caller = { api, context, process };
     const { clock } = process;

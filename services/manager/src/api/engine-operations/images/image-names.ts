@@ -30,7 +30,7 @@ export async function recordNames(call: OperationCall, engine: NodeEngine, given
   const { names, inRegistry = false, buildOrigin } = given;
   const scope = scopeOf(call);
   for (const name of names) {
-    await write(call, name, async (signal) => {
+    await withDeadline(call, RECORD_DEADLINE_MS, async (signal) => {
       const imageId = given.imageId ?? (await inspectImage(engine, name, signal))?.Id;
       if (imageId === undefined) return;
       const platforms = { items: await inspectPlatforms(engine, imageId, signal) };
@@ -50,12 +50,12 @@ export async function claimNames(call: OperationCall, references: readonly strin
   const claim = async (): Promise<void> => {
     for (const name of new Set(references)) {
       const request = { name, imageId: '', inRegistry: false, scope };
-      await write(call, name, (signal) => call.cluster.api.Images.setImageName(request, asManager(call, signal))).catch(
-        (error: unknown) => {
-          // An engine refuses an invalid name itself.
-          if (!(error instanceof RpcError) || error.code !== 'invalid-argument') throw error;
-        },
-      );
+      await withDeadline(call, RECORD_DEADLINE_MS, (signal) =>
+        call.cluster.api.Images.setImageName(request, asManager(call, signal)),
+      ).catch((error: unknown) => {
+        // An engine refuses an invalid name itself.
+        if (!(error instanceof RpcError) || error.code !== 'invalid-argument') throw error;
+      });
     }
   };
   const renew = async (): Promise<void> => {
@@ -98,10 +98,10 @@ function stacksOf({ stack, principal }: OperationCall): readonly string[] {
 }
 
 /** After the name was removed from every node that answered in the scan. */
-export function forgetName(call: OperationCall, name: string, { silent }: ImageScan): Promise<void> {
+export async function forgetName(call: OperationCall, name: string, { silent }: ImageScan): Promise<void> {
   const { Images } = call.cluster.api;
   const staleNodeIds = silent.filter(({ node }) => hasWorker(node)).map(({ node }) => node.id);
-  return write(call, name, (signal) =>
+  await withDeadline(call, RECORD_DEADLINE_MS, (signal) =>
     Images.removeImageName({ name, staleNodeIds, scope: scopeOf(call) }, asManager(call, signal)),
   );
 }
@@ -123,18 +123,4 @@ export async function addName(
   }, call.signal);
   if (name === listedImageName(reference)) return;
   await recordNames(call, engine, { names: [name], imageId: image.id, buildOrigin });
-}
-
-async function write(
-  call: OperationCall,
-  name: string,
-  change: (signal: AbortSignal) => Promise<unknown>,
-): Promise<void> {
-  try {
-    await withDeadline(call, RECORD_DEADLINE_MS, change);
-  } catch (error) {
-    // Until every manager is upgraded, names work as those of images that were loaded by hand.
-    if (!(error instanceof RpcError) || error.code !== 'failed-precondition') throw error;
-    call.process.logger.warn('image-name-not-recorded', { name, error: error.message });
-  }
 }

@@ -16,8 +16,7 @@ export function tunnelRequester({
     const node = store.view.get('node', target.nodeId);
     if (node === undefined) throw new RpcError('not-found', `There is no node with the ID "${target.nodeId}".`);
     const name = hostnameOf(node);
-    if (!hasWorker(node))
-      throw new RpcError('failed-precondition', `Node ${name} runs no worker. Start skep-worker there.`);
+    if (!hasWorker(node)) throw new RpcError('failed-precondition', `Node ${name} runs no worker. Start skep-worker.`);
     const managerAddress = store.members().find(({ nodeId }) => nodeId === forwardedBy)?.address ?? '';
     if (managerAddress === '') throw new RpcError('unavailable', 'The manager is not a Raft member yet. Try again.');
     const inquiry = { kind: 'open-tunnel', tunnelId, target, managerAddress } as const;

@@ -93,7 +93,7 @@ function comparisonFor(
   return { digest, platforms: [...new Map(platforms.map((one) => [`${one.os}/${one.architecture}`, one])).values()] };
 }
 
-/** Managers first.  */
+/** Managers first. */
 function nodesToAsk(view: StoreView): readonly Node[] {
   return view
     .list('node')

@@ -77,7 +77,8 @@ function refuseUnservable(view: StoreView, stack: string, maintenance: Maintenan
   if (totalBytes <= ALL_PAGES_BYTES_MAX) return;
   throw new RpcError(
     'resource-exhausted',
-    `Cannot put stack "${stack}" into maintenance: the pages of all stacks would exceed 1 MiB. Use a smaller page, or the default one.`,
+    `Cannot put stack "${stack}" into maintenance: the pages of all stacks would exceed 1 MiB. ` +
+      'Use a smaller page, or the default one.',
   );
 }
 

@@ -55,7 +55,7 @@ export function flag(key: string): Field<boolean> {
   return { key, read: (stored) => stored === 'true', write: String };
 }
 
-/** A flag that is never cleared. Earlier releases test whether its key exists. */
+/** A flag that is never cleared. */
 export function latch(key: string): Field<boolean> {
   return { ...flag(key), write: (value) => (value ? 'true' : undefined) };
 }
