@@ -13,16 +13,15 @@ export interface BackupsMethods {
   readonly listVolumeBackups: Rpc<'one-one', ListVolumeBackupsRequest, ListVolumeBackupsResponse>;
   /** Starts to restore a volume, and the volumes that were saved together with it. */
   readonly restoreVolume: Rpc<'one-one', RestoreVolumeRequest, RestoreVolumeResponse>;
-  /** Starts to swap back the data that the latest restore replaced. Needs feature level 10. */
+  /** Starts to swap back the data that the latest restore replaced. */
   readonly undoVolumeRestore: Rpc<'one-one', UndoVolumeRestoreRequest, UndoVolumeRestoreResponse>;
-  /** Starts to restore a backup into scratch volumes, and to run a copy of the service on them. Needs feature level 10. */
+  /** Starts to restore a backup into scratch volumes, and to run a copy of the service on them. */
   readonly verifyVolume: Rpc<'one-one', VerifyVolumeRequest, VerifyVolumeResponse>;
   /** Sends a file or a directory of a backup, and changes nothing. NOT_FOUND if the backup lacks the path. */
   readonly fetchBackupFiles: Rpc<'one-stream', FetchBackupFilesRequest, FetchBackupFilesResponse>;
   /**
    * Saves what Control.BackUpCluster leaves out in the repository: the images and sent files of services that only the
-   * cluster has. FAILED_PRECONDITION if there are any, and the repository is unset or unusable. Callers: admins. Needs
-   * feature level 11.
+   * cluster has. FAILED_PRECONDITION if there are any, and the repository is unset or unusable. Callers: admins.
    */
   readonly backUpArtifacts: Rpc<'one-stream', BackUpArtifactsRequest, BackUpArtifactsResponse>;
 }
@@ -42,7 +41,7 @@ export interface BackupSettings {
   readonly pruneError: string;
   /** When a user last named the repository. If it lacks the backups that were taken since, it has vanished. */
   readonly setAtMs?: number;
-  /** When the repository was set and had no backup of this cluster, so earlier ones are elsewhere. Needs feature level 10. */
+  /** When the repository was set and had no backup of this cluster, so earlier ones are elsewhere. */
   readonly emptyAtMs?: number;
 }
 
@@ -57,9 +56,9 @@ export interface StateBackups {
   readonly succeededAtMs?: number;
   /** The latest runs, newest first. */
   readonly runs: readonly StateBackupRun[];
-  /** The repository that has the last successful backup, if another was set since. Needs feature level 11. */
+  /** The repository that has the last successful backup, if another was set since. */
   readonly succeededIn?: string;
-  /** As in VolumeBackupStatus. Needs feature level 11. */
+  /** As in VolumeBackupStatus. */
   readonly repositorySinceMs?: number;
 }
 
@@ -69,7 +68,7 @@ export interface StateBackupRun {
   readonly snapshotId: string;
   /** Empty if the run succeeded. */
   readonly error: string;
-  /** The images and sent files that a successful run could not save, and why. Only for admins. Needs feature level 11. */
+  /** The images and sent files that a successful run could not save, and why. Only for admins. */
   readonly unsaved?: string;
 }
 
@@ -126,7 +125,7 @@ export interface VolumeBackupPolicy {
   readonly dumpCommand: readonly string[];
   /** Loads a dump from its standard input, in a task that has started on an empty volume. Empty for none. */
   readonly restoreCommand: readonly string[];
-  /** Unset if there is neither a schedule nor a check. Needs feature level 10. */
+  /** Unset if there is neither a schedule nor a check. */
   readonly verification?: VerificationPolicy;
 }
 
@@ -174,19 +173,19 @@ export interface VolumeBackupStatus {
   /** Retention has yet to be applied for the same reason. */
   readonly retentionDue?: boolean;
   readonly verification?: VerificationStatus;
-  /** That of the copy which was last backed up. Needs feature level 11. */
+  /** That of the copy which was last backed up. */
   readonly generation?: number;
   /**
    * When the repository had last been set or found empty, as of that backup. Unlike the backup's date, it tells on any
-   * clock whether the repository has changed since. Needs feature level 11.
+   * clock whether the repository has changed since.
    */
   readonly repositorySinceMs?: number;
   /**
    * How far that node's clock was ahead of the leader's, which dated the backup. Unset if they differed by less than
-   * five minutes. Needs feature level 11.
+   * five minutes.
    */
   readonly clockSkewMs?: number;
-  /** What `error` quotes. Needs feature level 11. */
+  /** What `error` quotes. */
   readonly quoted?: QuotedOutput;
 }
 
@@ -201,11 +200,11 @@ export interface VerificationStatus {
   readonly succeededAtMs?: number;
   /** The backup whose data last failed a verification, until that backup passes one. */
   readonly failedSnapshotId?: string;
-  /** Its earlier values, in case the repository has no record of them. Needs feature level 11. */
+  /** Its earlier values, in case the repository has no record of them. */
   readonly rejected?: RejectedBackups;
-  /** The name of the service whose copy last failed. Needs feature level 11. */
+  /** The name of the service whose copy last failed. */
   readonly rejectedBy?: string;
-  /** What `error` quotes. Needs feature level 11. */
+  /** What `error` quotes. */
   readonly quoted?: QuotedOutput;
 }
 
@@ -222,7 +221,7 @@ export interface VerifiedBackup {
   readonly passedHealthCheck: boolean;
   /** The policy's check command succeeded in that copy. */
   readonly passedCheckCommand: boolean;
-  /** As in VolumeBackupStatus. Needs feature level 11. */
+  /** As in VolumeBackupStatus. */
   readonly repositorySinceMs?: number;
 }
 
@@ -241,7 +240,7 @@ export interface VolumeSnapshot {
   readonly stack?: string;
   /** The volume's labels. */
   readonly labels: Readonly<Record<string, string>>;
-  /** Those of the copy that it was taken of. Unset for a volume whose backups began before feature level 10. */
+  /** Those of the copy that it was taken of. Unset for a volume whose backups began before 0.3.0. */
   readonly identity?: string;
   readonly generation?: number;
   /** The same in the snapshots of volumes that were saved in one stop. */

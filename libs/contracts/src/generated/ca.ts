@@ -34,7 +34,7 @@ export interface IssueNodeCertificateRequest {
   readonly hostname: string;
   /** For a renewal. Identifies the node if TLS does not, because its certificate has expired. */
   readonly proof?: RenewalProof;
-  /** For a join. Unset if the machine is too old to use another reserved range than the default. */
+  /** For a join. */
   readonly machine?: JoiningMachine;
 }
 
@@ -47,9 +47,9 @@ export interface JoiningMachine {
    * key gets the same node, unless that node is already in use.
    */
   readonly joinKey: string;
-  /** Whether its version of Skep supports ClusterEncryption. */
+  /** Always true. Only managers of 0.4.0 read it. */
   readonly followsEncryption?: boolean;
-  /** The node begins with the availability pause. An older manager ignores this. */
+  /** The node begins with the availability pause. */
   readonly paused?: boolean;
 }
 

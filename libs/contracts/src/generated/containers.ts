@@ -9,7 +9,7 @@ import type { VolumeOperation, VolumeOperationHistory } from './volume_operation
 export interface ContainersMethods {
   /**
    * Chooses a node and dynamic ports for a new container, and creates its record with a lease. Errors: ALREADY_EXISTS
-   * (the name), FAILED_PRECONDITION (no suitable node, no free port, or the feature level), INVALID_ARGUMENT.
+   * (the name), FAILED_PRECONDITION (no suitable node, or no free port), INVALID_ARGUMENT.
    */
   readonly placeContainer: Rpc<'one-one', PlaceContainerRequest, PlaceContainerResponse>;
   /**
@@ -68,7 +68,7 @@ export interface StandaloneSpec {
   /** Reservations. Only containers from earlier releases reserve CPU. */
   readonly nanoCpus: number;
   readonly memoryBytes: number;
-  /** Unset if it has no constraint or affinity, or was created before feature level 9. */
+  /** Unset if it has no constraint or affinity, or was created before 0.2.0. */
   readonly placement?: StandalonePlacement;
 }
 
@@ -90,10 +90,7 @@ export interface StandalonePort {
   readonly hostPort?: string;
 }
 
-/**
- * The node that has a named volume's data. Tasks and containers that mount the volume run there. The fields after
- * `unused` need feature level 9.
- */
+/** The node that has a named volume's data. Tasks and containers that mount the volume run there. */
 export interface VolumePin {
   /** The volume's name. */
   readonly id: string;
@@ -105,8 +102,8 @@ export interface VolumePin {
   /** The stack that the volume belongs to. Unset for none. */
   readonly stack?: string;
   /**
-   * The node's host name, which outlives the node. Unset on a provisional pin: an unused one, or one from before
-   * feature level 9. Such a pin gives way to the node where a task has used the volume.
+   * The node's host name, which outlives the node. Unset on a provisional pin: an unused one, or one from before 0.2.0.
+   * Such a pin gives way to the node where a task has used the volume.
    */
   readonly hostname?: string;
   /** The volume has existed on the node, so it is never created there again. */
@@ -126,15 +123,15 @@ export interface VolumePin {
    * and other services keep to the copy that they last used.
    */
   readonly perNode?: boolean;
-  /** Unset until the volume is first moved, backed up, restored, adopted or released. Needs feature level 10. */
+  /** Unset until the volume is first moved, backed up, restored, adopted or released. */
   readonly copies?: VolumeCopyRecords;
-  /** What an undo takes back. Needs feature level 11. */
+  /** What an undo takes back. */
   readonly lastRestore?: RestoreRecord;
   /** Set after the cluster's state was restored, until the nodes' stamps confirm the pin. No task starts meanwhile. */
   readonly doubt?: PinDoubt;
-  /** Unset without a backup policy. Needs feature level 11. */
+  /** Unset without a backup policy. */
   readonly backupPolicy?: StoredBackupPolicy;
-  /** Unset unless the repository was set after a backup of the volume. Needs feature level 11. */
+  /** Unset unless the repository was set after a backup of the volume. */
   readonly foundBackups?: FoundBackups;
 }
 
@@ -150,7 +147,7 @@ export interface VolumeCopyRecord {
   readonly name: string;
   /**
    * Stays with the data through moves and restores. A volume that is created again gets another. Empty for a volume
-   * whose backups began before feature level 10.
+   * whose backups began before 0.3.0.
    */
   readonly identity: string;
   /** Grows whenever another copy becomes the current one. It is never less than the time of that change. */
@@ -161,7 +158,7 @@ export interface VolumeCopyRecord {
   readonly replacedBy?: string;
   /** Its stamp has been written. */
   readonly stamped: boolean;
-  /** The latest periods whose writes it lacks because of restores, the oldest first. Needs feature level 11. */
+  /** The latest periods whose writes it lacks because of restores, the oldest first. */
   readonly gaps?: DataGaps;
 }
 

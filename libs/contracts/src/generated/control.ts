@@ -39,8 +39,7 @@ export interface ControlMethods {
   /**
    * Creates a job that runs one command with the image, environment, files, networks and volumes of a service's running
    * version. Its container starts once the caller has attached through Engines.DialNode, and is never restarted. The
-   * caller removes the job, or else the leader does, 10 minutes after its end. Needs feature level 11.
-   * Callers: operators.
+   * caller removes the job, or else the leader does, 10 minutes after its end. Callers: operators.
    */
   readonly runOneOff: Rpc<'one-one', RunOneOffRequest, RunOneOffResponse>;
   /** Returns one node. */
@@ -50,8 +49,8 @@ export interface ControlMethods {
   /** Changes a node's labels and availability. */
   readonly updateNode: Rpc<'one-one', UpdateNodeRequest, UpdateNodeResponse>;
   /**
-   * Starts, renews or ends the evacuation of a node before its reboot. To start one, the cluster must be at feature
-   * level 10, and the node must have reported a boot ID: FAILED_PRECONDITION otherwise.
+   * Starts, renews or ends the evacuation of a node before its reboot. To start one, the node must have reported a boot
+   * ID: FAILED_PRECONDITION otherwise.
    */
   readonly evacuateNode: Rpc<'one-one', EvacuateNodeRequest, EvacuateNodeResponse>;
   /** Gives a node the manager role. Its next certificate has that role, which lets its manager process join. */
@@ -106,10 +105,7 @@ export interface ControlMethods {
   readonly getNetwork: Rpc<'one-one', GetNetworkRequest, GetNetworkResponse>;
   /** Lists networks. */
   readonly listNetworks: Rpc<'one-one', ListNetworksRequest, ListNetworksResponse>;
-  /**
-   * Creates a secret. Only the containers of services that use it get its data; no response includes it.
-   * FAILED_PRECONDITION if any manager is too old to support secrets.
-   */
+  /** Creates a secret. Only the containers of services that use it get its data; no response includes it. */
   readonly createSecret: Rpc<'one-one', CreateSecretRequest, CreateSecretResponse>;
   /** Returns one secret, without its data. */
   readonly getSecret: Rpc<'one-one', GetSecretRequest, GetSecretResponse>;
@@ -129,10 +125,7 @@ export interface ControlMethods {
   readonly updateConfig: Rpc<'one-one', UpdateConfigRequest, UpdateConfigResponse>;
   /** Removes a config. FAILED_PRECONDITION if a service uses it. */
   readonly removeConfig: Rpc<'one-one', RemoveConfigRequest, RemoveConfigResponse>;
-  /**
-   * Creates a cluster volume, and returns before the plugin has provisioned it. FAILED_PRECONDITION if any manager is
-   * too old to support volumes.
-   */
+  /** Creates a cluster volume, and returns before the plugin has provisioned it. */
   readonly createVolume: Rpc<'one-one', CreateVolumeRequest, CreateVolumeResponse>;
   /** Returns one volume. */
   readonly getVolume: Rpc<'one-one', GetVolumeRequest, GetVolumeResponse>;
@@ -172,7 +165,7 @@ export interface ControlMethods {
   readonly confirmUnlockKey: Rpc<'one-one', ConfirmUnlockKeyRequest, ConfirmUnlockKeyResponse>;
   /**
    * Starts to replace the root certificate. `root_ca.rotation` of the cluster is set until that has finished.
-   * FAILED_PRECONDITION during another rotation, or if a manager or a connected worker is too old.
+   * FAILED_PRECONDITION during another rotation.
    */
   readonly rotateRoot: Rpc<'one-one', RotateRootRequest, RotateRootResponse>;
   /**
@@ -246,7 +239,7 @@ export interface ServiceNames {
 
 /**
  * Marks a spec as one that the service had before, as in the rollback of a stack. It is applied as a rollback, and its
- * image is not looked up again. Needs feature level 9.
+ * image is not looked up again.
  */
 export interface ServiceRestore {
   /** The service counts as completed at this spec, and starts no task for it. */
@@ -393,8 +386,8 @@ export interface SteerUpdateResponse {
 export interface RemoveServiceRequest {
   readonly reference: string;
   /**
-   * Keep it until its stack's release has succeeded. It is removed at once if it has never started, if no release is
-   * being applied, or below feature level 10.
+   * Keep it until its stack's release has succeeded. It is removed at once if it has never started, or if no release is
+   * being applied.
    */
   readonly retire?: boolean;
 }
@@ -756,7 +749,7 @@ export interface PlannedService {
   readonly warning?: string;
   /**
    * `fields` for people: each path is a key of the Compose file, such as environment.LEVEL. A list has only its removed
-   * and added items. A new service has only its backup policies. Unset if there are none, and by older managers.
+   * and added items. A new service has only its backup policies. Unset if there are none.
    */
   readonly fileKeys?: PlannedFields;
 }
@@ -853,7 +846,7 @@ export interface CreateNetworkRequest {
   readonly spec: NetworkSpec;
   /**
    * Name an attachable network "skep-ID" on the engines, like any other, because they already have a network of its
-   * name, such as Swarm's. The cluster's Docker API still knows it by its own name. Needs feature level 9.
+   * name, such as Swarm's. The cluster's Docker API still knows it by its own name.
    */
   readonly privateEngineName?: boolean;
 }
@@ -1312,7 +1305,7 @@ export interface WatchResponse {
    * since_at_ms when the retained changes do not reach back that far.
    */
   readonly completeSinceAtMs?: number;
-  /** When the transaction was made. Absent without events, and from a manager that is too old to send it. */
+  /** When the transaction was made. Absent without events. */
   readonly atMs?: number;
   /** Why the past events may be incomplete, such as an unavailable external archive. */
   readonly warning?: string;

@@ -6,7 +6,7 @@ import type { Meta } from './types.ts';
 export interface DashboardMethods {
   /**
    * Returns a link that logs the caller in to this manager's dashboard once. Callers: users, and the local socket.
-   * FAILED_PRECONDITION if this manager does not serve the dashboard, or a manager is too old.
+   * FAILED_PRECONDITION if this manager does not serve the dashboard.
    */
   readonly createLoginLink: Rpc<'one-one', CreateLoginLinkRequest, CreateLoginLinkResponse>;
   /** Replaces one session with another, atomically. NOT_FOUND if the old one is gone. Callers: managers, for themselves. */

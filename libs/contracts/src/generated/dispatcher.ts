@@ -64,20 +64,20 @@ export interface Register {
   readonly advertiseAddress: string;
   /** The IPv6 address of the same interface, for published ports. Unset if it has none. */
   readonly ipv6Address?: string;
-  /** Whether the worker supports NetworkChange. If not, each change is sent as a full NetworkState. */
+  /** Always true. Only managers of 0.4.0 read it. */
   readonly takesNetworkChanges?: boolean;
   /**
    * The assignments cached from an earlier session, so that any leader can send only what is missing. Unset if unknown,
    * or if there are more than 10,000 tasks.
    */
   readonly heldAssignments?: HeldAssignments;
-  /** The network state cached from an earlier session. Unset if there is none or the worker is too old. */
+  /** The network state cached from an earlier session. Unset if there is none. */
   readonly heldNetworkState?: HeldNetworkState;
   /** The secrets and configs cached from an earlier session. Unset if there are none. */
   readonly heldFiles?: HeldFiles;
-  /** Whether the worker supports AssignmentSet.continues. If not, a set must fit in one message. */
+  /** As `takes_network_changes`. */
   readonly takesAssignmentParts?: boolean;
-  /** Whether the worker supports SpecSources. If not, every task is sent with its spec. */
+  /** As `takes_network_changes`. */
   readonly takesSpecSources?: boolean;
 }
 
@@ -229,10 +229,7 @@ export interface NodeDirectives {
   readonly knownVolumes?: KnownVolumes;
   /** Confirms that the `planned_stop` of the node's description is stored. */
   readonly plannedStop?: PlannedStop;
-  /**
-   * Credentials of services for which the node may pull from several registries. They are not in `credentials`,
-   * because an older worker sends those to any registry that the service's images name.
-   */
+  /** More entries like those of `credentials`. Only managers of 0.4.0 send them. */
   readonly credentialsByRegistry?: CredentialsByRegistry;
   /** Those of `kept_images` that have a digest and that only a rollback needs. Unset if there are none. */
   readonly formerImages?: FormerImages;
@@ -343,7 +340,7 @@ export interface AssignmentSet {
   readonly tasks: readonly Task[];
   /** Identifies the resulting state. The next change names it in `applies_to`. */
   readonly resultsIn: number;
-  /** The log index that this reflects. Unset if the manager is too old. */
+  /** The log index that this reflects. */
   readonly asOfIndex?: number;
   /** The set continues in the next message, and takes effect only when complete. */
   readonly continues?: boolean;
@@ -453,7 +450,7 @@ export interface NetworkPeer {
 export interface NodeNetwork {
   readonly networkId: string;
   readonly name: string;
-  /** The real name of an attachable network, if it has dots. Older workers refuse those, so `name` is a substitute. */
+  /** The real name of an attachable network, if it has dots. `name` is then a substitute without dots. */
   readonly dottedName?: string;
   /** VXLAN network identifier. */
   readonly vni: number;
@@ -641,7 +638,7 @@ export interface FindImage {
   readonly image: string;
   /** As in RegistryCredentials; empty for none. */
   readonly registryAuth: string;
-  /** Compares `image`, which then has a digest, with another. An older worker ignores it. */
+  /** Compares `image`, which then has a digest, with another. */
   readonly comparison?: ImageComparison;
 }
 

@@ -10,8 +10,8 @@ import type { SecretSpec } from './specs.ts';
 export interface EnginesMethods {
   /**
    * Opens a byte stream to a node. The first request names the target; the first response is empty and confirms the
-   * connection. Errors: NOT_FOUND (no such node), FAILED_PRECONDITION (the node has no worker, or an older one),
-   * UNAVAILABLE (the node or its target does not answer).
+   * connection. Errors: NOT_FOUND (no such node), FAILED_PRECONDITION (the node has no worker), UNAVAILABLE (the node
+   * or its target does not answer).
    */
   readonly dialNode: Rpc<'stream-stream', DialNodeRequest, DialNodeResponse>;
   /** Makes a node attach a tunnel to the manager that sends this request. Managers call it on the leader for DialNode. */
@@ -36,10 +36,7 @@ export interface TunnelTarget {
   readonly containerId?: string;
   /** A TCP port in the container's network namespace. */
   readonly port?: number;
-  /**
-   * The node's end of an image transfer. Needs feature level 10, and a worker that `transfers_layers`. DialNode refuses
-   * it together with a container. Managers add one that cannot exist, so that older programs fail.
-   */
+  /** The node's end of an image transfer. DialNode refuses it together with a container. */
   readonly transfer?: TransferEnd;
 }
 
@@ -47,7 +44,7 @@ export interface TunnelTarget {
 export interface TransferEnd {
   /** The ID of the image that the node sends. Unset: the node receives an image, which gets no name. */
   readonly sentImageId?: string;
-  /** Set for the sent files of a stack, instead of an image. Needs a worker that `mounts_projects`. */
+  /** Set for the sent files of a stack, instead of an image. */
   readonly files?: FilesEnd;
 }
 

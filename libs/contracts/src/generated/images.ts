@@ -17,7 +17,7 @@ export interface ImagesMethods {
   /**
    * Makes a name mean one image on every node. Call it after loading an image into an engine through Engines.DialNode,
    * once for each of its names, with the `Id` that the engine gives in /images/NAME/json. Without the call, nodes that
-   * have the name keep their image, and the others try its registry first. FAILED_PRECONDITION below feature level 7.
+   * have the name keep their image, and the others try its registry first.
    */
   readonly setImageName: Rpc<'one-one', SetImageNameRequest, SetImageNameResponse>;
   /** Forgets a name. The caller has removed it from every engine, except those of `stale_node_ids`. */
@@ -60,10 +60,7 @@ export interface ResolveImageResponse {
   readonly digest: string;
   /** Empty when the engine reports none, and after a comparison. */
   readonly platforms: readonly Platform[];
-  /**
-   * Whether `compared_digest` is the same image for the platforms of all nodes. Unset if the leader or the node that it
-   * asked is too old to compare.
-   */
+  /** Whether `compared_digest` is the same image for the platforms of all nodes. */
   readonly isSame?: boolean;
 }
 

@@ -79,7 +79,7 @@ export interface LogLine {
   readonly data: Uint8Array;
   /**
    * Attributes that the log driver's options `labels`, `env` and `tag` add: URL-encoded NAME=VALUE, comma-separated.
-   * Default: not requested, or the node or the leader is too old to send them.
+   * Default: not requested.
    */
   readonly details?: string;
   /** As in listings: "web.1". Set for lines from the archive, whose task may no longer exist. */

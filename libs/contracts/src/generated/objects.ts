@@ -31,11 +31,10 @@ export interface Node {
   readonly usableSinceAtMs?: number;
   /** When the drain began. Unset if the node is not draining. */
   readonly drainStartedAtMs?: number;
-  /** Unset if it has never returned from a stall. Needs feature level 10. */
+  /** Unset if it has never returned from a stall. */
   readonly stalls?: NodeStalls;
-  /** Set while the node is prepared for a reboot. Needs feature level 10. */
+  /** Set while the node is prepared for a reboot. */
   readonly evacuation?: NodeEvacuation;
-  /** Needs feature level 11. */
   readonly hostData?: HostDataRecords;
 }
 
@@ -113,12 +112,9 @@ export interface JobRun {
   /** The count when the run ended. 0 while it is running. */
   readonly completedTasks: number;
   readonly desiredTasks: number;
-  /** Whether a rollback recorded the run as succeeded without starting a task. Needs feature level 9. */
+  /** Whether a rollback recorded the run as succeeded without starting a task. */
   readonly skipped?: boolean;
-  /**
-   * It failed without a task, because an earlier run's outcome is unknown. It is never reopened.
-   * Needs feature level 11.
-   */
+  /** It failed without a task, because an earlier run's outcome is unknown. It is never reopened. */
   readonly abandoned?: boolean;
 }
 
@@ -145,7 +141,7 @@ export interface JobStatus {
   readonly runs: readonly JobRun[];
   /** Unset without a schedule. */
   readonly schedule?: JobScheduleStatus;
-  /** The last of the successful runs that have left `runs`. Only without a schedule. Needs feature level 11. */
+  /** The last of the successful runs that have left `runs`. Only without a schedule. */
   readonly formerSuccess?: JobRun;
 }
 
@@ -238,44 +234,35 @@ export interface Service {
   /** Autoscaled services only. Unset before the first evaluation. */
   readonly autoscaleStatus?: AutoscaleStatus;
   /**
-   * Credentials for the other registries that its former versions use. Unset in every Control API response, and until
-   * a service with credentials is updated at feature level 9.
+   * Credentials for the other registries that its former versions use. Unset in every Control API response, and until a
+   * service with credentials is updated.
    */
   readonly formerCredentials?: FormerCredentials;
   /**
    * The spec version that a rollback restored without running it. At that version a one-shot service counts as
-   * completed. Tasks up to it are stopped, and do not count for later versions. Needs feature level 9.
+   * completed. Tasks up to it are stopped, and do not count for later versions.
    */
   readonly skippedSpecVersion?: number;
-  /** As of the last update. Later rollbacks are in `history`. Unset if there are none, and below feature level 9. */
+  /** As of the last update. Later rollbacks are in `history`. Unset if there are none. */
   readonly rolledBackImages?: RolledBackImages;
   /**
    * A deploy has pruned it. It runs until a release of its stack succeeds, and another service of the stack may take
-   * over its routes. Any update but scaling clears the mark. Needs feature level 10.
+   * over its routes. Any update but scaling clears the mark.
    */
   readonly retiring?: boolean;
-  /**
-   * Whether it may run beside other writers of its pinned volumes. Two services of which neither lists the other may.
-   * Needs feature level 11.
-   */
+  /** Whether it may run beside other writers of its pinned volumes. Two services of which neither lists the other may. */
   readonly sharing?: SharingDecisions;
-  /**
-   * Another service on its networks had its container name first, so the name leads to this one only within its stack.
-   * Needs feature level 11.
-   */
+  /** Another service on its networks had its container name first, so the name leads to this one only within its stack. */
   readonly privateContainerName?: boolean;
-  /** Set while one of its routes mostly answers with 5xx. Needs feature level 11. */
+  /** Set while one of its routes mostly answers with 5xx. */
   readonly failingRoutes?: FailingRoutes;
-  /** For work that runs once: which services of its stack may be the same work under another name. Needs feature level 11. */
+  /** For work that runs once: which services of its stack may be the same work under another name. */
   readonly runOrder?: RunOrder;
-  /**
-   * The spec version that `RunJob` made last. It may start although an earlier version's outcome is unknown. Needs
-   * feature level 11.
-   */
+  /** The spec version that `RunJob` made last. It may start although an earlier version's outcome is unknown. */
   readonly requestedSpecVersion?: number;
   /**
    * At this spec version it is a migration, even if no service awaits it any more. An automatic rollback sets it before
-   * it restores the dependents. Needs feature level 11.
+   * it restores the dependents.
    */
   readonly migrationSpecVersion?: number;
 }
@@ -370,23 +357,23 @@ export interface Task {
   readonly serviceLabels?: ServiceLabels;
   /**
    * The task on a down node that this one was created to replace. That task is not told to stop until this one serves,
-   * and stays if its node returns first. Needs feature level 10.
+   * and stays if its node returns first.
    */
   readonly standsInFor?: string;
   /**
    * Set while its node is down and its replacement does not serve yet. It does not count as a replica, and its status
-   * is the last one that its node reported. Needs feature level 10.
+   * is the last one that its node reported.
    */
   readonly stranded?: boolean;
-  /** It takes over the anonymous volumes of its slot's previous task on its node. Needs feature level 11. */
+  /** It takes over the anonymous volumes of its slot's previous task on its node. */
   readonly keepsAnonymousVolumes?: boolean;
-  /** The task prefers that node, and starts on another only if that has the same data. Needs feature level 11. */
+  /** The task prefers that node, and starts on another only if that has the same data. */
   readonly hostData?: HostData;
   /** It was failed because its outcome was unknown, and its node has since reported that it completed. */
   readonly completedLate?: boolean;
   /**
    * It sorts as if it was created after this time, and so after the earlier tasks of its slot, even if the leader's
-   * clock has stepped back. Needs feature level 11.
+   * clock has stepped back.
    */
   readonly createdAfterMs?: number;
 }
@@ -472,14 +459,14 @@ export interface ImageName {
   readonly staleNodeIds: readonly string[];
   /**
    * A service ran the image and went on to another, so the leader releases the name once nothing needs it. Setting the
-   * name clears this. Needs feature level 11.
+   * name clears this.
    */
   readonly replaced?: boolean;
-  /** Unset for a name that was set below feature level 11. */
+  /** Unset for a name that was set before 0.4.0. */
   readonly platforms?: ImagePlatforms;
-  /** Unset while the name has only been set for the whole cluster. Needs feature level 11. */
+  /** Unset while the name has only been set for the whole cluster. */
   readonly owners?: ImageOwners;
-  /** Only on the `build-ID` tag of a stack's build. Needs feature level 11. */
+  /** Only on the `build-ID` tag of a stack's build. */
   readonly buildOrigin?: BuildOrigin;
 }
 
@@ -593,15 +580,15 @@ export interface Cluster {
   readonly proxy?: ProxySettings;
   /** Set by the leader once the proxy is enabled. */
   readonly proxyKeys?: ProxyKeys;
-  /** Unset while traffic between nodes is not encrypted. It is not in the spec, which older clients rewrite. */
+  /** Unset while traffic between nodes is not encrypted. It is not in the spec, which clients write back whole. */
   readonly encryption?: ClusterEncryption;
-  /** Why the leader withdrew the latest request to switch encryption. The next request clears it. Needs level 11. */
+  /** Why the leader withdrew the latest request to switch encryption. The next request clears it. */
   readonly encryptionFailure?: string;
   /** Written by the leader. Unset while no controller keeps failing. */
   readonly failingControllers?: FailingControllers;
-  /** Never shown to callers. Needs feature level 11. */
+  /** Never shown to callers. */
   readonly removedNodes?: RemovedNodes;
-  /** Written by the leader, and shown to callers only as problems. Unset if there are none. Needs feature level 11. */
+  /** Written by the leader, and shown to callers only as problems. Unset if there are none. */
   readonly loneImages?: LoneImages;
 }
 
@@ -646,7 +633,7 @@ export interface ClusterEncryption {
    * moves it by one, once all nodes have confirmed it.
    */
   readonly stage: number;
-  /** The leader has found that the tunnels carry traffic. From feature level 11 on, stage 3 requires that. */
+  /** The leader has found that the tunnels carry traffic. Stage 3 requires that. */
   readonly probed?: boolean;
 }
 

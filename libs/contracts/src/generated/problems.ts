@@ -9,7 +9,7 @@ export interface ProblemsMethods {
 }
 
 export interface ListProblemsRequest {
-  /** The caller knows the kinds after CERTIFICATE. Otherwise such problems are listed under an earlier kind. */
+  /** Send true. Without it, managers of 0.4.0 list the kinds after CERTIFICATE under an earlier kind. */
   readonly newerKinds?: boolean;
 }
 

@@ -5,8 +5,8 @@ import type { ProxySettings, Route } from './routes.ts';
 
 export interface ProxyMethods {
   /**
-   * Replaces the settings. FAILED_PRECONDITION if a manager is too old, port 80 or 443 is published, or a test record
-   * fails with new DNS settings. ABORTED if the cluster has changed since `version_index`. Callers: admins.
+   * Replaces the settings. FAILED_PRECONDITION if port 80 or 443 is published, or a test record fails with new DNS
+   * settings. ABORTED if the cluster has changed since `version_index`. Callers: admins.
    */
   readonly updateProxy: Rpc<'one-one', UpdateProxyRequest, UpdateProxyResponse>;
   /** Callers: viewers. */
@@ -15,8 +15,8 @@ export interface ProxyMethods {
   readonly listRoutes: Rpc<'one-one', ListRoutesRequest, ListRoutesResponse>;
   /**
    * Has the leader order a host's certificate now, without waiting for the order. NOT_FOUND if no route has the host.
-   * FAILED_PRECONDITION if it needs no order, the proxy is disabled, or a manager is too old. RESOURCE_EXHAUSTED if the
-   * authority's limits allow none yet. Callers: admins.
+   * FAILED_PRECONDITION if it needs no order, or the proxy is disabled. RESOURCE_EXHAUSTED if the authority's limits
+   * allow none yet. Callers: admins.
    */
   readonly retryCertificate: Rpc<'one-one', RetryCertificateRequest, RetryCertificateResponse>;
 }

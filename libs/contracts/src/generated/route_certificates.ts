@@ -16,7 +16,7 @@ export interface RouteCertificate {
   readonly acme?: AcmeProgress;
   /** Set while no route needs the certificate. */
   readonly unusedSinceMs?: number;
-  /** Unset if there are none. They outlast their order until they are removed. Needs feature level 11. */
+  /** Unset if there are none. They outlast their order until they are removed. */
   readonly challengeRecords?: ChallengeRecords;
 }
 
@@ -77,7 +77,7 @@ export interface AcmeProgress {
   readonly failedCheck?: FailedHostCheck;
   /** What the authority advises for the issued certificate. Unset until it has been asked. */
   readonly renewal?: RenewalAdvice;
-  /** Set by RetryCertificate until the next attempt ends, which waits for no back-off or check. Needs feature level 10. */
+  /** Set by RetryCertificate until the next attempt ends, which waits for no back-off or check. */
   readonly retryRequested?: boolean;
 }
 
@@ -100,7 +100,7 @@ export interface AcmeBackoff {
   readonly interruptionCount: number;
   /** If set, the wait ends early when the email address, trusted certificates and DNS settings have another digest. */
   readonly settingsDigest?: string;
-  /** The attempt used DNS-01. Needs feature level 11. */
+  /** The attempt used DNS-01. */
   readonly usedDns?: boolean;
 }
 

@@ -53,16 +53,13 @@ export interface Route {
   /** How long a WebSocket or a gRPC stream may be silent. Default: 1 h. */
   readonly idleTimeoutMs?: number;
   /**
-   * Matches `path` alone, or "/" if that is empty, and nothing below it. Needs feature level 10. To take the last
-   * `exact`, `hsts` or `backend_tls` from a service, send false: routes without them count as those of an older client.
+   * Matches `path` alone, or "/" if that is empty, and nothing below it. To take the last `exact`, `hsts` or
+   * `backend_tls` from a service, send false: an update whose routes leave all three out keeps them.
    */
   readonly exact?: boolean;
-  /** Responses over HTTPS tell browsers to use only HTTPS for the host, for a year. Needs feature level 10. */
+  /** Responses over HTTPS tell browsers to use only HTTPS for the host, for a year. */
   readonly hsts?: boolean;
-  /**
-   * The proxy speaks HTTP/1.1 over TLS to tasks, and does not verify their certificates. Users write "protocol=https".
-   * Needs feature level 10.
-   */
+  /** The proxy speaks HTTP/1.1 over TLS to tasks, and does not verify their certificates. Users write "protocol=https". */
   readonly backendTls?: boolean;
 }
 
@@ -105,11 +102,11 @@ export interface ProxySettings {
    */
   readonly dashboard?: Route;
   /**
-   * Load balancers whose connections may start with a PROXY protocol header. Needs feature level 10. An update
-   * without it keeps the stored list, as one without the dashboard's `hsts` keeps that.
+   * Load balancers whose connections may start with a PROXY protocol header. An update without it keeps the stored
+   * list, as one without the dashboard's `hsts` keeps that.
    */
   readonly proxyProtocolFrom?: AddressRanges;
-  /** Needs feature level 11. An update without it keeps the stored settings, and one without zones removes them. */
+  /** An update without it keeps the stored settings, and one without zones removes them. */
   readonly dns?: DnsSettings;
 }
 

@@ -58,12 +58,12 @@ export interface ContainerSpec {
   /** Secrets and configs, mounted before the container starts. */
   readonly files?: ContainerFiles;
   /**
-   * sha256:… of the image that every task runs. From feature level 9 on, the leader sets it if `image` was built or
-   * loaded in the cluster. It looks the name up again if `image` or `force_update` changes, or if an update has the
-   * name's present ID here. A deploy sends an empty ID, which does the same unless that image was rolled back.
+   * sha256:… of the image that every task runs. The leader sets it if `image` was built or loaded in the cluster. It
+   * looks the name up again if `image` or `force_update` changes, or if an update has the name's present ID here. A
+   * deploy sends an empty ID, which does the same unless that image was rolled back.
    */
   readonly imageId?: string;
-  /** Needs feature level 11. An update without the field keeps it, and one with an empty message removes it. */
+  /** An update without the field keeps it, and one with an empty message removes it. */
   readonly isolation?: Isolation;
 }
 
@@ -173,7 +173,7 @@ export interface Dependency {
   readonly condition?: DependencyCondition;
   /**
    * Replace this service's running tasks after an update or a rollback has replaced the other's. Work that runs once is
-   * not repeated. Needs feature level 11.
+   * not repeated.
    */
   readonly restart?: boolean;
 }
@@ -286,13 +286,13 @@ export interface ServiceSpec {
    */
   readonly removeAfterMs?: number;
   /**
-   * Backups of the volumes that it mounts. Changing them replaces no task. Needs feature level 9. An update without
-   * the field keeps them, and one with an empty list removes them.
+   * Backups of the volumes that it mounts. Changing them replaces no task. An update without the field keeps them, and
+   * one with an empty list removes them.
    */
   readonly backups?: VolumeBackupPolicies;
   /**
-   * Domain names that lead to it. Changing them replaces no task. Needs feature level 9. An update without the
-   * field keeps them, and one with an empty list removes them. The label com.skep.routes, if present, sets them.
+   * Domain names that lead to it. Changing them replaces no task. An update without the field keeps them, and one with
+   * an empty list removes them. The label com.skep.routes, if present, sets them.
    */
   readonly routes?: Routes;
   /** For a job that Control.RunOneOff has created: the name of the service that it copies. No request can set it. */

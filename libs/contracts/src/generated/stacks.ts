@@ -7,10 +7,7 @@ import type { ServiceSpec } from './specs.ts';
 import type { FailedPaths, Meta, RegistryCredentials } from './types.ts';
 
 export interface StacksMethods {
-  /**
-   * Takes the stack's lease for 30 s, unless another deploy has it. FAILED_PRECONDITION if a manager is too old.
-   * Callers: operators.
-   */
+  /** Takes the stack's lease for 30 s, unless another deploy has it. Callers: operators. */
   readonly beginDeploy: Rpc<'one-one', BeginDeployRequest, BeginDeployResponse>;
   /** Copies sent files that a node has to the given nodes, and to a second one. Callers: operators. */
   readonly spreadFiles: Rpc<'one-one', SpreadFilesRequest, SpreadFilesResponse>;
@@ -34,8 +31,7 @@ export interface StacksMethods {
   readonly getRevisionFile: Rpc<'one-one', GetRevisionFileRequest, GetRevisionFileResponse>;
   /**
    * Starts, replaces or ends a stack's maintenance, without waiting for the proxies. NOT_FOUND if the stack has neither
-   * services nor a maintenance. FAILED_PRECONDITION if a manager or a proxy is too old to start it. RESOURCE_EXHAUSTED
-   * if the pages of all stacks would exceed 1 MiB. Callers: operators.
+   * services nor a maintenance. RESOURCE_EXHAUSTED if the pages of all stacks would exceed 1 MiB. Callers: operators.
    */
   readonly setMaintenance: Rpc<'one-one', SetMaintenanceRequest, SetMaintenanceResponse>;
   /** Whether a stack is in maintenance, and which proxies may not know that. Callers: viewers. */
@@ -89,18 +85,17 @@ export interface StackRevision {
   readonly suspectTaskId?: string;
   /**
    * The services that succeeded only as canaries. Until they are promoted and updated, the revision prunes nothing and
-   * is no default target of a rollback. Needs feature level 10.
+   * is no default target of a rollback.
    */
   readonly unpromoted?: Release;
-  /** How services were scaled since the previous revision, unless this one overrode it. Needs feature level 10. */
+  /** How services were scaled since the previous revision, unless this one overrode it. */
   readonly scalings?: Scalings;
-  /** Needs feature level 11. */
   readonly origin?: RevisionOrigin;
-  /** The standing warnings of its deploy. Absent in every response. Needs feature level 11. */
+  /** The standing warnings of its deploy. Absent in every response. */
   readonly warnings?: WarningDigests;
-  /** It failed before all of its services were written. Needs feature level 11. */
+  /** It failed before all of its services were written. */
   readonly incomplete?: boolean;
-  /** Set if it failed because new tasks answered with 5xx. Needs feature level 11. */
+  /** Set if it failed because new tasks answered with 5xx. */
   readonly failedPaths?: FailedPaths;
 }
 
@@ -143,14 +138,14 @@ export interface DeployWatch {
   readonly rollbackOnFailure: boolean;
   /** The deploy fails after this long without progress. 0: never. */
   readonly timeoutMs: number;
-  /** The services as the revision left them, or as a rollback that is being applied found them. Needs feature level 10. */
+  /** The services as the revision left them, or as a rollback that is being applied found them. */
   readonly release?: Release;
 }
 
 export interface Release {
   readonly services: readonly ReleasedService[];
   readonly appliedAtMs: number;
-  /** The client is an older one, which expects the revision to stay open until it reports or its lease ends. */
+  /** Always false in a new revision, and ignored by the leader. */
   readonly awaitsClient: boolean;
   /** Its success removes the stack's retiring services. */
   readonly prunes: boolean;
@@ -202,7 +197,7 @@ export type DeployStep =
   | 'applied'
   /** Nothing had to be changed, or the deploy was refused before its first change. No revision remains. */
   | 'unchanged'
-  /** From feature level 10, this only asks the leader for its verdict. */
+  /** After APPLIED, this and FAILED are the same as DETACHED. */
   | 'succeeded'
   | 'failed'
   /** The client does not wait any longer, and leaves the verdict to the leader. */
@@ -321,7 +316,7 @@ export interface SpreadFilesResponse {
   readonly failures: Readonly<Record<string, string>>;
 }
 
-/** Exists while a stack is in maintenance, even if the stack has no services. Needs feature level 11. */
+/** Exists while a stack is in maintenance, even if the stack has no services. */
 export interface StackMaintenance {
   /** The stack's name. */
   readonly id: string;
@@ -356,6 +351,6 @@ export interface GetMaintenanceResponse {
 export interface UnconfirmedProxy {
   readonly hostname: string;
   readonly reason: string;
-  /** False if waiting will not help, because the node is down or too old. */
+  /** False if waiting will not help, because the node is down. */
   readonly expected: boolean;
 }

@@ -125,7 +125,7 @@ export interface TaskStatus {
   readonly transfer?: ImageTransfer;
   /**
    * On an ended task that had been told to stop, or was stranded: when it ceased to count as serving, by the leader's
-   * clock. A node that was away reports the end much later. Needs feature level 10.
+   * clock. A node that was away reports the end much later.
    */
   readonly servedUntilMs?: number;
   /** Unset until the task runs, and if no field applies to it. */
@@ -152,7 +152,7 @@ export interface RoutePorts {
   readonly changedAtMs?: number;
   /**
    * A port has opened, and a proxy on a node that is not down has yet to confirm that it knows. Updates wait for that.
-   * Set by the leader. Needs feature level 10.
+   * Set by the leader.
    */
   readonly awaitsProxies?: boolean;
 }
@@ -227,19 +227,16 @@ export interface NodeStatus {
    */
   readonly ipv6Address?: string;
   /**
-   * Set during the first minute of a node that is down only because it fell silent. Its tasks stay in load balancing
-   * if their service has no others. Needs feature level 10. From level 11, it is also set from 10 s after a planned
-   * stop of the worker, until the node has been down for a minute.
+   * Set during the first minute of a node that is down only because it fell silent. Its tasks stay in load balancing if
+   * their service has no others. It is also set from 10 s after a planned stop of the worker, until the node has been
+   * down for a minute.
    */
   readonly mayBeStalled?: boolean;
-  /**
-   * How long after `since_at_ms` its tasks are replaced at the earliest. Set if most nodes went down together with it.
-   * Needs feature level 10.
-   */
+  /** How long after `since_at_ms` its tasks are replaced at the earliest. Set if most nodes went down together with it. */
   readonly evictionDelayMs?: number;
-  /** The node's proxy has not confirmed the current routes for 10 s. Needs feature level 10. */
+  /** The node's proxy has not confirmed the current routes for 10 s. */
   readonly proxyBehind?: boolean;
-  /** Why the leader last turned the node away. Unset once it has registered. Needs feature level 11. */
+  /** Why the leader last turned the node away. Unset once it has registered. */
   readonly refusal?: NodeRefusal;
 }
 
@@ -302,7 +299,6 @@ export interface EngineDescription {
   readonly problem?: string;
   /** Unset if not reported. */
   readonly plugins?: EnginePlugins;
-  /** Unset if the worker is too old for ContainerSpec.isolation. */
   readonly runtimes?: EngineRuntimes;
 }
 
@@ -397,7 +393,7 @@ export interface NodeDescription {
   readonly volumePlugins?: VolumePlugins;
   /** Problems with published ports on this node. Unset if there are none. */
   readonly publishFindings?: PublishFindings;
-  /** Faults other than the engine's `problem`. Unset if there are none or the worker is too old. */
+  /** Faults other than the engine's `problem`. Unset if there are none. */
   readonly faults?: NodeFaults;
   /** When the worker's certificate expires. Unset if not reported. */
   readonly certificateExpiresAtMs?: number;
@@ -410,48 +406,43 @@ export interface NodeDescription {
   readonly encryption?: NodeEncryption;
   /** The MTU of the interface that has the node's address. Unset if not reported. */
   readonly underlayMtuBytes?: number;
-  /** Whether the worker supports secrets and configs. */
+  /** Always true. Only managers of 0.4.0 read it. */
   readonly takesFiles?: boolean;
-  /** Whether the worker supports FindImage. */
+  /** As `takes_files`. */
   readonly resolvesImages?: boolean;
-  /** Its worker answers OpenTunnel. Absent: it is an older version. */
+  /** As `takes_files`. */
   readonly opensTunnels?: boolean;
-  /**
-   * The digest of the roots that the worker trusts, as in a join token. Empty if none of them issued its certificate.
-   * Unset if the worker is too old for root rotation.
-   */
+  /** The digest of the roots that the worker trusts, as in a join token. Empty if none of them issued its certificate. */
   readonly rootDigest?: string;
-  /** Whether the worker serves read-only API sockets to tasks. */
+  /** As `takes_files`. */
   readonly servesApiSockets?: boolean;
-  /** Whether the worker follows PrepullOrders. */
+  /** As `takes_files`. */
   readonly prepullsImages?: boolean;
   /** The reserved range that the worker uses. It must be the cluster's. Unset for the default. */
   readonly reservedRange?: string;
   /** Set by a worker that is about to exit, and kept until it registers again. */
   readonly plannedStop?: PlannedStop;
-  /** Unset if the worker is too old to run a proxy. */
   readonly proxy?: ProxyDescription;
-  /** Unset if there are none or the worker is too old. */
+  /** Unset if there are none. */
   readonly silentPaths?: SilentPaths;
-  /** Whether the worker sends and receives images layer by layer. See TunnelTarget. */
+  /** As `takes_files`. */
   readonly transfersLayers?: boolean;
-  /** Whether the worker knows ProjectMount. */
+  /** As `takes_files`. */
   readonly mountsProjects?: boolean;
-  /** Whether it stores any sent files. */
+  /** Whether the node stores any sent files. */
   readonly hasProjectFiles?: boolean;
   /** The volumes of its tasks' mounts with `pins_on_write` whose file a container has changed. Unset if there are none. */
   readonly writtenVolumes?: LocalVolumes;
-  /** The version of its worker. Unset if the worker is too old to report it, like the next two fields. */
+  /** The version of its worker. The leader refuses one that is older than the previous release. */
   readonly skepVersion?: string;
   /** The kernel's ID of the current boot. */
   readonly bootId?: string;
   /** Whether /run/reboot-required exists. */
   readonly rebootRequired?: boolean;
-  /** Unset if the worker is too old for ClusterEncryption. */
   readonly encryptionProgress?: EncryptionProgress;
   /** Why the manager process on its machine does not serve, with the remedy. Unset if it has left no reason. */
   readonly managerProblem?: string;
-  /** Where its worker looks for the managers. Unset if the worker is too old to report it. */
+  /** Where its worker looks for the managers. */
   readonly knownManagers?: KnownManagers;
 }
 
@@ -493,14 +484,11 @@ export interface ProxyDescription {
   readonly problem: string;
   /** Whether the node has been told to run a proxy, and has applied its first routes. */
   readonly serving?: boolean;
-  /** Whether the node reports `route_ports` for its tasks. */
+  /** Always true. Only managers of 0.4.0 read it. */
   readonly probesPorts?: boolean;
-  /**
-   * Whether the proxy knows exact paths, HSTS, TLS to tasks and the PROXY protocol. While any of them is in use, a node
-   * without this runs no proxy.
-   */
+  /** As `probes_ports`. */
   readonly extendedOptions?: boolean;
-  /** Whether the proxy can serve a maintenance page. Otherwise it is sent no tasks for a stack in maintenance. */
+  /** As `probes_ports`. */
   readonly maintenancePages?: boolean;
 }
 
@@ -648,7 +636,7 @@ export interface UpdateConfig {
   /**
    * The update fails if clearly more than this share of the new tasks' answers through the proxy are 5xx, where the old
    * version had few. From 0 to 1, which turns it off. Default: 0.5, which is stored as unset. If it is unset in an
-   * update, the service keeps its value. Not allowed for a rollback. Needs feature level 11.
+   * update, the service keeps its value. Not allowed for a rollback.
    */
   readonly maxErrorRatio?: number;
 }
@@ -681,14 +669,14 @@ export interface UpdateStatus {
   readonly prepulling?: boolean;
   /** When the nodes had finished that. Unset if the update did not pull in advance. */
   readonly prepulledAtMs?: number;
-  /** The failure that paused the update or rolled it back, as in "due to …". Set from feature level 10 on. */
+  /** The failure that paused the update or rolled it back, as in "due to …". */
   readonly failureReason?: string;
   /**
    * What the update waits for, or waited for until it was paused: `dependency: `, `volume: ` or `answers: `, and a
-   * sentence. Set from feature level 10 on.
+   * sentence.
    */
   readonly holdReason?: string;
-  /** Set if the update failed because its tasks answered with 5xx. Needs feature level 11. */
+  /** Set if the update failed because its tasks answered with 5xx. */
   readonly failedPaths?: FailedPaths;
 }
 
@@ -951,7 +939,7 @@ export interface Mount {
    * and nodev.
    */
   readonly tmpfsOptions?: string;
-  /** Needs feature level 11. An update that leaves it out of an otherwise equal mount keeps it. */
+  /** An update that leaves it out of an otherwise equal mount keeps it. */
   readonly project?: ProjectMount;
 }
 

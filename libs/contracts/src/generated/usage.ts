@@ -61,8 +61,8 @@ export interface UsageRow {
   readonly receivedBytesPerSecond?: number;
   readonly sentBytesPerSecond?: number;
   /**
-   * For a node. Unset if its worker is unreachable or too old, and for a user with stacks, who could otherwise work out
-   * what other stacks use.
+   * For a node. Unset if its worker is unreachable, and for a user with stacks, who could otherwise work out what other
+   * stacks use.
    */
   readonly machine?: MachineUsage;
 }

@@ -63,7 +63,7 @@ export interface VolumeOperation {
   readonly resumedAtMs?: number;
   /** Set if it has done its work on the data, but a service is not healthy: which one, and why. */
   readonly unhealthy?: string;
-  /** Unset if its messages quote nothing. Needs feature level 11. */
+  /** Unset if its messages quote nothing. */
   readonly quoted?: QuotedOutput;
 }
 

@@ -8,9 +8,9 @@ import type { ProjectMount } from './types.ts';
 export interface VolumePinsMethods {
   /** Lists local volumes with their pins, copies and users. */
   readonly listLocalVolumes: Rpc<'one-one', ListLocalVolumesRequest, ListLocalVolumesResponse>;
-  /** Gives up a volume's data, so that its next task starts empty. Deletes nothing. Needs feature level 9. */
+  /** Gives up a volume's data, so that its next task starts empty. Deletes nothing. */
   readonly releaseVolume: Rpc<'one-one', ReleaseVolumeRequest, ReleaseVolumeResponse>;
-  /** Pins a volume to a node that has a copy of it. Needs feature level 9. */
+  /** Pins a volume to a node that has a copy of it. */
   readonly adoptVolume: Rpc<'one-one', AdoptVolumeRequest, AdoptVolumeResponse>;
   /** Looks at paths on nodes. Callers: admins. */
   readonly inspectHostPaths: Rpc<'one-one', InspectHostPathsRequest, InspectHostPathsResponse>;
