@@ -3,10 +3,13 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { ensureDebianPackages, eventually, mustRunCommand, TEST_PACKAGES } from '@skep/testing';
-import { ADDRESSES, createRecordedCluster, type RecordedCluster } from './recorded-cluster.ts';
+import { ADDRESSES, clockBehindBy, createRecordedCluster, type RecordedCluster } from './recorded-cluster.ts';
 import { CONTEXT_LEVEL, createContext } from './recorded-context.ts';
 import { COPIES_LEVEL, createCopies, describeCopies, saveCopies } from './recorded-copies.ts';
+import { createProject, describeProject, PROJECT_LEVEL } from './recorded-project.ts';
+import { createSeries, measureEarlierStep, SERIES_LEVEL } from './recorded-series.ts';
 import { createStack, describeStack, REPOSITORY, STACK_LEVEL } from './recorded-stack.ts';
+import { createUser, swarmctlOfUser, USER_LEVEL } from './recorded-user.ts';
 import { buildRelease, recordingsOf, RELEASES } from './releases.ts';
 import { readSurface } from './surface.ts';
 import { createWorkload, describeNodes, describeWorkload, EARLY_SNAPSHOTS, TIMEOUT_MS } from './workload.ts';
@@ -19,27 +22,29 @@ const RECORDED = recordingsOf(release);
 const hasStack = release.featureLevel >= STACK_LEVEL;
 const hasCopies = release.featureLevel >= COPIES_LEVEL;
 const hasContext = release.featureLevel >= CONTEXT_LEVEL;
-
-function clockBehindBy(years: number): Record<string, string> {
-  return { NODE_OPTIONS: `--import=data:text/javascript,(now=>Date.now=()=>now()-${years * YEAR_MS})(Date.now)` };
-}
+const hasUser = release.featureLevel >= USER_LEVEL;
+const hasProject = release.featureLevel >= PROJECT_LEVEL;
+const hasSeries = release.featureLevel >= SERIES_LEVEL;
 
 /**
  * The recorded certificates must be valid whenever the tests run: from two years before the recording until 17 years
  * after it. The first one always lasts 90 days, so the manager starts a year earlier still and then renews it.
  */
-async function formCluster({ manager, worker, swarmctlOn }: RecordedCluster): Promise<void> {
+async function formCluster(cluster: RecordedCluster): Promise<void> {
+  const { manager, worker, swarmctlOn } = cluster;
   const swarmctl = swarmctlOn(manager);
-  await manager.start(clockBehindBy(3));
+  await manager.start(clockBehindBy(3 * YEAR_MS));
   await swarmctl('init', '--advertise-addr', ADDRESSES.m1);
   await swarmctl('cluster', 'update', '--certificate-validity', `${19 * 365 * 24}h`, '--node-down-grace', '5m');
   const token = (await swarmctl('join-token', 'worker', '--quiet')).trim();
   await manager.stop();
-  await Promise.all([manager.start(clockBehindBy(2)), worker.start()]);
+  await Promise.all([manager.start(clockBehindBy(2 * YEAR_MS)), worker.start()]);
   const join = (): Promise<string> =>
     swarmctlOn(worker)('join', '--token', token, '--advertise-addr', ADDRESSES.w1, `${ADDRESSES.m1}:2377`);
   await eventually(join, { timeoutMs: TIMEOUT_MS, what: 'the worker joins' });
+  if (hasUser) await createUser(cluster, `${RECORDED}/user.bundle`, `${RECORDED}/swarmctl-of-user`);
   await manager.stop();
+  if (hasSeries) await measureEarlierStep(cluster);
   await manager.start(EARLY_SNAPSHOTS);
   await eventually(() => swarmctl('node', 'ls'), { timeoutMs: TIMEOUT_MS, what: 'the manager leads' });
 }
@@ -51,6 +56,7 @@ async function recordState(cluster: RecordedCluster): Promise<void> {
   if (hasContext) await createContext(cluster, `${RECORDED}/swarmctl`);
   if (hasStack) await createStack(cluster);
   if (hasCopies) await createCopies(cluster);
+  if (hasProject) await createProject(cluster, swarmctlOfUser(cluster, `${RECORDED}/swarmctl-of-user`));
   await createWorkload(swarmctl, manager);
   await swarmctl('cluster', 'backup', `${RECORDED}/cluster.backup`);
   const expected = {
@@ -61,6 +67,8 @@ async function recordState(cluster: RecordedCluster): Promise<void> {
       copies: await describeCopies(cluster),
       volumes: await saveCopies(cluster, `${RECORDED}/volumes.tar.gz`),
     }),
+    ...(hasProject && { project: await describeProject(swarmctl) }),
+    ...(hasSeries && { series: await createSeries(cluster) }),
   };
   writeFileSync(`${RECORDED}/expected.json`, `${JSON.stringify(expected, undefined, 2)}\n`);
   for (const node of [manager, worker]) {

@@ -1,5 +1,6 @@
-import { mkdirSync } from 'node:fs';
+import { mkdirSync, rmSync } from 'node:fs';
 import { buildTestImage, ClusterNode, Lab, mustRunCommand, releasedProgram } from '@skep/testing';
+import { recordingsOf, type Release } from './releases.ts';
 import { BACKUP_ENVIRONMENT, type Swarmctl, TIMEOUT_MS } from './workload.ts';
 
 /** State directories contain addresses, and a lab's subnet varies, so each host gets a fixed second address. */
@@ -15,6 +16,11 @@ export interface RecordedCluster {
   readonly manager: ClusterNode;
   readonly worker: ClusterNode;
   readonly swarmctlOn: (node: ClusterNode) => Swarmctl;
+}
+
+/** The environment of a process whose clock is behind. */
+export function clockBehindBy(durationMs: number): Record<string, string> {
+  return { NODE_OPTIONS: `--import=data:text/javascript,(now=>Date.now=()=>now()-(${durationMs}))(Date.now)` };
 }
 
 export async function createRecordedCluster(release: string): Promise<RecordedCluster> {
@@ -37,4 +43,11 @@ export async function createRecordedCluster(release: string): Promise<RecordedCl
         timeoutMs: TIMEOUT_MS,
       });
   return { lab, manager, worker, swarmctlOn };
+}
+
+/** Replaces the state directory of a stopped node with the one that a release wrote. */
+export async function unpackState(release: Release, { kind, stateDirectory }: ClusterNode): Promise<void> {
+  rmSync(stateDirectory, { recursive: true, force: true });
+  mkdirSync(stateDirectory, { recursive: true });
+  await mustRunCommand(['tar', '-xzf', `${recordingsOf(release)}/${kind}-state.tar.gz`, '-C', stateDirectory]);
 }

@@ -1,8 +1,9 @@
 import { writeFileSync } from 'node:fs';
 import { RpcChannel } from '@skep/adapter-grpc';
-import type { Cluster, ContainersMethods, Service, VolumeCopyRecord } from '@skep/contracts';
+import type { Cluster, ContainersMethods, Service, VolumeCopyRecord, VolumePin } from '@skep/contracts';
 import { eventually, mustRunCommand } from '@skep/testing';
 import type { RecordedCluster } from './recorded-cluster.ts';
+import { PROJECT } from './recorded-project.ts';
 import { ROW } from './recorded-stack.ts';
 import { json, TIMEOUT_MS } from './workload.ts';
 
@@ -48,21 +49,27 @@ export async function createCopies(cluster: RecordedCluster): Promise<void> {
   await eventually(areStamped, { timeoutMs: TIMEOUT_MS, what: 'the stamps of both copies' });
 }
 
-/** The records in a volume's pin. The current copy's is the first. */
-async function copiesOf({ manager }: RecordedCluster, volume: string): Promise<readonly VolumeCopyRecord[]> {
+async function listPins({ manager }: RecordedCluster): Promise<readonly VolumePin[]> {
   const channel = new RpcChannel({ address: `unix://${manager.socketPath}` });
   const listing = channel.client<ContainersMethods>('Containers').listContainers({}, { deadlineMs: 10_000 });
-  const { volumes } = await listing.finally(() => channel.close());
-  return volumes.find(({ id }) => id === volume)?.copies?.items ?? [];
+  return (await listing.finally(() => channel.close())).volumes;
+}
+
+/** The records in a volume's pin. The current copy's is the first. */
+async function copiesOf(cluster: RecordedCluster, volume: string): Promise<readonly VolumeCopyRecord[]> {
+  return (await listPins(cluster)).find(({ id }) => id === volume)?.copies?.items ?? [];
 }
 
 /** What `createCopies` has stored, and the identity of the other stack's volume. */
 export async function describeCopies(cluster: RecordedCluster): Promise<Record<string, unknown>> {
   const swarmctl = cluster.swarmctlOn(cluster.manager);
+  const pin = (await listPins(cluster)).find(({ id }) => id === VOLUME);
   return {
     isEncrypted: (await json<Cluster[]>(swarmctl, 'cluster inspect'))[0]?.encryption?.enabled,
     spec: (await json<Service[]>(swarmctl, 'service inspect notes_db'))[0]?.spec,
-    records: await copiesOf(cluster, VOLUME),
+    records: pin?.copies?.items,
+    backupPolicy: pin?.backupPolicy,
+    lastRestore: pin?.lastRestore,
     backups: await json(swarmctl, `volume backups ${VOLUME}`),
     shopIdentity: (await copiesOf(cluster, 'shop_rows'))[0]?.identity,
   };
@@ -72,9 +79,12 @@ export async function volumesDirectory({ worker }: RecordedCluster): Promise<str
   return `${(await worker.host.engine.json<{ DockerRootDir: string }>('GET', '/info')).DockerRootDir}/volumes`;
 }
 
-/** Writes the copies to `archive`, with their stamps. */
+/** Writes the copies to `archive`, with their stamps, and the pinned volumes of the stack PROJECT. */
 export async function saveCopies(cluster: RecordedCluster, archive: string): Promise<readonly EngineVolume[]> {
-  const names = (await copiesOf(cluster, VOLUME)).map(({ name }) => name);
+  const names = [
+    ...(await copiesOf(cluster, VOLUME)).map(({ name }) => name),
+    ...(await listPins(cluster)).filter(({ stack }) => stack === PROJECT).map(({ id }) => id),
+  ];
   await mustRunCommand(['tar', '-czf', archive, '-C', await volumesDirectory(cluster), ...names]);
   const { Volumes } = await cluster.worker.host.engine.json<{ Volumes: EngineVolume[] }>('GET', '/volumes');
   return Volumes.filter(({ Name }) => names.includes(Name)).map(({ Name, Labels }) => ({ Name, Labels }));

@@ -12,10 +12,27 @@ import {
 } from '@skep/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { expectIntact } from '../losses.ts';
-import { ADDRESSES, createRecordedCluster, type RecordedCluster } from './recorded-cluster.ts';
+import {
+  ADDRESSES,
+  clockBehindBy,
+  createRecordedCluster,
+  type RecordedCluster,
+  unpackState,
+} from './recorded-cluster.ts';
 import { CONTEXT, CONTEXT_LEVEL, createLaptop, SSH_ACCOUNT } from './recorded-context.ts';
 import { COPIES_LEVEL, describeCopies, loadCopies, REPLACED_ROW, VOLUME, volumesDirectory } from './recorded-copies.ts';
+import {
+  describeProject,
+  EDITED,
+  installBusybox,
+  PROJECT,
+  PROJECT_FILES,
+  PROJECT_LEVEL,
+  writeProject,
+} from './recorded-project.ts';
+import { readSeries, SERIES_LEVEL } from './recorded-series.ts';
 import { describeStack, REPOSITORY, request, ROW, STACK_LEVEL } from './recorded-stack.ts';
+import { swarmctlOfUser, USER, USER_LEVEL } from './recorded-user.ts';
 import { recordingsOf, RELEASES } from './releases.ts';
 import {
   CONFIG,
@@ -27,6 +44,10 @@ import {
   SECRET,
   TIMEOUT_MS,
 } from './workload.ts';
+
+const HOUR_MS = 60 * 60_000;
+/** From this feature level on, a pin stores its backup policy and its last restore. */
+const PIN_RECORDS_LEVEL = 11;
 
 let cluster: RecordedCluster;
 const swarmctl = (...args: string[]) => cluster.swarmctlOn(cluster.manager)(...args);
@@ -55,13 +76,19 @@ describe.each(RELEASES)('release $name', (release) => {
   const expected = JSON.parse(readFileSync(`${RECORDED}/expected.json`, 'utf8'));
   const hasStack = release.featureLevel >= STACK_LEVEL;
   const hasCopies = release.featureLevel >= COPIES_LEVEL;
+  const hasProject = release.featureLevel >= PROJECT_LEVEL;
+
+  /** A swarmctl with a copy of the user's recorded context. */
+  function asUser() {
+    const config = `${cluster.lab.host('client').directory}/swarmctl-of-user`;
+    cpSync(`${RECORDED}/swarmctl-of-user`, config, { recursive: true });
+    return swarmctlOfUser(cluster, config);
+  }
 
   beforeAll(async () => {
     cluster = await createRecordedCluster(CURRENT_RELEASE);
-    for (const { kind, stateDirectory } of [cluster.manager, cluster.worker]) {
-      mkdirSync(stateDirectory, { recursive: true });
-      await mustRunCommand(['tar', '-xzf', `${RECORDED}/${kind}-state.tar.gz`, '-C', stateDirectory]);
-    }
+    for (const node of [cluster.manager, cluster.worker]) await unpackState(release, node);
+    if (hasProject) await installBusybox(cluster);
     if (hasCopies) await loadCopies(cluster, `${RECORDED}/volumes.tar.gz`, expected.volumes);
     if (!hasStack) return;
     mkdirSync(REPOSITORY, { recursive: true });
@@ -190,6 +217,14 @@ describe.each(RELEASES)('release $name', (release) => {
         expectIntact('the row', await row(), ROW);
       });
 
+      if (release.featureLevel >= PIN_RECORDS_LEVEL)
+        it('has its stored backup policy and the record of its last restore', async () => {
+          const { backupPolicy, lastRestore, records } = expected.copies;
+          expect(backupPolicy).toMatchObject({ policy: { method: 'live' }, stack: 'notes' });
+          expect(lastRestore).toMatchObject({ operationId: records[1].replacedBy, volumes: [VOLUME], hadCopy: true });
+          expect(await describeCopies(cluster)).toMatchObject({ backupPolicy, lastRestore });
+        });
+
       it('has its exact route with HSTS', async () => {
         const response = await until('the route', () => request(cluster, 'https://notes.test/health'));
         expect(response).toMatch(/^strict-transport-security:/im);
@@ -216,6 +251,59 @@ describe.each(RELEASES)('release $name', (release) => {
       it('gets the replaced copy back when the restore is undone', async () => {
         await swarmctl('volume', 'restore', '--undo', VOLUME);
         expectIntact('the row', await row(), REPLACED_ROW);
+      });
+    });
+
+  if (hasProject)
+    describe('a project that the release built and sent', () => {
+      const read = (file) => until('app runs', () => swarmctl('exec', 'blog_app.1', '/busybox', 'cat', file));
+
+      /** The kinds of artifact that the manager has taken from the repository. */
+      function restoredKinds() {
+        const lines = readFileSync(`${cluster.manager.host.logDirectory}/manager.log`, 'utf8').split('\n');
+        const restored = lines.filter((line) => line.includes('artifact-restored'));
+        return [...new Set(restored.map((line) => JSON.parse(line).artifact.split('=')[0]))];
+      }
+
+      it('has its spec and the origin of its revision', async () => {
+        expect(JSON.stringify(expected.project.revisions)).toContain('first post');
+        expect(await describeProject(swarmctl)).toMatchObject(expected.project);
+      });
+
+      // The engine is new.
+      it("gets its image from the release's restic snapshot, and its files from the worker's state", async () => {
+        expectIntact('the image', await read('/title'), PROJECT_FILES.title);
+        expectIntact('the sent file', await read('/site/index.html'), PROJECT_FILES['site/index.html']);
+        expect(restoredKinds()).toEqual(['image']);
+      });
+
+      it("gets its files from the release's restic snapshots once the worker has lost them", async () => {
+        await cluster.worker.stop();
+        rmSync(`${cluster.worker.stateDirectory}/worker/projects`, { recursive: true });
+        await cluster.worker.start();
+        await swarmctl('service', 'update', '--force', 'blog_app');
+        expectIntact('the sent file', await read('/site/index.html'), PROJECT_FILES['site/index.html']);
+        expect(restoredKinds()).toEqual(['image', 'sent']);
+      });
+
+      it("takes an edit in its writable folder, and keeps the container's own", async () => {
+        const file = writeProject(cluster, { 'conf/untouched.ini': 'sent again\n' });
+        await asUser()('stack', 'deploy', '--no-resolve-image', '-c', file, PROJECT);
+        expect(await read('/conf/untouched.ini')).toBe('sent again\n');
+        expectIntact("the container's edit", await read('/conf/edited.ini'), EDITED);
+      });
+    });
+
+  if (release.featureLevel >= USER_LEVEL)
+    describe('a user that the release created', () => {
+      it('reaches the cluster with the TLS context that the release saved', async () => {
+        expect(await describeNodes(asUser())).toMatchObject(expected.nodes);
+      });
+
+      it("reaches the cluster after an import of the release's bundle", async () => {
+        const onLaptop = swarmctlOfUser(cluster, `${cluster.lab.host('client').directory}/imported`);
+        await onLaptop('context', 'import', USER, `${RECORDED}/user.bundle`);
+        expect(await describeNodes(onLaptop)).toMatchObject(expected.nodes);
       });
     });
 
@@ -249,4 +337,25 @@ describe.each(RELEASES)('release $name', (release) => {
       await expectWebToServe('1');
     });
   });
+
+  if (release.featureLevel >= SERIES_LEVEL)
+    describe('series that the release measured', () => {
+      beforeAll(() => cluster.worker.stop());
+
+      // Points expire, so the manager's clock is set by the recording. The finer spans have expired by then, and cannot
+      // stand in for the one that is read.
+      it.each([
+        ['hour', 0],
+        ['day', 2 * HOUR_MS],
+        ['week', 48 * HOUR_MS],
+      ])('have their points of the %s', async (span, laterMs) => {
+        const { atMs, subjects, points } = expected.series;
+        await cluster.manager.stop();
+        await unpackState(release, cluster.manager);
+        await cluster.manager.start(clockBehindBy(Date.now() - atMs - laterMs));
+        expect(points[span].flat()).not.toEqual([]);
+        const series = await until('the series', () => readSeries(cluster, span, subjects));
+        expect(series).toEqual(points[span].map((recorded) => expect.arrayContaining(recorded)));
+      });
+    });
 });

@@ -54,6 +54,12 @@ export const RELEASES: readonly Release[] = [
     featureLevel: 10,
     build: [COMPILE, BUNDLE],
   },
+  {
+    name: 'be669119',
+    commit: 'be66911984031ce2308f07fcb3fa6c4a59c7563f',
+    featureLevel: 11,
+    build: [COMPILE, BUNDLE],
+  },
 ];
 
 /** The full suite upgrades from the newest release, the release suite from the others, and any other run from all. */
