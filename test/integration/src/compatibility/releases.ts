@@ -1,5 +1,6 @@
 import { existsSync, mkdirSync, renameSync, rmSync, symlinkSync } from 'node:fs';
 import path from 'node:path';
+import { mustExist } from '@skep/base';
 import {
   findOnPath,
   LAB_CACHE,
@@ -62,12 +63,8 @@ export const RELEASES: readonly Release[] = [
   },
 ];
 
-/** The full suite upgrades from the newest release, the release suite from the others, and any other run from all. */
-export function releasesToUpgradeFrom(): readonly Release[] {
-  const suite = process.env['SKEP_SUITE'];
-  if (suite === 'full') return RELEASES.slice(-1);
-  return suite === 'release' ? RELEASES.slice(0, -1) : RELEASES;
-}
+/** The only release that a running cluster can be upgraded from. */
+export const PREVIOUS_RELEASE = mustExist(RELEASES.at(-1), 'a release');
 
 /** The directory with what record.ts has recorded from a release's programs. */
 export function recordingsOf({ name }: Release): string {

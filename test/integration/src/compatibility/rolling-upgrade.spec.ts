@@ -1,19 +1,12 @@
 import { rmSync } from 'node:fs';
 import { RpcChannel } from '@skep/adapter-grpc';
-import {
-  buildTestImage,
-  type ClusterNode,
-  CURRENT_RELEASE,
-  eventually,
-  LabCluster,
-  type Load,
-  releasedProgram,
-} from '@skep/testing';
+import { FEATURE_LEVEL_SUPPORTED } from '@skep/store';
+import { buildTestImage, type ClusterNode, CURRENT_RELEASE, eventually, LabCluster, type Load } from '@skep/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ClusterFixture, containerOf } from '../cluster-fixture.ts';
 import { build, importBase } from '../layered-images.ts';
 import { expectNoLostRequest } from '../losses.ts';
-import { cachedRelease, needsHistory, releasesToUpgradeFrom } from './releases.ts';
+import { cachedRelease, needsHistory, PREVIOUS_RELEASE } from './releases.ts';
 import {
   BACKUP_ENVIRONMENT,
   CONFIG,
@@ -81,7 +74,7 @@ async function write(swarmctl: Swarmctl, name: string) {
   await swarmctl('service', 'rm', name);
 }
 
-/** Between a current worker and an older one, which gives and gets whole copies below feature level 10. */
+/** Between a current worker and one of the release. */
 async function copyImagesBothWays(swarmctl: Swarmctl) {
   for (const { name, host } of fixture.cluster.workers) {
     const image = await build(host, await importBase(host), name);
@@ -108,157 +101,144 @@ async function copyImagesBothWays(swarmctl: Swarmctl) {
 }
 
 // Each step changes the cluster for the next.
-for (const release of releasesToUpgradeFrom())
-  describe(`a rolling upgrade from ${release.name}`, await needsHistory(release), () => {
-    const hasRootRotation = release.name !== '220734c';
-    let released = '';
-    let backup = '';
-    /** Leads until the other managers are upgraded. */
-    let last: ClusterNode;
-    let before: { workload: object; nodes: object[]; containers: string[] };
-    const loads: Load[] = [];
+describe(`a rolling upgrade from ${PREVIOUS_RELEASE.name}`, await needsHistory(PREVIOUS_RELEASE), () => {
+  let released = '';
+  let backup = '';
+  /** Leads until the other managers are upgraded. */
+  let last: ClusterNode;
+  let before: { workload: object; nodes: object[]; containers: string[] };
+  const loads: Load[] = [];
 
-    beforeAll(async () => {
-      released = await cachedRelease(release);
-      fixture.cluster = await LabCluster.create({
-        name: 'it-upgrade',
-        managerCount: 3,
-        workerCount: 2,
-        images: await Promise.all([buildTestImage(), buildTestImage({ version: '2' })]),
-        release: released,
-        environment: EARLY_SNAPSHOTS,
-      });
-      last = await fixture.leader();
-      const swarmctl = swarmctlOf(released, last);
-      // As the docs advise for an upgrade on slow machines.
-      await swarmctl('cluster', 'update', '--node-down-grace', '60s');
-      await createWorkload(swarmctl, last);
-      const mount = 'type=volume,source=db-{{.Task.Slot}},target=/data';
-      await swarmctl('service', 'create', '--name', 'db', '--replicas', '2', '--mount', mount, 'skep/web:1');
-      backup = `${fixture.cluster.client.directory}/cluster.backup`;
-      await swarmctl('cluster', 'backup', backup);
-      const [workload, nodes] = [await describeWorkload(swarmctl), await describeNodes(swarmctl)];
-      before = { workload, nodes, containers: await containers() };
-      await startLoads();
-    }, SETUP_TIMEOUT_MS);
-
-    afterAll(async () => {
-      fixture.closeChannels();
-      await fixture.maybeCluster?.destroy();
+  beforeAll(async () => {
+    released = await cachedRelease(PREVIOUS_RELEASE);
+    fixture.cluster = await LabCluster.create({
+      name: 'it-upgrade',
+      managerCount: 3,
+      workerCount: 2,
+      images: await Promise.all([buildTestImage(), buildTestImage({ version: '2' })]),
+      release: released,
+      environment: EARLY_SNAPSHOTS,
     });
+    last = await fixture.leader();
+    const swarmctl = swarmctlOf(released, last);
+    // Five nodes share the processors, so a heartbeat can be later than the default allows.
+    await swarmctl('cluster', 'update', '--node-down-grace', '60s');
+    await createWorkload(swarmctl, last);
+    const mount = 'type=volume,source=db-{{.Task.Slot}},target=/data';
+    await swarmctl('service', 'create', '--name', 'db', '--replicas', '2', '--mount', mount, 'skep/web:1');
+    backup = `${fixture.cluster.client.directory}/cluster.backup`;
+    await swarmctl('cluster', 'backup', backup);
+    const [workload, nodes] = [await describeWorkload(swarmctl), await describeNodes(swarmctl)];
+    before = { workload, nodes, containers: await containers() };
+    await startLoads();
+  }, SETUP_TIMEOUT_MS);
 
-    /** On each worker: from outside to the published port, and from a container to the virtual IP. */
-    async function startLoads() {
-      const control = fixture.control(last);
-      const { service } = await control.getService({ reference: 'web' }, { deadlineMs: 10_000 });
-      for (const task of await fixture.running('agent', 2)) {
-        const { host } = await fixture.workerOf(task);
-        const paths = [
-          { probe: fixture.cluster.client.probe(), url: `http://${host.address}:${PUBLISHED_PORT}/health` },
-          {
-            probe: await host.containerProbe(containerOf(task)),
-            url: `http://${service.endpoint.virtualIps.at(-1)?.address}/health`,
-          },
-        ];
-        for (const { probe, url } of paths) {
-          await until(`${url} answers`, () => probe.get(url));
-          loads.push(await probe.startLoad(url, { concurrency: 1, intervalMs: 100 }));
-        }
+  afterAll(async () => {
+    fixture.closeChannels();
+    await fixture.maybeCluster?.destroy();
+  });
+
+  /** On each worker: from outside to the published port, and from a container to the virtual IP. */
+  async function startLoads() {
+    const control = fixture.control(last);
+    const { service } = await control.getService({ reference: 'web' }, { deadlineMs: 10_000 });
+    for (const task of await fixture.running('agent', 2)) {
+      const { host } = await fixture.workerOf(task);
+      const paths = [
+        { probe: fixture.cluster.client.probe(), url: `http://${host.address}:${PUBLISHED_PORT}/health` },
+        {
+          probe: await host.containerProbe(containerOf(task)),
+          url: `http://${service.endpoint.virtualIps.at(-1)?.address}/health`,
+        },
+      ];
+      for (const { probe, url } of paths) {
+        await until(`${url} answers`, () => probe.get(url));
+        loads.push(await probe.startLoad(url, { concurrency: 1, intervalMs: 100 }));
       }
     }
+  }
 
-    it('takes writes under an old leader, through new followers and with a new worker', async () => {
-      last = await fixture.leader();
-      const followers = await fixture.followers();
-      for (const follower of followers) {
-        await restart(follower, CURRENT_RELEASE);
-        if (follower === followers[1]) await restart(fixture.cluster.node('w1'), CURRENT_RELEASE);
-        await write(swarmctlOf(CURRENT_RELEASE, follower), `through-${follower.name}`);
-      }
-      expect((await fixture.leader()).release).toBe(released);
-    });
-
-    it('takes writes under a new leader, through an old follower and with an old worker', async () => {
-      await last.stop();
-      await fixture.leader();
-      await restart(last, released);
-      await write(swarmctlOf(released, last), 'new-leader');
-      expect((await fixture.leader()).release).toBe(CURRENT_RELEASE);
-    });
-
-    it('has every object once all nodes are upgraded', async () => {
-      await restart(last, CURRENT_RELEASE);
-      const swarmctl = swarmctlOf(CURRENT_RELEASE, last);
-      await until('the new feature level, with w2 connected', async () => {
-        expect(await swarmctl('cluster', 'inspect', '--format', '{{.featureLevel}}')).toBe('11\n');
-        expect((await fixture.nodes()).filter(({ status }) => status.state === 'ready')).toHaveLength(2);
-      });
-      if (!hasRootRotation)
-        await expect(swarmctl('cluster', 'ca', '--rotate')).rejects.toThrow('the worker is too old on w2');
-      if (release.featureLevel >= 9) await copyImagesBothWays(swarmctl);
-      await restart(fixture.cluster.node('w2'), CURRENT_RELEASE);
-      expect(await describeWorkload(swarmctl)).toMatchObject(before.workload);
-      expect(await describeNodes(swarmctl)).toMatchObject(before.nodes);
-    });
-
-    it('has pinned the volumes where their tasks run', async () => {
-      const places = (await fixture.running('db', 2)).map(({ slot, nodeId }) => ({
-        id: `db-${slot}`,
-        nodeId,
-        created: true,
-      }));
-      const channel = new RpcChannel({ address: `unix://${last.socketPath}` });
-      await until('both pins', async () => {
-        const { volumes } = await channel.client('Containers').listContainers({}, { deadlineMs: 10_000 });
-        expect(volumes).toEqual(expect.arrayContaining(places.map((place) => expect.objectContaining(place))));
-      }).finally(() => channel.close());
-    });
-
-    it('serves the old swarmctl from new managers', async () => {
-      const swarmctl = swarmctlOf(released, last);
-      await write(swarmctl, 'old-client');
-      expect(await describeWorkload(swarmctl)).toEqual(before.workload);
-    });
-
-    it('has restarted no container and lost no request', async () => {
-      expect(await containers()).toEqual(before.containers);
-      expect(loads).toHaveLength(4);
-      for (const load of loads) {
-        const summary = await load.stop({ atLeast: 20 });
-        expectNoLostRequest(summary);
-      }
-    });
-
-    it("restores the release's backup after every manager is lost, and keeps the containers", async () => {
-      for (const manager of fixture.cluster.managers) {
-        await manager.stop();
-        rmSync(manager.stateDirectory, { recursive: true });
-      }
-      await last.start();
-      const swarmctl = swarmctlOf(CURRENT_RELEASE, last);
-      await swarmctl('cluster', 'restore', '--yes', '--advertise-addr', last.host.address, backup);
-      expect(await describeWorkload(swarmctl)).toMatchObject(before.workload);
-      // It completes only on workers that have reconnected.
-      await swarmctl('service', 'create', '--name', 'everywhere', '--mode', 'global', 'skep/web:1');
-      await runningTasks(swarmctl, 'everywhere', 2);
-      expect(await containers()).toEqual(before.containers);
-    });
-
-    // Roots of the first release cannot sign a chain of successors.
-    if (!hasRootRotation)
-      it("rotates the release's root twice, and still accepts a bundle from before", async () => {
-        const swarmctl = swarmctlOf(CURRENT_RELEASE, last);
-        const { client } = fixture.cluster;
-        const asUser = (...args: string[]) =>
-          client.exec([releasedProgram('swarmctl'), ...args], { env: { SKEP_CONFIG: `${client.directory}/skep` } });
-        for (const { id, manager, status } of await fixture.nodes()) {
-          if (manager === undefined && status.address === '') await swarmctl('node', 'rm', '--force', id);
-        }
-        await swarmctl('user', 'create', 'alice', '--role', 'admin', '--output', `${client.directory}/alice.bundle`);
-        await asUser('context', 'import', 'lab', `${client.directory}/alice.bundle`);
-        await swarmctl('cluster', 'ca', '--rotate');
-        const root = await swarmctl('cluster', 'ca', '--rotate');
-        expect(await asUser('cluster', 'ca', '--context', 'lab')).toMatchObject({ code: 0, stdout: root });
-        expect(await containers()).toEqual(before.containers);
-      });
+  it('serves the new swarmctl from old managers', async () => {
+    const swarmctl = swarmctlOf(CURRENT_RELEASE, last);
+    await write(swarmctl, 'new-client');
+    expect(await describeWorkload(swarmctl)).toMatchObject(before.workload);
   });
+
+  it('takes writes under an old leader, through new followers and with a new worker', async () => {
+    last = await fixture.leader();
+    const followers = await fixture.followers();
+    for (const follower of followers) {
+      await restart(follower, CURRENT_RELEASE);
+      if (follower === followers[1]) await restart(fixture.cluster.node('w1'), CURRENT_RELEASE);
+      await write(swarmctlOf(CURRENT_RELEASE, follower), `through-${follower.name}`);
+    }
+    expect((await fixture.leader()).release).toBe(released);
+  });
+
+  it('takes writes under a new leader, through an old follower and with an old worker', async () => {
+    await last.stop();
+    await fixture.leader();
+    await restart(last, released);
+    await write(swarmctlOf(released, last), 'new-leader');
+    expect((await fixture.leader()).release).toBe(CURRENT_RELEASE);
+  });
+
+  it('has every object once all nodes are upgraded', async () => {
+    await restart(last, CURRENT_RELEASE);
+    const swarmctl = swarmctlOf(CURRENT_RELEASE, last);
+    await until('the new feature level, with w2 connected', async () => {
+      expect(await swarmctl('cluster', 'inspect', '--format', '{{.featureLevel}}')).toBe(
+        `${FEATURE_LEVEL_SUPPORTED}\n`,
+      );
+      expect((await fixture.nodes()).filter(({ status }) => status.state === 'ready')).toHaveLength(2);
+    });
+    await copyImagesBothWays(swarmctl);
+    await write(swarmctl, 'new-level');
+    await restart(fixture.cluster.node('w2'), CURRENT_RELEASE);
+    expect(await describeWorkload(swarmctl)).toMatchObject(before.workload);
+    expect(await describeNodes(swarmctl)).toMatchObject(before.nodes);
+  });
+
+  it('keeps the volumes pinned where their tasks run', async () => {
+    const places = (await fixture.running('db', 2)).map(({ slot, nodeId }) => ({
+      id: `db-${slot}`,
+      nodeId,
+      created: true,
+    }));
+    const channel = new RpcChannel({ address: `unix://${last.socketPath}` });
+    await until('both pins', async () => {
+      const { volumes } = await channel.client('Containers').listContainers({}, { deadlineMs: 10_000 });
+      expect(volumes).toEqual(expect.arrayContaining(places.map((place) => expect.objectContaining(place))));
+    }).finally(() => channel.close());
+  });
+
+  it('serves the old swarmctl from new managers', async () => {
+    const swarmctl = swarmctlOf(released, last);
+    await write(swarmctl, 'old-client');
+    expect(await describeWorkload(swarmctl)).toEqual(before.workload);
+  });
+
+  it('has restarted no container and lost no request', async () => {
+    expect(await containers()).toEqual(before.containers);
+    expect(loads).toHaveLength(4);
+    for (const load of loads) {
+      const summary = await load.stop({ atLeast: 20 });
+      expectNoLostRequest(summary);
+    }
+  });
+
+  it("restores the release's backup after every manager is lost, and keeps the containers", async () => {
+    for (const manager of fixture.cluster.managers) {
+      await manager.stop();
+      rmSync(manager.stateDirectory, { recursive: true });
+    }
+    await last.start();
+    const swarmctl = swarmctlOf(CURRENT_RELEASE, last);
+    await swarmctl('cluster', 'restore', '--yes', '--advertise-addr', last.host.address, backup);
+    expect(await describeWorkload(swarmctl)).toMatchObject(before.workload);
+    // It completes only on workers that have reconnected.
+    await swarmctl('service', 'create', '--name', 'everywhere', '--mode', 'global', 'skep/web:1');
+    await runningTasks(swarmctl, 'everywhere', 2);
+    expect(await containers()).toEqual(before.containers);
+  });
+});

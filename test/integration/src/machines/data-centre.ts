@@ -1,4 +1,4 @@
-import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import {
   buildTestImage,
   type CommandResult,
@@ -105,6 +105,9 @@ export class DataCentre {
     await mustRunCommand(['sh', '-ec', extract, release.commit, checkout], { cwd: ROOT });
     cpSync(await cachedRelease(release), `${checkout}/deploy/dist/release`, { recursive: true });
     symlinkSync(`${ROOT}/node_modules`, `${checkout}/node_modules`);
+    // Its scripts would take the feature level from the libraries of this checkout.
+    const control = `${checkout}/deploy/debian/control`;
+    writeFileSync(control, readFileSync(control, 'utf8').replace('@FEATURE_LEVEL@', String(release.featureLevel)));
     await buildDeb(checkout, `${this.shared}/${release.name}`);
   }
 

@@ -1,10 +1,10 @@
+import { FEATURE_LEVEL_SUPPORTED } from '@skep/store';
 import { eventually } from '@skep/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { RELEASES } from '../compatibility/releases.ts';
+import { PREVIOUS_RELEASE as OLD } from '../compatibility/releases.ts';
 import type { SuiteMachine } from '../suite-machine.ts';
 import { countLogins, DataCentre, IMAGE } from './data-centre.ts';
 
-const OLD = RELEASES.find(({ name }) => name === 'cf003ee5');
 const UPGRADE = 'cluster upgrade --package /mnt/dist';
 const CREATE = 'swarmctl service create --quiet --no-resolve-image';
 
@@ -88,7 +88,6 @@ describe(`a cluster of ${OLD.name} with autolock, from a laptop`, () => {
     expect(await succeeds(`${UPGRADE} --plan`)).toMatch(
       /^1\. three \(manager, admin@10\.77\.0\.3\): upgrade from .*\n2\. two .*\n3\. one \(leader/,
     );
-    await fails('cluster reboot', 1, /Run "swarmctl cluster upgrade" first/);
     expect(await builds()).toEqual(before);
   });
 
@@ -116,7 +115,7 @@ describe(`a cluster of ${OLD.name} with autolock, from a laptop`, () => {
     for (const server of servers) expect(await countLogins(server)).toMatchObject({ refused: 0 });
     expect(await containers()).toEqual(containersBefore);
     expect(changed(buildsBefore, await builds())).toEqual(['one', 'two', 'three']);
-    expect(await succeeds('cluster inspect --format {{.featureLevel}}')).not.toBe(`${OLD.featureLevel}\n`);
+    expect(await succeeds('cluster inspect --format {{.featureLevel}}')).toBe(`${FEATURE_LEVEL_SUPPORTED}\n`);
     expect(await succeeds('cluster backup verify $(ls skep-*.backup | head -n 1)')).toMatch(/is valid[^]*3 service/);
   });
 

@@ -1,20 +1,11 @@
 import { mkdirSync, rmSync, symlinkSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
-import { CURRENT_RELEASE, ensureDebianPackages, eventually, nodeBinary } from '@skep/testing';
+import { ensureDebianPackages, eventually, nodeBinary } from '@skep/testing';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { clusterForFile, containerOf } from '../cluster-fixture.ts';
-import { cachedRelease, needsHistory, RELEASES, releasesToUpgradeFrom } from '../compatibility/releases.ts';
 import { expectIntact, expectNoneLost, lostRequests } from '../losses.ts';
 
 const fixture = clusterForFile('it-encrypt-all', { managers: 1, workers: 2, spareWorkers: 1 });
-
-const OLD_RELEASE = RELEASES.find(({ name }) => name === 'cf003ee5');
-const NEEDS_OLD_RELEASE = await needsHistory(OLD_RELEASE);
-
-/** Only the release suite builds the older releases. */
-function itWithOldRelease(name, test) {
-  if (releasesToUpgradeFrom().includes(OLD_RELEASE)) it(name, NEEDS_OLD_RELEASE, test);
-}
 
 const WAYS = ['route', 'tcp', 'udp', 'vip'];
 const TIMEOUT_MS = 60_000;
@@ -237,9 +228,8 @@ async function untilReady(name) {
   await until(`${name} is ready`, async () => expect((await nodeNamed(name))?.status.state).toBe('ready'));
 }
 
-async function restart(name, release, environment = {}) {
+async function restart(name, environment = {}) {
   await node(name).stop();
-  node(name).release = release;
   await node(name).start(environment);
 }
 
@@ -268,18 +258,6 @@ describe("the encryption of all containers' traffic", () => {
   it('is off at first, and every way can be read on the switch', async () => {
     expect(await encryption()).toBe('off');
     expect(await captured(askAll)).toEqual(ALL_SEEN);
-  });
-
-  itWithOldRelease('names a worker of an older release, and changes nothing', async () => {
-    await restart('w3', await cachedRelease(OLD_RELEASE));
-    expect(await join('w3')).toMatchObject({ code: 0 });
-    await untilReady('w3');
-    const { code, stderr } = await fixture.cluster.swarmctl(['cluster', 'update', '--encrypt']);
-    expect([code, stderr]).toEqual([1, expect.stringContaining('Node w3 runs a worker that is too old')]);
-    expect(await encryption()).toBe('off');
-    expect(await run('w1', 'ip', 'link')).not.toContain('skw');
-    await fixture.cluster.mustSwarmctl(['leave'], node('w3'));
-    await swarmctl('node', 'rm', '--force', 'w3');
   });
 
   it('names a closed port, and leaves the traffic as it was', async () => {
@@ -362,19 +340,9 @@ describe("the encryption of all containers' traffic", () => {
     await swarmctl('cluster', 'update', '--encrypt');
   });
 
-  itWithOldRelease('refuses an older machine, and stays on when an older swarmctl updates', async () => {
-    const { code, stderr } = await join('w3');
-    expect([code, stderr]).toEqual([1, expect.stringContaining('Skep on w3 is too old')]);
-    fixture.cluster.swarmctlRelease = await cachedRelease(OLD_RELEASE);
-    await swarmctl('cluster', 'update', '--task-history-limit', '3').finally(() => {
-      fixture.cluster.swarmctlRelease = CURRENT_RELEASE;
-    });
-    expect(await encryption()).toBe('on');
-  });
-
   it('covers a node that joins on a link of 1,400 bytes from its first packet', async () => {
     await run('w3', 'ip', 'link', 'set', 'eth0', 'mtu', '1400');
-    await restart('w3', CURRENT_RELEASE);
+    await restart('w3');
     let newcomer;
     const seen = await captured(() =>
       underLoad(async () => {
@@ -408,7 +376,7 @@ describe("the encryption of all containers' traffic", () => {
       const load = await underLoad(async () => {
         await swarmctl('network', 'rotate-keys', 'w2');
         await until('the new key alone', async () => expect(await slotsOf('w2')).toEqual([1]));
-        await restart('w1', CURRENT_RELEASE);
+        await restart('w1');
         await askAll();
       });
       expectNoneLost('requests', load.failures);
@@ -423,7 +391,7 @@ describe("the encryption of all containers' traffic", () => {
   it('loses no packet when a worker restarts', async () => {
     const load = await underLoad(async () => {
       const before = await nodeNamed('w2');
-      await restart('w2', CURRENT_RELEASE);
+      await restart('w2');
       await until('the new worker', async () => {
         const { status, description } = await nodeNamed('w2');
         expect(status.sinceAtMs).toBeGreaterThan(before.status.sinceAtMs);
@@ -439,7 +407,7 @@ describe("the encryption of all containers' traffic", () => {
     const bin = `${node('w3').host.directory}/bin`;
     const links = `IFS=:; for directory in $PATH; do ln -s "$directory"/* ${bin}/ 2> /dev/null; done`;
     await run('w3', 'sh', '-c', `mkdir ${bin}; ${links}; rm ${bin}/wg`);
-    await restart('w3', CURRENT_RELEASE, { PATH: bin });
+    await restart('w3', { PATH: bin });
     await until('the problem', async () => {
       const { problems } = JSON.parse((await fixture.cluster.swarmctl(['status', '--format', 'json'])).stdout);
       const reason = expect.stringMatching(/this node cannot.*wireguard-tools/);
@@ -498,7 +466,7 @@ describe("the encryption of all containers' traffic", () => {
     const machine = { socketPath: `${sockets}/manager.sock` };
     const init = () => fixture.cluster.swarmctl(['init', '--encrypt', '--advertise-addr', w3.host.address], machine);
     expect((await init()).stderr).toMatch(/cannot encrypt, so nothing was changed.*wireguard-tools/s);
-    await restart('w3', CURRENT_RELEASE);
+    await restart('w3');
     expect(await init()).toMatchObject({ code: 0, stdout: expect.stringContaining('has also joined') });
     expect(await fixture.cluster.mustSwarmctl(['info'], machine)).toMatch(/^Encryption:?\s+on$/m);
     await until('the rule against clear text', async () => {
