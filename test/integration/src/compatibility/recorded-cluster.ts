@@ -8,7 +8,8 @@ export const ADDRESSES = { m1: '192.0.2.1', w1: '192.0.2.2' } as const;
 
 /** They also contain paths, so the lab has the same name when it is recorded and when it is tested. */
 const LAB_NAME = 'it-recorded';
-export const LAB_DIRECTORY = `/run/skep-lab/${LAB_NAME}`;
+const RUN_DIRECTORY = '/run/skep-lab';
+export const LAB_DIRECTORY = `${RUN_DIRECTORY}/${LAB_NAME}`;
 
 /** The machines on which the state directories are recorded and opened again. No process runs yet. */
 export interface RecordedCluster {
@@ -23,14 +24,16 @@ export function clockBehindBy(durationMs: number): Record<string, string> {
   return { NODE_OPTIONS: `--import=data:text/javascript,(now=>Date.now=()=>now()-(${durationMs}))(Date.now)` };
 }
 
-export async function createRecordedCluster(release: string): Promise<RecordedCluster> {
-  const images = await Promise.all([buildTestImage(), buildTestImage({ version: '2' })]);
-  const hosts = [{ name: 'm1' }, { name: 'w1', engine: true }];
-  const lab = await Lab.create({ name: LAB_NAME, hosts, clients: ['client'], images });
+/** Without an engine, only the manager can run. It needs none of the recorded paths, so that lab has its own name. */
+export async function createRecordedCluster(release: string, { hasEngine = true } = {}): Promise<RecordedCluster> {
+  const name = hasEngine ? LAB_NAME : `${LAB_NAME}-managers`;
+  const images = hasEngine ? await Promise.all([buildTestImage(), buildTestImage({ version: '2' })]) : [];
+  const hosts = [{ name: 'm1' }, { name: 'w1', engine: hasEngine }];
+  const lab = await Lab.create({ name, hosts, clients: ['client'], images });
   for (const [host, address] of Object.entries(ADDRESSES)) {
     await mustRunCommand([...lab.host(host).enterCommand, 'ip', 'address', 'add', `${address}/24`, 'dev', 'eth0']);
   }
-  const sockets = `${LAB_DIRECTORY}/sockets`;
+  const sockets = `${RUN_DIRECTORY}/${name}/sockets`;
   mkdirSync(sockets, { recursive: true });
   const manager = new ClusterNode(lab.host('m1'), 'manager', sockets);
   const worker = new ClusterNode(lab.host('w1'), 'worker', sockets);

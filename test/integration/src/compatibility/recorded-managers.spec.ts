@@ -1,0 +1,49 @@
+// The part of recorded-state.spec.ts that needs no engine, and is quick enough for every run of the full suite.
+import { readFileSync, rmSync } from 'node:fs';
+import { FEATURE_LEVEL_SUPPORTED } from '@skep/store';
+import { CURRENT_RELEASE, eventually } from '@skep/testing';
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { ADDRESSES, createRecordedCluster, type RecordedCluster, unpackState } from './recorded-cluster.ts';
+import { recordingsOf, RELEASES } from './releases.ts';
+import { describeNodes, describeWorkload, TIMEOUT_MS } from './workload.ts';
+
+let cluster: RecordedCluster;
+const swarmctl = (...args: string[]) => cluster.swarmctlOn(cluster.manager)(...args);
+
+beforeAll(async () => {
+  cluster = await createRecordedCluster(CURRENT_RELEASE, { hasEngine: false });
+});
+afterEach(async () => {
+  if (cluster.manager.isRunning) await cluster.manager.stop();
+});
+afterAll(() => cluster?.lab.destroy());
+
+function untilCurrentLevel() {
+  const look = async () =>
+    expect(await swarmctl('cluster', 'inspect', '--format', '{{.featureLevel}}')).toBe(`${FEATURE_LEVEL_SUPPORTED}\n`);
+  return eventually(look, { timeoutMs: TIMEOUT_MS, what: 'the current feature level' });
+}
+
+describe.each(RELEASES)('from release $name, a manager', (release) => {
+  const RECORDED = recordingsOf(release);
+  const expected = JSON.parse(readFileSync(`${RECORDED}/expected.json`, 'utf8'));
+
+  it('opens the state directory', async () => {
+    await unpackState(release, cluster.manager);
+    await cluster.manager.start();
+    await untilCurrentLevel();
+    expect(await describeWorkload(swarmctl)).toMatchObject(expected.workload);
+    expect(await describeNodes(swarmctl)).toMatchObject(expected.nodes);
+  });
+
+  it('restores the backup', async () => {
+    rmSync(cluster.manager.stateDirectory, { recursive: true, force: true });
+    await cluster.manager.start();
+    await swarmctl('cluster', 'restore', '--yes', '--advertise-addr', ADDRESSES.m1, `${RECORDED}/cluster.backup`);
+    await untilCurrentLevel();
+    expect(await describeWorkload(swarmctl)).toMatchObject(expected.workload);
+    // A restore replaces the managers.
+    const worker = expected.nodes.find(({ spec }) => spec.role === 'worker');
+    expect((await describeNodes(swarmctl)).find(({ id }) => id === worker.id)).toMatchObject(worker);
+  });
+});
