@@ -336,6 +336,23 @@ describe.each(RELEASES)('release $name', (release) => {
       await swarmctl('service', 'rollback', '--to', '1', 'web');
       await expectWebToServe('1');
     });
+
+    // Roots of the first release cannot sign a chain of successors.
+    if (release === RELEASES[0])
+      it('has a root that can be rotated twice, after which an earlier bundle still works', async () => {
+        const client = cluster.lab.host('client');
+        const asUser = (...args) =>
+          client.exec([releasedProgram('swarmctl'), ...args], { env: { SKEP_CONFIG: `${client.directory}/skep` } });
+        await mustRunCommand([...client.enterCommand, 'ip', 'address', 'add', '192.0.2.9/24', 'dev', 'eth0']);
+        for (const { id, manager, status } of JSON.parse(await swarmctl('node', 'ls', '--format', 'json'))) {
+          if (manager === undefined && status.address === '') await swarmctl('node', 'rm', '--force', id);
+        }
+        await swarmctl('user', 'create', 'alice', '--role', 'admin', '--output', `${client.directory}/alice.bundle`);
+        await asUser('context', 'import', 'lab', `${client.directory}/alice.bundle`);
+        await swarmctl('cluster', 'ca', '--rotate');
+        const root = await swarmctl('cluster', 'ca', '--rotate');
+        expect(await asUser('cluster', 'ca', '--context', 'lab')).toMatchObject({ code: 0, stdout: root });
+      });
   });
 
   if (release.featureLevel >= SERIES_LEVEL)
