@@ -1,12 +1,8 @@
-import { Server, ServerCredentials } from '@grpc/grpc-js';
 import type { CaMethods } from '@skep/contracts';
 import { type CallContext, type Caller, RpcError, type RpcHandlers } from '@skep/ports';
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { createPki } from '../testing/pki.ts';
 import { allowAll, askCaller, DEADLINE, RpcFixture, echoCaller } from '../testing/rpc-fixture.ts';
-import { RpcChannel } from './channel.ts';
-import { encode } from './codec.ts';
-import { methodsOf } from './contract.ts';
 import { NodeCredentials } from './credentials.ts';
 import { CALLS_OUTSTANDING_MAX } from './limits.ts';
 
@@ -238,33 +234,5 @@ describe('calls on a shared stream', () => {
       .toBe('after');
     held.open();
     expect((await first).certificate).toBe('first');
-  });
-
-  it('are made one by one to a server that knows no such stream', async () => {
-    const [method] = methodsOf('Ca').filter(({ name }) => name === 'getRootCertificate');
-    if (method === undefined) throw new Error('no such method');
-    const socketPath = `/tmp/skep-call-pipe-${process.pid}.sock`;
-    const server = new Server();
-    server.addService(
-      { getRootCertificate: method.definition },
-      {
-        getRootCertificate: (_call: unknown, reply: (error: null, response: Buffer) => void) =>
-          reply(null, encode('GetRootCertificateResponse', { certificate: 'old' })),
-      },
-    );
-    const port = await new Promise<number>((resolve, reject) => {
-      server.bindAsync(`unix:${socketPath}`, ServerCredentials.createInsecure(), (error, bound) =>
-        error === null ? resolve(bound) : reject(error),
-      );
-    });
-    expect(port).toBeTypeOf('number');
-    const channel = new RpcChannel({ address: `unix://${socketPath}` });
-    try {
-      const ca = channel.client<CaMethods>('Ca');
-      for (let i = 0; i < 2; i += 1) expect(await ca.getRootCertificate({}, DEADLINE)).toEqual({ certificate: 'old' });
-    } finally {
-      channel.close();
-      server.forceShutdown();
-    }
   });
 });

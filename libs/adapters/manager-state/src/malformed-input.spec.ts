@@ -9,7 +9,7 @@ import { readState, SnapshotFormatError, writeState } from './state-snapshot.ts'
 import { decodeTransactionEntry, encodeTransactionEntry } from './transaction-entry.ts';
 
 const member = { raftId: 'a1', nodeId: 'n1', address: '10.0.0.1:2377', featureLevel: 1 };
-const objects = { cluster: aCluster({ featureLevel: 7 }), node: aNode(), service: aService(), task: aTask() };
+const objects = { cluster: aCluster(), node: aNode(), service: aService(), task: aTask() };
 const actions = Object.entries(objects).map(([kind, object]) => ({ action: 'create', kind, object }));
 const transaction = { atMs: 1, preconditions: [], actions };
 

@@ -1,7 +1,7 @@
-import { changedFields, normaliseServiceSpec } from '@skep/objects';
+import { normaliseServiceSpec } from '@skep/objects';
 import { describe, expect, it } from 'vitest';
 import { readStackFile } from '../stack/stack-file.ts';
-import { changedKeys, keysOf, summariseChanges } from './index.ts';
+import { changedKeys, summariseChanges } from './index.ts';
 
 function specOf(keys = '', volume = '') {
   const text = `
@@ -71,19 +71,6 @@ describe('the changed keys of a service', () => {
     ]);
     const renamed = withContainer(pinned('b'), { image: 'app:2' });
     expect(lines(changedKeys(pinned('a'), renamed))).toEqual(['image: app:1 > app:2']);
-  });
-
-  it("are found in an older manager's fields, without their JSON", () => {
-    const before = specOf('environment: [A=1, B=2]');
-    const keys = 'environment: [B=2], stop_grace_period: 1m, healthcheck: { test: ok }, x-routes: [a.example.com]';
-    const fields = changedFields(before, specOf(keys, 'x-backup: {}'));
-    expect(lines(keysOf({ fields })).sort()).toEqual([
-      'environment.A: 1 >',
-      'healthcheck:  >',
-      'stop_grace_period: 10s > 1m',
-      'x-backup:  >',
-      'x-routes:  >',
-    ]);
   });
 });
 

@@ -450,22 +450,17 @@ describe('a value that a viewer may not see', () => {
     expect(redactEngineAnswer('container', container).State.Health.Log).toEqual([{ Output: 'bad <redacted>' }]);
   });
 
-  // The wording of releases up to 0.3.0, because pins keep what those have stored.
-  it.each([
-    'The dump command in task shop_db.1.abc exited with code 1: ',
-    'The dump command in task shop_db.1.abc printed nothing: ',
-    'The restore command did not read the whole dump: ',
-    'The check command exited with code 2 on the restored data: ',
-    'A copy of the service "db" did not start on an empty volume and without a network: ',
-    'A service that was healthy did not work on node w1. The service db is not healthy: ',
-    'The container 0123456789ab was not started again: ',
-  ])('is hidden after its service has gone, in %j', (start) => {
-    const pinWith = (error) => ({
-      ...{ id: 'v', backup: { error, verification: { error } } },
-      history: { items: [{ error, unhealthy: error, notes: [error], parameters: { failure: error } }] },
-    });
-    const pin = pinWith(`${start}no user: hunter2. Try again.`);
-    expect(visiblePin(storeWith(), viewer, pin)).toEqual(pinWith(`${start}<redacted>`));
+  it('is hidden in the recorded output of a volume after its service has gone', () => {
+    const pinWith = (output) => {
+      const record = { error: `The dump failed: ${output}. Try again.`, quoted: { outputs: [output] } };
+      const { error } = record;
+      return {
+        ...{ id: 'v', backup: { ...record, verification: record } },
+        history: { items: [{ ...record, unhealthy: error, notes: [error], parameters: { failure: error } }] },
+      };
+    };
+    const pin = pinWith('no user: hunter2');
+    expect(visiblePin(storeWith(), viewer, pin)).toEqual(pinWith('<redacted>'));
     expect(visiblePin(storeWith(), operator, pin)).toEqual(pin);
   });
 
@@ -479,7 +474,8 @@ describe('a value that a viewer may not see', () => {
       { startedAtMs: 10, state: 'failed', message: 'in any words: bad hunter2' },
       { startedAtMs: 30, state: 'failed', message: 'task t2 in slot 1: no route' },
     ];
-    const updateStatus = { startedAtMs: 10, message: 'update paused: task t3 is starting (bad hunter2)' };
+    const failureReason = 'task t3 is starting (bad hunter2)';
+    const updateStatus = { startedAtMs: 10, message: `update paused: ${failureReason}`, failureReason };
     const history = { version: 12, sinceAtMs: 20, former: [] };
     const object = { ...service('shop'), specVersion: 12, history, updateStatus, jobStatus: { runs } };
     const task = { ...aTask(), serviceId: object.id, specVersion: 1, spec: hiding.spec.task, status: { error: 'x' } };

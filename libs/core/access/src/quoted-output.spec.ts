@@ -1,9 +1,10 @@
+import { LEVEL_OF_RECORDED_QUOTES } from '@skep/store';
 import { expect, it } from 'vitest';
-import { withoutOutput, withoutUnrecognisedOutput, withQuotedOutput } from './quoted-output.ts';
+import { withoutOutput, withQuotedOutput } from './quoted-output.ts';
 
 const ROW = 'duplicate key (email)=(ann@example.com)';
-const OLDER = `The restore command exited with code 1: ${ROW}. Check both.`;
 const LONG = `${ROW} `.repeat(20);
+const viewAt = (featureLevel = LEVEL_OF_RECORDED_QUOTES) => ({ cluster: () => ({ featureLevel }) });
 
 it.each([
   ['any wording', `"${ROW}", said the loader. Try again.`, [ROW], '"<redacted>", said the loader. Try again.'],
@@ -12,20 +13,24 @@ it.each([
 ])('hides the output in %s', (_, error, outputs, shown) => {
   const stored = withQuotedOutput({ error }, {}, outputs);
   expect(stored.error).toBe(error);
-  expect(withoutOutput(stored)).toEqual({ error: shown, quoted: { outputs: outputs.map(() => '<redacted>') } });
+  expect(withoutOutput(viewAt(), stored)).toEqual({
+    error: shown,
+    quoted: { outputs: outputs.map(() => '<redacted>') },
+  });
 });
 
 it('stores no output that no message has', () => {
   expect(withQuotedOutput({ error: 'It failed' }, {}, [ROW, ''])).toEqual({ error: 'It failed' });
 });
 
-it('hides what an older leader has quoted in the same operation', () => {
-  const begun = { parameters: { failure: OLDER } };
-  const ended = withQuotedOutput({ ...begun, error: `${OLDER} Then came bob.` }, begun, ['bob']);
-  expect(JSON.stringify(withoutOutput(ended))).not.toMatch(/ann@|bob/);
+it('keeps the output that the operation has quoted before', () => {
+  const begun = withQuotedOutput({ parameters: { failure: `Got ${ROW}.` } }, {}, [ROW]);
+  const ended = withQuotedOutput({ ...begun, error: `Got ${ROW}. Then came bob.` }, begun, ['bob']);
+  expect(JSON.stringify(withoutOutput(viewAt(), ended))).not.toMatch(/ann@|bob/);
 });
 
-it('keeps only the output that an older manager would hide', () => {
-  const notes = [OLDER, `The loader said ${ROW}.`];
-  expect(withoutUnrecognisedOutput({ notes }, [ROW]).notes).toEqual([OLDER, 'The loader said <redacted>.']);
+it('hides a whole message without recorded output until an upgrade has ended', () => {
+  const record = { error: `Got ${ROW}.` };
+  expect(withoutOutput(viewAt(LEVEL_OF_RECORDED_QUOTES - 1), record)).toEqual({ error: '<redacted>' });
+  expect(withoutOutput(viewAt(), record)).toEqual(record);
 });

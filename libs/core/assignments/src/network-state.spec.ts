@@ -150,7 +150,7 @@ describe('the network state of a node', () => {
     expect(state.peers).toMatchObject([{ address: '192.168.0.2', ipv6Address: '2001:db8::2' }]);
   });
 
-  it('gives older workers a name without dots for an attachable network', () => {
+  it('has a name without dots beside the dotted one of an attachable network', () => {
     const network = { spec: { annotations: { name: 'meet.jitsi' }, attachable: true } };
     expect(stateOf('n1', { tasks: { a: {} }, network }).networks).toMatchObject([
       { name: expect.stringMatching(/^[\w-]+$/), dottedName: 'meet.jitsi' },

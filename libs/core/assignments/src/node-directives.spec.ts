@@ -1,6 +1,6 @@
 import { differenceOf } from '@skep/objects';
 import { aCluster, aNode, aService, aTask, anId } from '@skep/objects/testing';
-import { LEVEL_OF_PREFETCHES, Store } from '@skep/store';
+import { Store } from '@skep/store';
 import { describe, expect, it } from 'vitest';
 import { computeDirectives } from './node-directives.ts';
 
@@ -62,7 +62,7 @@ describe('an update that does not wait for pulls', () => {
   const STOPPED = { desiredState: 'shutdown', status: { state: 'shutdown' }, meta: { updatedAtMs: 6 } };
 
   /** The tasks that are to report on a pull, and the credentials that come with it. */
-  function ordered({ status, node, placement, tasks = [{}], level = LEVEL_OF_PREFETCHES }) {
+  function ordered({ status, node, placement, tasks = [{}] }) {
     const service = aService({
       spec: { task: { container: { image: 'app:2' }, placement } },
       registryCredentials: CREDENTIALS,
@@ -70,7 +70,7 @@ describe('an update that does not wait for pulls', () => {
     });
     const old = { serviceId: service.id, nodeId: 'n', spec: { container: { image: 'app:1' } } };
     const view = Store.of(1, [
-      { kind: 'cluster', object: { ...aCluster(), featureLevel: level } },
+      { kind: 'cluster', object: aCluster() },
       { kind: 'node', object: aNode({ id: 'n', ...node }) },
       { kind: 'service', object: service },
       ...tasks.map((task, at) => ({
@@ -93,7 +93,6 @@ describe('an update that does not wait for pulls', () => {
   });
 
   it.each([
-    ['among older managers', { level: LEVEL_OF_PREFETCHES - 1 }],
     ['while it is paused', { status: { state: 'paused' } }],
     ['after its end', { status: { state: 'completed' }, tasks: [STOPPED] }],
     ['after a stage of pulls', { status: { prepulledAtMs: 7 } }],
@@ -110,13 +109,13 @@ const A = { registry: 'a.test', registryAuth: 'key of a' };
 const B = { registry: 'b.test', registryAuth: 'key of b' };
 
 it.each([
-  { tasks: ['a.test'], single: [A], mixed: [] },
-  { tasks: ['c.test'], single: [], mixed: [] },
-  { tasks: ['a.test', 'b.test'], single: [], mixed: [A, B] },
-  { tasks: ['c.test', 'b.test'], single: [], mixed: [B] },
-  { tasks: ['a.test preparing shutdown', 'b.test'], single: [], mixed: [B] },
-  { tasks: ['a.test running', 'b.test'], single: [B], mixed: [] },
-])('gives an older worker no credentials that it could send elsewhere: $tasks', ({ tasks, single, mixed }) => {
+  { tasks: ['a.test'], want: [A] },
+  { tasks: ['c.test'], want: [] },
+  { tasks: ['a.test', 'b.test'], want: [A, B] },
+  { tasks: ['c.test', 'b.test'], want: [B] },
+  { tasks: ['a.test preparing shutdown', 'b.test'], want: [B] },
+  { tasks: ['a.test running', 'b.test'], want: [B] },
+])('gives only the credentials of the registries that a node is to pull from: $tasks', ({ tasks, want }) => {
   const service = aService({ registryCredentials: B, formerCredentials: { items: [A] } });
   const objects = tasks.map((text, index) => {
     const [registry, state = 'preparing', desiredState = 'running'] = text.split(' ');
@@ -129,9 +128,7 @@ it.each([
     ...objects.map((object) => ({ action: 'create', kind: 'task', object })),
   ];
   store.apply(1, { preconditions: [], actions, atMs: 1 });
-  const { credentials, credentialsByRegistry } = computeDirectives(store, 'n');
-  const lists = [credentials, credentialsByRegistry?.items ?? []];
-  expect(lists.map((list) => list.map((entry) => entry.credentials))).toEqual([single, mixed]);
+  expect(computeDirectives(store, 'n').credentials.map((entry) => entry.credentials)).toEqual(want);
 });
 
 it.each([

@@ -46,31 +46,16 @@ describe('the routing model', () => {
     expect([world.model.isDirty, world.model.select(anId('a'))]).toEqual([false, {}]);
   });
 
-  it("gives routes to proxy nodes, the path to the task's node, and nothing to an old worker", () => {
+  it("gives routes to proxy nodes, the path to the task's node, and nothing to a node without a worker", () => {
     const world = aWorld(ONLY_A);
     const [path] = world.routingOf('b').ports;
     expect(world.model.select(anId('b'))).toEqual({ routing: { ports: [path], routes: [], backends: [] } });
     expect(path).toMatchObject({ taskId: anId('t1'), port: 80, onHost: false });
     expect(world.routingOf('a').backends).toMatchObject([{ ports: [80], tasks: [{ meshPorts: [path.meshPort] }] }]);
-    expect(aWorld().model.select(anId('old'))).toEqual({});
+    expect(aWorld().model.select(anId('bare'))).toEqual({});
   });
 
-  it('takes the proxy from a worker that does not know an option in use, and leaves it its paths', () => {
-    const world = aWorld();
-    world.service('api', [aRoute('api.test', { backendTls: true })]);
-    expect(world.update()).toEqual(['a', 'b']);
-    expect(world.routingOf('b')).toEqual({ ports: [expect.anything()], routes: [], backends: [] });
-    expect(world.model.proxyNodeIds).toEqual([anId('a')]);
-    world.service('api', []);
-    world.update();
-    expect(world.routingOf('b').routes).toHaveLength(1);
-    const proxyProtocolFrom = { items: ['10.0.0.1'] };
-    world.settings({ proxyProtocolFrom });
-    world.update();
-    expect(['a', 'b'].map((name) => world.routingOf(name).proxy)).toMatchObject([{ proxyProtocolFrom }, undefined]);
-  });
-
-  it("marks a stack's present and later routes for maintenance, and gives an old proxy none of their tasks", () => {
+  it("marks a stack's present and later routes for maintenance", () => {
     const world = aWorld();
     const add = (name) => {
       world.service(name, [aRoute(`${name}.test`)], { [STACK_LABEL]: 'shop' });
@@ -86,11 +71,7 @@ describe('the routing model', () => {
     add('cart');
     expect(world.routingOf('a').proxy.maintenances).toEqual({ items: [{ stack: 'shop', maintenance }] });
     expect(stacks()).toEqual(['shop', 'shop', undefined]);
-    expect({ a: taskCounts('a'), b: taskCounts('b') }).toEqual({ a: [1, 1, 1], b: [0, 0, 1] });
-    const { description } = world.store.get('node', anId('a'));
-    world.node('b', { description: { ...description, hostname: 'b' } });
-    expect(world.update()).toEqual(['b']);
-    expect(taskCounts('b')).toEqual([1, 1, 1]);
+    expect({ a: taskCounts('a'), b: taskCounts('b') }).toEqual({ a: [1, 1, 1], b: [1, 1, 1] });
     world.apply({ action: 'remove', kind: 'maintenance', id: 'shop' });
     expect(world.update()).toEqual(['a', 'b']);
     expect([world.routingOf('a').proxy.maintenances, ...stacks()].filter(Boolean)).toEqual([]);
@@ -110,7 +91,6 @@ describe('the routing model', () => {
     const world = aWorld();
     world.task('starting', 'web', 'b', { status: { state: 'starting' } });
     world.task('stopping', 'web', 'b', { desiredState: 'shutdown' });
-    world.task('onold', 'web', 'old');
     world.task('bridged', 'web', 'b', { spec: { networks: [{ target: 'bridge', aliases: [] }] } });
     world.update();
     expect(backendsOf(world)).toEqual([anId('t1')]);
@@ -159,11 +139,11 @@ describe('the routing model', () => {
   it("routes the dashboard to the managers that are not down, with the cluster's root", () => {
     const world = aWorld({ dashboard: aRoute('ui.test', { port: 2378 }) });
     const manager = { raftId: '1', address: '192.168.0.1:2377', leader: false };
-    world.node('old', { manager });
+    world.node('bare', { manager });
     world.node('b', { manager }, 'down');
     world.update();
     const { backends, rootsPem } = world.routingOf('a').proxy.dashboard;
-    expect(backends).toEqual([{ nodeId: anId('old'), address: '192.168.0.1' }]);
+    expect(backends).toEqual([{ nodeId: anId('bare'), address: '192.168.0.1' }]);
     expect(rootsPem.trim()).toBe(aCluster().rootCa.certificate.trim());
   });
 

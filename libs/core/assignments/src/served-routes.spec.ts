@@ -11,14 +11,9 @@ class World extends RoutingWorld {
   constructor(routes = [WEB]) {
     super();
     this.settings();
-    this.level(10);
     this.service('web', routes);
     this.probed('t1', 'web', { open: [80] });
     this.update();
-  }
-
-  level(featureLevel) {
-    this.put({ kind: 'cluster', object: { ...this.store.cluster(), featureLevel } });
   }
 
   probed(name, service, ports, specVersion = 1) {
@@ -86,8 +81,6 @@ describe("a route's backends", () => {
     expect(world.served()).toEqual(['web.test t1:80 t3:80', 'api.test t3:81']);
     world.probed('t2', 'web', { open: [81] });
     expect(world.served()).toEqual(['web.test t1:80 t3:80', 'api.test t2:81 t3:81']);
-    world.level(9);
-    expect(world.served()[0]).toBe('web.test t1:80 t2:80 t3:80');
     world.service('web', []);
     expect(world.served()).toEqual([]);
   });

@@ -12,7 +12,6 @@ function write(store, action, kind, object) {
   return store.apply(store.versionIndex + 1, change).commit.events[0];
 }
 
-const cluster = (featureLevel) => aCluster({ defaultNetworkId: NETWORK, featureLevel });
 const network = (id = NETWORK) => aNetwork({ id, subnet: '10.64.0.0/20', gateway: '10.64.0.1', vni: 5_000 });
 const node = (id, destinations = [], address = '192.0.2.1') =>
   aNode({
@@ -28,9 +27,9 @@ const task = (name, address) =>
     status: { state: 'running' },
   });
 
-function aStore({ featureLevel = 9, idle = node(IDLE) } = {}) {
+function aStore({ idle = node(IDLE) } = {}) {
   const store = new Store();
-  write(store, 'create', 'cluster', cluster(featureLevel));
+  write(store, 'create', 'cluster', aCluster({ defaultNetworkId: NETWORK }));
   write(store, 'create', 'network', network());
   write(store, 'create', 'node', node(BUSY));
   write(store, 'create', 'node', idle);
@@ -55,7 +54,6 @@ describe('the standby network', () => {
   });
 
   it.each([
-    ['below its feature level', { featureLevel: 8 }],
     ['for a route inside the subnet', { idle: node(IDLE, ['10.64.3.0/24']) }],
     ['for a route around the subnet', { idle: node(IDLE, ['fd00::/64', '10.0.0.0/8']) }],
     ['for an address inside the subnet', { idle: node(IDLE, [], '10.64.0.9') }],
@@ -64,9 +62,8 @@ describe('the standby network', () => {
   });
 
   it('names the nodes that a change affects', () => {
-    const store = aStore({ featureLevel: 8 });
+    const store = aStore();
     const affectedBy = (kind, object) => affectedByStandby(write(store, 'update', kind, object), store);
-    expect(affectedBy('cluster', cluster(9))).toBe('everyone');
     expect(affectedBy('network', { ...network(), vni: 5_001 })).toBe('everyone');
     expect(affectedBy('node', node(IDLE, ['10.64.0.0/16']))).toEqual([IDLE]);
     expect(affectedBy('node', node(BUSY, [], '192.0.2.2'))).toEqual([]);

@@ -12,14 +12,14 @@ export function proxySettings(overrides: Partial<ProxySettings> = {}): ProxySett
   return { enabled: true, email: '', constraints: [], trustedProxies: [], accessLog: false, ...overrides };
 }
 
-/** A store with the nodes "a" (all options), "b" (routes) and "old" (neither), and a model that follows it. */
+/** A store with the nodes "a", "b" and "bare" (without a worker), and a model that follows it. */
 export class RoutingWorld {
   readonly store = new Store();
   readonly model = new RoutingModel();
 
   constructor() {
     this.put({ kind: 'cluster', object: aCluster() });
-    for (const name of ['a', 'b', 'old']) this.node(name);
+    for (const name of ['a', 'b', 'bare']) this.node(name);
     this.update();
   }
 
@@ -40,13 +40,12 @@ export class RoutingWorld {
   }
 
   node(name: string, overrides: Partial<Node> = {}, state: Node['status']['state'] = 'ready'): void {
-    const description = {
-      hostname: name,
-      ...(name === 'old'
-        ? {}
-        : { proxy: { problem: '', extendedOptions: name === 'a', maintenancePages: name === 'a' } }),
-    };
-    const node = aNode({ id: anId(name), description, status: { state, address: '192.168.0.1' } });
+    const description = { hostname: name, proxy: { problem: '' } };
+    const node = aNode({
+      id: anId(name),
+      description,
+      status: { state, address: name === 'bare' ? '' : '192.168.0.1' },
+    });
     this.put({ kind: 'node', object: { ...node, ...overrides } });
   }
 
@@ -63,7 +62,7 @@ export class RoutingWorld {
   /** Returns the names of the affected nodes. */
   update(): string[] {
     const affected = this.model.update(this.store, NO_EXPOSURES);
-    return ['a', 'b', 'old'].filter((name) => affected.has(anId(name)));
+    return ['a', 'b', 'bare'].filter((name) => affected.has(anId(name)));
   }
 
   routingOf(node: string): Routing | undefined {

@@ -177,7 +177,7 @@ describe('a node that cannot keep its tasks', () => {
     {
       name: 'because it is down: they are replaced at once, without waiting for their end',
       given: { service, nodes: { n1: { status: { state: 'down' } }, n2: {} }, tasks: two },
-      want: ['a: shutdown', 'slot 1: create running'],
+      want: ['a: stranded', 'slot 1: create running'],
     },
     {
       name: 'because it is drained: their replacements are prepared and wait for their end',

@@ -125,7 +125,9 @@ function checkSafety(
   before: ReadonlyMap<string, Task>,
 ): void {
   const tasks = world.tasks(serviceId);
-  const mayRun = (task: Task): boolean => task.desiredState === 'running' && !isTerminal(task.status.state);
+  // A stranded task keeps its desired state beside its replacement.
+  const mayRun = (task: Task): boolean =>
+    task.desiredState === 'running' && !isTerminal(task.status.state) && task.stranded !== true;
   for (const count of countBySlot(tasks, mayRun).values()) expect(count).toBeLessThanOrEqual(copiesMax);
   // The containers that really run, except those on partitioned nodes, which could not be stopped.
   const reallyRuns = (task: Task): boolean => world.containers.has(task.id) && !world.wereCutOff.has(task.id);

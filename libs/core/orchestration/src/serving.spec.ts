@@ -17,7 +17,7 @@ class Site extends ServiceWorld {
 
   constructor(order) {
     super(1, 3);
-    this.setCluster({ featureLevel: 10, proxy: { enabled: true } });
+    this.setCluster({ proxy: { enabled: true } });
     const update = { order, progressDeadlineMs: 60_000 };
     const spec = { mode: { kind: 'replicated', replicas: 2 }, task: { container: { image: 'web:80' } } };
     this.id = this.addService({
@@ -79,7 +79,7 @@ describe.each([
   });
 
   it.each([
-    ['started', 1],
+    ['started', 2],
     ['opened its port', 30],
   ])('restarts an old replica with its own version while the new one has not %s', (_, ticks) => {
     const site = new Site(order);
@@ -241,7 +241,6 @@ describe('closed ports', () => {
 
   it.each([
     ['the proxy is disabled', (site) => site.setCluster({ proxy: { enabled: false } })],
-    ['a manager is older', (site) => site.setCluster({ featureLevel: 9 })],
     [
       'the route redirects',
       (site) => site.updateService(site.id, (spec) => ({ ...spec, routes: routesTo(81, { redirectTo: 'a.test' }) })),
@@ -254,15 +253,9 @@ describe('closed ports', () => {
     expect(closedIn(site)).toEqual([]);
   });
 
-  it('include those without a report only on a node that probes', () => {
+  it('include those without a report', () => {
     const site = new Site('stop-first');
-    const task = aTask({ nodeId: site.running(site.id)[0].nodeId });
-    expect(closedIn(site, task)).toEqual([]);
-    site.setNode(task.nodeId, (node) => ({
-      ...node,
-      description: { ...node.description, proxy: { probesPorts: true } },
-    }));
-    expect(closedIn(site, task)).toEqual([80]);
+    expect(closedIn(site, aTask({ nodeId: site.running(site.id)[0].nodeId }))).toEqual([80]);
   });
 
   it.each([

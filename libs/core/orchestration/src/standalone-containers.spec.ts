@@ -62,11 +62,12 @@ describe('reconciling a standalone container', () => {
     const changes = reconcilePins(
       Store.of(1, [{ kind: 'container', object: OTHER }]),
       pins,
-      new Map([['present', {}]]),
+      new Map([['present', { labels: {} }]]),
       100_000,
     );
-    expect(changes.flatMap(({ actions }) => actions)).toEqual(
-      ['new and released', 'gone'].map((id) => ({ action: 'remove', kind: 'pin', id })),
-    );
+    expect(changes.flatMap(({ actions }) => actions)).toEqual([
+      { action: 'update', kind: 'pin', object: { ...pins[0], created: true, definition: { labels: {} } } },
+      ...['new and released', 'gone'].map((id) => ({ action: 'remove', kind: 'pin', id })),
+    ]);
   });
 });

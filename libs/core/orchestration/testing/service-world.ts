@@ -7,6 +7,7 @@ import {
   isTerminal,
   meetsConstraint,
   parseConstraint,
+  prepullOrderOf,
 } from '@skep/objects';
 import { aCluster, aNode, anId, aService } from '@skep/objects/testing';
 import { type Change, Store, type StoreAction } from '@skep/store';
@@ -209,6 +210,19 @@ export class ServiceWorld {
       }
     }
     for (const task of held) this.workOn(task);
+    this.prepull(nodeId);
+  }
+
+  /** Every image that an update waits for is there at once. */
+  private prepull(nodeId: string): void {
+    for (const [serviceId, own] of Map.groupBy(this.store.tasksOnNode(nodeId), (task) => task.serviceId)) {
+      const service = this.store.get('service', serviceId);
+      const order = service && prepullOrderOf(service, own);
+      const task = own.find(({ id }) => id === order?.taskId);
+      if (order === undefined || task === undefined || task.status.prepull?.orderedAtMs === order.orderedAtMs) continue;
+      const prepull = { orderedAtMs: order.orderedAtMs, done: true, pulledBytes: 0, error: '' };
+      this.apply([{ action: 'update', kind: 'task', object: { ...task, status: { ...task.status, prepull } } }]);
+    }
   }
 
   private workOn(task: Task): void {

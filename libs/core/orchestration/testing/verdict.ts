@@ -1,5 +1,5 @@
 import { aCluster } from '@skep/objects/testing';
-import { FEATURE_LEVEL_SUPPORTED, Store } from '@skep/store';
+import { Store } from '@skep/store';
 import { judgeChanges } from '../src/verdicts/judge-service.ts';
 
 /** The state of a service that was changed at time 0. By default an hour has passed, and there is no timeout. */
@@ -13,7 +13,7 @@ export function verdictOn({
   nowMs = 3_600_000,
   timeoutMs = 0,
 }) {
-  const cluster = [{ ...aCluster(), featureLevel: FEATURE_LEVEL_SUPPORTED }];
+  const cluster = [aCluster()];
   const lists = Object.entries({ cluster, service: [service, ...others], task: tasks, node: nodes, pin: pins });
   const view = Store.of(
     1,

@@ -17,7 +17,7 @@ it.each([
 ])('a node that is evacuated takes %s', (_name, given, want) => {
   const service = aService({ spec: { task: given.spec ?? {} } });
   const task = aTask({ serviceId: service.id, nodeId: '', networks: [], status: { state: 'pending' }, ...given });
-  const objects = { cluster: aCluster({ featureLevel: 10 }), node, service, task };
+  const objects = { cluster: aCluster(), node, service, task };
   const actions = Object.entries(objects).map(([kind, object]) => ({ action: 'create', kind, object }));
   const store = new Store();
   store.apply(1, { preconditions: [], actions, atMs: 1 });

@@ -95,20 +95,6 @@ describe('a task goes to a node', () => {
       taken: { description: { resources: { pids: 100 } } },
       reason: 'insufficient pids on 1 node',
     },
-    {
-      name: 'whose worker understands secrets and configs, when it has some',
-      spec: { container: { files: { secrets: [], configs: [] } } },
-      refused: {},
-      taken: { description: { takesFiles: true } },
-      reason: 'worker too old for secrets and configs on 1 node',
-    },
-    {
-      name: 'whose worker serves API sockets, when it asks for one',
-      spec: { container: { labels: { 'com.skep.api-socket': 'true' } } },
-      refused: {},
-      taken: { description: { servesApiSockets: true } },
-      reason: 'worker too old for an API socket on 1 node',
-    },
   ])('$name', ({ spec, refused, taken, reason }) => {
     const situation = new Scenario().service('web').node('n1', refused).task('web', { task: { spec } });
     expect(situation.run()).toEqual([`web: no suitable node (${reason})`]);
@@ -117,13 +103,13 @@ describe('a task goes to a node', () => {
 });
 
 it("does not reuse one task's explanation for a task with different requirements", () => {
-  const files = { container: { files: { secrets: [], configs: [] } } };
+  const sandboxed = { container: { isolation: { hostPid: false, hostIpc: false, runtime: 'kata' } } };
   const situation = new Scenario()
     .node('n1', { description: { resources: { memoryBytes: 1024 } } })
     .task('plain', { memory: 1 })
-    .task('secretive', { memory: 1, task: { spec: files } });
+    .task('sandboxed', { memory: 1, task: { spec: sandboxed } });
   expect(situation.run()).toEqual([
     'plain: no suitable node (insufficient memory on 1 node)',
-    'secretive: no suitable node (worker too old for secrets and configs on 1 node)',
+    'sandboxed: no suitable node (missing runtime kata on 1 node)',
   ]);
 });

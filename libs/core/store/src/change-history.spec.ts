@@ -74,18 +74,14 @@ function contentsOf(view: StoreView): unknown {
   return { lists, services, nodes, names, prefixed, waiting: view.waitingTasks(), version: view.versionIndex };
 }
 
-/**
- * A store at a level where snapshots carry changes, and what it held at each version. Every other transaction rests on
- * versions, and so becomes patches where the level has them.
- */
+/** A store, and what it held at each version. Every other transaction rests on versions, and so becomes patches. */
 function play(
   steps: readonly (readonly StoreAction[])[],
-  featureLevel = 3,
   afterEach: (store: Store) => unknown = () => {},
 ): { store: Store; past: Map<number, unknown> } {
   const store = new Store();
   const past = new Map<number, unknown>();
-  const create = { action: 'create', kind: 'cluster', object: aCluster({ featureLevel }) } as const;
+  const create = { action: 'create', kind: 'cluster', object: aCluster() } as const;
   for (const [at, actions] of [[create], ...steps].entries()) {
     const updated = at % 2 === 0 ? actions.filter((action) => action.action === 'update') : [];
     const preconditions = updated.map(({ kind, object: { id } }) => {
@@ -122,8 +118,8 @@ describe('a store with its newest changes', () => {
 
   it('comes back from its snapshot with them, and writes the same bytes again', () => {
     fc.assert(
-      fc.property(someSteps, fc.constantFrom(2, 3), (steps, featureLevel) => {
-        const { store, past } = play(steps, featureLevel);
+      fc.property(someSteps, (steps) => {
+        const { store, past } = play(steps);
         const lines = [...store.exportSnapshot().lines()];
         const restored = Store.restore(lines);
         expect([...restored.exportSnapshot().lines()]).toEqual(lines);
@@ -139,8 +135,8 @@ describe('a store with its newest changes', () => {
   it('writes the same snapshot, however many it has written before', () => {
     const linesOf = (store: Store): readonly string[] => [...store.exportSnapshot().lines()];
     fc.assert(
-      fc.property(aLongLife, fc.constantFrom(2, 3), (steps, featureLevel) => {
-        expect(linesOf(play(steps, featureLevel, linesOf).store)).toEqual(linesOf(play(steps, featureLevel).store));
+      fc.property(aLongLife, (steps) => {
+        expect(linesOf(play(steps, linesOf).store)).toEqual(linesOf(play(steps).store));
       }),
     );
   });
@@ -148,7 +144,7 @@ describe('a store with its newest changes', () => {
   it('writes a change whole once those before it are no longer held', () => {
     const update = (detail: number) => [actionOf({ act: 'update', kind: 'network', number: 0, detail })];
     const create = [actionOf({ act: 'create', kind: 'network', number: 0, detail: 0 })];
-    const { store } = play([create, update(1), update(2)], 3, (played) => [...played.exportSnapshot().lines()]);
+    const { store } = play([create, update(1), update(2)], (played) => [...played.exportSnapshot().lines()]);
     // Leaves room for the two before it.
     store.apply(5, { atMs: 5, preconditions: [], actions: update(3) }, HISTORY_BYTES_MAX - 200);
     expect(store.changes.floor).toBe(2);
@@ -174,23 +170,21 @@ describe('a store with its newest changes', () => {
     }
   });
 
-  it('has none from a snapshot without, and begins anew with the level that carries them', () => {
-    const store = new Store();
-    const apply = (version: number, ...actions: readonly StoreAction[]) =>
-      store.apply(version, { atMs: 1, preconditions: [], actions });
-    apply(1, { action: 'create', kind: 'cluster', object: aCluster({ featureLevel: 1 }) });
-    apply(2, { action: 'create', kind: 'network', object: aNetwork() });
-    const old = [...store.exportSnapshot().lines()];
-    expect(JSON.parse(old[0] ?? '')).toEqual({ format: 1, versionIndex: 2, objectCount: 2 });
-    expect(Store.restore(old).changes.floor).toBe(2);
-    expect(store.changes.floor).toBe(0);
-    apply(3, { action: 'update', kind: 'cluster', object: aCluster({ featureLevel: 2 }) });
-    expect(store.changes.floor).toBe(2);
-    expect(versions(store.changes.after(2, 9))).toEqual([3]);
-    expect(JSON.parse([...store.exportSnapshot().lines()][0] ?? '')).toMatchObject({
-      format: 2,
-      changesAfter: 2,
-      changeCount: 1,
+  it('has none from a snapshot of format 1, and begins anew after it', () => {
+    const object = aNetwork();
+    const lines = [
+      { format: 1, versionIndex: 2, objectCount: 1 },
+      { kind: 'network', object },
+    ];
+    const store = Store.restore(lines.map((line) => JSON.stringify(line)));
+    expect([store.changes.floor, store.list('network')]).toEqual([2, [object]]);
+    store.apply(3, {
+      atMs: 1,
+      preconditions: [],
+      actions: [{ action: 'create', kind: 'cluster', object: aCluster() }],
     });
+    expect(versions(store.changes.after(2, 9))).toEqual([3]);
+    const [header] = store.exportSnapshot().lines();
+    expect(JSON.parse(header)).toMatchObject({ format: 4, changesAfter: 2, changeCount: 1 });
   });
 });

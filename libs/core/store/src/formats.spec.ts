@@ -25,11 +25,11 @@ function codeOf(act: () => unknown): string {
 describe('a snapshot', () => {
   const store = new Store();
   store.apply(4, { atMs: 1, preconditions: [], actions: [{ action: 'create', kind: 'node', object: aNode() }] });
-  const [header = '', ...objects] = [...store.exportSnapshot().lines()];
+  const [header = '', object = '', change = ''] = [...store.exportSnapshot().lines()];
 
-  it('begins with format, version and count', () => {
-    expect(JSON.parse(header)).toEqual({ format: 1, versionIndex: 4, objectCount: 1 });
-    expect(Store.restore([header, ...objects]).versionIndex).toBe(4);
+  it('begins with format, version and counts', () => {
+    expect(JSON.parse(header)).toEqual({ format: 4, versionIndex: 4, objectCount: 1, changesAfter: 0, changeCount: 1 });
+    expect(Store.restore([header, object, change]).versionIndex).toBe(4);
   });
 
   it.each<[string, readonly string[], string]>([
@@ -37,17 +37,14 @@ describe('a snapshot', () => {
     ['a header that is not JSON', ['x'], 'malformed'],
     ['a later format', ['{"format":5}'], 'unknown-format'],
     ['a header of format 2 without its changes', ['{"format":2,"versionIndex":1,"objectCount":0}'], 'malformed'],
-    [
-      'changes missing',
-      [`${header.slice(0, -1).replace('1', '2')},"changesAfter":0,"changeCount":1}`, ...objects],
-      'malformed',
-    ],
+    ['changes missing', [header, object], 'malformed'],
+    ['a change too many', [header, object, change, change], 'malformed'],
     ['an object missing at the end', [header], 'malformed'],
-    ['an object too many', [header, ...objects, ...objects], 'malformed'],
-    ['an object twice', [header.replace('1}', '2}'), ...objects, ...objects], 'malformed'],
+    ['an object too many', [header, object, object, change], 'malformed'],
+    ['an object twice', [header.replace('"objectCount":1', '"objectCount":2'), object, object, change], 'malformed'],
     ['an unknown kind', [header, '{"kind":"gadget","object":{"id":"x"}}'], 'unknown-kind'],
     ['an object without an id', [header, '{"kind":"node","object":null}'], 'malformed'],
-    ['half a line', [header, (objects[0] ?? '').slice(0, 40)], 'malformed'],
+    ['half a line', [header, object.slice(0, 40)], 'malformed'],
   ])('is refused with %s', (_situation, lines, code) => {
     expect(codeOf(() => Store.restore(lines))).toBe(code);
   });

@@ -9,17 +9,16 @@ import type { Change, Precondition, StoredObjects } from './types.ts';
 const ID = anId('web');
 
 let store: Store;
-function begin(featureLevel: number): void {
+beforeEach(() => {
   store = new Store();
-  const cluster = aCluster({ featureLevel });
+  const cluster = aCluster();
   const actions = [
     { action: 'create', kind: 'cluster', object: cluster } as const,
     { action: 'create', kind: 'service', object: aService({ id: ID }) } as const,
     { action: 'create', kind: 'task', object: aTask({ id: ID }) } as const,
   ];
   store.apply(1, { atMs: 1, preconditions: [], actions });
-}
-beforeEach(() => begin(5));
+});
 
 function service(): StoredObjects['service'] {
   const found = store.get('service', ID);
@@ -107,8 +106,6 @@ describe('an update in the log', () => {
         actions: [{ action: 'update', kind: 'cluster', object: cluster }],
       }),
     ).toEqual(['update']);
-    begin(2);
-    expect(actionsOf(update(changed, at(1)))).toEqual(['update']);
   });
 
   it('is refused when it makes the object too large, however small the steps', () => {
@@ -177,10 +174,5 @@ describe('tasks that are created together', () => {
     expect(store.apply(2, { preconditions: [], actions, atMs: 5 })).toMatchObject({ kind: 'conflict', id: anId('b') });
     store.apply(3, { preconditions: [], actions: [create('a', 1), create('b', 2)], atMs: 5 });
     expect(store.apply(4, { preconditions: [], actions, atMs: 5 })).toMatchObject({ kind: 'conflict', found: 3 });
-  });
-
-  it('are written whole for managers that cannot read copies', () => {
-    begin(4);
-    expect(actionsOf({ preconditions: [], actions: [create('a', 1), create('b', 2)] })).toEqual(['create', 'create']);
   });
 });

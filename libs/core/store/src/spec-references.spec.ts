@@ -18,9 +18,9 @@ const updateService = (image) => ({ action: 'update', kind: 'service', object: s
 const linesOf = (store) => [...store.exportSnapshot().lines()];
 const countOf = (text, lines) => lines.join('\n').split(text).length - 1;
 
-function aStore(featureLevel) {
+function aStore() {
   const store = new Store();
-  const cluster = { action: 'create', kind: 'cluster', object: aCluster({ featureLevel }) };
+  const cluster = { action: 'create', kind: 'cluster', object: aCluster() };
   commit(store, encode(store, [cluster, { action: 'create', kind: 'service', object: serviceWith('web:1') }]));
   return store;
 }
@@ -36,18 +36,19 @@ function commit(store, text) {
 describe('a new task in the log', () => {
   const tasks = [create(taskWith('a', 'web:1')), create(taskWith('b', 'web:1'))];
 
-  it("refers to its service's spec from level 8, and becomes the same object as before", () => {
-    const [old, store] = [aStore(7), aStore(8)];
-    const [whole, short] = [encode(old, tasks, basedOnService()), encode(store, tasks, basedOnService())];
-    expect([countOf('web:1', [whole]), countOf('web:1', [short])]).toEqual([1, 0]);
-    commit(old, whole);
+  it("refers to its service's spec, and becomes the same object as one that is written whole", () => {
+    const [plain, store] = [aStore(), aStore()];
+    const whole = encodeTransaction({ atMs: 5, preconditions: basedOnService(), actions: tasks });
+    const short = encode(store, tasks, basedOnService());
+    expect([countOf('web:1', [whole]), countOf('web:1', [short])]).toEqual([2, 0]);
+    commit(plain, whole);
     commit(store, short);
     expect(store.count('task')).toBe(2);
-    expect(JSON.stringify(store.list('task'))).toBe(JSON.stringify(old.list('task')));
+    expect(JSON.stringify(store.list('task'))).toBe(JSON.stringify(plain.list('task')));
   });
 
   it('keeps its spec when the service is updated and removed, also through a snapshot', () => {
-    const store = aStore(8);
+    const store = aStore();
     commit(store, encode(store, tasks, basedOnService()));
     commit(store, encode(store, [updateService('web:2')], basedOnService()));
     commit(store, encode(store, [{ action: 'remove', kind: 'service', id: WEB }]));
@@ -60,7 +61,7 @@ describe('a new task in the log', () => {
     ['updated', updateService('web:2')],
     ['removed', { action: 'remove', kind: 'service', id: WEB }],
   ])('is a conflict if the service is %s first', (_how, action) => {
-    const store = aStore(8);
+    const store = aStore();
     const alone = encode(store, tasks, basedOnService());
     const beforePatch = encode(store, [...tasks, updateService('web:3')], basedOnService());
     commit(store, encode(store, [action]));
@@ -74,12 +75,12 @@ describe('a new task in the log', () => {
     ['the leader has not applied that version of the service', tasks, basedOnService(2), 'web:1'],
     ['the transaction changes the service first', [updateService('web:2'), ...tasks], basedOnService(), 'web:1'],
   ])('has its own spec if %s', (_when, actions, preconditions, image) => {
-    const written = decodeTransaction(encode(aStore(8), actions, preconditions)).actions;
+    const written = decodeTransaction(encode(aStore(), actions, preconditions)).actions;
     expect(written.find(({ kind }) => kind === 'task').object.spec.container.image).toBe(image);
   });
 
   it('is refused if it is too large with its spec', () => {
-    const store = aStore(8);
+    const store = aStore();
     const image = 'x'.repeat(OBJECT_BYTES_MAX);
     commit(store, encode(store, [updateService(image)]));
     const change = { preconditions: basedOnService(2), actions: [create(taskWith('a', image))] };
@@ -92,22 +93,21 @@ describe('a new task in the log', () => {
 });
 
 describe('the specs of tasks in a snapshot', () => {
-  function withThreeTasks(featureLevel) {
-    const store = aStore(featureLevel);
+  function withThreeTasks() {
+    const store = aStore();
     const tasks = ['a', 'b', 'c'].map((name) => taskWith(name, 'old:1'));
     commit(store, encode(store, tasks.map(create)));
     commit(store, encode(store, [{ action: 'remove', kind: 'task', id: anId('c') }]));
     return store;
   }
 
-  it('are written once from level 8, for objects and recent changes together', () => {
-    const [old, lines] = [linesOf(withThreeTasks(7)), linesOf(withThreeTasks(8))];
-    expect([JSON.parse(old[0]).format, countOf('old:1', old)]).toEqual([3, 3]);
+  it('are written once, for objects and recent changes together', () => {
+    const lines = linesOf(withThreeTasks());
     expect([JSON.parse(lines[0]).format, countOf('old:1', lines)]).toEqual([4, 1]);
   });
 
   it('must precede the tasks that refer to them', () => {
-    const lines = linesOf(withThreeTasks(8)).filter((line) => !line.includes('old:1'));
+    const lines = linesOf(withThreeTasks()).filter((line) => !line.includes('old:1'));
     expect(() => Store.restore(lines)).toThrow(`The task ${anId('b')} refers to a spec that is missing`);
   });
 
@@ -121,8 +121,8 @@ describe('the specs of tasks in a snapshot', () => {
   it('come back exactly, also where one version has several, and do not depend on restarts', () => {
     fc.assert(
       fc.property(fc.array(aStep, { maxLength: 30, size: 'max' }), (steps) => {
-        const store = aStore(8);
-        let restarted = aStore(8);
+        const store = aStore();
+        let restarted = aStore();
         for (const { action, name, image, specVersion } of steps) {
           const object = taskWith(name, image, { specVersion });
           const text = encode(store, [{ action, kind: 'task', id: object.id, object }], basedOnService());

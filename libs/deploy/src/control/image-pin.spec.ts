@@ -50,7 +50,6 @@ it.each([
 
 it.each([
   [{ isSame: false }, ''],
-  [{}, ' The two images could not be compared: the cluster needs an upgrade for that.'],
   [new RpcError('failed-precondition', 'HTTP 429'), ' The two images could not be compared: HTTP 429.'],
 ])('follows a moved tag and says so, after the answer %j', async (answer, doubt) => {
   expect(await deploy({ answer })).toEqual({

@@ -35,14 +35,14 @@ describe('a create request', () => {
     const more = { NetworkingConfig: { EndpointsConfig }, Env: ['A=1', 'constraint:node==a'], Future: 1 };
     const request = read({ NetworkMode: anId('front'), Dns: ['192.0.2.1'] }, more);
     expect(request.endpoints.map(({ name }) => name)).toEqual(['shop_front', 'shop_back']);
-    expect(request.engineBody([], 41, false)).toEqual({
+    expect(request.engineBody([], 41)).toEqual({
       Image: 'web',
       Env: ['A=1'],
       Future: 1,
       MacAddress: '02:00:00:00:00:01',
       HostConfig: {
         NetworkMode: 'shop_front',
-        Dns: ['10.64.0.1', '192.0.2.1'],
+        Dns: ['10.64.0.1', '::ffff:a40:1', '192.0.2.1'],
         DnsSearch: ['skep.internal'],
         DnsOptions: ['ndots:1'],
       },
@@ -51,12 +51,11 @@ describe('a create request', () => {
   });
 
   it.each([
-    [41, true, ['10.64.0.1', '::ffff:a40:1', '192.0.2.1']],
-    [41, false, ['10.64.0.1', '192.0.2.1']],
-    [45, true, ['10.64.0.1', '192.0.2.1']],
-  ])('with API 1.%i and fallback %s has the DNS servers %j', (api, allows, nameservers) => {
+    [41, ['10.64.0.1', '::ffff:a40:1', '192.0.2.1']],
+    [45, ['10.64.0.1', '192.0.2.1']],
+  ])('with API 1.%i has the DNS servers %j', (api, nameservers) => {
     const request = read({ NetworkMode: 'shop_front', Dns: ['192.0.2.1'] });
-    const { Dns, DnsSearch, DnsOptions } = request.engineBody([], api, allows).HostConfig;
+    const { Dns, DnsSearch, DnsOptions } = request.engineBody([], api).HostConfig;
     expect(Dns).toEqual(nameservers);
     expect(withoutStartupDns({ nameservers: Dns, search: DnsSearch, options: DnsOptions }).nameservers).toEqual([
       '192.0.2.1',
@@ -68,7 +67,7 @@ describe('a create request', () => {
     const network = aNetwork({ id: anId('proxy'), spec, privateEngineName: true });
     const engineName = `skep-${network.id.slice(0, 12)}`;
     const request = new CreateRequest({ Image: 'web', HostConfig: { NetworkMode: 'proxy' } }, [network]);
-    const body = request.engineBody([], 44, true);
+    const body = request.engineBody([], 44);
     expect(body).toMatchObject({
       HostConfig: { NetworkMode: engineName },
       NetworkingConfig: { EndpointsConfig: { [engineName]: {} } },
@@ -93,7 +92,7 @@ describe('a create request', () => {
     const ports = request
       .spec(['80/tcp', '443/tcp'])
       .ports.map((port, at) => ({ ...port, publishedPort: 61_000 + at }));
-    expect(request.engineBody(ports, 47, true)['HostConfig']).toEqual({
+    expect(request.engineBody(ports, 47)['HostConfig']).toEqual({
       PublishAllPorts: true,
       PortBindings: {
         '80/tcp': [{ HostIp: '0.0.0.0', HostPort: '61000' }],

@@ -8,7 +8,6 @@ function at(stage, { name = 'a', state = 'ready', problem = '', ...progress } = 
   return aNode({ id: name, status: { state }, description: { hostname: name, encryption, encryptionProgress } });
 }
 
-const old = aNode({ description: { hostname: 'old' } });
 const managerOnly = aNode({ status: { state: 'unknown', address: '' } });
 const unreached = [at(1, { unreachedNodeIds: ['b'] }), at(1, { name: 'b' })];
 const on = (stage) => ({ enabled: true, stage });
@@ -25,12 +24,7 @@ describe('the next step of the switch', () => {
     ['ends at the last stage', on(3), [at(3)], on(3)],
     ['goes back one stage at a time', off(3), [at(3)], off(2)],
     ['sends no clear text while a node refuses it', off(2), [at(2), at(3)], off(2)],
-    [
-      'goes back without down, old and unfit nodes',
-      off(2),
-      [at(3, { state: 'down' }), old, at(2, { problem: 'x' })],
-      off(1),
-    ],
+    ['goes back without down and unfit nodes', off(2), [at(3, { state: 'down' }), at(2, { problem: 'x' })], off(1)],
     ['withdraws an attempt that a node never began', off(1), [...unreached, at(0)], undefined],
   ])('%s', (_name, encryption, nodes, want) => {
     expect(computeEncryptionStep(encryption, nodes)).toEqual(want);
@@ -39,15 +33,8 @@ describe('the next step of the switch', () => {
 
 describe('the obstacles', () => {
   it('name each node that cannot take part', () => {
-    const nodes = [
-      at(0),
-      old,
-      managerOnly,
-      at(0, { name: 'b', state: 'down' }),
-      at(0, { name: 'c', problem: 'No wg.' }),
-    ];
+    const nodes = [at(0), managerOnly, at(0, { name: 'b', state: 'down' }), at(0, { name: 'c', problem: 'No wg.' })];
     expect(findUnfitNodes(nodes).map(({ message }) => message.split('.')[0])).toEqual([
-      'Node old runs a worker that is too old for this',
       'Node b is down',
       'Node c cannot use WireGuard',
     ]);

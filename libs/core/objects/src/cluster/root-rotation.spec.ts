@@ -27,7 +27,6 @@ describe('a root rotation', () => {
     ['a worker that is down', node('w', 'worker', 'down', 'old'), 'offline'],
     ['a worker that has joined and not registered', node('w', 'worker', 'unknown'), 'offline'],
     ['a worker that went down after it renewed', node('w', 'worker', 'down', 'new'), undefined],
-    ['a worker of the first release', node('w', 'worker', 'ready'), 'outdated'],
   ])('knows whether it waits for %s', (_what, given, wait) => {
     expect(rotationWaitOf(given, ROTATION)).toBe(wait);
   });
@@ -52,7 +51,7 @@ describe('a root rotation', () => {
     expect(computeRotationStep(asking(70, 120), workers(120))).toEqual({ kind: 'finish' });
   });
 
-  it.each([node('w', 'worker', 'down', 'old'), node('w', 'worker', 'ready'), node('m', 'manager', 'unknown')])(
+  it.each([node('w', 'worker', 'down', 'old'), node('m', 'manager', 'unknown')])(
     'does not finish while a node depends on the old root',
     (late) => expect(computeRotationStep(ROTATION, [late])).toEqual({ kind: 'wait' }),
   );

@@ -1,3 +1,4 @@
+import { emptyPlacement } from '@skep/objects';
 import { anId } from '@skep/objects/testing';
 import { describe, expect, it } from 'vitest';
 import { BROKEN_IMAGE, ServiceWorld } from '../../testing/service-world.ts';
@@ -24,11 +25,18 @@ function end(world, id, state) {
   }
 }
 
+const inZone = (zone) => ({ placement: { ...emptyPlacement(), constraints: [`node.labels.zone == ${zone}`] } });
+
 function aWorld(condition, spec) {
-  const world = new ServiceWorld(1, 2);
-  world.addService({ id: OTHER, spec: { annotations: { name: 'other' }, task: { restart: { condition: 'none' } } } });
+  const world = new ServiceWorld(1, 3);
+  // On a node of its own, because a migration would wait for a node that is lost.
+  const task = { restart: { condition: 'none' }, ...inZone('even') };
+  world.addService({ id: OTHER, spec: { annotations: { name: 'other' }, task } });
   const dependsOn = { services: [{ service: 'other', condition }] };
-  world.addService({ id: WEB, spec: { dependsOn, task: { container: { image: 'web:1' } }, ...spec } });
+  world.addService({
+    id: WEB,
+    spec: { dependsOn, task: { container: { image: 'web:1' }, ...inZone('odd') }, ...spec },
+  });
   return world;
 }
 

@@ -198,9 +198,9 @@ describe('a task that waits for another service', () => {
 });
 
 describe('an update of a service that depends on another', () => {
-  const web = { specVersion: 2, spec: { task: { container: { image: 'web:2' } } } } as const;
-  const stages = (message: string) =>
-    ({ ...web, updateStatus: { state: 'updating', startedAtMs: NOW - 1_000, message } }) as const;
+  const web = { specVersion: 2, spec: { task: { forceUpdate: 1 } } } as const;
+  const stages = (message: string, holdReason?: string) =>
+    ({ ...web, updateStatus: { state: 'updating', startedAtMs: NOW - 1_000, message, holdReason } }) as const;
   const messageOf = (context: Situation): unknown => {
     const [action] = planOf(context).changes[0]?.actions ?? [];
     return action?.action === 'update' && action.kind === 'service' ? action.object.updateStatus?.message : undefined;
@@ -209,12 +209,13 @@ describe('an update of a service that depends on another', () => {
   it('reports what it waits for, and replaces no tasks meanwhile', () => {
     const waits = 'dependency: waiting for service db to be healthy';
     expect(messageOf({ db: {}, web, webTasks: [running] })).toBe(waits);
-    expect(planOf({ db: {}, web: stages(waits), webTasks: [running] }).changes).toEqual([]);
+    expect(planOf({ db: {}, web: stages(waits, waits), webTasks: [running] }).changes).toEqual([]);
     expect(messageOf({ db: {}, web: stages('update in progress'), webTasks: [running] })).toBe(waits);
   });
 
   it('continues once the dependency is met', () => {
-    const waits = stages('dependency: waiting for service db to be healthy');
+    const hold = 'dependency: waiting for service db to be healthy';
+    const waits = stages(hold, hold);
     expect(messageOf({ db: {}, dbTasks: [running], web: waits, webTasks: [running] })).toBe('update in progress');
     const plan = planOf({ db: {}, dbTasks: [running], web: stages('update in progress'), webTasks: [running] });
     expect(summarise(plan)).toEqual(['w1: shutdown', 'slot 1: create ready']);

@@ -7,7 +7,6 @@ it.each([{ kind: 'replicated', replicas: 1 }, { kind: 'replicated-job' }])(
   "remembers a migration's last success through more failures than its history keeps, in the mode $kind",
   (mode) => {
     const world = new ServiceWorld(1, 1);
-    world.apply([{ action: 'update', kind: 'cluster', object: { ...world.store.cluster(), featureLevel: 11 } }]);
     world.hazards = { crash: 0, lostChange: 0, finish: 1 };
     const id = world.addService({ spec: { mode, task: { restart: { condition: 'none' } } } });
     const release = (image) => {

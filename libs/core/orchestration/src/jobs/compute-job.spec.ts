@@ -150,7 +150,7 @@ describe('a job without a schedule', () => {
         nodes: { ...nodes, n1: { status: { state: 'down' } } },
         tasks: { a: task(1), b: task(2, { on: 'n2' }) },
       },
-      want: ['a: shutdown', 'slot 1: create running'],
+      want: ['a: stranded', 'slot 1: create running'],
     },
     {
       name: 'ends its run when all have completed',

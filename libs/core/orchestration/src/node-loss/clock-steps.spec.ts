@@ -1,7 +1,6 @@
 // A step of the leader's clock must not start a second copy of a task that may still run.
 import { atOnce } from '@skep/base';
 import { anId } from '@skep/objects/testing';
-import { LEVEL_OF_SINGLE_RUNS } from '@skep/store';
 import { describe, expect, it } from 'vitest';
 import { NOW, storeOf, summarise } from '../../testing/plan-summary.ts';
 import { computeOrphansInSteps, ORPHAN_AFTER_MS } from '../compute-orphans.ts';
@@ -22,7 +21,6 @@ const ONCE = { restart: { condition: 'none' } };
 function aLoss(spec, sinceAtMs = NOW, earlierTasks = {}) {
   const status = { runningSinceMs: NOW - 1_000 };
   return storeOf({
-    cluster: { featureLevel: LEVEL_OF_SINGLE_RUNS },
     service: { spec: { mode, ...spec } },
     nodes: { n1: { status: { state: 'down', sinceAtMs } }, n2: {} },
     tasks: { ...earlierTasks, a: { on: 'n1', spec: spec.task ?? {}, desiredState: 'running', status } },
@@ -63,7 +61,6 @@ describe.each([
   const status = { state: 'failed', timestampMs: NOW - 1_000 };
   const aReturn = (sinceAtMs) =>
     storeOf({
-      cluster: { featureLevel: LEVEL_OF_SINGLE_RUNS },
       service: { specVersion: 2, spec: { mode, task: { ...ONCE, forceUpdate: 1 } } },
       nodes: { n1: { status: { state: 'ready', sinceAtMs } }, n2: {} },
       tasks: { a: { on: 'n1', spec: ONCE, specVersion: 1, desiredState: 'shutdown', holdReason, status } },
@@ -104,7 +101,6 @@ it('does not take a step back for the return of a down node', () => {
 it('tells an outage from the next one once a clock that was ahead is corrected', () => {
   const holdReason = 'outcome-unknown: it is not retried automatically';
   const store = storeOf({
-    cluster: { featureLevel: LEVEL_OF_SINGLE_RUNS },
     service: { spec: { mode, task: ONCE } },
     nodes: { n1: { status: { state: 'down', sinceAtMs: STEPPED } } },
     tasks: { a: { on: 'n1', spec: ONCE, holdReason, status: { state: 'failed', timestampMs: STEPPED + 1 } } },
@@ -127,7 +123,6 @@ it('tells an outage from the next one once a clock that was ahead is corrected',
 it('does not wait for a removed node until a date in the future', () => {
   const holdReason = 'outcome-unknown: it is not retried automatically';
   const store = storeOf({
-    cluster: { featureLevel: LEVEL_OF_SINGLE_RUNS },
     service: { spec: { mode, task: ONCE } },
     tasks: { a: { on: 'gone', spec: ONCE, holdReason, status: { state: 'failed', timestampMs: STEPPED } } },
   });

@@ -83,11 +83,7 @@ describe('a task on a node that is evacuated', () => {
     ],
     [
       'stays with its volume',
-      staying(
-        mounting('volume', 'data'),
-        { update: startFirst },
-        { cluster: { featureLevel: 10 }, nodes: { n1: holder, n2: {} } },
-      ),
+      staying(mounting('volume', 'data'), { update: startFirst }, { nodes: { n1: holder, n2: {} } }),
       [],
     ],
     [

@@ -29,7 +29,7 @@ describe('a task on a node that is down', () => {
     {
       name: 'is replaced at once by default',
       given: { service: { spec: { mode: { kind: 'replicated', replicas: 1 } } }, nodes: downFor(0), tasks: one },
-      want: ['a: shutdown', 'slot 1: create running'],
+      want: ['a: stranded', 'slot 1: create running'],
     },
     {
       name: 'stays until the delay of its service has passed',
@@ -40,7 +40,7 @@ describe('a task on a node that is down', () => {
     {
       name: 'is replaced when that time has passed',
       given: { service: after5, nodes: downFor(5 * MINUTE), tasks: one },
-      want: ['a: shutdown', 'slot 1: create running'],
+      want: ['a: stranded', 'slot 1: create running'],
     },
     {
       name: 'stays forever when its service says so',

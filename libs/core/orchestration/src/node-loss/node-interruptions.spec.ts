@@ -48,7 +48,7 @@ describe('a service that is never restarted', () => {
     const status = { state: 'failed', causedByNode: true, container: { exitCode: 0 } };
     const service = { spec: { mode: ONE, ...once, ...spec } };
     const tasks = { a: { on: 'n1', spec: once.task, status } };
-    expect(summarise(planFor({ cluster: { featureLevel: 11 }, service, nodes: { n1: {} }, tasks }))).toEqual(want);
+    expect(summarise(planFor({ service, nodes: { n1: {} }, tasks }))).toEqual(want);
   });
 
   it('gets a new task when its node gave up the last one before it ran', () => {

@@ -1,12 +1,10 @@
 import { anId } from '@skep/objects/testing';
-import { LEVEL_OF_STALLS } from '@skep/store';
 import { describe, expect, it } from 'vitest';
 import { type Given, type GivenTask, NOW, planFor, storeOf, summarise } from '../../testing/plan-summary.ts';
 import { computeOrphans } from '../compute-orphans.ts';
 import { RETURN_REPORT_MS, STAND_IN_TRIAL_MS } from './stranded.ts';
 import { judgeService } from '../verdicts/judge-service.ts';
 
-const cluster = { featureLevel: LEVEL_OF_STALLS };
 const replicated = { spec: { mode: { kind: 'replicated', replicas: 1 } } } as const;
 const global = { spec: { mode: { kind: 'global' } } } as const;
 const oneShot = { spec: { ...replicated.spec, task: { restart: { condition: 'none' } } } } as const;
@@ -27,19 +25,19 @@ const justServing: GivenTask = { ...standIn('running'), status: { runningSinceMs
 type Case = { name: string; given: Given; want: readonly string[] };
 
 function check({ given, want }: Case): void {
-  expect(summarise(planFor({ cluster, service: replicated, ...given }))).toEqual(want);
+  expect(summarise(planFor({ service: replicated, ...given }))).toEqual(want);
 }
 
 describe('a task on a down node', () => {
   it('is stranded, and gets a stand-in at once', () => {
-    const plan = planFor({ cluster, service: replicated, nodes: down, tasks: { a: { on: 'n1' } } });
+    const plan = planFor({ service: replicated, nodes: down, tasks: { a: { on: 'n1' } } });
     expect(summarise(plan)).toEqual(['a: stranded', 'slot 1: create running']);
     expect(plan.changes[0]?.actions[1]).toMatchObject({ object: { standsInFor: anId('a') } });
   });
 
   it('has a successor that was prepared for a move as its stand-in', () => {
     const b = { on: 'n2', desiredState: 'ready', status: { state: 'ready' }, createdAtMs: NOW - 5_000 } as const;
-    const plan = planFor({ cluster, service: replicated, nodes: down, tasks: { a: { on: 'n1' }, b } });
+    const plan = planFor({ service: replicated, nodes: down, tasks: { a: { on: 'n1' }, b } });
     expect(summarise(plan)).toEqual(['a: stranded', 'b: running']);
     expect(plan.changes[0]?.actions[1]).toMatchObject({ object: { standsInFor: anId('a') } });
   });
@@ -101,11 +99,6 @@ describe('a task on a down node', () => {
       want: ['a: shutdown', 'slot 1: create running'],
     },
     {
-      name: 'is stopped at once while a manager is of an earlier release',
-      given: { cluster: { featureLevel: LEVEL_OF_STALLS - 1 }, nodes: down, tasks: { a: { on: 'n1' } } },
-      want: ['a: shutdown', 'slot 1: create running'],
-    },
-    {
       name: 'is left alone while evictions are delayed',
       given: {
         nodes: { ...down, n1: { status: { ...DOWN.status, evictionDelayMs: 30_000 } } },
@@ -123,7 +116,7 @@ describe('a task on a down node', () => {
 
 describe('a stranded task whose node returns', () => {
   it('waits for the node to report it', () => {
-    const plan = planFor({ cluster, service: replicated, nodes: back(1), tasks: { a, b: standIn('starting') } });
+    const plan = planFor({ service: replicated, nodes: back(1), tasks: { a, b: standIn('starting') } });
     expect(summarise(plan)).toEqual([]);
     expect(plan.requeueAtMs).toBe(NOW - 1 + RETURN_REPORT_MS);
   });
@@ -295,7 +288,7 @@ describe("a job's task on a down node", () => {
 
 describe('a stranded task', () => {
   it('that is orphaned records until when it served', () => {
-    const view = storeOf({ cluster, service: replicated, tasks: { a: { ...a, createdAtMs: NOW - 900 } } });
+    const view = storeOf({ service: replicated, tasks: { a: { ...a, createdAtMs: NOW - 900 } } });
     const [action] = computeOrphans(view, NOW).changes[0].actions;
     expect(action.object.status).toMatchObject({ state: 'orphaned', servedUntilMs: NOW - 900 });
   });
@@ -303,7 +296,7 @@ describe('a stranded task', () => {
   it('whose end is reported when its node returns does not restart the outage of its service', () => {
     const status = { state: 'shutdown', runningSinceMs: 1, appliedAtMs: NOW, servedUntilMs: NOW - 900 } as const;
     const tasks = { a: { ...a, status }, b: standIn('starting') };
-    const view = storeOf({ cluster, service: replicated, nodes: back(), tasks });
+    const view = storeOf({ service: replicated, nodes: back(), tasks });
     expect(judgeService(view, view.list('service')[0], NOW).outageSinceAtMs).toBe(NOW - 900);
   });
 });

@@ -1,5 +1,4 @@
 import { anId } from '@skep/objects/testing';
-import { LEVEL_OF_SINGLE_RUNS } from '@skep/store';
 import { describe, expect, it } from 'vitest';
 import { ServiceWorld } from '../../testing/service-world.ts';
 import { hasCompleted, hasFailed } from '../dependencies/completion.ts';
@@ -21,12 +20,11 @@ const scheduled = (concurrency) => ({
 
 /** As "job run" does. */
 const runAgain = (world, id) =>
-  world.apply([{ action: 'update', kind: 'service', object: withRerun(world.store, world.service(id), world.now) }]);
+  world.apply([{ action: 'update', kind: 'service', object: withRerun(world.service(id), world.now) }]);
 
 /** A service whose first task runs. Another service waits for it, if `condition` is given. */
-function begin(spec, { condition = '', featureLevel = LEVEL_OF_SINGLE_RUNS } = {}) {
+function begin(spec, { condition = '' } = {}) {
   const world = new ServiceWorld(1, 2);
-  world.apply([{ action: 'update', kind: 'cluster', object: { ...world.store.cluster(), featureLevel } }]);
   const id = world.addService({ spec: { ...spec, annotations: { name: 'work', ...spec.annotations } } });
   const dependsOn = { services: [{ service: 'work', condition }] };
   if (condition) world.addService({ id: anId('other'), spec: { mode: { ...ONE, replicas: 0 }, dependsOn } });
@@ -157,7 +155,6 @@ describe('an interruption', () => {
     it.each([
       ['listens', ONE_SHOT, {}, listening],
       ['may be replaced', { ...ONE_SHOT, onNodeDown: { action: 'replace' } }, {}],
-      ['runs before the level', ONE_SHOT, { featureLevel: LEVEL_OF_SINGLE_RUNS - 1 }],
     ])('restarts a service without retries that %s', (_name, spec, options, fieldsOf = () => ({})) => {
       const run = begin(spec, options);
       change(run.world, run.id, fieldsOf);
@@ -419,7 +416,6 @@ describe('a lost node', () => {
     ['a server that another needs', ONE_SHOT, { condition: 'healthy' }],
     ['a job with retries', { mode: JOB, task: RETRY }, {}],
     ['a migration with a policy', { ...ONE_SHOT, onNodeDown: { action: 'replace' } }, { condition: 'completed' }],
-    ['a one-shot service before the level', ONE_SHOT, { featureLevel: LEVEL_OF_SINGLE_RUNS - 1 }],
   ])('does not hold up %s', (_name, spec, options) => {
     const run = begin(spec, options);
     run.stall();

@@ -11,7 +11,6 @@ describe.each([
 ])('a migration with the restart condition %s and the mode %j', (condition, mode) => {
   it.each([-3_600_000, -40_000, 3_600_000])('runs once in each release, with steps of %i ms between', (stepMs) => {
     const world = new ServiceWorld(1, 1);
-    world.apply([{ action: 'update', kind: 'cluster', object: { ...world.store.cluster(), featureLevel: 11 } }]);
     world.now = 100_000_000;
     world.hazards = { crash: 0, lostChange: 0, finish: 1 };
     const id = world.addService({ spec: { mode, task: { restart: { condition } } } });

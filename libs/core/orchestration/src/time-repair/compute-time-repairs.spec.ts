@@ -12,7 +12,7 @@ const WRONG = NOW + 8 * 3_600_000;
 const SCHEDULE = { cron: '0 * * * *', timeZone: 'UTC' };
 
 /** One object of each kind, with every timestamp that drives a timer set to `atMs`. */
-function objectsAt(atMs, featureLevel = 9) {
+function objectsAt(atMs) {
   const status = { schedule: SCHEDULE, sinceMs: atMs, handledUntilMs: atMs };
   const backups = { prunedAtMs: atMs, state: { status } };
   const service = aService({
@@ -24,7 +24,7 @@ function objectsAt(atMs, featureLevel = 9) {
   const times = { appliedAtMs: atMs, runningSinceMs: atMs };
   const task = { desiredState: 'ready', startNotBeforeMs: atMs, relocation: { atMs }, status: times };
   return Object.entries({
-    cluster: aCluster({ featureLevel, rebalanceRequestedAtMs: atMs, backups }),
+    cluster: aCluster({ rebalanceRequestedAtMs: atMs, backups }),
     node: aNode({ drainStartedAtMs: atMs, usableSinceAtMs: atMs, status: { sinceAtMs: atMs } }),
     service,
     task: aTask({ serviceId: service.id, ...task }),
@@ -72,12 +72,11 @@ it('repairs every future timestamp that drives a timer, in one pass', () => {
   expect(repairsOf(store)).toEqual([]);
 });
 
-it("changes nothing for managers' ordinary skew, or below feature level 9", () => {
+it("changes nothing for managers' ordinary skew", () => {
   expect(repairsOf(storeOf([NOW, objectsAt(NOW + 5_000)]))).toEqual([]);
-  expect(repairsOf(storeOf([NOW, objectsAt(WRONG, 8)]))).toEqual([]);
 });
 
-const CLUSTER = [NOW, [['cluster', aCluster({ featureLevel: 9 })]]];
+const CLUSTER = [NOW, [['cluster', aCluster()]]];
 
 it('keeps a restart delay that the policy asks for', () => {
   const task = aTask({ desiredState: 'ready', startNotBeforeMs: WRONG, spec: { restart: { delayMs: WRONG - NOW } } });

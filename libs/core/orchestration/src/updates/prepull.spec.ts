@@ -1,18 +1,16 @@
 import { prepullOrderOf } from '@skep/objects';
 import { aTask } from '@skep/objects/testing';
-import { LEVEL_OF_KEPT_IMAGES, LEVEL_OF_PREPULLS } from '@skep/store';
 import { describe, expect, it } from 'vitest';
 import { NOW, planFor, summarise } from '../../testing/plan-summary.ts';
 
 const STARTED = NOW - 60_000;
 const PREPULLING = { state: 'updating', startedAtMs: STARTED, message: '', prepulling: true };
 const HOST_PORT = { endpoint: { ports: [{ name: '', targetPort: 80, publishedPort: 8080, publishMode: 'host' }] } };
-const capable = { description: { hostname: 'n2', prepullsImages: true } };
 const DONE = { done: true };
 const FAILED = { done: true, error: 'cannot pull image "app:2": not found' };
 
 /** Two replicas of app:1, on n1 and n2, of a service that now has app:2. `reports` are those of their nodes. */
-function plan({ status, update, reports = [], reportedAtMs, nodes, spec, task, level = LEVEL_OF_PREPULLS } = {}) {
+function plan({ status, update, reports = [], reportedAtMs, nodes, spec, task } = {}) {
   const old = (slot) => {
     const report = reports[slot - 1];
     const prepull = report && { orderedAtMs: STARTED, done: false, pulledBytes: 0, error: '', ...report };
@@ -28,7 +26,6 @@ function plan({ status, update, reports = [], reportedAtMs, nodes, spec, task, l
   };
   const changes = [{ path: ['task', 'container', 'image'], value: '"app:1"' }];
   return planFor({
-    cluster: { featureLevel: level },
     service: {
       specVersion: 2,
       history: { version: 2, sinceAtMs: 2, former: [{ version: 1, sinceAtMs: 1, specVersion: 1, changes }] },
@@ -40,7 +37,7 @@ function plan({ status, update, reports = [], reportedAtMs, nodes, spec, task, l
       },
       updateStatus: status,
     },
-    nodes: { n1: capable, n2: capable, ...nodes },
+    nodes: { n1: {}, n2: { description: { hostname: 'n2' } }, ...nodes },
     tasks: { t1: old(1), t2: old(2) },
   });
 }
@@ -53,12 +50,10 @@ describe('an update starts with a pre-pull', () => {
     ['when host ports force that order', { update: { order: 'start-first' }, spec: HOST_PORT }, true],
     ['not in the order start-first', { update: { order: 'start-first' } }, undefined],
     ['not when the image stays', { task: { container: { image: 'app:1', env: ['A=1'] } } }, undefined],
-    ['not on older workers', { nodes: { n1: {}, n2: {} } }, undefined],
-    ['not among older managers', { level: LEVEL_OF_PREPULLS - 1 }, undefined],
     [
-      'not on nodes that the constraints now exclude',
+      'on its present nodes when the constraints now exclude them all',
       { task: { placement: { constraints: ['node.labels.a==b'] } } },
-      undefined,
+      true,
     ],
     [
       'not on nodes of another platform',
@@ -87,9 +82,8 @@ describe('an update that is pre-pulling', () => {
   it.each([
     ['all nodes have the image', { reports: [DONE, DONE] }],
     ['only some nodes have failed', { reports: [FAILED, DONE] }],
-    ['the other node has an older worker', { reports: [DONE], nodes: { n2: {} } }],
-    ['the other node is paused', { reports: [DONE], nodes: { n2: { ...capable, spec: { availability: 'pause' } } } }],
-    ['all have failed and it is to continue', { reports: [FAILED, FAILED], update: { failureAction: 'continue' } }],
+    ['the other node is paused', { reports: [DONE], nodes: { n2: { spec: { availability: 'pause' } } } }],
+    ['some have failed and it is to continue', { reports: [FAILED, DONE], update: { failureAction: 'continue' } }],
   ])('goes on when %s', (_, given) => {
     expect(statusOf(plan({ status: PREPULLING, ...given }))).toEqual({
       state: 'updating',
@@ -128,7 +122,6 @@ describe('an update that is pre-pulling', () => {
 });
 
 describe('an image that cannot be had', () => {
-  const level = LEVEL_OF_KEPT_IMAGES;
   const ROLLBACK = {
     state: 'rollback-started',
     startedAtMs: STARTED,
@@ -137,19 +130,18 @@ describe('an image that cannot be had', () => {
   };
   const failureReason = `before any task was stopped: ${FAILED.error}`;
 
-  it('is looked for before a rollback stops a task, once all managers can', () => {
-    const started = plan({ level, status: ROLLBACK });
+  it('is looked for before a rollback stops a task', () => {
+    const started = plan({ status: ROLLBACK });
     expect(summarise(started)).toEqual(['service: rollback-started app:2']);
     const order = prepullOrderOf(started.changes[0].actions[0].object, [aTask()]);
     expect(order).toMatchObject({ image: 'app:2', orderedAtMs: STARTED });
-    expect(summarise(plan({ level, status: statusOf(started) }))).toEqual([]);
-    expect(summarise(plan({ status: ROLLBACK }))).toContain('t1: shutdown');
+    expect(summarise(plan({ status: statusOf(started) }))).toEqual([]);
   });
 
   it('does not hold up a rollback whose nodes have theirs', () => {
-    const status = statusOf(plan({ level, status: { ...ROLLBACK, prepulling: true }, reports: [DONE, DONE] }));
+    const status = statusOf(plan({ status: { ...ROLLBACK, prepulling: true }, reports: [DONE, DONE] }));
     expect(status).toEqual({ ...ROLLBACK, prepulledAtMs: NOW });
-    expect(summarise(plan({ level, status }))).toContain('t1: shutdown');
+    expect(summarise(plan({ status }))).toContain('t1: shutdown');
   });
 
   it.each([
@@ -159,7 +151,7 @@ describe('an image that cannot be had', () => {
     ['an update that moves all tasks', { task: { placement: { constraints: ['node.labels.a==b'] } } }, 'paused'],
     ['an update that rolls back', { update: { failureAction: 'rollback' } }, 'rollback-started'],
   ])('stops nothing in %s', (_, given, state) => {
-    const failed = plan({ level, status: PREPULLING, reports: [FAILED, FAILED], ...given });
+    const failed = plan({ status: PREPULLING, reports: [FAILED, FAILED], ...given });
     expect(summarise(failed)).toHaveLength(1);
     expect(statusOf(failed)).toMatchObject({ state, failureReason });
   });

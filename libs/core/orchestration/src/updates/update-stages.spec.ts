@@ -252,7 +252,9 @@ describe('an update of tasks that bind host ports', () => {
     const update = { order: 'start-first' as const };
     const given = { nodes, service: service(update, {}, spec), tasks: bound };
     expect(summarise(planFor(given))).toEqual(['a: shutdown', 'slot 1: create ready']);
-    expect(messageOf({ service: service(update, undefined, spec), tasks: bound })).toContain(
+    const prepull = { orderedAtMs: NOW - 60_000, done: true, pulledBytes: 0, error: '' };
+    const pulled = { a: old(1, { ports: HOST_PORT, status: { prepull } }) };
+    expect(messageOf({ service: service(update, { prepulling: true }, spec), tasks: pulled })).toContain(
       'stop-first: its tasks bind',
     );
   });

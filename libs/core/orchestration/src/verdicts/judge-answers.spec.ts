@@ -1,6 +1,5 @@
 import { EMPTY_META, STACK_LABEL } from '@skep/objects';
 import { anId } from '@skep/objects/testing';
-import { LEVEL_OF_TRAFFIC } from '@skep/store';
 import { describe, expect, it } from 'vitest';
 import { wallTimeline } from '../time-repair/timeline.ts';
 import { ServiceWorld } from '../../testing/service-world.ts';
@@ -38,18 +37,9 @@ class Site extends ServiceWorld {
     failedPathsOf: (id, version) => (id === this.front ? [...(this.paths.get(version)?.values() ?? [])] : []),
   };
 
-  constructor({
-    seed = 1,
-    replicas = 1,
-    rate = 10,
-    noise = 0,
-    featureLevel = LEVEL_OF_TRAFFIC,
-    nginx,
-    ...update
-  } = {}) {
+  constructor({ seed = 1, replicas = 1, rate = 10, noise = 0, nginx, ...update } = {}) {
     super(seed, 2);
     Object.assign(this, { rate, noise });
-    this.apply([{ action: 'update', kind: 'cluster', object: { ...this.store.cluster(), featureLevel } }]);
     const mounts = [{ type: 'volume', source: 'data', target: '/data', readOnly: false }];
     this.db = this.add('db', 'even', { mounts });
     this.web = this.add(
@@ -72,7 +62,7 @@ class Site extends ServiceWorld {
     const task = {
       container: { image: `${name}:1`, ...container },
       networks: [{ target: 'net', aliases: [] }],
-      placement: { constraints: [`node.labels.zone==${zone}`], preferences: [] },
+      placement: { constraints: [`node.labels.zone==${zone}`], preferences: [], platforms: [] },
     };
     const annotations = { name, labels: { [STACK_LABEL]: 'shop' } };
     return this.addService({ id: anId(name), spec: { annotations, task, ...rest } });
@@ -203,7 +193,7 @@ describe('a release that answers 5xx', () => {
   // This seed has no chance surge of requests, which would excuse the failures.
   it('fails at a smaller share only with a stricter ratio', () => {
     const outcome = (maxErrorRatio) =>
-      Object.assign(new Site({ seed: 2, rate: 50, maxErrorRatio }), { failing: (task) => BROKEN(task) / 4 }).release();
+      Object.assign(new Site({ seed: 3, rate: 50, maxErrorRatio }), { failing: (task) => BROKEN(task) / 4 }).release();
     expect([outcome(undefined), outcome(0.05)]).toEqual(['completed', 'rollback-started']);
   });
 
@@ -285,16 +275,12 @@ describe('a release that answers 5xx', () => {
 });
 
 describe('errors fail no update', () => {
-  it.each([
-    { maxErrorRatio: 1 },
-    { failureAction: 'continue' },
-    { featureLevel: LEVEL_OF_TRAFFIC - 1 },
-    { rate: 0 },
-    { rate: 0.7 },
-    { noise: 0.2 },
-  ])('with %j', (options) => {
-    expect(broken(options).release()).toBe('completed');
-  });
+  it.each([{ maxErrorRatio: 1 }, { failureAction: 'continue' }, { rate: 0 }, { rate: 0.7 }, { noise: 0.2 }])(
+    'with %j',
+    (options) => {
+      expect(broken(options).release()).toBe('completed');
+    },
+  );
 
   const operate = (site, operation) => site.create('pin', { id: 'data', nodeId: anId('n2'), operation });
   it.each([
@@ -313,7 +299,7 @@ describe('errors fail no update', () => {
 
   it.each([
     ['a forced restart', withTask({ forceUpdate: 1 })],
-    ['a move', withTask({ placement: { constraints: ['node.labels.zone==even'], preferences: [] } })],
+    ['a move', withTask({ placement: { constraints: ['node.labels.zone==even'], preferences: [], platforms: [] } })],
   ])('that is only %s', (_, change) => {
     const site = Object.assign(new Site(), { failing: (task) => task.specVersion - 1 });
     expect(site.release({ change })).toBe('completed');

@@ -1,5 +1,5 @@
 import { aCluster, aNode, anId, aService } from '@skep/objects/testing';
-import { LEVEL_OF_TASK_PINS, Store } from '@skep/store';
+import { Store } from '@skep/store';
 import { describe, expect, it } from 'vitest';
 import { forgetPins, reconcilePins } from './pin-upkeep.ts';
 
@@ -10,12 +10,8 @@ const mounts = [{ type: 'volume', source: 'data', target: '/d', readOnly: false,
 const SERVICE = { kind: 'service', object: aService({ spec: { task: { container: { mounts } } } }) };
 const STALE_COPY = { kind: 'node', object: aNode({ description: { volumes: { names: ['data'] } } }) };
 
-function storeWith(pin, others, featureLevel = LEVEL_OF_TASK_PINS) {
-  return Store.of(1, [
-    { kind: 'cluster', object: aCluster({ featureLevel }) },
-    { kind: 'pin', object: pin },
-    ...others,
-  ]);
+function storeWith(pin, others) {
+  return Store.of(1, [{ kind: 'cluster', object: aCluster() }, { kind: 'pin', object: pin }, ...others]);
 }
 
 function outcome(changes) {
@@ -48,10 +44,6 @@ describe('a pin whose volume is on its engine', () => {
   it("records the volume's options, and is no longer marked missing", () => {
     const pin = { ...PIN, missing: true };
     expect(outcome(reconcilePins(storeWith(pin, []), [pin], present, 1e6))).toEqual({ ...PIN, definition: NFS });
-  });
-
-  it('gets no new fields below the required feature level', () => {
-    expect(reconcilePins(storeWith(PIN, [], LEVEL_OF_TASK_PINS - 1), [PIN], present, 1e6)).toEqual([]);
   });
 });
 
