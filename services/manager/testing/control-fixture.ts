@@ -2,6 +2,7 @@ import { X509Signer } from '@skep/adapter-x509';
 import type { ControlMethods } from '@skep/contracts';
 import { aCluster, aNetwork, aNode, anId } from '@skep/objects/testing';
 import { type CallContext, type Clock, RpcError, type RpcHandlers, type StreamOutput } from '@skep/ports';
+import { FEATURE_LEVEL_SUPPORTED } from '@skep/store';
 import { SimRandom } from '@skep/testing';
 import { AccessGuard } from '../src/api/operator/access.ts';
 import { AuditLog, type AuditLogOptions } from '../src/api/audit/audit-log.ts';
@@ -70,7 +71,7 @@ export function controlFixture(): ControlFixture {
       address: '10.0.0.1:2377',
       voter: true,
       reachable: true,
-      featureLevel: 1,
+      featureLevel: FEATURE_LEVEL_SUPPORTED,
     },
     {
       raftId: '00000000000000a2',
@@ -78,7 +79,7 @@ export function controlFixture(): ControlFixture {
       address: '10.0.0.2:2377',
       voter: true,
       reachable: false,
-      featureLevel: 1,
+      featureLevel: FEATURE_LEVEL_SUPPORTED,
     },
   ]);
   store.seed(
@@ -141,6 +142,12 @@ export const OPEN_GUARD = {
   onRightsChanged: () => undefined,
 };
 
+/** Lists no engines. One that is asked for by its node finds nothing, so no image misfits its platform. */
+function emptyPool(): EnginePool {
+  const pool = new EnginePool({ selfNodeId: '', nodes: () => [], dial: () => Promise.reject(new Error('no engine')) });
+  return Object.assign(pool, { engine: (nodeId: string) => ({ nodeId, find: async () => undefined }) });
+}
+
 /** The whole operator API, with authorisation and routing, over a fixture's dependencies. */
 export function operatorApiOf(
   dependencies: ControlDependencies,
@@ -170,7 +177,8 @@ export function operatorApiOf(
     listEngineVolumes: async () => [],
     ownPorts: [],
     engines: { inspect: async () => ({ kind: 'silent' }) },
-    pool: new EnginePool({ selfNodeId: '', nodes: () => [], dial: () => Promise.reject(new Error('no engine')) }),
+    pool: emptyPool(),
+    images: { copyPinned: async () => undefined, ensure: async () => true },
     proxyIndexes: () => undefined,
     isNetworkApplied: () => true,
     ...overrides,

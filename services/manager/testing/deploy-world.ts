@@ -1,11 +1,12 @@
+import { randomUUID } from 'node:crypto';
 import { assert, atOnce, SeededRandom } from '@skep/base';
 import type { Service, ServiceSpec, ServiceStatus, Task, TaskState } from '@skep/contracts';
 import { deployStack, planStack } from '@skep/deploy';
 import type { Control } from '@skep/deploy/control';
-import { emptyServiceSpec, isTerminal, STACK_LABEL } from '@skep/objects';
-import { aCluster, aNode, anId } from '@skep/objects/testing';
+import { emptyServiceSpec, isTerminal, prepullOrderOf, STACK_LABEL } from '@skep/objects';
+import { aNode, anId } from '@skep/objects/testing';
 import type { Clock } from '@skep/ports';
-import { FEATURE_LEVEL_SUPPORTED } from '@skep/store';
+import { RouteReadiness, waitsForPorts } from '@skep/store';
 import { resolveService } from '../src/state/references.ts';
 import { serviceStatus } from '../src/state/service-status.ts';
 import { createControlHandlers } from '../src/api/operator/control-handlers.ts';
@@ -22,6 +23,22 @@ export function member(name: string, image: string, parts: Partial<ServiceSpec> 
   const spec = emptyServiceSpec(name, image);
   const annotations = { name, labels: { [STACK_LABEL]: 'shop' } };
   return { ...spec, annotations, ...parts, task: { ...spec.task, ...task } };
+}
+
+/** A lease that is granted at once and leaves no revision, so no release holds up the deploy or its prune. */
+export const UNRECORDED = {
+  beginDeploy: async () => ({}),
+  advanceDeploy: async () => ({}),
+  prepareImage: async () => ({}),
+  listRevisions: async () => ({ revisions: [] }),
+};
+
+/** What a deploy needs for its revision. Its lease is never renewed. */
+export function aRevision(stacks) {
+  return {
+    ...{ stacks, token: randomUUID(), file: {}, timeoutMs: 20_000, rollbackOnFailure: false, onBusy() {} },
+    sleep: (_, signal) => new Promise((resolve) => signal.addEventListener('abort', resolve)),
+  };
 }
 
 /**
@@ -48,7 +65,7 @@ export class DeployWorld {
   outcome: 'complete' | 'failed' | 'running' = 'complete';
   private idCount = 0;
 
-  constructor(seed = 1, featureLevel = FEATURE_LEVEL_SUPPORTED) {
+  constructor(seed = 1) {
     this.random = new SeededRandom(seed);
     const handlers = Object.entries(createControlHandlers(this.dependencies));
     this.control = Object.fromEntries(
@@ -57,7 +74,6 @@ export class DeployWorld {
         (request: never) => (handler as (...call: unknown[]) => unknown)(request, aCall()),
       ]),
     ) as unknown as Control;
-    this.store.seed({ action: 'update', kind: 'cluster', object: { ...aCluster(), featureLevel } });
     for (const [at, hostname] of ['wa', 'wb'].entries()) {
       const object = aNode({ id: anId(hostname), meshIndex: at + 2, description: { hostname } });
       this.store.seed({ action: 'create', kind: 'node', object });
@@ -82,6 +98,7 @@ export class DeployWorld {
     this.stopped = [];
     const actions: Record<string, string> = {};
     await deployStack(this.control, requestOf(specs), {
+      revision: aRevision(UNRECORDED),
       onStep: (step) => {
         if (step.kind === 'service') actions[step.name] = step.action;
       },
@@ -121,7 +138,7 @@ export class DeployWorld {
   /** Returns whether any worker had something to do. */
   private work(): boolean {
     const nowMs = this.fixture.clock.wallTimeMs();
-    let isBusy = false;
+    let isBusy = this.prepull();
     for (const task of this.store.view.list('task')) {
       const state = this.nextState(task);
       if (state === undefined) continue;
@@ -133,10 +150,41 @@ export class DeployWorld {
       const times = { timestampMs: nowMs, appliedAtMs: nowMs, ...(state === 'running' && { runningSinceMs: nowMs }) };
       const wasStopped = state === 'shutdown' && task.status.state === 'running';
       const exit = wasStopped && { container: { containerId: task.id, pid: 0, exitCode: 143 } };
-      const status = { ...task.status, state, error, ...times, ...exit };
+      const status = {
+        ...task.status,
+        state,
+        error,
+        ...times,
+        ...exit,
+        ...(state === 'running' && this.probe(task, nowMs)),
+      };
       this.store.seed({ action: 'update', kind: 'task', object: { ...task, status } });
     }
     return isBusy;
+  }
+
+  /** Every routed port is open at once. */
+  private probe(task: Task, changedAtMs: number): Pick<Task['status'], 'routePorts'> {
+    const { view } = this.store;
+    const service = view.get('service', task.serviceId);
+    const open = service && waitsForPorts(view) ? new RouteReadiness(view, service).portsOf(task) : [];
+    return open.length === 0 ? {} : { routePorts: { open, closed: [], lost: [], listeners: [], changedAtMs } };
+  }
+
+  /** Every image that an update waits for is there at once. Returns whether there was one. */
+  private prepull(): boolean {
+    const { view } = this.store;
+    const groups = Map.groupBy(view.list('task'), ({ serviceId, nodeId }) => `${serviceId}/${nodeId}`);
+    const actions = [...groups.values()].flatMap((own) => {
+      const service = view.get('service', own[0].serviceId);
+      const order = service && prepullOrderOf(service, own);
+      const task = own.find(({ id }) => id === order?.taskId);
+      if (task === undefined || task.status.prepull?.orderedAtMs === order.orderedAtMs) return [];
+      const prepull = { orderedAtMs: order.orderedAtMs, done: true, pulledBytes: 0, error: '' };
+      return { action: 'update', kind: 'task', object: { ...task, status: { ...task.status, prepull } } };
+    });
+    if (actions.length > 0) this.store.seed(...actions);
+    return actions.length > 0;
   }
 
   protected nextState({ status: { state }, desiredState, spec }: Task): TaskState | undefined {

@@ -1,6 +1,6 @@
+import { TransferError } from '@skep/adapter-docker/transfer';
 import { BodyFields } from '@skep/docker-api';
 import { aCluster, aNetwork, aNode, anId } from '@skep/objects/testing';
-import { FEATURE_LEVEL_SUPPORTED } from '@skep/store';
 import { VirtualClock } from '@skep/testing';
 import { onTestFinished } from 'vitest';
 import { AccessGuard } from '../src/api/operator/access.ts';
@@ -23,6 +23,9 @@ import { silentLogger } from './silent-logger.ts';
 export const IMAGE = 'app:1';
 export const IMAGE_ID = `sha256:${'a'.repeat(64)}`;
 
+/** A dial for transfers between fake engines. They have no workers to take layers, so their copies are whole. */
+export const lacksRoomForLayers = () => Promise.reject(new TransferError('no room for layers', { lacksRoom: true }));
+
 /** A leader with the real operator API and engine clients, over the fake engines of the nodes "one" and "two". */
 export function fakePool() {
   const clock = new VirtualClock();
@@ -31,10 +34,10 @@ export function fakePool() {
   const engines = { one: new FakeEngine('one'), two: new FakeEngine('two') };
   store.seed(
     { action: 'create', kind: 'network', object: aNetwork() },
-    { action: 'create', kind: 'cluster', object: aCluster({ featureLevel: FEATURE_LEVEL_SUPPORTED }) },
+    { action: 'create', kind: 'cluster', object: aCluster() },
   );
   for (const [hostname, engine] of Object.entries(engines)) {
-    const object = aNode({ id: anId(hostname), description: { hostname, opensTunnels: true } });
+    const object = aNode({ id: anId(hostname), description: { hostname } });
     store.seed({ action: 'create', kind: 'node', object });
     engine.tags.set(IMAGE, IMAGE_ID);
   }
@@ -57,12 +60,10 @@ export function fakePool() {
   const observer = new EngineObserver(pool);
   const api = operatorApiOf(dependencies, { audit, guard, pool, engines: observer });
   const listNames = async (names: readonly string[]) => (await api.Images.listImageNames({ names }, aCall())).names;
-  // The fake nodes have engines and no workers, so their copies are whole.
-  const whole = { transfersLayers: () => false, dial: () => Promise.reject(new Error('There is no worker.')) };
   const backups: ArtifactBackups = { restore: async () => undefined };
   const images = new ImageSupply({
     backups,
-    ...whole,
+    dial: lacksRoomForLayers,
     pool,
     clock,
     logger,

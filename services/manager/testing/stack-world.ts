@@ -6,6 +6,7 @@ import { noteServiceList, withinDeploy } from '../src/api/docker/swarm/stack-dep
 import { backupSchedules } from '../src/volumes/backups/backup-schedules.ts';
 import { policyOf } from '../src/volumes/backups/volume-policies.ts';
 import { aCall } from './control-fixture.ts';
+import { aRevision } from './deploy-world.ts';
 import { ReleaseWorld } from './release-world.ts';
 
 /** A ReleaseWorld that deploys Compose services with the volumes "data" and "other". */
@@ -31,9 +32,8 @@ export class StackWorld extends ReleaseWorld {
   async release(services, options = {}) {
     const warnings = [];
     const revision = {
-      ...{ stacks: this.client('Stacks'), token: randomUUID(), file: {}, timeoutMs: 20_000, onBusy() {} },
+      ...aRevision(this.client('Stacks')),
       rollbackOnFailure: options.rollbackOnFailure ?? false,
-      sleep: (_, signal) => new Promise((resolve) => signal.addEventListener('abort', resolve)),
       ...options.revision,
     };
     const onStep = ({ kind, message }) => kind === 'warning' && warnings.push(message);

@@ -122,7 +122,7 @@ export class VolumeWorld {
   constructor(...runners: OperationRunner[]) {
     this.runners = runners;
     this.store.subscribe((commit) => this.timeline.follow(commit));
-    this.put('cluster', aCluster({ featureLevel: 10 }));
+    this.put('cluster', aCluster());
     for (const { name, nodeId } of [this.source, this.target]) {
       this.put('node', aNode({ id: nodeId, description: { hostname: name }, status: { state: 'ready' } }));
     }

@@ -103,9 +103,6 @@ export class FakeWorker {
       managers,
       onManagersChanged: (addresses) => managers.replace(addresses),
       describeMachine: async () => ({
-        prepullsImages: true,
-        opensTunnels: true,
-        resolvesImages: true,
         skepVersion: VERSION,
         proxy: { problem: 'This node is simulated, and runs no proxy.' },
       }),

@@ -12,11 +12,11 @@ const BLOCKED = { code: 'tunnel-blocked', message: 'No test packets.', remedy: '
 const SILENT = { code: 'node-silent', message: 'No report.', remedy: 'Start it.' };
 
 /** A cluster of two nodes that have been told to send through the tunnels. */
-function sending({ featureLevel = 11, state = 'ready' } = {}) {
+function sending({ state = 'ready' } = {}) {
   const fixture = controlFixture();
   const description = { encryptionProgress: { stage: 2, unreachedNodeIds: [], problem: '' } };
   fixture.store.seed(
-    { action: 'update', kind: 'cluster', object: aCluster({ featureLevel, encryption: { enabled: true, stage: 2 } }) },
+    { action: 'update', kind: 'cluster', object: aCluster({ encryption: { enabled: true, stage: 2 } }) },
     { action: 'update', kind: 'node', object: aNode({ id: anId('self'), description }) },
     { action: 'create', kind: 'node', object: aNode({ id: anId('other'), description, status: { state } }) },
   );
@@ -54,9 +54,8 @@ describe('moving traffic into the tunnels', () => {
     return fixture;
   }
 
-  it('needs more than handshakes from feature level 11 on', () => {
-    const stepsAt = (featureLevel) => computeStageChange(withTunnels({ featureLevel }).store.view).length;
-    expect([stepsAt(10), stepsAt(11)]).toEqual([1, 0]);
+  it('needs more than handshakes', () => {
+    expect(computeStageChange(withTunnels().store.view)).toEqual([]);
   });
 
   it('is given up before any node sends through a blocked tunnel', async () => {
@@ -87,9 +86,8 @@ describe('moving traffic out of the tunnels', () => {
     return fixture;
   };
 
-  it('needs more than confirmations from feature level 11 on', async () => {
-    const stepsAt = async (featureLevel) => computeStageChange((await turningOff({ featureLevel })).store.view).length;
-    expect([await stepsAt(10), await stepsAt(11)]).toEqual([1, 0]);
+  it('needs more than confirmations', async () => {
+    expect(computeStageChange((await turningOff()).store.view)).toEqual([]);
   });
 
   it('is given up if clear text would not arrive, which is a problem until the next request', async () => {
@@ -112,9 +110,8 @@ describe('moving traffic out of the tunnels', () => {
 });
 
 describe('refusing clear text', () => {
-  it('needs more than confirmations from feature level 11 on', () => {
-    const stepsAt = (featureLevel) => computeStageChange(sending({ featureLevel }).store.view).length;
-    expect([stepsAt(10), stepsAt(11)]).toEqual([1, 0]);
+  it('needs more than confirmations', () => {
+    expect(computeStageChange(sending().store.view)).toEqual([]);
   });
 
   it('follows a good probe, also after a missed one', async () => {

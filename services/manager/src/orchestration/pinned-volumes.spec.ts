@@ -3,7 +3,7 @@ import { isTerminal, STACK_LABEL, VOLUME_PIN_LABEL } from '@skep/objects';
 import { aCluster, aNetwork, aNode, anId, aService } from '@skep/objects/testing';
 import { withSpec } from '@skep/orchestration';
 import { pinAt } from '@skep/scheduling';
-import { LEVEL_OF_STALLS, LEVEL_OF_TASK_PINS, Store } from '@skep/store';
+import { Store } from '@skep/store';
 import { describe, expect, it } from 'vitest';
 import { DryRun } from '../api/operator/plans/dry-run.ts';
 
@@ -22,11 +22,11 @@ class World {
   readonly store;
   private readonly run;
 
-  constructor(featureLevel = LEVEL_OF_TASK_PINS) {
+  constructor() {
     const nodes = ['a', 'b', 'c'].map((name, at) => {
       return { kind: 'node', object: aNode({ id: anId(name), meshIndex: at + 1, description: { hostname: name } }) };
     });
-    const cluster = { kind: 'cluster', object: aCluster({ featureLevel }) };
+    const cluster = { kind: 'cluster', object: aCluster() };
     this.store = Store.of(1, [cluster, { kind: 'network', object: aNetwork() }, ...nodes]);
     this.run = new DryRun(this.store, 1_000_000);
   }
@@ -90,9 +90,17 @@ class World {
     this.create(`busy${node}`, [], { replicas: 5, task: on(node) });
   }
 
-  upgrade() {
-    const object = { ...this.store.cluster(), featureLevel: LEVEL_OF_TASK_PINS };
-    this.write({ action: 'update', kind: 'cluster', object });
+  /** Gives running services their mounts without a pin, as releases that did not pin tasks have stored them. */
+  upgrade(mountsByName) {
+    const actions = Object.entries(mountsByName).flatMap(([name, mounts]) => {
+      const service = this.store.get('service', anId(name));
+      const task = { ...service.spec.task, container: { ...service.spec.task.container, mounts } };
+      return [
+        { action: 'update', kind: 'service', object: { ...service, spec: { ...service.spec, task } } },
+        ...this.live(name).map((one) => ({ action: 'update', kind: 'task', object: { ...one, spec: task } })),
+      ];
+    });
+    this.write(...actions);
   }
 
   live(name) {
@@ -144,7 +152,8 @@ describe('a service with one replica and a named volume', () => {
   ])('waits while its node is %s, names the ways out, and comes back', (state, part, away, back) => {
     const world = withDatabase();
     world.node('a', part, away);
-    const [reason] = world.where('db');
+    // On a node that is down, the stranded task keeps its place beside the one that waits.
+    const reason = world.live('db').find(({ status }) => status.state === 'pending').status.error;
     expect(reason).toContain(`volume "data" is on node a, which is ${state}.`);
     expect(reason).toMatch(/Wait .*volume move data .*volume restore data .*volume release data/);
     world.node('a', part, back);
@@ -213,7 +222,7 @@ describe('a service with one replica and a named volume', () => {
     { name: 'goes on when its node returns', node: undefined, desiredState: 'running' },
     { name: 'is stopped if its pin moves while its node is down', node: 'b', desiredState: 'shutdown' },
   ])('$name', ({ node, desiredState }) => {
-    const world = new World(LEVEL_OF_STALLS);
+    const world = new World();
     world.create('db', [mount('data')]);
     const [{ id }] = world.live('db');
     world.node('a', 'status', { state: 'down' });
@@ -361,25 +370,25 @@ describe('a service with several replicas', () => {
 
 describe('an upgrade', () => {
   it('pins volumes where their tasks run, and restarts nothing', () => {
-    const world = new World(LEVEL_OF_TASK_PINS - 1);
+    const world = new World();
     world.pin('data', (pin) => ({ ...pin, nodeId: anId('a') }));
-    world.create('db', [mount('data')], { task: on('b') });
-    world.create('twin', [mount('data')], { task: on('a') });
-    world.create('shards', [mount('shard-{{.Task.Slot}}')], { replicas: 2, task: on('c') });
-    world.create('web', [mount('cache')], { replicas: 3 });
-    world.write({ action: 'remove', kind: 'service', id: anId('twin') });
-    const before = world.store.list('task');
+    world.create('db', [], { task: on('b') });
+    world.create('shards', [], { replicas: 2, task: on('c') });
+    world.create('web', [], { replicas: 3 });
+    const states = () =>
+      world.store.list('task').map(({ id, nodeId, desiredState, status }) => [id, nodeId, desiredState, status]);
+    const before = states();
     expect(world.pins()).toEqual({ data: 'a' });
-    world.upgrade();
+    world.upgrade({ db: [mount('data')], shards: [mount('shard-{{.Task.Slot}}')], web: [mount('cache')] });
     expect(world.pins()).toEqual({ data: 'b', 'shard-1': 'c', 'shard-2': 'c' });
-    expect(world.store.list('task')).toEqual(before);
+    expect(states()).toEqual(before);
   });
 
   it('leaves two services with their own copies, also after a restart', () => {
-    const world = new World(LEVEL_OF_TASK_PINS - 1);
-    for (const node of ['a', 'b']) world.create(`db${node}`, [mount('data')], { task: on(node) });
+    const world = new World();
+    for (const node of ['a', 'b']) world.create(`db${node}`, [], { task: on(node) });
     for (const node of ['a', 'b']) world.report(node, 'data');
-    world.upgrade();
+    world.upgrade({ dba: [mount('data')], dbb: [mount('data')] });
     for (const name of ['dba', 'dbb']) world.update(name);
     expect([world.where('dba'), world.where('dbb')]).toEqual([['a'], ['b']]);
   });

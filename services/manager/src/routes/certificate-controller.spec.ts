@@ -27,7 +27,7 @@ function setUp(...routes) {
   const acme = new FakeAcme(clock);
   const proxy = { enabled: true, email: 'a@example.com', acmeDirectory: 'https://staging.test' };
   store.seed(
-    { action: 'create', kind: 'cluster', object: { ...aCluster({ featureLevel: 10 }), proxy } },
+    { action: 'create', kind: 'cluster', object: { ...aCluster(), proxy } },
     { action: 'create', kind: 'service', object: serviceWith(routes) },
   );
   const errors = [];

@@ -96,11 +96,6 @@ it.each([
   expect(node.asked).toEqual(['pool']);
 });
 
-it("reports the registry's error when the managers are too old to copy images", async () => {
-  const node = aNode({ pool: new RpcError('unimplemented', 'No such method.') });
-  await expect(node.prepare()).rejects.toThrow('not in the registry');
-});
-
 it('keeps a pulled image from the collector once the pool owns its name, and remembers the name', async () => {
   const directory = await mkdtemp(`${tmpdir()}/skep-images-`);
   onTestFinished(() => rm(directory, { recursive: true }));
@@ -132,7 +127,7 @@ it.each([
   const requests = [];
   const fetchImage = async function* (request) {
     requests.push(request.pinnedId);
-    here.alias = 'alias';
+    here[keepNameOf('pin')] = 'alias';
     yield { copiedBytes: 0, imageId: 'alias' };
   };
   const record = new ImageRecord('');

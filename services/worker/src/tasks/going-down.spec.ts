@@ -142,10 +142,10 @@ describe('a migration that ends while its engine is away', () => {
     keepsContainers = true,
     exitCode = 0,
     listens = false,
-    awaited,
+    awaited = ['service1'],
   } = {}) {
     const world = await World.create();
-    world.executor.takeDirectives({ credentials: [], ...(awaited && { endingServices: { serviceIds: awaited } }) });
+    world.executor.takeDirectives({ credentials: [], endingServices: { serviceIds: awaited } });
     const migration = task('t1');
     await world.assign({ ...migration, spec: { ...migration.spec, restart: { condition } } });
     world.executor.noteObservations('t1', { dataPaths: [], listens });
@@ -231,14 +231,14 @@ describe('a migration that ends while its engine is away', () => {
   });
 
   it('waits although it listens, if the managers know that it ends', async () => {
-    const world = await endUnheard({ listens: true, awaited: ['service1'] });
+    const world = await endUnheard({ listens: true });
     world.engine.comeBack();
     await world.clock.settle();
     expect(world.state('t1')).toBe('complete');
   });
 
   it('waits although it listens, until a restarted worker has heard from the managers', async () => {
-    const world = await endUnheard({ listens: true, awaited: ['service1'] });
+    const world = await endUnheard({ listens: true });
     await world.restart();
     await world.clock.advance(2_000);
     expect(world.state('t1')).toBe('running');
@@ -247,7 +247,7 @@ describe('a migration that ends while its engine is away', () => {
   it.each([
     { keepsContainers: false },
     { condition: 'any' },
-    { listens: true },
+    { listens: true, awaited: [] },
     { condition: 'on-failure', awaited: [] },
   ])('does not delay the replacement of what may be a server: %j', async (parts) =>
     expect((await endUnheard(parts)).state('t1')).toBe(UNKNOWN),

@@ -3,7 +3,7 @@ import type { Node, NodeAvailability, VolumeOperation } from '@skep/contracts';
 import { FakeRestic } from '@skep/manager/testing/fake-restic';
 import { aCluster, aNetwork } from '@skep/objects/testing';
 import type { LogFields, Logger } from '@skep/ports';
-import { type CommitEvent, FEATURE_LEVEL_SUPPORTED, type StoreView } from '@skep/store';
+import type { CommitEvent, StoreView } from '@skep/store';
 import {
   type Finding,
   Findings,
@@ -275,7 +275,7 @@ class PlaneRun {
       kind: 'network',
       object: aNetwork({ subnet: '10.64.0.0/25', gateway: '10.64.0.1' }),
     });
-    log.write({ action: 'create', kind: 'cluster', object: aCluster({ featureLevel: FEATURE_LEVEL_SUPPORTED }) });
+    log.write({ action: 'create', kind: 'cluster', object: aCluster() });
     const nodes = random.nextInt(2, 7);
     for (let at = 0; at < nodes; at += 1) this.machines.add();
     const services = hasStacks(scenario) ? 0 : random.nextInt(1, 4);

@@ -1,6 +1,7 @@
 import type { SeededRandom } from '@skep/base';
 import type { Resources, SessionRequest, Task } from '@skep/contracts';
 import type { Logger } from '@skep/ports';
+import { PREVIOUS_RELEASE } from '@skep/store';
 import { type SimEngine, SimMachineClock, SimProcess, SimRandom, type SimScheduler } from '@skep/testing/simulation';
 import { createNodeAgent, ManagerList, type NodeAgentDependencies, WakeSignal } from '@skep/worker/agent';
 import { fakeMachineParts } from '@skep/worker/testing/fake-machine';
@@ -210,7 +211,7 @@ export class SimWorker {
       hostname: '',
       connector: { connect: () => this.connect(process) },
       managers: new ManagerList(MANAGERS),
-      describeMachine: async () => ({ prepullsImages: true, opensTunnels: true }),
+      describeMachine: async () => ({ skepVersion: PREVIOUS_RELEASE.version }),
       descriptionChanged: new WakeSignal(clock),
       advertiseAddress: address,
       onManagersChanged: () => undefined,

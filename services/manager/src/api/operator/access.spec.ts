@@ -6,7 +6,6 @@ import { X509Signer } from '@skep/adapter-x509';
 import { mustExist } from '@skep/base';
 import { services } from '@skep/contracts';
 import { RpcError } from '@skep/ports';
-import { LEVEL_OF_SINGLE_RUNS } from '@skep/store';
 import { aNode, LoopClock, SimRandom, smallestMessage, VirtualClock } from '@skep/testing';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { createClusterObjects } from '../../cluster/ca/bootstrap.ts';
@@ -258,8 +257,6 @@ describe('a node that is not in the store', () => {
   ])('is told to stop its tasks only if its removal is recorded: %s', async (nodeId, isNodeRemoved) => {
     const manager = await startManager();
     const { store } = manager;
-    const object = { ...store.view.cluster(), featureLevel: LEVEL_OF_SINGLE_RUNS };
-    store.seed({ action: 'update', kind: 'cluster', object });
     // Like a manager that has started from a snapshot, this one sees the record but not the removal.
     store.seed(...nodeRemovalOf(store.view, aNode({ id: 'gone' })).actions.filter(({ kind }) => kind === 'cluster'));
     const { responses } = (await manager.connectAs(nodeId, 'worker')).client('Dispatcher').session({});

@@ -1,7 +1,6 @@
 import type { ControlMethods } from '@skep/contracts';
 import { aCluster } from '@skep/objects/testing';
 import type { CallContext, RpcClient, RpcHandlers } from '@skep/ports';
-import { LEVEL_OF_FILES } from '@skep/store';
 import { afterEach, describe, expect, it } from 'vitest';
 import { leaderOf, TestCluster, type TestMember, until } from '../../../testing/test-cluster.ts';
 import { aCall, controlFixture, OPEN_GUARD, operatorApiOf } from '../../../testing/control-fixture.ts';
@@ -32,7 +31,7 @@ function apiOf({ node: store, nodeId }: TestMember, apis: Apis): RpcHandlers<Con
 async function threeApis() {
   cluster = new TestCluster();
   const members = await cluster.three();
-  const object = aCluster({ featureLevel: LEVEL_OF_FILES });
+  const object = aCluster();
   const founding = { preconditions: [], actions: [{ action: 'create', kind: 'cluster', object }] } as const;
   await members[0].node.propose(founding, { deadlineMs: 5_000 });
   const apis: Apis = new Map();

@@ -8,7 +8,6 @@ const CONTAINER = 'c'.repeat(64);
 const files = (end) => ({
   role: 'operator',
   target: { transfer: { files: end } },
-  description: { transfersLayers: true, mountsProjects: true },
 });
 
 it.each([
@@ -16,7 +15,6 @@ it.each([
   { ...files({ stack: 'blog' }), outcome: 'permission-denied' },
   { ...files({ stack: '' }), outcome: 'permission-denied' },
   { ...files({ stack: 'shop', sentFilesId: 'a' }), outcome: 'permission-denied' },
-  { ...files({ stack: 'shop' }), description: { transfersLayers: true }, outcome: 'failed-precondition' },
   { role: 'operator', target: { transfer: {} }, outcome: 'image.begin-transfer' },
   { role: 'operator', target: { transfer: { sentImageId: 'app' } }, outcome: 'permission-denied' },
   { role: 'operator', target: { transfer: { sentImageId: '' } }, outcome: 'permission-denied' },
@@ -26,11 +24,8 @@ it.each([
     outcome: 'invalid-argument',
   },
   { role: 'admin', target: { transfer: { sentImageId: 'app' } }, outcome: 'image.begin-transfer' },
-  { role: 'operator', target: { transfer: {} }, featureLevel: 9, outcome: 'failed-precondition' },
-  { role: 'operator', target: { transfer: {} }, description: {}, outcome: 'failed-precondition' },
-])('answers $outcome to an $role who dials $target', async ({ role, target, outcome, ...given }) => {
-  const { featureLevel = 10, description = { transfersLayers: true } } = given;
-  const view = { cluster: () => aCluster({ featureLevel }), get: () => aNode({ description }) };
+])('answers $outcome to an $role who dials $target', async ({ role, target, outcome }) => {
+  const view = { cluster: () => aCluster(), get: () => aNode() };
   let action = '';
   const cluster = {
     store: { view },

@@ -183,11 +183,10 @@ describe('a join', () => {
     expect([await availabilityOf({ paused: true }), await availabilityOf({})]).toEqual(['pause', 'active']);
   });
 
-  it('learns a moved range, and is refused in it or without knowing of it', async () => {
+  it('learns a moved range, and is refused in it', async () => {
     const { address, joinTokens, store } = await startCluster({ reservedRange: '10.200.0.0/14' });
     const from = (destination) =>
       join([address], joinTokens.worker, { networks: [{ destination, device: 'eth0' }], joinKey: '' });
-    await expect(join([address], joinTokens.manager)).rejects.toThrow('Upgrade it first');
     await expect(from('10.202.0.0/24')).rejects.toThrow(/overlaps 10.202.0.0\/16.*--reserved-range/);
     expect(store.view.count('node')).toBe(1);
     expect(await from('10.198.0.0/24')).toMatchObject({ reservedRange: '10.200.0.0/14' });

@@ -256,13 +256,14 @@ describe('a node whose certificate has expired', () => {
     else expect(prove).toThrow(/grace period .* is over.*--certificate-grace \d+h/);
   });
 
-  async function aRefusingLeader({ featureLevel = 11, ...parts } = {}) {
+  async function aRefusingLeader(parts = {}) {
     const world = await aCluster();
     const { store, cluster } = world;
-    store.seed(
-      { action: 'update', kind: 'cluster', object: { ...cluster(), featureLevel } },
-      { action: 'create', kind: 'node', object: aNode({ id: 'worker', status: { state: 'down' }, ...parts }) },
-    );
+    store.seed({
+      action: 'create',
+      kind: 'node',
+      object: aNode({ id: 'worker', status: { state: 'down' }, ...parts }),
+    });
     const refusals = new NodeRefusals(world);
     const refuse = async (ageDays, issuer = cluster()) => {
       const prove = await ask(cluster(), await identityIn(issuer, 'worker', Date.now() - ageDays * DAY_MS));
@@ -281,7 +282,7 @@ describe('a node whose certificate has expired', () => {
     expect(await refuse(282.5)).toContain('4800h');
   });
 
-  it.each([{ featureLevel: 10 }, { status: { state: 'ready' } }, { description: { certificateExpiresAtMs: 2 ** 50 } }])(
+  it.each([{ status: { state: 'ready' } }, { description: { certificateExpiresAtMs: 2 ** 50 } }])(
     'is not recorded with %j',
     async (parts) => expect(await (await aRefusingLeader(parts)).refuse(200)).toBeUndefined(),
   );

@@ -165,7 +165,7 @@ describe('init', () => {
     expect((await machine.stateDirectory.loadSettings())?.reservedRange).toBe('10.200.0.0/14');
   });
 
-  it('stores nothing of the default range, so that older workers can join', async () => {
+  it('stores nothing of the default range', async () => {
     const machine = await createMachine();
     await machine.handlers.init({ ...init, reservedRange: '10.196.0.0/14' }, context);
     expect(machine.store.view.cluster()).not.toHaveProperty('reservedRange');

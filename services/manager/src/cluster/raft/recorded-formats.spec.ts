@@ -1,12 +1,12 @@
 import { execFile } from 'node:child_process';
-import { cp, mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises';
+import { cp, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { LogStoreError } from '@skep/ports';
-import { decodeTransactionEntry, SnapshotFormatError, StateReader } from '@skep/adapter-manager-state';
+import { decodeTransactionEntry, readState, SnapshotFormatError, StateReader } from '@skep/adapter-manager-state';
 import { decodeConfChange } from '@skep/raft';
-import { StoreFormatError } from '@skep/store';
+import { OBJECT_KINDS, StoreFormatError } from '@skep/store';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { applyAll, makeLog, recordLog, replayRecorded, snapshotBytes } from '../../../testing/recorded-log.ts';
 import { AppliedState } from './applied-state.ts';
@@ -14,23 +14,11 @@ import { AppliedState } from './applied-state.ts';
 const TESTDATA = join(import.meta.dirname, '../../../testdata');
 const REPLAY = join(import.meta.dirname, '../../../testing/replay-process.ts');
 
-/**
- * SKEP_RECORD=1 records levels that are not there yet. What is there is what older programs wrote: it never changes.
- */
-const IS_RECORDING = process.env['SKEP_RECORD'] === '1';
-
 let scratch: string;
 beforeEach(async () => {
   scratch = await mkdtemp(join(tmpdir(), 'skep-recorded-'));
 });
 afterEach(() => rm(scratch, { recursive: true, force: true }));
-
-async function isThere(path: string): Promise<boolean> {
-  return stat(path).then(
-    () => true,
-    () => false,
-  );
-}
 
 /** Reading repairs and locks: it is done on a copy. */
 async function copyOf(directory: string): Promise<string> {
@@ -39,16 +27,23 @@ async function copyOf(directory: string): Promise<string> {
   return copy;
 }
 
+const contentsOf = (members, store) => [members, store.versionIndex, OBJECT_KINDS.map((kind) => store.list(kind))];
+const historyOf = ({ changes }) => [changes.floor, changes.after(changes.floor, 1_000)];
+
 describe('what programs have written', () => {
   it.each([1, 2, 3, 4, 5, 6, 7, 8])('at feature level %d is read', async (featureLevel) => {
     const recorded = join(TESTDATA, `level-${featureLevel}`);
-    if (IS_RECORDING && !(await isThere(recorded))) {
-      await recordLog(recorded, makeLog(featureLevel, { entries: 60, featureLevel }));
-      await writeFile(`${recorded}.txt`, await snapshotBytes(await replayRecorded(await copyOf(recorded))));
-    }
     const state = await replayRecorded(await copyOf(recorded));
     expect(state.index).toBe(60);
-    expect((await snapshotBytes(state)).toString()).toBe(await readFile(`${recorded}.txt`, 'utf8'));
+    // The snapshot that the program of that level took at the end of the log.
+    const text = await readFile(`${recorded}.txt`, 'utf8');
+    const expected = await readState([Buffer.from(text)]);
+    expect(contentsOf(state.capture().state.members, state.store)).toEqual(
+      contentsOf(expected.members, expected.store),
+    );
+    const { format } = JSON.parse(text.split('\n')[1]);
+    if (format > 1) expect(historyOf(state.store)).toEqual(historyOf(expected.store));
+    if (format === 4) expect((await snapshotBytes(state)).toString()).toBe(text);
   });
 
   it.each<[string, () => unknown, new (...parameters: never[]) => Error, string]>([
@@ -93,7 +88,7 @@ describe('what programs have written', () => {
 
 describe('two processes that apply the same log', () => {
   it('come to the same bytes in another language, time zone and time', async () => {
-    const log = makeLog(7, { entries: 1_500, featureLevel: 8 });
+    const log = makeLog(7, 1_500);
     const directory = join(scratch, 'log');
     await recordLog(directory, log);
     const inFuture = 'data:text/javascript,const n=Date.now;Date.now=()=>n()+1e11';

@@ -8,7 +8,6 @@ import { X509Signer } from '@skep/adapter-x509';
 import { mustExist } from '@skep/base';
 import type { BackUpClusterResponse, RestoreClusterRequest } from '@skep/contracts';
 import { aNode, anId } from '@skep/objects/testing';
-import { FEATURE_LEVEL_SUPPORTED } from '@skep/store';
 import { LoopClock, SimRandom } from '@skep/testing';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { createControlHandlers } from '../../api/operator/control-handlers.ts';
@@ -43,7 +42,6 @@ async function aBackup(): Promise<readonly BackUpClusterResponse[]> {
       kind: 'cluster',
       object: {
         ...cluster,
-        featureLevel: FEATURE_LEVEL_SUPPORTED,
         rootCa: { ...cluster.rootCa, certificate, privateKey },
       },
     },

@@ -12,15 +12,14 @@ const record = (more = {}) => ({ id: TAG, imageId: ID, inRegistry: false, meta: 
 const service = { ...aService(), spec: emptyServiceSpec('web', TAG) };
 const task = (state) => aTask({ spec: { container: { image: TAG } }, status: { state } });
 
-function unusedAmong(objects, featureLevel = 9) {
+function unusedAmong(objects) {
   const lists = { image: [record()], ...objects };
-  const view = { cluster: () => aCluster({ featureLevel }), list: (kind) => lists[kind] ?? [] };
+  const view = { cluster: () => aCluster(), list: (kind) => lists[kind] ?? [] };
   return computeUnusedBuildTags(view, NOW_MS).map(({ id }) => id);
 }
 
-it('collects a tag that only an ended task names, once all managers are upgraded', () => {
+it('collects a tag that only an ended task names', () => {
   expect(unusedAmong({ task: [task('shutdown')] })).toEqual([TAG]);
-  expect(unusedAmong({}, 8)).toEqual([]);
 });
 
 it.each([

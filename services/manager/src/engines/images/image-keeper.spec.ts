@@ -53,13 +53,6 @@ it('deletes no copy of an image that still has a name in the cluster', async () 
   expect(await keptAfter(60)).toEqual([undefined, IMAGE_ID]);
 });
 
-it('names nothing while an older manager is a member', async () => {
-  const { keptAfter, store, cluster, engine } = fixture();
-  store.seed({ action: 'update', kind: 'cluster', object: { ...store.view.cluster(), featureLevel: 9 } });
-  await cluster.images.prepareForBuild(engine, signal);
-  expect(await keptAfter(10)).toEqual([undefined, undefined]);
-});
-
 it('keeps an image before a build, under a name that clients do not see and that rmi removes', async () => {
   const { cluster, engine, kept, callOf } = fixture();
   await cluster.images.prepareForBuild(engine, signal);

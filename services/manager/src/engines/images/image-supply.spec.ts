@@ -7,6 +7,7 @@ import { VirtualClock } from '@skep/testing';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { aCall, failureOf, RecordedOutput } from '../../../testing/control-fixture.ts';
 import { tagImage } from '../pool/engine-images.ts';
+import { lacksRoomForLayers } from '../../../testing/fake-pool.ts';
 import { EnginePool } from '../pool/engine-pool.ts';
 import { imageFetchHandlers } from './image-fetch-handlers.ts';
 import { ImageSupply } from './image-supply.ts';
@@ -51,7 +52,7 @@ async function poolOf(...engines: Engine[]) {
   const nodes = engines.map(({ architecture = 'amd64' }, index) =>
     aNode({
       id: String(index),
-      description: { opensTunnels: true, platform: { architecture }, engine: { version: '1' } },
+      description: { platform: { architecture }, engine: { version: '1' } },
     }),
   );
   const dial = async ({ nodeId }: { nodeId: string }) =>
@@ -66,8 +67,7 @@ async function poolOf(...engines: Engine[]) {
     pool,
     clock,
     logger: silent,
-    dial,
-    transfersLayers: () => false,
+    dial: lacksRoomForLayers,
     neededIds: () => new Set(),
     listNames: async () => [],
     backups: { restore: async () => undefined },

@@ -10,15 +10,14 @@ import { NodeArrivals } from './node-arrivals.ts';
 const ID = anId('one');
 const { signal } = new AbortController();
 
-function fixture(state, description = { opensTunnels: true }) {
+function fixture(state, address = '10.0.0.1') {
   const clock = new VirtualClock();
   const store = new MemoryReplicatedStore(clock);
-  const object = aNode({ id: ID, description, status: { state, sinceAtMs: clock.wallTimeMs() } });
+  const object = aNode({ id: ID, status: { state, address, sinceAtMs: clock.wallTimeMs() } });
   store.seed({ action: 'create', kind: 'node', object });
   const arrivals = new NodeArrivals(store, clock);
   const pool = new EnginePool({ selfNodeId: '', nodes: () => store.view.list('node'), arrivals });
-  const register = () =>
-    store.seed({ action: 'update', kind: 'node', object: aNode({ id: ID, description: { opensTunnels: true } }) });
+  const register = () => store.seed({ action: 'update', kind: 'node', object: aNode({ id: ID }) });
   return { clock, store, arrivals, pool, register };
 }
 
@@ -34,10 +33,10 @@ it.each([
 });
 
 it.each([
-  ['has just joined', 'unknown', { opensTunnels: false }],
+  ['has just joined', 'unknown', ''],
   ['restarts', 'disconnected', undefined],
-])('waits for the only worker, which %s', async (_, state, description) => {
-  const { clock, pool, register } = fixture(state, description);
+])('waits for the only worker, which %s', async (_, state, address) => {
+  const { clock, pool, register } = fixture(state, address);
   const found = pool.anyEngine(signal);
   await clock.advance(5_000);
   register();

@@ -43,10 +43,10 @@ describe('a tunnel', () => {
     expect((await failureOf(attach(ids[0] ?? '', new PassThrough({ objectMode: true })))).code).toBe('not-found');
   });
 
-  it("to a transfer is not taken for the engine's socket by an older worker", async () => {
+  it('to a transfer names no container', async () => {
     const { broker, targets } = brokerWith('w1');
     await broker.dial({ nodeId: 'w1', transfer: {} }, NEVER);
-    expect(targets).toEqual([{ nodeId: 'w1', transfer: {}, containerId: expect.stringMatching(/^-/) }]);
+    expect(targets).toEqual([{ nodeId: 'w1', transfer: {} }]);
   });
 
   it('delivers what the node sends after this side has ended', async () => {

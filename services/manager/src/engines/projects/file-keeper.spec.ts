@@ -9,8 +9,7 @@ const serviceWith = (filesId) =>
 
 it('keeps the files of services and revisions on two nodes, also after a loss', async () => {
   const held = { a: ['shop/now', 'shop/then', 'shop/unused'], full: [], b: [], c: [] };
-  const nodes = () =>
-    Object.keys(held).map((id) => aNode({ id, description: { mountsProjects: true, hasProjectFiles: true } }));
+  const nodes = () => Object.keys(held).map((id) => aNode({ id, description: { hasProjectFiles: true } }));
   async function serve(channel, nodeId, sentId) {
     if (sentId) return channel.ask({ fileSet: sentId });
     const { inventory, fileSet } = await channel.read();

@@ -3,7 +3,8 @@ import { checkParser, malformedBytes, malformedValue } from '@skep/testing/malfo
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { PIECE_BYTES } from './entry-codecs.ts';
-import { encodeEventBlocks, encodeWholeEvents, parseEvents } from './event-entries.ts';
+import { encodeJson } from './entry-codecs.ts';
+import { encodeEventBlocks, parseEvents } from './event-entries.ts';
 
 const eventsOf = (changes) => changes.map((change, at) => ({ position: [7, at], atMs: 1_000 + at, change }));
 const created = (kind, object) => ({ action: 'created', kind, object });
@@ -72,10 +73,10 @@ describe('a block of events', () => {
 
   it('is skipped when it is malformed', async () => {
     const events = eventsOf([aTask(), aTask({ id: anId('other') })].map((task) => created('task', task)));
-    const [[block], [whole]] = [blocksOf(events), [...encodeWholeEvents(events)]];
+    const [block] = blocksOf(events);
     const parse = (data) => parseEvents({ ...block, data });
     expect(parse(block.data.subarray(0, -1))).toEqual([{ position: [7, 1], atMs: 1_001, isGap: false }]);
-    await checkParser(malformedBytes(block.data, whole.data), parse);
+    await checkParser(malformedBytes(block.data, encodeJson(events[0].change)), parse);
     await checkParser(malformedValue(JSON.parse(String(block.data).slice(1))), (rows) =>
       parse(Buffer.from(`\u0002${JSON.stringify(rows)}`)),
     );

@@ -5,14 +5,16 @@ import { EmbeddedArchive, KeyRing, NodeFileSystem } from '@skep/adapter-log-stor
 import { comparePositions } from '@skep/ports';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { silentLogger } from '../../../testing/silent-logger.ts';
-import { EVENTS, PIECE_BYTES } from './entry-codecs.ts';
-import { encodeEventBlocks, encodeWholeEvents } from './event-entries.ts';
+import { encodeJson, EVENTS, PIECE_BYTES } from './entry-codecs.ts';
+import { encodeEventBlocks } from './event-entries.ts';
 import { HistoryReader } from './history-reader.ts';
 import { readPastAuditRecords } from './past-audit-records.ts';
 
 const RECORDED = join(import.meta.dirname, '../../../testdata/archive-bc7ba48d');
 /** Just after the recording. */
 const NOW_MS = 1_798_352_742_000;
+/** Format 1, which older releases wrote: an entry for each event, with whole objects. */
+const encodeWholeEvents = (events) => events.map(({ change, ...place }) => ({ ...place, data: encodeJson(change) }));
 const END = [1_000_000, 0];
 const { signal } = new AbortController();
 
@@ -48,7 +50,7 @@ it('reads all that release bc7ba48d archived, and the blocks that follow it', as
   expect(entries).toHaveLength(133);
   const recorded = entries.map(({ data, ...place }) => ({ ...place, change: JSON.parse(String(data).slice(1)) }));
   expect(await read({ embedded })).toEqual([...recorded, ...later]);
-  expect([...encodeWholeEvents(recorded)]).toEqual(entries);
+  expect(encodeWholeEvents(recorded)).toEqual(entries);
   // Redis has the same bytes as the archive from which they were copied.
   const asBlocks = await anArchive([...encodeEventBlocks(recorded.slice(50))]);
   expect(await read({ embedded: asBlocks })).toEqual(recorded.slice(50));

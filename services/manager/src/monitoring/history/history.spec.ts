@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { EmbeddedArchive, KeyRing, NodeFileSystem } from '@skep/adapter-log-store';
 import { watchOf } from '@skep/objects';
 import { anId, aService, aTask } from '@skep/objects/testing';
-import { HISTORY_EVENTS_MAX, LEVEL_OF_EVENT_BLOCKS } from '@skep/store';
+import { HISTORY_EVENTS_MAX } from '@skep/store';
 import { checkParser, malformedBytes } from '@skep/testing/malformed';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { aCall, controlFixture, RecordedOutput } from '../../../testing/control-fixture.ts';
@@ -35,9 +35,8 @@ afterEach(async () => {
   for (const cleanUp of cleanUps.splice(0).reverse()) await cleanUp();
 });
 
-function setUp(featureLevel = LEVEL_OF_EVENT_BLOCKS) {
+function setUp() {
   const { store, clock, dependencies } = controlFixture();
-  store.seed({ action: 'update', kind: 'cluster', object: { ...store.view.cluster(), featureLevel } });
   const stop = new AbortController();
   const { signal } = stop;
   const openArchive = () => {
@@ -102,12 +101,11 @@ function setUp(featureLevel = LEVEL_OF_EVENT_BLOCKS) {
   return { store, clock, signal, history, parts, observer, openArchive, recorded, addService, flood, watch };
 }
 
-const LEVELS = [LEVEL_OF_EVENT_BLOCKS - 1, LEVEL_OF_EVENT_BLOCKS];
 const entriesOf = (archive) => archive.read(EVENTS, { limit: 100 }, new AbortController().signal);
 
-describe.each(LEVELS)('past events at feature level %i', { timeout: 60_000 }, (level) => {
+describe('past events', { timeout: 60_000 }, () => {
   it('continue from the archive into the store and then live, by time or by tail', async () => {
-    const { store, clock, history, recorded, addService, flood, watch } = setUp(level);
+    const { store, clock, history, recorded, addService, flood, watch } = setUp();
     addService('old');
     await recorded();
     const sinceAtMs = clock.wallTimeMs();
@@ -135,7 +133,7 @@ describe.each(LEVELS)('past events at feature level %i', { timeout: 60_000 }, (l
   });
 
   it("include an update that removed the selected label, without a second copy of the service's versions", async () => {
-    const { store, history, recorded, flood, watch } = setUp(level);
+    const { store, history, recorded, flood, watch } = setUp();
     const versions = { version: 2, sinceAtMs: 1, former: [{ version: 1, changes: [], sinceAtMs: 0, specVersion: 1 }] };
     const labelled = (labels) => ({ ...aService({ spec: { annotations: { name: 'a', labels } } }), history: versions });
     store.seed({ action: 'create', kind: 'service', object: labelled({ tier: 'web' }) });
@@ -149,7 +147,7 @@ describe.each(LEVELS)('past events at feature level %i', { timeout: 60_000 }, (l
   });
 
   it('count and report a gap when the store forgot changes before they were archived', async () => {
-    const { clock, observer, recorded, addService, flood, watch } = setUp(level);
+    const { clock, observer, recorded, addService, flood, watch } = setUp();
     addService('a');
     await recorded();
     addService('lost');
@@ -164,7 +162,7 @@ describe.each(LEVELS)('past events at feature level %i', { timeout: 60_000 }, (l
   });
 
   it('reach an external archive that is chosen later', async () => {
-    const { parts, history, openArchive, recorded, addService } = setUp(level);
+    const { parts, history, openArchive, recorded, addService } = setUp();
     addService('before');
     await recorded();
     const external = openArchive();
@@ -173,11 +171,11 @@ describe.each(LEVELS)('past events at feature level %i', { timeout: 60_000 }, (l
     await recorded(external);
     expect(await entriesOf(external)).toEqual(await entriesOf(history.embedded));
     const formats = new Set((await entriesOf(external)).flatMap(({ data }) => [...data.subarray(0, 1)]));
-    expect([...formats]).toEqual([level < LEVEL_OF_EVENT_BLOCKS ? 1 : 2]);
+    expect([...formats]).toEqual([2]);
   });
 
   it('report what the store has dropped while the archive is still writing it, and then have it', async () => {
-    const { clock, history, observer, recorded, addService, flood, watch } = setUp(level);
+    const { clock, history, observer, recorded, addService, flood, watch } = setUp();
     await recorded();
     const append = history.embedded.append.bind(history.embedded);
     const disk = Promise.withResolvers();
@@ -232,7 +230,7 @@ describe('a copy to an archive that a former leader fed', { timeout: 60_000 }, (
   });
 });
 
-describe.each(LEVELS)('a commit of many large tasks at feature level %i', { timeout: 60_000 }, (level) => {
+describe('a commit of many large tasks', { timeout: 60_000 }, () => {
   const TASK_BYTES = 400_000;
   const ids = Array.from({ length: 40 }, (_, at) => anId(`large${at}x`));
   const tasks = ids.map((id) =>
@@ -242,7 +240,7 @@ describe.each(LEVELS)('a commit of many large tasks at feature level %i', { time
   const bytesOf = (entries) => entries.reduce((sum, { data }) => sum + data.length, 0);
 
   it('is archived, copied and replayed in small pieces', async () => {
-    const { store, parts, history, openArchive, recorded, addService, flood, watch } = setUp(level);
+    const { store, parts, history, openArchive, recorded, addService, flood, watch } = setUp();
     const external = openArchive();
     const spies = [history.embedded, external].map((archive) => vi.spyOn(archive, 'append'));
     await recorded();
@@ -267,7 +265,7 @@ describe.each(LEVELS)('a commit of many large tasks at feature level %i', { time
   });
 
   it('is archived whole after a write fails halfway', async () => {
-    const { store, signal, history, recorded } = setUp(level);
+    const { store, signal, history, recorded } = setUp();
     await recorded();
     const append = history.embedded.append.bind(history.embedded);
     let hasFailed = false;
@@ -287,7 +285,7 @@ describe.each(LEVELS)('a commit of many large tasks at feature level %i', { time
   });
 
   it('is split for a watcher before it is encoded', async () => {
-    const { store, watch } = setUp(level);
+    const { store, watch } = setUp();
     const { out } = watch(watchOf({ kinds: ['task'] }));
     await out.received(1);
     seedTasks(store);

@@ -18,7 +18,7 @@ function setUp() {
   const clock = new VirtualClock();
   const store = new MemoryReplicatedStore(clock);
   store.seed(
-    { action: 'create', kind: 'cluster', object: aCluster({ featureLevel: 9 }) },
+    { action: 'create', kind: 'cluster', object: aCluster() },
     { action: 'create', kind: 'node', object: aNode() },
   );
   const sent = [];
@@ -73,13 +73,17 @@ it('sends no more than a viewer may read', async () => {
   store.seed(
     { action: 'create', kind: 'service', object: service },
     { action: 'create', kind: 'task', object: task },
-    { action: 'create', kind: 'pin', object: { id: 'rows', nodeId: aNode().id, backup: { error } } },
+    {
+      action: 'create',
+      kind: 'pin',
+      object: { id: 'rows', nodeId: aNode().id, backup: { error, quoted: { outputs: ['bad s3cret'] } } },
+    },
   );
   add('a');
   await pass(3_600);
   expect(sent.flatMap(({ problems }) => problems.map(({ reason }) => reason))).toEqual([
     'bad <redacted>',
-    'The dump command in task db.1.abc exited with code 1: <redacted> None has succeeded.',
+    `${error.replace('bad s3cret', '<redacted>')} None has succeeded.`,
   ]);
 });
 

@@ -1,6 +1,6 @@
 import { EMPTY_META, STACK_LABEL } from '@skep/objects';
 import { aCluster, aNode, aService, aTask } from '@skep/objects/testing';
-import { LEVEL_OF_TRAFFIC, Store } from '@skep/store';
+import { Store } from '@skep/store';
 import { expect, it } from 'vitest';
 import { failingRoutesRecorder } from './failing-routes.ts';
 import { computeProblems } from './problems.ts';
@@ -8,7 +8,7 @@ import { computeProblems } from './problems.ts';
 const FAILING = { requestCount: 2, serverErrorCount: 2 };
 const GOOD = { requestCount: 2 };
 
-function aSite(featureLevel = LEVEL_OF_TRAFFIC) {
+function aSite() {
   const store = new Store();
   let [nowMs, index, seconds, recorder] = [0, 0, [], undefined];
   const apply = (change) => store.apply((index += 1), { preconditions: [], ...change, atMs: nowMs });
@@ -17,12 +17,18 @@ function aSite(featureLevel = LEVEL_OF_TRAFFIC) {
   const annotations = { name: 'shop_web', labels: { [STACK_LABEL]: 'shop' } };
   const service = aService({ spec: { annotations, routes: { items: [{ host: 'shop.test', path: '', port: 80 }] } } });
   const node = aNode();
-  create('cluster', { ...aCluster(), featureLevel, proxy: { enabled: true, constraints: [] } });
+  const routePorts = { open: [80], closed: [], lost: [], listeners: [] };
+  create('cluster', { ...aCluster(), proxy: { enabled: true, constraints: [] } });
   create('node', node);
   create('service', service);
   create(
     'task',
-    aTask({ serviceId: service.id, nodeId: node.id, spec: service.spec.task, status: { state: 'running' } }),
+    aTask({
+      serviceId: service.id,
+      nodeId: node.id,
+      spec: service.spec.task,
+      status: { state: 'running', routePorts },
+    }),
   );
   nowMs = 3_600_000;
   const routeCounts = (_, windowMs) => {
@@ -103,12 +109,11 @@ it('ignores a burst between silences, even after an earlier error', () => {
   expect(pass(60)).toEqual([]);
 });
 
-it('ignores a burst, a minority of errors, maintenance and an older cluster', () => {
+it('ignores a burst, a minority of errors and maintenance', () => {
   const { create, pass } = aSite();
   const some = { requestCount: 3, serverErrorCount: 1 };
   expect(pass(90, some)).toEqual([]);
   expect(pass(10, { requestCount: 500, serverErrorCount: 500 })).toEqual([]);
   create('maintenance', { id: 'shop' });
   expect(pass(90, FAILING)).toEqual([]);
-  expect(aSite(LEVEL_OF_TRAFFIC - 1).pass(90, FAILING)).toEqual([]);
 });

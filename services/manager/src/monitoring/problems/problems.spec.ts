@@ -199,7 +199,8 @@ describe('a service', () => {
   });
 
   it('whose update cannot run where its volume is, is a problem', () => {
-    const updateStatus = { state: 'updating', startedAtMs: 0, message: 'volume: volume "rows" is elsewhere' };
+    const holdReason = 'volume: volume "rows" is elsewhere';
+    const updateStatus = { state: 'updating', startedAtMs: 0, message: holdReason, holdReason };
     const updated = web({ updateStatus, specVersion: 2, spec: { task: { container: { image: 'new' } } } });
     expect(titlesOf([updated, ...running()])).toEqual(['The update of web waits for a volume']);
   });
@@ -226,7 +227,7 @@ describe('a service', () => {
         ? []
         : [task(1, 'running', { status: { state: 'running', routePorts: { ...routePorts, lost: [] } } })];
     const service = web({ spec: { routes, mode: { kind: 'replicated', replicas: tasks.length } } });
-    const cluster = { featureLevel: 10, proxy: { enabled: true, constraints: [], ...proxy } };
+    const cluster = { proxy: { enabled: true, constraints: [], ...proxy } };
     expect(linesOf([service, ...tasks], { cluster, laterMs: MINUTE })).toEqual(expected);
   });
 
@@ -251,13 +252,14 @@ describe('a service', () => {
       ['The update of web failed, and was rolled back'],
     ],
   ])('whose update is %s with "%s"', (state, message, expected) => {
-    expect(titlesOf([web({ updateStatus: { state, message } }), ...running()])).toEqual(expected);
+    const failureReason = /due to .*/.exec(message)?.[0];
+    expect(titlesOf([web({ updateStatus: { state, message, failureReason } }), ...running()])).toEqual(expected);
   });
 
   it('is no longer reported an hour after its automatic rollback', () => {
     const message = 'rollback completed; the update failed due to x';
     const rolledBack = (completedAtMs) =>
-      web({ updateStatus: { state: 'rollback-completed', message, completedAtMs } })[1];
+      web({ updateStatus: { state: 'rollback-completed', message, failureReason: 'due to x', completedAtMs } })[1];
     expect(titlesOf([['service', rolledBack], ...running()], { laterMs: 59 * MINUTE })).toHaveLength(1);
     expect(titlesOf([['service', rolledBack], ...running()], { laterMs: 61 * MINUTE })).toEqual([]);
   });

@@ -147,14 +147,13 @@ describe('series', () => {
     await vi.waitFor(async () => expect(await leader.rates('hour', 0)).toEqual(['-3: 1', '-2: 2']));
   });
 
-  it('are not asked of an older manager again', async () => {
-    const failing = (code) => ({
+  it('are not copied from a manager that fails', async () => {
+    const failing = {
       watchSeriesEntries: () => {
-        throw new RpcError(code, code);
+        throw new RpcError('unavailable', 'unavailable');
       },
-    });
-    await aManager().follow(failing('unimplemented'));
-    await expect(aManager().follow(failing('unavailable'))).rejects.toThrow('unavailable');
+    };
+    await expect(aManager().follow(failing)).rejects.toThrow('unavailable');
   });
 
   it('go on after a leader whose clock was ahead', async () => {

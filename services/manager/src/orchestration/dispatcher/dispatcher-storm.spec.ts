@@ -1,5 +1,6 @@
 import type { SessionRequest, SessionResponse } from '@skep/contracts';
 import type { Random } from '@skep/ports';
+import { PREVIOUS_RELEASE } from '@skep/store';
 import { aCluster, aNetwork, aNode, anId, aTask, VirtualClock } from '@skep/testing';
 import { afterEach, describe, expect, it } from 'vitest';
 import { MemoryReplicatedStore } from '../../../testing/memory-replicated-store.ts';
@@ -37,7 +38,7 @@ class BeatingNode {
   }
 
   async serve(dispatcher: Dispatcher, nodeId: string): Promise<void> {
-    const description = aNode().description;
+    const description = aNode({ description: { skepVersion: PREVIOUS_RELEASE.version } }).description;
     if (description === undefined) throw new Error('a node that was made has a description');
     this.queue.push({ kind: 'register', description, advertiseAddress: '10.0.0.1' });
     const caller = { kind: 'certificate', nodeId, role: 'worker', clusterId: 'c' } as const;
@@ -140,7 +141,7 @@ async function aThousandNodes({ latencyMs = 0 } = {}) {
 
 /** Makes every node report that its engine was upgraded. */
 function upgrade(nodes: readonly BeatingNode[]): void {
-  const before = aNode().description;
+  const before = aNode({ description: { skepVersion: PREVIOUS_RELEASE.version } }).description;
   if (before === undefined) throw new Error('a node that was made has a description');
   const description = { ...before, engine: { ...before.engine, version: '99.0' } };
   for (const node of nodes) node.say({ kind: 'description-changed', description });

@@ -3,6 +3,7 @@ import { DRAIN_BOUND_MS, NetworkDigests, SETTLE_MAX_MS } from '@skep/assignments
 import type { NetworkState, Register, SessionResponse } from '@skep/contracts';
 import { aSecret } from '@skep/objects/testing';
 import type { Random } from '@skep/ports';
+import { PREVIOUS_RELEASE } from '@skep/store';
 import { aCluster, aNetwork, aNode, anId, aService, aTask, VirtualClock } from '@skep/testing';
 import { afterEach, describe, expect, it } from 'vitest';
 import { UsageBoard } from '../autoscaling/usage-board.ts';
@@ -80,16 +81,14 @@ class World {
       resources: { nanoCpus: 1, memoryBytes: 1, pids: 0 },
       engine: { version: '1', apiVersion: '1.41', labels: {} },
       routes: [],
-      takesFiles: nodeId === N1,
+      skepVersion: PREVIOUS_RELEASE.version,
       ...(this.hasProxies && { proxy: { problem: '' } }),
     };
     const advertiseAddress = `192.168.0.${nodeId === N1 ? 1 : 2}`;
-    // N2 simulates an older worker.
     end.say({
       kind: 'register',
       description,
       advertiseAddress,
-      ...(nodeId === N1 ? { takesNetworkChanges: true, takesSpecSources: true } : {}),
       ...held,
     });
     const caller = { kind: 'certificate', nodeId, role: 'worker', clusterId: 'c' } as const;
@@ -161,14 +160,6 @@ describe('secrets', () => {
     expect(filesSent(world.end(N1))).toEqual([{ kind: 'node-files', fileIds: [], contents: [] }]);
     expect(filesSent(world.end(N2))).toEqual([]);
   });
-
-  it('are not sent to a worker of an earlier version', async () => {
-    const world = await aWorld();
-    world.store.seed({ action: 'create', kind: 'secret', object: secret });
-    world.store.seed({ action: 'create', kind: 'task', object: aTaskWithSecret(anId('t2'), N2) });
-    await world.clock.settle();
-    expect(filesSent(world.end(N2))).toEqual([]);
-  });
 });
 
 describe('the spec of a task', () => {
@@ -181,13 +172,11 @@ describe('the spec of a task', () => {
     return decode('SessionResponse', encode('SessionResponse', message));
   };
 
-  it('is left out for a worker that holds it, unless the worker is of an earlier version', async () => {
+  it('is left out for a worker that holds it', async () => {
     const world = await aWorld();
-    world.store.seed(create('t1', N1), create('t2', N2), create('t3', N2));
+    world.store.seed(create('t1', N1));
     await world.clock.settle();
     expect(lastChange(world.end(N1)).specSources).toEqual({ taskIds: { [anId('t1')]: TASK } });
-    expect(lastChange(world.end(N2)).specSources).toBeUndefined();
-    expect(lastChange(world.end(N2)).updated.map(({ spec }) => spec)).toEqual([aTask().spec, aTask().spec]);
   });
 
   it('is sent if the only task that had it is being removed', async () => {
@@ -199,7 +188,7 @@ describe('the spec of a task', () => {
 });
 
 describe('network states', () => {
-  it('are sent in full once and then as changes, but always in full to older workers', async () => {
+  it('are sent in full once and then as changes', async () => {
     const world = await aWorld();
     await world.orderStop();
     expect([world.end(N1).backends(), world.end(N2).backends()]).toEqual([[TASK], []]);
@@ -210,7 +199,7 @@ describe('network states', () => {
       const kinds = world.end(nodeId).received.map(({ kind }) => kind);
       return [...new Set(kinds.filter((kind) => kind.startsWith('network')))];
     });
-    expect(told).toEqual([['network-state', 'network-change'], ['network-state']]);
+    expect(told).toEqual([N1, N2].map(() => ['network-state', 'network-change']));
     expect(world.end(N1).backends()).toEqual([]);
   });
 });
@@ -439,13 +428,11 @@ describe('a task with a route', () => {
     async function opened() {
       const world = await aRoutedWorld();
       const task = () => world.store.view.get('task', TASK);
-      const cluster = { ...world.store.view.cluster(), featureLevel: 10 };
       const report = async (open, closed) => {
         const status = { ...task().status, routePorts: { open, closed, listeners: [], lost: [] } };
         world.end(N1).say({ kind: 'task-statuses', updates: [{ taskId: TASK, status }] });
         await world.clock.advance(1_000);
       };
-      world.store.seed({ action: 'update', kind: 'cluster', object: cluster });
       await report([], [80]);
       for (const nodeId of [N1, N2]) await acknowledgeProxy(world, nodeId, []);
       await report([80], []);

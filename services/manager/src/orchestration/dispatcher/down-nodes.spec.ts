@@ -1,5 +1,5 @@
 import type { Node } from '@skep/contracts';
-import { LEVEL_OF_STALLS, Store } from '@skep/store';
+import { Store } from '@skep/store';
 import { aCluster, aNode } from '@skep/testing';
 import { describe, expect, it } from 'vitest';
 import { stallProblem } from '../../monitoring/problems/stall-problem.ts';
@@ -13,8 +13,8 @@ class Cluster {
   nowMs = 1_700_000_000_000;
   private index = 0;
 
-  constructor(nodeCount: number, featureLevel = LEVEL_OF_STALLS) {
-    this.apply([{ action: 'create', kind: 'cluster', object: aCluster({ featureLevel }) }]);
+  constructor(nodeCount: number) {
+    this.apply([{ action: 'create', kind: 'cluster', object: aCluster() }]);
     for (let at = 1; at <= nodeCount; at += 1) {
       this.apply([{ action: 'create', kind: 'node', object: aNode({ id: `n${at}` }) }]);
     }
@@ -35,7 +35,7 @@ class Cluster {
   bringBack(id: string): void {
     const node = this.node(id);
     const status = { state: 'ready', message: '', address: node.status.address, sinceAtMs: this.nowMs } as const;
-    const object = { ...node, ...recordStall(this.store, node, this.nowMs), status };
+    const object = { ...node, ...recordStall(node, this.nowMs), status };
     this.apply([{ action: 'update', kind: 'node', object }]);
   }
 
@@ -61,12 +61,6 @@ describe('a node that falls silent', () => {
     cluster.check();
     expect(cluster.node('n1').status).toMatchObject({ state: 'down', sinceAtMs });
     expect(cluster.node('n1').status.mayBeStalled).toBeUndefined();
-  });
-
-  it('gets no new field while a manager is of an earlier release', () => {
-    const cluster = new Cluster(3, LEVEL_OF_STALLS - 1);
-    cluster.check({ n1: GRACE_MS, n2: GRACE_MS });
-    expect(Object.keys(cluster.node('n1').status).sort()).toEqual(['address', 'message', 'sinceAtMs', 'state']);
   });
 
   it('is a problem from its third stall within an hour, until that hour is over', () => {

@@ -1,4 +1,4 @@
-import { Store } from '@skep/store';
+import { PREVIOUS_RELEASE, Store } from '@skep/store';
 import { aCluster, aNode } from '@skep/testing';
 import { expect, it } from 'vitest';
 import { computeEvacuationExpiry } from './evacuation-end.ts';
@@ -18,7 +18,10 @@ it.each([
   ['outlasts a restart of the worker', 'boot1', evacuation],
   ['ends when the node registers after a reboot', 'boot2', undefined],
 ])('an evacuation %s', (_name, bootId, want) => {
-  const register = { description: { ...node.description, bootId }, advertiseAddress: '10.0.0.1' };
+  const register = {
+    description: { ...node.description, skepVersion: PREVIOUS_RELEASE.version, bootId },
+    advertiseAddress: '10.0.0.1',
+  };
   const [{ object }] = registrationOf(store, 'n1', register, 1_200).actions;
   expect([object.evacuation, object.spec.availability]).toEqual([want, 'pause']);
 });

@@ -9,7 +9,7 @@ const GRACE_MS = 4_000;
 /** Stored times use the wall clock, which must not be used to measure a node's absence. */
 const WALL_TIME_MS = 1_700_000_000_000;
 
-function storeWith(state: NodeState, address = '10.0.0.1', plannedStop?: PlannedStop, featureLevel = 1): Store {
+function storeWith(state: NodeState, address = '10.0.0.1', plannedStop?: PlannedStop): Store {
   const store = new Store();
   const node = aNode({
     id: 'n1',
@@ -17,7 +17,7 @@ function storeWith(state: NodeState, address = '10.0.0.1', plannedStop?: Planned
     ...(plannedStop && { description: { plannedStop } }),
   });
   store.apply(1, { preconditions: [], actions: [{ action: 'create', kind: 'node', object: node }], atMs: 1 });
-  const cluster = aCluster({ featureLevel });
+  const cluster = aCluster();
   store.apply(2, { preconditions: [], actions: [{ action: 'create', kind: 'cluster', object: cluster }], atMs: 1 });
   return store;
 }
@@ -110,21 +110,20 @@ describe('a new leader', () => {
 
 describe('a node that has announced a stop', () => {
   it.each([
-    ['worker', 'disconnected', 119_999, undefined],
+    ['worker', 'disconnected', 9_999, undefined],
+    ['worker', 'disconnected', 119_999, 'disconnected'],
     ['worker', 'disconnected', 120_000, 'down'],
-    ['worker', 'unknown', 119_999, undefined],
+    ['worker', 'unknown', 9_999, undefined],
+    ['worker', 'unknown', 119_999, 'unknown'],
     ['worker', 'unknown', 120_000, 'down'],
     ['worker', 'ready', 0, 'disconnected'],
     ['machine', 'disconnected', GRACE_MS, 'down'],
-  ] as const)('of its %s, %s for %i ms, becomes %s', (stop, state, forMs, next) => {
+  ] as const)('of its %s, %s for %i ms, is written as %s', (stop, state, forMs, next) => {
     expect(stateAfter(check(storeWith(state, '10.0.0.1', stop), missed(forMs)))).toBe(next);
   });
 
-  it.each([
-    [11, [undefined, 'disconnected, last resort', undefined, 'down, last resort', 'down', undefined]],
-    [10, [undefined, undefined, undefined, 'down', undefined, undefined]],
-  ])('of its worker, and stays away at level %i, changes to %j', (level, expected) => {
-    const store = storeWith('disconnected', '10.0.0.1', 'worker', level);
+  it('of its worker, and stays away, becomes the last resort and then down', () => {
+    const store = storeWith('disconnected', '10.0.0.1', 'worker');
     const changes = [9_999, 10_000, 119_999, 120_000, 180_000, 181_000].map((forMs, at) => {
       const [change] = check(store, { ...missed(forMs), wallTimeMs: WALL_TIME_MS + forMs }).changes;
       if (change === undefined) return undefined;
@@ -132,6 +131,13 @@ describe('a node that has announced a stop', () => {
       const { state, mayBeStalled } = store.get('node', 'n1').status;
       return mayBeStalled ? `${state}, last resort` : state;
     });
-    expect(changes).toEqual(expected);
+    expect(changes).toEqual([
+      undefined,
+      'disconnected, last resort',
+      undefined,
+      'down, last resort',
+      'down',
+      undefined,
+    ]);
   });
 });

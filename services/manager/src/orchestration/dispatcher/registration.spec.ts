@@ -1,5 +1,5 @@
 import type { NodeDescription, NodeStatus } from '@skep/contracts';
-import { Store } from '@skep/store';
+import { PREVIOUS_RELEASE, Store } from '@skep/store';
 import { aCluster, aNetwork, aNode } from '@skep/testing';
 import { describe, expect, it } from 'vitest';
 import type { NodeReport } from './node-reports.ts';
@@ -13,7 +13,7 @@ const READY: NodeStatus = {
   ipv6Address: 'fd00::1',
   sinceAtMs: 1_000,
 };
-const node = aNode({ id: 'n1', status: READY });
+const node = aNode({ id: 'n1', status: READY, description: { skepVersion: PREVIOUS_RELEASE.version } });
 const attachable = aNetwork({ id: 'open', spec: { attachable: true } });
 const closed = aNetwork({ id: 'closed', spec: { annotations: { name: 'closed' }, attachable: false } });
 
@@ -56,17 +56,8 @@ describe('a node that registers', () => {
     const actions = [{ action: 'create', kind: 'cluster', object: { ...aCluster(), ...reserved } }];
     store.apply(2, { preconditions: [], actions, atMs: 2 });
     const register = (description) => registrationOf(store, 'n1', { description, advertiseAddress: '' }, NOW_MS);
-    expect(() => register(described())).toThrow('Upgrade Skep on that node');
+    expect(() => register(described())).toThrow("does not use the cluster's reserved range");
     expect(register({ ...described(), ...reserved }).actions).toHaveLength(1);
-  });
-
-  it("must support the cluster's encryption", () => {
-    const store = aStore();
-    const object = { ...aCluster(), encryption: { enabled: true, stage: 1 } };
-    store.apply(2, { preconditions: [], actions: [{ action: 'create', kind: 'cluster', object }], atMs: 2 });
-    const register = (description) => registrationOf(store, 'n1', { description, advertiseAddress: '' }, NOW_MS);
-    expect(() => register(described())).toThrow('its worker is too old');
-    expect(register({ ...described(), encryptionProgress: {} }).actions).toHaveLength(1);
   });
 
   it('has its stored addresses replaced by those that it registers with', () => {

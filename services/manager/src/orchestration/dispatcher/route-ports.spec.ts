@@ -6,11 +6,11 @@ import { computeStatusChanges } from './status-collector.ts';
 const ports = (open, closed) => ({ open, closed, listeners: [], lost: [] });
 
 /** Returns a function that reports a routed task as running, and returns its stored status. */
-function reporter(state, probesPorts) {
+function reporter(state) {
   const store = new Store();
   const apply = (change) => store.apply(store.versionIndex + 1, { ...change, atMs: 1 });
-  const cluster = aCluster({ featureLevel: 10, proxy: { enabled: true } });
-  const node = aNode({ description: { proxy: { problem: '', probesPorts } } });
+  const cluster = aCluster({ proxy: { enabled: true } });
+  const node = aNode({ description: { proxy: { problem: '' } } });
   const service = aService({ spec: { routes: { items: [{ host: 'web.test', path: '' }] } } });
   const task = aTask({ nodeId: node.id, serviceId: service.id, status: { state } });
   const actions = Object.entries({ cluster, node, service, task }).map(([kind, object]) => ({
@@ -27,14 +27,13 @@ function reporter(state, probesPorts) {
 }
 
 describe("a task's stored ports", () => {
-  it('are not open before the first probe, unless it ran before or its worker is old', () => {
-    expect(reporter('starting', true)(1).routePorts).toEqual(ports([], []));
-    expect(reporter('running', true)(1).routePorts).toBeUndefined();
-    expect(reporter('starting', false)(1).routePorts).toBeUndefined();
+  it('are not open before the first probe, unless it ran before', () => {
+    expect(reporter('starting')(1).routePorts).toEqual(ports([], []));
+    expect(reporter('running')(1).routePorts).toBeUndefined();
   });
 
   it("have the leader's time, outlast a report without them, and remember having been open", () => {
-    const report = reporter('starting', true);
+    const report = reporter('starting');
     report(1);
     const opened = report(2, { ...ports([80], [81]), changedAtMs: 99 });
     expect(opened).toMatchObject({ appliedAtMs: 1, routePorts: { open: [80], changedAtMs: 2, awaitsProxies: true } });

@@ -45,14 +45,13 @@ describe('a reported status', () => {
   });
 
   it.each([
-    ['was told to stop', { desiredState: 'shutdown' }, 10, 700],
-    ['was stranded', { stranded: true }, 10, 700],
-    ['still served', {}, 10, undefined],
-    ['was told to stop, below feature level 10', { desiredState: 'shutdown' }, 9, undefined],
-  ])('of the end of a task that %s records until when it served', (_, parts, featureLevel, servedUntilMs) => {
+    ['was told to stop', { desiredState: 'shutdown' }, 700],
+    ['was stranded', { stranded: true }, 700],
+    ['still served', {}, undefined],
+  ])('of the end of a task that %s records until when it served', (_, parts, servedUntilMs) => {
     const store = new Store();
     const actions = [
-      { action: 'create', kind: 'cluster', object: aCluster({ featureLevel }) },
+      { action: 'create', kind: 'cluster', object: aCluster() },
       {
         action: 'create',
         kind: 'task',

@@ -1,5 +1,6 @@
 import type { SessionRequest } from '@skep/contracts';
 import type { Random } from '@skep/ports';
+import { PREVIOUS_RELEASE } from '@skep/store';
 import { aCluster, aNetwork, aNode, anId, aService, VirtualClock } from '@skep/testing';
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
@@ -88,7 +89,11 @@ it("keeps the leader's loops running whatever values a node reports", { timeout:
       const { clock, store, dispatcher, failures, ended } = startLeader(stop.signal);
       await clock.settle();
       const end = new NodeEnd(NODE);
-      end.say({ kind: 'register', description: first, advertiseAddress: address });
+      end.say({
+        kind: 'register',
+        description: { ...first, skepVersion: PREVIOUS_RELEASE.version },
+        advertiseAddress: address,
+      });
       const caller = { kind: 'certificate', nodeId: NODE, role: 'worker', clusterId: 'c' } as const;
       const context = { caller, signal: stop.signal, remoteAddress: '' };
       void dispatcher.serve(end.requests(), context, { write: async (response) => end.take(response) }).catch(() => '');

@@ -1,7 +1,6 @@
 import { deployStack } from '@skep/deploy';
 import { emptyServiceSpec, STACK_LABEL } from '@skep/objects';
 import { aTask } from '@skep/objects/testing';
-import { FEATURE_LEVEL_SUPPORTED } from '@skep/store';
 import { describe, expect, it } from 'vitest';
 import { aCall, controlFixture, failureOf, operatorApiOf } from '../../../testing/control-fixture.ts';
 import { checkStacks, ReleaseWorld } from '../../../testing/release-world.ts';
@@ -24,13 +23,12 @@ const migrate = (image) =>
   service('migrate', image, { task: { restart: { condition: 'none', maxAttempts: 0, windowMs: 0 } } });
 
 /** The deploy library, the operator API and the controller. `settle` stands in for the orchestrator and the nodes. */
-function cluster(featureLevel = FEATURE_LEVEL_SUPPORTED) {
+function cluster() {
   const { dependencies, store, clock } = controlFixture();
   let made = 0;
   const objectId = () => String((made += 1)).padStart(25, 'x');
   const users = { ci: ['operator', ['shop']], other: ['operator', ['blog']], support: ['viewer', []] };
   store.seed(
-    { action: 'update', kind: 'cluster', object: { ...store.view.cluster(), featureLevel } },
     ...Object.entries(users).map(([id, [role, stacks]]) => ({
       action: 'create',
       kind: 'user',
@@ -215,13 +213,6 @@ describe("a stack's history", () => {
     await reconcile();
     expect([await history(), await reconcile()]).toEqual([[], false]);
   });
-
-  it('is not kept while a manager is too old, and a rollback on failure is then refused', async () => {
-    const { deploy, history, images } = cluster(8);
-    await deploy([web('web:1')]);
-    await expect(deploy([web('web:2')], { rollbackOnFailure: true })).rejects.toThrow('Upgrade every manager');
-    expect([await history(), images()]).toEqual([[], ['web:1']]);
-  });
 });
 
 describe('a rollback of a stack', () => {
@@ -323,34 +314,6 @@ describe('a deploy with a rollback on failure', () => {
     const stacks = { ...client('Stacks'), listRevisions: () => Promise.reject(new Error('lost')) };
     await deploy([web('web:2')], { files: secret('Yg=='), rollbackOnFailure, stacks });
     expect(await history()).toEqual(['2 deploy succeeded', '1 deploy succeeded']);
-  });
-
-  it("follows its client's verdict while a manager is at feature level 9", async () => {
-    const { deploy, history } = cluster(9);
-    await deploy([web('web:1')]);
-    await expect(
-      deploy([web('web:2')], { rollbackOnFailure, wait: () => Promise.reject(new Error('no')) }),
-    ).rejects.toThrow('no');
-    expect(await history()).toEqual(['3 rollback applying', '2 deploy failed undone', '1 deploy succeeded']);
-  });
-
-  it.each([
-    ['succeeded', 'running', false, '2 deploy succeeded'],
-    ['succeeded', 'starting', false, '2 deploy converging'],
-    ['failed', 'starting', false, '3 rollback applying'],
-    ['failed', 'running', true, '2 deploy superseded'],
-  ])('checks the "%s" of an older client, with a task that is %s', async (step, state, hasHotfix, expected) => {
-    const { client, deploy, update, settle, reconcile, history } = cluster();
-    await deploy([web('web:1')]);
-    const lease = { stack: 'shop', token: 't' };
-    await client('Stacks').beginDeploy({ ...lease, rollbackOnFailure, timeoutMs: 0 });
-    await update('shop_web', { task: web('web:2').spec.task });
-    await client('Stacks').advanceDeploy({ ...lease, step: 'applied', file: '', error: '' });
-    if (hasHotfix) await update('shop_web', { task: web('web:fix').spec.task });
-    settle(() => state);
-    await reconcile();
-    await client('Stacks').advanceDeploy({ ...lease, step, file: '', error: 'no' });
-    expect((await history())[0]).toBe(expected);
   });
 
   it('leaves a hotfix that comes between the failure and the rollback', async () => {

@@ -301,14 +301,18 @@ describe('the rollback of a routed service', () => {
   });
 
   it('gets that default after an upgrade only with another change', async () => {
-    const shop = new Shop(1, 9);
+    const shop = new Shop();
+    await shop.release({ web: routed('web:1', startFirst) });
+    const stored = shop.service('shop_web');
+    shop.set('service', stored, {
+      spec: { ...stored.spec, rollback: { ...stored.spec.rollback, order: 'stop-first' } },
+    });
     const orders = [];
-    for (const tag of [1, 1, 2]) {
+    for (const tag of [1, 2]) {
       await shop.release({ web: routed(`web:${tag}`, startFirst) });
       orders.push(shop.service('shop_web').spec.rollback.order);
-      shop.set('cluster', shop.store.view.cluster(), { featureLevel: 10 });
     }
-    expect(orders).toEqual(['stop-first', 'stop-first', 'start-first']);
+    expect(orders).toEqual(['stop-first', 'start-first']);
   });
 });
 

@@ -36,10 +36,10 @@ const terms = [];
 const endTerm = () => Promise.all(terms.splice(0).map((end) => end()));
 afterEach(endTerm);
 
-function world(featureLevel = 10) {
+function world() {
   const clock = new VirtualClock();
   const store = new MemoryReplicatedStore(clock);
-  store.seed({ action: 'create', kind: 'cluster', object: aCluster({ featureLevel }) });
+  store.seed({ action: 'create', kind: 'cluster', object: aCluster() });
   const errors = [];
   const lead = (create) => {
     const base = { store, clock, logger: silentLogger(), zeroMs: clock.monotonicMs() };
@@ -170,13 +170,6 @@ describe('a key that keeps failing', () => {
     }
     await clock.advance(30_000);
     expect(problems()).toHaveLength(count);
-  });
-
-  it('is not stored while an older manager may lead', async () => {
-    const { clock, run, problems, errors } = world(9);
-    run(failsFor(new Set(['a'])));
-    await clock.advance(20_000);
-    expect([problems(), errors.length]).toEqual([[], 5]);
   });
 
   it('is no error of the controller if replication failed', async () => {

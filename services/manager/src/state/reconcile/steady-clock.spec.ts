@@ -66,7 +66,7 @@ it.each([
   const store = new MemoryReplicatedStore(clock);
   const node = aNode({ drainStartedAtMs: startMs + storedMs });
   store.seed(
-    { action: 'create', kind: 'cluster', object: aCluster({ featureLevel: 9 }) },
+    { action: 'create', kind: 'cluster', object: aCluster() },
     { action: 'create', kind: 'node', object: node },
   );
   clock.jump(bootsWith);

@@ -1,7 +1,6 @@
 import { atOnce } from '@skep/base';
 import { aCluster, aNode, aTask } from '@skep/objects/testing';
 import { computeTimeRepairs } from '@skep/orchestration';
-import { LEVEL_OF_TIME_REPAIR } from '@skep/store';
 import { VirtualClock } from '@skep/testing';
 import { expect, it } from 'vitest';
 import { MemoryReplicatedStore } from '../../../testing/memory-replicated-store.ts';
@@ -53,7 +52,7 @@ it("keeps the time since a node's return when its times are repaired", async () 
   const { clock, store, timeline } = setUp();
   const atMs = clock.wallTimeMs();
   const node = aNode({ status: { sinceAtMs: atMs }, usableSinceAtMs: atMs, drainStartedAtMs: atMs });
-  store.seed({ action: 'create', kind: 'cluster', object: aCluster({ featureLevel: LEVEL_OF_TIME_REPAIR }) });
+  store.seed({ action: 'create', kind: 'cluster', object: aCluster() });
   store.seed({ action: 'create', kind: 'node', object: node });
   await clock.advance(5_000);
   clock.jump(-60_000);

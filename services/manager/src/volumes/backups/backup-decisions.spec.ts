@@ -47,7 +47,7 @@ const mount = (source, others) => ({
 });
 const secret = (name, text) => aSecret({ id: anId(name), spec: { annotations: { name }, data: btoa(text) } });
 
-function setUp({ mounts = [mount('shop_db')], policy = POLICY, backups = SETTINGS, featureLevel = 9 } = {}) {
+function setUp({ mounts = [mount('shop_db')], policy = POLICY, backups = SETTINGS } = {}) {
   const { store } = controlFixture();
   const annotations = { name: 'shop_db', labels: { [STACK_LABEL]: 'shop' } };
   const service = aService({ spec: { annotations, task: { container: { mounts } }, backups: { items: [policy] } } });
@@ -55,7 +55,7 @@ function setUp({ mounts = [mount('shop_db')], policy = POLICY, backups = SETTING
     store.seed({ action: store.view.get(kind, object.id) ? 'update' : 'create', kind, object });
   const setNode = (name, state) =>
     put('node', aNode({ id: anId(name), description: { hostname: name }, status: { state } }));
-  put('cluster', aCluster({ featureLevel, ...(backups && { backups }) }));
+  put('cluster', aCluster({ ...(backups && { backups }) }));
   put('secret', secret('password', 'hunter2\n'));
   put('service', service);
   put('pin', { id: 'shop_db', meta: META, nodeId: anId('a'), hostname: 'a', unused: false, stack: 'shop' });
@@ -115,14 +115,14 @@ describe("a volume's last backup", () => {
   const other = { ...SETTINGS, repository: 's3:host/other', setAtMs: 50 };
 
   it.each([
-    ['an empty repository, at level 10', 10, { ...other, emptyAtMs: 50 }, [], undefined],
-    ['no repository', 11, undefined, undefined, undefined],
-    ['one that no node could check', 11, other, undefined, undefined],
-    ['one with other volumes', 11, other, [{ ...SNAPSHOT, volume: 'logs', takenAtMs: 10 }], undefined],
-    ['one with an older backup', 11, other, [{ ...SNAPSHOT, takenAtMs: 10 }], 10],
-    ['the same one, unchecked', 11, { ...SETTINGS, setAtMs: 50 }, undefined, 30],
-  ])('is what a restore finds after a change to %s', (_, featureLevel, settings, found, atMs) => {
-    const { view, store, put } = setUp({ featureLevel });
+    ['an empty repository', { ...other, emptyAtMs: 50 }, [], undefined],
+    ['no repository', undefined, undefined, undefined],
+    ['one that no node could check', other, undefined, undefined],
+    ['one with other volumes', other, [{ ...SNAPSHOT, volume: 'logs', takenAtMs: 10 }], undefined],
+    ['one with an older backup', other, [{ ...SNAPSHOT, takenAtMs: 10 }], 10],
+    ['the same one, unchecked', { ...SETTINGS, setAtMs: 50 }, undefined, 30],
+  ])('is what a restore finds after a change to %s', (_, settings, found, atMs) => {
+    const { view, store, put } = setUp();
     put('pin', { ...view.get('pin', 'shop_db'), backup });
     store.seed(...planSettings(view, settings, found).change.actions);
     expect(volumeBackupHealth(view, 60)).toMatchObject([{ succeededAtMs: atMs, isElsewhere: atMs === undefined }]);
@@ -145,9 +145,8 @@ describe("a volume's last backup", () => {
 });
 
 describe('a backup policy', () => {
-  it('needs feature level 9, and ends with its mount', () => {
-    const { view, service } = setUp({ featureLevel: 8 });
-    expect(() => prepareSpec(view, service.spec, { serviceId: service.id })).toThrow('Upgrade every manager');
+  it('ends with its mount', () => {
+    const { view, service } = setUp();
     const { task } = service.spec;
     const unmounted = { ...service.spec, task: { ...task, container: { ...task.container, mounts: [] } } };
     expect(prepareSpec(view, unmounted, { serviceId: service.id }).backups).toBeUndefined();
@@ -201,11 +200,10 @@ describe('a restore', () => {
 
 describe('the settings', () => {
   it.each([
-    [10, true, ['Volume shop_db has no backup in the repository']],
-    [10, false, []],
-    [9, true, []],
-  ])('at level %i, with a new repository that is empty (%s), report %j', (featureLevel, isEmpty, titles) => {
-    const { store, put, tick } = setUp({ featureLevel });
+    [true, ['Volume shop_db has no backup in the repository']],
+    [false, []],
+  ])('with a new repository that is empty (%s), report %j', (isEmpty, titles) => {
+    const { store, put, tick } = setUp();
     const backUp = (succeededAtMs) => put('pin', { ...tick(0), backup: { ...tick(0).backup, succeededAtMs } });
     const problems = () => backupProblems(store.view, 9).map(({ title }) => title);
     backUp(1);
@@ -217,7 +215,7 @@ describe('the settings', () => {
   });
 
   it("count the state's last backup only in the repository that has it", () => {
-    const { store, put } = setUp({ featureLevel: 11 });
+    const { store, put } = setUp();
     const secret = aSecret({ id: anId('phrase'), spec: { annotations: { name: 'phrase' }, data: btoa('other') } });
     store.seed({ action: 'create', kind: 'secret', object: secret });
     const state = { schedule: POLICY.schedule, passphraseSecretId: secret.id, runs: [], succeededAtMs: 1 };

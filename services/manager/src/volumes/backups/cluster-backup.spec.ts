@@ -44,8 +44,6 @@ function aWorld() {
     return repository.run(this, call);
   });
   const dial = vi.spyOn(pool, 'dial').mockImplementation(async () => duplexPair()[0]);
-  for (const node of store.view.list('node'))
-    put('node', { ...node, description: { ...node.description, transfersLayers: true } });
   const secret = aSecret({ spec: { data: btoa('password') } });
   put('secret', secret);
   const schedule = { cron: '0 * * * *', timeZone: '' };

@@ -57,7 +57,7 @@ function aWorld(spec = {}) {
   vi.spyOn(Restic.prototype, 'run').mockImplementation(function (call) {
     return repository.run(this, call);
   });
-  world.put('cluster', aCluster({ featureLevel: 11, backups: SETTINGS }));
+  world.put('cluster', aCluster({ backups: SETTINGS }));
   world.put('secret', aSecret({ id: anId('password'), spec: { data: btoa('password') } }));
   world.addService('db', VOLUMES, spec);
   world.changeLeader();
@@ -89,7 +89,6 @@ function aWorld(spec = {}) {
     undo: (force) => start((facts) => planUndo(view, { name: 'wal', force }, facts)),
     verify: (snapshot = backups('data').at(-1)) =>
       start((facts) => planVerification(view, { ...choice(world.source), snapshot }, facts)),
-    setLevel: (featureLevel) => world.put('cluster', { ...view.cluster(), featureLevel }),
     /** Throws if a restore of this backup is refused. */
     accept: (index, request) => () =>
       refuseDoubtfulDefault(
@@ -534,7 +533,7 @@ describe('a restore', () => {
   });
 });
 
-describe.each([10, 11])('at feature level %i, viewers get no output', (level) => {
+describe('viewers get no output', () => {
   const seenBy = (role, { store: { view }, pins, clock }) => {
     const principal = { name: 'ann', role, stacks: [] };
     const problems = computeProblems(view, { hasLeader: true, members: [] }, clock.wallTimeMs());
@@ -544,16 +543,14 @@ describe.each([10, 11])('at feature level %i, viewers get no output', (level) =>
 
   it.each(['verify', 'restore'])('of a task that fails to %s', async (action) => {
     const world = Object.assign(await aBackedUpWorld(), { worksWith: (data) => data !== 'data 1' });
-    world.setLevel(level);
     await world[action]().settle();
     expect(world.operation.error).toContain('it crashed');
-    expect(world.operation.quoted?.outputs).toEqual(level === 11 ? [expect.stringContaining('it crashed')] : undefined);
+    expect(world.operation.quoted?.outputs).toEqual([expect.stringContaining('it crashed')]);
     expect(seenBy('viewer', world)).not.toContain('it crashed');
   });
 
   it.each(['backUp', 'verify'])('in the reworded messages of a failure to %s', async (action) => {
     const world = await aBackedUpWorld();
-    world.setLevel(level);
     for (const runner of world.runners) {
       runner.run = async (run) => {
         await run.save({ notes: [`First came ${run.quote('row 1')}.`] });
@@ -563,7 +560,7 @@ describe.each([10, 11])('at feature level %i, viewers get no output', (level) =>
     await world[action]().settle();
     expect(seenBy('viewer', world)).toContain('"reason":"Then came <redacted>. ');
     expect(seenBy('viewer', world)).not.toMatch(/row \d/);
-    expect(seenBy('operator', world).includes('"reason":"Then came row 2. ')).toBe(level === 11);
+    expect(seenBy('operator', world)).toContain('"reason":"Then came row 2. ');
   });
 });
 
@@ -733,37 +730,42 @@ describe.each([
 
 describe('an undo', () => {
   /** Restores version 1 over version 2, and then over version 3 as `change` leaves it. */
-  async function restoredTwice(change, level = 11) {
+  async function restoredTwice(change) {
     const world = await aBackedUpWorld();
-    world.setLevel(level);
     await world.restore().settle();
     world.write(3);
     change(world.source.volumes);
     await world.restore().settle();
     return world;
   }
+  /** Leaves the pins as 0.3.0 stored them. */
+  function forgetLastRestore(world) {
+    for (const { lastRestore: _, ...pin } of world.pins) world.put('pin', pin);
+  }
   const emptyBoth = (volumes) => volumes.set('data', '').set('wal', '');
 
   it.each([
-    ['both were empty', 11, emptyBoth, ['', '']],
-    ['both were empty', 10, emptyBoth, ['', '']],
-    ['one was empty', 11, (volumes) => volumes.set('data', ''), ['', 'wal 3']],
-    ['the named one had vanished', 11, (volumes) => volumes.delete('wal'), ['data 3', '']],
-  ])('covers the volumes of the latest restore if %s, at level %i', async (_, level, change, data) => {
-    const world = await restoredTwice(change, level);
+    ['both were empty', emptyBoth, ['', '']],
+    ['both were empty, and 0.3.0 recorded it', emptyBoth, ['', ''], forgetLastRestore],
+    ['one was empty', (volumes) => volumes.set('data', ''), ['', 'wal 3']],
+    ['the named one had vanished', (volumes) => volumes.delete('wal'), ['data 3', '']],
+  ])('covers the volumes of the latest restore if %s', async (_, change, data, age) => {
+    const world = await restoredTwice(change);
+    age?.(world);
     await world.undo().settle();
     expect(dataOf(world.source)).toEqual(data);
     await world.undo().finish();
     expectServing(world, 1);
   });
 
-  // At level 10, a vanished volume leaves the records that an empty one did in 0.3.0.
+  // Without its last restore, a vanished volume has the records that an empty one did in 0.3.0.
   it.each([
-    [11, VOLUMES, 'no copy is known'],
-    [10, VOLUMES, 'no copy is known'],
-    [10, ['data'], '"data", which has no copy of its former data'],
-  ])('at level %i is refused if there is no copy of %j', async (level, names, reason) => {
-    const world = await restoredTwice((volumes) => names.forEach((name) => volumes.delete(name)), level);
+    [VOLUMES, 'no copy is known'],
+    [VOLUMES, 'no copy is known', forgetLastRestore],
+    [['data'], '"data", which has no copy of its former data', forgetLastRestore],
+  ])('is refused if there is no copy of %j', async (names, reason, age) => {
+    const world = await restoredTwice((volumes) => names.forEach((name) => volumes.delete(name)));
+    age?.(world);
     expect(world.undo).toThrow(reason);
     for (const pin of world.pins) world.put('pin', { ...pin, history: { items: [] } });
     expect(world.undo).toThrow(reason);

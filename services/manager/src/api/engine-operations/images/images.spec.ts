@@ -116,7 +116,7 @@ it.each([
 ])("chooses the node for a stack's build when the other node is %s", async (_, other, expected) => {
   const { callOf, cluster, two } = fixture();
   const nodeOf = (hostname, { role = 'manager', architecture = 'amd64', createdAtMs = 1 }) => {
-    const description = { hostname, opensTunnels: true, platform: { os: 'linux', architecture } };
+    const description = { hostname, platform: { os: 'linux', architecture } };
     const node = aNode({ id: anId(hostname), spec: { role }, description });
     return { ...node, meta: { ...node.meta, createdAtMs } };
   };

@@ -1,5 +1,5 @@
 import { PassThrough, Readable } from 'node:stream';
-import { aCluster, anId } from '@skep/objects/testing';
+import { anId } from '@skep/objects/testing';
 import { expect, it } from 'vitest';
 import { aCall, controlFixture, failureOf, OPEN_GUARD, operatorApiOf } from '../../../../testing/control-fixture.ts';
 import { findPath, parseVolumePath, sendContents } from './file-fetch.ts';
@@ -60,10 +60,7 @@ it.each([
   [{ role: 'operator', stacks: ['shop'] }, { definition: BOUND }, 'has driver options'],
 ])('denies a fetch to %j of %j', async (rights, facts, message) => {
   const { store, dependencies } = controlFixture();
-  store.seed(
-    { action: 'update', kind: 'cluster', object: aCluster({ featureLevel: 9 }) },
-    { action: 'create', kind: 'pin', object: { id: 'db', nodeId: anId('w1'), stack: 'shop', ...facts } },
-  );
+  store.seed({ action: 'create', kind: 'pin', object: { id: 'db', nodeId: anId('w1'), stack: 'shop', ...facts } });
   const guard = { ...OPEN_GUARD, principalOf: () => ({ name: 'olga', ...rights }) };
   const call = aCall({ caller: { kind: 'user', userId: anId('u') } });
   const fetching = operatorApiOf(dependencies, { guard }).Backups.fetchBackupFiles(

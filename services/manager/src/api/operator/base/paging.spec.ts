@@ -84,7 +84,7 @@ describe('the pages of a list', () => {
     store.apply(1, {
       atMs: 1,
       preconditions: [],
-      actions: [{ action: 'create', kind: 'cluster', object: aCluster({ featureLevel: 2 }) }],
+      actions: [{ action: 'create', kind: 'cluster', object: aCluster() }],
     });
     networks(['create', 'b'], ['create', 'd'], ['create', 'f'])(store);
     const first = new PagedView(store, { pageSize: 1, pageToken: '' });

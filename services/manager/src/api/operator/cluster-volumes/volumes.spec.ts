@@ -1,18 +1,11 @@
 import type { SecretSpec, VolumeSpec } from '@skep/contracts';
 import { emptyServiceSpec } from '@skep/objects';
-import { aCluster, anId, aTask, aVolume } from '@skep/objects/testing';
-import { LEVEL_OF_VOLUMES } from '@skep/store';
+import { anId, aTask, aVolume } from '@skep/objects/testing';
 import { describe, expect, it } from 'vitest';
-import { aCall, type ControlFixture, controlFixture, failureOf } from '../../../../testing/control-fixture.ts';
+import { aCall, controlFixture, failureOf } from '../../../../testing/control-fixture.ts';
 
 const call = aCall();
 const { spec } = aVolume();
-
-function fixture(): ControlFixture {
-  const made = controlFixture();
-  made.store.seed({ action: 'update', kind: 'cluster', object: aCluster({ featureLevel: LEVEL_OF_VOLUMES }) });
-  return made;
-}
 
 function aSecretSpec(name: string, data: Buffer): SecretSpec {
   return { annotations: { name, labels: {} }, data: data.toString('base64') };
@@ -20,7 +13,7 @@ function aSecretSpec(name: string, data: Buffer): SecretSpec {
 
 describe('a volume', () => {
   it('is made as it was asked for, and waits for its plugin', async () => {
-    const { handlers } = fixture();
+    const { handlers } = controlFixture();
     const { volume } = await handlers.createVolume({ spec }, call);
     expect(volume).toMatchObject({ spec, attachments: [], creating: false, problem: '' });
     expect(await handlers.getVolume({ reference: 'data' }, call)).toEqual({ volume, users: [] });
@@ -29,7 +22,7 @@ describe('a volume', () => {
   });
 
   it('keeps the secrets that its plugin needs, and is the same with them by name or id', async () => {
-    const { handlers } = fixture();
+    const { handlers } = controlFixture();
     const { secret } = await handlers.createSecret({ spec: aSecretSpec('storage', Buffer.from('sesame')) }, call);
     const wanted = { ...spec, secrets: { items: { password: 'storage' } } };
     const { volume } = await handlers.createVolume({ spec: wanted }, call);
@@ -48,21 +41,15 @@ describe('a volume', () => {
     ['long', 'secrets: 20000 bytes in total exceed the limit of 16384'],
     ['missing', 'There is no secret "missing"'],
   ])('is refused with a secret that no plugin can be told: %s', async (password, complaint) => {
-    const { handlers } = fixture();
+    const { handlers } = controlFixture();
     await handlers.createSecret({ spec: aSecretSpec('bytes', Buffer.from([0xff])) }, call);
     await handlers.createSecret({ spec: aSecretSpec('long', Buffer.alloc(20_000, 'a')) }, call);
     const secrets = { items: { password } };
     expect((await failureOf(handlers.createVolume({ spec: { ...spec, secrets } }, call))).message).toContain(complaint);
   });
 
-  it('is refused while a manager knows none', async () => {
-    const { handlers } = controlFixture();
-    const { code, message } = await failureOf(handlers.createVolume({ spec }, call));
-    expect([code, message]).toEqual(['failed-precondition', expect.stringContaining('Upgrade every manager')]);
-  });
-
   it('changes its labels and availability alone', async () => {
-    const { handlers } = fixture();
+    const { handlers } = controlFixture();
     const { id: volumeId, meta } = (await handlers.createVolume({ spec }, call)).volume;
     const update = (change: Partial<VolumeSpec>, versionIndex = meta.versionIndex) =>
       handlers.updateVolume({ volumeId, versionIndex, spec: { ...spec, ...change } }, call);
@@ -76,7 +63,7 @@ describe('a volume', () => {
   });
 
   it('stays while services ask for it or tasks have it, unless by force', async () => {
-    const { handlers, store } = fixture();
+    const { handlers, store } = controlFixture();
     const { id } = (await handlers.createVolume({ spec }, call)).volume;
     const web = emptyServiceSpec('web', 'nginx');
     const mounts = [{ type: 'cluster', source: 'Data', target: '/d', readOnly: false, tmpfsSizeBytes: 0 }] as const;

@@ -5,9 +5,8 @@ import { aCall, controlFixture, failureOf, operatorApiOf } from '../../../../tes
 const call = aCall();
 const url = 'redis://cache';
 
-async function setUp(featureLevel = 7) {
+async function setUp() {
   const { store, dependencies, handlers } = controlFixture();
-  store.seed({ action: 'update', kind: 'cluster', object: aCluster({ featureLevel }) });
   const spec = { annotations: { name: 'password', labels: {} }, data: 'c2VjcmV0' };
   const { secret } = await handlers.createSecret({ spec }, call);
   const findRedisProblem = vi.fn();
@@ -81,10 +80,5 @@ describe("the archive's settings", () => {
     expect(message).toMatch(problem);
     expect(message).not.toContain('hunter2');
     expect(stored()).toBeUndefined();
-  });
-
-  it('wait for every manager to be upgraded', async () => {
-    const { update } = await setUp(6);
-    expect((await failureOf(update({ url }))).message).toContain('Upgrade every manager');
   });
 });

@@ -22,15 +22,6 @@ describe('getCluster', () => {
   });
 });
 
-describe('a request to encrypt', () => {
-  it('is refused below its feature level', async () => {
-    const { handlers, store } = controlFixture();
-    const { meta, spec } = store.view.cluster();
-    const update = handlers.updateCluster({ versionIndex: meta.versionIndex, spec, encrypt: true }, call);
-    await expect(update).rejects.toThrow('Upgrade all managers first');
-  });
-});
-
 describe('rebalanceCluster', () => {
   it('leaves the wish with the cluster, and gives no secret away', async () => {
     const { handlers, store } = controlFixture();
@@ -63,9 +54,11 @@ describe('join tokens', () => {
 
   it('are rotated although the cluster object changed at the same moment', async () => {
     const { handlers, store } = controlFixture();
-    store.interfere(() => store.seed({ action: 'update', kind: 'cluster', object: aCluster({ featureLevel: 2 }) }));
+    store.interfere(() =>
+      store.seed({ action: 'update', kind: 'cluster', object: aCluster({ rebalanceRequestedAtMs: 2 }) }),
+    );
     const { tokens } = await handlers.rotateJoinToken({ role: 'manager' }, call);
-    expect(store.view.cluster()).toMatchObject({ featureLevel: 2, rootCa: { joinTokens: tokens } });
+    expect(store.view.cluster()).toMatchObject({ rebalanceRequestedAtMs: 2, rootCa: { joinTokens: tokens } });
   });
 });
 
@@ -89,7 +82,7 @@ describe('getManagerStatus', () => {
           address: '10.0.0.1:2377',
           voter: true,
           reachability: 'reachable',
-          featureLevel: 1,
+          featureLevel: FEATURE_LEVEL_SUPPORTED,
         },
         {
           raftId: '00000000000000a2',
@@ -97,7 +90,7 @@ describe('getManagerStatus', () => {
           address: '10.0.0.2:2377',
           voter: true,
           reachability: 'unreachable',
-          featureLevel: 1,
+          featureLevel: FEATURE_LEVEL_SUPPORTED,
         },
       ],
       version: '1.2.3',

@@ -168,12 +168,9 @@ describe('getNetwork and listNetworks', () => {
 });
 
 describe('evacuateNode', () => {
-  function clusterWith({ featureLevel = 10, description = { bootId: 'boot1' } }) {
+  function clusterWith({ description = { bootId: 'boot1' } }) {
     const { handlers, store } = controlFixture();
-    store.seed(
-      { action: 'update', kind: 'cluster', object: { ...store.view.cluster(), featureLevel } },
-      { action: 'create', kind: 'node', object: aNode({ id: anId('w1'), description }) },
-    );
+    store.seed({ action: 'create', kind: 'node', object: aNode({ id: anId('w1'), description }) });
     return (durationMs) => handlers.evacuateNode({ reference: anId('w1'), durationMs }, call);
   }
 
@@ -187,8 +184,7 @@ describe('evacuateNode', () => {
   });
 
   it.each([
-    [{ featureLevel: 9 }, 1, 'level 10 is required'],
-    [{ description: {} }, 1, 'reports no boot ID'],
+    [{ description: {} }, 1, 'it runs no worker'],
     [{}, -1, 'out of range'],
     [{}, 86_400_001, 'out of range'],
   ])('refuses %j for %i ms', async (given, durationMs, want) => {

@@ -79,7 +79,7 @@ describe('watch', () => {
     const { store, ending, out, done } = watching();
     await out.received(1);
     store.seed(
-      { action: 'update', kind: 'cluster', object: aCluster({ featureLevel: 2 }) },
+      { action: 'update', kind: 'cluster', object: aCluster() },
       { action: 'update', kind: 'node', object: aNode({ id: anId('self') }) },
     );
     const [, second] = await out.received(2);

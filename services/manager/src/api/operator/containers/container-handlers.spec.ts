@@ -1,6 +1,5 @@
 import type { PlaceContainerRequest } from '@skep/contracts';
-import { aCluster, aContainer, aNetwork, aNode, anId } from '@skep/objects/testing';
-import { LEVEL_OF_CONTAINERS, LEVEL_OF_TASK_PINS } from '@skep/store';
+import { aContainer, aNetwork, aNode, anId } from '@skep/objects/testing';
 import { describe, expect, it, vi } from 'vitest';
 import { aCall, controlFixture, failureOf } from '../../../../testing/control-fixture.ts';
 import { type ContainerDependencies, createContainerHandlers } from './container-handlers.ts';
@@ -8,12 +7,9 @@ import { type ContainerDependencies, createContainerHandlers } from './container
 const call = aCall();
 const { spec } = aContainer();
 
-function fixture(featureLevel = LEVEL_OF_CONTAINERS, answer: 'silent' | 'gone' = 'silent') {
+function fixture(answer: 'silent' | 'gone' = 'silent') {
   const { store, clock, dependencies } = controlFixture();
-  store.seed(
-    { action: 'update', kind: 'cluster', object: aCluster({ featureLevel }) },
-    { action: 'create', kind: 'node', object: aNode({ description: { hostname: 'second' } }) },
-  );
+  store.seed({ action: 'create', kind: 'node', object: aNode({ description: { hostname: 'second' } }) });
   const engines: ContainerDependencies['engines'] = {
     inspect: async () => (answer === 'silent' ? { kind: 'silent' } : { kind: 'answer', value: undefined }),
   };
@@ -28,13 +24,6 @@ function fixture(featureLevel = LEVEL_OF_CONTAINERS, answer: 'silent' | 'gone' =
 }
 
 describe('the records of standalone containers', () => {
-  it('are refused until every manager can store them', async () => {
-    const { place, handlers } = fixture(LEVEL_OF_CONTAINERS - 1);
-    const refusal = { code: 'failed-precondition', message: expect.stringContaining('Upgrade every manager') };
-    expect(await failureOf(place({}))).toEqual(refusal);
-    expect(await failureOf(handlers.pinVolume({ name: 'data', nodeIds: [anId('node')] }, call))).toEqual(refusal);
-  });
-
   it('give a name to one of two concurrent creates, and tell case apart', async () => {
     const { place } = fixture();
     const outcomes = await Promise.all(['web', 'web', 'Web'].map((name) => failureOf(place({ name }))));
@@ -45,7 +34,7 @@ describe('the records of standalone containers', () => {
     ['gone', 'ok'],
     ['silent', 'already-exists'],
   ] as const)('after a lease has expired and the container is %s, a create of its name is %s', async (answer, code) => {
-    const { place, clock } = fixture(LEVEL_OF_CONTAINERS, answer);
+    const { place, clock } = fixture(answer);
     await place({ name: 'web' });
     expect((await failureOf(place({ name: 'web' }))).code).toBe('already-exists');
     clock.pass(30_000);
@@ -78,7 +67,7 @@ describe('the records of standalone containers', () => {
     ['gone', true, ['data']],
     ['silent', false, ['data']],
   ] as const)("after a volume's removal, with its container %s and leased %s, pin %j", async (answer, leased, pins) => {
-    const { place, handlers, store, clock } = fixture(LEVEL_OF_CONTAINERS, answer);
+    const { place, handlers, store, clock } = fixture(answer);
     await place({ name: 'once', spec: { ...spec, volumes: ['data'] } });
     if (!leased) clock.pass(30_000);
     await handlers.unpinVolumes({ names: ['data'] }, call);
@@ -86,7 +75,7 @@ describe('the records of standalone containers', () => {
   });
 
   it('end as the engine last reported, when a settle with an older answer is written first', async () => {
-    const { place, handlers, engines, store } = fixture(LEVEL_OF_CONTAINERS, 'gone');
+    const { place, handlers, engines, store } = fixture('gone');
     const { id } = (await place({ name: 'once' })).container;
     const running = { kind: 'answer', value: { id: 'c1', name: 'once', state: 'running', networks: [] } };
     const earlier = Promise.withResolvers();
@@ -125,8 +114,8 @@ describe('a Compose project', () => {
   const definition = { labels: project, driver: 'local', driverOptions: {}, noCopy: false, subpath: '' };
   const [SELF, OTHER] = [anId('self'), anId('node')];
 
-  function shop(level = LEVEL_OF_TASK_PINS) {
-    const made = fixture(level);
+  function shop() {
+    const made = fixture();
     const create = async (service: string, { number = 1, oneOff = 'False', ...own } = {}, request = {}) => {
       const labels = {
         ...project,
@@ -159,14 +148,11 @@ describe('a Compose project', () => {
     expect(volume.nodeId).toBe(OTHER);
   });
 
-  it.each([
-    [LEVEL_OF_TASK_PINS, { variables: ['constraint:node==second'] }, SELF],
-    [LEVEL_OF_TASK_PINS - 1, undefined, OTHER],
-  ])('at level %i remembers %j, and then does not follow that container', async (level, placement, next) => {
-    const { create } = shop(level);
+  it('remembers its placement, and then does not follow that container', async () => {
+    const { create } = shop();
     const own = { volumes: ['data'], placement: { variables: ['constraint:node==second'] } };
-    expect((await create('db', own, { constraints: ['node==second'] })).spec.placement).toEqual(placement);
-    expect((await create('vpn')).nodeId).toBe(next);
+    expect((await create('db', own, { constraints: ['node==second'] })).spec.placement).toEqual(own.placement);
+    expect((await create('vpn')).nodeId).toBe(SELF);
   });
 
   it.each([
@@ -196,7 +182,7 @@ describe('a standalone container with a pinned volume', () => {
   };
 
   function pinned(change = {}) {
-    const made = fixture(LEVEL_OF_TASK_PINS);
+    const made = fixture();
     made.store.seed({ action: 'create', kind: 'pin', object: { ...pin, ...change } });
     return made;
   }

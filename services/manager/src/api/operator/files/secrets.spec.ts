@@ -1,28 +1,15 @@
 import { mustExist } from '@skep/base';
 import type { FileReference, SecretSpec, WatchResponse } from '@skep/contracts';
 import { emptyServiceSpec, watchOf } from '@skep/objects';
-import { aCluster, anId } from '@skep/objects/testing';
-import { LEVEL_OF_FILES } from '@skep/store';
+import { anId } from '@skep/objects/testing';
 import { describe, expect, it } from 'vitest';
-import {
-  aCall,
-  type ControlFixture,
-  controlFixture,
-  failureOf,
-  RecordedOutput,
-} from '../../../../testing/control-fixture.ts';
+import { aCall, controlFixture, failureOf, RecordedOutput } from '../../../../testing/control-fixture.ts';
 
 const call = aCall();
 const HUNTER2 = 'aHVudGVyMg==';
 
 function aSpec(name: string, over: Partial<SecretSpec> = {}): SecretSpec {
   return { annotations: { name, labels: {} }, data: HUNTER2, ...over };
-}
-
-function newFixture(featureLevel = LEVEL_OF_FILES): ControlFixture {
-  const fixture = controlFixture();
-  fixture.store.seed({ action: 'update', kind: 'cluster', object: aCluster({ featureLevel }) });
-  return fixture;
 }
 
 function aServiceWith(...secrets: readonly Partial<FileReference>[]) {
@@ -34,7 +21,7 @@ function aServiceWith(...secrets: readonly Partial<FileReference>[]) {
 
 describe('a secret', () => {
   it('is in no answer, and in no event', async () => {
-    const { handlers } = newFixture();
+    const { handlers } = controlFixture();
     const ending = new AbortController();
     const out = new RecordedOutput<WatchResponse>();
     const watching = handlers.watch(watchOf({}), aCall({ signal: ending.signal }), out);
@@ -63,7 +50,7 @@ describe('a secret', () => {
     ['nothing in it', aSpec('empty', { data: '' }), 'invalid-argument'],
     ['an unknown placeholder', aSpec('t', { data: btoa('{{.Secret}}'), templateDriver: 'golang' }), 'invalid-argument'],
   ])('with %s is refused, and not cited', async (_name, spec, code) => {
-    const { handlers } = newFixture();
+    const { handlers } = controlFixture();
     await handlers.createSecret({ spec: aSpec('pass') }, call);
     const failure = await failureOf(handlers.createSecret({ spec }, call));
     expect(failure.code).toBe(code);
@@ -71,7 +58,7 @@ describe('a secret', () => {
   });
 
   it('keeps its name and what it holds for life', async () => {
-    const { handlers } = newFixture();
+    const { handlers } = controlFixture();
     const { secret } = await handlers.createSecret({ spec: aSpec('pass') }, call);
     const update = (spec: SecretSpec) =>
       failureOf(handlers.updateSecret({ secretId: secret.id, versionIndex: secret.meta.versionIndex, spec }, call));
@@ -79,17 +66,11 @@ describe('a secret', () => {
     expect(await update(aSpec('pass', { data: btoa('other') }))).toMatchObject({ code: 'failed-precondition' });
     expect((await update(aSpec('pass'))).code).toBe('ok');
   });
-
-  it('waits for a cluster whose managers all know what it is', async () => {
-    const { handlers } = newFixture(LEVEL_OF_FILES - 1);
-    const { code, message } = await failureOf(handlers.createSecret({ spec: aSpec('pass') }, call));
-    expect([code, message]).toEqual(['failed-precondition', expect.stringContaining('every manager') as unknown]);
-  });
 });
 
 describe('a service with a secret', () => {
   it('has it by id and name, and keeps it from being removed', async () => {
-    const { handlers } = newFixture();
+    const { handlers } = controlFixture();
     const { secret } = await handlers.createSecret({ spec: aSpec('pass') }, call);
     const { service } = await handlers.createService({ spec: aServiceWith({}) }, call);
     expect(service.spec.task.container.files?.secrets).toMatchObject([{ source: secret.id, name: 'pass' }]);
@@ -103,7 +84,7 @@ describe('a service with a secret', () => {
   });
 
   it('is refused when there is no such secret, or two would be at one place', async () => {
-    const { handlers } = newFixture();
+    const { handlers } = controlFixture();
     const missing = await failureOf(handlers.createService({ spec: aServiceWith({}) }, call));
     expect(missing.message).toBe(
       'task.container.files.secrets[0].source: "pass" given, wanted a secret. There is no secret "pass".',
@@ -115,7 +96,7 @@ describe('a service with a secret', () => {
   });
 
   it('keeps what its update may be rolled back to, and can go back only to what is there', async () => {
-    const { handlers, store } = newFixture();
+    const { handlers, store } = controlFixture();
     await handlers.createSecret({ spec: aSpec('pass') }, call);
     await handlers.createSecret({ spec: aSpec('pass-2') }, call);
     const { service } = await handlers.createService({ spec: aServiceWith({}) }, call);
@@ -141,7 +122,7 @@ describe('a service with a secret', () => {
 
 describe('a config', () => {
   it('is shown by itself, and not in lists', async () => {
-    const { handlers } = newFixture();
+    const { handlers } = controlFixture();
     const { config } = await handlers.createConfig({ spec: aSpec('motd') }, call);
     expect((await handlers.getConfig({ reference: config.id }, call)).config.spec.data).toBe(HUNTER2);
     expect((await handlers.listConfigs({ pageSize: 0, pageToken: '' }, call)).configs).toEqual([config]);
@@ -151,7 +132,7 @@ describe('a config', () => {
 
 describe('a plan', () => {
   it('makes secrets for the services that name them, without knowing what they hold', async () => {
-    const { handlers } = newFixture();
+    const { handlers } = controlFixture();
     const plan = await handlers.planChanges(
       {
         changes: [

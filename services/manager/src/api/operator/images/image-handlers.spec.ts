@@ -10,8 +10,8 @@ import { createImageHandlers } from './image-handlers.ts';
 const FOUND = { digest: `sha256:${'a'.repeat(64)}`, platforms: [] };
 const STORED = { registry: 'lab.test:5000', registryAuth: 'stored' };
 
-function node(name: string, role: Node['role'], resolvesImages = true): Node {
-  return aNode({ id: anId(name), role, description: { hostname: name, resolvesImages } });
+function node(name: string, role: Node['role'], state = 'ready'): Node {
+  return aNode({ id: anId(name), role, description: { hostname: name }, status: { state } });
 }
 
 function cluster(nodes: readonly Node[], answers: Record<string, Partial<NodeAnswer>>) {
@@ -40,8 +40,8 @@ function cluster(nodes: readonly Node[], answers: Record<string, Partial<NodeAns
 }
 
 describe('resolving a tag', () => {
-  it('asks managers first, gives credentials only to them, and skips older workers', async () => {
-    const nodes = [node('a', 'worker', false), node('b', 'worker'), node('m', 'manager')];
+  it('asks managers first, gives credentials only to them, and skips nodes that are down', async () => {
+    const nodes = [node('a', 'worker', 'down'), node('b', 'worker'), node('m', 'manager')];
     const { asked, resolve } = cluster(nodes, { b: { foundImage: FOUND } });
     expect(await resolve()).toEqual(FOUND);
     expect(asked).toEqual(['m stored', 'b']);

@@ -1,5 +1,4 @@
 import { aCluster, aNode } from '@skep/objects/testing';
-import { LEVEL_OF_IMAGE_NAMES } from '@skep/store';
 import { VirtualClock } from '@skep/testing';
 import { expect, it } from 'vitest';
 import { aCall, failureOf } from '../../../../testing/control-fixture.ts';
@@ -9,10 +8,10 @@ import { createImageHandlers } from './image-handlers.ts';
 const [FIRST, SECOND] = [`sha256:${'a'.repeat(64)}`, `sha256:${'b'.repeat(64)}`];
 const NODE = aNode();
 
-function cluster(featureLevel = LEVEL_OF_IMAGE_NAMES) {
+function cluster() {
   const store = new MemoryReplicatedStore();
   store.seed(
-    { action: 'create', kind: 'cluster', object: aCluster({ featureLevel }) },
+    { action: 'create', kind: 'cluster', object: aCluster() },
     { action: 'create', kind: 'node', object: NODE },
   );
   const api = createImageHandlers({
@@ -49,11 +48,10 @@ it('does not ask a registry for a name of the cluster', async () => {
 });
 
 it.each([
-  { level: LEVEL_OF_IMAGE_NAMES - 1, name: 'app', id: FIRST, code: 'failed-precondition' },
-  { level: LEVEL_OF_IMAGE_NAMES, name: `app@${FIRST}`, id: FIRST, code: 'invalid-argument' },
-  { level: LEVEL_OF_IMAGE_NAMES, name: FIRST, id: FIRST, code: 'invalid-argument' },
-  { level: LEVEL_OF_IMAGE_NAMES, name: 'app', id: 'aaaa', code: 'invalid-argument' },
-])('refuses $name as $id at level $level', async ({ level, name, id, code }) => {
-  const { set, list } = cluster(level);
+  { name: `app@${FIRST}`, id: FIRST, code: 'invalid-argument' },
+  { name: FIRST, id: FIRST, code: 'invalid-argument' },
+  { name: 'app', id: 'aaaa', code: 'invalid-argument' },
+])('refuses $name as $id', async ({ name, id, code }) => {
+  const { set, list } = cluster();
   expect([(await failureOf(set(name, id))).code, await list()]).toEqual([code, []]);
 });

@@ -24,7 +24,7 @@ function aWorld(spec = undefined, older = {}) {
   const recordOf = (id, imageId) => ({ id, imageId, meta: EMPTY_META, inRegistry: false });
   const records = new Map(Object.entries(older).map(([id, imageId]) => [id, recordOf(id, imageId)]));
   const view = {
-    cluster: () => aCluster({ featureLevel: 11 }),
+    cluster: () => aCluster(),
     get: (_, id) => records.get(id),
     list: (kind) => ({ image: [...records.values()], service: service && [service] })[kind] ?? [],
     tasksOfService: () => [],

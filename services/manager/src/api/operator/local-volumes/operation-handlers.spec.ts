@@ -1,4 +1,4 @@
-import { aCluster, aContainer, anId, aNode, aService } from '@skep/objects/testing';
+import { aContainer, anId, aNode, aService } from '@skep/objects/testing';
 import { LoopClock } from '@skep/testing';
 import { expect, it } from 'vitest';
 import { aCall, controlFixture, failureOf, OPEN_GUARD, operatorApiOf } from '../../../../testing/control-fixture.ts';
@@ -12,7 +12,7 @@ const mount = (source) => ({ type: 'volume', source, target: `/${source}`, readO
 const operator = (stack) => ({ name: 'olga', role: 'operator', stacks: [stack] });
 
 /** A service with the volumes "db" and "wal" of the stack "shop" on w1. Of the other nodes, only w3 has a label. */
-function cluster({ pin, wal, w1, w2, task, level = 9, caller, objects = [] } = {}) {
+function cluster({ pin, wal, w1, w2, task, caller, objects = [] } = {}) {
   const { store, dependencies } = controlFixture();
   const nodes = Object.entries({ w1, w2, w3: { spec: { labels: { disk: 'ssd' } } } }).map(([hostname, more]) => [
     'node',
@@ -24,7 +24,6 @@ function cluster({ pin, wal, w1, w2, task, level = 9, caller, objects = [] } = {
   ]);
   const service = aService({ spec: { task: { container: { mounts: [mount('db'), mount('wal')] }, ...task } } });
   store.seed(
-    { action: 'update', kind: 'cluster', object: aCluster({ featureLevel: level }) },
     ...[...nodes, ...pins, ['service', service], ...objects].map(([kind, object]) => ({
       action: 'create',
       kind,
@@ -55,7 +54,6 @@ it('chooses a node that meets the constraints', async () => {
 });
 
 it.each([
-  [{ level: 8 }, 'Upgrade every manager'],
   [{ pin: { nodeId: '' } }, 'was released'],
   [{ pin: { nodeId: anId('w2') } }, 'is already on node w2'],
   [{ pin: { nodeId: anId('gone'), hostname: 'old' } }, 'on node old, which has left the cluster'],

@@ -1,7 +1,7 @@
 import { findMissingVolumes } from '@skep/deploy';
 import { DockerError } from '@skep/docker-api';
 import { STACK_LABEL, VOLUME_COPY_OF_LABEL, VOLUME_PIN_LABEL } from '@skep/objects';
-import { aCluster, aContainer, anId, aNode, aService, aTask } from '@skep/objects/testing';
+import { aContainer, anId, aNode, aService, aTask } from '@skep/objects/testing';
 import { describe, expect, it } from 'vitest';
 import { aCall, controlFixture, failureOf, OPEN_GUARD, operatorApiOf } from '../../../../testing/control-fixture.ts';
 import { EnginePool } from '../../../engines/pool/engine-pool.ts';
@@ -18,21 +18,13 @@ const service = (mount, spec) =>
 const taskOn = (node, state) => aTask({ nodeId: anId(node), spec: service().spec.task, status: { state } });
 
 /** The nodes w1 and w2, both with a copy of "db", which is pinned to w1. */
-function cluster({
-  pin = {},
-  down = [],
-  level = 9,
-  caller = ADMIN,
-  objects = [],
-  w1 = [volume('db')],
-  w2 = [volume('db')],
-} = {}) {
+function cluster({ pin = {}, down = [], caller = ADMIN, objects = [], w1 = [volume('db')], w2 = [volume('db')] } = {}) {
   const { store, dependencies } = controlFixture();
   const engines = { w1: { volumes: w1, containers: [] }, w2: { volumes: w2, containers: [] } };
   const nodes = Object.entries(engines).map(([hostname, { volumes }]) =>
     aNode({
       id: anId(hostname),
-      description: { hostname, opensTunnels: true, volumes: { names: volumes.map(({ Name }) => Name) } },
+      description: { hostname, volumes: { names: volumes.map(({ Name }) => Name) } },
       status: { state: down.includes(hostname) ? 'down' : 'ready' },
     }),
   );
@@ -41,14 +33,17 @@ function cluster({
       ? []
       : [{ id: 'db', meta: META, nodeId: anId('w1'), hostname: 'w1', unused: false, created: true, ...pin }];
   store.seed(
-    { action: 'update', kind: 'cluster', object: aCluster({ featureLevel: level }) },
     ...[...nodes.map((one) => ['node', one]), ...pins.map((one) => ['pin', one]), ...objects].map(([kind, object]) => ({
       action: 'create',
       kind,
       object,
     })),
   );
-  const pool = new EnginePool({ selfNodeId: '', nodes: () => store.view.list('node'), dial: undefined });
+  const pool = new EnginePool({
+    selfNodeId: '',
+    nodes: () => store.view.list('node').filter(({ id }) => id !== anId('self')),
+    dial: undefined,
+  });
   const deleted = [];
   for (const engine of pool.engines()) {
     const { volumes, containers } = engines[engine.name];
@@ -167,7 +162,6 @@ describe('releasing and adopting', () => {
     ['in use by task web.1', { objects: running }],
     ['in use by container', { objects: [['container', container]] }],
     ['move of volume "db" is in progress', { pin: { operation: { kind: 'move' } } }],
-    ['Upgrade every manager', { level: 8 }],
   ])('are refused: %s', async (text, options) => {
     const { release, adopt, pin } = cluster(options);
     expect([await release(), await adopt('w2')]).toEqual([refused(text), refused(text)]);
@@ -187,7 +181,7 @@ describe('releasing and adopting', () => {
   it('find the data that a restore replaced on a machine that has joined again', async () => {
     const replaced = { nodeId: anId('w1'), name: 'db.before-1', identity: '', generation: 1, retiredAtMs: 2 };
     const w2 = [volume('db'), volume(replaced.name)];
-    const { adopt, pin } = cluster({ level: 11, down: ['w1'], w2, pin: { copies: { items: [replaced] } } });
+    const { adopt, pin } = cluster({ down: ['w1'], w2, pin: { copies: { items: [replaced] } } });
     expect(await adopt('w2')).toEqual(OK);
     expect(pin().copies.items).toContainEqual({ ...replaced, nodeId: anId('w2') });
   });

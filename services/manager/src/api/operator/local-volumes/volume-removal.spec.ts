@@ -1,6 +1,6 @@
 import { DockerError } from '@skep/docker-api';
 import { TASK_ID_LABEL, VOLUME_COPY_OF_LABEL } from '@skep/objects';
-import { aCluster, aContainer, anId, aNode, aService } from '@skep/objects/testing';
+import { aContainer, anId, aNode, aService } from '@skep/objects/testing';
 import { expect, it } from 'vitest';
 import { aCall, controlFixture, failureOf, OPEN_GUARD, operatorApiOf } from '../../../../testing/control-fixture.ts';
 import { EnginePool } from '../../../engines/pool/engine-pool.ts';
@@ -15,17 +15,14 @@ async function remove({ pin, down, caller = operator('shop'), objects = [], cont
   const { store, dependencies } = controlFixture();
   const volumes = { w1: [volume('db'), volume('shop_old', { [VOLUME_COPY_OF_LABEL]: 'db' })], w2: [volume('db')] };
   const nodes = ['w1', 'w2'].map((hostname) => {
-    const description = { hostname, opensTunnels: true, volumes: { names: ['db'] } };
+    const description = { hostname, volumes: { names: ['db'] } };
     return [
       'node',
       aNode({ id: anId(hostname), description, status: { state: hostname === down ? 'down' : 'ready' } }),
     ];
   });
   const pinned = { id: 'db', nodeId: anId('w1'), hostname: 'w1', created: true, stack: 'shop', ...pin };
-  store.seed(
-    { action: 'update', kind: 'cluster', object: aCluster({ featureLevel: 9 }) },
-    ...[...nodes, ['pin', pinned], ...objects].map(([kind, object]) => ({ action: 'create', kind, object })),
-  );
+  store.seed(...[...nodes, ['pin', pinned], ...objects].map(([kind, object]) => ({ action: 'create', kind, object })));
   const pool = new EnginePool({ selfNodeId: '', nodes: () => store.view.list('node'), dial: undefined });
   const deleted = [];
   for (const engine of pool.engines()) {

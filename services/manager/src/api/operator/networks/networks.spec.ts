@@ -23,14 +23,9 @@ describe('a network', () => {
     expect((await handlers.getNetwork({ reference: 'front' }, call)).use).toMatchObject({ services: [], tasks: 0 });
   });
 
-  it('keeps a private engine name outside its spec, from feature level 9', async () => {
-    const { handlers, store } = controlFixture();
+  it('keeps a private engine name outside its spec', async () => {
+    const { handlers } = controlFixture();
     const request = { spec: front({ attachable: true }), privateEngineName: true };
-    const atLevel = (featureLevel: number) =>
-      store.seed({ action: 'update', kind: 'cluster', object: { ...store.view.cluster(), featureLevel } });
-    atLevel(8);
-    expect((await failureOf(handlers.createNetwork(request, call))).message).toContain('level 9 is required');
-    atLevel(9);
     const { network } = await handlers.createNetwork(request, call);
     expect([network.spec, network.privateEngineName]).toEqual([request.spec, true]);
   });

@@ -16,9 +16,8 @@ beforeAll(async () => {
 });
 afterAll(() => server.close().closeAllConnections());
 
-function cluster(featureLevel = 9) {
+function cluster() {
   const { dependencies, store } = controlFixture();
-  store.seed({ action: 'update', kind: 'cluster', object: { ...store.view.cluster(), featureLevel } });
   const api = operatorApiOf(dependencies).Notifications;
   const add = (fields) => api.addReceiver({ name: 'a', url: `http://${host}/200`, format: 'json', ...fields }, aCall());
   return { store, api, add };
@@ -64,9 +63,8 @@ it.each([
   expect(message).not.toContain('SECRET');
 });
 
-it('refuses a name in use, and a cluster with an older manager', async () => {
+it('refuses a name in use', async () => {
   const { add } = cluster();
   await add();
   expect((await failureOf(add())).code).toBe('already-exists');
-  expect((await failureOf(cluster(8).add())).code).toBe('failed-precondition');
 });

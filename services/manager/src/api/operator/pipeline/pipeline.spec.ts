@@ -21,14 +21,11 @@ import { CallQuotas, OPEN_MAX } from './call-quotas.ts';
 
 const PAGE = { pageSize: 0, pageToken: '' };
 
-function clusterWith(userSpec, featureLevel = 7, overrides = {}) {
+function clusterWith(userSpec, overrides = {}) {
   const { store, clock, dependencies } = controlFixture();
   const spec = { annotations: { name: 'ci', labels: {} }, stacks: [], ...userSpec };
   const user = { id: 'u1', meta: {}, spec, certificateFingerprint: 'aa' };
-  store.seed(
-    { action: 'update', kind: 'cluster', object: { ...store.view.cluster(), featureLevel } },
-    { action: 'create', kind: 'user', object: user },
-  );
+  store.seed({ action: 'create', kind: 'user', object: user });
   const api = operatorApiOf(dependencies, overrides);
   const call = (fingerprint = 'aa') =>
     aCall({ caller: { kind: 'user', userId: 'u1', fingerprint, address: '192.0.2.7:5' } });
@@ -42,7 +39,7 @@ function specWith(container) {
 }
 
 it('refuses the history of a stack without saying that the stack exists', async () => {
-  const { api, call } = clusterWith({ role: 'operator', stacks: ['shop'] }, 9);
+  const { api, call } = clusterWith({ role: 'operator', stacks: ['shop'] });
   const { message } = await failureOf(api.Stacks.listRevisions({ stack: 'staging' }, call()));
   expect(message).toBe('No access to the stack "staging": ci is limited to the stack shop. Ask an admin to add it.');
 });
@@ -73,12 +70,6 @@ describe('the audit log', () => {
     const { id: serviceId, meta, spec } = service;
     await api.Control.updateService({ serviceId, versionIndex: meta.versionIndex, spec }, call());
     expect((await records()).map(({ reason }) => reason)).toEqual(['', 'nothing changed']);
-  });
-
-  it('stores nothing while an older manager could not read it', async () => {
-    const { api, records } = clusterWith({ role: 'operator' }, 6);
-    await api.Control.createService({ spec: specWith({}) }, aCall());
-    expect(await records()).toEqual([]);
   });
 
   it('does not make a plan stale', async () => {
@@ -173,7 +164,7 @@ describe('an operator of one stack', () => {
   });
 
   async function besideBank() {
-    const cluster = clusterWith({ role: 'operator', stacks: ['shop'] }, 10);
+    const cluster = clusterWith({ role: 'operator', stacks: ['shop'] });
     const { api, store } = cluster;
     const file = (id) => ({
       id: anId(id),
@@ -286,7 +277,7 @@ describe('shared resources', () => {
   it('leave an admin log streams when a user has opened all of its own, and count a closed one as free', async () => {
     const open = [];
     const subscribeLogs = () => new Promise((resolve) => open.push(resolve));
-    const { api, call } = clusterWith({ role: 'viewer' }, 7, { subscribeLogs });
+    const { api, call } = clusterWith({ role: 'viewer' }, { subscribeLogs });
     const follow = (context) => api.Logs.subscribeLogs({ services: [], tasks: [] }, context, new RecordedOutput());
     const streams = Array.from({ length: perUser }, () => follow(call()));
     expect(await failureOf(follow(call()))).toMatchObject({ code: 'resource-exhausted' });

@@ -1,7 +1,6 @@
 import type { HypotheticalChange, Node, PlanChangesResponse, Task } from '@skep/contracts';
 import { emptyNetworkSpec, emptyPlacement, emptyServiceSpec, normaliseServiceSpec } from '@skep/objects';
-import { aCluster, aNode, anId, aService, aTask, aVolume, type DeepPartial } from '@skep/objects/testing';
-import { LEVEL_OF_VOLUMES } from '@skep/store';
+import { aNode, anId, aService, aTask, aVolume, type DeepPartial } from '@skep/objects/testing';
 import { describe, expect, it } from 'vitest';
 import { createDecisions } from '../../../orchestration/controllers.ts';
 import { aCall, controlFixture, failureOf } from '../../../../testing/control-fixture.ts';
@@ -126,8 +125,7 @@ describe('planChanges', () => {
 
   it('takes a new volume for made, names it and those that change, and refuses what is for life', async () => {
     const plugins = { items: [{ name: 'csi.test', pluginNodeId: 'p', isController: true }] };
-    const { handlers, store } = settledCluster({ w1: { description: { volumePlugins: plugins } }, w2: {} });
-    store.seed({ action: 'update', kind: 'cluster', object: aCluster({ featureLevel: LEVEL_OF_VOLUMES }) });
+    const { handlers } = settledCluster({ w1: { description: { volumePlugins: plugins } }, w2: {} });
     const { spec } = aVolume();
     const named = (name: string, labels = {}) => ({ ...spec, annotations: { name, labels } });
     await handlers.createVolume({ spec: named('old') }, call);

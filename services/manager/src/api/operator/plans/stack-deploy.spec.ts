@@ -1,12 +1,12 @@
 import { deployStack, planStack, removeStack } from '@skep/deploy';
 import { type Control, READ } from '@skep/deploy/control';
 import { emptyNetworkSpec, emptyServiceSpec, STACK_LABEL } from '@skep/objects';
-import { aCluster, aTask } from '@skep/objects/testing';
-import { FEATURE_LEVEL_SUPPORTED } from '@skep/store';
+import { aTask } from '@skep/objects/testing';
 import { describe, expect, it } from 'vitest';
 import { resolveService } from '../../../state/references.ts';
 import { createControlHandlers } from '../control-handlers.ts';
-import { aCall, controlFixture } from '../../../../testing/control-fixture.ts';
+import { aCall, controlFixture, operatorApiOf } from '../../../../testing/control-fixture.ts';
+import { aRevision } from '../../../../testing/deploy-world.ts';
 
 const labels = { [STACK_LABEL]: 'shop' };
 
@@ -15,9 +15,10 @@ function cluster() {
   const { dependencies, store } = controlFixture();
   let made = 0;
   const objectId = () => String((made += 1)).padStart(25, 'x');
-  const handlers = createControlHandlers({ ...dependencies, random: { ...dependencies.random, objectId } });
-  const object = { ...aCluster(), ...store.view.cluster(), featureLevel: FEATURE_LEVEL_SUPPORTED };
-  store.seed({ action: 'update', kind: 'cluster', object });
+  const counting = { ...dependencies, random: { ...dependencies.random, objectId } };
+  const handlers = createControlHandlers(counting);
+  const { Stacks } = operatorApiOf(counting);
+  const stacks = new Proxy({}, { get: (_, method) => (request) => Stacks[method](request, aCall()) });
   const control = Object.fromEntries(
     Object.entries(handlers).map(([name, handler]) => [
       name,
@@ -27,6 +28,7 @@ function cluster() {
   const deploy = async (request: Parameters<typeof deployStack>[1]) => {
     const steps: string[] = [];
     await deployStack(control, request, {
+      revision: aRevision(stacks),
       onStep: (step) => 'name' in step && steps.push(`${step.name} ${step.action}`),
     });
     return steps;
@@ -53,6 +55,12 @@ function service(
   return { spec: { ...spec, annotations: { name, labels }, task, endpoint }, modePlace: 'compose.yml:1:1' };
 }
 
+/** What was written besides the records of the deploy itself. */
+function writesSince(store, versionIndex) {
+  const events = store.view.changes.after(versionIndex, 100).flatMap((commit) => commit.events);
+  return events.filter(({ kind }) => kind !== 'revision' && kind !== 'audit');
+}
+
 function shop(content: string, kind: 'secret' | 'config' = 'secret', name = 'shop_key') {
   const files = [{ kind, spec: { annotations: { name, labels }, data: btoa(content) } }];
   const services = [service('shop_web', { [`${kind}s`]: [name] })];
@@ -65,7 +73,7 @@ describe.each(['secret', 'config'] as const)('the versions of a %s', (kind) => {
     await deploy(shop('one', kind));
     const { versionIndex } = store.view;
     expect(await deploy(shop('one', kind))).toEqual(['shop_key unchanged', 'shop_web unchanged']);
-    expect(store.view.versionIndex).toBe(versionIndex);
+    expect(writesSince(store, versionIndex)).toEqual([]);
     expect(await deploy(shop('two', kind))).toEqual(['shop_key.v2 created', 'shop_web updated']);
     expect(web().spec.task.container.files?.[`${kind}s`]).toMatchObject([{ name: 'shop_key.v2', target: '/shop_key' }]);
     expect(await deploy(shop('two', kind))).toEqual(['shop_key.v2 unchanged', 'shop_web unchanged']);
@@ -106,7 +114,7 @@ describe('a stack', () => {
       { path: 'secrets', before: 'key (target: /shop_key)', after: 'key.v2 (target: /shop_key)' },
     ]);
     expect(JSON.stringify(plan)).not.toMatch(new RegExp(`hunter2|${btoa('hunter2')}`));
-    expect(store.view.versionIndex).toBe(versionIndex);
+    expect(writesSince(store, versionIndex)).toEqual([]);
   });
 
   it('is refused with all of its problems before the first write', async () => {
@@ -136,7 +144,7 @@ describe('a stack', () => {
       expect.stringContaining('service shop_web: Port 80/tcp is already published by service "blog"'),
       expect.stringContaining('service shop_b: Port 81/tcp is already published by service "shop_a"'),
     ]);
-    expect(store.view.versionIndex).toBe(versionIndex);
+    expect(writesSince(store, versionIndex)).toEqual([]);
   });
 
   it('is removed with all versions, and names a task that does not stop', async () => {

@@ -29,11 +29,3 @@ it('remembers the digests, and warns of the message of a deploy that changes not
   const { revisions, warnings } = await world.client('Stacks').listRevisions({ stack: 'shop', withWarnings: true });
   expect([warnings.items, revisions[0].warnings]).toEqual([[DIGEST], undefined]);
 });
-
-it('stores neither digests nor a message below feature level 11, and says so', async () => {
-  const world = new StackWorld();
-  world.store.seed({ action: 'update', kind: 'cluster', object: { ...world.store.view.cluster(), featureLevel: 10 } });
-  expect(await world.release({ db: server() }, { revision })).toEqual([expect.stringContaining('too old')]);
-  const { origin, warnings } = world.store.view.get('revision', 'shop/1');
-  expect([origin, warnings]).toEqual([undefined, undefined]);
-});

@@ -1,18 +1,17 @@
 import { removeStack } from '@skep/deploy';
 import { emptyServiceSpec, STACK_LABEL } from '@skep/objects';
 import { aNode } from '@skep/objects/testing';
-import { LEVEL_OF_MAINTENANCE } from '@skep/store';
 import { describe, expect, it } from 'vitest';
 import { aCall, controlFixture, operatorApiOf } from '../../../../testing/control-fixture.ts';
 
 const ON = { page: '', allowedAddresses: [] };
 const LARGEST = { ...ON, page: 'é'.repeat(12 * 1024) };
 
-async function cluster(featureLevel = LEVEL_OF_MAINTENANCE) {
+async function cluster() {
   const { dependencies, store } = controlFixture();
   const constraints = ['node.hostname!=first'];
   const proxy = { enabled: true, email: '', constraints, trustedProxies: [], accessLog: false };
-  store.seed({ action: 'update', kind: 'cluster', object: { ...store.view.cluster(), featureLevel, proxy } });
+  store.seed({ action: 'update', kind: 'cluster', object: { ...store.view.cluster(), proxy } });
   for (const role of ['operator', 'viewer']) {
     const spec = { annotations: { name: role, labels: {} }, role, stacks: ['shop'] };
     store.seed({ action: 'create', kind: 'user', object: { id: role, spec, certificateFingerprint: '' } });
@@ -38,8 +37,8 @@ async function cluster(featureLevel = LEVEL_OF_MAINTENANCE) {
     set: (stack, maintenance, userId) => client('Stacks', userId).setMaintenance({ stack, maintenance }),
     listed: async (userId) =>
       (await client('Problems', userId).listProblems({})).maintenances?.items.map(({ stack }) => stack) ?? [],
-    addNode: (id, state, maintenancePages) => {
-      const description = { hostname: id, proxy: { problem: '', serving: true, maintenancePages } };
+    addNode: (id, state) => {
+      const description = { hostname: id, proxy: { problem: '', serving: true } };
       const object = aNode({ id, description, status: { state, address: '10.0.0.1' } });
       store.seed({ action: 'create', kind: 'node', object });
     },
@@ -79,32 +78,21 @@ describe("a stack's maintenance", () => {
     await set('shop', ON);
   });
 
-  it('needs new managers and proxies to start, but not to end', async () => {
-    await expect((await cluster(LEVEL_OF_MAINTENANCE - 1)).set('shop', ON)).rejects.toThrow('Upgrade every manager');
-    const { set, addNode, listed } = await cluster();
-    await set('shop', ON);
-    addNode('old', 'ready', undefined);
-    await expect(set('blog', ON)).rejects.toThrow('the proxy on old is too old');
-    await set('shop', undefined);
-    expect(await listed()).toEqual([]);
-  });
-
-  it('names each proxy that is behind, down or too old', async () => {
+  it('names each proxy that is behind or down', async () => {
     const { set, addNode, client, leader } = await cluster();
-    addNode('up', 'ready', true);
-    addNode('down', 'down', true);
+    addNode('up', 'ready');
+    addNode('down', 'down');
     const { versionIndex } = await set('shop', ON);
-    addNode('old', 'ready', undefined);
     const unconfirmed = async () => {
       const answer = await client('Stacks').getMaintenance({ stack: 'shop', versionIndex });
       return Object.fromEntries(answer.unconfirmed.map(({ hostname, expected }) => [hostname, expected]));
     };
-    expect(await unconfirmed()).toEqual({ up: true, old: true, down: false });
-    const byNode = new Map(Object.entries({ up: versionIndex - 1, old: versionIndex }));
+    expect(await unconfirmed()).toEqual({ up: true, down: false });
+    const byNode = new Map([['up', versionIndex - 1]]);
     leader.indexes = { model: versionIndex, byNode, unsavedNodeIds: [] };
-    expect(await unconfirmed()).toEqual({ up: true, old: false, down: false });
+    expect(await unconfirmed()).toEqual({ up: true, down: false });
     byNode.set('up', versionIndex);
-    expect(await unconfirmed()).toEqual({ old: false, down: false });
+    expect(await unconfirmed()).toEqual({ down: false });
     leader.indexes.unsavedNodeIds = ['up'];
     expect(await unconfirmed()).toMatchObject({ up: true });
     expect((await set('shop', undefined)).versionIndex).toBeGreaterThan(versionIndex);

@@ -2,8 +2,8 @@ import { formatRoute, parseRoute } from '@skep/compose/values';
 import { deployStack } from '@skep/deploy';
 import { emptyPlacement, emptyServiceSpec, ROUTES_LABEL, STACK_LABEL } from '@skep/objects';
 import { aNode, aTask } from '@skep/objects/testing';
-import { FEATURE_LEVEL_SUPPORTED } from '@skep/store';
 import { describe, expect, it } from 'vitest';
+import { aRevision } from '../../../../testing/deploy-world.ts';
 import { aCall, controlFixture, operatorApiOf } from '../../../../testing/control-fixture.ts';
 import { FakeAcme } from '../../../../testing/fake-acme.ts';
 import { directoryOf, routesByHost } from '../../../routes/wanted-certificates.ts';
@@ -22,15 +22,12 @@ function specOf(name, { labels = {}, ...rest } = {}) {
   return { ...emptyServiceSpec(name, 'web:1'), annotations: { name, labels: { ...stack, ...labels } }, ...rest };
 }
 
-function cluster(featureLevel = FEATURE_LEVEL_SUPPORTED) {
+function cluster() {
   const { dependencies, store } = controlFixture();
   let made = 0;
   const objectId = () => String((made += 1)).padStart(25, 'x');
   const user = { annotations: { name: 'ci', labels: {} }, role: 'operator', stacks: ['shop'] };
-  store.seed(
-    { action: 'update', kind: 'cluster', object: { ...store.view.cluster(), featureLevel } },
-    { action: 'create', kind: 'user', object: { id: 'ci', spec: user, certificateFingerprint: '' } },
-  );
+  store.seed({ action: 'create', kind: 'user', object: { id: 'ci', spec: user, certificateFingerprint: '' } });
   const acme = new FakeAcme(dependencies.clock);
   const api = operatorApiOf({
     ...dependencies,
@@ -39,9 +36,9 @@ function cluster(featureLevel = FEATURE_LEVEL_SUPPORTED) {
     random: { ...dependencies.random, objectId },
   });
   const as = (userId) => aCall(userId && { caller: { kind: 'user', userId, fingerprint: '', address: 'a:1' } });
-  const control = Object.fromEntries(
-    Object.entries(api.Control).map(([method, run]) => [method, (request) => run(request, as())]),
-  );
+  const clientOf = (handlers) =>
+    Object.fromEntries(Object.entries(handlers).map(([method, run]) => [method, (request) => run(request, as())]));
+  const control = clientOf(api.Control);
   const stored = (name) => store.view.byName('service', name);
   return {
     store,
@@ -71,7 +68,7 @@ function cluster(featureLevel = FEATURE_LEVEL_SUPPORTED) {
       const files = users === undefined ? [] : [{ kind: 'secret', spec: { annotations, data: base64(users) } }];
       const services = [{ spec: specOf('shop_web', fields), modePlace: '' }];
       const request = { stack: 'shop', prune: true, desired: { networks: [], volumes: [], files, services } };
-      return deployStack(control, request, { onStep: () => undefined });
+      return deployStack(control, request, { onStep: () => undefined, revision: aRevision(clientOf(api.Stacks)) });
     },
   };
 }
@@ -139,9 +136,7 @@ describe("a service's routes", () => {
     await expect(create('shop_web', routes('a.test,basic-auth=blog_users'), 'ci')).rejects.toThrow('secret');
   });
 
-  it('need every manager to know them, and warn while the proxy is off', async () => {
-    await expect(cluster(8).create('web', routes('a.test'))).rejects.toThrow('give a service a route');
-    await expect(cluster(8).enable()).rejects.toThrow('use the proxy');
+  it('warn while the proxy is off', async () => {
     expect((await cluster().create('web', routes('a.test'))).warnings.items[0]).toContain('swarmctl proxy enable');
   });
 
@@ -183,27 +178,6 @@ describe("a service's routes", () => {
 
 describe('exact, hsts, protocol=https and the PROXY protocol', () => {
   const BALANCERS = { proxyProtocolFrom: { items: ['10.0.0.0/24'] } };
-  const addNode = (store, id, proxy, state = 'ready') => {
-    const object = aNode({ id, status: { state, address: '10.0.0.1' }, description: { hostname: id, proxy } });
-    store.seed({ action: 'create', kind: 'node', object });
-  };
-
-  it.each(['exact', 'hsts', 'protocol=https'])('need level 10 and proxies that know %s', async (option) => {
-    const wanted = routes(`a.test,${option}`);
-    await expect(cluster(9).create('web', wanted)).rejects.toThrow('level 10 is required');
-    const { store, create, update, enable, getProxy } = cluster();
-    await enable();
-    addNode(store, 'gone', { problem: '' }, 'down');
-    addNode(store, 'new', { problem: '', serving: true, extendedOptions: true });
-    await create('web', wanted);
-    addNode(store, 'old', { problem: '', serving: true });
-    await expect(create('api', routes(`b.test,${option}`))).rejects.toThrow('the proxy on old is too old');
-    await update('web', { ...wanted, labels: { a: 'b' } });
-    expect((await getProxy()).nodes.slice(-2)).toMatchObject([
-      { problem: '' },
-      { problem: expect.stringContaining(`too old for ${option}`) },
-    ]);
-  });
 
   it('come with a warning, as any route does, while a proxy is behind', async () => {
     const { store, create, enable } = cluster();
@@ -217,28 +191,7 @@ describe('exact, hsts, protocol=https and the PROXY protocol', () => {
     expect((await create('web', routes('a.test'))).warnings.items).toEqual([expect.stringContaining('n9 is behind')]);
   });
 
-  it('do not come back by a rollback while a proxy is too old', async () => {
-    const { store, create, update, enable, control } = cluster();
-    await enable();
-    await create('web', routes('a.test,protocol=https'));
-    await update('web', { routes: { items: [{ ...parseRoute('a.test').value, exact: false }] } });
-    addNode(store, 'old', { problem: '' });
-    await expect(control.rollBackService({ reference: 'web', toVersion: 1 })).rejects.toThrow(
-      'the proxy on old is too old',
-    );
-  });
-
-  it('need the same as settings', async () => {
-    await expect(cluster(9).enable(BALANCERS)).rejects.toThrow('level 10 is required');
-    await cluster(9).enable({ proxyProtocolFrom: { items: [] } });
-    const { store, enable } = cluster();
-    addNode(store, 'old', { problem: '' });
-    await expect(enable(BALANCERS)).rejects.toThrow('Cannot use --proxy-protocol-from: the proxy on old');
-    await expect(enable({ dashboard: parseRoute('ui.test,hsts').value })).rejects.toThrow('Cannot use hsts');
-    await enable({ ...BALANCERS, constraints: ['node.hostname!=old'] });
-  });
-
-  it('survive an older client that writes the settings back', async () => {
+  it('survive a client that writes the settings back without them', async () => {
     const { enable, getProxy } = cluster();
     const dashboard = parseRoute('ui.test:2378').value;
     await enable({ ...BALANCERS, dashboard: { ...dashboard, hsts: true } });
@@ -248,18 +201,18 @@ describe('exact, hsts, protocol=https and the PROXY protocol', () => {
     expect((await getProxy()).settings).toEqual({ ...SETTINGS, dashboard });
   });
 
-  it('survive an older client that writes the routes back, and go when a file drops them', async () => {
+  it('survive a client that writes the routes back without them, and go when a file drops them', async () => {
     const { deploy, update, routesOf } = cluster();
     await deploy(routes('a.test/x:81,exact', 'a.test/x,hsts,protocol=https'));
     await update('shop_web', routes('a.test/x:81', 'a.test/x'));
     expect(routesOf('shop_web')).toEqual(['a.test/x:81,exact=true', 'a.test/x,protocol=https,hsts=true']);
-    await expect(update('shop_web', routes('a.test/x:81'))).rejects.toThrow('Upgrade the client');
+    await expect(update('shop_web', routes('a.test/x:81'))).rejects.toThrow('the update leaves these fields out');
     await deploy(routes('a.test/x:81,exact'));
     await deploy(routes('a.test/x:81'));
     expect(routesOf('shop_web')).toEqual(['a.test/x:81']);
   });
 
-  it('survive an older client while they come from the label', async () => {
+  it('survive such a client while they come from the label', async () => {
     const { create, update, routesOf } = cluster();
     const labels = { [ROUTES_LABEL]: 'a.test,exact' };
     await create('web', { labels });
@@ -317,7 +270,6 @@ describe('the proxy', () => {
       a: { problem: '', serving: true },
       b: { problem: '' },
       c: { problem: 'No haproxy.' },
-      d: undefined,
     };
     for (const [id, proxy] of Object.entries(proxies)) {
       const object = aNode({
@@ -334,7 +286,6 @@ describe('the proxy', () => {
       { problem: '', starting: false },
       { starting: true },
       { problem: 'No haproxy.', starting: false },
-      { problem: expect.stringContaining('too old') },
     ]);
   });
 });
@@ -399,10 +350,9 @@ describe('an update of a routed service', () => {
   });
 });
 
-it('lets a name reach starting tasks from feature level 10', async () => {
+it("lets a stack's operator have a name reach starting tasks", async () => {
   const fields = { labels: { 'com.skep.reach-starting': 'true' } };
-  await expect(cluster(9).create('shop_kv', fields)).rejects.toThrow('level 10 is required');
-  await expect(cluster(10).create('shop_kv', fields, 'ci')).resolves.toBeDefined();
+  await expect(cluster().create('shop_kv', fields, 'ci')).resolves.toBeDefined();
 });
 
 describe('the settings for DNS-01', () => {
@@ -429,7 +379,6 @@ describe('the settings for DNS-01', () => {
     await enable({ accessLog: true });
     expect((await getProxy()).settings).toEqual({ ...settings, accessLog: true });
     expect([acme.calls, acme.records.size]).toEqual([['followAliases', 'addRecord', 'deleteRecord'], 0]);
-    await expect(cluster(10).enable(dns('token'))).rejects.toThrow('level 11 is required');
   });
 
   it.each([
@@ -505,7 +454,6 @@ describe('ACME', () => {
     await expect(retry('other.test')).rejects.toMatchObject({ code: 'not-found' });
     await expect(retry('own.test')).rejects.toThrow('own.test has tls=internal');
     await expect(retry('plain.test')).rejects.toThrow('plain.test has tls=off');
-    await expect(cluster(9).retry('app.test')).rejects.toThrow('retry an order');
     const acme = {
       directory: directoryOf(undefined),
       orderedAtMs: Array(280).fill(store.view.cluster().meta.updatedAtMs),

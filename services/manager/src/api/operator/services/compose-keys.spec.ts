@@ -5,8 +5,8 @@ import { server, StackWorld } from '../../../../testing/stack-world.ts';
 import { holdsReplicas } from './sharing-decisions.ts';
 import { verifiedServiceOf } from '../../../volumes/backups/verification-runner.ts';
 
-function aWorld(level) {
-  const world = new StackWorld(1, level);
+function aWorld() {
+  const world = new StackWorld();
   for (const node of world.store.view.list('node').filter(({ description }) => description)) {
     const names = node.description.hostname === 'wb' ? ['kata', 'runc'] : ['runc'];
     const description = { ...node.description, engine: { ...node.description.engine, runtimes: { names } } };
@@ -184,7 +184,7 @@ describe('depends_on.restart', () => {
 describe('pid, ipc, runtime and platform', () => {
   const web = { image: 'app:1', pid: 'host', ipc: 'host', runtime: 'kata', deploy: { replicas: 2 } };
 
-  it('survive an older client, and end with their keys', async () => {
+  it('survive an update without them, and end with their keys', async () => {
     const world = aWorld();
     await world.release({ web });
     expect(world.started.map(({ nodeId }) => world.store.view.get('node', nodeId).description.hostname)).toEqual([
@@ -199,19 +199,6 @@ describe('pid, ipc, runtime and platform', () => {
 
   it('refuse a runtime that no node has', async () => {
     await expect(aWorld().release({ web: { ...web, runtime: 'nvidia' } })).rejects.toThrow('has the runtime "nvidia"');
-  });
-
-  it.each([
-    ['managers', () => aWorld(10)],
-    ['workers', () => new StackWorld()],
-  ])('only warn while there are older %s', async (_, make) => {
-    const world = make();
-    const warnings = await world.release({
-      db: { image: 'pg:16' },
-      web: { ...web, depends_on: { db: { restart: true } } },
-    });
-    expect(warnings).toEqual([expect.stringContaining('support pid, ipc, runtime, depends_on.restart')]);
-    expect(starts(world)).toEqual(['db', 'web', 'web']);
   });
 
   it('neither repeat a job nor strand data for a platform', async () => {

@@ -1,5 +1,4 @@
 import { emptyServiceSpec } from '@skep/objects';
-import { LEVEL_OF_TRAFFIC } from '@skep/store';
 import { expect, it } from 'vitest';
 import { StackWorld } from '../../../../testing/stack-world.ts';
 
@@ -18,11 +17,8 @@ it('keeps max_error_ratio for a client that drops it, until a file leaves it out
   expect(world.revisions).toHaveLength(2);
 });
 
-it('refuses a max_error_ratio that is no ratio, or that an older manager would drop', async () => {
+it('refuses a max_error_ratio that is no ratio', async () => {
   const world = new StackWorld();
   const spec = { ...emptyServiceSpec('web', 'web:1'), update: { maxErrorRatio: 5 } };
   await expect(world.control.createService({ spec })).rejects.toThrow(/maxErrorRatio.*from 0 to 1/);
-  const object = { ...world.store.view.cluster(), featureLevel: LEVEL_OF_TRAFFIC - 1 };
-  world.store.seed({ action: 'update', kind: 'cluster', object });
-  await expect(world.release(file(0.1))).rejects.toThrow('set max_error_ratio');
 });

@@ -127,12 +127,6 @@ describe('a one-off run', () => {
     await world.run(11 * 60_000);
     expect(world.store.view.get('service', job.id)).toBeUndefined();
   });
-
-  it('needs feature level 11', async () => {
-    const world = new StackWorld(1, 10);
-    await world.release(scaled(1));
-    await expect(run(world, 'db', 'report')).rejects.toThrow('run a one-off command');
-  });
 });
 
 it.each([

@@ -1,7 +1,6 @@
 import { READ } from '@skep/deploy/control';
 import { emptyPlacement } from '@skep/objects';
 import { historyOf } from '@skep/orchestration';
-import { LEVEL_OF_REVISIONS } from '@skep/store';
 import { describe, expect, it } from 'vitest';
 import { DeployWorld, member } from '../../../../testing/deploy-world.ts';
 
@@ -174,12 +173,6 @@ describe('a restored server', () => {
     });
     expect(world.status('web').runningTasks).toBe(3);
     expect(startedIn(world)).toEqual(['web:1']);
-  });
-
-  it('is refused until the cluster has reached the level', async () => {
-    const { control } = new DeployWorld(1, LEVEL_OF_REVISIONS - 1);
-    const request = { spec: server(1, 1), restore: { skipRun: false } };
-    await expect(control.createService(request, READ)).rejects.toThrow('Cannot restore a service');
   });
 });
 

@@ -15,13 +15,6 @@ const pinned = (isExplicit) => ({
 /** The service db runs with a plain bind mount. */
 async function aStack() {
   const world = new StackWorld();
-  for (const node of world.store.view.list('node')) {
-    world.store.seed({
-      action: 'update',
-      kind: 'node',
-      object: { ...node, description: { ...node.description, mountsProjects: true } },
-    });
-  }
   await world.release({ db: { image: 'db', volumes: ['/srv/data:/data'] } });
   const { id, spec: plain } = world.service('shop_db');
   const specWith = (fields) => mapMounts(plain, (mount) => ({ ...mount, ...fields }));

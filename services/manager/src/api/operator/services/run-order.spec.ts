@@ -1,5 +1,5 @@
-import { deployStack } from '@skep/deploy';
 import { describe, expect, it } from 'vitest';
+import { UNRECORDED } from '../../../../testing/deploy-world.ts';
 import { StackWorld } from '../../../../testing/stack-world.ts';
 import { computeProblems } from '../../../monitoring/problems/problems.ts';
 import { createDecisions } from '../../../orchestration/controllers.ts';
@@ -104,11 +104,6 @@ describe.each([
       expect.stringContaining('waiting for service shop_old'),
     );
   });
-
-  it('does not wait below feature level 11', async () => {
-    const { world } = await afterRename(old, { new: renamed }, 'docker', new StackWorld(1, 10));
-    expect([startsOf(world), world.service('shop_new').runOrder]).toEqual([1, undefined]);
-  });
 });
 
 it.each([
@@ -151,10 +146,7 @@ describe('a migration that only its dependent has shown to be one', () => {
     const world = new StackWorld(2);
     world.outcome = 'running';
     // Without a revision, because a release would wait for the one before it.
-    for (const name of ['old', ...names]) {
-      await deployStack(world.client('Control'), world.request(fileWith(name), {}), { onStep() {} });
-      await world.pass(15);
-    }
+    for (const name of ['old', ...names]) await world.release(fileWith(name), { revision: { stacks: UNRECORDED } });
     return world;
   }
 

@@ -8,10 +8,10 @@ const [OLD, NEW] = ['a', 'b'].map((digit) => `sha256:${digit.repeat(64)}`);
 const MOVED_AT_MS = 1_000;
 
 /** `app:latest` means NEW. */
-function aView({ featureLevel = 9, tasks = [], inRegistry = false } = {}) {
+function aView({ tasks = [], inRegistry = false } = {}) {
   const record = { id: 'app:latest', meta: { ...EMPTY_META, updatedAtMs: MOVED_AT_MS }, imageId: NEW, inRegistry };
   return {
-    cluster: () => aCluster({ featureLevel }),
+    cluster: () => aCluster(),
     get: (_, id) => (id === record.id ? record : undefined),
     tasksOfService: () => tasks,
   };
@@ -35,9 +35,9 @@ it.each([
   expect(pinOf(aView(), given, serviceOf(specOf(OLD)))).toBe(want);
 });
 
-it('pins a new service, unless its image was pulled or a manager is too old', () => {
-  const views = [aView(), aView({ inRegistry: true }), aView({ featureLevel: 8 })];
-  expect(views.map((view) => pinOf(view, specOf(OLD), undefined))).toEqual([NEW, undefined, undefined]);
+it('pins a new service, unless its image was pulled', () => {
+  const views = [aView(), aView({ inRegistry: true })];
+  expect(views.map((view) => pinOf(view, specOf(OLD), undefined))).toEqual([NEW, undefined]);
 });
 
 it.each([
@@ -51,8 +51,8 @@ it.each([
 });
 
 it('keeps the pin of a restored spec, and refuses one that is no ID', () => {
-  expect(withRestoredImage(aView(), specOf(OLD))).toEqual(specOf(OLD));
-  expect(() => withRestoredImage(aView(), specOf('other:latest'))).toThrow('not an image ID');
+  expect(withRestoredImage(specOf(OLD))).toEqual(specOf(OLD));
+  expect(() => withRestoredImage(specOf('other:latest'))).toThrow('not an image ID');
 });
 
 describe('an image that was rolled back', () => {
@@ -88,7 +88,7 @@ describe('an image that was rolled back', () => {
     let service = rolledBack(specOf(OLD), specOf(NEW));
     for (let now = 3; now < 20; now += 1) {
       const spec = { ...service.spec, annotations: { name: 'web', labels: { now: String(now) } } };
-      service = withRolledBackImages(aView(), withSpec(service, spec, { now }));
+      service = withRolledBackImages(withSpec(service, spec, { now }));
     }
     expect(imageAfter(specOf(''), service)).toMatchObject({ imageId: OLD, warnings: 1 });
   });

@@ -15,14 +15,14 @@ function nodeOf(id, architecture, others = {}) {
 }
 
 /** `app:latest` is an arm64 image, and the service runs on the amd64 node, which has the pinned volumes. */
-function aView(others = [], featureLevel = 11) {
+function aView(others = []) {
   const objects = {
     image: [{ id: 'app:latest', imageId: NEW, platforms: { items: ARM } }],
     pin: ['data', 'shard-2'].map((id) => ({ id, nodeId: 'pc', hostname: 'pc' })),
     node: [nodeOf('pc', 'x86_64'), ...others],
   };
   return {
-    cluster: () => aCluster({ featureLevel }),
+    cluster: () => aCluster(),
     get: (kind, id) => objects[kind]?.find((one) => one.id === id),
     list: (kind) => objects[kind] ?? [],
     byName: () => aService(),
@@ -68,10 +68,9 @@ it('schedules by the platform in a mixed cluster', () => {
   expect(update(aView([PI]), specOf(NEW, shards(1)))).toEqual(ARM);
 });
 
-it('leaves alone a running image, an emulated one, and a cluster with older managers', () => {
+it('leaves alone a running image and an emulated one', () => {
   expect(update(aView(), specOf(NEW), specOf(NEW))).toEqual([]);
   expect(update(aView(), specOf(NEW, { annotations: { labels: { 'com.skep.any-platform': 'true' } } }))).toEqual([]);
-  expect(update(aView([], 10), specOf(NEW))).toEqual([]);
 });
 
 it('reads the variants that an engine has, and knows that amd64 runs 386', () => {

@@ -1,6 +1,6 @@
 import type { ServiceSpec } from '@skep/contracts';
 import { emptyServiceSpec } from '@skep/objects';
-import { aCluster, anId, aTask } from '@skep/objects/testing';
+import { anId, aTask } from '@skep/objects/testing';
 import { describe, expect, it } from 'vitest';
 import { aCall, controlFixture, failureOf } from '../../../../testing/control-fixture.ts';
 import { presentObject } from '../../../state/presentation.ts';
@@ -149,14 +149,8 @@ describe('a dependency', () => {
 describe('the credentials of a service that moves to another registry', () => {
   const [A, B] = ['a.test', 'b.test'].map((registry) => ({ registry, registryAuth: `key of ${registry}` }));
 
-  async function moved(featureLevel) {
+  async function moved() {
     const { handlers, store } = controlFixture();
-    const cluster = store.view.cluster();
-    store.seed({
-      action: cluster ? 'update' : 'create',
-      kind: 'cluster',
-      object: { ...aCluster(), ...cluster, featureLevel },
-    });
     const spec = emptyServiceSpec('web', 'a.test/app:1');
     const { id, meta } = (await handlers.createService({ spec, registryCredentials: A }, call)).service;
     const update = { serviceId: id, versionIndex: meta.versionIndex, spec: image('b.test/app:2')(spec) };
@@ -166,7 +160,7 @@ describe('the credentials of a service that moves to another registry', () => {
   }
 
   it('come back with their version, and appear in no response or event', async () => {
-    const { handlers, store, updated, rollBack, stored } = await moved(9);
+    const { handlers, store, updated, rollBack, stored } = await moved();
     const back = await rollBack(1);
     expect(stored()).toMatchObject({ registryCredentials: A, formerCredentials: { items: [B] } });
     const event = presentObject({ kind: 'service', object: stored() }, store);
@@ -174,12 +168,5 @@ describe('the credentials of a service that moves to another registry', () => {
     expect(JSON.stringify(shown)).not.toMatch(/key of|formerCredentials/);
     await rollBack(2);
     expect(stored()).toMatchObject({ registryCredentials: B, formerCredentials: { items: [A] } });
-  });
-
-  it('are dropped while an older manager, which would show them, is in the cluster', async () => {
-    const { rollBack, stored } = await moved(8);
-    expect(JSON.stringify(stored())).not.toContain(A.registryAuth);
-    await rollBack(1);
-    expect(JSON.stringify(stored())).not.toContain('key of');
   });
 });

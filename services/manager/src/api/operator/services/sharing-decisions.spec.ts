@@ -1,4 +1,5 @@
 import { SHARE_VOLUMES_LABEL } from '@skep/objects';
+import { anId } from '@skep/objects/testing';
 import { judgeMember, judgeService, membersOf, wallTimeline } from '@skep/orchestration';
 import { describe, expect, it } from 'vitest';
 import { aCall } from '../../../../testing/control-fixture.ts';
@@ -310,14 +311,16 @@ describe('services that share', () => {
     expect((await worldAfter([{ a }, { b: second }], options)).running).toBe('a b');
   });
 
-  it('keep running if they did before feature level 11', async () => {
-    const world = new World(1, 10);
-    for (const services of RENAME) await world.docker(services);
-    world.store.seed({
-      action: 'update',
-      kind: 'cluster',
-      object: { ...world.store.view.cluster(), featureLevel: 11 },
-    });
+  it('keep running if an earlier release ran them without a decision', async () => {
+    const world = await worldAfter([RENAME[0]]);
+    const { sharing: _, ...db } = world.service('shop_db');
+    const spec = { ...db.spec, annotations: { ...db.spec.annotations, name: 'shop_postgres' } };
+    world.store.seed(
+      { action: 'update', kind: 'service', object: db },
+      { action: 'create', kind: 'service', object: { ...db, id: anId('postgres'), spec } },
+    );
+    await world.pass(15);
+    expect(world.running).toBe('db postgres');
     await world.docker({ postgres: server('pg:17') });
     await world.restart('db');
     expect(world.running).toBe('db postgres');

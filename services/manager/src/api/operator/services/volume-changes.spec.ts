@@ -228,13 +228,6 @@ describe('a backup policy', () => {
     await world.release({ db: server() }, borrowed({ external: true }));
     expect(world.policy()).toBe('spy_db @hourly');
   });
-
-  it('has no verification below feature level 10', async () => {
-    const world = new StackWorld(1, 9);
-    await expect(world.release({ db: server() }, scheduled('@daily', { verify: '@weekly' }))).rejects.toThrow(
-      'level 10',
-    );
-  });
 });
 
 describe('the policy of a volume that loses the service that declared it', () => {
@@ -325,12 +318,6 @@ describe('the policy of a volume that loses the service that declared it', () =>
     expect(policyOf(view, 'shop_data').policy.verification.schedule.cron).toBe('@weekly');
     expect([world.policy(), policyOf(view, 'shop_data').policy.method]).toEqual(['shop_app @daily', 'dump']);
     expect(titles()).not.toContain('commands');
-  });
-
-  it('is not stored below feature level 11', async () => {
-    const world = new StackWorld(1, 10);
-    await world.release(both, scheduled('@daily'));
-    expect(world.store.view.get('pin', 'shop_data').backupPolicy).toBeUndefined();
   });
 });
 

@@ -1,4 +1,4 @@
-import { aCluster, aContainer, anId, aNode, aService, aTask } from '@skep/objects/testing';
+import { aContainer, anId, aNode, aService, aTask } from '@skep/objects/testing';
 import { describe, expect, it } from 'vitest';
 import { aCall, controlFixture, failureOf, OPEN_GUARD, operatorApiOf } from '../../../../testing/control-fixture.ts';
 import { memberProblems } from '../../../monitoring/problems/member-problems.ts';
@@ -25,7 +25,6 @@ const task = ([, { id, spec }], slot, host, more) => [
 function cluster(objects, caller = ADMIN) {
   const { store, dependencies } = controlFixture();
   store.seed(
-    { action: 'update', kind: 'cluster', object: aCluster({ featureLevel: 9 }) },
     ...store.view.list('node').map(({ id }) => ({ action: 'remove', kind: 'node', id })),
     ...objects.map(([kind, object]) => ({ action: 'create', kind, object })),
   );

@@ -44,8 +44,8 @@ it.each([
   [
     'restore',
     RESTORE_STATE,
-    { volume: 'b', copies: 'a.old b', staged: '[{"labels":{}}]', dump: 'true', service: 's', judged: 'true' },
-    { volume: 'b', copies: ['a.old', 'b'], staged: [{ labels: {} }], isDump: true, serviceId: 's', isJudged: true },
+    { volume: 'b', copies: 'a.old b', staged: '[{"labels":{}}]', service: 's', judged: 'true' },
+    { volume: 'b', copies: ['a.old', 'b'], staged: [{ labels: {} }], serviceId: 's', isJudged: true },
   ],
   [
     'verification',
