@@ -7,6 +7,8 @@ import type {
   ImageName,
   ImagesMethods,
   JoinRequest,
+  JudgeServicesRequest,
+  JudgeServicesResponse,
   LocalNodeMethods,
   LogsMethods,
   Node,
@@ -24,8 +26,10 @@ import type {
   WatchResponse,
 } from '@skep/contracts';
 import { deepEqual, normaliseServiceSpec, resolveReplicas, sameTasksServe } from '@skep/objects';
-import { anId, aNetwork, aNode, aTask, type DeepPartial } from '@skep/objects/testing';
+import { aCluster, anId, aNetwork, aNode, aTask, type DeepPartial } from '@skep/objects/testing';
+import { judgeChanges } from '@skep/orchestration';
 import { type Logger, RpcError, type RpcHandlers } from '@skep/ports';
+import { FEATURE_LEVEL_SUPPORTED, Store } from '@skep/store';
 
 // As the program itself does, which loads it only for commands that need it.
 const { RpcServer } = await import('@skep/adapter-grpc');
@@ -95,7 +99,6 @@ export class FakeManager {
   /** What a test needs of the rarer methods. */
   operations: Partial<Pick<RpcHandlers<ControlMethods>, RareMethod>> = {};
   recovery: Partial<RpcHandlers<RecoveryMethods>> = {};
-  /** Without them it answers as a manager that predates local volumes. */
   volumePins: Partial<RpcHandlers<VolumePinsMethods>> = {};
   volumeOperations: Partial<RpcHandlers<VolumeOperationsMethods>> = {};
   backups: Partial<RpcHandlers<BackupsMethods>> = {};
@@ -111,7 +114,8 @@ export class FakeManager {
   resolveImage: RpcHandlers<ImagesMethods>['resolveImage'] = async () => ({ digest: '', platforms: [] });
   /** How the tasks of a service turn out. */
   taskOf: (service: Service, slot: number) => DeepPartial<Task> = () => ({ status: { state: 'running' } });
-  onListTasks = (): void => undefined;
+  /** Called before each verdict. */
+  onJudge = (): void => undefined;
   /** Called before each update, so that a test can get in between. */
   beforeUpdate: () => void = () => undefined;
   /** What Images.ListImageNames answers. */
@@ -121,6 +125,7 @@ export class FakeManager {
   private readonly server = new RpcServer({ logger: silent });
   private readonly watchers = new Set<(response: WatchResponse) => void>();
   private versionIndex = 10;
+  private firstVerdictAtMs: number | undefined;
 
   private constructor(directory: string) {
     this.directory = directory;
@@ -157,7 +162,7 @@ export class FakeManager {
     await this.server.listenUnix(`${this.directory}/worker.sock`);
   }
 
-  /** Until this is called, the manager is one from before the service Stacks. */
+  /** Until this is called, the manager does not serve Stacks. */
   serveStacks(handlers: RpcHandlers<StacksMethods>): void {
     this.server.addService<StacksMethods>('Stacks', handlers, () => undefined);
   }
@@ -190,6 +195,18 @@ export class FakeManager {
     this.tasks = [...this.tasks.filter((task) => task.serviceId !== service.id), ...this.tasksFor(service)];
     for (const tell of this.watchers) tell({ events: [], versionIndex: this.versionIndex });
     return service;
+  }
+
+  /** The clock starts at the captured terminal's time with the first verdict. */
+  private judge(request: JudgeServicesRequest): JudgeServicesResponse {
+    this.firstVerdictAtMs ??= performance.now();
+    this.onJudge();
+    const view = Store.of(this.versionIndex, [
+      ...[...this.services.values()].map((object) => ({ kind: 'service', object }) as const),
+      ...this.tasks.map((object) => ({ kind: 'task', object }) as const),
+      ...this.nodes.map((object) => ({ kind: 'node', object }) as const),
+    ]);
+    return judgeChanges(view, request, 61_000 + Math.floor(performance.now() - this.firstVerdictAtMs));
   }
 
   private tasksFor(service: Service): Task[] {
@@ -278,7 +295,6 @@ export class FakeManager {
         return { task };
       },
       listTasks: async ({ services, desiredStates }) => {
-        this.onListTasks();
         return {
           tasks: this.tasks.filter(
             (task) =>
@@ -314,7 +330,8 @@ export class FakeManager {
       listVolumes: (request, context) => this.operations.listVolumes?.(request, context) ?? unused(),
       updateVolume: (request, context) => this.operations.updateVolume?.(request, context) ?? unused(),
       removeVolume: (request, context) => this.operations.removeVolume?.(request, context) ?? unused(),
-      getCluster: (request, context) => this.operations.getCluster?.(request, context) ?? unused(),
+      getCluster: (request, context) =>
+        this.operations.getCluster?.(request, context) ?? Promise.resolve({ cluster: aCluster() }),
       updateCluster: (request, context) => this.operations.updateCluster?.(request, context) ?? unused(),
       explainTask: (request, context) => this.operations.explainTask?.(request, context) ?? unused(),
       rebalanceCluster: (request, context) => this.operations.rebalanceCluster?.(request, context) ?? unused(),
@@ -324,8 +341,7 @@ export class FakeManager {
       promoteNode: (request, context) => this.operations.promoteNode?.(request, context) ?? unused(),
       demoteNode: (request, context) => this.operations.demoteNode?.(request, context) ?? unused(),
       removeNode: (request, context) => this.operations.removeNode?.(request, context) ?? unused(),
-      // As an older manager, so that the client applies the judge to these objects.
-      judgeServices: unused,
+      judgeServices: async (request) => this.judge(request),
       evacuateNode: unused,
       updateAutolock: unused,
       getUnlockKey: unused,
@@ -357,7 +373,7 @@ export class FakeManager {
         commitIndex: 1,
         appliedIndex: 1,
         members: [],
-        featureLevel: 1,
+        featureLevel: FEATURE_LEVEL_SUPPORTED,
         version: '9.9.9',
       }),
     };
@@ -379,7 +395,8 @@ export class FakeManager {
   private volumePinHandlers(): RpcHandlers<VolumePinsMethods> {
     const unused = () => Promise.reject(new RpcError('unimplemented', 'The test needs no such method.'));
     return {
-      listLocalVolumes: (...call) => this.volumePins.listLocalVolumes?.(...call) ?? unused(),
+      listLocalVolumes: (...call) =>
+        this.volumePins.listLocalVolumes?.(...call) ?? Promise.resolve({ volumes: [], warnings: [] }),
       releaseVolume: (...call) => this.volumePins.releaseVolume?.(...call) ?? unused(),
       adoptVolume: (...call) => this.volumePins.adoptVolume?.(...call) ?? unused(),
       removeVolumeCopy: (...call) => this.volumePins.removeVolumeCopy?.(...call) ?? unused(),

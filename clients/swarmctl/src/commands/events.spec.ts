@@ -138,7 +138,6 @@ describe('events --since a duration', () => {
   it.each([
     [{ completeSinceAtMs: 31_000 }, /^$/],
     [{ completeSinceAtMs: 40_000 }, /retained events, which start at 1970-01-01T00:00:40/],
-    [{}, /manager is too old for --since with a time/],
   ])('asks for that time, and warns of what is missing: %j', async (marks, warning) => {
     answerWith([{ ...opening, ...marks }, created]);
     const { err } = await events(['--since', '30s'], (shown) => shown.includes('running'));

@@ -37,6 +37,7 @@ describe('plan', () => {
         name: 'web',
         deed: 'update',
         fields: [{ path: 'task.container.image', before: 'nginx:1', after: 'nginx:2' }],
+        fileKeys: { items: [{ path: 'image', before: 'nginx:1', after: 'nginx:2' }] },
         tasks: [
           {
             deed: 'update',

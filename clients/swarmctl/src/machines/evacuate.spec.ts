@@ -1,4 +1,4 @@
-import { aCluster, aNode, aService, aTask } from '@skep/objects/testing';
+import { aNode, aService, aTask } from '@skep/objects/testing';
 import { expect, it } from 'vitest';
 import { evacuate } from './evacuate.ts';
 
@@ -7,17 +7,10 @@ const old = aTask({ id: 'old', serviceId: service.id, nodeId: 'n1', status: { st
 const successor = (nodeId, state) => aTask({ id: 'new', replacesTaskId: 'old', nodeId, status: { state } });
 
 /** Evacuates n1 with no time to wait, in a cluster that does not change. */
-async function outcomeOf({
-  featureLevel = 10,
-  description = { bootId: 'b' },
-  tasks = [old],
-  deed = 'move',
-  state = 'ready',
-}) {
-  let node = aNode({ id: 'n1', description });
+async function outcomeOf({ tasks = [old], deed = 'move', state = 'ready' }) {
+  let node = aNode({ id: 'n1', description: { bootId: 'b' } });
   const other = aNode({ id: 'n2', description: { hostname: 'two' }, status: { state, address: '10.0.0.2' } });
   const control = {
-    getCluster: async () => ({ cluster: aCluster({ featureLevel }) }),
     getNode: async () => ({ node }),
     listNodes: async () => ({ nodes: [node, other], nextPageToken: '' }),
     listServices: async () => ({ services: [service], statuses: [], nextPageToken: '' }),
@@ -33,8 +26,6 @@ async function outcomeOf({
 }
 
 it.each([
-  ['refuses an old cluster', { featureLevel: 9 }, 'older version of Skep. Run "swarmctl cluster upgrade" first'],
-  ['refuses an old worker', { description: {} }, 'no boot ID. Run "swarmctl cluster upgrade" first'],
   ['waits for a task that the scheduler can place', {}, 'it has no replacement yet'],
   ['waits for a replacement to serve', { tasks: [old, successor('n2', 'running')] }, 'on two runs, but does not serve'],
   ['waits for the old task to stop', { tasks: [{ ...old, desiredState: 'shutdown' }] }, 'is stopping'],

@@ -13,18 +13,6 @@ it.each([
   ['a replica without room', {}, { n1: noRoom }, 'no other node can run it (insufficient memory on 1 node)'],
   ['one of two replicas without room', {}, { n1: noRoom, n2: undefined }, undefined],
   ['a pinned volume', {}, { n1: blocked({ text: '', volume: 'data' }) }, 'its volume "data" is on this node'],
-  [
-    'a replica without room, from 0.3.0',
-    {},
-    { n1: waits('no suitable node (a; b)') },
-    'no other node can run it (a; b)',
-  ],
-  [
-    'a pinned volume, from 0.3.0',
-    {},
-    { n1: waits('volume "data" is on node n1, which is down. Wait for it.') },
-    'its volume "data" is on this node',
-  ],
   ['a fenced task', { task: { fenceAfterMs: 5_000 } }, { n1: moves }, expect.stringContaining('fenced')],
   ['on-node-down never', { onNodeDown: { action: 'keep' } }, { n1: undefined }, expect.stringContaining('wait')],
   ['the only global task', global, { n1: { deed: 'stop', reason: '' } }, expect.stringContaining('global')],

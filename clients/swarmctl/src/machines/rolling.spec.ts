@@ -34,10 +34,10 @@ describe('the cluster can spare a machine', () => {
   const proxy = { cluster: aCluster({ proxy: { enabled: true, constraints: [] } }) };
 
   it.each([
-    ['all is well', web({})],
+    ['all is well', web(judged({}))],
     ['a drained worker is off', { nodes: [aNode({ spec: { availability: 'drain' }, status: { state: 'down' } })] }],
-    ['a job has failed', web({ runningTasks: 0 }, { spec: { mode: { kind: 'replicated-job' } } })],
-    ['a one-shot service has completed', web({ runningTasks: 0, completed: true })],
+    ['a job has failed', web(judged({ servingCount: 0 }), { spec: { mode: { kind: 'replicated-job' } } })],
+    ['a one-shot service has completed', web({ ...judged({ servingCount: 0 }), completed: true })],
     ['one replica has completed', web({ runningTasks: 1, ...judged({ servingCount: 1, completedCount: 1 }) })],
     ['the old version serves', web(judged({ verdict: 'failed' }), { updateStatus: { state: 'paused' } })],
     ['a disk is filling', { problems: [{ subject: 'node', severity: 'warning', title: 'Filling' }] }],
@@ -49,15 +49,15 @@ describe('the cluster can spare a machine', () => {
     ['Node node-1 is down.', { nodes: [aNode({ status: { state: 'down' } })] }],
     ['The proxy on node-1 does not serve yet.', { ...proxy, nodes: [aNode({ description: { proxy: {} } })] }],
     ['Engine down.', { problems: [{ subject: 'node', severity: 'error', title: 'Engine down' }] }],
-    ['Service web serves with 1 of 2 tasks.', web({ runningTasks: 1 })],
+    ['Service web serves with 1 of 2 tasks.', web(judged({ servingCount: 1 }))],
     ['Service web serves with 0 of 2 tasks.', web(judged({ servingCount: 0 }))],
     ['Service web keeps exiting.', web(judged({ unstable: true }))],
-    ['Service web is being updated.', web({}, { updateStatus: { state: 'updating' } })],
+    ['Service web is being updated.', web(judged({}), { updateStatus: { state: 'updating' } })],
     ['In progress: Backup of rows.', { activities: [{ subject: 'volume', title: 'Backup of rows' }] }],
   ])('unless: %s', (obstacle, parts) => expect(obstaclesOf(parts)).toEqual([obstacle]));
 
   it('despite a service that the user ignores', () => {
-    expect(obstaclesOf(web({ runningTasks: 0 }), ['web'])).toEqual([]);
+    expect(obstaclesOf(web(judged({ servingCount: 0 })), ['web'])).toEqual([]);
   });
 });
 

@@ -42,11 +42,9 @@ it.each([
   expect(requests.map(({ credentials }) => credentials?.registry)).toEqual([registry]);
 });
 
-it.each([
-  { error: new RpcError('failed-precondition', 'node m1: manifest unknown'), reason: 'node m1: manifest unknown' },
-  { error: new RpcError('unimplemented', 'No such method.'), reason: 'the managers are too old' },
-])('keeps the tag and warns: $reason', async ({ error, reason }) => {
-  manager.resolveImage = () => Promise.reject(error);
+it('keeps the tag and warns if the registry fails', async () => {
+  const reason = 'node m1: manifest unknown';
+  manager.resolveImage = () => Promise.reject(new RpcError('failed-precondition', reason));
   const { err, ...rest } = await create();
   expect(rest).toEqual({ code: 0, image: 'lab.test/web:latest' });
   expect(err).toContain(`Cannot pin lab.test/web to a digest: ${reason}`);

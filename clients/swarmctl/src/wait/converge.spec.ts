@@ -38,11 +38,11 @@ function runAndAct(line: string, text: string, act: () => void) {
 describe('the monitor period', () => {
   it('is waited out, and does not count against --timeout', async () => {
     manager.taskOf = justStarted;
-    // Ten minutes pass with each read of the tasks, and no time otherwise.
+    // Ten minutes pass with each verdict, and no time otherwise.
     let nowMs = 0;
     const now = vi.spyOn(performance, 'now').mockImplementation(() => nowMs);
     onTestFinished(() => now.mockRestore());
-    manager.onListTasks = () => void (nowMs += 600_000);
+    manager.onJudge = () => void (nowMs += 600_000);
     const { code } = await run('service create --name web --update-monitor 30m --timeout 200ms nginx');
     expect(code).toBe(0);
     expect(nowMs).toBeGreaterThanOrEqual(1_800_000);

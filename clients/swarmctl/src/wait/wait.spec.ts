@@ -35,7 +35,7 @@ async function apply(tasksOf, options = {}) {
   const run = (line) =>
     runCommandLine(line.split(' '), { input: FILE, environment: { SKEP_HOST: manager.address }, ...options });
   await run('apply -df -');
-  manager.onListTasks = () => {
+  manager.onJudge = () => {
     const states = tasksOf();
     manager.tasks = manager.tasks.map((task) => {
       const state = states[manager.services.get(task.serviceId).spec.annotations.name];
@@ -85,7 +85,7 @@ describe('a failed deploy', () => {
 it('takes a one-shot service that a rollback restored for completed, although it has no task', async () => {
   const run = (line) => runCommandLine(line.split(' '), { environment: { SKEP_HOST: manager.address } });
   manager.extraStatus = { completed: true };
-  manager.onListTasks = () => {
+  manager.onJudge = () => {
     manager.tasks = [];
     const once = manager.service('once');
     manager.services.set(once.id, { ...once, skippedSpecVersion: 1 });

@@ -138,18 +138,17 @@ describe('doctor network', () => {
     expect(JSON.parse((await swarmctl('doctor', 'network', '--format', 'json')).out)).toEqual(found(severity));
   });
 
-  it('is part of bare "doctor", which asks for the system checks and names nodes that did not make them', async () => {
+  it('is part of bare "doctor", which asks for the system checks', async () => {
     const node = { address: '', answered: true, clockAheadMs: 0, rulesDigest: '', wantedRulesDigest: '' };
     const system = { engineVersion: '28.5.2', nftVersion: '1.1.7', kernelRelease: '6.12.0', diskUsedPercent: 41 };
     manager.operations = {
       ...manager.operations,
       diagnoseNetwork: async ({ systemChecks }) => ({
         nodes: [
-          { ...node, nodeId: 'a', hostname: 'older', underlayMtuBytes: 1500 },
           {
             ...node,
             nodeId: 'b',
-            hostname: 'newer',
+            hostname: 'one',
             underlayMtuBytes: 1500,
             ...(systemChecks ? { system: { ...system, certificateExpiresAtMs: Date.UTC(2030, 0, 2) } } : {}),
           },
@@ -160,8 +159,8 @@ describe('doctor network', () => {
     };
     const { code, out } = await swarmctl('doctor', '--duration', '1s');
     expect(code).toBe(0);
-    expect(out).toMatch(/^newer +28\.5\.2 +1\.1\.7 +6\.12\.0 +41% +2030-01-02$/m);
-    expect(out.match(/^warning: .*/gm)).toEqual([expect.stringContaining('Node older: only its network was checked')]);
+    expect(out).toMatch(/^one +28\.5\.2 +1\.1\.7 +6\.12\.0 +41% +2030-01-02$/m);
+    expect(out).not.toMatch(/^warning: /m);
     expect((await swarmctl('doctor', 'network')).out).not.toMatch(/ENGINE|warning/);
     expect((await swarmctl('doctor', 'netwrk')).code).toBe(2);
   });

@@ -1,5 +1,4 @@
-import { aCluster, aNode, aService, aTask } from '@skep/objects/testing';
-import { LEVEL_OF_SINGLE_RUNS } from '@skep/store';
+import { aNode, aService, aTask } from '@skep/objects/testing';
 import { expect, it } from 'vitest';
 import { describeInterruptions } from './node.ts';
 
@@ -12,7 +11,6 @@ it.each([
   const tasks = [aTask({ serviceId: service.id, status: { state: 'running' } })];
   const control = {
     getNode: async () => ({ node: aNode() }),
-    getCluster: async () => ({ cluster: aCluster({ featureLevel: LEVEL_OF_SINGLE_RUNS }) }),
     listServices: async () => ({ services: [service], statuses: [], nextPageToken: '' }),
     listTasks: async () => ({ tasks, nextPageToken: '' }),
   };

@@ -101,16 +101,12 @@ describe('service logs', () => {
     expect((await logs(['--raw', 'web'])).out).toBe(`other\n${full}${full}end\n`);
   });
 
-  it('shows details, and says once when a node sends none', async () => {
-    manager.logResponses = [
-      answer(piece(1, 'one\n', { details: 'tier=front' }), piece(1, 'two\n', { details: '' })),
-      answer(piece(2, 'old\n')),
-      answer(piece(2, 'old\n')),
-    ];
+  it('shows details', async () => {
+    manager.logResponses = [answer(piece(1, 'one\n', { details: 'tier=front' }), piece(1, 'two\n', { details: '' }))];
     const { out, err } = await logs(['--details', '--raw', 'web']);
     expect(manager.logRequests[0]?.details).toBe(true);
-    expect(out).toBe('tier=front one\ntwo\nold\nold\n');
-    expect(err).toMatch(/^warning: --details has no effect on some lines[^\n]*\n$/);
+    expect(out).toBe('tier=front one\ntwo\n');
+    expect(err).toBe('');
   });
 
   it('tells what is missing on the error output', async () => {

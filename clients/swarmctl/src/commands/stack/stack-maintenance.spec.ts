@@ -57,9 +57,8 @@ describe('stack maintenance', () => {
     expect(await turn('on', '--page', file)).toMatchObject({ code: 2, err: expect.stringContaining(reason) });
   });
 
-  it('refuses wrong flags, and explains an old manager', async () => {
+  it('refuses wrong flags', async () => {
     expect(await turn('on', '--allow', 'office')).toMatchObject({ code: 2 });
     expect(await turn('off', '--allow', '::1')).toMatchObject({ code: 2 });
-    expect(await turn('on')).toMatchObject({ code: 1, err: expect.stringContaining('Upgrade every manager') });
   });
 });

@@ -12,7 +12,7 @@ import { planMounts } from './stack-mounts.ts';
  * A service is its list of mounts, or a definition.
  */
 async function plan(services, files = {}, options = {}) {
-  const { after, disks = {}, apiVersion = '1.47', address = 'ssh://n1', featureLevel = 11, volumes = [] } = options;
+  const { after, disks = {}, apiVersion = '1.47', address = 'ssh://n1', volumes = [] } = options;
   const home = mkdtempSync(`${tmpdir()}/skep-mounts-`);
   onTestFinished(() => rmSync(home, { recursive: true }));
   const project = `${home}/shop`;
@@ -29,7 +29,7 @@ async function plan(services, files = {}, options = {}) {
   }
   options.prepare?.(project);
   const nodes = ['n1', 'n2'].map((id) =>
-    aNode({ id, description: { hostname: id, mountsProjects: true, engine: { version: '1', apiVersion } } }),
+    aNode({ id, description: { hostname: id, engine: { version: '1', apiVersion } } }),
   );
   const running = after?.specs ?? [];
   const status = { state: 'running', container: { containerId: 'c' } };
@@ -48,7 +48,6 @@ async function plan(services, files = {}, options = {}) {
   const connection = {
     address,
     control: {
-      getCluster: page({ cluster: { featureLevel } }),
       listNodes: page({ nodes }),
       listServices: page({ services: running.map((spec) => ({ spec })), statuses: [] }),
       listTasks: page({ tasks: options.neverRan ? [] : tasks }),
@@ -68,7 +67,8 @@ async function plan(services, files = {}, options = {}) {
   const shown = mounts.map(({ source, volume, target }) =>
     [source.replace(/-[0-9a-f]{6}$/, '') || 'sent', volume?.subpath, target].filter(Boolean).join(' '),
   );
-  return { specs, mounts, shown, said, refusal: problems.map(({ message }) => message).join('\n') };
+  const givenSpecs = given.defined.services.map(({ spec }) => spec);
+  return { givenSpecs, specs, mounts, shown, said, refusal: problems.map(({ message }) => message).join('\n') };
 }
 
 describe("a project's paths", () => {
@@ -153,11 +153,12 @@ describe("a project's paths", () => {
   });
 
   it('stay host paths where a service runs with them', async () => {
-    const after = await plan({ a: ['./d:/d'] }, {}, { featureLevel: 10 });
-    const [{ source }] = after.mounts;
+    const after = await plan({ a: ['./d:/d'] });
+    const [{ source }] = after.givenSpecs[0].task.container.mounts;
+    const running = { after: { specs: after.givenSpecs } };
     const next = { a: ['./d:/d'], b: ['./d/x:/x'] };
-    expect((await plan(next, {}, { after })).shown).toEqual([`${source} /d`, `${source}/x /x`]);
-    expect((await plan(next, {}, { after, neverRan: true })).shown).toEqual(['shop_d /d', 'shop_d x /x']);
+    expect((await plan(next, {}, running)).shown).toEqual([`${source} /d`, `${source}/x /x`]);
+    expect((await plan(next, {}, { ...running, neverRan: true })).shown).toEqual(['shop_d /d', 'shop_d x /x']);
   });
 });
 

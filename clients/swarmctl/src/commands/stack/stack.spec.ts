@@ -33,6 +33,13 @@ const stack = (...args: readonly string[]) => runCommandLine(['--host', manager.
 beforeEach(async () => {
   manager = await FakeManager.start();
   networks = [];
+  manager.serveStacks({
+    beginDeploy: async () => ({}),
+    advanceDeploy: async () => ({}),
+    prepareImage: async () => ({}),
+    listRevisions: async () => ({ revisions: [] }),
+    getMaintenance: async () => ({ enabled: false, unconfirmed: [] }),
+  });
   manager.operations = {
     listNetworks: async () => ({ networks, nextPageToken: '' }),
     listSecrets: async () => ({ secrets: [], nextPageToken: '' }),

@@ -80,13 +80,6 @@ describe('local volumes', () => {
     );
   });
 
-  it('are left out when the manager predates them', async () => {
-    manager.volumePins = {};
-    expect(await swarmctl('volume', 'ls')).toMatchObject({ code: 0, out: expect.stringContaining('data'), err: '' });
-    expect((await swarmctl('doctor')).code).toBe(0);
-    expect((await swarmctl('volume', 'rm', 'db')).err).toContain('There is no volume "db"');
-  });
-
   it('are inspected by name, and by a template only with --local', async () => {
     expect((await swarmctl('volume', 'inspect', '--pretty', 'db')).out).toMatch(/w2 +db +stale +1KiB +about a minute/);
     expect((await swarmctl('volume', 'inspect', '-f', '{{.name}}', 'db')).err).toContain('add --local');
