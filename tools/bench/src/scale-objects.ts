@@ -1,7 +1,7 @@
 import type { NodeDescription, Service } from '@skep/contracts';
 import { DEFAULT_NODE_DOWN_GRACE_MS } from '@skep/objects';
 import { aCluster, aNetwork, aNode, aService, anId } from '@skep/objects/testing';
-import { FEATURE_LEVEL_SUPPORTED, type StoreAction } from '@skep/store';
+import { FEATURE_LEVEL_SUPPORTED, PREVIOUS_RELEASE, type StoreAction } from '@skep/store';
 
 const GIB = 1024 ** 3;
 const POOLS = 8;
@@ -41,7 +41,11 @@ export function seedActions(
 
 export function descriptionOf(node: number): NodeDescription {
   const { description } = aNode({
-    description: { hostname: `host-${node}`, resources: { nanoCpus: 64e9, memoryBytes: 512 * GIB } },
+    description: {
+      hostname: `host-${node}`,
+      resources: { nanoCpus: 64e9, memoryBytes: 512 * GIB },
+      skepVersion: PREVIOUS_RELEASE.version,
+    },
   });
   if (description === undefined) throw new Error('the generated node has no description');
   return description;

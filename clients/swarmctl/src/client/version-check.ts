@@ -7,13 +7,16 @@ import { CliError } from '../cli/cli-error.ts';
 /** Any manager answers from its own memory. */
 const DEADLINE_MS = 10_000;
 
+/** Reads, and the lease of a deploy, which changes no service and ends by itself. */
+const SENT_AT_ONCE = /^(get|list|beginDeploy)/;
+
 interface Clients {
   client<Methods>(service: string): RpcClient<Methods>;
 }
 
 type Call = (...args: unknown[]) => unknown;
 
-/** Clients whose calls with one answer throw CliError if the cluster does not fit. Only reads are sent until then. */
+/** Clients whose calls with one answer throw CliError if the cluster does not fit.  Writes wait for the check. */
 export function withVersionCheck(clients: Clients): Clients {
   let checked: Promise<void> | undefined;
   const check = (): Promise<void> =>
@@ -26,7 +29,7 @@ export function withVersionCheck(clients: Clients): Clients {
     const { requestStream, responseStream } = services[service]?.[name] ?? {};
     // "swarmctl version" asks for the manager's status, and must work with any.
     if (requestStream === true || responseStream === true || name === 'getManagerStatus') return call;
-    if (!/^(get|list)/.test(name)) return (...args) => check().then(() => call(...args));
+    if (!SENT_AT_ONCE.test(name)) return (...args) => check().then(() => call(...args));
     return (...args) => {
       const result = Promise.resolve(call(...args));
       return Promise.allSettled([result, check()])

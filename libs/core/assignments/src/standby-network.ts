@@ -26,7 +26,6 @@ export function standbyNetworkOf(view: StoreView, nodeId: string): NodeNetwork |
 /** The nodes whose standby network a change may affect. */
 export function affectedByStandby(event: ChangeEvent, view: StoreView): 'everyone' | readonly string[] {
   if (event.action !== 'updated') return [];
-  if (event.kind === 'cluster') return event.previous.featureLevel === event.object.featureLevel ? [] : 'everyone';
   if (event.kind === 'network') return event.object.id === view.cluster()?.defaultNetworkId ? 'everyone' : [];
   if (event.kind !== 'node') return [];
   return deepEqual(event.previous.description?.routes, event.object.description?.routes) ? [] : [event.object.id];

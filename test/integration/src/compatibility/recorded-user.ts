@@ -2,11 +2,11 @@ import { mustRunCommand, releasedProgram } from '@skep/testing';
 import type { RecordedCluster } from './recorded-cluster.ts';
 import { type Swarmctl, TIMEOUT_MS } from './workload.ts';
 
-/** Releases from this feature level on are recorded with a user's bundle, and the TLS context that it was imported as. */
+/** Releases from this feature level on are recorded with a user's bundle, and with its TLS context. */
 export const USER_LEVEL = 11;
 export const USER = 'alice';
 
-/** A swarmctl that uses the context USER in `config`. It runs on the worker's host, which has a route to the manager. */
+/** A swarmctl that uses the context USER in `config`. It runs on the worker's host, which reaches the manager. */
 export function swarmctlOfUser({ manager, worker }: RecordedCluster, config: string): Swarmctl {
   return (...args) =>
     mustRunCommand([...worker.host.enterCommand, releasedProgram('swarmctl', manager.release), ...args], {
