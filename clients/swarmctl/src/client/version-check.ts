@@ -39,7 +39,7 @@ export function withVersionCheck(clients: Clients): Clients {
   };
   return {
     client: <Methods>(service: string) => {
-      const calls = Object.entries(clients.client(service) as Readonly<Record<string, Call>>);
+      const calls = Object.entries(clients.client(service));
       return Object.fromEntries(calls.map(([name, call]) => [name, guard(service, name, call)])) as RpcClient<Methods>;
     },
   };
