@@ -100,7 +100,6 @@ describe("a container's tables", () => {
     cluster.services = SERVICES;
     for (const { task } of replicas) cluster.active.add(task.id);
     await cluster.publish();
-    // The first look learns what nft makes of the tables; it comes when there is nothing else to do.
     await eventually(async () => expect(await inClient('nft', 'list', 'ruleset')).toContain('service_10_0_9_3'), {
       timeoutMs: 10_000,
       what: 'all services',

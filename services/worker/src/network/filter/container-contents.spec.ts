@@ -11,14 +11,26 @@ function aContainer(taskId: string): LocalContainer {
 }
 
 describe("the contents of containers' tables", () => {
+  const HOOK = 'type nat hook output priority -100; policy accept;';
+  const MAP = 'type ipv4_addr : verdict';
+  const EXPECTED = {
+    'chain service': 'dnat to 10.0.0.2',
+    'chain idle': '',
+    'set dead': 'type ipv4_addr',
+    'map live': `${MAP} elements = { 10.0.0.1 : goto service }`,
+  };
+
   it.each([
-    ['', true],
-    ['dnat ip to 10.0.0.2', false],
-  ])('with a chain that is first listed as %j have changed: %s', async (listed, hasChanged) => {
-    const filter = { replaceTables: async () => {}, tableContents: async () => new Map([['chain service', listed]]) };
+    [{}, false],
+    [{ 'chain service': 'dnat ip to 10.0.0.2' }, false],
+    [{ 'chain service': '' }, true],
+    [{ 'chain out': HOOK }, true],
+    [{ 'map live': MAP }, true],
+  ])('that are first listed with %j have changed: %s', async (difference, hasChanged) => {
+    const listed = { ...EXPECTED, 'chain out': `${HOOK} ip daddr vmap @live`, ...difference };
+    const filter = { replaceTables: async () => {}, tableContents: async () => new Map(Object.entries(listed)) };
     const [contents, container] = [new ContainerContents(filter), aContainer('a')];
-    const table = { expectedContents: new Map([['chain service', 'dnat to 10.0.0.2']]) };
-    await contents.replace(container, [table], [], signal);
+    await contents.replace(container, [{ expectedContents: new Map(Object.entries(EXPECTED)) }], [], signal);
     await contents.note(container, signal);
     expect(await contents.haveChanged(container, signal)).toBe(hasChanged);
   });

@@ -108,7 +108,7 @@ export class ContainerContents {
     }
     const expected = contents.tables.map((table) => table.expectedContents);
     if (contents.baseline === undefined) {
-      if (found.some((one, index) => hasFlushedChain(one, expected[index]))) return false;
+      if (found.some((one, index) => hasFlushedPart(one, expected[index]))) return false;
       contents.isPredictable = found.every((one, index) => isWithin(expected[index], one));
       contents.baseline = contents.isPredictable ? found.map((one, index) => without(one, expected[index])) : found;
       return true;
@@ -122,12 +122,12 @@ export class ContainerContents {
   }
 }
 
-/** Versions of nft differ in how they list a rule, but none leaves it out. */
-function hasFlushedChain(
-  found: ReadonlyMap<string, string>,
-  expected: ReadonlyMap<string, string> = new Map(),
-): boolean {
-  return [...expected].some(([name, content]) => content !== '' && found.get(name) === '');
+/** How nft lists a chain without rules, or a set or map without elements: at most its declaration. */
+const EMPTY_PART = /^(type [^;]+; policy \w+;|type \w+( : \w+)?)?$/;
+
+/** Versions of nft differ in how they list rules and elements, but none leaves them out. */
+function hasFlushedPart(found: ReadonlyMap<string, string>, expected?: ReadonlyMap<string, string>): boolean {
+  return [...found].some(([name, content]) => EMPTY_PART.test(content) && content !== expected?.get(name));
 }
 
 function isWithin(some: ReadonlyMap<string, string> = new Map(), all: ReadonlyMap<string, string>): boolean {
