@@ -1,13 +1,10 @@
-import { globSync, readFileSync } from 'node:fs';
+import { globSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { ROOT } from './program.ts';
 import { labSubjects } from './subjects.ts';
 
-it('gives each file of the lab to one suite, and to two if it chooses releases by suite', () => {
+it('gives each file of the lab to one suite', () => {
   const files = globSync('**/*.spec.ts', { cwd: `${ROOT}/test/integration`, exclude: ['node_modules'] });
   const given = ['quick', 'full', 'release'].flatMap((suite) => [...labSubjects(suite).values()].flat());
-  const twice = files.filter((file) =>
-    readFileSync(`${ROOT}/test/integration/${file}`).includes('releasesToUpgradeFrom'),
-  );
-  expect(given.sort()).toEqual([...files, ...twice].sort());
+  expect(given.sort()).toEqual(files.sort());
 });

@@ -7,13 +7,20 @@ export type Suite = 'quick' | 'full' | 'release';
 export const INTEGRATION = 'test/integration';
 
 /** Every other folder is part of the full suite, so that no new one is left out. */
-const SUITE_OF_FOLDER: Readonly<Record<string, Suite>> = { smoke: 'quick', installers: 'release', machines: 'release' };
+const SUITE_OF_FOLDER: Readonly<Record<string, Suite>> = {
+  smoke: 'quick',
+  installers: 'release',
+  machines: 'release',
+  package: 'release',
+};
 
-/** Three minutes each: updates and drains at a larger scale than in other files, and a way to set a cluster up. */
-const RELEASE_FILES = ['src/services/thirty-replicas.spec.ts', 'src/stacks/swarm-import.spec.ts'];
-
-/** The release suite runs these again, with the older releases that the full suite does not build. */
-const WITH_OLDER_RELEASES = ['src/compatibility/rolling-upgrade.spec.ts', 'src/network/cluster-encryption.spec.ts'];
+/** Minutes each: old releases, updates and drains at a larger scale, and a way to set a cluster up. */
+const RELEASE_FILES = [
+  'src/compatibility/recorded-state.spec.ts',
+  'src/compatibility/rolling-upgrade.spec.ts',
+  'src/services/thirty-replicas.spec.ts',
+  'src/stacks/swarm-import.spec.ts',
+];
 
 /** The files of each subject, relative to INTEGRATION. */
 export function labSubjects(suite: Suite): ReadonlyMap<string, readonly string[]> {
@@ -21,7 +28,7 @@ export function labSubjects(suite: Suite): ReadonlyMap<string, readonly string[]
   const suiteOf = (file: string): Suite =>
     RELEASE_FILES.includes(file) ? 'release' : (SUITE_OF_FOLDER[folderOf(file)] ?? 'full');
   const files = globSync('src/**/*.spec.ts', { cwd: `${ROOT}/${INTEGRATION}` }).filter(
-    (file) => suiteOf(file) === suite || (suite === 'release' && WITH_OLDER_RELEASES.includes(file)),
+    (file) => suiteOf(file) === suite,
   );
   return Map.groupBy(files.sort(), folderOf);
 }

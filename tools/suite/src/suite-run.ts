@@ -94,7 +94,7 @@ export async function runSuite({ suite, subjects, records }: SuiteRequest): Prom
     if (labFiles.length === 0) return;
     await step(`real engines (${labFiles.length} ${labFiles.length === 1 ? 'file' : 'files'})`, async () => {
       if (obstacle !== undefined) return { hasPassed: true, skipReason: obstacle };
-      const env = { SKEP_SUITE: suite, SKEP_BUILD_AHEAD: String(suite === 'full' && subjects.length === 0) };
+      const env = { SKEP_SUITE: suite, SKEP_BUILD_AHEAD: String(suite === 'release' && subjects.length === 0) };
       const outcome = await runVitestWithRetry(labFiles, { cwd: INTEGRATION, env });
       reportDurations(outcome.files ?? [], { records });
       return outcome;
