@@ -1,5 +1,6 @@
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { condaForgeProgram, eventually, type LabCluster, type LabHost, type LabProcess } from '@skep/testing';
+import { createRepository } from './restic-repository.ts';
 
 const PORT = 9000;
 const BUCKET = 'backups';
@@ -18,9 +19,10 @@ export interface S3Server {
   readonly process: LabProcess;
 }
 
-/** Serves one bucket on a host of a lab, until the lab is destroyed. Its objects are files below `directory`. */
-export async function startS3Server(host: LabHost, directory = `${host.directory}/s3`): Promise<S3Server> {
-  mkdirSync(`${directory}/${BUCKET}`, { recursive: true });
+/** Serves a bucket with an empty repository on a host of a lab, until the lab is destroyed. */
+export async function startS3Server(host: LabHost, password: string): Promise<S3Server> {
+  const directory = `${host.directory}/s3`;
+  createRepository(`${directory}/${BUCKET}`, password);
   const address = `${host.address}:${PORT}`;
   const flags = ['--config', '/dev/null', '--addr', address, '--auth-key', Object.values(KEYS).join(',')];
   const process = await host.spawn([RCLONE ?? 'rclone', 'serve', 's3', ...flags, directory]);
@@ -37,8 +39,9 @@ export async function startS3Server(host: LabHost, directory = `${host.directory
 
 /** Starts a server on the cluster's client, and makes it the backup repository. */
 export async function useS3Repository(cluster: LabCluster): Promise<void> {
-  const { repository, credentials } = await startS3Server(cluster.client);
-  for (const [name, content] of Object.entries({ password: 'a password', keys: credentials })) {
+  const password = 'a password';
+  const { repository, credentials } = await startS3Server(cluster.client, password);
+  for (const [name, content] of Object.entries({ password, keys: credentials })) {
     writeFileSync(`${cluster.client.directory}/${name}`, content);
     await cluster.mustSwarmctl(['secret', 'create', name, `${cluster.client.directory}/${name}`]);
   }

@@ -191,7 +191,7 @@ describe("the dashboard's views, through its route", () => {
   });
 
   it('backs a volume up, and restores it after a warning', needsPrograms({ rclone: RCLONE }), async () => {
-    const s3 = await startS3Server(fixture.cluster.client);
+    const s3 = await startS3Server(fixture.cluster.client, 'open sesame');
     await root('secret', 'create', 's3', write('s3', s3.credentials));
     const secrets = ['--backup-password-secret', 'spare', '--backup-credentials-secret', 's3'];
     await root('cluster', 'update', '--backup-repository', s3.repository, ...secrets);

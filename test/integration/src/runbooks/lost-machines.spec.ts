@@ -5,6 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { SETTLE_TIMEOUT_MS } from '../cluster-fixture.ts';
 import { CHECKOUT } from '../packages.ts';
 import { normalise, patternOf, stepsOf } from '../page-steps.ts';
+import { createRepository } from '../restic-repository.ts';
 import { RunbookLab } from './runbook-lab.ts';
 
 const BALLAST_MIB = 32;
@@ -70,6 +71,7 @@ describe('the runbooks for lost machines', () => {
     const machines = ['s1', 's2', 's3', 's4', 's6'];
     site = await RunbookLab.create('it-runbooks', machines);
     await Promise.all(machines.map((name) => site.install(name)));
+    createRepository(`${site.home}/repository`, 'restic-password');
     mkdirSync(`${site.home}/notes`);
     const files = {
       ...PROJECT,
@@ -84,7 +86,6 @@ describe('the runbooks for lost machines', () => {
       for machine in 10.0.0.2 10.0.0.3; do swarmctl node add --role manager admin@$machine; done`);
     await shows('swarmctl status', /3 of 3 ready/);
     await site.run(`swarmctl proxy enable
-      mkdir repository
       for name in restic-password state-passphrase; do echo $name > $name; swarmctl secret create $name $name; done
       swarmctl cluster update --backup-repository $PWD/repository --backup-password-secret restic-password
       for name in s1 s2; do swarmctl node update --availability pause $name; done

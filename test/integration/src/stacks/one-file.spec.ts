@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { condaForgeProgram, eventually, needsPrograms, releasedProgram } from '@skep/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { clusterForFile, SETTLE_TIMEOUT_MS } from '../cluster-fixture.ts';
+import { createRepository } from '../restic-repository.ts';
 
 const COMPOSE = await condaForgeProgram('docker-compose', 'docker-compose', { ignoresPath: true });
 
@@ -222,7 +223,8 @@ describe('one Compose file', needsPrograms({ compose: COMPOSE }), () => {
   });
 
   it("restores a lost node's volume without waiting for the run that was on it", async () => {
-    await shell('mkdir repository; $S secret create password token', 'boss');
+    createRepository(`${root}/repository`, 'secret');
+    await shell('$S secret create password token', 'boss');
     await must(
       'cluster',
       'update',

@@ -4,6 +4,7 @@ import { dirname } from 'node:path';
 import { condaForgeProgram, eventually, mustRunCommand, needsPrograms, releasedProgram } from '@skep/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { clusterForFile, containerOf, SETTLE_TIMEOUT_MS } from '../cluster-fixture.ts';
+import { createRepository } from '../restic-repository.ts';
 
 const COMPOSE = await condaForgeProgram('docker-compose', 'docker-compose', { ignoresPath: true });
 
@@ -99,7 +100,8 @@ describe("a project's mounts", needsPrograms({ compose: COMPOSE }), () => {
     write(FILES);
     write({ 'data/rows': 'development' }, ['laptop']);
     for (const folder of ['laptop', 'compose']) symlinkSync('empty', `${root}/${folder}/site/link`);
-    for (const folder of ['repository', 'compose/data/public']) mkdirSync(`${root}/${folder}`, { recursive: true });
+    mkdirSync(`${root}/compose/data/public`, { recursive: true });
+    createRepository(`${root}/repository`, FILES.key);
     await mustRunCommand(['chown', '-hR', '1000', `${root}/compose`]);
     const env = { DOCKER_HOST: `unix://${fixture.cluster.node('w1').host.dockerSocket}` };
     await mustRunCommand([COMPOSE, '-f', `${root}/compose/compose.yaml`, 'up', '-d'], { env });

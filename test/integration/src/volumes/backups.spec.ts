@@ -109,7 +109,7 @@ describe('backups', needsPrograms({ rclone: RCLONE }), () => {
   }
 
   beforeAll(async () => {
-    s3 = await startS3Server(fixture.cluster.client);
+    s3 = await startS3Server(fixture.cluster.client, PASSWORD);
     write('password', `\uFEFF${PASSWORD}\r\n`);
     write('key', 'key');
   });
@@ -117,10 +117,7 @@ describe('backups', needsPrograms({ rclone: RCLONE }), () => {
   it('need a repository, which is checked and keeps its secrets', async () => {
     expect(await deploy()).toContain('"shop_rows" cannot be backed up');
     expect(await swarmctl('volume', 'backup', 'shop_files')).toMatchObject(failed('no backup repository'));
-    expect(await setRepository()).toMatchObject({
-      code: 0,
-      stderr: expect.stringContaining('Created a new repository'),
-    });
+    expect(await setRepository()).toMatchObject({ code: 0 });
     await must('secret', 'create', 'passphrase', write('passphrase', PASSPHRASE));
     const withPassword = (name) => swarmctl('cluster', 'update', '--backup-password-secret', name);
     expect(await withPassword('passphrase')).toMatchObject(failed('wrong password'));
@@ -358,7 +355,9 @@ describe('backups', needsPrograms({ rclone: RCLONE }), () => {
       (await fixture.cluster.swarmctlJson(['volume', 'ls', '--local'])).filter(
         (one) => one.backedUpAtMs ?? one.verified,
       );
-    expect((await use(`${s3.repository}/next`)).stderr).toMatch(/has no backup of .*shop_rows/);
+    expect((await use(`${s3.repository}/next`)).stderr).toMatch(
+      /^(?=.*Created a new repository).*has no backup of [^\n]*shop_rows/s,
+    );
     expect(await saved()).toEqual([]);
     expect(await use(s3.repository)).toMatchObject({ code: 0, stderr: '' });
     expect((await saved()).map(({ name }) => name)).toContain('shop_rows');
