@@ -14,10 +14,11 @@ const SUITE_OF_FOLDER: Readonly<Record<string, Suite>> = {
   package: 'release',
 };
 
-/** Minutes each: old releases, updates and drains at a larger scale, and a way to set a cluster up. */
+/** Minutes each: old releases, a way to set a cluster up, and what other files test at a smaller scale. */
 const RELEASE_FILES = [
   'src/compatibility/recorded-state.spec.ts',
   'src/compatibility/rolling-upgrade.spec.ts',
+  'src/runbooks/lost-machines.spec.ts',
   'src/services/thirty-replicas.spec.ts',
   'src/stacks/swarm-import.spec.ts',
 ];
