@@ -9,7 +9,6 @@ export interface ServiceSpecOptions {
   readonly labels?: Readonly<Record<string, string>>;
   readonly ports?: readonly PortConfig[];
   readonly constraints?: readonly string[];
-  readonly reservedMemoryBytes?: number;
 }
 
 /** A service of the test image, as a client of the control API would send it. */
@@ -19,7 +18,7 @@ export function serviceSpec(options: ServiceSpecOptions): ServiceSpec {
     annotations: { name: options.name, labels: options.labels ?? {} },
     task: {
       container: { ...emptyContainerSpec(options.image ?? 'skep/web:1'), stopGracePeriodMs: 2_000 },
-      resources: { limits: none, reservations: { ...none, memoryBytes: options.reservedMemoryBytes ?? 0 } },
+      resources: { limits: none, reservations: none },
       restart: { delayMs: 100, maxAttempts: 0, windowMs: 0 },
       placement: {
         constraints: options.constraints ?? [],

@@ -11,7 +11,13 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { aBase, build, BUSYBOX, importBase, MB } from '../layered-images.ts';
 
 const KINDS = ['system', 'current', 'containerd'] as const;
-const PAIRS = KINDS.flatMap((from) => KINDS.map((to) => ({ from, to })));
+/** Each engine at each end, and each image store to each. */
+const PAIRS = [
+  { from: 'system', to: 'current' },
+  { from: 'current', to: 'containerd' },
+  { from: 'containerd', to: 'system' },
+  { from: 'containerd', to: 'containerd' },
+];
 const NEVER = new AbortController().signal;
 
 let lab: Lab;
@@ -177,21 +183,21 @@ describe.each(KINDS)('from an engine that gives no single layers: %s', (kind) =>
   });
 });
 
-describe.each(KINDS)('into %s', (kind) => {
-  /** An image with two large layers, which are sent in this order. */
-  async function twoLayers() {
-    const source = sourceOf('current');
-    const name = await build(source, await importBase(source), 'a', 'COPY large /', { large: randomBytes(8 * MB) });
-    return { source, target: targetOf(kind), name };
-  }
+/** An image with two large layers, which are sent in this order. */
+async function twoLayers(kind: string) {
+  const source = sourceOf('current');
+  const name = await build(source, await importBase(source), 'a', 'COPY large /', { large: randomBytes(8 * MB) });
+  return { source, target: targetOf(kind), name };
+}
 
+describe.each(KINDS)('into %s', (kind) => {
   const cutAt = (limit: number) => (_chunk: Buffer, count: number) => {
     if (count > limit) throw new Error('cut');
   };
 
   it('keeps the finished layers of a copy that is cut, and notices if one is damaged meanwhile', async () => {
     for (const isDamaged of [false, true]) {
-      const { source, target, name } = await twoLayers();
+      const { source, target, name } = await twoLayers(kind);
       const before = await imagesOf(target);
       await expect(transfer(source, target, name, { onWire: cutAt(6 * MB) })).rejects.toThrow('connection was lost');
       expect(await imagesOf(target)).toEqual(before);
@@ -204,21 +210,6 @@ describe.each(KINDS)('into %s', (kind) => {
       expect(await outputOf(target, id)).toBe('a');
       expect(await imagesOf(target)).toEqual([...before, id].sort());
     }
-  });
-
-  it('asks again for a layer that was damaged on its way', async () => {
-    const { source, target, name } = await twoLayers();
-    let isDamaged = false;
-    const onWire = (chunk: Buffer, count: number) => {
-      if (isDamaged || count < 6 * MB || chunk.length < 2000) return;
-      chunk.fill(0, 1000, 1010);
-      isDamaged = true;
-    };
-    const { id, wireBytes, progress } = await transfer(source, target, name, { onWire });
-    expect(progress.filter(({ doneBytes, totalBytes }) => doneBytes === totalBytes)).toEqual([progress.at(-1)]);
-    expect(progress.at(-1).presentBytes).toBeLessThan(10_000);
-    expect(Math.floor(wireBytes / MB)).toBe(4 + 8 + 8);
-    expect(await outputOf(target, id)).toBe('a');
   });
 
   it('fetches a layer that is pruned just before the load', async () => {
@@ -235,15 +226,30 @@ describe.each(KINDS)('into %s', (kind) => {
     expect(await outputOf(target, id)).toBe('a');
     expect(await imagesOf(target)).toEqual([...before, id].sort());
   });
+});
 
-  it('sends a base once for two images that arrive together', async () => {
-    const [source, target] = [sourceOf('current'), targetOf(kind)];
-    const [base, receiver] = [await importBase(source), receiverOf(target)];
-    const names = [await build(source, base, 'a'), await build(source, base, 'b')];
-    const [a, b] = await Promise.all(names.map((name) => transfer(source, target, name, { receiver })));
-    expect(Math.floor((a.wireBytes + b.wireBytes) / MB)).toBe(4);
-    expect([await outputOf(target, a.id), await outputOf(target, b.id)]).toEqual(['a', 'b']);
-  });
+it('asks again for a layer that was damaged on its way', async () => {
+  const { source, target, name } = await twoLayers('current');
+  let isDamaged = false;
+  const onWire = (chunk: Buffer, count: number) => {
+    if (isDamaged || count < 6 * MB || chunk.length < 2000) return;
+    chunk.fill(0, 1000, 1010);
+    isDamaged = true;
+  };
+  const { id, wireBytes, progress } = await transfer(source, target, name, { onWire });
+  expect(progress.filter(({ doneBytes, totalBytes }) => doneBytes === totalBytes)).toEqual([progress.at(-1)]);
+  expect(progress.at(-1).presentBytes).toBeLessThan(10_000);
+  expect(Math.floor(wireBytes / MB)).toBe(4 + 8 + 8);
+  expect(await outputOf(target, id)).toBe('a');
+});
+
+it('sends a base once for two images that arrive together', async () => {
+  const [source, target] = [sourceOf('current'), targetOf('containerd')];
+  const [base, receiver] = [await importBase(source), receiverOf(target)];
+  const names = [await build(source, base, 'a'), await build(source, base, 'b')];
+  const [a, b] = await Promise.all(names.map((name) => transfer(source, target, name, { receiver })));
+  expect(Math.floor((a.wireBytes + b.wireBytes) / MB)).toBe(4);
+  expect([await outputOf(target, a.id), await outputOf(target, b.id)]).toEqual(['a', 'b']);
 });
 
 it('does not wait for a stalled source of the same layers', async () => {

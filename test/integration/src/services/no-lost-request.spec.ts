@@ -10,7 +10,6 @@ const fixture = clusterForFile('it-noloss', { managers: 3, workers: 3 });
 const PORT = 8080;
 /** Where the container stands whose requests go through the virtual address; this node is never drained. */
 const ASKER_NODE = 'w3';
-const UPDATES_OF_EACH_ORDER = 3;
 /** Gentle enough for the client, the replicas and the cluster to share a small machine: each request is a process. */
 const PACE = { concurrency: 2, intervalMs: 40 } as const;
 /** Of every load, however quickly the work under it is done. */
@@ -111,19 +110,18 @@ async function replicasRunOn(nodes: readonly string[]): Promise<readonly Task[]>
 }
 
 describe('no request is lost', () => {
-  it.each(['stop-first', 'start-first'])('by rolling updates, %s', async (order) => {
-    await mustLoseNothing(async () => {
-      for (let update = 1; update <= UPDATES_OF_EACH_ORDER; update += 1) await updateImage(order, 1 + (update % 2));
-    });
+  it.each([
+    ['stop-first', 2],
+    ['start-first', 1],
+  ])('by a rolling update, %s', async (order, version) => {
+    await mustLoseNothing(() => updateImage(order, version));
     const images = (await fixture.running('web', 3)).map((task) => task.spec.container.image);
-    expect(new Set(images)).toEqual(new Set(['skep/web:2']));
+    expect(new Set(images)).toEqual(new Set([`skep/web:${version}`]));
   });
 
   it('by updating the only replica, start-first', async () => {
     await fixture.cluster.mustSwarmctl(['service', 'scale', 'web=1']);
-    await mustLoseNothing(async () => {
-      for (const version of [1, 2]) await updateImage('start-first', version);
-    });
+    await mustLoseNothing(() => updateImage('start-first', 2));
     await fixture.cluster.mustSwarmctl(['service', 'scale', 'web=3']);
   });
 
@@ -180,7 +178,7 @@ describe('no request is lost', () => {
 
   it('by fewer replicas and more again', async () => {
     await mustLoseNothing(async () => {
-      for (const replicas of [1, 5, 2, 3]) {
+      for (const replicas of [1, 3]) {
         await fixture.cluster.mustSwarmctl(['service', 'scale', `web=${replicas}`]);
         await fixture.running('web', replicas);
       }

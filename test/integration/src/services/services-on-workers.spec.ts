@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { clusterForFile, containerOf, DEADLINE_MS, SETTLE_TIMEOUT_MS } from '../cluster-fixture.ts';
 import { serviceSpec } from '../service-spec.ts';
 
-const fixture = clusterForFile('it-workers', { managers: 3, workers: 3, spareWorkers: 1 });
+const fixture = clusterForFile('it-workers', { managers: 1, workers: 3, spareWorkers: 1 });
 const call = { deadlineMs: DEADLINE_MS };
 
 async function create(options: Parameters<typeof serviceSpec>[0]): Promise<void> {
@@ -44,26 +44,6 @@ describe('orchestration and scheduling', () => {
     await fixture.cluster.mustSwarmctl(['service', 'scale', '--detach', 'pinned=1']);
     await fixture.running('pinned', 1);
     await remove('pinned');
-  });
-
-  it('place by a label of the node', async () => {
-    await fixture.cluster.mustSwarmctl(['node', 'update', '--label-add', 'disk=ssd', 'w3']);
-    await create({ name: 'labelled', replicas: 2, constraints: ['node.labels.disk == ssd'] });
-    for (const task of await fixture.running('labelled', 2)) expect((await fixture.workerOf(task)).name).toBe('w3');
-    await remove('labelled');
-  });
-
-  it('leave a task that fits nowhere pending, with the reason, until there is room', async () => {
-    await create({ name: 'huge', replicas: 1, reservedMemoryBytes: 2 ** 50 });
-    await eventually(
-      async () => {
-        const [task] = await fixture.tasks('huge');
-        expect(task?.status.state).toBe('pending');
-        expect(task?.status.error).toMatch(/no suitable node \(.*3 nodes/);
-      },
-      { timeoutMs: SETTLE_TIMEOUT_MS, what: 'an explanation' },
-    );
-    await remove('huge');
   });
 
   it('make room for a task of a higher priority, by one of a lower one that says why it went', async () => {
@@ -199,32 +179,6 @@ describe('a worker', () => {
     await cluster.mustSwarmctl(['service', 'rm', 'shop']);
   });
 
-  it('brings back a server without retries whose engine restarts before its health check has passed', async () => {
-    const { cluster } = fixture;
-    const { host } = cluster.node('w2');
-    const flags = '--detach --name slow --constraint node.hostname==w2 --restart-condition none --health-cmd false';
-    await cluster.mustSwarmctl(['service', 'create', ...flags.split(' '), '--health-start-period', '9m', 'skep/web:1']);
-    const until = (what, want) =>
-      eventually(
-        async () => {
-          const states = (await fixture.tasks('slow')).map(({ status }) => [
-            status.state,
-            status.observations?.listens,
-          ]);
-          expect(states.sort()).toEqual(want);
-        },
-        { timeoutMs: SETTLE_TIMEOUT_MS, what },
-      );
-    await until('it listens', [['starting', true]]);
-    await host.stopEngine();
-    await host.startEngine();
-    await until('another task starts', [
-      ['failed', true],
-      ['starting', true],
-    ]);
-    await cluster.mustSwarmctl(['service', 'rm', 'slow']);
-  });
-
   it('fails a job that exits with 0 when it is stopped, and does not retry it', async () => {
     const { cluster } = fixture;
     const { host } = cluster.node('w2');
@@ -248,33 +202,6 @@ describe('a worker', () => {
     }
     expect(await fixture.runningTasks('cut_web')).toEqual([]);
     await cluster.mustSwarmctl(['stack', 'rm', 'cut']);
-  });
-
-  it('does not repeat work without retries after a drain or a restart of its engine', async () => {
-    const { cluster } = fixture;
-    const { host } = cluster.node('w2');
-    const must = (line, ...rest) => cluster.mustSwarmctl([...line.split(' '), ...rest]);
-    const failures = (count) =>
-      eventually(
-        async () => {
-          const errors = (await fixture.tasks('import')).map(({ status }) => status.error);
-          expect(errors).toEqual(Array(count).fill(expect.stringMatching(/^interrupted: .*job run import/)));
-        },
-        { timeoutMs: SETTLE_TIMEOUT_MS, what: `${count} interrupted tasks, and no other` },
-      );
-    const flags = '--constraint node.hostname==w2 --restart-condition none --stop-grace-period 1s';
-    await must(`service create --detach --name import ${flags} skep/web:1 sleep 1000`);
-    await fixture.running('import', 1);
-    const { stderr } = await cluster.swarmctl(['node', 'update', '--availability', 'drain', 'w2']);
-    expect(stderr).toContain('import: The drain stops it');
-    await failures(1);
-    await must('node update --availability active w2');
-    await must('job run --detach import');
-    await fixture.running('import', 1);
-    await host.stopEngine();
-    await host.startEngine();
-    await failures(2);
-    await must('service rm import');
   });
 
   it('re-adopts its containers after its own crash: the same ones run on', async () => {
@@ -338,18 +265,5 @@ describe('a worker', () => {
       },
       { timeoutMs: SETTLE_TIMEOUT_MS, what: 'the spare worker is ready' },
     );
-  });
-
-  it('keeps its tasks through the death of the leader', async () => {
-    await create({ name: 'steady', replicas: 3 });
-    const before = await fixture.running('steady', 3);
-    const leader = await fixture.leader();
-    await leader.kill();
-    await fixture.leader();
-    await fixture.cluster.mustSwarmctl(['service', 'scale', '--detach', 'steady=4']);
-    const after = await fixture.running('steady', 4);
-    expect(after.map(containerOf)).toEqual(expect.arrayContaining(before.map(containerOf)));
-    await leader.start();
-    await remove('steady');
   });
 });

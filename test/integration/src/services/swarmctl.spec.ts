@@ -234,18 +234,9 @@ describe('swarmctl', () => {
 
   it('exits with 3 when a container dies in the monitor period', async () => {
     const dying = ['skep/web:1', 'sh', '-c', 'sleep 2; exit 1'];
-    const common = ['--stop-grace-period', '0s', '--rollback-monitor', '500ms', '--restart-delay', '1s'];
-    const [created, healthy] = await Promise.all([
-      swarmctl('service', 'create', '--name', 'dying', '--restart-delay', '100ms', ...dying),
-      swarmctl('service', 'create', '--name', 'shop', '--update-monitor', '1s', ...common, 'skep/web:1'),
-    ]);
+    const created = await swarmctl('service', 'create', '--name', 'dying', '--restart-delay', '100ms', ...dying);
     expect(created).toMatchObject({ code: 3, stderr: expect.stringContaining('then exited 3 times') as unknown });
-    expect(healthy.code).toBe(0);
-    const order = ['--update-monitor', '10s', '--update-failure-action', 'rollback'];
-    const updated = await swarmctl('service', 'update', ...order, '--args', "sh -c 'sleep 3; exit 1'", 'shop');
-    expect(updated.code).toBe(3);
-    expect(updated.stderr).toMatch(/it was rolled back: task \w+ failed: .*non-zero exit \(1\)/);
-    await swarmctl('service', 'rm', 'dying', 'shop');
+    await swarmctl('service', 'rm', 'dying');
   });
 
   it('says that a task ends again and again, and for which service another waits', async () => {

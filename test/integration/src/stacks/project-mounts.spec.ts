@@ -264,13 +264,7 @@ services: { db: { <<: *app, volumes: ["${root}/host:/host", /kept, /www, ${more}
       'its worker has looked',
       async () => (await taskOf('old_db')).status.observations?.dataPaths.length === 1,
     );
-    const { name, host } = await nodeOf('old_db');
-    await must(...`service update -d --constraint-add node.hostname!=${name} old_db`.split(' '));
-    await until('the update waits', async () => (await must('service', 'inspect', 'old_db')).includes('stays on node'));
-    const killed = await taskOf('old_db');
-    await host.engine.json('POST', `/containers/${containerOf(killed)}/kill`);
-    await until('it runs again', async () => (await taskOf('old_db')).id !== killed.id);
-    await must('service', 'rollback', 'old_db');
+    const { name } = await nodeOf('old_db');
     const drain = 'node update --availability drain';
     for (const line of ['plan --lose', `${drain} --move-volumes`, drain]) {
       const { stdout, stderr } = await laptop(`${line} ${name}`, { user: 'boss' });

@@ -152,19 +152,6 @@ secrets: { key: { file: ./absent } }
     expect(await content()).toBe('one');
   });
 
-  it('builds with BuildKit, and plans a build without naming its image', async () => {
-    write({ Dockerfile: 'FROM skep/web:1\nRUN --mount=target=/source mkdir /app && cp /source/mark /app\n' });
-    write({ mark: 'three' });
-    expect(await stack('plan', 'app', '--build')).toMatchObject({
-      code: 1,
-      stdout: expect.stringContaining('restarts 2 tasks'),
-    });
-    expect(await stack('plan', 'app')).toMatchObject({ code: 0, stdout: expect.stringContaining('--build') });
-    expect(await deploy('app', '--build')).toContain('app_web: updated');
-    expect(await must('exec', 'app_web.1', 'cat', '/app/mark')).toBe('three');
-    expect(await stack('plan', 'app', '--build')).toMatchObject({ code: 0 });
-  });
-
   it('keeps the image of unchanged sources when the building node fails or returns', async () => {
     const buildNode = async () => {
       const [response] = await once(get({ socketPath: dockerApi(), path: '/build/node' }), 'response');

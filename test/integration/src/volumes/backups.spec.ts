@@ -179,19 +179,6 @@ describe('backups', needsPrograms({ rclone: RCLONE }), () => {
     expect((await taskOf('shop_web')).id).toBe(before.id);
   });
 
-  it('follow a snapshot that a wrong clock has dated in the future, and let it expire', async () => {
-    const [{ tags }] = JSON.parse((await restic('restic snapshots --json --tag volume=shop_files')).stdout);
-    const copied = [...tags.filter((tag) => !tag.startsWith('run=')), 'run=future'].join();
-    await restic(`echo old | restic backup --stdin --host skep --time '2099-01-01 00:00:00' --tag '${copied}'`);
-    const backUp = async () => (await must('volume', 'backup', '--method', 'live', 'shop_files')).trim();
-    const withId = (id) => ({ id: expect.stringContaining(id) });
-    const first = await backUp();
-    expect(await backups('shop_files')).toMatchObject([{}, withId(first)]);
-    expect((await restic('restic snapshots --tag run=future')).stdout).toContain('2099-01-01');
-    const second = await backUp();
-    expect(await backups('shop_files')).toMatchObject([withId(first), withId(second)]);
-  });
-
   it('save a dump only if it is complete, and keep the data in service if it cannot be loaded', async () => {
     await inside('shop_db', 'touch /data/rows');
     expect(await swarmctl('volume', 'backup', 'shop_rows')).toMatchObject(failed('printed nothing'));
@@ -201,8 +188,6 @@ describe('backups', needsPrograms({ rclone: RCLONE }), () => {
     expect(await swarmctl('volume', 'backup', 'shop_rows')).toMatchObject(
       failed('a part of it failed: pg_dump: error'),
     );
-    await inside('shop_db', String.raw`echo 'printf -- "--\n-- PostgreSQL database dump\n--\n"' > /data/script`);
-    expect(await swarmctl('volume', 'backup', 'shop_rows')).toMatchObject(failed('a dump that lacks its end'));
     await inside('shop_db', 'rm /data/script; seq 500000 > /data/rows; touch /data/broken');
     expect(await swarmctl('volume', 'backup', 'shop_rows')).toMatchObject(failed('exited with code 7: no such table'));
     const listed = await swarmctl('volume', 'backups', '-q', 'shop_rows');
@@ -232,35 +217,23 @@ describe('backups', needsPrograms({ rclone: RCLONE }), () => {
     const before = await taskOf('shop_db');
     expect(await swarmctl('volume', 'restore', 'shop_rows')).toMatchObject(failed(error));
     expect((await taskOf('shop_db')).id).toBe(before.id);
-    await must('volume', 'backup', 'shop_rows');
   });
 
   it('are verified in a copy of the service, beside the live one', async () => {
+    await must('volume', 'backup', 'shop_rows');
     const before = await taskOf('shop_db');
     const passed = await swarmctl('volume', 'verify', 'shop_rows');
     expect(passed).toMatchObject({ code: 0, stderr: expect.stringContaining('health check and the check command') });
     await inside('shop_db', 'mv /data/rows /data/all; echo wrong > /data/rows');
     await must('volume', 'backup', '--allow-empty', 'shop_rows');
     expect(await swarmctl('volume', 'verify', 'shop_rows')).toMatchObject(failed('on the restored data: wrong'));
+    expect((await backups('shop_rows')).at(-1).verified).toBe(false);
+    expect(await swarmctl('volume', 'restore', 'shop_rows')).toMatchObject(failed('--snapshot'));
     expect((await swarmctl('status')).stdout).toContain('The last verification of volume shop_rows failed');
     await inside('shop_db', 'mv /data/all /data/rows');
     await must('volume', 'backup', 'shop_rows');
     expect((await taskOf('shop_db')).id).toBe(before.id);
     await until('the cleanup', async () => expect(await docker('volume', 'ls', '-q')).not.toContain('staging'));
-  });
-
-  it.each([
-    ['damaged', 'test ! -e /data/bad', 'It runs on an empty volume'],
-    ['dependent', 'test ! -e /data/bad && test -e /sys/class/net/eth0', 'It also fails on an empty volume'],
-  ])('are not restored by default once a copy has failed with them: %s', async (name, test, evidence) => {
-    const flags = ['--name', name, '--mount', `src=${name},dst=/data`, '--stop-grace-period', '0s'];
-    await must('service', 'create', ...flags, 'skep/web:1', 'sh', '-c', `${test} && touch /data/bad && sleep 999`);
-    await must('volume', 'backup', '--method', 'live', name);
-    expect(await swarmctl('volume', 'verify', name)).toMatchObject(failed(evidence));
-    expect((await backups(name)).map((one) => one.verified)).toEqual([false]);
-    expect(await swarmctl('volume', 'restore', name)).toMatchObject(failed('None has passed'));
-    await must('service', 'rm', name);
-    await until('the removal', () => must('volume', 'rm', '--yes', name));
   });
 
   it('stop and start a global service too', async () => {

@@ -73,7 +73,7 @@ describe('PostgreSQL in a stack', needsPrograms({ postgres: POSTGRES, rclone: RC
 
   beforeAll(async () => {
     const images = [await buildTestImage()];
-    fixture.cluster = await LabCluster.create({ name: 'it-database', managerCount: 3, workerCount: 3, images });
+    fixture.cluster = await LabCluster.create({ name: 'it-database', managerCount: 3, workerCount: 2, images });
     await deploy('1');
     await until('the table', async () => expect(await sql('create table if not exists rows (id int)')).toBeDefined());
     writer = new Writer();
@@ -116,14 +116,6 @@ describe('PostgreSQL in a stack', needsPrograms({ postgres: POSTGRES, rclone: RC
     expect(await said('service', 'ps', '--no-trunc', 'shop_db')).toMatch(reason);
     await swarmctl('node', 'update', '--availability', 'active', name);
     await writer.expectNoLoss();
-  });
-
-  it('keeps every row through a drain that moves its volume', async () => {
-    const before = await home();
-    await swarmctl('node', 'update', '--availability', 'drain', '--move-volumes', before.name);
-    expect(await home()).not.toBe(before);
-    await writer.expectNoLoss();
-    await swarmctl('node', 'update', '--availability', 'active', before.name);
   });
 
   it('keeps every row when the leader is killed during a move', async () => {

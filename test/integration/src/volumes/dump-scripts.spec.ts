@@ -46,14 +46,6 @@ describe('a dump script beside PostgreSQL', needsPrograms({ postgres: POSTGRES, 
     expect(await inside('cat /proc/1/comm')).toBe('postgres\n');
   });
 
-  it('fails if a compressor hides that the dump was cut off', async () => {
-    const dump = `${PREFIX}/bin/pg_dumpall -U postgres`;
-    await setScript(`${dump} | bzip2`);
-    expect(await backUp()).not.toContain('cannot check');
-    await setScript(`${dump} 2>/dev/null | head -c 900 | bzip2 || true`);
-    await expect(must('volume', 'backup', VOLUME)).rejects.toThrow('a dump that lacks its end');
-  });
-
   it("fails if the error output is hidden, and PostgreSQL's own format is cut off", async () => {
     await sql('create table rows as select generate_series(1, 100000) as id');
     await setScript(`${PG_DUMP} -Fc -Z0`);

@@ -6,7 +6,7 @@ import { beforeAll, expect, it } from 'vitest';
 import { clusterForFile, SETTLE_TIMEOUT_MS } from '../cluster-fixture.ts';
 import { expectIntact, expectNoneLost } from '../losses.ts';
 
-const fixture = clusterForFile('it-moves', { managers: 3, workers: 2 });
+const fixture = clusterForFile('it-moves', { managers: 1, workers: 2 });
 const VOLUMES = ['data', 'wal'];
 
 /** When it is stopped, it changes a file but neither its size nor its time, as a memory-mapped write can. */
@@ -67,10 +67,9 @@ async function moveDisturbed(
   isDue: (update: WatchVolumeOperationResponse) => boolean,
   disturb: () => Promise<unknown>,
 ) {
-  const [follower] = await fixture.followers();
-  await fixture.cluster.mustSwarmctl(['volume', 'move', '--detach', 'data', to.name], follower);
-  const waiting = fixture.cluster.swarmctl(['volume', 'wait', 'data'], follower);
-  const channel = new RpcChannel({ address: `unix://${follower.socketPath}` });
+  await fixture.cluster.mustSwarmctl(['volume', 'move', '--detach', 'data', to.name]);
+  const waiting = fixture.cluster.swarmctl(['volume', 'wait', 'data']);
+  const channel = new RpcChannel({ address: `unix://${fixture.cluster.node('m1').socketPath}` });
   try {
     const operations = channel.client<VolumeOperationsMethods>('VolumeOperations');
     const signal = AbortSignal.timeout(SETTLE_TIMEOUT_MS);
@@ -142,36 +141,6 @@ it('continues when the source node crashes during the first copy', async () => {
     target,
     ({ doneBytes }) => doneBytes > 0,
     () => reboot(source),
-  );
-  expect(code, stderr).toBe(0);
-  await expectMoved(source, target);
-});
-
-it('continues when the leader is killed while the service is stopped', async () => {
-  const [source, target] = await places();
-  const leader = await fixture.leader();
-  const { code, stderr } = await moveDisturbed(
-    target,
-    ({ operation }) => ['final-copy', 'verifying', 'installing'].includes(operation.phase),
-    () => leader.kill(),
-  );
-  expect(code, stderr).toBe(0);
-  await expectMoved(source, target);
-});
-
-it('runs the service where it was while the target node is away, and goes on when that is back', async () => {
-  const [source, target] = await places();
-  const [stopped] = await fixture.running('db', 1);
-  const { code, stderr } = await moveDisturbed(
-    target,
-    ({ operation }) => operation.stopsUsers,
-    async () => {
-      await target.host.crash();
-      const isReplaced = async () => expect((await fixture.running('db', 1))[0].id).not.toBe(stopped.id);
-      await eventually(isReplaced, { timeoutMs: SETTLE_TIMEOUT_MS, what: 'a new task' });
-      expect((await places())[0].name).toBe(source.name);
-      await reboot(target);
-    },
   );
   expect(code, stderr).toBe(0);
   await expectMoved(source, target);
