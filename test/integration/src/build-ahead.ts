@@ -1,7 +1,7 @@
 // Builds what later files of the release suite need, in the processor time that earlier ones leave while they wait.
 // Usage: build-ahead.ts RUN_DIRECTORY
 import { setPriority } from 'node:os';
-import { cachedRelease, canBuild, RELEASES } from './compatibility/releases.ts';
+import { cachedRelease, canBuild, PREVIOUS_RELEASE } from './compatibility/releases.ts';
 import { buildPackages } from './package-builds.ts';
 
 const NICENESS = 10;
@@ -9,5 +9,4 @@ const NICENESS = 10;
 const [runDirectory = ''] = process.argv.slice(2);
 setPriority(NICENESS);
 await buildPackages(runDirectory, 'deb-amd64');
-const newest = RELEASES.at(-1);
-if (newest !== undefined && (await canBuild(newest))) await cachedRelease(newest);
+if (await canBuild(PREVIOUS_RELEASE)) await cachedRelease(PREVIOUS_RELEASE);
