@@ -109,6 +109,14 @@ describe('a new leader', () => {
     expect(computeMigrations(store.view)).toEqual([]);
   });
 
+  it('fails among older managers, so that one of them leads again', async () => {
+    const { clock, store, run } = aLeader(9, [12, 9, 9]);
+    const failure = expect(run()).rejects.toThrow('only some of its managers are upgraded');
+    await clock.advance(6_000);
+    await failure;
+    expect(store.view.cluster().featureLevel).toBe(9);
+  });
+
   it('migrates an object again that changed meanwhile', async () => {
     const { clock, store, run } = aLeader(9);
     const object = { ...store.view.get('service', anId('web')), specVersion: 7 };
@@ -119,6 +127,6 @@ describe('a new leader', () => {
 
   it('tells a caller what to do while the migration cannot begin', async () => {
     const { store, stop } = aLeader(9, [12, 9, 9]);
-    await expect(untilMigrated(store, stop.signal, 0)).rejects.toThrow('Stop the other managers, install it');
+    await expect(untilMigrated(store, stop.signal, 0)).rejects.toThrow('Stop all managers, install');
   });
 });

@@ -18,8 +18,14 @@ import { withUpdateReasons } from './update-reasons.ts';
 
 /** Members announce their level in the Raft configuration, which changes without an event of the store. */
 const POLL_MS = 50;
+/** Upgraded members announce their level within this time. */
+const ANNOUNCEMENT_MS = 5_000;
 /** An election and the migration take less. */
 const WAIT_MS = 4_000;
+
+const TOO_OLD =
+  `This cluster is older than Skep ${PREVIOUS_RELEASE.version}, and only some of its managers are upgraded. ` +
+  'Stop all managers, install the new version on every machine, and start them again. Containers keep running.';
 
 /** Whether the state is older than the previous release's, so that nothing but a migration may use it. */
 export function awaitsMigration(view: StoreView): boolean {
@@ -35,12 +41,7 @@ export async function untilMigrated(store: ReplicatedStore, signal: AbortSignal,
     within,
   );
   signal.throwIfAborted();
-  if (!awaitsMigration(store.view)) return;
-  throw new RpcError(
-    'failed-precondition',
-    `The cluster is older than Skep ${PREVIOUS_RELEASE.version}, and opens once most managers run this version. ` +
-      'Stop the other managers, install it on every machine, and start them again. Containers keep running.',
-  );
+  if (awaitsMigration(store.view)) throw new RpcError('failed-precondition', TOO_OLD);
 }
 
 /** Each migration can be repeated, and writes only fields that the previous release knows. */
@@ -55,18 +56,23 @@ export function computeMigrations(view: StoreView): readonly Change[] {
 
 /**
  * A new leader's first work. A cluster that is older than the previous release ends at that release's level, at which
- * its old managers stop. That cannot be undone, so it waits until the others have a quorum without them.
+ * its old managers stop. That cannot be undone, so it rejects unless the others have a quorum without them. An old
+ * manager can then lead again.
  */
 export async function migrate(
   { store, clock, logger }: { readonly store: ReplicatedStore; readonly clock: Clock; readonly logger: Logger },
   signal: AbortSignal,
 ): Promise<void> {
   const { featureLevel } = PREVIOUS_RELEASE;
+  const announcedAtMs = clock.monotonicMs() + ANNOUNCEMENT_MS;
   for (; !signal.aborted; await clock.sleep(POLL_MS, signal)) {
     const cluster = store.view.cluster();
     if (cluster === undefined || cluster.featureLevel >= FEATURE_LEVEL_SUPPORTED) return;
     const isOld = awaitsMigration(store.view);
-    if (isOld && !haveQuorumAt(store.members(), featureLevel)) continue;
+    if (isOld && !haveQuorumAt(store.members(), featureLevel)) {
+      if (clock.monotonicMs() < announcedAtMs) continue;
+      throw new Error(TOO_OLD);
+    }
     if (!(await proposeChanges(store, computeMigrations(store.view), logger))) continue;
     if (!isOld || (await proposeChanges(store, [updateOf('cluster', { ...cluster, featureLevel })], logger))) return;
   }

@@ -70,7 +70,7 @@ export class Pipeline {
           // Handlers listen for the abort event, and would miss one that came during the wait.
           context.signal.throwIfAborted();
         }
-        if (awaitsMigration(store.view)) await untilMigrated(store, context.signal);
+        if (awaitsMigration(store.view) && name !== 'getManagerStatus') await untilMigrated(store, context.signal);
         return await run(request, context, out);
       } catch (error) {
         throw toRpcError(error) ?? error;
