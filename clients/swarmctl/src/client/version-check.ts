@@ -16,7 +16,7 @@ interface Clients {
 
 type Call = (...args: unknown[]) => unknown;
 
-/** Clients whose calls with one answer throw CliError if the cluster does not fit.  Writes wait for the check. */
+/** Clients whose calls with one answer throw CliError if the cluster does not fit. Writes wait for the check. */
 export function withVersionCheck(clients: Clients): Clients {
   let checked: Promise<void> | undefined;
   const check = (): Promise<void> =>

@@ -25,7 +25,7 @@ export class ResolvConfFiles {
     return path;
   }
 
-  /** Corrects the files of running tasks, which an earlier release left to the umask. */
+  /** Makes the files of running tasks readable. "swarmctl doctor" advises a restart of the worker for that. */
   async repairModes(): Promise<void> {
     const names = await readdir(this.directory).catch(() => []);
     // Ignore errors: a file that was removed in the meantime needs no repair.
