@@ -42,7 +42,6 @@ const MUST_HAVE_HAPPENED = [
   'move',
   'upgrade',
   'watch-resumed',
-  'watch-lists-again',
 ];
 
 describe('a simulated cluster', () => {

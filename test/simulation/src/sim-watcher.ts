@@ -1,4 +1,4 @@
-import type { SeededRandom } from '@skep/base';
+import { assert, type SeededRandom } from '@skep/base';
 import type { LogIndex } from '@skep/raft';
 import type { SimScheduler, StoreChecker, Trace } from '@skep/testing/simulation';
 import type { SimManager } from './sim-manager.ts';
@@ -50,11 +50,8 @@ export class SimWatcher {
     if (this.last !== undefined && this.last !== manager.nodeId) trace.note(scheduler.nowMs, name, 'watch-moved');
     this.last = manager.nodeId;
     const commits = view.changes.after(this.position, random.nextInt(1, COMMITS_MAX));
-    if (commits === undefined) {
-      trace.mark(scheduler.nowMs, name, 'watch-lists-again', manager.nodeId);
-      this.position = view.versionIndex;
-      return;
-    }
+    // Snapshots carry the newest changes, and no run makes more of them than a manager holds.
+    assert(commits !== undefined, `${manager.nodeId} must hold the changes after ${this.position}`);
     storeChecker.checkWatch(`${name} at ${manager.nodeId}`, this.position, commits);
     const [first] = commits;
     if (first !== undefined) trace.mark(scheduler.nowMs, name, 'watch-resumed', `${manager.nodeId} ${this.position}`);
