@@ -50,7 +50,7 @@ export const PLANE_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'leaves what an earlier life of it has started',
-    foundBy: { checker: 'liveness', seed: 5, text: /a container of task/ },
+    foundBy: { checker: 'liveness', seed: 16, text: /a container of task/ },
     scenario: 'services',
     install: () =>
       replaceMethod(executorClass, 'sweep', () => {
@@ -74,7 +74,7 @@ export const PLANE_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'lets a task start beside the previous writer of its volume',
-    foundBy: { checker: 'volumes', seed: 3, text: /both write/ },
+    foundBy: { checker: 'volumes', seed: 14, text: /both write/ },
     scenario: 'services',
     install: () => {
       const restoreWorker = replaceMethod(executorClass, 'stoppingTasks', () => () => []);
@@ -117,7 +117,7 @@ export const PLANE_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'takes a restore back without looking for new writes',
-    foundBy: { checker: 'volumes', seed: 2, text: /a failed restore of volume \S+ drops the rows/ },
+    foundBy: { checker: 'volumes', seed: 1, text: /a failed restore of volume \S+ drops the rows/ },
     scenario: 'restores',
     install: () =>
       replaceMethod(OperationRun.prototype, 'runHelper', (run) => {
@@ -129,7 +129,7 @@ export const PLANE_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'keeps no record of the restore of an empty volume',
-    foundBy: { checker: 'volume-operations', seed: 4, text: /an undo covers/ },
+    foundBy: { checker: 'volume-operations', seed: 18, text: /an undo covers/ },
     scenario: 'restores',
     install: () =>
       spoilPins('empty', ({ lastRestore, ...pin }, value, before) => {
@@ -142,7 +142,7 @@ export const PLANE_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'forgets a rejection when another backup passes',
-    foundBy: { checker: 'volume-operations', seed: 119, text: /installs a backup that was rejected/ },
+    foundBy: { checker: 'volume-operations', seed: 247, text: /installs a backup that was rejected/ },
     scenario: 'restores',
     install: () => {
       const restorePins = spoilPins('verified', (pin) => ({ ...pin, backup: { ...pin.backup, verification: {} } }));
@@ -159,7 +159,7 @@ export const PLANE_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'takes a global service without tasks for converged',
-    foundBy: { checker: 'releases', seed: 2, text: /has succeeded, although/ },
+    foundBy: { checker: 'releases', seed: 1, text: /has succeeded, although/ },
     scenario: 'stacks',
     install: () =>
       replaceMethod(RevisionHistory.prototype, 'judge', (judge) => {
@@ -177,7 +177,7 @@ export const PLANE_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'takes a superseded deploy for a failed one',
-    foundBy: { checker: 'releases', seed: 3, text: /the rollback of \S+ undoes/ },
+    foundBy: { checker: 'releases', seed: 6, text: /the rollback of \S+ undoes/ },
     scenario: 'stacks',
     install: () =>
       replaceMethod(RevisionHistory.prototype, 'conclude', (conclude) => {
