@@ -6,6 +6,6 @@ export { DeployError, type Problem } from './problems.ts';
 export { type DeployOptions, deployStack, planStack, type StackRequest } from './stack-deploy.ts';
 export { removeStack } from './stack-removal.ts';
 export type { Step } from './steps.ts';
-export { DeployLease, type LeaseOptions, type Stacks } from './deploy-lease.ts';
+export type { Stacks } from './deploy-lease.ts';
 export { findMissingVolumes } from './external-volumes.ts';
 export { findIgnoredPlatforms } from './platforms.ts';

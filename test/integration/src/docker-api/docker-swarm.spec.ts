@@ -362,35 +362,17 @@ describe("the docker CLI's swarm commands", needsPrograms({ docker: DOCKER }), (
     await docker('service rm again');
   });
 
-  it("prunes a renamed service only once its successor's image is there", async () => {
+  it('has stored every write of a pruning deploy when it acknowledges it', async () => {
     const file = `${pool.configDirectory}/site.yml`;
     const service = (image, ports = []) => ({ image, ports, stop_grace_period: '0s' });
-    const deploy = (services, networks = {}) => {
-      writeFileSync(file, JSON.stringify({ version: '3.9', services, networks }));
+    const deploy = (services) => {
+      writeFileSync(file, JSON.stringify({ version: '3.9', services }));
       return docker(`stack deploy --prune --resolve-image never -c ${file} site`);
     };
-    const replicas = () => lines('stack services site --format', '{{.Name}} {{.Replicas}}');
-    const expectOld = async () => expect(await replicas()).toEqual(['site_queue 1/1', 'site_web 1/1']);
     await deploy({ web: service('skep/web:1', ['8097:80']), queue: service('skep/web:1') });
-    await eventually(expectOld, { timeoutMs: SETTLE_TIMEOUT_MS, what: 'both run' });
-    const renamed = { front: service('skep/web:2', ['8097:80']) };
-    await expect(deploy({ front: service('127.0.0.1:1/mistyped', ['8097:80']) })).rejects.toThrow(
-      /cannot get the image.*keep running/,
-    );
-    await expect(deploy({ ...renamed, queue: service('127.0.0.1:1/mistyped') })).rejects.toThrow(
-      'cannot get the image',
-    );
-    await expect(deploy(renamed, { default: { external: true, name: 'absent' } })).rejects.toThrow('absent');
-    const refused = { front: { ...renamed.front, deploy: { labels: { 'com.skep.routes': '*.site.test' } } } };
-    await expect(deploy(refused)).rejects.toThrow('wildcard');
-    const misplaced = {
-      front: { ...renamed.front, deploy: { placement: { constraints: ['node.hostname==absent'] } } },
-    };
-    await expect(deploy(misplaced)).rejects.toThrow('No node');
-    await expectOld();
-    expect((await pool.cluster.swarmctl(['status'])).stdout).toContain('site still runs pruned services');
-    await deploy(renamed);
-    expect(await replicas()).toEqual([expect.stringContaining('site_front')]);
+    await deploy({ front: service('skep/web:2', ['8097:80']), queue: service('skep/web:2') });
+    const { stdout } = await pool.cluster.swarmctl(['service', 'ls']);
+    expect(stdout.match(/site_\w+|skep\/web:\d/g)).toEqual(['site_front', 'skep/web:2', 'site_queue', 'skep/web:2']);
     await docker('stack rm site');
     expect(await docker('service ls')).not.toContain('site_');
   });

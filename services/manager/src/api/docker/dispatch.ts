@@ -19,7 +19,6 @@ import type { Edge } from './listener.ts';
 import { isForOwnEngine } from './node-scope.ts';
 import { forward, relay } from './proxy.ts';
 import { CONTROLLERS, PROVIDERS } from './routes.ts';
-import { followPrunes } from './swarm/stack-prunes.ts';
 
 const UPGRADE_BODY_DEADLINE_MS = 60_000;
 
@@ -60,7 +59,6 @@ export async function createDispatch(backend: Backend): Promise<Edge> {
     if (upgraded !== undefined) call.acceptUpgrade(await readUpgrade(request, upgraded));
     // Throws for a version that is not served.
     void call.apiMinor;
-    await followPrunes(call);
     if (isForOwnEngine(call)) return proxyToOwnEngine(backend, call);
     request.url = routedPath(call);
     route(request, response);

@@ -27,7 +27,6 @@ import { versionsFor } from './file-versions.ts';
 import { Formats } from './formats.ts';
 import { noteServiceList, withinDeploy } from './stack-deploys.ts';
 import { pinStackImage } from './stack-image.ts';
-import { notePruneList, removeOrRetire, stagedReleaseOf } from './stack-prunes.ts';
 import { withShownMonitor, withStoredMonitor } from './shown-monitor.ts';
 
 const ALLOCATION_WAIT_MS = 2000;
@@ -50,7 +49,6 @@ export class ServicesController {
     const { services: all, statuses } = await listServices(call, { withStatuses });
     const { networks, ...writers } = await this.formats.current(call);
     const services = filters.size === 0 ? all : await filterInSlices(all, matches);
-    notePruneList(call, services);
     if (!withStatuses) return writers.services.reply(call, services, (one) => formatService(one, networks));
     const statusOf = new Map(all.map((service, index) => [service, statuses[index]]));
     await writers.servicesWithStatus.reply(
@@ -79,12 +77,6 @@ export class ServicesController {
       randomBytes(4).toString('hex'),
     );
     const sent = { spec, ...credentialsOf(call, spec) };
-    const release = await stagedReleaseOf(call, spec);
-    if (release !== undefined) {
-      const warnings = await release.stage({ ...sent, current: undefined }, call.context);
-      // The service has no ID yet. The CLI uses this one only to look it up, for which the name serves too.
-      return call.reply(201, { ID: spec.annotations.name, Warnings: [...ignored, ...warnings] });
-    }
     const creation = withinDeploy(call.request.socket, spec, (file) =>
       Control.createService({ ...sent, ...file }, call.context),
     );
@@ -110,7 +102,7 @@ export class ServicesController {
 
   @Delete(':reference')
   async remove(@Call() call: DockerCall, @Param('reference') reference: string): Promise<void> {
-    await about('service', reference, removeOrRetire(call, reference));
+    await about('service', reference, call.api.Control.removeService({ reference }, call.context));
     call.reply(200);
   }
 
@@ -148,11 +140,6 @@ export class ServicesController {
     const warnings = [...ignored];
     const sent = { spec: value, ...credentialsOf(call, value) };
     const spec = isDeploy ? await pinStackImage(call, sent, service, (one) => warnings.push(one)) : value;
-    const release = await stagedReleaseOf(call, spec);
-    if (release !== undefined) {
-      const staged = { spec, ...credentialsOf(call, spec), current: service.spec };
-      return [...warnings, ...(await release.stage(staged, call.context))];
-    }
     // The CLI takes the outcome of an earlier update for that of this one, and would stop waiting.
     const request = { serviceId, versionIndex: meta.versionIndex, spec, clearFinishedUpdate: true };
     // "docker stack deploy" sends each service of the stack, also if it has not changed.
