@@ -4,6 +4,7 @@ export type { QueryAnswer } from './autoscaling/measure.ts';
 export type { UsageSample } from './autoscaling/replica-usage.ts';
 export { computeOrphansInSteps, findLostOwners } from './compute-orphans.ts';
 export { computeServiceInSteps } from './compute-service.ts';
+export { withImageRecord, withRolledBackImages } from './updates/rolled-back-images.ts';
 export { downtimeWarning } from './updates/downtime.ts';
 export { whyNotEvacuated } from './node-loss/evacuation.ts';
 export { isStepOfFirstStart } from './first-start.ts';

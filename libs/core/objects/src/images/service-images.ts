@@ -1,7 +1,5 @@
 import type { Service, ServiceSpec } from '@skep/contracts';
-import { formerVersions } from '../services/former-versions.ts';
 
-const ROLLED_BACK_IMAGES_MAX = 20;
 const BUILD_TAG_DIGITS = 12;
 const BUILD_NAME = new RegExp(`:build-[0-9a-f]{${BUILD_TAG_DIGITS}}$`);
 /** No registry can have this name, because the domain is reserved (RFC 2606). */
@@ -46,18 +44,7 @@ export function imageIdentityOf(container: { readonly image: string; readonly im
   return container.imageId ? `${container.image}@${container.imageId}` : container.image;
 }
 
-/** The identities of the images that a rollback took away and that the service has not had since, oldest first. */
+/** The identities of the images that had run when a rollback took them away, and that the service has not had since. */
 export function rolledBackImagesOf(service: Service): readonly string[] {
-  const images = new Set(service.rolledBackImages?.items);
-  const versions = service.history === undefined ? [] : [service.history, ...service.history.former];
-  // Most services were never rolled back, and every update asks.
-  if (images.size === 0 && versions.every(({ rolledBackTo }) => rolledBackTo === undefined)) return [];
-  const current = { spec: service.spec, rolledBackTo: service.history?.rolledBackTo };
-  let previous: string | undefined;
-  for (const { spec, rolledBackTo } of [current, ...formerVersions(service)].reverse()) {
-    if (rolledBackTo !== undefined && previous !== undefined) images.add(previous);
-    previous = imageIdentityOf(spec.task.container);
-    images.delete(previous);
-  }
-  return [...images].slice(-ROLLED_BACK_IMAGES_MAX);
+  return service.rolledBackImages?.items ?? [];
 }

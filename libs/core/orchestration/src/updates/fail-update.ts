@@ -10,6 +10,7 @@ import { computePolicyHandover } from './policy-handover.ts';
 import { rollbackTarget, withRollback } from './service-versions.ts';
 import type { UpdateReasons } from './update-reasons.ts';
 import { withReasons } from './update-reasons.ts';
+import { withImageRecord } from './rolled-back-images.ts';
 
 const NO_ROLLBACK = 'there is no automatic rollback, because the new version may have upgraded its data';
 
@@ -72,7 +73,8 @@ function failAll(context: ServiceContext, failures: readonly UpdateFailure[]): C
       const state = status.state === 'completed' ? 'updating' : status.state;
       const message = `update rolled back to version ${target.version} ${failureReason}`;
       const undone = withRollback({ ...service, updateStatus: { ...status, state } }, target, { now, message });
-      const { rolledBack, heirs } = computePolicyHandover(view.list('service').map(latestOf), service, undone);
+      const recorded = withImageRecord(view, service, undone);
+      const { rolledBack, heirs } = computePolicyHandover(view.list('service').map(latestOf), service, recorded);
       write(rolledBack, mustExist(rolledBack.updateStatus, 'the status of a rollback'), { failureReason, failedPaths });
       for (const { after } of heirs) written.set(after.id, { after, reason: 'it takes over a backup policy' });
     }

@@ -229,19 +229,6 @@ describe('a rollback of a stack', () => {
     expect(atob(store.view.get('secret', source).spec.data)).toBe('first');
   });
 
-  it('creates a renamed service again without forgetting its rolled-back image', async () => {
-    const { deploy, rollBack, images } = cluster();
-    const built = (name, digit) => service(name, `web:1@sha256:${digit.repeat(64)}`, { container: { imageId: '' } });
-    await deploy([built('web', 'a')]);
-    const good = images();
-    await deploy([built('web', 'b')]);
-    await rollBack();
-    await deploy([built('app', 'a')]);
-    await rollBack();
-    await deploy([built('web', 'b')]);
-    expect(images()).toEqual(good);
-  });
-
   it('goes one release further back each time, and forward only by number', async () => {
     const { deploy, rollBack, images } = cluster();
     for (const tag of [1, 2, 3]) await deploy([web(`web:${tag}`)]);

@@ -1,11 +1,13 @@
 import { type Principal, visibleVolumeTexts } from '@skep/access';
 import { aCluster, anId, aService, VirtualClock } from '@skep/testing';
+import { withRollback, withSpec } from '@skep/orchestration';
 import { describe, expect, it } from 'vitest';
 import { MemoryReplicatedStore } from '../../../testing/memory-replicated-store.ts';
 import { silentLogger } from '../../../testing/silent-logger.ts';
 import { computeMigrations, migrate, untilMigrated } from './migrate.ts';
 import { withRecordedQuotes } from './quoted-output.ts';
 import { withUpdateReasons } from './update-reasons.ts';
+import { withImagesOfPastRollbacks } from './rolled-back-images.ts';
 
 const HOLD = 'dependency: waiting for service db';
 const STALL = `after no progress for 1m: ${HOLD}`;
@@ -51,6 +53,15 @@ describe('the reasons of an update', () => {
     const service = aService({ updateStatus: { ...statusOf('update paused due to x'), holdReason: HOLD } });
     expect(withUpdateReasons(service)).toEqual(service);
   });
+});
+
+it('stores the image that a rollback has left only in the history', () => {
+  const good = aService({ spec: { task: { container: { image: 'web:1' } } } });
+  const task = { ...good.spec.task, container: { ...good.spec.task.container, image: 'web:2' } };
+  const bad = withSpec(good, { ...good.spec, task }, { now: 1 });
+  const after = withImagesOfPastRollbacks(withRollback(bad, { version: 1, spec: good.spec }, { now: 2, message: '' }));
+  expect(after.rolledBackImages).toEqual({ items: ['web:2'] });
+  expect([after, good].map(withImagesOfPastRollbacks)).toEqual([after, good]);
 });
 
 describe('the output that a message about a volume quotes', () => {

@@ -15,6 +15,7 @@ import { proposeChanges } from '../reconcile/propose-changes.ts';
 import type { ManagerMember, ReplicatedStore } from '../replicated-store.ts';
 import { withRecordedQuotes } from './quoted-output.ts';
 import { withUpdateReasons } from './update-reasons.ts';
+import { withImagesOfPastRollbacks } from './rolled-back-images.ts';
 
 /** Members announce their level in the Raft configuration, which changes without an event of the store. */
 const POLL_MS = 50;
@@ -51,7 +52,10 @@ export function computeMigrations(view: StoreView): readonly Change[] {
       const after = migration(before);
       return deepEqual(after, before) ? [] : updateOf(kind, after);
     });
-  return [...apply('service', withUpdateReasons), ...apply('pin', withRecordedQuotes)];
+  return [
+    ...apply('service', (one) => withImagesOfPastRollbacks(withUpdateReasons(one))),
+    ...apply('pin', withRecordedQuotes),
+  ];
 }
 
 /**

@@ -40,7 +40,7 @@ import { planCreate as planNetwork, planUpdate as planLabels } from '../networks
 import { planRebalance } from '../cluster/cluster.ts';
 import { withNodeSpec } from '../cluster/nodes.ts';
 import { resolveNode, resolveService, resolveTask } from '../../../state/references.ts';
-import { planCreate, planUpdate, warningsOf } from '../services/services.ts';
+import { planCreate, planUpdate } from '../services/services.ts';
 import { computeVolumeChangeWarnings, type ServiceWarning, toSentences } from '../services/volume-changes.ts';
 import type { StackFile } from '../services/volume-writers.ts';
 import {
@@ -52,8 +52,8 @@ import {
 } from '../base/store-access.ts';
 import { newVolume, planUpdate as planVolumeUpdate } from '../cluster-volumes/volumes.ts';
 import { refuseUnresolvedRun } from '../services/unknown-outcomes.ts';
-import { failoverWarnings } from './failover-warnings.ts';
 import { standingWarnings } from './standing-warnings.ts';
+import { heldImageWarnings } from '../services/service-image.ts';
 
 /** Changes in one plan. */
 const CHANGES_MAX = 1_000;
@@ -118,12 +118,12 @@ export function planHandlers(
         ...computeVolumeChangeWarnings(before, serviceChangesOf(before, dryRun.store), file),
         ...backupWarnings(before, dryRun.store),
         ...runOrderWarnings(dryRun.store, specs),
-        ...(file ? failoverWarnings(before, dryRun.store) : []),
-        ...(validateOnly && !listRefusals ? specs.flatMap((spec) => writeWarnings(dryRun.store, spec)) : []),
       ];
       // A refused service may be one that the caller cannot see.
       const standing =
         file && items.length === 0 && (await timeSliced(standingWarnings(dryRun.store, file, warnings), limit));
+      // A deploy hears of these from its writes.
+      const held = validateOnly ? [] : specs.flatMap((spec) => heldImagesOf(before, spec));
       // The end of a migration is no consequence of a change of nodes.
       const completes = dryRun.changedIds.size > 0;
       const incomplete =
@@ -146,16 +146,16 @@ export function planHandlers(
         ...objects,
         ...refusals,
         ...(file && { volumeWarnings: { items: toSentences(warnings) } }),
-        ...(standing && { standingWarnings: { items: toSentences(standing) } }),
+        ...(standing && { standingWarnings: { items: toSentences([...standing, ...held]) } }),
       };
     },
   };
 }
 
-/** What the answer to a write would say, for a caller that must answer its own client before it writes. */
-function writeWarnings(view: StoreView, { annotations: { name } }: ServiceSpec): readonly ServiceWarning[] {
+function heldImagesOf(view: StoreView, spec: ServiceSpec): readonly ServiceWarning[] {
+  const { name } = spec.annotations;
   const stored = view.byName('service', name);
-  return (stored && warningsOf(view, stored.spec).warnings?.items.map((text) => ({ name, text }))) ?? [];
+  return stored ? heldImageWarnings(view, spec, stored).map((text) => ({ name, text })) : [];
 }
 
 function* baselineOf(before: StoreView, stack: string, nowMs: number): Steps<Baseline> {

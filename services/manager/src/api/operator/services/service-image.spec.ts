@@ -1,8 +1,8 @@
 import { EMPTY_META, emptyServiceSpec, withImageId } from '@skep/objects';
 import { aCluster, aService, aTask } from '@skep/objects/testing';
-import { withRollback, withSpec } from '@skep/orchestration';
+import { withImageRecord, withRollback, withSpec } from '@skep/orchestration';
 import { describe, expect, it } from 'vitest';
-import { heldImageWarnings, withPinnedImage, withRestoredImage, withRolledBackImages } from './service-image.ts';
+import { heldImageWarnings, withPinnedImage, withRestoredImage } from './service-image.ts';
 
 const [OLD, NEW] = ['a', 'b'].map((digit) => `sha256:${digit.repeat(64)}`);
 const MOVED_AT_MS = 1_000;
@@ -56,8 +56,11 @@ it('keeps the pin of a restored spec, and refuses one that is no ID', () => {
 });
 
 describe('an image that was rolled back', () => {
-  const rolledBack = (good, bad) =>
-    withRollback(withSpec(serviceOf(good), bad, { now: 1 }), { version: 1, spec: good }, { now: 2, message: '' });
+  const rolledBack = (good, bad, status = { state: 'running', runningSinceMs: 1 }) => {
+    const before = withSpec(serviceOf(good), bad, { now: 1 });
+    const after = withRollback(before, { version: 1, spec: good }, { now: 2, message: '' });
+    return withImageRecord(aView({ tasks: [{ spec: bad.task, status }] }), before, after);
+  };
   const imageAfter = (given, service) => {
     const { image, imageId } = withPinnedImage(aView(), given, service).task.container;
     return { image, imageId, warnings: heldImageWarnings(aView(), given, service).length };
@@ -79,6 +82,20 @@ describe('an image that was rolled back', () => {
     expect(imageAfter(forced(specOf(OLD)), service)).toMatchObject({ imageId: OLD, warnings: 1 });
   });
 
+  it.each([
+    ['was only prepared', { state: 'ready', container: { pid: 0 } }, NEW],
+    ['could not be pulled', { state: 'rejected' }, NEW],
+    ['could not be executed', { state: 'failed' }, OLD],
+  ])('is held back only if a task has run it: %s', (_, status, imageId) => {
+    expect(imageAfter(specOf(''), rolledBack(specOf(OLD), specOf(NEW), status))).toMatchObject({ imageId });
+  });
+
+  it('is forgotten once the service has had it again', () => {
+    const service = rolledBack(specOf(OLD), specOf(NEW));
+    const after = withImageRecord(aView(), service, withSpec(service, specOf(NEW), { now: 3 }));
+    expect(after.rolledBackImages).toBeUndefined();
+  });
+
   it('is deployed if the file names its tag', () => {
     const service = rolledBack(specOf(undefined, 'web:1'), specOf(undefined, 'web:2'));
     expect(imageAfter(specOf('', 'web:2'), service)).toMatchObject({ image: 'web:2', warnings: 0 });
@@ -88,7 +105,7 @@ describe('an image that was rolled back', () => {
     let service = rolledBack(specOf(OLD), specOf(NEW));
     for (let now = 3; now < 20; now += 1) {
       const spec = { ...service.spec, annotations: { name: 'web', labels: { now: String(now) } } };
-      service = withRolledBackImages(withSpec(service, spec, { now }));
+      service = withImageRecord(aView(), service, withSpec(service, spec, { now }));
     }
     expect(imageAfter(specOf(''), service)).toMatchObject({ imageId: OLD, warnings: 1 });
   });

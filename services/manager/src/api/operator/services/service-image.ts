@@ -13,15 +13,12 @@ import {
   listedImageName,
   rolledBackImagesOf,
   sameTasksServe,
-  STACK_LABEL,
   stackOfSpec,
   withDefaultTag,
   withImageId,
 } from '@skep/objects';
 import { RpcError } from '@skep/ports';
 import type { StoreView } from '@skep/store';
-import { contentOf } from '../../../orchestration/revisions/revision-content.ts';
-import { revisionsOf } from '../../../state/stack-revisions.ts';
 
 /** Decides which image a prepared spec runs. See ContainerSpec.image_id for what a request can ask for. */
 export function withPinnedImage(view: StoreView, spec: ServiceSpec, before: Service | undefined): ServiceSpec {
@@ -46,24 +43,6 @@ export function withRestoredImage(spec: ServiceSpec): ServiceSpec {
   if (!imageId) return withImageId(spec, undefined);
   if (/^sha256:[0-9a-f]{64}$/.test(imageId)) return spec;
   throw new RpcError('invalid-argument', 'task.container.imageId: this is not an image ID. Use sha256:<64 digits>.');
-}
-
-/** Stores what the history says about rolled-back images, because later updates push those versions out of it. */
-export function withRolledBackImages(service: Service): Service {
-  const { rolledBackImages: _, ...rest } = service;
-  const items = rolledBackImagesOf(service);
-  return items.length === 0 ? rest : { ...rest, rolledBackImages: { items } };
-}
-
-/** For a service that a rollback creates again. Its own memory of rolled-back images was removed with it. */
-export function withImagesRolledBackInStack(view: StoreView, service: Service): Service {
-  const { name, labels } = service.spec.annotations;
-  const items = revisionsOf(view, labels[STACK_LABEL] ?? '')
-    .filter(({ rolledBack }) => rolledBack)
-    .reverse()
-    .flatMap((revision) => contentOf(revision)?.services ?? [])
-    .flatMap(({ spec }) => (spec.annotations.name === name ? imageIdentityOf(spec.task.container) : []));
-  return withRolledBackImages({ ...service, rolledBackImages: { items } });
 }
 
 /** Says that an update with this spec keeps the service's image, and how to insist. */

@@ -6,6 +6,7 @@ import {
   historyOf,
   rollbackTarget,
   steerUpdate,
+  withImageRecord,
   withRollback,
 } from '@skep/orchestration';
 import { RpcError, type RpcHandlers } from '@skep/ports';
@@ -72,7 +73,7 @@ function planWrite(view: StoreView, before: Service, wanted: Service, now: numbe
   const { rolledBack: after, heirs } = computePolicyHandover(
     view.list('service'),
     before,
-    withSharingDecisions(view, wanted),
+    withSharingDecisions(view, withImageRecord(view, before, wanted)),
   );
   refuseSecondServer(view, after);
   refuseRerun(view, before, after, now);

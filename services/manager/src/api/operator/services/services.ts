@@ -28,6 +28,7 @@ import {
   judgeService,
   withAdvice,
   withDueRestart,
+  withImageRecord,
   withRestoredSpec,
   withResumedRollback,
   withResumedWait,
@@ -49,7 +50,6 @@ import { joinChanges } from '../../../state/reconcile/propose-changes.ts';
 import { policiesEndedBy } from './ended-policies.ts';
 import { rollbackOffer } from './rollback-offer.ts';
 import { prepareSpec } from './service-draft.ts';
-import { withImagesRolledBackInStack, withRolledBackImages } from './service-image.ts';
 import { planRemoval, withoutRetirement } from './service-removal.ts';
 import { refuseVolumeHazards } from './volume-changes.ts';
 import type { StackFile } from './volume-writers.ts';
@@ -178,8 +178,7 @@ export function planCreate(
   if (restore === undefined) refuseRecreatedRun(view, fresh);
   const ordered = withFormerNames(view, withContainerNameClaim(view, fresh), request.deployedWith);
   const decided = withSharingDecisions(view, ordered, request.deployedWith);
-  const created = restore === undefined ? decided : withImagesRolledBackInStack(view, decided);
-  const service = restore?.skipRun === true ? withSkippedRun(view, created, now) : created;
+  const service = restore?.skipRun === true ? withSkippedRun(view, decided, now) : decided;
   return {
     kind: 'change',
     change: joinChanges([
@@ -257,7 +256,7 @@ export function planUpdate(
     restore === undefined
       ? withSpec(before, spec, { now, isRolledOut: isRolledOut(view, before) })
       : withRestoredSpec(before, spec, now);
-  const after = finished(withCredentials(withRolledBackImages(changed), given));
+  const after = finished(withCredentials(withImageRecord(view, before, changed), given));
   refuseVolumeHazards(view, after, file);
   if (restore === undefined) refuseRerun(view, before, after, now);
   const cautions = [
@@ -274,7 +273,7 @@ export function planUpdate(
   };
 }
 
-export function warningsOf(
+function warningsOf(
   view: StoreView,
   spec: ServiceSpec,
   cautions: readonly string[] = [],
