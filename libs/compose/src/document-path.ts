@@ -75,6 +75,7 @@ export const STATIC_ORIGINS: Readonly<Record<string, DocumentPath>> = {
   'disruption.maxUnavailable': ['deploy', 'disruption', 'max_unavailable'],
   'task.fenceAfterMs': ['deploy', 'fence_after'],
   rebalance: ['deploy', 'rebalance'],
+  runOnce: ['x-run-once'],
   onNodeDown: ['deploy', 'on_node_down'],
   'task.restart': ['deploy', 'restart_policy'],
   'task.restart.maxAttempts': ['deploy', 'restart_policy', 'max_attempts'],

@@ -62,6 +62,7 @@ export function toServiceSpec(
     ),
     ...present('rebalance', deploy.rebalance),
     ...present('onNodeDown', toNodeDown(document, trace)),
+    ...present('runOnce', document['x-run-once']),
     ...present('dependsOn', toDependencies(document, trace)),
     ...present('schedule', toSchedule(document, trace)),
     ...present('autoscale', toAutoscale(document, trace)),

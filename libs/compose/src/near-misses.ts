@@ -67,6 +67,7 @@ const SETTINGS: readonly Setting[] = [
     ],
   },
   { words: ['sharevolumes', 'sharevolume'], spellings: [[SHARE_VOLUMES_LABEL, SERVICE_LABELS]] },
+  { words: ['runonce', 'runsonce'], spellings: [['x-run-once', ON_SERVICE]] },
   { words: ['takeports'], spellings: [[TAKE_PORTS_LABEL, SERVICE_LABELS]] },
   { words: ['schedule', 'cron', 'cronjob'], spellings: [['x-schedule', ON_SERVICE]] },
   // The others have names such as x-options, which files use for anything.

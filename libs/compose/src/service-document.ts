@@ -56,6 +56,7 @@ export interface ServiceDocument {
   readonly sysctls?: Pairs;
   readonly ulimits?: Readonly<Record<string, number | { readonly soft: number; readonly hard: number }>>;
   readonly api_socket?: boolean;
+  readonly 'x-run-once'?: boolean;
   readonly oom_score_adj?: number;
   readonly shm_size?: string | number;
   readonly privileged?: boolean;

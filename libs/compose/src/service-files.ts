@@ -31,6 +31,7 @@ export interface DesiredService {
   readonly architecture?: string;
   /** From a Compose file's `pull_policy`: the service stays on its digest when the tag moves. */
   readonly keepsDigest?: boolean;
+  readonly withoutRestartPolicy?: boolean;
   readonly preStart?: readonly PreStartStep[];
 }
 

@@ -326,6 +326,7 @@ export const serviceSchema: Schema = mapping(
     environment: ['Environment variables', pairs()],
     labels: ['Container labels', pairs()],
     ports: ['Published ports', list('a list of ports', port)],
+    'x-run-once': ['Never start a task while its predecessor may be running (default: see the rules)', flag],
     [REACH_STARTING_KEY]: ["Let the service's name reach tasks that are not healthy yet", flag],
     [ROUTES_KEY]: ['Domain names that lead to the service', list('a list of routes', routeSchema)],
     networks: [

@@ -9,6 +9,8 @@ export interface DesiredService {
   readonly architecture?: string;
   /** From a Compose file's `pull_policy`: the service stays on its digest when the tag moves. */
   readonly keepsDigest?: boolean;
+  /** It is from a Compose file with neither `restart` nor `deploy.restart_policy`. */
+  readonly withoutRestartPolicy?: boolean;
   readonly preStart?: readonly PreStartStep[];
   readonly registryCredentials?: RegistryCredentials;
 }

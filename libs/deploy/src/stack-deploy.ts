@@ -99,7 +99,11 @@ export async function deployStack(control: Control, request: StackRequest, optio
         options.onStep({ kind: 'warning', message });
       });
     ending = 'detached';
-    const written = { items: applied.map(({ service }) => toReleasedService(service)), prunes: request.prune === true };
+    const items = applied.map(({ service }, at) => ({
+      ...toReleasedService(service),
+      ...(checked.desired.services[at]?.withoutRestartPolicy && { withoutRestartPolicy: true }),
+    }));
+    const written = { items, prunes: request.prune === true };
     const release = hasChanged ? await lease.markApplied(written) : await endUnchanged(lease, options);
     if (options.wait !== undefined) {
       await options.wait(applied, release);

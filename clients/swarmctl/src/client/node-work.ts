@@ -1,5 +1,5 @@
 import type { Service, Task } from '@skep/contracts';
-import { isOneOff, unrepeatableKindOf } from '@skep/objects';
+import { isOneOff, isUnrepeatable } from '@skep/objects';
 import type { Connection } from './connection.ts';
 import { listServices, listTasks } from './listing.ts';
 
@@ -20,8 +20,6 @@ export async function listNodeWork({ control }: Connection, nodeId: string): Pro
     const tasks = byService.get(service.id);
     if (tasks === undefined) return [];
     const isRunning = tasks.some(({ status }) => status.state === 'running' || status.state === 'starting');
-    const view = { list: () => services, tasksOfService: () => tasks };
-    const isUnrepeatable = isRunning && !isOneOff(service) && unrepeatableKindOf(view, service) !== undefined;
-    return { service, tasks, isUnrepeatable };
+    return { service, tasks, isUnrepeatable: isRunning && !isOneOff(service) && isUnrepeatable(service, services) };
   });
 }

@@ -78,6 +78,7 @@ export function applyServiceFlags(spec: ServiceSpec, flags: FlagReader, outside:
     ...present('endpoint', endpoint),
     ...present('disruption', changeDisruption(spec.disruption, flags)),
     ...present('onNodeDown', flags.parse('on-node-down', parseNodeDown) ?? spec.onNodeDown),
+    ...present('runOnce', flags.switch('run-once') ?? spec.runOnce),
     ...present('rebalance', flags.choice('rebalance', REBALANCE_MODES) ?? spec.rebalance),
     ...present('dependsOn', dependsOn),
     ...present('schedule', schedule),

@@ -94,6 +94,7 @@ const GROUPS: Readonly<Record<string, readonly ScalarFlag[]>> = {
   ],
   'Restarts and updates:': [
     ['--restart-condition <when>', 'Restart condition: none, on-failure or any (default any; on-failure for jobs)'],
+    ['--run-once', 'Never start a task while its predecessor may be running (default: see the rules)'],
     ['--restart-delay <duration>', 'Delay between restart attempts (default 5s)'],
     ['--restart-max-attempts <n>', 'Maximum restarts within the window; 0 for unlimited'],
     ['--restart-window <duration>', 'Window for counting restarts; 0 to count since the last service update'],

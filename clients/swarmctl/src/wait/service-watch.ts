@@ -64,6 +64,7 @@ function printerOf(
   const { name } = spec.annotations;
   const warnings = new TaskWarnings(name, printedWarnings(terminal));
   let announced = '';
+  let hasWarnedOfStart = false;
   let hasWarnedOfAnswers = false;
   return (state) => {
     const { verdict, wait, message, completedCount, desiredCount } = state;
@@ -74,6 +75,12 @@ function printerOf(
       if (display === QUIET_DISPLAY) printLine(terminal.err, line);
       else display.note(line);
       hasWarnedOfAnswers = true;
+    }
+    if (state.firstStartWarning !== undefined && !hasWarnedOfStart) {
+      const line = `${name}: warning: ${state.firstStartWarning}`;
+      if (display === QUIET_DISPLAY) printLine(terminal.err, line);
+      else display.note(line);
+      hasWarnedOfStart = true;
     }
     const { notes, moving } = transfers.take(state.transfers?.items ?? []);
     for (const line of notes) display.note(line);

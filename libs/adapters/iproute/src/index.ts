@@ -18,4 +18,3 @@ export type { ObservedWireguard } from './parse-wireguard.ts';
 export { ProcessCommandRunner } from './process-command-runner.ts';
 export { ShellCommandRunner } from './shell-command-runner.ts';
 export { WireguardHost, type WireguardSupport } from './wireguard-host.ts';
-export { containerListeners } from './socket-owner.ts';

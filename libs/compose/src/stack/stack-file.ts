@@ -138,6 +138,9 @@ class StackReading {
         modePlace: formatPlace(entry.report.place(['deploy', 'mode'])),
         ...present('architecture', toArchitecture(entry)),
         ...(keepsDigest(entry) && { keepsDigest: true }),
+        ...((entry.service.restart ?? entry.service.deploy?.restart_policy) === undefined && {
+          withoutRestartPolicy: true,
+        }),
         ...present('preStart', toPreStartSteps(entry, spec, context)),
       };
     });

@@ -1,5 +1,11 @@
 import type { ServiceSpec } from '@skep/contracts';
-import { canonicalArchitecture, CONTAINER_NAME_LABEL, VOLUME_PIN_LABEL, withRouteSecrets } from '@skep/objects';
+import {
+  canonicalArchitecture,
+  CONTAINER_NAME_LABEL,
+  isExposed,
+  VOLUME_PIN_LABEL,
+  withRouteSecrets,
+} from '@skep/objects';
 import type { DocumentPath } from '../document-path.ts';
 import { toServiceSpec } from '../document-to-spec.ts';
 import type { FileReferenceDocument, ServiceDocument } from '../service-document.ts';
@@ -92,11 +98,22 @@ export function toStackService(key: string, entry: ServiceEntry, context: StackC
   };
   const { spec, problems } = toServiceSpec(document, {});
   report.addProblems(problems);
-  return withRouteSecrets(spec, ({ source }) => {
+  return withRouteSecrets(withRunOnceDefault(key, spec, context), ({ source }) => {
     const name = names.secrets.get(source)?.name;
     if (name === undefined) report.problem([ROUTES_KEY], notDefined('secrets', source));
     return { source: name ?? source, name: '' };
   });
+}
+
+/**
+ * What only the file shows. The managers take no default from a name, and get a migration before the service that
+ * awaits it.
+ */
+function withRunOnceDefault(key: string, spec: ServiceSpec, { awaited }: StackContext): ServiceSpec {
+  const { command, args } = spec.task.container;
+  const isNamedSo = /migrat/i.test([key, ...command, ...args].join(' ')) && !isExposed(spec);
+  const mayRetry = spec.task.restart?.condition === 'on-failure';
+  return mayRetry && (awaited.has(key) || isNamedSo) ? { runOnce: true, ...spec } : spec;
 }
 
 function warnOfNamespaces({ pid = '', ipc = '' }: NormalService, report: Report): void {

@@ -291,6 +291,8 @@ export interface ServiceStatus {
   readonly completed?: boolean;
   /** Set if ListServices was asked for it. */
   readonly state?: ServiceState;
+  /** Set if `spec.run_once` is true, or is true by default. */
+  readonly runsOnce?: boolean;
 }
 
 export interface ListServicesRequest {
@@ -785,7 +787,7 @@ export interface PlanChangesResponse {
   /** Set if the request had `list_refusals`. */
   readonly refusals?: PlanRefusals;
   /**
-   * With `deployed_stack`: what the whole deploy does to volumes, backups and failover. Each names its service, whose
+   * With `deployed_stack`: what the whole deploy does to volumes, backups and waits. Each names its service, whose
    * `warning` has it too. The writes of a deploy that has its stack's lease do not repeat these.
    */
   readonly volumeWarnings?: ServiceWarnings;

@@ -746,6 +746,11 @@ export const descriptor = {
          "oneof": [
           "completed"
          ]
+        },
+        "_runsOnce": {
+         "oneof": [
+          "runsOnce"
+         ]
         }
        },
        "fields": {
@@ -792,6 +797,13 @@ export const descriptor = {
         "state": {
          "type": "ServiceState",
          "id": 720
+        },
+        "runsOnce": {
+         "type": "bool",
+         "id": 730,
+         "options": {
+          "proto3_optional": true
+         }
         }
        }
       },
@@ -7628,25 +7640,27 @@ export const descriptor = {
         "observations": {
          "type": "TaskObservations",
          "id": 1100
+        },
+        "firstStart": {
+         "type": "FirstStart",
+         "id": 1500
+        }
+       }
+      },
+      "FirstStart": {
+       "fields": {
+        "volume": {
+         "type": "string",
+         "id": 1
+        },
+        "hasHealthCheck": {
+         "type": "bool",
+         "id": 2
         }
        }
       },
       "TaskObservations": {
-       "oneofs": {
-        "_listens": {
-         "oneof": [
-          "listens"
-         ]
-        }
-       },
        "fields": {
-        "listens": {
-         "type": "bool",
-         "id": 1,
-         "options": {
-          "proto3_optional": true
-         }
-        },
         "dataPaths": {
          "rule": "repeated",
          "type": "string",
@@ -7654,6 +7668,10 @@ export const descriptor = {
         }
        },
        "reserved": [
+        [
+         1,
+         1
+        ],
         [
          3,
          3
@@ -10624,6 +10642,11 @@ export const descriptor = {
          "oneof": [
           "oneOffOf"
          ]
+        },
+        "_runOnce": {
+         "oneof": [
+          "runOnce"
+         ]
         }
        },
        "fields": {
@@ -10699,6 +10722,13 @@ export const descriptor = {
         "oneOffOf": {
          "type": "string",
          "id": 16,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "runOnce": {
+         "type": "bool",
+         "id": 17,
          "options": {
           "proto3_optional": true
          }
@@ -11074,6 +11104,11 @@ export const descriptor = {
          "oneof": [
           "answersWarning"
          ]
+        },
+        "_firstStartWarning": {
+         "oneof": [
+          "firstStartWarning"
+         ]
         }
        },
        "fields": {
@@ -11163,6 +11198,13 @@ export const descriptor = {
         "answersWarning": {
          "type": "string",
          "id": 1421,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "firstStartWarning": {
+         "type": "string",
+         "id": 1500,
          "options": {
           "proto3_optional": true
          }
@@ -11300,6 +11342,11 @@ export const descriptor = {
          "oneof": [
           "unchanged"
          ]
+        },
+        "_withoutRestartPolicy": {
+         "oneof": [
+          "withoutRestartPolicy"
+         ]
         }
        },
        "fields": {
@@ -11335,6 +11382,13 @@ export const descriptor = {
         "unchanged": {
          "type": "bool",
          "id": 6,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "withoutRestartPolicy": {
+         "type": "bool",
+         "id": 1500,
          "options": {
           "proto3_optional": true
          }
@@ -19344,6 +19398,11 @@ export const descriptor = {
          "oneof": [
           "unlisted"
          ]
+        },
+        "_withoutRestartPolicy": {
+         "oneof": [
+          "withoutRestartPolicy"
+         ]
         }
        },
        "fields": {
@@ -19373,6 +19432,13 @@ export const descriptor = {
         "unlisted": {
          "type": "bool",
          "id": 6,
+         "options": {
+          "proto3_optional": true
+         }
+        },
+        "withoutRestartPolicy": {
+         "type": "bool",
+         "id": 1500,
          "options": {
           "proto3_optional": true
          }

@@ -233,12 +233,12 @@ export interface NodeDirectives {
   readonly credentialsByRegistry?: CredentialsByRegistry;
   /** Those of `kept_images` that have a digest and that only a rollback needs. Unset if there are none. */
   readonly formerImages?: FormerImages;
-  /** Unset if every service with a task on this node is a job or has the restart condition ANY. */
+  /** Unset if there are none. */
   readonly endingServices?: EndingServices;
 }
 
 /**
- * Services other than jobs whose tasks run to an end, such as migrations. If one exits while an engine with
+ * Services other than jobs that run once, such as migrations. If one exits while an engine with
  * live-restore is away, the node waits for its exit code.
  */
 export interface EndingServices {

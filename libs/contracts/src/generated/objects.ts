@@ -243,7 +243,7 @@ export interface Service {
    * completed. Tasks up to it are stopped, and do not count for later versions.
    */
   readonly skippedSpecVersion?: number;
-  /** As of the last update. Later rollbacks are in `history`. Unset if there are none. */
+  /** The images that had run when a rollback took them away. Unset if there are none. */
   readonly rolledBackImages?: RolledBackImages;
   /**
    * A deploy has pruned it. It runs until a release of its stack succeeds, and another service of the stack may take
@@ -268,7 +268,7 @@ export interface Service {
 }
 
 export interface RunOrder {
-  /** Services that were like it, and not in its file, when it was created. It does not start while they are at work. */
+  /** Services that ran once, and were not in its file, when it was created. It does not start while they are at work. */
   readonly afterServiceIds: readonly string[];
   /** Services that have it in `after_service_ids`, but have since been deployed with it. They do not wait for it. */
   readonly besideServiceIds: readonly string[];

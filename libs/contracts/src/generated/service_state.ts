@@ -79,6 +79,8 @@ export interface ServiceState {
   readonly failedPaths?: FailedPaths;
   /** Only in JudgeServices. Set if all have succeeded, but its tasks, or those in front of it, mostly answer with 5xx. */
   readonly answersWarning?: string;
+  /** Set if the first task on a new volume has failed since the change, and that does not fail the change. */
+  readonly firstStartWarning?: string;
 }
 
 /** The copies of a service's image that are under way, or have finished since the watched change. */
@@ -132,6 +134,8 @@ export interface WatchedChange {
   readonly toleratesPause?: boolean;
   /** Nothing was written, so the service need not settle again. */
   readonly unchanged?: boolean;
+  /** The service is from a Compose file that gives it no restart policy. */
+  readonly withoutRestartPolicy?: boolean;
 }
 
 export interface JudgeServicesRequest {

@@ -297,6 +297,14 @@ export interface ServiceSpec {
   readonly routes?: Routes;
   /** For a job that Control.RunOneOff has created: the name of the service that it copies. No request can set it. */
   readonly oneOffOf?: string;
+  /**
+   * A task never starts while its predecessor may be running, and is not repeated after an unknown outcome. It rules out
+   * the restart condition `any`, and makes `none` a service's default. Changing it replaces no task. Default: true if
+   * another service awaits its completion, if its schedule forbids overlap, or if its restart condition is `none` and it
+   * is no server. A server is no job, and has a port, a route, a dependent that awaits its health, or an `on_node_down`
+   * that replaces it.
+   */
+  readonly runOnce?: boolean;
 }
 
 export interface NodeSpec {

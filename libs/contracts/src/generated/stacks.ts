@@ -162,6 +162,8 @@ export interface ReleasedService {
   readonly replicas?: number;
   /** It is not in the deployed file, or is a job whose run a rollback has left alone, so its state does not count. */
   readonly unlisted?: boolean;
+  /** As in WatchedChange. */
+  readonly withoutRestartPolicy?: boolean;
 }
 
 export interface WrittenServices {

@@ -817,6 +817,7 @@ export type {
   FailureAction,
   FileReference,
   FindingSeverity,
+  FirstStart,
   GenericResource,
   GenericResources,
   HealthConfig,

@@ -130,12 +130,17 @@ export interface TaskStatus {
   readonly servedUntilMs?: number;
   /** Unset until the task runs, and if no field applies to it. */
   readonly observations?: TaskObservations;
+  /** Set if it was the first task on a new volume, and has failed without having passed a health check. */
+  readonly firstStart?: FirstStart;
+}
+
+export interface FirstStart {
+  readonly volume: string;
+  readonly hasHealthCheck: boolean;
 }
 
 /** What a worker has seen a task do, where the spec cannot tell. What it has seen once stays. */
 export interface TaskObservations {
-  /** For a task that is not restarted after a success: whether it has listened on a TCP port, apart from loopback. */
-  readonly listens?: boolean;
   /** For a stack's task: the writable bind sources without a pin that are on the node's own disk. */
   readonly dataPaths: readonly string[];
 }

@@ -132,16 +132,14 @@ it.each([
 });
 
 it.each([
-  ['a migration that listens', { condition: 'none', isAwaited: true, listens: true }, ['s']],
-  ['a migration with retries', { condition: 'on-failure', isAwaited: true, listens: true }, ['s']],
+  ['a migration with retries', { condition: 'on-failure', isAwaited: true }, ['s']],
   ['work that may not be retried', { condition: 'none' }, ['s']],
-  ['a queue worker', { condition: 'on-failure' }, []],
-  ['a server without restarts', { condition: 'none', listens: true }, []],
+  ['a queue worker', { condition: 'on-failure' }, undefined],
   ['a service that always restarts', { condition: 'any' }, undefined],
-])('says whether a service ends: %s', (_title, { condition, isAwaited = false, listens = false }, serviceIds) => {
+])('says whether a service ends: %s', (_title, { condition, isAwaited = false }, serviceIds) => {
   const service = aService({ id: 's', spec: { annotations: { name: 'work' }, task: { restart: { condition } } } });
   const dependsOn = { services: isAwaited ? [{ service: 'work', condition: 'completed' }] : [] };
-  const status = { state: 'running', observations: { listens } };
+  const status = { state: 'running' };
   const view = Store.of(1, [
     { kind: 'service', object: service },
     { kind: 'service', object: aService({ spec: { dependsOn } }) },

@@ -15,15 +15,11 @@ import {
   dueRole,
   formerVersions,
   isJob,
-  isKnownToEnd,
-  isServer,
-  isSingleRun,
   isTerminal,
   listedImageName,
   resolveAutoscale,
   resolveImageCollection,
-  resolveRestartPolicy,
-  unrepeatableKindOf,
+  runsOnce,
 } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { computeAssignments, isToBePrepared } from './assignment-set.ts';
@@ -79,18 +75,9 @@ export function computeDirectives(view: StoreView, nodeId: string): NodeDirectiv
   };
 }
 
-/** An empty list differs from none, which leaves the node to guess. */
 function endingServicesOf(view: StoreView, services: readonly Service[]): Pick<NodeDirectives, 'endingServices'> {
-  const open = services.filter(({ spec }) => !isJob(spec.mode) && resolveRestartPolicy(spec.task).condition !== 'any');
-  if (open.length === 0) return {};
-  const serviceIds = open.filter((service) => runsToEnd(view, service)).map(({ id }) => id);
-  return { endingServices: { serviceIds: serviceIds.sort(compareText) } };
-}
-
-/** A server may have completed before, but its replacement must not wait. */
-function runsToEnd(view: StoreView, service: Service): boolean {
-  if (unrepeatableKindOf(view, service) !== undefined) return true;
-  return (isSingleRun(view, service) || !isServer(view, service)) && isKnownToEnd(view, service);
+  const ending = services.filter((service) => !isJob(service.spec.mode) && runsOnce(service, view.list('service')));
+  return ending.length === 0 ? {} : { endingServices: { serviceIds: ending.map(({ id }) => id).sort(compareText) } };
 }
 
 /** A tag may have moved, so only an image with a digest can be pulled again. */

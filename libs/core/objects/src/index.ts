@@ -125,17 +125,7 @@ export {
   validateNodeSpec,
 } from './validation/node-spec-check.ts';
 export { resolveNodeDownPolicy } from './nodes/node-loss.ts';
-export {
-  endsByItself,
-  isExposed,
-  isKnownToEnd,
-  isMigration,
-  isServer,
-  isSingleRun,
-  mayBeServer,
-  mayContinue,
-  unrepeatableKindOf,
-} from './services/single-run.ts';
+export { endsByItself, isExposed, isMigration, isUnrepeatable, mayContinue, runsOnce } from './services/run-once.ts';
 export {
   exclusiveServerOf,
   keepsDataUnder,
@@ -143,7 +133,6 @@ export {
   runsDatabase,
   startsOwnProgram,
 } from './services/own-program.ts';
-export { looksLikeSetUpStep } from './services/set-up-step.ts';
 export { deployedWithOf, needsDeployedWith } from './services/deployed-with.ts';
 export { resolveRebalance } from './cluster/rebalance.ts';
 export { normaliseServiceSpec } from './specs/normalise.ts';

@@ -51,7 +51,7 @@ export {
 } from './verdicts/judge-release.ts';
 export { judgeChanges, judgeService, withAdvice } from './verdicts/judge-service.ts';
 export { computePolicyHandover } from './updates/policy-handover.ts';
-export { findOtherName, isAtWork } from './dependencies/former-names.ts';
+export { findFormerName, isAtWork } from './dependencies/former-names.ts';
 export { retiringInTheWay, urgentSuccessors, whyRemovedFirst } from './retirement.ts';
 export {
   completedReplicas,

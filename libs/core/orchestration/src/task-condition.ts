@@ -15,6 +15,7 @@ import {
   resolveStopGracePeriodMs,
   resolveUpdateConfig,
   routesOf,
+  runsOnce,
   sameApartFromPlacement,
 } from '@skep/objects';
 import { bindingHostDataOf, VolumeNeeds } from '@skep/scheduling';
@@ -33,7 +34,6 @@ import { rollbackTarget } from './updates/service-versions.ts';
 import { awaitsProxies, isRouted } from './serving.ts';
 import { hasExclusiveVolume, lostVolumeReason } from './volumes/lost-volume.ts';
 import { pinnedVolumeReason } from './volumes/pinned-volumes.ts';
-import { mustRunOnce } from './node-loss/run-once.ts';
 import { Moment, type Timeline } from './time-repair/timeline.ts';
 
 export const DRAINED = 'its node is drained';
@@ -192,9 +192,7 @@ export class ServiceContext extends Moment {
 
   /** Whether a task may start only after its predecessor has ended, whatever the update order. */
   get runsOnce(): boolean {
-    this.once ??=
-      resolveRestartPolicy(this.service.spec.task).condition !== 'any' &&
-      mustRunOnce(this.timeline.convertView(this.view), this.service, this.timelineNowMs);
+    this.once ??= runsOnce(this.service, this.view.list('service'));
     return this.once;
   }
 

@@ -3,11 +3,11 @@ import type { Cluster, Node, RebalanceMode, Service, Task } from '@skep/contract
 import {
   asPlacedNow,
   hostDataOn,
-  isSingleRun,
   isTerminal,
   resolveRebalance,
   resolveReplicas,
   resolveUpdateConfig,
+  runsOnce,
 } from '@skep/objects';
 import { type Change, type StoreView, updateOf, versionOf } from '@skep/store';
 import { BetterNodeFinder } from './better-nodes.ts';
@@ -122,7 +122,7 @@ class RebalanceRun {
 
   /** Finds a service's movable tasks, and counts its moves in progress. Undefined if it must be skipped for now. */
   private survey(service: Service): MovableService | undefined {
-    if (isSingleRun(this.view, service)) return undefined;
+    if (runsOnce(service, this.view.list('service'))) return undefined;
     const tasks = this.view.tasksOfService(service.id);
     const live = tasks.filter((task) => isDesired(task) && !isTerminal(task.status.state));
     const running = live.filter(({ status, desiredState }) => status.state === 'running' && desiredState === 'running');

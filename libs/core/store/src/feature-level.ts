@@ -23,6 +23,11 @@ export function featureLevelOf(cluster: Cluster | undefined): number {
   return Math.max(cluster?.featureLevel ?? 0, FEATURE_LEVEL_UNSAID);
 }
 
+/** Whether the cluster may store the fields that the previous release lacks. */
+export function isUpgraded(cluster: Cluster | undefined): boolean {
+  return featureLevelOf(cluster) > PREVIOUS_RELEASE.featureLevel;
+}
+
 /**
  * The level that a cluster of these members may use. Never under the one in use: what is in use can't be taken back.
  */

@@ -13,6 +13,8 @@ export interface ContainerFacts {
   /** Absent when there are none. */
   readonly anonymousVolumes?: object;
   readonly health: 'none' | 'starting' | 'healthy' | 'unhealthy';
+  /** A volume that it is the first to use, and may have to initialise. */
+  readonly newVolume?: string | undefined;
   /** Ports bound on the host while it runs; absent when there are none. */
   readonly hostPorts?: readonly PortConfig[];
   /**

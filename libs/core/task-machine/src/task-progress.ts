@@ -11,13 +11,18 @@ import {
 import { type ContainerFacts, phaseOf } from './container-facts.ts';
 import { hasBegunToStart, mustStop, type TaskStep } from './task-step.ts';
 
+interface Sighting {
+  readonly kind: 'observed' | 'stopped';
+  readonly container: ContainerFacts | undefined;
+  /** What its health check last printed, if it was unhealthy. */
+  readonly probeOutput?: string;
+}
+
 /** What came of a step. `container` is what was seen after it; undefined when there is none. */
 export type StepOutcome =
   /** `warning`: what of the spec does not apply on the node. */
   | { readonly kind: 'prepared'; readonly container: ContainerFacts | undefined; readonly warning?: string }
-  | { readonly kind: 'observed'; readonly container: ContainerFacts | undefined }
-  /** `probeOutput`: what its health check last printed, if it was unhealthy. */
-  | { readonly kind: 'stopped'; readonly container: ContainerFacts | undefined; readonly probeOutput?: string }
+  | Sighting
   | { readonly kind: 'removed' }
   | {
       readonly kind: 'failed';
@@ -85,7 +90,7 @@ export function advance(task: TaskInProgress, outcome: StepOutcome, nowMs: numbe
       if (outcome.container === undefined) return status;
       return withWarning(becomeReady(status, outcome.container, nowMs), outcome.warning);
     case 'observed':
-      return observe(task, outcome.container, nowMs);
+      return observe(task, outcome, nowMs);
     case 'stopped':
       return afterStop(task, outcome, nowMs);
     case 'removed':
@@ -107,22 +112,34 @@ function becomeReady(status: TaskStatus, container: ContainerFacts, nowMs: numbe
   return moveTo(status, { state: 'ready', message: 'prepared', error: '', nowMs, container: seen });
 }
 
-function observe(task: TaskInProgress, container: ContainerFacts | undefined, nowMs: number): TaskStatus {
+function observe(task: TaskInProgress, { container, probeOutput = '' }: Sighting, nowMs: number): TaskStatus {
   const { status } = task;
   const phase = phaseOf(container);
   if (container === undefined || phase === 'created') return lostOrNotYet(task, container, nowMs);
-  if (phase === 'ended') return ended(status, container, nowMs);
+  if (phase === 'ended') return withFirstStart(ended(status, container, nowMs), status, container);
   const seen = containerStatus(container);
   if (!container.attached) return status;
   if (container.health === 'starting' && compareTaskStates(status.state, 'running') < 0) {
     const message = 'started, waiting for the health check';
     return moveTo(status, { state: 'starting', message, error: '', nowMs, container: seen });
   }
-  if (container.health === 'unhealthy') return status;
+  if (container.health === 'unhealthy') {
+    if (container.newVolume === undefined || status.state === 'running') return status;
+    const message = `started, and not stopped for its health check while it may be initialising ${container.newVolume}`;
+    // A new error would count as progress.
+    const error = (status.message === message && status.error) || unhealthyError(probeOutput);
+    return moveTo(status, { state: 'starting', message, error, nowMs, container: seen });
+  }
   const message = container.health === 'healthy' ? 'healthy' : 'started';
   const { hostPorts } = container;
   const ports = hostPorts === undefined ? {} : { hostPorts };
   return moveTo(status, { state: 'running', message, error: '', nowMs, container: seen, ...ports });
+}
+
+function withFirstStart(end: TaskStatus, before: TaskStatus, { newVolume, health }: ContainerFacts): TaskStatus {
+  const hasHealthCheck = health !== 'none';
+  if (newVolume === undefined || end.state !== 'failed' || (hasHealthCheck && before.state === 'running')) return end;
+  return { ...end, firstStart: { volume: newVolume, hasHealthCheck } };
 }
 
 /** No container that runs or ran: lost when there was one, else still to come. */
@@ -164,7 +181,7 @@ function ended(status: TaskStatus, container: ContainerFacts, nowMs: number): Ta
   return moveTo(status, { state: 'failed', message: 'ended', error, nowMs, container: seen, causedByNode });
 }
 
-function afterStop(task: TaskInProgress, stop: Extract<StepOutcome, { kind: 'stopped' }>, nowMs: number): TaskStatus {
+function afterStop(task: TaskInProgress, stop: Sighting, nowMs: number): TaskStatus {
   const { container, probeOutput = '' } = stop;
   const { status } = task;
   // It was running again by the time we looked: the next step is to stop it once more.

@@ -66,7 +66,9 @@ function stepOfCreated(task: TaskPosition): TaskStep {
 }
 
 function stepOfLive(task: TaskPosition, container: ContainerFacts | undefined): TaskStep {
-  if (container?.health === 'unhealthy') return 'stop';
+  // A program that is stopped while it initialises a volume may take what it has written for complete.
+  const mayInitialise = container?.newVolume !== undefined && task.observed !== 'running';
+  if (container?.health === 'unhealthy' && !mayInitialise) return 'stop';
   return container?.attached === true && hasBegunToStart(task) ? 'wait' : 'start';
 }
 

@@ -164,7 +164,9 @@ export function parseServiceUpdate(
     mode: current.autoscale !== undefined && leavesReplicasOpen ? current.mode : given.mode,
   };
   const merged = mergeSpec(views, normaliseServiceSpec(sent), current);
-  const value = withoutBlanks(merged, current);
+  // Docker's clients cannot take the field back, and "docker stack deploy" ignores the key "restart".
+  const { runOnce: _, ...restarting } = merged;
+  const value = withoutBlanks(merged.task.restart?.condition === 'any' ? restarting : merged, current);
   return { value, isDeploy, warnings: reading.warnings };
 }
 

@@ -115,14 +115,8 @@ const servicesConcerned = followKinds<Iterable<string>, [StoreView, GlobalServic
 
 /** Services that may have waited for what has just happened to another. */
 function dependentsConcerned(event: ChangeEvent, view: StoreView, dependents: Dependents): readonly string[] {
-  const ofTask = ({ serviceName, serviceId }: Task): readonly string[] => [
-    ...dependents.of(serviceName, serviceId),
-    ...(view.get('service', serviceId)?.runOrder?.afterServiceIds ?? []),
-  ];
-  if (event.kind === 'service') {
-    const { id, spec, runOrder } = event.action === 'updated' ? event.previous : event.object;
-    return [...dependents.of(spec.annotations.name, id), ...(runOrder?.afterServiceIds ?? [])];
-  }
+  const ofTask = ({ serviceName, serviceId }: Task): readonly string[] => dependents.of(serviceName, serviceId);
+  if (event.kind === 'service') return dependents.of(event.object.spec.annotations.name, event.object.id);
   // A task with an unknown outcome stays as it is when its node returns or is removed.
   if (event.kind === 'node' && nodeMattersToTasks(event))
     return view.tasksOnNode(event.object.id).filter(hasUnknownOutcome).flatMap(ofTask);

@@ -50,7 +50,7 @@ it.each(['replicated', 'replicated-job'])('fails %s work whose removed namesake 
   expect(world.started).toHaveLength(2);
 });
 
-it.each([{}, { restart: 'on-failure' }, { restart: 'no', healthcheck: { test: 'true' } }])(
+it.each([{}, { restart: 'on-failure' }, { restart: 'no', ports: ['80'] }])(
   'starts the server %j at once',
   async (more) => {
     const { world } = await recreated({ image: 'web', ...more }, 'down');
@@ -116,7 +116,8 @@ it.each([
 it('lets a pruned server with restart "no" serve until the release has succeeded', async () => {
   const world = new StackWorld();
   world.outcome = 'running';
-  await world.release({ api: { image: 'api', restart: 'no' } });
-  await world.release({ backend: { image: 'api', restart: 'no' } }, { prune: true });
+  const api = { image: 'api', restart: 'no', 'x-run-once': false };
+  await world.release({ api });
+  await world.release({ backend: api }, { prune: true });
   expect([world.status('shop_backend').runningTasks, world.peak]).toEqual([1, 2]);
 });

@@ -1,5 +1,5 @@
 import type { Node, Service, ServiceStatus, Task } from '@skep/contracts';
-import { isJob, resolveReplicas } from '@skep/objects';
+import { isJob, resolveReplicas, runsOnce } from '@skep/objects';
 import {
   completedReplicas,
   failedNodeCount,
@@ -13,7 +13,7 @@ import type { StoreView } from '@skep/store';
 
 /** How much of a service, or of a job's latest run, is there. `nowMs` is for when a job runs next. */
 export function serviceStatus(view: StoreView, service: Service, nowMs: number): ServiceStatus {
-  const counts = taskCounts(view, service);
+  const counts = { ...taskCounts(view, service), ...(runsOnce(service, view.list('service')) && { runsOnce: true }) };
   const completed = hasCompleted(view, service);
   if (!isJob(service.spec.mode)) {
     if (completed) {

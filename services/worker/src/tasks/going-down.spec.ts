@@ -137,18 +137,11 @@ describe('an engine that goes down with its containers', () => {
 describe('a migration that ends while its engine is away', () => {
   const UNKNOWN = 'failed: task: its process exited while the container engine was unavailable';
 
-  async function endUnheard({
-    condition = 'none',
-    keepsContainers = true,
-    exitCode = 0,
-    listens = false,
-    awaited = ['service1'],
-  } = {}) {
+  async function endUnheard({ condition = 'none', keepsContainers = true, exitCode = 0, awaited = ['service1'] } = {}) {
     const world = await World.create();
     world.executor.takeDirectives({ credentials: [], endingServices: { serviceIds: awaited } });
     const migration = task('t1');
     await world.assign({ ...migration, spec: { ...migration.spec, restart: { condition } } });
-    world.executor.noteObservations('t1', { dataPaths: [], listens });
     world.engine.mayHaveStopped = async (_container, _signal, wasKept) => !wasKept;
     world.engine.becomeUnavailable({ keepsContainers });
     await world.clock.advance(100);
@@ -230,15 +223,8 @@ describe('a migration that ends while its engine is away', () => {
     expect(world.state('t1')).toBe('shutdown');
   });
 
-  it('waits although it listens, if the managers know that it ends', async () => {
-    const world = await endUnheard({ listens: true });
-    world.engine.comeBack();
-    await world.clock.settle();
-    expect(world.state('t1')).toBe('complete');
-  });
-
-  it('waits although it listens, until a restarted worker has heard from the managers', async () => {
-    const world = await endUnheard({ listens: true });
+  it('waits until a restarted worker has heard from the managers', async () => {
+    const world = await endUnheard();
     await world.restart();
     await world.clock.advance(2_000);
     expect(world.state('t1')).toBe('running');
@@ -247,7 +233,7 @@ describe('a migration that ends while its engine is away', () => {
   it.each([
     { keepsContainers: false },
     { condition: 'any' },
-    { listens: true, awaited: [] },
+    { awaited: [] },
     { condition: 'on-failure', awaited: [] },
   ])('does not delay the replacement of what may be a server: %j', async (parts) =>
     expect((await endUnheard(parts)).state('t1')).toBe(UNKNOWN),

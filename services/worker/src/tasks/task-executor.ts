@@ -123,6 +123,7 @@ export class TaskExecutor implements Runnable {
       nowMs: () => clock.wallTimeMs(),
       directives: () => this.directives,
       defaultLogDriver: () => this.directives?.defaultLogDriver,
+      newVolumes: new Set(),
       knownVolumes: () => this.directives && (this.directives.knownVolumes?.items ?? []),
       stoppingTasks: () => this.stoppingTasks(),
       clock,

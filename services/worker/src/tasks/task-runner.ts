@@ -51,6 +51,7 @@ import {
   stopContainer,
   type TaskStepDependencies,
 } from './task-steps.ts';
+import { NEW_VOLUME_LABEL } from '../volumes/local-volumes/local-volumes.ts';
 
 /** Nothing to do until an order or an event comes; the executor wakes every runner much sooner than this anyway. */
 const IDLE_MS = 10 * 60_000;
@@ -412,8 +413,11 @@ export class TaskRunner {
         return { kind: 'removed' };
       }
       case 'wait':
-      case 'none':
-        return { kind: 'observed', container: this.toFacts(container) };
+      case 'none': {
+        const probeOutput =
+          container?.status === 'running' ? await findProbeOutput(parts, container, signals.process) : '';
+        return { kind: 'observed', container: this.toFacts(container), probeOutput };
+      }
     }
   }
 
@@ -538,6 +542,7 @@ export class TaskRunner {
     const endedUnwatched = this.isUnwatched && !container.oomKilled;
     return {
       ...container,
+      newVolume: container.labels[NEW_VOLUME_LABEL],
       attached: this.attachedRun === runOf(container),
       wasStopped: wentDown || this.gotStopSignal || this.endedAfter(container, this.signalledAtMs),
       trustsExitCode: jobIteration !== undefined && resolveRestartPolicy(spec).condition !== 'none',

@@ -29,6 +29,7 @@ import {
   type StoppingTask,
   until,
   withKnownVolumes,
+  writtenVolumes,
 } from '../volumes/local-volumes/local-volumes.ts';
 import type { ImageDependencies } from '../images/prepare-image.ts';
 import { type ContainerNode, fillInTemplates, templateContextOf } from './task-template.ts';
@@ -194,6 +195,7 @@ export async function startContainer(
     await parts.changes.hold(signals.step, async () => {
       await parts.engine.startContainer(container.id, signals.process);
     });
+    for (const name of writtenVolumes(task)) parts.newVolumes.delete(name);
   }
   const started = await findContainer(parts, task, container.id, signals.process);
   if (started?.status === 'running' && isOnOurNetworks(task)) {

@@ -288,15 +288,6 @@ services: { db: { <<: *app, volumes: ["${root}/host:/host", /kept, /www, ${more}
     await must('service', 'rm', 'old_job');
   });
 
-  it("are observed along with a task's own sockets, and not its host's", async () => {
-    const flags = '-d --restart-condition none --network host skep/web:1';
-    await must(...`service create --name server --env PORT=8099 ${flags}`.split(' '));
-    await until('it listens', async () => (await taskOf('server')).status.observations?.listens === true);
-    const { nodeId } = await taskOf('server');
-    await must(...`service create --name quiet --constraint node.id==${nodeId} ${flags} sleep 999`.split(' '));
-    await until('it does not', async () => (await taskOf('quiet')).status.observations?.listens === false);
-  });
-
   it('outlive the node that serves them', async () => {
     const expected = await inSkep('shop_web', LIST);
     const node = await nodeOf('shop_web');

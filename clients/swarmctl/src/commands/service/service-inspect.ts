@@ -27,7 +27,7 @@ export function addServiceInspect(parent: Command, terminal: Terminal): void {
         terminal.out,
         flags,
         {
-          objects: services,
+          objects: found.map(({ service, status }) => ({ ...service, runsOnce: status.runsOnce === true })),
           pretty: () =>
             found.map(({ service, status }) => describeService(service, status, terminal.now(), nodes, waiting)),
         },

@@ -81,6 +81,7 @@ export function describeService(
     ['Priority', spec.task.placement?.priority?.toString()],
     ['Max unavailable', spec.disruption?.maxUnavailable?.toString()],
     ['Rebalance', spec.rebalance],
+    ['Runs once', status.runsOnce === true ? 'yes' : 'no'],
     ['Fence after', describeFence(spec.task.fenceAfterMs)],
     ['On node down', spec.onNodeDown === undefined ? undefined : formatNodeDown(spec)],
     ['Spread over', spec.task.placement?.preferences.map(({ spreadDescriptor }) => spreadDescriptor).join(', ')],

@@ -221,6 +221,7 @@ export const SERVICE_FIELDS: Rows<ServiceSpec> = {
   dependsOn: { fields: { services: { fields: open('service', 'condition', 'restart') } } },
   disruption: { fields: open('maxUnavailable') },
   onNodeDown: { fields: open('action', 'delayMs') },
+  ...open('runOnce'),
   autoscale: {
     fields: {
       ...open('minReplicas', 'maxReplicas', 'cpuPercent', 'memoryPercent', 'tolerancePercent', 'periodMs'),

@@ -21,7 +21,9 @@ export function resolveNodeDownPolicy(spec: ServiceSpec): ResolvedNodeDownPolicy
   };
 }
 
-export function checkNodeLoss(list: ProblemList, { onNodeDown, task }: ServiceSpec): void {
+export function checkNodeLoss(list: ProblemList, { onNodeDown, runOnce, task }: ServiceSpec): void {
+  const expected = 'false, or the restart condition none or on-failure';
+  list.check(runOnce !== true || task.restart?.condition !== 'any', 'runOnce', 'true', expected);
   if (onNodeDown?.delayMs !== undefined) {
     list.integer('onNodeDown.delayMs', onNodeDown.delayMs, { low: 0, high: WAIT_MS_MAX });
     list.check(onNodeDown.action === 'replace', 'onNodeDown.delayMs', onNodeDown.delayMs, 'no delay with "never"');

@@ -1,4 +1,4 @@
-import type { ServiceMode, ServiceSpec, TaskSpec } from '@skep/contracts';
+import type { RestartPolicy, ServiceMode, ServiceSpec, TaskSpec } from '@skep/contracts';
 import { resolveAutoscale } from '../validation/autoscale-check.ts';
 import {
   DEFAULT_JOB_RESTART_CONDITION,
@@ -26,7 +26,7 @@ export function normaliseServiceSpec(spec: ServiceSpec): ServiceSpec {
     // What has no default stays as it is.
     ...spec,
     annotations: spec.annotations,
-    task: isJob(spec.mode) ? normaliseJobTaskSpec(spec.task) : normaliseTaskSpec(spec.task),
+    task: { ...normaliseTaskSpec(spec.task), restart: normaliseRestart(spec) },
     mode: normaliseMode(spec),
     // The tasks of a job are never updated: a new spec is for the next run.
     ...(isJob(spec.mode)
@@ -57,12 +57,11 @@ export function normaliseTaskSpec(spec: TaskSpec): TaskSpec {
   };
 }
 
-function normaliseJobTaskSpec(spec: TaskSpec): TaskSpec {
-  const restart = {
-    ...resolveRestartPolicy(spec),
-    condition: spec.restart?.condition ?? DEFAULT_JOB_RESTART_CONDITION,
-  };
-  return { ...normaliseTaskSpec(spec), restart };
+function normaliseRestart({ task, mode, runOnce }: ServiceSpec): RestartPolicy {
+  const policy = resolveRestartPolicy(task);
+  if (task.restart?.condition !== undefined) return policy;
+  if (isJob(mode)) return { ...policy, condition: DEFAULT_JOB_RESTART_CONDITION };
+  return runOnce === true ? { ...policy, condition: 'none' } : policy;
 }
 
 function normaliseMode({ mode, autoscale }: ServiceSpec): ServiceMode {

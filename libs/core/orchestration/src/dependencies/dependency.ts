@@ -10,7 +10,7 @@ import {
 } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { haveSlotsCompleted } from './completion.ts';
-import { findOtherName } from './former-names.ts';
+import { findFormerName } from './former-names.ts';
 import { holdReason } from '../hold.ts';
 import { isOrderedToStop, isSkipped } from '../task-condition.ts';
 
@@ -45,7 +45,7 @@ export function findUnmetDependency(
   const run = view.byName('service', name);
   const isRunning = run?.spec.oneOffOf === service.spec.annotations.name && !isEndedRun(run);
   if (isRunning) return { service: name, text: `waiting for the one-off run ${name}, which runs its program` };
-  return findOtherName(view, service);
+  return findFormerName(view, service);
 }
 
 function unmetReason(view: StoreView, { service: name, condition }: ResolvedDependency): string | undefined {

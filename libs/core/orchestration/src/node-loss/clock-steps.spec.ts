@@ -18,12 +18,12 @@ const FENCED = { fenceAfterMs: 120_000 };
 const ONCE = { restart: { condition: 'none' } };
 
 /** By default, its task's node went down just before the step. */
-function aLoss(spec, sinceAtMs = NOW, earlierTasks = {}) {
+function aLoss(spec, sinceAtMs = NOW) {
   const status = { runningSinceMs: NOW - 1_000 };
   return storeOf({
     service: { spec: { mode, ...spec } },
     nodes: { n1: { status: { state: 'down', sinceAtMs } }, n2: {} },
-    tasks: { ...earlierTasks, a: { on: 'n1', spec: spec.task ?? {}, desiredState: 'running', status } },
+    tasks: { a: { on: 'n1', spec: spec.task ?? {}, desiredState: 'running', status } },
   });
 }
 
@@ -36,16 +36,6 @@ it.each([
   const [task] = store.list('task');
   const plan = computeService(store, task.serviceId, STEPPED, () => anId('new'), { timeline });
   expect([summarise(plan), plan.requeueAtMs]).toEqual([[], STEPPED + waitOf(task)]);
-});
-
-it('does not take a young migration for a server that has run since before the step', () => {
-  const spec = { task: { restart: { condition: 'on-failure' } } };
-  const earlier = { old: { on: 'n2', createdAtMs: 1, desiredState: 'shutdown', status: { state: 'complete' } } };
-  const [store, converted] = [aLoss(spec, STEPPED, earlier), aLoss(spec, NOW, earlier)];
-  const convert = (object) => converted.get('node', object.id) ?? object;
-  const answers = { timeline: { ...timeline, convert, convertView: () => converted } };
-  const plan = computeService(store, store.list('service')[0].id, STEPPED, () => anId('new'), answers);
-  expect([summarise(plan), plan.requeueAtMs]).toEqual([[], STEPPED + OUTCOME_WAIT_MS]);
 });
 
 it('orphans no task early', () => {

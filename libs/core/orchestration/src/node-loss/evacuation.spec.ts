@@ -8,10 +8,8 @@ import { whyNotEvacuated } from './evacuation.ts';
 const evacuation = { bootId: 'boot1', startedAtMs: NOW - 10_000, durationMs: 600_000 };
 const nodes = { n1: { evacuation }, n2: {} };
 const startFirst = { delayMs: 0, maxFailureRatio: 0, order: 'start-first' };
-const neverRestarted = {
-  restart: { condition: 'none', maxAttempts: 0 },
-  container: { health: { test: ['CMD', 'true'] } },
-};
+const neverRestarted = { restart: { condition: 'none', maxAttempts: 0 } };
+const server = { runOnce: false };
 const mounting = (type, source, readOnly = false) => ({
   container: { mounts: [{ type, source, target: '/data', readOnly }] },
 });
@@ -24,7 +22,7 @@ describe('whyNotEvacuated', () => {
     ['a global task', { mode: { kind: 'global' } }, 'global'],
     ['a job', { mode: { kind: 'global-job' } }, 'completion'],
     ['a migration', { annotations: { name: 'migrate' }, task: neverRestarted }, 'completion'],
-    ['a server that is not restarted', { task: neverRestarted }, undefined],
+    ['a server that is not restarted', { ...server, task: neverRestarted }, undefined],
     ['on-node-down never', { onNodeDown: { action: 'keep' } }, '--on-node-down'],
     ['on-node-down with a delay', { onNodeDown: { delayMs: 1 } }, '--on-node-down'],
     ['a fenced task', { update: startFirst, task: { fenceAfterMs: 5_000 } }, 'fenced'],
@@ -88,25 +86,22 @@ describe('a task on a node that is evacuated', () => {
     ],
     [
       'gets no second successor that its restart policy forbids',
-      staying(neverRestarted, {}, { tasks: { a: { ...a, spec: neverRestarted }, b: successor(failed) } }),
+      staying(neverRestarted, server, { tasks: { a: { ...a, spec: neverRestarted }, b: successor(failed) } }),
       [],
     ],
     [
       'gets one in the next evacuation',
-      staying(
-        neverRestarted,
-        {},
-        { tasks: { a: { ...a, spec: neverRestarted }, b: successor({ ...failed, createdAtMs: NOW - 20_000 }) } },
-      ),
+      staying(neverRestarted, server, {
+        tasks: { a: { ...a, spec: neverRestarted }, b: successor({ ...failed, createdAtMs: NOW - 20_000 }) },
+      }),
       ['slot 1: create ready'],
     ],
     [
       'is replaced at the shutdown, although its successor has used up the restart policy',
-      staying(
-        neverRestarted,
-        {},
-        { nodes: shuttingDown, tasks: { a: { ...a, spec: neverRestarted }, b: successor(failed) } },
-      ),
+      staying(neverRestarted, server, {
+        nodes: shuttingDown,
+        tasks: { a: { ...a, spec: neverRestarted }, b: successor(failed) },
+      }),
       ['a: shutdown', 'slot 1: create ready'],
     ],
   ])('%s', (_name, given, want) => {

@@ -1,6 +1,6 @@
 // Which tasks leave a node before it reboots. The moves themselves are those of a gradual drain: see stepMoves.
 import type { Mount, Service, Task } from '@skep/contracts';
-import { isLocalVolume, isSingleRun, resolveNodeDownPolicy, resolveUpdateConfig } from '@skep/objects';
+import { isLocalVolume, resolveNodeDownPolicy, resolveUpdateConfig, runsOnce } from '@skep/objects';
 
 export const EVACUATED = 'its node is about to reboot';
 
@@ -13,8 +13,7 @@ export const EVACUATED = 'its node is about to reboot';
 export function whyNotEvacuated(service: Service, task: Task, services: readonly Service[]): string | undefined {
   const { spec } = service;
   if (spec.mode.kind === 'global') return 'it is global, and runs on no other node';
-  const view = { list: () => services, tasksOfService: () => [task] };
-  if (spec.mode.kind !== 'replicated' || isSingleRun(view, service)) return 'it runs to completion';
+  if (spec.mode.kind !== 'replicated' || runsOnce(service, services)) return 'it runs to completion';
   const { action, delayMs } = resolveNodeDownPolicy(spec);
   if (action === 'keep' || delayMs > 0) return 'its --on-node-down policy makes it wait for this node';
   const gap = 'so its replacement starts only after it has stopped';

@@ -1,7 +1,7 @@
-// Work that may not be retried fails if a drain, a reboot or a preemption cuts it off. So does a migration with retries
-// whose exit code does not rule out that it had finished. Other tasks just start again.
+// Work that may not be retried fails if a drain, a reboot or a preemption cuts it off. So does work that runs once
+// with retries, whose exit code does not rule out that it had finished. Other tasks just start again.
 import type { ServiceSpec, Task, TaskStatus } from '@skep/contracts';
-import { FINISHED_AFTER_STOP, isKnownToEnd, isOneOff, isTerminal, unrepeatableKindOf } from '@skep/objects';
+import { FINISHED_AFTER_STOP, isOneOff, isTerminal, resolveRestartPolicy } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { ChangeDraft, PlanBuilder, type ServicePlan } from '../plan.ts';
 import { wasStoppedOutside } from '../slots/restart.ts';
@@ -22,9 +22,8 @@ const BEFORE_DEPLOY = ' before the next deploy, which may start it again';
  */
 export function computeInterruptions(context: ServiceContext): ServicePlan | undefined {
   const { view, service, now } = context;
-  if (!context.runsOnce || isOneOff(service)) return undefined;
-  const mayRetry = unrepeatableKindOf(view, service) === undefined;
-  if (mayRetry && (service.spec.onNodeDown?.action === 'replace' || !isKnownToEnd(view, service))) return undefined;
+  if (!context.runsOnce || isOneOff(service) || service.spec.onNodeDown?.action === 'replace') return undefined;
+  const mayRetry = resolveRestartPolicy(service.spec.task).condition !== 'none';
   const why = mayRetry ? MAY_BE_DONE : 'its restart condition is none';
   const plan = new PlanBuilder();
   for (const task of context.historyAmong(view.tasksOfService(service.id))) {

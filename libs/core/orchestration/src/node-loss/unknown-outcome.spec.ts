@@ -78,6 +78,7 @@ describe.each([
   ['a one-shot service', ONE_SHOT, {}],
   ['a start-first migration with retries', { mode: ONE, task: RETRY, update: EAGER }, { condition: 'completed' }],
   ['a one-shot service in a short depends_on', ONE_SHOT, { condition: 'started' }],
+  ['a declared one with retries', { mode: ONE, task: RETRY, runOnce: true }, {}],
   ['a job without retries', { mode: JOB, task: NO_RETRY }, {}],
   ['a job that is a migration', { mode: JOB, task: RETRY }, { condition: 'completed' }],
 ])('%s', (_name, spec, options) => {
@@ -128,7 +129,6 @@ describe('an interruption', () => {
     const [task] = world.running(id);
     world.apply([{ action: 'update', kind: 'task', object: { ...task, ...fieldsOf(task) } }]);
   };
-  const listening = ({ status }) => ({ status: { ...status, observations: { listens: true, dataPaths: [] } } });
   const events = {
     drain: (run) => run.drain(undefined),
     preemption: ({ world, id }) => change(world, id, () => ({ desiredState: 'shutdown', stopReason: 'preempted' })),
@@ -153,11 +153,10 @@ describe('an interruption', () => {
     });
 
     it.each([
-      ['listens', ONE_SHOT, {}, listening],
+      ['is declared not to run once', { ...ONE_SHOT, runOnce: false }, {}],
       ['may be replaced', { ...ONE_SHOT, onNodeDown: { action: 'replace' } }, {}],
-    ])('restarts a service without retries that %s', (_name, spec, options, fieldsOf = () => ({})) => {
+    ])('restarts a service without retries that %s', (_name, spec, options) => {
       const run = begin(spec, options);
-      change(run.world, run.id, fieldsOf);
       events[event](run);
       run.pass();
       expect(run.started.size).toBe(2);
@@ -167,7 +166,7 @@ describe('an interruption', () => {
   describe.each([
     ['a migration', { mode: ONE, task: RETRY }, { condition: 'completed' }, 1],
     ['a job that is a migration', { mode: JOB, task: RETRY }, { condition: 'completed' }, 1],
-    ['a set-up step', { mode: ONE, task: { ...RETRY, container: { args: ['rake', 'db:migrate'] } } }, {}, 1],
+    ['work that is declared to run once', { mode: ONE, task: RETRY, runOnce: true }, {}, 1],
     ['a worker', { mode: ONE, task: RETRY }, {}, 2],
     [
       'a migration with a policy',
@@ -297,58 +296,6 @@ describe('a lost node', () => {
     expect(state().message).toContain('outcome unknown');
   });
 
-  it('does not hold up a service in a short depends_on that has run like a server', () => {
-    const run = begin(ONE_SHOT, { condition: 'started' });
-    run.pass(10 * 60_000);
-    run.stall();
-    expect(run.started.size).toBe(2);
-  });
-
-  it.each([
-    [NO_RETRY, 11, false, 1],
-    [NO_RETRY, 11, true, 2],
-    [RETRY, 0, false, 1],
-    [RETRY, 0, true, 2],
-  ])(
-    'in a short depends_on with %j, after %i minutes, goes by whether it listens: %s',
-    (task, minutes, listens, starts) => {
-      const { world, id, ...run } = begin({ mode: ONE, task }, { condition: 'started' });
-      const [first] = world.running(id);
-      const status = { ...first.status, observations: { listens, dataPaths: [] } };
-      world.apply([{ action: 'update', kind: 'task', object: { ...first, status } }]);
-      run.pass(minutes * 60_000);
-      run.stall();
-      expect(run.started.size).toBe(starts);
-      run.pass(OUTCOME_WAIT_MS);
-      expect(run.started.size).toBe(task === RETRY ? 2 : starts);
-    },
-  );
-
-  it.each([
-    [RETRY, ONE, ''],
-    [RETRY, JOB, ''],
-    [RETRY, ONE, 'started'],
-    [NO_RETRY, ONE, 'started'],
-  ])('holds up a long migration that only its command reveals: %j %j %s', (task, mode, condition) => {
-    const run = begin({ mode, task: { ...task, container: { args: ['rake', 'db:migrate'] } } }, { condition });
-    run.pass(11 * 60_000);
-    run.stall();
-    run.pass(OUTCOME_WAIT_MS);
-    expect([run.started.size, hasFailed(run.world.store, run.world.service(run.id))]).toEqual([1, true]);
-  });
-
-  it('holds up a service with retries that has completed before', () => {
-    const { world, id, ...run } = begin({ mode: ONE, task: RETRY });
-    run.returnCompleted();
-    run.deploy();
-    run.pass();
-    const [{ nodeId }] = world.running(id);
-    world.silence(nodeId);
-    world.setNode(nodeId, (node) => ({ ...node, status: { ...node.status, state: 'down', sinceAtMs: world.now } }));
-    run.pass();
-    expect(run.started.size).toBe(2);
-  });
-
   it('is not waited for once the replacement of its task has completed', () => {
     const { world, id, ...run } = begin({ mode: ONE, task: RETRY });
     run.stall();
@@ -414,6 +361,7 @@ describe('a lost node', () => {
     ['a server that restarts on failure', { mode: ONE, task: RETRY }, {}],
     ['a server with a port', { ...ONE_SHOT, endpoint: { ports: [{ targetPort: 80 }] } }, {}],
     ['a server that another needs', ONE_SHOT, { condition: 'healthy' }],
+    ['a command that looks like a migration', { mode: ONE, task: { ...RETRY, container: { args: ['migrate'] } } }, {}],
     ['a job with retries', { mode: JOB, task: RETRY }, {}],
     ['a migration with a policy', { ...ONE_SHOT, onNodeDown: { action: 'replace' } }, { condition: 'completed' }],
   ])('does not hold up %s', (_name, spec, options) => {

@@ -12,13 +12,13 @@ import {
   durationText,
   hostnameIn,
   isJob,
-  isSingleRun,
   isTerminal,
   mayContinue,
   resolveJobSchedule,
   resolveReplicas,
   resolveRestartPolicy,
   resolveStopGracePeriodMs,
+  runsOnce,
   runsOneTask,
 } from '@skep/objects';
 import type { StoreView } from '@skep/store';
@@ -63,8 +63,9 @@ export function tasksUnderNameOf(view: StoreView, { id, spec }: Service): readon
 export function findForgottenRun(view: StoreView, before: Service, after: Service, now: number): Task | undefined {
   const contextOf = (service: Service): ServiceContext => new ServiceContext(view, service, now, () => '');
   if (isJob(after.spec.mode) || (after.spec.onNodeDown ?? before.spec.onNodeDown) !== undefined) return undefined;
-  const addsCopies = runsOneTask(before.spec) && !runsOneTask(after.spec) && isSingleRun(view, before);
-  // A service that only seems to run once may be a queue worker, whose scale is the user's choice.
+  // Somebody who declares that it does not run once allows a second copy.
+  if (after.spec.runOnce === false) return undefined;
+  const addsCopies = runsOneTask(before.spec) && !runsOneTask(after.spec) && contextOf(before).runsOnce;
   if (!addsCopies && isSameVersion(before.spec, after.spec)) return undefined;
   const lost = tasksUnderNameOf(view, before).find((task) => isUnresolved(view, task));
   const task = lost ?? silentTasks(contextOf(before)).find((one) => isOnDownNode(view, one) && !wasNeverReleased(one));
@@ -138,7 +139,8 @@ function isSilentRun(view: StoreView, task: Task): boolean {
 function newServicesAfter(view: StoreView, task: Task): readonly Service[] {
   const waits = ({ id, runOrder }: Service): boolean =>
     runOrder?.afterServiceIds.includes(task.serviceId) === true || view.tasksOfService(id).every(isUnassigned);
-  return view.list('service').filter((one) => mayContinue(view, one, task) && waits(one));
+  const services = view.list('service');
+  return services.filter((one) => runsOnce(one, services) && mayContinue(one, task) && waits(one));
 }
 
 /** Whether the task's outcome is unknown, its node has not been back since, and nobody has run its service again. */
@@ -193,14 +195,13 @@ export function stoppedAtMs(view: StoreView, task: Task, moment: Moment): number
 
 /**
  * Whether a node may still be stopping a task with an unknown outcome: one of this service, or of a service that may
- * be the same work, under its name or another.
+ * be the same work, under its name or a former one.
  */
 export function awaitsStoppingCopy(context: ServiceContext): boolean {
   const { view, service, now } = context;
-  if (resolveRestartPolicy(service.spec.task).condition === 'any') return false;
+  if (!context.runsOnce) return false;
   const sinceMs = now - resolveStopGracePeriodMs(service.spec.task) - STOP_MARGIN_MS;
-  const later = view.list('service').filter(({ runOrder }) => runOrder?.afterServiceIds.includes(service.id));
-  const ids = [service.id, ...(service.runOrder?.afterServiceIds ?? []), ...later.map(({ id }) => id)];
+  const ids = [service.id, ...(service.runOrder?.afterServiceIds ?? [])];
   const returned = view
     .list('node')
     .flatMap((node) => (context.nodeStateSinceMs(node) > sinceMs ? view.tasksOnNode(node.id) : []))
@@ -224,8 +225,8 @@ export function unfinishedWorkOn(view: StoreView, nodeId: string, now: number): 
 
 /** Why a schedule whose runs may not overlap must skip its times. Undefined if it may go on. */
 export function describeUnresolvedRun({ view, service }: ServiceContext): string | undefined {
-  const { schedule, onNodeDown } = service.spec;
-  if (!schedule || onNodeDown || resolveJobSchedule(schedule).concurrency === 'allow') return undefined;
+  const { schedule, onNodeDown, runOnce } = service.spec;
+  if (!schedule || onNodeDown || !(runOnce ?? resolveJobSchedule(schedule).concurrency !== 'allow')) return undefined;
   const task = view.tasksOfService(service.id).find((one) => isUnresolved(view, one));
   return task && `an earlier run may still be running on node ${hostnameIn(view, task.nodeId)}`;
 }

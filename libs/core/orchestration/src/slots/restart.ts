@@ -1,12 +1,5 @@
 import type { RestartRecord, Task } from '@skep/contracts';
-import {
-  durationText,
-  isKnownToEnd,
-  OPERATION_LABEL,
-  type ResolvedRestartPolicy,
-  resolveRestartPolicy,
-  unrepeatableKindOf,
-} from '@skep/objects';
+import { durationText, OPERATION_LABEL, type ResolvedRestartPolicy, resolveRestartPolicy } from '@skep/objects';
 import { computeBackOff, inheritedRecord, RESTART_HISTORY_MAX } from './back-off.ts';
 import { hasHoldCode, hasUnknownOutcome, holdReason } from '../hold.ts';
 import { endedByItself, hasBegunWork, type ServiceContext, stateSinceMs, wasInterrupted } from '../task-condition.ts';
@@ -121,9 +114,8 @@ export function wasStoppedOutside(task: Task): boolean {
 }
 
 /** A server that is not restarted after an exit of its own still comes back after a restart of its engine. */
-function isStoppedServer({ view, service }: ServiceContext, task: Task): boolean {
-  if (resolveRestartPolicy(service.spec.task).condition !== 'none' || !wasStoppedOutside(task)) return false;
-  return !isKnownToEnd(view, service) && unrepeatableKindOf(view, service) === undefined;
+function isStoppedServer({ service, runsOnce }: ServiceContext, task: Task): boolean {
+  return resolveRestartPolicy(service.spec.task).condition === 'none' && !runsOnce && wasStoppedOutside(task);
 }
 
 function isLimitReached(context: ServiceContext, history: readonly Task[], policy: ResolvedRestartPolicy): boolean {

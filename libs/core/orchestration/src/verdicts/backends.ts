@@ -1,11 +1,10 @@
 // Which services work behind a routed one, the front: an application behind the user's own nginx, or an API behind a
 // web server. The proxy sees only the front's answers, so those stand for all of them.
 import type { Service } from '@skep/contracts';
-import { isJob, routesOf, stackOfSpec } from '@skep/objects';
+import { isJob, routesOf, runsOnce, stackOfSpec } from '@skep/objects';
 import type { StoreView } from '@skep/store';
 import { isOneShot } from '../dependencies/completion.ts';
 import { dependenciesOf } from '../dependencies/dependency.ts';
-import { mustRunOnce } from '../node-loss/run-once.ts';
 import { hasOwnData, neighboursOf } from './disturbances.ts';
 
 export interface Chain {
@@ -31,9 +30,9 @@ export function mayBeDatabase(view: StoreView, service: Service, nowMs: number):
 }
 
 /** Only services of the front's stack, because a failed update shows the front's paths to whoever deployed it. */
-function chainOf(view: StoreView, front: Service, nowMs: number): Chain {
+function chainOf(view: StoreView, front: Service, _nowMs: number): Chain {
   const keepsRunning = (one: Service): boolean =>
-    !isJob(one.spec.mode) && !(isOneShot(one) && mustRunOnce(view, one, nowMs));
+    !isJob(one.spec.mode) && !(isOneShot(one) && runsOnce(one, view.list('service')));
   const declared = dependenciesOf(view, front).filter(keepsRunning);
   const near = declared.length > 0 || stackOfSpec(front.spec) === undefined ? declared : neighboursOf(view, front);
   const hasData = (one: Service): boolean =>

@@ -30,6 +30,7 @@ import { type Failure, findFailure, findSuspect, isUnstable, lastExitOf, RECENT_
 import { describeExit, findWait, isUpdating, neededPins, stoppedUntilMs } from './find-wait.ts';
 import { listTransfers } from './node-transfers.ts';
 import { listSlots } from './slot-progress.ts';
+import { findFirstStartFailure } from './first-start-failure.ts';
 
 /** The least time that a changed service must stay settled, however short its monitor period is. */
 const SETTLE_MS = 1_000;
@@ -112,7 +113,9 @@ function judge(trial: Trial, service: Service, change: WatchedChange): Judgement
   const monitor = monitorOf(trial, census, change);
   const wait = ending === undefined ? (findWait(census) ?? monitor.wait) : undefined;
   const progressAtMs = Math.max(monitor.endsAtMs, lastProgressMs(trial, census, wait));
+  const firstStart = findFirstStartFailure(census, change, sinceMs);
   const failure =
+    firstStart?.failure ??
     (isJob(service.spec.mode) ? undefined : findFailure(census, change, sinceMs, nowMs)) ??
     (wait && findStandstill(trial, wait, progressAtMs));
   const ruling = ending ?? (failure ? toFailed(census, change, failure, wait) : ruleOnProgress(census, change, wait));
@@ -134,6 +137,7 @@ function judge(trial: Trial, service: Service, change: WatchedChange): Judgement
     ...(suspect && { suspectTaskId: suspect.id }),
     ...(failedPaths && { failedPaths }),
     warnings: census.warnings,
+    ...(firstStart && !firstStart.failure && { firstStartWarning: firstStart.text }),
     slots: listSlots(census, trial.slotsMax),
     ...(transfers.length > 0 && { transfers: { items: transfers } }),
   };

@@ -1,6 +1,6 @@
 // The replicas that a move, backup or restore stops, and whether they are healthy again.
 import type { Service, Task } from '@skep/contracts';
-import { isJob, isTerminal, localVolumesOf, pinningOf, resolveUpdateConfig, unrepeatableKindOf } from '@skep/objects';
+import { isJob, isTerminal, isUnrepeatable, localVolumesOf, pinningOf, resolveUpdateConfig } from '@skep/objects';
 import { bindingHostDataOf, servicesMounting, VolumeNeeds } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
 import { closedPortsOf, servingSinceMs } from '../serving.ts';
@@ -41,7 +41,7 @@ export function membersOf(view: StoreView, volumes: readonly string[]): readonly
   return [...new Set(following.map(({ service }) => service))].flatMap((service) => {
     // A migration that has failed, or that a rollback has skipped, does not start again after the operation either.
     const hasEnded = hasCompleted(view, service) || (isAwaitedToComplete(view, service) && hasFailed(view, service));
-    if (isJob(service.spec.mode) || hasEnded || unrepeatableKindOf(view, service) !== undefined) return [];
+    if (isJob(service.spec.mode) || hasEnded || isUnrepeatable(service, view.list('service'))) return [];
     return [...slotsOf(view, service)].flatMap(([slot, tasks]) => {
       const [newest] = tasks;
       const isMounted = newest !== undefined && localVolumesOf(newest).some(({ name }) => volumes.includes(name));

@@ -280,7 +280,7 @@ describe('a worker', () => {
     const task = { ...service.spec.task, restart: { condition: 'on-failure' } };
     world.store.seed({ action: 'update', kind: 'service', object: { ...service, spec: { ...service.spec, task } } });
     await world.clock.settle();
-    expect(ending()).toEqual({ serviceIds: [] });
+    expect(ending()).toBeUndefined();
     const dependsOn = { services: [{ service: service.spec.annotations.name, condition: 'completed' }] };
     const spec = { ...service.spec, annotations: { name: 'dependent', labels: {} }, dependsOn };
     world.store.seed({ action: 'create', kind: 'service', object: { ...service, id: 'dependent', spec } });

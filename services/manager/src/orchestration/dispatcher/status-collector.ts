@@ -2,7 +2,7 @@ import type { Task, TaskStatus } from '@skep/contracts';
 import { agentMayWrite, canAdvance, deepEqual, isTerminal } from '@skep/objects';
 import { servedUntilOf, withLateCompletion, withoutDoubtfulCompletion } from '@skep/orchestration';
 import type { Clock, Logger, Runnable } from '@skep/ports';
-import { type Change, type StoreView, updateOf } from '@skep/store';
+import { type Change, isUpgraded, type StoreView, updateOf } from '@skep/store';
 import { ALL_KEYS, DirtyKeys } from '../../state/reconcile/dirty-keys.ts';
 import { proposeChanges } from '../../state/reconcile/propose-changes.ts';
 import type { ReplicatedStore } from '../../state/replicated-store.ts';
@@ -104,7 +104,8 @@ export function computeStatusChanges(
     const late = reported.state === 'complete' ? withLateCompletion(task) : undefined;
     if (late !== undefined) changes.push(updateOf('task', late));
     if (late ?? task.completedLate) continue;
-    const { routePorts: _, ...rest } = reported;
+    const { routePorts: _, firstStart, ...known } = reported;
+    const rest = firstStart && isUpgraded(view.cluster()) ? { ...known, firstStart } : known;
     const routePorts = computeRoutePorts(view, task, reported, nowMs);
     const status = routePorts === undefined ? rest : { ...rest, routePorts };
     if (!changesStatus(task, status)) continue;

@@ -295,9 +295,9 @@ describe('a backup', () => {
   });
 
   it.each([
-    ['a job', { kind: 'replicated-job' }, 'until it has ended.$'],
-    ['what may be a worker', { kind: 'replicated', replicas: 1 }, 'if it is a worker'],
-  ])('pauses %s that may not start again', async (_, mode, remedy) => {
+    ['a job', { kind: 'replicated-job' }],
+    ['what may be a worker', { kind: 'replicated', replicas: 1 }],
+  ])('pauses %s that may not start again', async (_, mode) => {
     const world = aWorld();
     const mounts = [{ type: 'volume', source: 'data', target: '/data', readOnly: false }];
     world.addService('import', [], { mode, task: { container: { mounts }, restart: { condition: 'none' } } });
@@ -305,7 +305,7 @@ describe('a backup', () => {
     world.backUp();
     if (mode.kind === 'replicated-job') await world.clock.advance(10 * 60_000);
     await world.finish();
-    expect(world.operation.notes[0]).toMatch(new RegExp(`paused instead of stopped. import uses.*${remedy}`));
+    expect(world.operation.notes[0]).toMatch(/paused instead of stopped. import uses.*x-run-once: false/);
     expect([world.running, world.backups()[0].method]).toEqual([before, 'pause']);
   });
 

@@ -80,3 +80,63 @@ describe("the warning about an image's volumes", () => {
     expect(anonymousVolumeWarning([{ ...mounts[0], target: '/d/' }], ['/d'])).toBe('');
   });
 });
+
+describe('the first task on a new volume', () => {
+  const health = { test: ['CMD', 'true'] };
+  async function started(container = { health }, existing = undefined) {
+    const world = await worldKnowing();
+    if (existing) world.engine.volumes.set('data', existing);
+    await assign(world, task('t1', {}, { mounts, ...container }));
+    return world;
+  }
+  const turn = async (world, state, name = 'web.1.t1') => {
+    world.engine.setHealth(name, state);
+    await world.clock.advance(1_000);
+  };
+  const firstStartAfterExit = async (world) => {
+    world.engine.exit('web.1.t1', 3);
+    await world.clock.advance(1_000);
+    return world.executor.allTasks().find(({ id }) => id === 't1').status.firstStart;
+  };
+
+  it('is not stopped for its health check until it has been healthy, also by a restarted worker', async () => {
+    const world = await started();
+    world.probeOutput = 'no response';
+    await turn(world, 'unhealthy');
+    await world.restart();
+    await world.clock.advance(60_000);
+    expect(world.state('t1')).toBe('starting: task: unhealthy container: no response');
+    await turn(world, 'healthy');
+    expect(world.state('t1')).toBe('running');
+    await turn(world, 'unhealthy');
+    expect(world.engine.statusOf('web.1.t1')).toBe('exited');
+  });
+
+  it.each([
+    ['existed', { health }, PLAIN],
+    ['is read-only', { health, mounts: [{ ...mounts[0], readOnly: true }] }],
+    ['has driver options', { health, mounts: [{ ...mounts[0], volume: NFS }] }],
+  ])('is stopped like any other if the volume %s', async (_, container, existing) => {
+    const world = await started(container, existing);
+    await turn(world, 'unhealthy');
+    expect(world.state('t1')).toMatch(/^failed/);
+  });
+
+  it('includes one that was prepared before any had started, and no later one', async () => {
+    const world = await worldKnowing();
+    const [t1, t2, t3] = ['t1', 't2', 't3'].map((id) => task(id, {}, { mounts, health }));
+    await assign(world, { ...t1, desiredState: 'ready' });
+    await assign(world, { ...t1, desiredState: 'ready' }, t2);
+    await assign(world, t1, t2, t3);
+    for (const id of ['t2', 't3']) await turn(world, 'unhealthy', `web.1.${id}`);
+    expect(['t2', 't3'].map((id) => world.engine.statusOf(`web.1.${id}`))).toEqual(['running', 'exited']);
+  });
+
+  it('reports an exit before it was healthy', async () => {
+    expect(await firstStartAfterExit(await started())).toEqual({ volume: 'data', hasHealthCheck: true });
+    expect(await firstStartAfterExit(await started({}))).toEqual({ volume: 'data', hasHealthCheck: false });
+    const healthy = await started();
+    await turn(healthy, 'healthy');
+    expect(await firstStartAfterExit(healthy)).toBeUndefined();
+  });
+});

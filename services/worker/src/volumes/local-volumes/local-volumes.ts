@@ -5,6 +5,9 @@ import { type Clock, type ContainerCreation, type ContainerEngine, EngineError }
 /** How often a waiting step checks its condition, which is in this process's memory. */
 const WAIT_POLL_MS = 50;
 
+/** On the container that is the first to use a volume: that volume's name. */
+export const NEW_VOLUME_LABEL = 'com.skep.new-volume';
+
 export interface StoppingTask {
   readonly task: Task;
   /** False once the managers have forgotten it. */
@@ -16,13 +19,16 @@ export interface LocalVolumeDependencies {
   readonly clock: Clock;
   /** Undefined until a manager has said what it knows. */
   readonly knownVolumes: () => readonly KnownVolume[] | undefined;
+  /** The volumes that this process found missing, until a task starts with them. */
+  readonly newVolumes: Set<string>;
   /** Tasks that should have stopped, and whose containers may still run. Undefined while that is not known. */
   readonly stoppingTasks: () => readonly StoppingTask[] | undefined;
 }
 
 /**
  * Checks the named volumes of a container that is about to be created, because the engine would silently create a
- * missing one, empty and without options. Returns the creation with the options that the cluster has for them.
+ * missing one, empty and without options. Returns the creation with the options that the cluster has for them, and
+ * with a label if one is new.
  */
 export async function withKnownVolumes(
   dependencies: LocalVolumeDependencies,
@@ -33,12 +39,18 @@ export async function withKnownVolumes(
   await until(dependencies.clock, () => dependencies.knownVolumes() !== undefined, signal);
   const volumes = dependencies.knownVolumes() ?? [];
   const mounts: Mount[] = [];
-  for (const mount of creation.spec.mounts) {
-    const known = volumes.find(({ name }) => isLocalVolume(mount) && name === mount.source);
-    const existing = known && (await dependencies.engine.inspectVolume(known.name, signal));
-    mounts.push(known === undefined ? mount : checkedMount(mount, known, existing));
+  for (const given of creation.spec.mounts) {
+    const known = volumes.find(({ name }) => isLocalVolume(given) && name === given.source);
+    const existing = isLocalVolume(given) ? await dependencies.engine.inspectVolume(given.source, signal) : undefined;
+    const mount = known === undefined ? given : checkedMount(given, known, existing);
+    // With driver settings, a new volume may lead to old data.
+    if (isLocalVolume(mount) && !existing && !hasDriverSettings(mount.volume))
+      dependencies.newVolumes.add(mount.source);
+    mounts.push(mount);
   }
-  return { ...creation, spec: { ...creation.spec, mounts } };
+  const name = mounts.find(({ source, readOnly }) => !readOnly && dependencies.newVolumes.has(source))?.source;
+  const labels = { ...creation.labels, ...(name !== undefined && { [NEW_VOLUME_LABEL]: name }) };
+  return { ...creation, labels, spec: { ...creation.spec, mounts } };
 }
 
 function checkedMount(mount: Mount, known: KnownVolume, existing: VolumeOptions | undefined): Mount {
@@ -79,7 +91,7 @@ export async function awaitEarlierWriters(
   await until(dependencies.clock, () => dependencies.stoppingTasks()?.some(isEarlierWriter) === false, signal);
 }
 
-function writtenVolumes(task: Task): readonly string[] {
+export function writtenVolumes(task: Task): readonly string[] {
   return localVolumesOf(task).flatMap(({ name, mount }) => (mount.readOnly ? [] : [name]));
 }
 

@@ -3,17 +3,17 @@ import {
   EMPTY_META,
   isJob,
   isOneOff,
-  isSingleRun,
   isTerminal,
   normaliseServiceSpec,
   oneOffNameOf,
   resolveReplicas,
+  runsOnce,
   SHARE_VOLUMES_LABEL,
   sharesVolumes,
   sharingBetween,
+  startsOwnProgram,
   unpinnedBindsOf,
   validateServiceSpec,
-  startsOwnProgram,
 } from '@skep/objects';
 import { hasCompleted, hasFailed } from '@skep/orchestration';
 import { RpcError, type RpcHandlers, timeoutSignal } from '@skep/ports';
@@ -106,7 +106,7 @@ function planOneOff(
 function mustRunAlone(view: StoreView, service: Service): boolean {
   const { spec } = service;
   const hasData = writesOf(service).length > 0 || unpinnedBindsOf(spec.task).length > 0;
-  return isSingleRun(view, service) || (hasData && !isJob(spec.mode) && !sharesVolumes(spec));
+  return runsOnce(service, view.list('service')) || (hasData && !isJob(spec.mode) && !sharesVolumes(spec));
 }
 
 /** Throws RpcError if the service's program is running or about to: in the service, its successor or another run. */
@@ -141,7 +141,7 @@ function isActive(view: StoreView, service: Service): boolean {
 function remedyFor(view: StoreView, first: Service): string {
   const { name } = first.spec.annotations;
   if (isOneOff(first)) return `Wait for the one-off run ${name}, or end it with "swarmctl service rm ${name}".`;
-  if (isSingleRun(view, first)) return `Give another command, or wait until ${name} has ended.`;
+  if (runsOnce(first, view.list('service'))) return `Give another command, or wait until ${name} has ended.`;
   return (
     'Two servers on one volume can corrupt its data. Give another command, or first run ' +
     `"swarmctl service scale ${name}=0". If the program allows two writers, give the service the label ` +

@@ -33,8 +33,8 @@ const reasonsOf = (world) =>
   );
 
 describe.each([
-  ['a migration', migration, { ...migration, image: 'app:2', command: 'rails db:prepare' }],
-  ['a job', job, { ...job, image: 'app:2', command: 'bill --all' }],
+  ['a migration', migration, { ...migration, image: 'app:2', command: 'goose up', 'x-run-once': true }],
+  ['a job', job, { ...job, image: 'report', command: 'bill --all' }],
   ['a service without retries', oneShot, { ...oneShot, image: 'app:2' }],
 ])('%s that is renamed without pruning', (_, old, renamed) => {
   it.each(['docker', 'release'])('starts when its first copy has ended, deployed by %s', async (deploy) => {
@@ -78,26 +78,6 @@ describe.each([
     expect(startsOf((await afterRename(old, file)).world)).toBe(1);
   });
 
-  it('holds the old name in turn, and not for ever', async () => {
-    const { world, finish } = await afterRename(old, { new: renamed });
-    await finish();
-    await world.control.runJob({ reference: 'shop_old' });
-    await world.pass(15);
-    expect(world.started).toHaveLength(2);
-    await world.remove('shop_new');
-    await world.pass(30);
-    expect([world.started.length, world.peak]).toEqual([3, 1]);
-  });
-
-  it('holds the old name also if that had ended before the rename', async () => {
-    const { world, finish } = await afterRename(old, {});
-    await finish();
-    await world.docker({ new: renamed });
-    await world.control.runJob({ reference: 'shop_old' });
-    await world.pass(15);
-    expect([startsOf(world), world.started.length]).toEqual([1, 2]);
-  });
-
   it('is announced by a plan', async () => {
     const { world } = await afterRename(old, {});
     expect(await world.preview({ new: renamed })).toContainEqual(
@@ -107,15 +87,14 @@ describe.each([
 });
 
 it.each([
-  ['a job with another image', job, { ...job, image: 'report' }],
-  ['a worker for another queue', oneShot, { ...oneShot, environment: { QUEUE: 'mail' } }],
+  ['a worker that may be repeated', oneShot, { ...oneShot, 'x-run-once': false }],
   ['a copy of a job that may be retried', { ...job, restart: 'on-failure' }, job],
   ['a server beside a migration', migration, { image: 'app:1', restart: 'no', ports: ['80:80'] }],
 ])('starts %s from another file at once', async (_, old, other) => {
   expect(startsOf((await afterRename(old, { new: other })).world)).toBe(1);
 });
 
-it('holds a renamed schedule until the old one is removed', async () => {
+it('holds a renamed schedule while a run of the old one is active', async () => {
   const nightly = { image: 'app:1', command: 'bill', 'x-schedule': '* * * * *' };
   const world = new StackWorld();
   await world.release({ old: nightly });

@@ -1,42 +1,17 @@
-// Decides, when a deploy writes a service, whether it may be work that runs once under a new name. See decision 42.
+// Decides, when a deploy writes a service that runs once, which others of its stack it waits for. See decision 44.
 import type { Service, ServiceNames, ServiceSpec } from '@skep/contracts';
-import {
-  deepEqual,
-  endsByItself,
-  isJob,
-  isOneOff,
-  isServer,
-  isSingleRun,
-  looksLikeSetUpStep,
-  resolveRestartPolicy,
-  stackOfSpec,
-} from '@skep/objects';
-import { findOtherName, isAtWork } from '@skep/orchestration';
+import { deepEqual, isOneOff, runsOnce, stackOfSpec } from '@skep/objects';
+import { findFormerName, isAtWork } from '@skep/orchestration';
 import type { StoreView } from '@skep/store';
-import { isBeingReleased } from '../../../orchestration/revisions/revision-history.ts';
-import { hasSameImage, runsSameProgram } from './fellow-writers.ts';
 import type { ServiceWarning } from './volume-changes.ts';
 
-/** An idle service may be run again. A pipeline that names each job anew leaves many, so only the latest count. */
-const IDLE_NAMES_MAX = 10;
-
-/** A new service, which waits for those outside its file that may be doing its work. */
+/** A new service, which waits for those outside its file that run once too: one may be its former name. */
 export function withFormerNames(view: StoreView, created: Service, deployedWith: ServiceNames | undefined): Service {
-  const stack = stackOfSpec(created.spec);
-  if (deployedWith === undefined || stack === undefined) return created;
-  const services = view.list('service');
-  const isRestarted = resolveRestartPolicy(created.spec.task).condition === 'any';
-  if (!isJob(created.spec.mode) && isRestarted) return created;
-  if (isServer(view, created) && !endsByItself(created, services)) return created;
-  const hasLeft = (other: Service): boolean =>
-    stackOfSpec(other.spec) === stack &&
-    !isNamed(other, deployedWith) &&
-    // The release would never succeed if it waited for a service that it retires.
-    !(other.retiring === true && isBeingReleased(view, created));
+  const [stack, services] = [stackOfSpec(created.spec), view.list('service')];
+  if (deployedWith === undefined || stack === undefined || !runsOnce(created, services)) return created;
   const afterServiceIds = services
-    .filter((one) => hasLeft(one) && mayRepeat(view, created, one))
-    .toSorted((a, b) => b.meta.createdAtMs - a.meta.createdAtMs)
-    .flatMap((one, at) => (at < IDLE_NAMES_MAX || one.spec.schedule || isAtWork(view, one) ? one.id : []));
+    .filter((one) => stackOfSpec(one.spec) === stack && !isNamed(one, deployedWith) && !isOneOff(one))
+    .flatMap((one) => (runsOnce(one, services) && (one.spec.schedule || isAtWork(view, one)) ? one.id : []));
   return afterServiceIds.length === 0 ? created : { ...created, runOrder: { afterServiceIds, besideServiceIds: [] } };
 }
 
@@ -59,24 +34,11 @@ export function withFileFellows(view: StoreView, service: Service, deployedWith:
 export function runOrderWarnings(view: StoreView, specs: readonly ServiceSpec[]): readonly ServiceWarning[] {
   return specs.flatMap(({ annotations: { name } }) => {
     const service = view.byName('service', name);
-    const other = service && findOtherName(view, service);
+    const other = service && findFormerName(view, service);
     return other === undefined ? [] : { name, text: `It is ${other.text}.` };
   });
 }
 
 function isNamed({ spec }: Service, { items }: ServiceNames): boolean {
   return items.some((name) => name.toLowerCase() === spec.annotations.name.toLowerCase());
-}
-
-/** The longer the wait may last, the more alike the two must be. */
-function mayRepeat(view: StoreView, created: Service, former: Service): boolean {
-  const services = view.list('service');
-  if (isOneOff(former) || !isSingleRun(view, former)) return false;
-  const [own, other] = [created.spec, former.spec];
-  const isSameProgram = runsSameProgram(own, other, 'any-tag');
-  const isCopy = isSameProgram && deepEqual(own.task.container.env.toSorted(), other.task.container.env.toSorted());
-  if (own.schedule && other.schedule) return isCopy || (isSameProgram && own.schedule.cron === other.schedule.cron);
-  if (!endsByItself(former, services))
-    return isCopy && view.tasksOfService(former.id).every(({ status }) => status.observations?.listens !== true);
-  return hasSameImage(own, other, 'any-tag') || looksLikeSetUpStep(own);
 }

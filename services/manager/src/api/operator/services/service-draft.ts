@@ -8,6 +8,7 @@ import {
   type ResolvedPort,
   resolvePort,
   routesOf,
+  runsOnce,
   validateServiceSpec,
   withDeferredPins,
   withKeptProjectMounts,
@@ -17,7 +18,7 @@ import {
   withStoredSpelling,
 } from '@skep/objects';
 import { RpcError } from '@skep/ports';
-import type { StoreView } from '@skep/store';
+import { isUpgraded, type StoreView } from '@skep/store';
 import { refuseGoneFiles, withKnownFiles } from '../files/container-files.ts';
 import { refuseProblems } from '../base/errors.ts';
 import { resolveNetwork } from '../../../state/references.ts';
@@ -72,7 +73,7 @@ export function prepareSpec(
   if (!isRestored) refuseLostProjectMount(named, stored);
   refuseOversizedTask(named, stored);
   refuseProblems(newProblemsOf(named, stored));
-  const spec = normaliseServiceSpec(withAutoscaledReplicas(view, named, serviceId));
+  const spec = withStorableRunOnce(view, normaliseServiceSpec(withAutoscaledReplicas(view, named, serviceId)));
   refuseTakenPorts(view, spec, serviceId);
   refuseTakenRoutes(view, spec, serviceId);
   refuseWildcardsWithoutZone(view, spec, serviceId);
@@ -116,6 +117,14 @@ export function withCheckedImage(
 function withKeptFields(view: StoreView, given: ServiceSpec, stored: ServiceSpec | undefined): ServiceSpec {
   const kept = withKeptSwitches(withRequestedIsolation(withRequestedErrorRatio(given, stored), stored), stored);
   return withRequestedRoutes(view, withRequestedPolicies(kept, stored), stored);
+}
+
+/** Managers of the previous release would drop the field, so beside them it may only repeat its default. */
+function withStorableRunOnce(view: StoreView, given: ServiceSpec): ServiceSpec {
+  const { runOnce, ...spec } = given;
+  if (runOnce === undefined || isUpgraded(view.cluster())) return given;
+  if (runOnce === runsOnce({ spec }, view.list('service'))) return spec;
+  throw new RpcError('failed-precondition', 'runOnce: some managers are too old to store this. Upgrade them first.');
 }
 
 /** Only Control.RunOneOff writes such a job. */

@@ -1,6 +1,6 @@
-import type { RemoveServiceRequest, RemoveServiceResponse, Service, Task } from '@skep/contracts';
-import { endsByItself, isSingleRun, STACK_LABEL, stackOfSpec } from '@skep/objects';
-import { isAtWork, isOnDownNode, isUnresolved } from '@skep/orchestration';
+import type { RemoveServiceRequest, RemoveServiceResponse, Service } from '@skep/contracts';
+import { runsOnce, STACK_LABEL, stackOfSpec } from '@skep/objects';
+import { isAtWork } from '@skep/orchestration';
 import { type StoreView, updateOf } from '@skep/store';
 import { revisionsOf } from '../../../state/stack-revisions.ts';
 import { resolveService } from '../../../state/references.ts';
@@ -51,12 +51,5 @@ export function withoutRetirement({ retiring: _, ...service }: Service): Service
 
 /** Work that runs once serves nobody. It must stop before it starts again under another name. */
 function mustStopFirst(view: StoreView, service: Service): boolean {
-  const services = view.list('service');
-  if (!isSingleRun(view, service)) return false;
-  if (endsByItself(service, services)) return isAtWork(view, service);
-  const running = view
-    .tasksOfService(service.id)
-    .filter((task) => ['starting', 'running'].includes(task.status.state) || isUnresolved(view, task));
-  const servesNobody = (task: Task): boolean => task.status.observations?.listens === false || isOnDownNode(view, task);
-  return running.length > 0 && running.every(servesNobody);
+  return runsOnce(service, view.list('service')) && isAtWork(view, service);
 }

@@ -168,10 +168,10 @@ describe('a lost service that has only restart "no"', () => {
 
   it('gets its earlier spec from a rollback, and starts only through "job run"', async () => {
     const world = await lost({ import: work(1) });
-    await world.rollBack();
+    expect(await world.rollBack()).toEqual([expect.stringContaining('the rollback does not repeat it')]);
     await world.pass(20);
     expect(countRuns(world)).toBe(2);
-    expect(world.revisions[0]).toMatchObject({ state: 'failed', error: expect.stringContaining('outcome unknown') });
+    expect(world.revisions[0]).toMatchObject({ cause: 'rollback', state: 'succeeded' });
     await world.control.runJob({ reference: 'shop_import' });
     await world.pass(5);
     expect([countRuns(world), world.started.at(-1).spec.container.image]).toEqual([3, 'import:1']);
@@ -191,7 +191,7 @@ describe('a lost service that has only restart "no"', () => {
   });
 
   it.each([0.5, 6])(
-    'is not turned into one that restarts after %f minutes, unless a policy allows that',
+    'is not turned into one that restarts after %f minutes, unless that is declared safe',
     async (minutes) => {
       const restarting = { image: 'import:1' };
       const world = await lost({ import: restarting }, minutes);
@@ -204,8 +204,8 @@ describe('a lost service that has only restart "no"', () => {
       const change = (more) =>
         world.control.updateService({ serviceId, versionIndex: meta.versionIndex, spec: { ...spec, ...more } });
       await expect(change({ mode: { ...spec.mode, replicas: 2 } })).rejects.toThrow('would start a second copy');
-      await change({ onNodeDown: { action: 'replace' } });
-      await world.docker({ import: restarting });
+      await change({ runOnce: false });
+      await world.docker({ import: { ...restarting, 'x-run-once': false } });
       expect(world.status('shop_import').runningTasks).toBe(1);
     },
   );
@@ -226,22 +226,11 @@ describe('a lost service that has only restart "no"', () => {
     expect(countRuns(world)).toBe(2);
   });
 
-  it('does not hold a rollback that brings back another worker', async () => {
-    const world = await lost({ mailer: work(1, { command: 'mail' }) });
+  it('does not hold a rollback that brings back a worker that may be repeated', async () => {
+    const world = await lost({ mailer: work(1, { 'x-run-once': false }) });
     await world.rollBack();
     expect(world.status('shop_mailer').runningTasks).toBe(1);
   });
-});
-
-it.each([0, 2])('scales a service that only seems to run once to %i during the wait', async (replicas) => {
-  const world = new StackWorld();
-  await world.release({ queue: { image: 'once', restart: 'on-failure' } });
-  await world.release({ queue: { image: 'queue', restart: 'on-failure' } });
-  world.setNodeState(world.started.at(-1).nodeId, 'down');
-  const { id: serviceId, meta, spec } = world.service('shop_queue');
-  const scaled = { ...spec, mode: { ...spec.mode, replicas } };
-  await world.control.updateService({ serviceId, versionIndex: meta.versionIndex, spec: scaled });
-  expect(world.service('shop_queue').spec.mode.replicas).toBe(replicas);
 });
 
 it('keeps a task that was lost before it reported its start, whatever the history limit', async () => {

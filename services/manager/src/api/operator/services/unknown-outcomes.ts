@@ -1,6 +1,14 @@
 // An update may be a pipeline's retry, or have been queued, so it is no sign that somebody has checked a lost node.
-import type { Service, Task } from '@skep/contracts';
-import { hostnameIn, isExposed, resolveReplicas, resolveReplicatedJob, STACK_LABEL, stackOfSpec } from '@skep/objects';
+import type { Service, ServiceSpec, Task } from '@skep/contracts';
+import {
+  hostnameIn,
+  isExposed,
+  resolveReplicas,
+  resolveReplicatedJob,
+  runsOnce,
+  STACK_LABEL,
+  stackOfSpec,
+} from '@skep/objects';
 import {
   findForgottenRun,
   hasCompleted,
@@ -31,19 +39,18 @@ export function refuseRerun(view: StoreView, before: Service, after: Service, no
     'failed-precondition',
     `${name} may still be running on node ${host}, which is down, and this change would start a second copy. Try ` +
       'again when the node is back. To allow a second copy, first run ' +
-      `"swarmctl service update --on-node-down replace-at-once ${name}".`,
+      `"swarmctl service update --no-run-once ${name}".`,
   );
 }
 
 /** The same for a new service, which may be a removed one, or one of its stack's under another name. */
 export function refuseRecreatedRun(view: StoreView, created: Service): void {
   const { spec } = created;
-  // A migration can have a health check, from a YAML anchor that it shares with the application.
-  if (isExposed(spec) || spec.onNodeDown !== undefined || spec.schedule !== undefined) return;
+  if (isExposed(spec) || allowsCopy(spec) || spec.schedule !== undefined) return;
   const stack = stackOfSpec(spec);
   const isRelated = (task: Task): boolean => {
     if (task.serviceName === spec.annotations.name) return true;
-    if (stack === undefined || !isGuarded(created)) return false;
+    if (stack === undefined || !runsOnce(created, view.list('service'))) return false;
     const other = view.get('service', task.serviceId);
     return other
       ? stackOfSpec(other.spec) === stack && isGuarded(other)
@@ -68,7 +75,11 @@ function isScaledToZero({ spec: { mode } }: Service): boolean {
 }
 
 function isGuarded(service: Service): boolean {
-  return isOneShot(service) && service.spec.onNodeDown === undefined;
+  return isOneShot(service) && !allowsCopy(service.spec);
+}
+
+function allowsCopy({ onNodeDown, runOnce }: ServiceSpec): boolean {
+  return onNodeDown !== undefined || runOnce === false;
 }
 
 function refuseAmong(view: StoreView, tasks: readonly Task[]): void {

@@ -2,7 +2,7 @@
 
 import { Permits } from '@skep/adapter-system';
 import type { Service, Task, VolumeOperation } from '@skep/contracts';
-import { isJob, isOneOff, STACK_LABEL, unrepeatableKindOf } from '@skep/objects';
+import { isJob, isOneOff, isUnrepeatable, STACK_LABEL } from '@skep/objects';
 import { findAbsentPeer, isOnDownNode, type Member, membersOf, runningMigrationOf } from '@skep/orchestration';
 import { nodeRefusalOf, servicesMounting } from '@skep/scheduling';
 import type { StoreView } from '@skep/store';
@@ -138,27 +138,27 @@ function obstacleOf(awaited: string, waitMsMax: number): Obstacle {
   return { awaited, waitMsMax, failure: new OperationFailure(`${problem}. Try again when that has ended.`) };
 }
 
-/** Only a restore ends work that may not start again. What may be a worker is not waited for. */
+/** Only a restore ends work that may not start again. Only a job is certain to end, and so worth a wait. */
 function workObstacle(
   { view, operation }: OperationRun,
   service: Service,
   how: 'stop' | 'pause',
 ): Obstacle | undefined {
   const { name } = service.spec.annotations;
-  const kind = unrepeatableKindOf(view, service);
-  if (kind === undefined && !isJob(service.spec.mode)) return undefined;
+  const mayRepeat = !isUnrepeatable(service, view.list('service'));
+  if (mayRepeat && !isJob(service.spec.mode)) return undefined;
   // A backup that falls back to a pause has had its wait.
-  if (how === 'pause' && kind !== undefined && BACKUP_STATE.read(operation).method === 'stop') return undefined;
+  if (how === 'pause' && !mayRepeat && BACKUP_STATE.read(operation).method === 'stop') return undefined;
   const awaited = `the ${isOneOff(service) ? 'one-off run' : 'job'} ${name}`;
-  const wait = { awaited, waitMsMax: kind === 'unknown' ? 0 : JOB_WAIT_MS_MAX };
+  const wait = { awaited, waitMsMax: isJob(service.spec.mode) ? JOB_WAIT_MS_MAX : 0 };
   if (how === 'pause' || operation.kind === 'restore') return wait;
   if (isOneOff(service)) {
     const problem = `The one-off run ${name} uses the volume. End it with "swarmctl service rm ${name}".`;
     return { ...wait, failure: new UnsafeStop(problem) };
   }
-  const remedy = `Wait until it has ended${kind === 'unknown' ? ', or set "restart: always" if it is a worker' : ''}.`;
-  const problem = `${name} uses the volume, and its restart policy forbids starting it again. ${remedy}`;
-  return kind === undefined ? wait : { ...wait, failure: new UnsafeStop(problem) };
+  const remedy = 'Wait until it has ended, or set "x-run-once: false" if it may be repeated.';
+  const problem = `${name} uses the volume, and runs once. ${remedy}`;
+  return mayRepeat ? wait : { ...wait, failure: new UnsafeStop(problem) };
 }
 
 /** The services with a task that runs with the volumes. One on a lost node cannot report its end. */
@@ -172,7 +172,7 @@ function runningUsersOf({ view, operation }: OperationRun): readonly Service[] {
 
 function interruptionNotes(run: OperationRun): readonly string[] {
   return runningUsersOf(run)
-    .filter((service) => !isOneOff(service) && unrepeatableKindOf(run.view, service) !== undefined)
+    .filter((service) => !isOneOff(service) && isUnrepeatable(service, run.view.list('service')))
     .map(
       ({ spec: { annotations } }) =>
         `${annotations.name} was stopped, and its restart policy forbids starting it again. ` +

@@ -1,0 +1,81 @@
+import { updateOf } from '@skep/store';
+import { describe, expect, it } from 'vitest';
+import { StackWorld } from '../../../../testing/stack-world.ts';
+
+const RETRY = { restart: 'on-failure' };
+const JOB = { deploy: { mode: 'replicated-job' } };
+const awaiting = (condition) => ({ web: { image: 'web', depends_on: { work: { condition } } } });
+
+it.each([
+  [true, { 'x-run-once': true }],
+  [true, { 'x-run-once': true, ...RETRY, ports: ['80:80'] }],
+  [true, RETRY, awaiting('service_completed_successfully')],
+  [true, { restart: 'no' }],
+  [true, { restart: 'no', healthcheck: { test: 'true' } }, awaiting('service_started')],
+  [true, { restart: 'no', ...JOB }],
+  [true, { ...RETRY, command: 'python manage.py migrate' }],
+  [false, {}],
+  [false, { command: 'rake db:migrate' }],
+  [false, { ...RETRY, command: 'goose up' }],
+  [false, { ...RETRY, command: 'sh -c "./migrate && ./serve"', ports: ['80:80'] }],
+  [false, { ...RETRY, command: 'rake db:migrate', 'x-run-once': false }],
+  [false, { restart: 'no', ports: ['80:80'] }],
+  [false, { restart: 'no' }, awaiting('service_healthy')],
+  [false, { restart: 'no', 'x-run-once': false }],
+  [false, JOB],
+])('is held on a lost node (%s): %j beside %j', async (isHeld, keys, others = {}) => {
+  const world = new StackWorld();
+  const starts = () => world.started.filter(({ serviceName }) => serviceName === 'shop_work');
+  await world.release({ work: { image: 'app', ...keys }, ...others });
+  expect(world.status('shop_work').runsOnce === true).toBe(isHeld);
+  // Neither its age nor anything else that it does changes the answer.
+  await world.run(11 * 60_000);
+  world.setNodeState(starts()[0].nodeId, 'down');
+  await world.pass(60);
+  expect(starts()).toHaveLength(isHeld ? 1 : 2);
+});
+
+it.each([
+  ['create-thumbnails', false],
+  ['db-migrator', true],
+])('takes only "migrat" in a name for a sign: %s', async (name, runsOnce) => {
+  const world = new StackWorld();
+  await world.release({ [name]: { image: 'app', ...RETRY } }, { stack: 'migrations' });
+  expect(world.status(`migrations_${name}`).runsOnce === true).toBe(runsOnce);
+});
+
+it('does not restart a service that is declared to run once, and refuses a policy that would', async () => {
+  const world = new StackWorld();
+  await world.release({ work: { image: 'once', 'x-run-once': true } }, { seconds: 30 });
+  expect([world.started.length, world.status('shop_work').completed]).toEqual([1, true]);
+  const { id: serviceId, meta, spec } = world.service('shop_work');
+  const task = { ...spec.task, restart: { ...spec.task.restart, condition: 'any' } };
+  const update = world.control.updateService({ serviceId, versionIndex: meta.versionIndex, spec: { ...spec, task } });
+  await expect(update).rejects.toThrow('restart condition none or on-failure');
+});
+
+it('replaces no task when only the declaration changes', async () => {
+  const world = new StackWorld();
+  await world.release({ work: { image: 'app', ...RETRY } });
+  await world.release({ work: { image: 'app', ...RETRY, 'x-run-once': true } });
+  expect([world.started.length, world.status('shop_work').runsOnce]).toEqual([1, true]);
+});
+
+describe('beside managers of the previous release', () => {
+  const aWorld = () => {
+    const world = new StackWorld();
+    world.store.seed(...updateOf('cluster', { ...world.store.view.cluster(), featureLevel: 11 }).actions);
+    return world;
+  };
+
+  it('stores no declaration that repeats the default', async () => {
+    const world = aWorld();
+    await world.release({ work: { image: 'app', restart: 'no', 'x-run-once': true } });
+    expect([world.service('shop_work').spec.runOnce, world.status('shop_work').runsOnce]).toEqual([undefined, true]);
+  });
+
+  it('refuses any other', async () => {
+    const deploy = aWorld().release({ work: { image: 'app', ...RETRY, 'x-run-once': true } });
+    await expect(deploy).rejects.toThrow('Upgrade them first');
+  });
+});
