@@ -21,8 +21,11 @@ export function toDeploy(given: NormalService, isAwaited: boolean, report: Repor
   const service: NormalService = impliesJob ? { ...given, deploy: { ...given.deploy, mode: 'replicated-job' } } : given;
   const { replicas: _, ...deploy } = service.deploy ?? {};
   const policy = toRestartPolicy(service, report);
-  const isMigration = isAwaited && deploy.mode?.endsWith('-job') !== true;
-  const restart = impliesJob || (isMigration && service.restart === undefined) ? withoutRestarts(policy) : policy;
+  const isJob = deploy.mode?.endsWith('-job') === true;
+  const [isMigration, runsOnce] = [isAwaited && !isJob, service['x-run-once'] === true && !isJob];
+  const ends = impliesJob || ((isMigration || runsOnce) && service.restart === undefined);
+  // "restart: always" is written out where it contradicts the declaration, so that the spec is refused.
+  const restart = ends ? withoutRestarts(policy) : runsOnce ? { condition: 'any' as const, ...policy } : policy;
   if (isMigration && (restart?.condition ?? 'any') === 'any') {
     report.warn([], 'is restarted after every exit, but another service waits for it to complete. Set restart: "no".');
   }

@@ -1,4 +1,5 @@
 import { updateOf } from '@skep/store';
+import { readStackFile } from '@skep/compose';
 import { describe, expect, it } from 'vitest';
 import { StackWorld } from '../../../../testing/stack-world.ts';
 
@@ -52,6 +53,16 @@ it('does not restart a service that is declared to run once, and refuses a polic
   const task = { ...spec.task, restart: { ...spec.task.restart, condition: 'any' } };
   const update = world.control.updateService({ serviceId, versionIndex: meta.versionIndex, spec: { ...spec, task } });
   await expect(update).rejects.toThrow('restart condition none or on-failure');
+});
+
+it('refuses a file that also restarts it always', () => {
+  const bytes = Buffer.from('services:\n  work:\n    image: app\n    restart: always\n    x-run-once: true\n');
+  const read = readStackFile([{ name: '/compose.yml', bytes }], {
+    stack: 'shop',
+    environment: {},
+    readBytes: () => Buffer.alloc(0),
+  });
+  expect(JSON.stringify(read)).toMatch(/x-run-once.*restart condition none or on-failure/);
 });
 
 it('replaces no task when only the declaration changes', async () => {
