@@ -59,7 +59,7 @@ describe('what releases print', () => {
 
   it('shows backup policies and every warning at first', async () => {
     await commit(1);
-    expect((await plan()).stdout).toContain('+ volumes.media.x-backup.schedule: 0 3 * * *');
+    expect((await plan()).stdout).toMatch(/\+ volumes.media.x-backup.schedule: 0 3 [^]*Runs once.*: shop_migrate\n/);
     expect(await deploy()).toMatchObject({ code: 0, stderr: expect.stringMatching(/unused is not[^]*is pinned/) });
   });
 
@@ -107,5 +107,18 @@ describe('what releases print', () => {
     const { stdout } = await swarmctl('stack', 'history');
     expect(stdout).toMatch(/^4 .* \w{7} Release 2 .*\n3 .*-dirty Release 2.*\n2 .*local \(deploy\).*For the sale/m);
     expect((await swarmctl('status')).stdout).toMatch(/came from local \(deploy\), commit \w{7}-dirty/);
+  });
+
+  it("lets a new volume's first task outlast its health check, and fails the deploy if it then exits", async () => {
+    const command = [
+      'sh',
+      '-c',
+      '[ -e /data/VERSION ] && exec web; touch /data/VERSION; sleep 2; echo no role; exit 3',
+    ];
+    const healthcheck = { test: 'wget -qO- http://127.0.0.1/', interval: '200ms', retries: 1 };
+    const db = { image: 'skep/web:1', command, healthcheck, volumes: ['rows:/data'] };
+    writeFileSync(`${directory()}/db.yaml`, JSON.stringify({ services: { db }, volumes: { rows: {} } }));
+    const { code, stderr } = await deploy('-c', 'db.yaml', 'crm');
+    expect([code, stderr]).toEqual([3, expect.stringMatching(/half initialised[^]*non-zero exit \(3\)[^]*no role/)]);
   });
 });
